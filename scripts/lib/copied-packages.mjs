@@ -14,6 +14,7 @@ export const COPYING_MODULES = {
   'hdr-histogram-js': 'src/sim/workloads/model/histogram-package.ts',
   'node-zookeeper-client': 'src/platform/ha/zookeeper-package.ts',
   protobufjs: 'src/protocol/protobuf/protobuf-package.ts',
+  s3mini: 'src/platform/storage/objects/s3-package.ts',
   typebox: 'bench/network/codec/typebox-package.ts',
 };
 

@@ -35,3 +35,9 @@ export function printBytes(count: number): string {
   }
   return `${amount}${BYTE_UNITS[unit]!}`;
 }
+
+/** Prints bytes with at most one decimal, for people: `190.7MB`. */
+export function printRoundBytes(count: number): string {
+  const unit = Math.min(BYTE_UNITS.length - 1, Math.floor(Math.log2(Math.max(1, count)) / 10));
+  return `${Number((count / 1024 ** unit).toFixed(1))}${BYTE_UNITS[unit]!}`;
+}

@@ -201,6 +201,8 @@ async function startIn(
     transport,
     limits: { maxConnections: clientLimit(config.maxConnections, warn) },
     transportToMaster: transportToMaster(transport, config, warn),
+    tls,
+    fetcherLimits: { maxCacheBytes: config.fetcherCacheSizeBytes },
     isolation: isolationOf(config, config.isolation),
     imageIsolation: isolationOf(config, isolatorsOfImages(config)),
     containerizers,

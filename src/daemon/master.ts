@@ -26,6 +26,7 @@ import { masterAccess } from './access-options.js';
 import { allocatorOptions } from './allocator-options.js';
 import { hostnameOf } from './hostname.js';
 import { registrarOpener } from './open-registry.js';
+import { storeOf } from './open-store.js';
 import { Opened } from './opened.js';
 import { openTransport } from './server-transport.js';
 import type { Daemon } from './lifecycle.js';
@@ -121,6 +122,7 @@ async function startIn(
   const transport = await openTransport(config.transport, tls, warn);
   const audit = openAuditLog(config.auditLog, 'master', log);
   opened.add(() => audit.close());
+  const store = await storeOf(config, environment);
   const election = await electionOf(config, log, tls);
   let fail: (why: string) => void = () => undefined;
   const ended = new Promise<string>((resolve) => (fail = resolve));
@@ -137,6 +139,7 @@ async function startIn(
     version: packageVersion(),
     journal: config.journal,
     jobs: config.jobs,
+    store,
     notifyHosts: config.notifyHosts,
     history: historyOf(config),
     logFile: config.logFile ?? config.externalLogFile,

@@ -44,6 +44,9 @@ import { DriverTokens } from '../jobs/shell/driver-tokens.js';
 import { createJobControllers, type JobControllersOptions } from '../jobs/shell/job-controllers.js';
 import { JobPolicy, type Trust } from '../jobs/shell/policy.js';
 import { jobRoutes } from '../jobs/shell/routes.js';
+import { FileStore, type StoreSettings } from '../jobs/shell/store/file-store.js';
+import { withTickets } from '../jobs/shell/store/job-files.js';
+import { referencesOf } from '../jobs/shell/store/references.js';
 import { createWebhooks } from '../jobs/shell/webhooks.js';
 import { type HistorySettings, TaskHistory } from '../master/shell/history/history.js';
 import { MESOS_VERSION } from '../protocol/mesos-version.js';
@@ -77,6 +80,8 @@ export interface MasterOptions {
   readonly whitelist?: string;
   /** Whether this master runs jobs while it leads; default: true. */
   readonly jobs?: boolean;
+  /** The store for the files of jobs; absent: none. */
+  readonly store?: StoreSettings | undefined;
   /** Hosts of the webhooks of jobs; default: all if `host` is a loopback address, else none. */
   readonly notifyHosts?: readonly string[] | undefined;
   /** The history of ended tasks on disk; absent: none. */
@@ -288,7 +293,11 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
   const nowMs = (): number => clock.nowMs();
   const hasStandbys = options.election !== undefined;
   const history = options.history && new TaskHistory(state, { ...options.history, nowMs, mayAct, log, hasStandbys });
-  const tokens: DriverTokens = new DriverTokens(trustOf(options), () => jobs);
+  const tokens: DriverTokens = new DriverTokens(
+    trustOf(options),
+    () => jobs,
+    (task) => (store === null || jobs === null ? task : withTickets(store, jobs, task)),
+  );
   const driver = publishing(
     options.onEvent,
     driveMaster({
@@ -313,6 +322,10 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
       ? null
       : createJobControllers({ ...common, archive, ...jobOptions(options, masterInfo, state) });
   let registrar: MasterRegistrar | null = null;
+  const references = () => referencesOf(registrar!.registry.jobs);
+  const store: FileStore | null = options.store
+    ? new FileStore({ ...options.store, references, mayAct, nowMs: Date.now, log })
+    : null;
   const leadership = new Leadership({
     election: options.election ?? createStandaloneElection(),
     masterInfo,
@@ -322,6 +335,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
       registrar = await open(masterInfo, (error) => leave(`Failed to write the registry: ${error.message}`, 1));
       history?.start(registrar.previousLeader ?? null);
       driver.recover(registrar);
+      store?.start();
       jobs?.recover(registrar);
     },
     isRecovered: () => state.electedMs !== null,
@@ -337,6 +351,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     await registrar?.close?.();
     await leadership.close();
     await listener.close('master shutting down');
+    await store?.close();
     for (const part of [metrics, recentUse, level]) part.stop();
     state.allocator.close();
   };
@@ -346,7 +361,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     ...served,
     ...routeOptions(options),
     leadershipStatus,
-    jobRoutes: (access) => jobRoutes({ state, access, leadershipStatus, jobs }),
+    jobRoutes: (access) => jobRoutes({ state, access, leadershipStatus, jobs, store }),
   });
   log('info', 'master listening', { address: masterInfo.pid, id: masterInfo.id, engine: state.allocator.engineName });
   const failed = leadership.begin().then(

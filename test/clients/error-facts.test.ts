@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import type { ErrorFacts, Rejection } from '../../src/base/error-facts.js';
 import { readJob } from '../../src/clients/cli/jobs/managed/requests.js';
+import { StoreClient } from '../../src/clients/cli/jobs/files/store-client.js';
 import { offerJob } from '../../src/clients/cli/jobs/managed/submit.js';
 import { clientAt, type MasterClient } from '../../src/clients/cli/master-client.js';
 import { submit } from '../../src/clients/slurm/submit.js';
@@ -19,6 +20,7 @@ const REWORDED = 'Nein.';
 async function rejecting(t: TestContext, status: number, { message, facts }: Rejection): Promise<MasterClient> {
   const server = createServer(({ method, url }, response) => {
     if (method === 'GET' && url === '/jobs') response.end('{"jobs":[]}');
+    else if (url === '/store') response.writeHead(404).end();
     else response.writeHead(status, facts === undefined ? {} : errorHeader(facts)).end(message);
   });
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
@@ -47,10 +49,12 @@ test('an object that is not found keeps the field and hint of the master', async
   }
 });
 
-test('a detached job that the ACLs deny fails, and one that is refused otherwise falls back to a driver', async (t) => {
+test('a detached job that the ACLs deny fails, and one that an older master refuses otherwise falls back to a driver', async (t) => {
   const offer = async (rejection: Rejection): Promise<unknown> => {
-    const client = { request: await rejecting(t, 403, rejection) } as Parameters<typeof offerJob>[2];
-    return offerJob({ name: 'web', command: 'x' }, [], client);
+    const request = await rejecting(t, 403, rejection);
+    const store = new StoreClient({ request, upload: request, report: () => undefined });
+    const describe = () => Promise.resolve({ name: 'web', command: 'x' });
+    return offerJob({ givenName: undefined, describe }, { request, store, access: { credential: null, tls: null } });
   };
   const sentence = 'bob is not authorized to use the role a (ACL register_frameworks)';
   for (const rejection of bothForms(sentence, { kind: 'ACL_DENIED', acl: 'register_frameworks', principal: 'bob' })) {

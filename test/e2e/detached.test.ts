@@ -1,6 +1,6 @@
 /** Detached jobs: a driver on the cluster carries them on when `mete run --detach` has returned. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { type Cluster, FAST, PORTABLE, startCluster } from './cluster.js';
@@ -24,7 +24,8 @@ export default defineJob({
 });
 `;
 
-describe('detached jobs', { timeout: 300_000 }, () => {
+/** `hasJobs`: otherwise the master has `--no-jobs`, so `mete` launches the drivers itself. */
+function defineTests(hasJobs: boolean): void {
   let ground: Ground;
   let cluster: Cluster;
   let access: string[];
@@ -38,7 +39,12 @@ describe('detached jobs', { timeout: 300_000 }, () => {
     const credential = { principal: 'jobs', secret: SECRET };
     cluster = await startCluster(ground, KIND, {
       resources: 'cpus:2;mem:1024;disk:100;ports:[31000-31000]',
-      masterFlags: ['--credentials', write('all', { credentials: [credential] }), '--authenticate-frameworks'],
+      masterFlags: [
+        '--credentials',
+        write('all', { credentials: [credential] }),
+        '--authenticate-frameworks',
+        ...(hasJobs ? [] : ['--no-jobs']),
+      ],
     });
     access = ['--master', cluster.master, '--credential', write('own', credential)];
     write('sum.mjs', JOB);
@@ -52,14 +58,13 @@ describe('detached jobs', { timeout: 300_000 }, () => {
   const detach = async (command: string, ...args: string[]): Promise<string> => {
     const { code, stdout, stderr } = await ground.run([command, '--detach', ...access, ...args]);
     assert.equal(code, 0, stderr);
-    // The master looks after commands. A driver would need the credential, which is not stored.
-    const isOfMaster = args.includes('--') || args.includes('--env');
-    assert.match(stdout, isOfMaster ? /^\w+_[0-9a-f]{8}\n$/ : /^[\w-]+-\d{4}-driver\n$/);
-    assert.equal(stderr.includes('does not start again if its machine is lost'), !isOfMaster, stderr);
+    assert.match(stdout, hasJobs ? /^[\w-]+\n$/ : /^[\w-]+-\d{4}-driver\n$/);
+    assert.equal(stderr.includes('does not start again if its machine is lost'), !hasJobs, stderr);
+    if (hasJobs) assert.equal((await cluster.ask<{ name: string }>(`/jobs/${stdout.trim()}`)).name, stdout.trim());
     return stdout.trim();
   };
   const stateOf = async (id: string): Promise<string> => {
-    const { state, statuses } = JSON.parse(await mete('status', id, '--json')) as {
+    const { state, statuses } = JSON.parse(await mete('status', hasJobs ? `${id}.0` : id, '--json')) as {
       state: string;
       statuses: { state: string }[];
     };
@@ -67,12 +72,14 @@ describe('detached jobs', { timeout: 300_000 }, () => {
     return state;
   };
 
-  /** Jobs of the master have no numbered ports, so this command has a driver. */
-  const withDriver = (...args: string[]): Promise<string> =>
+  const testOfJobs = hasJobs ? test : () => undefined;
+  const testOfDrivers = hasJobs ? () => undefined : test;
+
+  const withPort = (...args: string[]): Promise<string> =>
     detach('execute', '--resources', 'cpus:0.1;mem:32;ports:[31000-31000]', ...args);
 
-  test('a command with a driver: its output, its exit status, and no trace of the secret', async () => {
-    const id = await withDriver('--command', 'echo "hello world"; exit 3');
+  testOfDrivers('a command with a driver: its output, its exit status, and no trace of the secret', async () => {
+    const id = await withPort('--command', 'echo "hello world"; exit 3');
     const { code, stdout: log } = await ground.run(['logs', '--follow', id, ...access]);
     assert.equal(code, 3);
     assert.match(log, /TASK_RUNNING[^]*^hello world$[^]*TASK_FAILED, .*exited with status 3/m);
@@ -88,14 +95,50 @@ describe('detached jobs', { timeout: 300_000 }, () => {
     }
   });
 
-  test('a command is a job of the master', async () => {
+  testOfJobs('a command is a job of the master', async () => {
     const id = await detach('execute', '--env', 'NAME=world', '--command', 'echo "hello $NAME"');
     assert.equal(await mete('logs', '-f', id), 'hello world\n');
   });
 
-  test('a module is a job of the master with a credential of the agents', async () => {
+  testOfJobs('a module is a job of the master with a credential of the agents', async () => {
     const id = await detach('run', '--env', `METE_CREDENTIAL=${access.at(-1)!}`, join(ground.directory, 'sum.mjs'));
     assert.equal(await mete('logs', '-f', id), '4950\n');
+  });
+
+  testOfJobs('a job has numbered ports, and stores no credential', async () => {
+    const id = await withPort('--command', 'sleep 86408');
+    const { tasks } = await waitFor('the task', async () => {
+      const { frameworks } = await cluster.state();
+      return frameworks.find((framework) => framework.tasks.some((task) => task.id.startsWith(id)));
+    });
+    assert.match(JSON.stringify(tasks), /"ports":"\[31000-31000\]"/);
+
+    const sum = await detach('run', join(ground.directory, 'sum.mjs'));
+    assert.equal(await mete('logs', '-f', sum), '4950\n');
+    assert.ok(!(await mete('job', sum, '--json')).includes(SECRET));
+    await mete('stop', id);
+  });
+
+  testOfJobs('--out of a job that mete waits for is a file of this machine', async () => {
+    mkdirSync(join(ground.directory, 'results'));
+    await mete('run', '--retries', '1', '--out', 'results/sum.txt', './sum.mjs');
+    assert.equal(readFileSync(join(ground.directory, 'results/sum.txt'), 'utf8'), '4950\n');
+
+    const id = await detach('run', '--out', 'other/sum.txt', './sum.mjs');
+    await mete('wait', id);
+    assert.equal(await mete('files', id, 'other/sum.txt'), '4950\n');
+  });
+
+  testOfJobs('a module takes many inputs, which may be gone when it starts', async () => {
+    const folder = join(ground.directory, 'texts');
+    mkdirSync(folder);
+    for (let i = 0; i < 300; i++) writeFileSync(join(folder, `${i}.txt`), 'word '.repeat(1000));
+
+    const id = await detach('run', '--hold', 'wordcount', '--input', 'texts');
+    rmSync(folder, { recursive: true });
+    await mete('release', id);
+    await mete('wait', id);
+    assert.equal(await mete('logs', id), 'word\t300000\n');
   });
 
   test('a program with its arguments runs without a shell', async () => {
@@ -135,7 +178,7 @@ describe('detached jobs', { timeout: 300_000 }, () => {
     const { slaves } = JSON.parse(await mete('agents', '--json')) as { slaves: { hostname: string }[] };
     const flags = ['--constraint', `hostname=${slaves[0]!.hostname}`, '--timeout', '300ms'];
     const ofMaster = ['--env', `METE_CREDENTIAL=${access.at(-1)!}`];
-    for (const more of [[], ofMaster]) {
+    for (const more of hasJobs ? [[], ofMaster] : [[]]) {
       const id = await detach('run', ...flags, ...more, 'pi', '--points', '100000000000', '--tasks', '1');
       const { code, stdout: log } = await ground.run(['logs', '-f', '--stderr', id, ...access]);
       assert.equal(code, 1);
@@ -154,8 +197,8 @@ describe('detached jobs', { timeout: 300_000 }, () => {
     assert.match(local.stderr, /--local true: it does not apply to detached jobs/);
   });
 
-  test('mete kill of a driver ends the whole job', async () => {
-    const id = await withDriver('--name', 'sleeper', '--command', 'sleep 86407');
+  testOfDrivers('mete kill of a driver ends the whole job', async () => {
+    const id = await withPort('--name', 'sleeper', '--command', 'sleep 86407');
     await waitFor('the command', async () => /TASK_RUNNING/.test(await mete('logs', id)));
     assert.match(await mete('kill', id), /^killed task .*-driver \(driver of mete execute sleeper\): TASK_KILLED$/m);
     await cluster.isIdle();
@@ -165,13 +208,13 @@ describe('detached jobs', { timeout: 300_000 }, () => {
   test('the driver uses resources that are reserved for its role', async () => {
     const { slaves } = JSON.parse(await mete('agents', '--json')) as { slaves: { id: string }[] };
     for (const { id } of slaves) await mete('reserve', 'add', id, 'eng', 'cpus:2;mem:1024');
-    const driver = await withDriver('--role', 'eng', '--command', 'echo reserved');
+    const driver = await withPort('--role', 'eng', '--command', 'echo reserved');
     assert.match(await mete('logs', '-f', driver), /^reserved$/m);
     await cluster.isIdle();
     for (const { id } of slaves) await mete('reserve', 'remove', id, 'eng');
   });
 
-  test('without its driver a job ends after the failover timeout', async () => {
+  testOfDrivers('without its driver a job ends after the failover timeout', async () => {
     const id = await detach('run', '--failover-timeout', '1secs', 'pi', '--points', '100000000000', '--tasks', '2');
     await waitFor('tasks', async () => /^1\t.*TASK_RUNNING/m.test(await mete('tasks')));
     const driver = ground.processes().find(({ command }) => command.endsWith(' driver'));
@@ -180,4 +223,7 @@ describe('detached jobs', { timeout: 300_000 }, () => {
     assert.equal(await stateOf(id), 'TASK_FAILED');
     assert.match(await mete('status', id), /^Reason +Command terminated with signal Killed/m);
   });
-});
+}
+
+describe('detached jobs', { timeout: 900_000 }, () => defineTests(true));
+describe('detached work on a master with --no-jobs', { timeout: 900_000 }, () => defineTests(false));

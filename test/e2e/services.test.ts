@@ -162,8 +162,7 @@ forEachSetup((setup) => {
       });`,
     );
     writeFileSync(join(ground.directory, 'large'), randomBytes(300_000));
-    // With a credential, the master runs only modules that have a flag of jobs.
-    const flags = ['--detach', '--failover-timeout', '1s', ...(setup.name === 'secured' ? ['--count', '1'] : [])];
+    const flags = ['--detach', '--failover-timeout', '1s'];
     const id = await succeeds('run', ...flags, './patient.mjs', '--input', 'large');
     await waitFor('the driver', async () => (await mete('logs', '--stderr', id)).stdout.includes('waiting'));
     const [[, agentId] = []] = await tasksOf(id);

@@ -95,7 +95,7 @@ export const MODULES: readonly SourceModule[] = [
   impure('platform/transport', 2, { ws: '', 'uWebSockets.js': '' }),
   impure('platform/http', 2),
   impure('platform/ha', 2, { 'node-zookeeper-client': 'zookeeper-package', etcd3: '' }),
-  impure('platform/storage', 2, { lmdb: '' }),
+  impure('platform/storage', 2, { lmdb: '', s3mini: 's3-package' }),
   impure('platform/telemetry', 2, { pino: '' }),
   impure('platform/settings', 2),
 
@@ -138,7 +138,7 @@ export const MODULES: readonly SourceModule[] = [
   impure(
     'clients/cli',
     1,
-    { commander: '', 'cli-table3': 'table', 'string-width': 'table', 'log-update': 'live' },
+    { commander: '', 'cli-table3': 'table', 'string-width': 'table', 'log-update': 'live', ignore: 'ignore-rules' },
     { also: ['clients/slurm'] },
   ),
   impure('clients/ui', 1, { preact: '' }, { typesOnlyFrom: ['protocol'], valuesFrom: ['clients/columns'] }),

@@ -5,6 +5,8 @@ import type { Resources } from '../../resources/resources.js';
 import type { Transport, TransportLimits } from '../../platform/transport/transport.js';
 import type { CgroupsOptions } from '../../containers/cgroups/cgroups.js';
 import type { Containerizer } from '../../containers/containerizer.js';
+import type { FetcherLimits } from '../../containers/sandbox/fetcher.js';
+import type { TlsIdentity } from '../../platform/tls/tls.js';
 import type { MasterWatch } from '../../platform/ha/master-watch.js';
 import type { AgentConfig } from '../core/config.js';
 import type { AgentPlace } from './agent-info.js';
@@ -48,6 +50,9 @@ export interface AgentOptions extends AgentPlace {
   readonly transport: Transport;
   /** Transport for connections to the master, if different. */
   readonly transportToMaster?: Transport;
+  /** The certificates of the transports, for downloads from the master. */
+  readonly tls?: TlsIdentity | null;
+  readonly fetcherLimits?: Partial<FetcherLimits>;
   /** Authentication and authorization over HTTP and of executors; absent: everything is permitted. */
   readonly access?: AccessOptions;
   readonly limits?: Partial<TransportLimits>;

@@ -342,7 +342,8 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
   );
   // The checkpoint is open at this point.
   withholdOpenFiles();
-  const fetcher = createFetcher(options.workDir.fetchDirectory);
+  const store = { master: () => state.master, tls: options.tls ?? null };
+  const fetcher = createFetcher(options.workDir.fetchDirectory, options.fetcherLimits, store);
   const executors = executorsOf(options, core, { fetcher, isolation, auth, links, secrets, audit });
   const resize = createResizer({ state, isolation, executors });
   const watchEnds = startWatches(options, core, executors);

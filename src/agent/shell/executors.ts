@@ -343,6 +343,7 @@ export class Executors {
       options.launched?.(effect, (error as Error).message);
       options.isolation?.leave(containerId);
       options.secrets.removeFiles(containerId);
+      options.fetcher.ended(effect.directory);
       const { message } = error as Error;
       push({ type: 'ExecutorFailedToStart', at: now(), containerId, message, ...exitOfError(error) });
       return this.release(containerId);
@@ -364,6 +365,7 @@ export class Executors {
     isolation?.checkMemoryLimit(containerId);
     isolation?.leave(containerId);
     markEnd(container.directory);
+    this.options.fetcher.ended(container.directory);
     // All messages of a hosted executor precede its exit.
     if (!(container instanceof HostedExecutor)) await this.awaitLastMessages(containerId);
     push({ type: 'ExecutorExited', at: now(), containerId, status });

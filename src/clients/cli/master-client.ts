@@ -15,7 +15,7 @@ import { printableCell } from './table.js';
 const TIMEOUT_MS = 10_000;
 
 /**
- * Sends a request to the master and returns its JSON response; null if it is empty. With a body, JSON or a form, it
+ * Sends a request to the master and returns its JSON response; null if it is empty. With a body, JSON, a form or bytes, it
  * sends a POST request. Throws MeteError: UNAVAILABLE without a response, NOT_AUTHENTICATED or FORBIDDEN if access is
  * denied, INVALID_ARGUMENT, NOT_FOUND or NOT_AVAILABLE if the master rejects the request.
  *
@@ -23,6 +23,13 @@ const TIMEOUT_MS = 10_000;
  * arrive without long pauses.
  */
 export type MasterClient = (path: string, body?: unknown, read?: ReadChunks) => Promise<unknown>;
+
+/** The cause of a rejection that passes: the principal has reached its rate limit. */
+export class RateLimitError extends Error {
+  constructor(readonly waitMs: number) {
+    super('the rate limit is reached');
+  }
+}
 
 export type ReadChunks = (chunks: AsyncIterable<Uint8Array>) => unknown;
 
@@ -90,6 +97,7 @@ interface ErrorResponse {
   readonly status: number;
   readonly text: string;
   readonly facts: ErrorFacts;
+  readonly limit?: RateLimitError | undefined;
 }
 
 function accessDenied(
@@ -129,7 +137,7 @@ function accessDenied(
 }
 
 /** The error for a request that the master rejects, with the reason it gives. */
-function rejection(address: string, path: string, { status, text, facts }: ErrorResponse): MeteError {
+function rejection(address: string, path: string, { status, text, facts, limit }: ErrorResponse): MeteError {
   const code = status === 404 ? 'NOT_FOUND' : status === 409 ? 'NOT_AVAILABLE' : 'INVALID_ARGUMENT';
   const reason = printableCell(text.trim().slice(0, 500)) || `HTTP status ${status} for ${path}`;
   // A MeteError of the master has its own field and hint.
@@ -138,7 +146,14 @@ function rejection(address: string, path: string, { status, text, facts }: Error
     const parts = { field: printableCell(field), reason: printableCell(cause), hint: printableCell(hint) };
     return new MeteError(code, { ...parts, value, facts });
   }
-  return new MeteError(code, { field: 'master', value: address, reason, hint: REJECTION_HINTS[code], facts });
+  return new MeteError(code, {
+    field: 'master',
+    value: address,
+    reason,
+    hint: REJECTION_HINTS[code],
+    facts,
+    cause: limit,
+  });
 }
 
 const REJECTION_HINTS = {
@@ -201,7 +216,7 @@ async function request(address: string, path: string, options: RequestOptions, b
     if (hint === undefined) return unavailable(reason, error);
     return new MeteError('UNAVAILABLE', { field: flagName, value: address, reason, hint, cause: error });
   };
-  const isForm = body instanceof URLSearchParams;
+  const isRaw = body instanceof URLSearchParams || body instanceof Uint8Array;
   const deadline = deadlineAfter(timeoutMs, cancel);
   let response: HttpResponse;
   let text: string;
@@ -210,9 +225,9 @@ async function request(address: string, path: string, options: RequestOptions, b
       accept: 'application/json',
       ...(path.startsWith('/session/') ? { [UI_HEADER]: '1' } : {}),
       ...(credential === null ? {} : { authorization: basicAuthorization(credential) }),
-      ...(body === undefined || isForm ? {} : { 'content-type': 'application/json' }),
+      ...(body === undefined || isRaw ? {} : { 'content-type': 'application/json' }),
     };
-    const call = body === undefined ? {} : { method: 'POST', body: isForm ? body : JSON.stringify(body) };
+    const call = body === undefined ? {} : { method: 'POST', body: isRaw ? body : JSON.stringify(body) };
     deadline.start();
     const { signal } = deadline;
     const url = `${tls === null ? 'http' : 'https'}://${address}${path}`;
@@ -229,13 +244,15 @@ async function request(address: string, path: string, options: RequestOptions, b
     return request(new URL(leader, `http://${address}`).host, path, { ...options, isRedirected: true }, body);
   }
   if (response.ok) return text === '' ? null : JSON.parse(text);
-  const refused = { status: response.status, text, facts: factsOfResponse(response.headers, text) };
+  const limit =
+    response.status === 429 ? new RateLimitError(1000 * (Number(response.headers['retry-after']) || 1)) : undefined;
+  const refused = { status: response.status, text, facts: factsOfResponse(response.headers, text), limit };
   if (response.status === 401 || response.status === 403) {
     const { type = path } = (body ?? {}) as { readonly type?: string };
     throw accessDenied(address, type, refused, options);
   }
   if (response.status >= 400 && response.status < 500) throw rejection(address, path, refused);
-  throw unavailable(`HTTP status ${response.status} for ${path}: ${text.slice(0, 200)}`);
+  throw unavailable(`HTTP status ${response.status} for ${path}: ${text.slice(0, 500)}`);
 }
 
 /** The response to a request; null if the master does not know the object, or the path. */

@@ -26,20 +26,18 @@ export function createFetchCache(directory: string, maxBytes: number): FetchCach
   const entries = new Map<string, Entry>();
   const salt = String(process.hrtime.bigint());
 
+  let totalBytes = 0;
+
   const drop = (key: string, entry: Entry): void => {
+    totalBytes -= entry.bytes;
     if (entries.get(key) === entry) entries.delete(key);
     rmSync(entry.path, { force: true });
   };
 
-  const size = (): number => [...entries.values()].reduce((sum, { bytes }) => sum + bytes, 0);
-
   const trim = (): void => {
-    let bytes = size();
     for (const [key, entry] of entries) {
-      if (bytes <= maxBytes) return;
-      if (entry.users > 0) continue;
-      bytes -= entry.bytes;
-      drop(key, entry);
+      if (totalBytes <= maxBytes) return;
+      if (entry.users === 0) drop(key, entry);
     }
   };
 
@@ -56,7 +54,10 @@ export function createFetchCache(directory: string, maxBytes: number): FetchCach
     const entry: Entry = { path, loaded: load(path), bytes: 0, users: 0 };
     entries.set(key, entry);
     entry.loaded.then(
-      (bytes) => (entry.bytes = bytes),
+      (bytes) => {
+        entry.bytes = bytes;
+        totalBytes += bytes;
+      },
       () => drop(key, entry),
     );
     return entry;
@@ -85,7 +86,7 @@ export function createFetchCache(directory: string, maxBytes: number): FetchCach
   return {
     use,
     get bytes() {
-      return size();
+      return totalBytes;
     },
   };
 }

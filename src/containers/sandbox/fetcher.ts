@@ -12,9 +12,12 @@ import { rm, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize } from 'node:path';
 import { MeteError } from '../../base/errors.js';
 import { displayUri } from '../../base/url-passwords.js';
+import { parseStoreUri, type StoreUri } from '../../protocol/file-store.js';
 import type { CommandInfo } from '../../protocol/messages/common.js';
+import { ContentCopies } from './content-copies.js';
 import { download } from './download.js';
 import { createFetchCache } from './fetch-cache.js';
+import { openContent, type StoreSource } from './stored-content.js';
 import { runTool, type ToolOptions } from './tool.js';
 import type { User } from '../launch/users.js';
 
@@ -45,6 +48,8 @@ export interface FetcherLimits {
 export interface Fetcher {
   /** Fetches all files sequentially. Rejects with MeteError that names the URI and the cause. */
   fetch(options: FetchOptions): Promise<void>;
+  /** The container of a sandbox has ended, or has not started. */
+  ended(directory: string): void;
   /** Metrics under Mesos' names. */
   figures(): Record<string, number>;
 }
@@ -125,6 +130,12 @@ async function bring(
   if (isDownloaded) await runTool('cp', ['/dev/stdin', to], { ...tool, input: from });
   else await runTool('cp', [from, to], tool);
   await runTool('chmod', [uri.executable === true ? 'u+rwx,go+rx' : 'u+rw', to], tool);
+  await extractFile(uri, name, tool);
+}
+
+/** Extracts a file of the sandbox if its URI and its name say so. */
+async function extractFile(uri: FetchUri, name: string, tool: ToolOptions): Promise<void> {
+  const to = `./${name}`;
   const unpacker = unpackerOf(uri, name);
   if (unpacker === null) return;
   const [, program, args] = unpacker;
@@ -145,15 +156,31 @@ function checkLocal(uri: FetchUri, path: string, maxBytes: number): void {
   throw refused(uri, `${stat.size} bytes exceed the limit of ${maxBytes}`, 'fetch a smaller file');
 }
 
-/** Creates a fetcher with its own directory, which is emptied first. */
-export function createFetcher(directory: string, more: Partial<FetcherLimits> = {}): Fetcher {
+/** Files get the modes in the archive, but neither its times nor its owner. */
+const UNPACK_CONTENT = ['-x', '-p', '-m', '-o', '-f', '-'];
+
+/** Creates a fetcher with its own directory, which is emptied first. Without `source` it cannot read the store. */
+export function createFetcher(directory: string, more: Partial<FetcherLimits> = {}, source?: StoreSource): Fetcher {
   const limits = { ...DEFAULT_LIMITS, ...more };
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
   // Other users can traverse the directory but not list it.
   chmodSync(directory, 0o711);
   const cache = createFetchCache(directory, limits.maxCacheBytes);
+  const copies = new ContentCopies(limits.maxCacheBytes);
   const counts = { succeeded: 0, failed: 0 };
+
+  /** Returns the size of the content. */
+  const fetchContent = async (uri: FetchUri, { digest, grant }: StoreUri, tool: ToolOptions): Promise<number> => {
+    if (source === undefined) throw refused(uri, 'only an agent can read the store', 'use a command task');
+    if (grant === undefined) throw refused(uri, 'it has no ticket', 'start the master with --store');
+
+    const request = { source, cache, digest, grant, timeoutMs: limits.stallTimeoutMs, signal: tool.signal };
+    const { bytes, archive } = await openContent(request);
+    await runTool('tar', UNPACK_CONTENT, { ...tool, input: archive });
+    if (uri.extract === true) await extractFile(uri, nameOf(uri, { path: '' }), tool);
+    return bytes;
+  };
 
   const fetchOne = async (uri: FetchUri, tool: ToolOptions): Promise<void> => {
     const where = parseLocation(uri);
@@ -182,16 +209,20 @@ export function createFetcher(directory: string, more: Partial<FetcherLimits> = 
   const fetchAll: Fetcher['fetch'] = async ({ uris, directory: sandbox, user, signal }) => {
     const timeout = AbortSignal.timeout(limits.totalTimeoutMs);
     const tool = { directory: sandbox, user, signal: AbortSignal.any([signal, timeout]) };
+    let contentBytes = 0;
     for (const uri of uris) {
       try {
-        await fetchOne(uri, tool);
+        const stored = parseStoreUri(uri.value);
+        if (stored === null) await fetchOne(uri, tool);
+        else contentBytes += await fetchContent(uri, stored, tool);
       } catch (error) {
         if (signal.aborted) throw refused(uri, 'cancelled: the container is terminating', 'launch it again', error);
         if (timeout.aborted) throw refused(uri, `timed out after ${limits.totalTimeoutMs} ms`, 'fetch less', error);
-        if (!(error instanceof MeteError) || error.field === 'uri') throw error;
+        if (!(error instanceof MeteError) || ['uri', 'files'].includes(error.field)) throw error;
         throw refused(uri, `${error.field} ${String(error.value)}: ${error.reason}`, error.hint, error);
       }
     }
+    await copies.add(contentBytes, tool);
   };
 
   return {
@@ -204,6 +235,7 @@ export function createFetcher(directory: string, more: Partial<FetcherLimits> = 
         throw error;
       }
     },
+    ended: (sandbox) => void copies.end(sandbox),
     figures: () => ({
       'containerizer/fetcher/task_fetches_succeeded': counts.succeeded,
       'containerizer/fetcher/task_fetches_failed': counts.failed,

@@ -1,6 +1,7 @@
 /** Runs system programs (tar, unzip, cp …) as a given user with a timeout. */
 import { closeSync, openSync } from 'node:fs';
 import type { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { MeteError } from '../../base/errors.js';
 import { spawnChild } from '../launch/child.js';
 import { DEFAULT_PATH } from '../launch/command.js';
@@ -12,8 +13,8 @@ export interface ToolOptions {
   readonly user: User | null;
   /** Aborting it kills the program. */
   readonly signal: AbortSignal;
-  /** A file to open as standard input; the user may not have access to its path. */
-  readonly input?: string;
+  /** Standard input: a file, to whose path the user may not have access, or its bytes. */
+  readonly input?: string | AsyncIterable<Uint8Array>;
 }
 
 /** Maximum length of the error output in a message. */
@@ -35,15 +36,28 @@ function notStarted(program: string, cause: NodeJS.ErrnoException): MeteError {
 /** Exit code of a shell for a missing program. */
 const NO_PROGRAM = 127;
 
-/** Runs a program to its end. Rejects with MeteError NOT_AVAILABLE if it is missing, fails or is killed. */
+/**
+ * Runs a program to its end. Rejects with MeteError NOT_AVAILABLE if it is missing, fails or is killed, and
+ * with the MeteError of its input.
+ */
 export function runTool(program: string, args: readonly string[], options: ToolOptions): Promise<void> {
   const { directory, user, signal, input } = options;
   return new Promise((resolve, reject) => {
     const command = { shell: false, value: program, arguments: [program, ...args] } as const;
-    const stdin = input === undefined ? 'ignore' : openSync(input, 'r');
+    const stdin = input === undefined ? 'ignore' : typeof input === 'string' ? openSync(input, 'r') : 'pipe';
     const what = { command, directory, environment: { PATH: DEFAULT_PATH, LC_ALL: 'C' }, user };
     const child = spawnChild(what, { stdio: [stdin, 'ignore', 'pipe'], signal });
-    if (stdin !== 'ignore') closeSync(stdin);
+    if (typeof stdin === 'number') closeSync(stdin);
+
+    // A program may take input that ends early for complete. If it stops reading, its exit status tells why.
+    let inputError: MeteError | null = null;
+    const feeding =
+      typeof input === 'object' && child.stdin !== null
+        ? pipeline(input, child.stdin).catch((error: unknown) => {
+            if (error instanceof MeteError) inputError = error;
+          })
+        : Promise.resolve();
+
     let stderr = '';
     (child.stderr as Readable).on('data', (chunk: Buffer) => {
       if (stderr.length < MAX_STDERR_CHARACTERS) stderr += chunk.toString();
@@ -51,15 +65,19 @@ export function runTool(program: string, args: readonly string[], options: ToolO
     child.on('error', (error) => {
       reject(signal.aborted ? (signal.reason as Error) : notStarted(program, error));
     });
-    child.on('close', (code, by) => {
+    const conclude = (code: number | null, by: string | null): void => {
+      if (inputError !== null) return reject(inputError);
       if (code === 0) return resolve();
       if (code === NO_PROGRAM) return reject(missing(program));
       const end = code === null ? `was killed by ${by ?? 'a signal'}` : `failed with status ${code}`;
       const text = stderr.slice(0, MAX_STDERR_CHARACTERS).trim().split('\n').join('; ');
       const hint = /Permission denied|No such file/.test(text)
         ? 'check that the file exists on the agent, and that the user of the task may read it'
-        : 'check the type of the file';
+        : /No space left|quota exceeded/.test(text)
+          ? 'free disk space on the agent'
+          : 'check the type of the file';
       reject(failed(program, `it ${end}${text === '' ? '' : `: ${text}`}`, hint));
-    });
+    };
+    child.on('close', (code, by) => void feeding.then(() => conclude(code, by)));
   });
 }

@@ -15,7 +15,17 @@ import { CONTAINER_SETTINGS } from './container-settings.js';
 import { IMAGE_SETTINGS } from './image-settings.js';
 import { ISOLATION, NUMBERS } from './isolators.js';
 import { TASK_UIDS, TASK_USERS } from './task-users.js';
-import { duration, FLAG, integer, json, number, oneOf, PATH, TEXT } from '../../platform/settings/value-types.js';
+import {
+  bytes,
+  duration,
+  FLAG,
+  integer,
+  json,
+  number,
+  oneOf,
+  PATH,
+  TEXT,
+} from '../../platform/settings/value-types.js';
 import { optional, rejectValue, setting } from '../../platform/settings/setting.js';
 
 const SECOND = 1_000;
@@ -182,6 +192,12 @@ const RECOVERY = {
 };
 
 const DISK = {
+  fetcherCacheSizeBytes: setting(
+    bytes(),
+    2 * 2 ** 30,
+    'size of the cache for files of jobs, and for URIs with cache',
+    'fetcher_cache_size',
+  ),
   gcDelayMs: setting(
     TIME,
     7 * 24 * 60 * MINUTE,

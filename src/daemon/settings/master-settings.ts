@@ -28,6 +28,7 @@ import {
   TEXT,
 } from '../../platform/settings/value-types.js';
 import { REGISTRY_SETTINGS } from './registry-settings.js';
+import { STORE_SETTINGS } from './store-settings.js';
 import { RATE, SHARE } from './rate-types.js';
 import { optional, setting } from '../../platform/settings/setting.js';
 import { FRAMEWORK_SORTERS, MIN_HALF_LIFE_MS, MAX_HALF_LIFE_MS, ROLE_SORTERS } from '../../allocator/state.js';
@@ -235,8 +236,13 @@ const HISTORY = {
 export const MASTER_SETTINGS = {
   ...LISTEN_SETTINGS,
   port: portSetting(5050),
-  workDir: optional(PATH, 'directory for the registry and the history, which then survive a restart', 'work_dir'),
+  workDir: optional(
+    PATH,
+    'directory for the registry, the history and files of jobs, which then survive a restart',
+    'work_dir',
+  ),
   ...JOBS,
+  ...STORE_SETTINGS,
   ...ELECTION,
   ...REGISTRY_SETTINGS,
   ...MASTER_ACCESS,

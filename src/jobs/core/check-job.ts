@@ -5,6 +5,8 @@ import { utf8Length } from '../../base/utf8.js';
 import { durationFault, fault, NAME, rangeFault, shapeFault, taskFault } from '../../framework/task/core/check-task.js';
 import { type JobSpec, jobSpec } from '../../protocol/messages/job.js';
 import { nodeOf } from '../../protocol/schema/shape.js';
+import { parseResources } from '../../resources/parse-text.js';
+import { isPlain } from '../../resources/task-resources.js';
 import { batchFault } from './check-batch.js';
 import { isBound, isService, maxSurgeOf, volumeMbOf, volumeNameOf } from './policies.js';
 import { templateOf } from './task.js';
@@ -23,7 +25,7 @@ type Check = (spec: JobSpec) => ErrorDetail | null;
 const CHECKS: readonly Check[] = [
   (spec) => {
     const length = utf8Length(JSON.stringify(spec));
-    const hint = spec.script === undefined ? 'compress large files, or give their `url`' : 'shorten script or `env`';
+    const hint = spec.script === undefined ? 'give large files by their `path` or `url`' : 'shorten script or `env`';
     return length <= MAX_BYTES ? null : fault('job', length, `its size is more than ${MAX_BYTES} bytes`, hint);
   },
   ({ name }) =>
@@ -34,6 +36,8 @@ const CHECKS: readonly Check[] = [
   batchFault,
   countFault,
   checkPortNumbers,
+  checkNetworks,
+  checkSpecificResources,
   checkVolume,
   checkPlacement,
   checkGang,
@@ -148,6 +152,35 @@ function checkPortNumbers({ ports = [], hostPorts, containerPorts, image }: JobS
     }
   }
   return null;
+}
+
+function checkNetworks({ networks, image, containerPorts }: JobSpec): ErrorDetail | null {
+  if (networks === undefined) return null;
+  if (image === undefined)
+    return fault('networks', networks, 'only a container has its own network', 'give an `image`');
+  return containerPorts === undefined
+    ? null
+    : fault('networks', networks, 'the job has `containerPorts`, too', 'remove one of them');
+}
+
+function checkSpecificResources(spec: JobSpec): ErrorDetail | null {
+  const { specificResources: text, resources = {} } = spec;
+  if (text === undefined) return null;
+
+  const refuse = (reason: string, hint: string): ErrorDetail => fault('specificResources', text, reason, hint);
+  const other = (['module', 'exclusive', 'gang'] as const).find((name) => spec[name] !== undefined);
+  if (other !== undefined) return refuse(`the job has \`${other}\`, too`, 'remove one of them');
+
+  try {
+    const { lots } = parseResources(text);
+    if (!lots.every(isPlain)) return refuse('it has a disk with a source', 'give a `volume`');
+
+    const twice = lots.find(({ descriptor: { name, type } }) => type !== 'SCALAR' && Object.hasOwn(resources, name));
+    return twice === undefined ? null : refuse(`\`resources\` has ${twice.descriptor.name}, too`, 'remove one of them');
+  } catch (error) {
+    if (!(error instanceof MeteError)) throw error;
+    return refuse(error.reason, error.hint);
+  }
 }
 
 function checkVolume({ volume, role = '*', image, files = [] }: JobSpec): ErrorDetail | null {

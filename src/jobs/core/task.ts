@@ -1,11 +1,12 @@
 /** The template of a job, and the task of one of its instances. */
 import { utf8Length } from '../../base/utf8.js';
 import { commandTaskOf } from '../../framework/task/core/task-info.js';
-import { cached, roleOf, type Share, type TaskTemplate } from '../../framework/task/core/template.js';
+import { cached, needsOf, roleOf, type Share, type TaskTemplate } from '../../framework/task/core/template.js';
 import { MOVES_LABEL } from '../../protocol/messages/drain-label.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { PORTS_LABEL } from '../../protocol/messages/ports-label.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
+import { parseResources } from '../../resources/parse-text.js';
 import { batchFieldsOf, holderOf, warningLabels } from './batch-template.js';
 import { restartsOf } from './ended-task.js';
 import { isBound, isService, numberOffsetOf, portsOf, volumeNameOf } from './policies.js';
@@ -14,6 +15,17 @@ import { type Instance, lastRunOf, wantedCount } from './state.js';
 /** The driver of a module leaves the work to its tasks. */
 const DRIVER_RESOURCES = { cpus: 0.1 } as const;
 
+/** What the fields for networks and specific resources add to the template of a command. */
+function specificFieldsOf(spec: JobSpec): Partial<TaskTemplate> {
+  const { networks, imageHealthCheck, specificResources } = spec;
+  const specific = specificResources === undefined ? null : parseResources(specificResources);
+  return {
+    ...(networks === undefined ? {} : { networkInfos: networks }),
+    ...(imageHealthCheck === false ? { ignoresImageHealthCheck: true } : {}),
+    ...(specific === null ? {} : { exactResources: needsOf(spec).plus(specific) }),
+  };
+}
+
 export const templateOf = cached((spec: JobSpec): TaskTemplate => {
   const { module, args = [], resources, labels } = spec;
   const own = {
@@ -21,7 +33,7 @@ export const templateOf = cached((spec: JobSpec): TaskTemplate => {
     ...(portsOf(spec).length > 0 ? { [PORTS_LABEL.key]: PORTS_LABEL.value } : {}),
   };
   const labelled = { ...spec, ports: portsOf(spec), labels: { ...own, ...warningLabels(spec), ...labels } };
-  if (module === undefined) return { ...labelled, ...batchFieldsOf(spec) };
+  if (module === undefined) return { ...labelled, ...batchFieldsOf(spec), ...specificFieldsOf(spec) };
   const meteArguments = ['driver', module, ...args];
   return { ...labelled, meteArguments, resources: { ...DRIVER_RESOURCES, ...resources } };
 });

@@ -80,7 +80,7 @@ function ownJob(item: unknown, { embed }: Origin): unknown {
     try {
       return local === null ? [file] : embed(local);
     } catch (error) {
-      const hint = 'give a small file or directory, relative to the job file; large files need a `url`';
+      const hint = 'give a file or directory, relative to the job file; .meteignore leaves files out';
       throw invalid(`files[${i}]`, local?.path, printableCell((error as Error).message), hint);
     }
   });

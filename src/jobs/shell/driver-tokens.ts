@@ -31,13 +31,15 @@ export class DriverTokens {
   constructor(
     private readonly trust: Trust,
     private readonly jobs: () => Pick<JobControllers, 'findByTask'> | null,
+    /** Adds the other credentials that a task of a job needs. */
+    private readonly complete: (task: TaskInfo) => TaskInfo = (task) => task,
   ) {}
 
   /** A call of a job controller, with a token in each task that is the driver of a principal's module. */
   addTo(call: SchedulerCall): SchedulerCall {
     if (call.type !== 'ACCEPT' || call.operations === undefined) return call;
     const operations = call.operations.map((operation) => {
-      const taskInfos = operation.launch?.taskInfos.map((task) => this.withToken(task));
+      const taskInfos = operation.launch?.taskInfos.map((task) => this.complete(this.withToken(task)));
       return taskInfos === undefined ? operation : { ...operation, launch: { ...operation.launch, taskInfos } };
     });
     return { ...call, operations };

@@ -57,6 +57,10 @@ export class JobPolicy {
     return this.state.authorizer !== null || this.hasCertificates;
   }
 
+  get requiresCertificates(): boolean {
+    return this.trust.tls?.verify === 'mutual';
+  }
+
   get hasCertificates(): boolean {
     return usesCertificates(this.trust.tls ?? null);
   }

@@ -10,7 +10,7 @@ import { oneOf } from '../../platform/settings/value-types.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { SIGNAL_TARGETS, SIGNALS, type TaskSignal } from '../../protocol/messages/task-signals.js';
 import { checkJob } from '../core/check-job.js';
-import { isSubmission, type JobCall, namesOf, specsOf, UNNAMED } from '../core/events.js';
+import { isDryRun, isSubmission, type JobCall, namesOf, specsOf, UNNAMED } from '../core/events.js';
 import { summarizeJob, viewJob, viewService, withoutSecrets } from '../core/view.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../platform/http/access.js';
 import { readJson } from '../../platform/http/body.js';
@@ -30,6 +30,9 @@ import { QueueView } from './queue-view.js';
 import { listRecords } from './record-route.js';
 import { createServiceStreams } from './service-streams.js';
 import { JobSession } from './session.js';
+import type { FileStore } from './store/file-store.js';
+import { confirmFiles } from './store/job-files.js';
+import { storeRoutes } from './store/routes.js';
 
 const MAX_BODY_BYTES = 2 ** 20;
 const MAX_FILE_BYTES = 2 ** 24;
@@ -43,6 +46,8 @@ export interface JobRouteOptions {
   readonly leadershipStatus: () => LeadershipStatus;
   /** Null: the master runs no jobs (`--no-jobs`). */
   readonly jobs: JobControllers | null;
+  /** Absent or null: the master has no file store. */
+  readonly store?: FileStore | null;
 }
 
 const NO_JOBS = 'This master was started with --no-jobs';
@@ -209,11 +214,13 @@ const READS: Readonly<Record<string, Handler>> = {
   },
 };
 
-function changing({ audit }: Access, readCall: ReadCall): Handler {
+function changing({ access: { audit }, store = null }: JobRouteOptions, readCall: ReadCall): Handler {
   return async (given, session, name, queue) => {
     const read = await readCall(given, name);
     const call = isSubmission(read) ? withNames(read, session) : { ...read, name: session.nameOf(name) };
     const specs = isSubmission(call) ? specsOf(call) : [];
+    if (!isDryRun(call)) await confirmFiles(store, session, specs);
+
     const warnings = new Map(specs.map((spec) => [spec.name, queue.warningFor(spec)]));
     const { type, ...request } = call;
     const isHidden = !isSubmission(call) && session.isHidden(call.name);
@@ -290,11 +297,18 @@ function drainRoute({ access, leadershipStatus, state, jobs }: JobRouteOptions):
   };
 }
 
+/** A master without jobs has no store. */
+function routesOfStore({ jobs, store = null, ...options }: JobRouteOptions): Route[] {
+  if (jobs === null) return [];
+  return storeRoutes({ ...options, store, requiresCertificates: jobs.policy.requiresCertificates });
+}
+
 export function jobRoutes(options: JobRouteOptions): Route[] {
   const reads = Object.entries({ ...READS, ...serviceReads(options) });
   return [
     ...reads.map(([path, handle]) => routeOf(options, 'GET', path, handle)),
-    ...Object.entries(CHANGES).map(([path, read]) => routeOf(options, 'POST', path, changing(options.access, read))),
+    ...Object.entries(CHANGES).map(([path, read]) => routeOf(options, 'POST', path, changing(options, read))),
     drainRoute(options),
+    ...routesOfStore(options),
   ];
 }

@@ -13,7 +13,7 @@ import { clientOptions, type TlsIdentity } from './tls.js';
 export interface FetchOptions {
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: string | URLSearchParams;
+  readonly body?: string | URLSearchParams | Uint8Array;
   readonly signal?: AbortSignal;
   /** What the certificate of the server must be for. Default: anything. */
   readonly server?: Purpose;
@@ -65,10 +65,11 @@ export async function sendRequest(
 ): Promise<HttpResponse> {
   const { method = 'GET', body, signal, server = null, pool = false } = options;
   const isForm = body instanceof URLSearchParams;
+  const content = isForm ? String(body) : body;
   const headers = {
     'accept-encoding': 'gzip',
     ...(isForm ? { 'content-type': 'application/x-www-form-urlencoded;charset=UTF-8' } : {}),
-    ...(body === undefined ? {} : { 'content-length': String(Buffer.byteLength(String(body))) }),
+    ...(content === undefined ? {} : { 'content-length': String(Buffer.byteLength(content)) }),
     [PROGRAM_HEADER]: '1',
     ...options.headers,
   };
@@ -80,6 +81,6 @@ export async function sendRequest(
       const explained = tls === null ? null : explainTls(error, 'server');
       reject(explained === null ? error : new Error(`${explained.reason}; ${explained.hint}`, { cause: error }));
     });
-    call.end(body === undefined ? undefined : String(body));
+    call.end(content);
   });
 }

@@ -191,7 +191,7 @@ export const commandInfo = object(
       list(
         object(
           {
-            value: text('Path, http URL or `data:` URL of the file.'),
+            value: text('Path, http URL, `data:` URL or `mete-store:` URL of the file.'),
             executable: optional(flag('Make it executable.')),
             extract: optional(flag('Unpack archives.', { default: true })),
             cache: optional(flag('Keep a copy on the agent.')),

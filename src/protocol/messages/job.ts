@@ -4,7 +4,7 @@
  * in task-spec.ts.
  */
 import type { Type } from 'typebox';
-import { flag, integer, map, object, oneOf, optional, since, text } from '../schema/schema.js';
+import { flag, integer, list, map, object, oneOf, optional, since, text } from '../schema/schema.js';
 import { SIGNAL_TARGETS, SIGNALS } from './task-signals.js';
 import { TASK_FIELDS } from './task-spec.js';
 
@@ -50,6 +50,26 @@ const warning = object(
     ),
   },
   'A signal before the end, so that the command can save its state.',
+);
+
+const network = object(
+  {
+    name: text('Name of the network.'),
+    portMappings: optional(
+      list(
+        object(
+          {
+            hostPort: integer('Port of the agent; one of `specificResources`.'),
+            containerPort: integer('Port in the container.'),
+            protocol: optional(oneOf(['tcp', 'udp'], 'Default: `tcp`.')),
+          },
+          'A published port.',
+        ),
+        'Published ports.',
+      ),
+    ),
+  },
+  'A network.',
 );
 
 /** Fields for commands that work on shared files (docs/run/batch-jobs.md). */
@@ -121,6 +141,12 @@ export const jobSpec = object(
     containerPorts: since(
       4,
       optional(map(integer('Port.'), 'With an `image`: the ports in a network of its own that `ports` lead to.')),
+    ),
+    networks: since(5, optional(list(network, 'With an `image`: its [networks](../run/networks.md).'))),
+    imageHealthCheck: since(5, optional(flag('Whether HEALTHCHECK of the `image` applies; default: true.'))),
+    specificResources: since(
+      5,
+      optional(text('Besides `resources`: reserved amounts and ranges, as `cpus(ads):1;ports:[31000-31001]`.')),
     ),
     volume: since(4, optional(volume)),
     maxPerAgent: optional(integer('At most so many instances run on one agent; default: no limit.')),

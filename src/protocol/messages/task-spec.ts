@@ -27,11 +27,12 @@ const file = object(
     name: text('Relative path in the sandbox.'),
     text: optional(text('The content, as text.')),
     base64: optional(text('The content, in base64.')),
-    url: optional(text('Where the agent fetches it: an HTTP or HTTPS URL, or an absolute path on the agent.')),
+    url: optional(text('Where it comes from: an HTTP or HTTPS URL, or an absolute path on the agent.')),
+    digest: since(5, optional(text('Its content in the [store](../run/files.md), which `mete` uploads and sets.'))),
     executable: optional(flag('Make it executable.')),
     extract: optional(flag('Unpack it, if its name is that of an archive, such as `.tar.gz`, `.zip` or `.gz`.')),
   },
-  'A file, with one of `text`, `base64` and `url`.',
+  'A file, with one of `text`, `base64`, `url` and `digest`. With `digest`, a `url` only records its origin.',
 );
 
 export const TASK_FIELDS = {

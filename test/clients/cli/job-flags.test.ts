@@ -75,6 +75,16 @@ test('flags are the fields of the job', async () => {
   assert.deepEqual(await jobOf('execute', ...flags.split(' '), '--command', 'a'), { ...expected, command: 'a' });
 });
 
+test('networks, published ports and reserved resources are fields of the job', async () => {
+  const flags = '--image web --publish 31080:80/udp --no-healthcheck --resources cpus(ads):2;mem:64'.split(' ');
+  const { resources, specificResources, networks, imageHealthCheck } = await jobOf('execute', ...flags);
+
+  assert.deepEqual([resources, imageHealthCheck], [{ cpus: 0, mem: 64 }, false]);
+  assert.equal(specificResources, 'cpus(ads):2; ports:[31080-31080]');
+  const portMappings = [{ hostPort: 31080, containerPort: 80, protocol: 'udp' }];
+  assert.deepEqual(networks, [{ name: 'bridge', portMappings }]);
+});
+
 test('errors name the flag', async () => {
   assert.match(await errorOf('--count', 'many'), /--count "many": it is not a number/);
   assert.match(await errorOf('--kill-timeout', 'soon'), /--kill-timeout "soon": it is not a duration/);

@@ -7,7 +7,7 @@ import { after, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { Compile } from 'typebox/compile';
 import { parseAllDocuments, stringify } from 'yaml';
-import { embedLocal } from '../../../src/clients/cli/jobs/sent-files.js';
+import { readLocal, withOwnFiles } from '../../../src/clients/cli/jobs/files/applied-files.js';
 import { readJobFile } from '../../../src/jobs/files/job-file.js';
 import { parseJobText } from '../../../src/jobs/files/job-syntax.js';
 import { type JobSpec, jobSpec } from '../../../src/protocol/messages/job.js';
@@ -21,7 +21,7 @@ after(() => rmSync(directory, { recursive: true }));
 
 async function read(text: string, name = 'a.yaml'): Promise<readonly JobSpec[]> {
   writeFileSync(join(directory, name), text);
-  return (await readJobFile(join(directory, name), embedLocal)).jobs;
+  return Promise.all((await readJobFile(join(directory, name), readLocal)).jobs.map(withOwnFiles));
 }
 
 test('numbers and booleans stay as written where a text is expected', async () => {

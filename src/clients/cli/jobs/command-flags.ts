@@ -44,6 +44,8 @@ const OTHERWISE: readonly string[] = [
   'resources',
   'stdin',
   'after',
+  'specificResources',
+  'imageHealthCheck',
 ];
 /** Fields of a task whose flags make it a job of the master, as all other fields of a job do. */
 const ASKING_FOR_JOB: readonly string[] = ['health', 'secrets', 'killTimeout', 'minRuntime'];

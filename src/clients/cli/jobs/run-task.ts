@@ -4,19 +4,22 @@ import { DEFAULT_MASTER } from '../../../base/mesos-defaults.js';
 import { credentialOfClient } from '../../../platform/settings/credentials.js';
 import type { ExecuteConfiguration } from '../../../daemon/settings/execute-settings.js';
 import { tlsOfClient } from '../../../daemon/settings/tls-settings.js';
+import { parseMasters } from '../../../framework/driver/shell/master-source.js';
 import type { TaskTemplate } from '../../../framework/task/core/template.js';
 import { executeCommand, type ExecuteOptions } from '../../../framework/task/shell/execute.js';
 import { exitCodeOf, hasOwnExit, interruptionOf } from '../../../framework/task/shell/exit-code.js';
-import type { FileServer } from '../../../framework/task/shell/file-server.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
 import { clientLog } from '../client-log.js';
 import { onClosedOutput } from '../closed-output.js';
 import { type CommandContext, ExitCode } from '../context.js';
-import { DEFAULT_CONNECT_MS, withReachableMaster } from '../reach-master.js';
+import { DEFAULT_CONNECT_MS, reachMaster, withReachableMaster } from '../reach-master.js';
 import { withShortIds } from '../short-ids.js';
-import type { PackedFile, ServerSettings } from './detached/package.js';
-import type { ClientSettings } from './managed/submit.js';
-import { inputFile } from './sent-files.js';
+import type { AgentAccess } from '../tasks/agent-files.js';
+import type { ServerSettings } from './detached/package.js';
+import { type AttachedFiles, attachFiles } from './files/attached-files.js';
+import { inputFile } from './files/command-input.js';
+import type { LocalFiles } from './files/local-files.js';
+import { type ClientSettings, jobClientOf } from './managed/submit.js';
 import { explainsWaiting } from './waiting.js';
 
 const LINE_END = 10;
@@ -35,7 +38,7 @@ export interface Task
   readonly template: TaskTemplate;
   /** The flag that has set the shortest time limit. */
   readonly limitFlag: string;
-  readonly files?: readonly PackedFile[];
+  readonly files?: LocalFiles;
   /** `--stdin` */
   readonly stdin?: string | undefined;
 }
@@ -43,6 +46,23 @@ export interface Task
 function inputOf({ stdin = '-' }: Task, { driver, openInput }: CommandContext): ExecuteOptions['input'] {
   if (stdin !== '-') return createReadStream(inputFile(stdin).path);
   return driver === undefined ? openInput?.() : null;
+}
+
+/** Null if the command has no files. */
+async function filesOf(
+  task: Task,
+  access: AgentAccess,
+  { driver, err }: CommandContext,
+): Promise<AttachedFiles | null> {
+  const { files, master = parseMasters([DEFAULT_MASTER]) } = task;
+  if (files === undefined || files.entries.length === 0) return null;
+
+  await reachMaster(master, task.connectTimeoutMs);
+  return attachFiles(files, {
+    store: driver === undefined ? jobClientOf(master, access, err).store : null,
+    serve: async () => (await import('./detached/package.js')).serveFiles(task, access.tls ?? null),
+    warn: (text) => err(`mete: ${text}`),
+  });
 }
 
 function explainFailure(last: TaskStatus, { name, limitFlag, quiet }: Task, { err }: CommandContext): void {
@@ -64,23 +84,24 @@ export async function runTask(config: Task, context: CommandContext): Promise<nu
   const cancel = new AbortController();
   let atLineStart = true;
   let isComplete = true;
-  let server: FileServer | null = null;
+  let files: AttachedFiles | null = null;
   const onSignal = (): void => cancel.abort();
-  process.on('SIGINT', onSignal).on('SIGTERM', onSignal);
   const removeListener = onClosedOutput(onSignal);
   try {
     const { driver } = context;
     const warn = (text: string): void => context.err(`mete: ${text}`);
     const credential = driver?.credential ?? credentialOfClient(config, warn);
     const tls = tlsOfClient(config, context.environment, warn, driver?.certificate);
-    const { files = [] } = config;
-    if (files.length > 0) server = await (await import('./detached/package.js')).serveFiles(config, tls);
+    files = await filesOf(config, { credential, tls }, context);
+
+    // Until here, a signal has nothing to cancel.
+    process.on('SIGINT', onSignal).on('SIGTERM', onSignal);
     const options: ExecuteOptions = {
       masters,
       ...(tls === null ? {} : { tls }),
       sessionTimeoutMs: config.zkSessionTimeoutMs,
       name: config.name,
-      task: { ...config.template, uris: server?.share(files).uris ?? [] },
+      task: { ...config.template, ...files?.fields },
       principal: config.principal,
       connectTimeoutMs: config.connectTimeoutMs ?? DEFAULT_CONNECT_MS,
       transport: config.transport,
@@ -125,7 +146,7 @@ export async function runTask(config: Task, context: CommandContext): Promise<nu
   } catch (error) {
     throw log.explain(error);
   } finally {
-    await server?.close();
+    await files?.release();
     log.close();
     removeListener();
     process.off('SIGINT', onSignal).off('SIGTERM', onSignal);

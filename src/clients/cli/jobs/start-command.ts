@@ -8,18 +8,31 @@ import { msOf, needsOf, type TaskTemplate } from '../../../framework/task/core/t
 import { withTemporaryDirectory } from '../../../platform/system/temporary-directory.js';
 import { TASK_FIELDS } from '../../../protocol/messages/task-spec.js';
 import type { Lot } from '../../../resources/lot.js';
+import { printLots } from '../../../resources/print-text.js';
 import { quantitiesToRecord } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
-import { amountsFor, isPlain } from '../../../resources/task-resources.js';
+import { amountsFor } from '../../../resources/task-resources.js';
 import type { CommandContext } from '../context.js';
 import { generatedName } from '../lookup/job-tasks.js';
 import { callerEnvironment } from './caller-environment.js';
 import { type SplitFlags, taskArguments } from './command-flags.js';
 import type { DetachedJob } from './detached/detach.js';
 import type { PackedFile } from './detached/package.js';
-import { connectJobs, type Refusal, specOf, startDetached, submitJob, tooLarge, userOfJob } from './managed/submit.js';
+import { saveInput } from './files/command-input.js';
+import { type LocalFiles, localFiles, MAX_EMBEDDED_BYTES, tooLarge, withFiles } from './files/local-files.js';
+import { INPUT_FILE } from './files/local-tree.js';
+import { scriptOf } from './files/script-of.js';
+import {
+  checkFields,
+  connectJobs,
+  hasOlderPeers,
+  type JobClient,
+  specOf,
+  startDetached,
+  submitJob,
+  userOfJob,
+} from './managed/submit.js';
 import { runTask, type Task } from './run-task.js';
-import { gatherFiles, INPUT_FILE, MAX_EMBEDDED_BYTES, saveInput, scriptOf } from './sent-files.js';
 
 export interface CommandRequest {
   readonly flags: Omit<SplitFlags, 'others'>;
@@ -27,16 +40,19 @@ export interface CommandRequest {
   readonly task: Task;
   /** `--name`, if it is given. */
   readonly name: string | undefined;
-  /** With `--detach`: the driver that runs it unless the master does. */
+  /** With `--detach`: the driver that runs it on a cluster with older peers. */
   readonly driver: Omit<DetachedJob, 'inputs' | 'files' | 'refusal'> | null;
 }
 
+type TaskWithFiles = Task & { readonly files: LocalFiles };
+
 /** Adds what the flags of commands say. */
-function withFlags({ task, flags }: CommandRequest): Task {
+function withFlags({ task, flags }: CommandRequest): TaskWithFiles {
   const { command, args = [], image, timeout } = task.template;
   const words = command?.trim().split(/\s+/) ?? args;
   const runsInSandbox = image === undefined && flags.task.chdir === undefined && flags.fields['script'] !== true;
-  const files = gatherFiles([...flags.files, ...(runsInSandbox ? scriptOf(words) : [])]);
+  const paths = [...flags.files, ...(runsInSandbox ? scriptOf(words) : [])];
+  const files = localFiles(paths.map((path) => ({ field: '--file', path, base: '.' })));
   const { resources = {}, ...fields } = flags.task;
   const exactResources = needsOf(task.template).plus(Resources.fromScalars(resources));
   const template = { ...task.template, ...fields, exactResources };
@@ -50,28 +66,19 @@ function withFlags({ task, flags }: CommandRequest): Task {
   return { ...task, template, limitFlag, files, stdin: flags.stdin };
 }
 
-/** The flag that jobs of the master have no field for; null if there is none. */
-function flagBeyondJobs(template: TaskTemplate): string | null {
-  const { networkInfos = [], ignoresImageHealthCheck = false } = template;
-  if (networkInfos.length > 0) return '--networks or --publish';
-  if (ignoresImageHealthCheck) return '--no-healthcheck';
-  const isAmount = ({ descriptor }: Lot): boolean => descriptor.type === 'SCALAR' && descriptor.reservedRole === null;
-  return needsOf(template).lots.every((lot) => isPlain(lot) && isAmount(lot)) ? null : '--resources';
+function isAmount({ descriptor }: Lot): boolean {
+  return descriptor.type === 'SCALAR' && descriptor.reservedRole === null;
 }
 
-function refusalOf(task: Task): Refusal | null {
-  const beyond = flagBeyondJobs(task.template);
-  if (beyond !== null) return { refusal: `jobs of the master cannot have its ${beyond}` };
-  // Only a framework can name a principal without proving it.
-  const isNamedOnly = task.principal !== undefined && (task.secretFile ?? task.credential) === undefined;
-  return isNamedOnly ? { refusal: '--principal has no secret' } : null;
-}
-
-function fieldsOf(template: TaskTemplate, hasInput: boolean): Record<string, unknown> {
+function fieldsOf(template: TaskTemplate): Record<string, unknown> {
+  const { networkInfos, ignoresImageHealthCheck } = template;
+  const needs = needsOf(template);
   return {
     ...Object.fromEntries(Object.entries(template).filter(([name]) => name in TASK_FIELDS)),
-    resources: { cpus: 0, mem: 0, ...quantitiesToRecord(amountsFor(needsOf(template))) },
-    stdin: hasInput ? INPUT_FILE : undefined,
+    resources: { cpus: 0, mem: 0, ...quantitiesToRecord(amountsFor(needs, isAmount)) },
+    specificResources: needs.lots.every(isAmount) ? undefined : printLots(needs.lots.filter((lot) => !isAmount(lot))),
+    networks: networkInfos,
+    imageHealthCheck: ignoresImageHealthCheck === true ? false : undefined,
   };
 }
 
@@ -97,42 +104,57 @@ function argumentsOf({ flags }: CommandRequest, files: readonly PackedFile[]): s
   return [...taskArguments(flags.task), ...sent];
 }
 
+/** Larger input is rejected anyway. The driver of a cluster with older peers takes any size. */
+async function maxInputBytes(client: JobClient, mayUseDriver: boolean): Promise<number> {
+  if (mayUseDriver && (await hasOlderPeers(client))) return Infinity;
+  return Math.max(MAX_EMBEDDED_BYTES, await client.store.quotaBytes());
+}
+
 /** `directory`: for a copy of standard input. */
 async function submit(
   request: CommandRequest,
-  task: Task,
+  task: TaskWithFiles,
   directory: () => string,
   context: CommandContext,
 ): Promise<number> {
-  const {
-    flags: { fields },
-    name,
-    driver,
-  } = request;
-  const isAsked = Object.keys(fields).length > 0;
-  const beyond = flagBeyondJobs(task.template);
-  if (isAsked && beyond !== null) {
-    const hint = beyond === '--resources' ? 'give plain amounts, and --port NAME for ports' : 'remove it';
-    throw invalid(beyond, undefined, 'it does not apply to jobs of the master', hint);
-  }
-  const waits = isAsked && fields['restart'] !== 'always' && fields['schedule'] === undefined;
-  const maxBytes = isAsked ? MAX_EMBEDDED_BYTES : Infinity;
+  const { flags, name, driver } = request;
+  const isAsked = Object.keys(flags.fields).length > 0;
+  const own = {
+    name: generatedName(name ?? task.name),
+    ...fieldsOf(task.template),
+    user: userOfJob(task.template.user),
+  };
+  const asked = await withCallerFields(flags.fields, task.template, context);
+  const given = isAsked ? { ...own, name: name ?? own.name, ...asked } : own;
+  if (isAsked) checkFields(given);
+
+  const client = await connectJobs(task, context);
+  const waits = isAsked && flags.fields['restart'] !== 'always' && flags.fields['schedule'] === undefined;
+  const maxBytes = (): Promise<number> => maxInputBytes(client, !isAsked);
   const input = await saveInput({ given: task.stdin, waits, maxBytes, directory }, context);
   if (input !== null && !isAsked && task.stdin === undefined) {
     context.err('mete: standard input is sent to the command; < /dev/null sends none');
   }
-  const files = [...(task.files ?? []), ...(input === null ? [] : [input])];
-  const user = userOfJob(task.template.user);
-  const own = { name: generatedName(name ?? task.name), ...fieldsOf(task.template, input !== null), user };
+
+  const local = withFiles(task.files, input === null ? [] : [input]);
+  const describe = () => specOf({ ...given, stdin: input?.name }, local, client.store);
   if (isAsked || driver === null) {
-    const asked = await withCallerFields(fields, task.template, context);
-    const spec = specOf({ ...own, name: name ?? own.name, ...asked }, files);
-    if (spec === null) throw tooLarge(files);
-    return submitJob(spec, await connectJobs(task, context), driver !== null, context, request.flags.arrayOutput);
+    return submitJob(await describe(), client, driver !== null, context, { arrayOutput: flags.arrayOutput });
   }
-  const named = { ...own, givenName: name };
-  const started = refusalOf(task) ?? (await startDetached(named, files, await connectJobs(task, context), context));
+
+  // Only a framework can name a principal without proving it.
+  const isNamedOnly = task.principal !== undefined && (task.secretFile ?? task.credential) === undefined;
+  const needsDriver = isNamedOnly && (await hasOlderPeers(client));
+  if (isNamedOnly && !needsDriver) context.err('mete: --principal has no secret, so it does not apply to the job');
+
+  const started = needsDriver
+    ? { refusal: '--principal has no secret' }
+    : await startDetached({ givenName: name, describe }, client, context);
   if (typeof started === 'number') return started;
+
+  const files = local.singleFiles();
+  if (files === null) throw tooLarge(local, (await client.store.obstacle())!);
+
   const { detach } = await import('./detached/detach.js');
   const args = [...argumentsOf(request, files), ...driver.args];
   return detach({ ...driver, ...started, args, inputs: null, files }, context);

@@ -28,14 +28,16 @@ export function backupOf(registry: Registry, leader: MasterInfo | null, version:
   return { mete: 'registry', form: snapshotForm(snapshot), version, leader, registry: snapshot };
 }
 
-/** Writes the file atomically. Throws MeteError ALREADY_EXISTS, and file system errors. */
-export function writeBackup(path: string, backup: RegistryBackup, overwrites: boolean): void {
-  if (existsSync(path) && !overwrites) {
-    const reason = 'the file exists';
-    const hint = 'choose another name, or add --force';
-    const detail = { field: 'file', value: path, reason, hint };
-    throw new MeteError('ALREADY_EXISTS', detail);
-  }
+/** Throws MeteError ALREADY_EXISTS if the file exists. */
+export function refuseExisting(path: string): void {
+  if (!existsSync(path)) return;
+
+  const hint = 'choose another name, or add --force';
+  throw new MeteError('ALREADY_EXISTS', { field: 'file', value: path, reason: 'the file exists', hint });
+}
+
+/** Writes the file atomically. Throws file system errors. */
+export function writeBackup(path: string, backup: RegistryBackup): void {
   replaceFile(path, `${JSON.stringify(backup, null, 1)}\n`, { survives: 'power-failure', mode: 0o600 });
 }
 

@@ -16,7 +16,12 @@ import { TLS_SETTINGS, tlsOfClient } from '../../../daemon/settings/tls-settings
 import { openRegistryAt } from '../../../platform/ha/open-registry.js';
 import { readRegistry, RegistryForm, type StoredRegistry } from '../../../protocol/stored/registry-form.js';
 import { lmdbPlaces, openLmdbBackend, readLmdbRegistry } from '../../../platform/storage/lmdb-backend.js';
-import { backupOf, readBackup, writeBackup } from './backup.js';
+import { printRoundBytes } from '../../../base/size.js';
+import { referencesOf } from '../../../jobs/shell/store/references.js';
+import type { ObjectBackend } from '../../../platform/storage/objects/object-backend.js';
+import { defaultStoreIn, openObjects } from '../../../platform/storage/objects/open-objects.js';
+import { backupOf, readBackup, refuseExisting, writeBackup } from './backup.js';
+import { requireIntact, storeOfBackup, visitFiles } from './stored-files.js';
 import { type ShowFlags, withTlsFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { withOutput } from '../output-format.js';
@@ -25,14 +30,22 @@ import { formatTable, printTable, type TerminalSize } from '../table.js';
 interface Flags extends Pick<ShowFlags, 'json' | 'tlsCa' | 'tlsCert' | 'tlsKey' | 'tlsVerify'> {
   readonly workDir?: string;
   readonly zk?: string;
+  readonly store?: string;
   readonly force?: boolean;
 }
 
 const TIMEOUT_MS = 10_000;
 
+const STORE_FLAG = [
+  '--store <path|s3://…>',
+  'file store of the masters ($METE_STORE; default: in --work-dir)',
+] as const;
+
 /** The storage of a registry. */
 interface RegistryLocation {
   readonly name: string;
+  /** The file store of masters that name none. */
+  readonly defaultStore?: string;
   /** Reads it without a lock. */
   read(): Promise<RegistryImage | null>;
   /** Opens it for writing, with a lock. */
@@ -57,6 +70,7 @@ function directoryLocation(workDir: string): RegistryLocation {
   const places = lmdbPlaces(workDir);
   return {
     name: places.directory,
+    defaultStore: defaultStoreIn(workDir),
     read: () => Promise.resolve().then(() => readLmdbRegistry(places)),
     open: () => openLmdbBackend({ ...places, startsAnew: true }),
     async discard() {
@@ -100,6 +114,13 @@ function electionLocation(
     discard: () => during((backend) => backend.erase().then(() => 'nowhere')),
     inTime,
   };
+}
+
+/** The file store that belongs to the registry. Throws MeteError INVALID_ARGUMENT. */
+function storeOf(flags: Flags, environment: CommandContext['environment']): Promise<ObjectBackend> {
+  const location = (flags.store ?? environment['METE_STORE']) || locationOf(flags, environment).defaultStore;
+  if (location !== undefined) return openObjects(location, environment);
+  throw invalid('--store', location, 'it is missing, and jobs have files in a store', 'give --store of the masters');
 }
 
 interface Found extends StoredRegistry {
@@ -147,6 +168,12 @@ async function show(flags: Flags, { out, environment, terminal }: CommandContext
 async function check(flags: Flags, { out, environment }: CommandContext): Promise<void> {
   const location = locationOf(flags, environment);
   const { registry, form, version } = await find(location);
+  const references = referencesOf(registry.jobs);
+  if (references.length > 0) {
+    const store = await storeOf(flags, environment);
+    requireIntact(await visitFiles(references, store), store);
+  }
+
   const sizes = { version, agents: registry.agents.size, bytes: form.bytes };
   if (flags.json === true) out(JSON.stringify({ place: location.name, ok: true, ...sizes }));
   else out(`${location.name} is valid: version ${version}, ${sizes.agents} agents, ${sizes.bytes} bytes`);
@@ -154,14 +181,32 @@ async function check(flags: Flags, { out, environment }: CommandContext): Promis
 
 async function backup(file: string, flags: Flags, { out, environment }: CommandContext): Promise<void> {
   const { registry, leader, version } = await find(locationOf(flags, environment));
-  writeBackup(file, backupOf(registry, leader, version), flags.force === true);
+  if (flags.force !== true) refuseExisting(file);
+
+  // The files come first, so that a backup file never lacks them.
+  const references = referencesOf(registry.jobs);
+  const store = references.length === 0 ? null : await storeOf(flags, environment);
+  const copied = store && (await visitFiles(references, store, await openObjects(storeOfBackup(file), environment)));
+
+  writeBackup(file, backupOf(registry, leader, version));
   out(`${file}: version ${version}, ${registry.agents.size} agents`);
+  if (store === null || copied === null) return;
+
+  out(`${storeOfBackup(file)}: ${printRoundBytes(copied.bytes)} of files`);
+  requireIntact(copied, store);
 }
 
 async function restore(file: string, flags: Flags, { out, environment }: CommandContext): Promise<void> {
   const registry = readBackup(file);
   const location = locationOf(flags, environment);
+  const references = referencesOf(registry.jobs);
+  const store = references.length === 0 ? null : await storeOf(flags, environment);
   const before = await registryExists(location, flags.force === true, out);
+
+  // The files come first, so that no master finds a job without them.
+  const saved = await openObjects(storeOfBackup(file), environment);
+  const copied = store && (await visitFiles(references, saved, store));
+
   const backend = await location.open();
   try {
     const image = before ? await location.inTime(backend, backend.load()) : null;
@@ -177,6 +222,8 @@ async function restore(file: string, flags: Flags, { out, environment }: Command
     backend.close().catch(() => undefined);
     throw error;
   }
+
+  if (copied !== null) requireIntact(copied, saved);
 }
 
 /** Whether a readable registry exists. With `force` a corrupt one is moved aside. */
@@ -215,13 +262,16 @@ export function addRegistryCommands(program: Command, context: CommandContext): 
   withOutput(command('show', 'show a summary of the registry'), context, 'print the whole registry as JSON').action(
     (flags: Flags) => show(flags, context),
   );
-  command('check', 'verify that the registry is readable and not corrupted')
+  command('check', 'verify that the registry and the files of its jobs are not corrupted')
+    .option(...STORE_FLAG)
     .option('--json', 'print the result as JSON')
     .action((flags: Flags) => check(flags, context));
-  command('backup <file>', 'write the registry to a file; the master may be running')
+  command('backup <file>', 'write the registry to FILE, and files of jobs to FILE.store; the master may be running')
+    .option(...STORE_FLAG)
     .option('--force', 'overwrite an existing file')
     .action((file: string, flags: Flags) => backup(file, flags, context));
-  command('restore <file>', 'restore the registry from a backup')
+  command('restore <file>', 'restore the registry and the files of its jobs from a backup')
+    .option(...STORE_FLAG)
     .option('--force', 'replace an existing registry')
     .action((file: string, flags: Flags) => restore(file, flags, context));
 }

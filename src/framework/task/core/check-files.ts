@@ -1,5 +1,6 @@
 /** Validates the files and the standard input of a task. */
 import type { ErrorDetail } from '../../../base/errors.js';
+import { DIGEST } from '../../../protocol/file-store.js';
 import type { JobFile, TaskSpec } from '../../../protocol/messages/task-spec.js';
 
 const MAX_FILES = 100;
@@ -21,10 +22,11 @@ function nameFault(field: string, value: string): ErrorDetail | null {
   return RESERVED.has(parts[0]!) ? { field, value, reason: 'the output of the task has this name', hint } : null;
 }
 
-function contentFault(field: string, { name, text, base64, url }: JobFile): ErrorDetail | null {
+function contentFault(field: string, { name, text, base64, url, digest }: JobFile): ErrorDetail | null {
   const fault = (reason: string, hint: string): ErrorDetail => ({ field, value: name, reason, hint });
-  const sources = [text, base64, url].filter((source) => source !== undefined).length;
+  const sources = [text, base64, digest ?? url].filter((source) => source !== undefined).length;
   if (sources !== 1) return fault(`it has ${sources} contents`, 'give one of `text`, `base64` and `url`');
+  if (digest !== undefined && !DIGEST.test(digest)) return fault('its `digest` is invalid', 'give its `path` instead');
   if (text !== undefined && LONE_SURROGATE.test(text)) return fault('its `text` is not Unicode', 'use `base64`');
   if (base64 !== undefined && (base64.length % 4 !== 0 || !BASE64.test(base64))) {
     return fault('its `base64` is invalid', 'use the standard alphabet with padding, without line breaks');
@@ -40,9 +42,13 @@ export function checkFiles({ files = [], stdin, command, args }: TaskSpec): Erro
   }
   for (const [i, file] of files.entries()) {
     const field = `files[${i}]`;
-    const found = nameFault(`${field}.name`, file.name) ?? contentFault(field, file);
+    const isWholeSandbox = file.name === '.' && file.digest !== undefined;
+    const found = (isWholeSandbox ? null : nameFault(`${field}.name`, file.name)) ?? contentFault(field, file);
     if (found !== null) return found;
-    const other = files.find(({ name }, k) => k !== i && `${file.name}/`.startsWith(`${name}/`));
+    // A content of the store may be a folder, to which other files are added.
+    const other = files.find(
+      ({ name, digest }, k) => k !== i && digest === undefined && `${file.name}/`.startsWith(`${name}/`),
+    );
     if (other === undefined) continue;
     return { field, value: file.name, reason: `there is another file ${other.name}`, hint: 'rename one of them' };
   }
@@ -51,6 +57,8 @@ export function checkFiles({ files = [], stdin, command, args }: TaskSpec): Erro
   if ((command ?? args) === undefined) {
     return fault('only a command can read it', 'give `command` or `args`, and no `module`');
   }
-  const mayExist = files.some(({ name, extract }) => name === stdin || extract === true);
+  const mayExist = files.some(
+    ({ name, extract, digest }) => name === stdin || extract === true || digest !== undefined,
+  );
   return nameFault('stdin', stdin) ?? (mayExist ? null : fault('the job has no such file', 'add it to `files`'));
 }

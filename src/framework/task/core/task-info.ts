@@ -1,5 +1,6 @@
 /** The TaskInfo of a template: a command with its environment, files and health check, or a task of an executor. */
 import { defined } from '../../../base/defined.js';
+import { printStoreUri } from '../../../protocol/file-store.js';
 import type { CommandInfo } from '../../../protocol/messages/common.js';
 import type { ContainerInfo, HealthCheck, NetworkInfos } from '../../../protocol/messages/container.js';
 import { PREEMPTION_LABELS } from '../../../protocol/messages/preemption-labels.js';
@@ -63,7 +64,9 @@ function programOf(template: TaskTemplate): CommandInfo {
   return { shell: false, value: '/bin/sh', arguments: ['sh', '-c', wrapperOf(template), 'sh', ...args] };
 }
 
-function uriOf({ name, text = '', base64, url, executable = false, extract = false }: JobFile): Uri {
+function uriOf({ name, text = '', base64, url, digest, executable = false, extract = false }: JobFile): Uri {
+  if (digest !== undefined) return { value: printStoreUri({ digest }), outputFile: name, executable, extract };
+
   const value = url ?? (base64 === undefined ? `data:,${encodeURIComponent(text)}` : `data:;base64,${base64}`);
   return { value, outputFile: name, executable, extract };
 }

@@ -1,10 +1,11 @@
 /**
  * `mete run MODULE` with `--detach` or flags of jobs: validates the module, packs its code and inputs, and submits it
- * as a job of the master, which starts its driver again if that is lost. Otherwise it starts a driver itself.
+ * as a job of the master, which starts its driver again if that is lost. On a cluster with older peers or `--no-jobs` it
+ * may have to start a driver itself.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join, relative, sep } from 'node:path';
+import { join } from 'node:path';
 import { MeteError } from '../../../../base/errors.js';
 import type { Fields } from '../../../../base/fields.js';
 import { ownUser } from '../../../../base/own-user.js';
@@ -17,29 +18,32 @@ import {
   bundleModule,
   type ModuleBundle,
 } from '../../../../framework/modules/shell/bundle.js';
-import { gatherInputs } from '../../../../framework/modules/shell/inputs.js';
 import { readOptions } from '../../../../modules/check-module.js';
+import { checkOutputs } from '../../../../platform/storage/output-file.js';
 import type { AgentListJson } from '../../../../protocol/master-responses.js';
+import type { JobSpec } from '../../../../protocol/messages/job.js';
 import { quantitiesToRecord } from '../../../../resources/quantities.js';
 import { amountsFor } from '../../../../resources/task-resources.js';
 import type { CommandContext } from '../../context.js';
 import { generatedName } from '../../lookup/job-tasks.js';
 import { taskArguments, taskOfSettings } from '../command-flags.js';
+import { localFiles, packed, withFiles } from '../files/local-files.js';
+import { bytesOfEntries } from '../files/store-client.js';
+import type { JobView } from '../managed/requests.js';
 import {
   connectJobs,
+  hasOlderPeers,
   type JobClient,
   type Refusal,
   specOf,
   startDetached,
   submitJob,
-  tooLarge,
   userOfJob,
 } from '../managed/submit.js';
 import { END_OF_FLAGS } from '../module-flags.js';
 import type { ModuleRequest } from '../run-module.js';
-import { packed } from '../sent-files.js';
 import { detach, mastersFor, refuseAttached, settingFlags } from './detach.js';
-import { submitWithInputs } from './large-inputs.js';
+import { fetchOut, outInSandbox, packInputNames, packInputs } from './module-files.js';
 import type { PackedFile } from './package.js';
 
 export interface DetachedRequest {
@@ -56,25 +60,8 @@ export interface DetachedRequest {
   readonly resources: unknown;
 }
 
-/** A directory in the driver's sandbox. */
-const INPUTS = 'inputs';
-/** The limit of a job on its files. */
-const MAX_INPUTS = 100;
-
-/** The deepest directory that contains all files. */
-function commonDirectory(paths: readonly string[]): string {
-  let common = dirname(paths[0] ?? sep);
-  for (const path of paths) {
-    while (common !== dirname(common) && !path.startsWith(`${common}${sep}`)) common = dirname(common);
-  }
-  return common;
-}
-
-async function packInputs(inputs: readonly string[]): Promise<PackedFile[]> {
-  const files = await gatherInputs(inputs);
-  const base = commonDirectory(files.map(({ path }) => path));
-  return files.map(({ path }) => packed(path, join(INPUTS, relative(base, path))));
-}
+/** More inputs are named in a file of the job. */
+const MAX_INPUT_FLAGS = 100;
 
 async function packCode(bundle: ModuleBundle, directory: string): Promise<PackedFile> {
   const name = `${bundle.module.name}.mjs`;
@@ -129,49 +116,77 @@ async function hasOnlyNewAgents({ request }: JobClient): Promise<boolean> {
   return slaves?.every(({ release }) => release !== undefined) ?? false;
 }
 
+/** Sends code and inputs. Throws MeteError. */
+async function specWithInputs(given: DetachedRequest, module: Packed, { store }: JobClient): Promise<JobSpec> {
+  const inputs = module.inputs ?? [];
+  const list = inputs.length > MAX_INPUT_FLAGS ? [await packInputNames(inputs, module.directory)] : [];
+  const flagged = list.length > 0 ? [] : inputs.map(({ name }) => name);
+  const files = [...(module.code === null ? [] : [module.code]), ...list, ...inputs];
+  return specOf(fieldsOf(given, module, flagged), withFiles(localFiles([]), files), store);
+}
+
+/** Inputs that neither the store nor the job can take may be on a shared file system. Throws MeteError. */
+async function specOfModule(
+  given: DetachedRequest,
+  module: Packed,
+  client: JobClient,
+  { err }: CommandContext,
+): Promise<JobSpec> {
+  try {
+    return await specWithInputs(given, module, client);
+  } catch (error) {
+    const { inputs, code } = module;
+    if (inputs === null || !(error instanceof MeteError) || !['files', '--store-quota'].includes(error.field))
+      throw error;
+
+    const { store } = client;
+    if ((await store.obstacle()) === null && bytesOfEntries(inputs) <= (await store.quotaBytes())) throw error;
+
+    const paths = inputs.map(({ path }) => path);
+    const files = withFiles(localFiles([]), code === null ? [] : [code]);
+    const spec = await specOf(fieldsOf(given, module, paths), files, store);
+    err(`mete: agents need the inputs at the same paths: ${error.reason}; ${error.hint}`);
+    return spec;
+  }
+}
+
+/** Why a cluster with older peers cannot run the driver of a module as a job; null if it may. */
+async function refusalOfOlder({ config }: DetachedRequest, client: JobClient): Promise<Refusal | null> {
+  // Masters of earlier releases give a driver no token.
+  const hasCredential = (config.secretFile ?? config.credential ?? config.tlsCert ?? config.principal) !== undefined;
+  const mayRun = !hasCredential && (await hasOnlyNewAgents(client));
+  return mayRun ? null : { refusal: 'the master or an agent is an older release, or the master has --no-jobs' };
+}
+
 /** Returns the exit code, or why the job needs a driver of this process. */
 async function submitModule(
   given: DetachedRequest,
   module: Packed,
   context: CommandContext,
 ): Promise<number | Refusal> {
-  const { config, fields, isDetached } = given;
-  const code = module.code === null ? [] : [module.code];
-  const inputs = module.inputs ?? [];
-  const isAsked = Object.keys(fields).length > 0;
-  // Masters of earlier releases give a driver no token.
-  const hasCredential = (config.secretFile ?? config.credential ?? config.tlsCert ?? config.principal) !== undefined;
-  if (hasCredential && !isAsked) return { refusal: 'your credential is never stored (docs/run/detached.md)' };
+  const { request, config, fields, isDetached } = given;
   const client = await connectJobs(config, context);
-  const own = fieldsOf(
-    given,
-    module,
-    inputs.map(({ name }) => name),
-  );
-  const whole = inputs.length < MAX_INPUTS ? specOf(own, [...code, ...inputs]) : null;
-  if (!isAsked) {
-    if (!(await hasOnlyNewAgents(client))) return { refusal: 'the master or an agent is an older release' };
-    const givenName = config.name;
-    if (whole !== null || inputs.length === 0) {
-      return startDetached({ ...own, givenName }, [...code, ...inputs], client, context);
-    }
-    const { directory } = module;
-    const named = { ...fieldsOf(given, module, []), givenName };
-    return submitWithInputs({ fields: named, code, inputs, config, directory }, client, context);
+  const describe = (): Promise<JobSpec> => specOfModule(given, module, client, context);
+
+  if (Object.keys(fields).length > 0) {
+    const out = returnsOut(given) ? request.out : undefined;
+    const onSuccess = out === undefined ? undefined : (job: JobView) => fetchOut(out, job, client, context);
+    return submitJob(await describe(), client, isDetached, context, { onSuccess });
   }
-  const spec =
-    whole ??
-    specOf(
-      fieldsOf(
-        given,
-        module,
-        inputs.map(({ path }) => path),
-      ),
-      code,
-    );
-  if (spec === null) throw tooLarge(code);
-  if (whole === null) context.err('mete: the inputs are too large or too many; agents need them at the same paths');
-  return submitJob(spec, client, isDetached, context);
+
+  if (await client.store.requiresCertificates()) {
+    return { refusal: 'the master has --tls-verify mutual, and a job does not store your certificate' };
+  }
+  if (!(await hasOlderPeers(client))) return startDetached({ givenName: config.name, describe }, client, context);
+
+  // A driver of this process can copy inputs of any size.
+  const whole = { givenName: config.name, describe: () => specWithInputs(given, module, client) };
+  return (await refusalOfOlder(given, client)) ?? startDetached(whole, client, context);
+}
+
+/** Whether this process waits for the one result of the job, and so writes `--out` as without a driver. */
+function returnsOut({ isDetached, fields: { restart, schedule, count = 1, indices } }: DetachedRequest): boolean {
+  return !isDetached && restart !== 'always' && (schedule ?? indices) === undefined && count === 1;
 }
 
 /** Returns the exit code. Throws MeteError for errors in the module, its options or its inputs. */
@@ -190,12 +205,13 @@ export async function detachModule(given: DetachedRequest, context: CommandConte
       throw new MeteError('INVALID_ARGUMENT', { field: 'input', value: undefined, reason: 'it is missing', hint });
     }
     const isBuiltIn = builtInModules().includes(request.module);
-    const inputs = request.inputs === undefined ? null : await packInputs(request.inputs);
     const code = isBuiltIn ? null : await packCode(bundle, directory);
+    const inputs = request.inputs === undefined ? null : await packInputs(request.inputs, code ? [code.name] : []);
     const { copies, out } = request;
+    if (returnsOut(given)) checkOutputs({ out }, [...bundle.sources, ...(inputs ?? []).map(({ path }) => path)]);
     const flags = [
       ...(copies === undefined ? [] : [`--copies=${copies}`]),
-      ...(out === undefined ? [] : [`--out=${out}`]),
+      ...(out === undefined ? [] : [`--out=${returnsOut(given) ? outInSandbox(out) : out}`]),
     ];
     const submitted = await submitModule(given, { name: module.name, code, inputs, flags, directory }, context);
     if (typeof submitted === 'number') return submitted;

@@ -1,6 +1,6 @@
 /**
- * A detached job that is not a job of the master: starts its driver on the cluster and prints the id of its task.
- * Everything that can be checked here is checked before.
+ * `--detach` on a cluster that cannot take the job, because it has older peers or `--no-jobs`: starts a driver there and
+ * prints the id of its task. Everything that can be checked here is checked before.
  */
 import { defined } from '../../../../base/defined.js';
 import { ensembleUrlText, type MasterLocator, printServer } from '../../../../base/ensemble-url.js';

@@ -2,10 +2,10 @@
  * `mete driver`: the task that carries a detached job on. It runs the command line of `mete run` or `mete execute` in
  * its sandbox, as the scheduler of the framework to which it belongs.
  */
-import { chmodSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, copyFileSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
-import { MeteError } from '../../../../base/errors.js';
+import { dirname, isAbsolute, resolve } from 'node:path';
+import { errorMessage, MeteError } from '../../../../base/errors.js';
 import { basicAuthorization } from '../../../../platform/settings/credentials.js';
 import { download } from '../../../../containers/sandbox/download.js';
 import { DRIVER_FAILOVER_SECONDS } from '../../../../framework/driver/core/calls.js';
@@ -15,8 +15,10 @@ import type { CommandContext } from '../../context.js';
 import { type HttpResponse, sendRequest } from '../../../../platform/tls/fetch.js';
 import { pinnedIdentity } from '../../../../platform/tls/pinned.js';
 import { END_OF_FLAGS } from '../module-flags.js';
+import { outInSandbox } from './module-files.js';
 import {
   INPUT_LIST_FILE,
+  INPUT_NAMES_FILE,
   type InputList,
   type JobPackage,
   PACKAGE_FILE,
@@ -113,8 +115,9 @@ export async function runDriver(context: CommandContext): Promise<number> {
   return context.run!(args, { ...context, driver });
 }
 
-/** The flags for inputs that were too large for the job. */
+/** The flags for inputs that the job lists in a file. */
 async function listedInputs(): Promise<string[]> {
+  if (existsSync(INPUT_NAMES_FILE)) return (takeList(INPUT_NAMES_FILE) as string[]).map((name) => `--input=${name}`);
   if (!existsSync(INPUT_LIST_FILE)) return [];
   const list = takeList(INPUT_LIST_FILE) as InputList;
   const paths = await receiveInputs(list);
@@ -122,6 +125,17 @@ async function listedInputs(): Promise<string[]> {
     .then((response) => response.text())
     .catch(() => '');
   return paths.map((path) => `--input=${path}`);
+}
+
+const OUT_FLAG = '--out=';
+
+/** An absolute path may be one of a shared file system, where the user expects the result, too. */
+function copyOut(out: string, { err }: CommandContext): void {
+  try {
+    if (isAbsolute(out)) copyFileSync(outInSandbox(out), out);
+  } catch (error) {
+    err(`mete: the result is only in the sandbox, as ${outInSandbox(out)}: ${errorMessage(error)}`);
+  }
 }
 
 /**
@@ -135,5 +149,16 @@ export async function runModuleDriver(words: readonly string[], context: Command
   const end = args.indexOf(END_OF_FLAGS);
   const leading = args.slice(0, Math.max(0, end));
   const rest = args.slice(end + 1);
-  return context.run!(['run', ...leading, path, ...(await listedInputs()), ...rest], { ...context, environment });
+
+  const outAt = rest.findIndex((word) => word.startsWith(OUT_FLAG));
+  const out = rest[outAt]?.slice(OUT_FLAG.length);
+  if (out !== undefined) {
+    await mkdir(dirname(outInSandbox(out)), { recursive: true });
+    rest[outAt] = OUT_FLAG + outInSandbox(out);
+  }
+
+  const inputs = await listedInputs();
+  const code = await context.run!(['run', ...leading, path, ...inputs, ...rest], { ...context, environment });
+  if (code === 0 && out !== undefined) copyOut(out, context);
+  return code;
 }

@@ -1,5 +1,5 @@
 /**
- * What `mete run --detach` hands to its driver: the command line, the files it names, and the credential. The agent
+ * What `mete run --detach` hands to its driver on a cluster with older peers: the command line, the files it names, and the credential. The agent
  * fetches the list into the driver's sandbox; its URL contains a password, which views of the cluster hide. The
  * credential is sent once, to the driver itself, and never stored.
  */
@@ -18,15 +18,18 @@ import {
   startFileServer,
 } from '../../../../framework/task/shell/file-server.js';
 import { respondFile } from '../../../../platform/http/files.js';
-import { respondJson, respondText } from '../../../../platform/http/responses.js';
+import { respondJson } from '../../../../platform/http/responses.js';
 import type { Certificate } from '../../../../platform/tls/certificates.js';
 import type { TlsIdentity } from '../../../../platform/tls/tls.js';
 
 /** Name of the list in the driver's sandbox. */
 export const PACKAGE_FILE = 'job.json';
 
-/** Name of an `InputList` among the files of a job. */
+/** Name of an `InputList` among the files of a job that an earlier release has submitted. */
 export const INPUT_LIST_FILE = '.inputs.json';
+
+/** Among the files of a job: the names of its inputs in the sandbox, as JSON. */
+export const INPUT_NAMES_FILE = '.input-names.json';
 
 /** A file that the driver needs. It uses an input in place if its machine has the same file at the same path. */
 export interface PackedFile extends SentFile {
@@ -57,8 +60,6 @@ export interface PackageServerOptions extends ServerPlace {
   readonly files?: JobPackage['files'];
   /** The arguments, when the driver is about to start. */
   readonly args?: () => readonly string[];
-  /** The driver has reported that it has the inputs. */
-  readonly onCopied?: () => void;
 }
 
 /** What the driver gets once. */
@@ -104,12 +105,7 @@ export async function servePackage(options: PackageServerOptions): Promise<FileS
     const args = options.args?.() ?? [];
     respondJson(exchange, { args, inputs, files, source: server.urlOf('/'), hasCredential } satisfies JobPackage);
   };
-  const noteCopied = (exchange: Exchange): void => {
-    respondText(exchange, 200, '');
-    options.onCopied?.();
-  };
   const server = await startFileServer(options, [
-    { method: 'GET', path: '/copied', handle: noteCopied },
     { method: 'GET', path: `/${PACKAGE_FILE}`, handle: sendPackage },
     { method: 'GET', path: '/credential', handle: sendCredential },
     { method: 'GET', path: '/inputs/:id', handle: (exchange, { id = '' }) => sendInput(exchange, id) },

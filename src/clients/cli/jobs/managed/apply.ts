@@ -12,7 +12,8 @@ import { CancelledError } from '../../report-error.js';
 import { printableCell } from '../../table.js';
 import type { Remark } from '../../../../jobs/files/foreign-fields.js';
 import { readJobFile } from '../../../../jobs/files/job-file.js';
-import { embedLocal } from '../sent-files.js';
+import { readLocal, withOwnFiles, withSentFiles } from '../files/applied-files.js';
+import { StoreClient, UPLOAD_TIMEOUT_MS } from '../files/store-client.js';
 import { changeLines, printWarning } from './describe.js';
 import { findJob, type JobSummary } from './requests.js';
 import { userOfJob } from './submit.js';
@@ -52,6 +53,26 @@ async function withRoles(request: MasterClient, jobs: readonly JobSpec[], role =
     const own = roles.get(job.name) ?? role;
     return own === '*' ? job : { role: own, ...job };
   });
+}
+
+/** Sends the files of the jobs. The plan needs their digests, so this precedes the question. */
+async function withFiles(
+  jobs: readonly JobSpec[],
+  request: MasterClient,
+  flags: ApplyFlags,
+  context: CommandContext,
+): Promise<JobSpec[]> {
+  const upload = clientOf(flags, context, '--master', undefined, UPLOAD_TIMEOUT_MS);
+  const options = {
+    store: new StoreClient({ request, upload, report: context.err }),
+    isDryRun: flags.dryRun === true,
+    currentSpec: async (name: string) => (await findJob(request, name))?.spec ?? null,
+    warn: (text: string) => context.err(`mete: warning: ${text}`),
+  };
+
+  const sent: JobSpec[] = [];
+  for (const job of jobs) sent.push(await withSentFiles(job, options));
+  return sent;
 }
 
 /** Returns a function that applies the jobs if they still have these versions; with null it only plans. */
@@ -125,15 +146,16 @@ async function confirm(context: CommandContext): Promise<boolean> {
 /** Returns whether the file is applied; false if the user has declined. */
 export async function applyFile(path: string, flags: ApplyFlags, context: CommandContext): Promise<boolean> {
   const role = context.environment['METE_ROLE'];
-  const { jobs: given, remarks } = await readJobFile(path, embedLocal, role);
+  const { jobs: given, remarks } = await readJobFile(path, readLocal, role);
   reportRemarks(path, remarks, flags, context);
   if (flags.convert === true) {
-    context.out(JSON.stringify(given.length === 1 ? given[0] : given, null, 2));
+    const converted = await Promise.all(given.map(withOwnFiles));
+    context.out(JSON.stringify(converted.length === 1 ? converted[0] : converted, null, 2));
     return true;
   }
   if (given.length === 0) context.err('mete: the file has no jobs');
   const request = clientOf(flags, context);
-  const jobs = await withRoles(request, given, role);
+  const jobs = await withFiles(await withRoles(request, given, role), request, flags, context);
   const apply = applying(request, jobs, context);
   const specs = new Map(jobs.map((spec) => [spec.name, spec]));
   let isApplied = true;

@@ -1,4 +1,5 @@
 /** Submits a command or a module as a job of the master, and follows it. */
+import type { MasterLocator } from '../../../../base/ensemble-url.js';
 import { invalid, MeteError } from '../../../../base/errors.js';
 import type { Fields } from '../../../../base/fields.js';
 import { DEFAULT_MASTER } from '../../../../base/mesos-defaults.js';
@@ -11,6 +12,7 @@ import { parseMasters } from '../../../../framework/driver/shell/master-source.j
 import { NAME } from '../../../../framework/task/core/check-task.js';
 import { checkJob } from '../../../../jobs/core/check-job.js';
 import type { JobSpec } from '../../../../protocol/messages/job.js';
+import type { JobFile } from '../../../../protocol/messages/task-spec.js';
 import { type CommandContext, ExitCode } from '../../context.js';
 import { cancellable } from '../../interrupts.js';
 import { jobCalled } from '../../lookup/job-tasks.js';
@@ -20,8 +22,8 @@ import { withShortIds } from '../../short-ids.js';
 import type { AgentAccess } from '../../tasks/agent-files.js';
 import { type ArrayOutput, followJob, printedOutput } from '../../tasks/job-output.js';
 import { flagOfField } from '../command-flags.js';
-import type { PackedFile } from '../detached/package.js';
-import { embedded } from '../sent-files.js';
+import { type LocalFiles, PENDING_DIGEST, sendFiles, tooLarge } from '../files/local-files.js';
+import { StoreClient, UPLOAD_TIMEOUT_MS } from '../files/store-client.js';
 import { reasonOfWaiting } from '../waiting.js';
 import { jobLine, printWarning } from './describe.js';
 import { changeJob, findJob, type JobSummary, type JobView, readJob, watchJob } from './requests.js';
@@ -51,6 +53,14 @@ export type ClientSettings = Pick<
 export interface JobClient {
   readonly request: MasterClient;
   readonly access: AgentAccess;
+  readonly store: StoreClient;
+}
+
+export function jobClientOf(masters: MasterLocator, access: AgentAccess, report: (line: string) => void): JobClient {
+  const { credential, tls } = access;
+  const request = clientFor(masters, credential, tls);
+  const upload = clientFor(masters, credential, tls, '--master', undefined, UPLOAD_TIMEOUT_MS);
+  return { request, access, store: new StoreClient({ request, upload, report }) };
 }
 
 /** Waits a little for a master that starts. Throws MeteError. */
@@ -60,7 +70,7 @@ export async function connectJobs(config: ClientSettings, { environment, err }: 
   const credential = credentialOfClient(config, warn);
   const tls = tlsOfClient(config, environment, warn);
   await reachMaster(masters, config.connectTimeoutMs);
-  return { request: clientFor(masters, credential, tls), access: { credential, tls } };
+  return jobClientOf(masters, { credential, tls }, err);
 }
 
 /** A job without a user runs as a framework of root does, so agents replace that user as for attached commands. */
@@ -72,15 +82,12 @@ function isAbsent(value: unknown): boolean {
   return value === undefined || (typeof value === 'object' && Object.keys(value ?? {}).length === 0);
 }
 
-/** Null if the files make it too large. Throws MeteError INVALID_ARGUMENT, which names the flag. */
-export function specOf(fields: Fields, sent: readonly PackedFile[]): JobSpec | null {
-  const files = embedded(sent);
-  if (files === null) return null;
+/** Throws MeteError INVALID_ARGUMENT, which names the flag. */
+function checked(fields: Fields, files: readonly JobFile[]): JobSpec {
   try {
     return checkJob(Object.fromEntries(Object.entries({ ...fields, files }).filter(([, value]) => !isAbsent(value))));
   } catch (error) {
     if (!(error instanceof MeteError)) throw error;
-    if (error.field === 'job') return null;
     const hint = error.hint
       .replace(/"ports": \["http"\]/, '--port http')
       .replace(/`(\w+)`/g, (text, field: string) => flagOfField(field) ?? text);
@@ -88,11 +95,22 @@ export function specOf(fields: Fields, sent: readonly PackedFile[]): JobSpec | n
   }
 }
 
-export function tooLarge(files: readonly PackedFile[]): MeteError {
-  const [largest] = [...files].sort((a, b) => b.bytes - a.bytes);
-  const reason = 'a job has at most 256 KiB as JSON, where its packed files and standard input grow by a third';
-  const hint = 'put large files on a shared file system, or give their url in a job file';
-  return invalid('job', largest?.name, reason, hint);
+/** Validates the fields of a job before its files are sent. Throws MeteError INVALID_ARGUMENT. */
+export function checkFields(fields: Fields): void {
+  checked(fields, [{ name: '.', digest: PENDING_DIGEST }]);
+}
+
+/** Sends the files of a job, and returns its description. Throws MeteError. */
+export async function specOf(fields: Fields, local: LocalFiles, store: StoreClient): Promise<JobSpec> {
+  checkFields(fields);
+  const files = await sendFiles(local, store);
+
+  try {
+    return checked(fields, files);
+  } catch (error) {
+    const obstacle = error instanceof MeteError && error.field === 'job' ? await store.obstacle() : null;
+    throw obstacle === null ? error : tooLarge(local, obstacle);
+  }
 }
 
 /** `--after import` also means a detached job that was given this name. */
@@ -119,7 +137,7 @@ async function createOrUpdate(request: MasterClient, spec: JobSpec, { err }: Com
 }
 
 /** Prints the progress of a job now and then, why it waits, and its end. */
-export function progressPrinter(request: MasterClient, { err, terminal }: CommandContext): (job: JobView) => void {
+function progressPrinter(request: MasterClient, { err, terminal }: CommandContext): (job: JobView) => void {
   let printed = '';
   let printedMs = performance.now();
   let hasExplained = false;
@@ -136,6 +154,12 @@ export function progressPrinter(request: MasterClient, { err, terminal }: Comman
   };
 }
 
+/** For a job that is followed to its end. */
+export interface FollowOptions {
+  readonly arrayOutput?: ArrayOutput | undefined;
+  readonly onSuccess?: ((job: JobView) => Promise<void>) | undefined;
+}
+
 /**
  * A service, a schedule and `detach` return at once and print the name. Others are followed to their end, with their
  * output; Ctrl-C or a closed output stops them. Returns the exit code.
@@ -145,7 +169,7 @@ export async function submitJob(
   { request, access }: JobClient,
   detach: boolean,
   context: CommandContext,
-  arrayOutput: ArrayOutput = 'pieces',
+  { arrayOutput = 'pieces', onSuccess }: FollowOptions = {},
 ): Promise<number> {
   const summary = await createOrUpdate(request, await withPredecessors(request, spec), context);
   const { name, count, service, schedule, changed } = summary;
@@ -164,6 +188,7 @@ export async function submitJob(
     };
     try {
       const code = await followJob({ request, access, job, since: changed, streams, signal, ...printing }, context);
+      if (code === ExitCode.OK) await onSuccess?.(await readJob(request, name));
       return count === 1 || code === ExitCode.OK || code === ExitCode.OUTPUT_LOST ? code : ExitCode.FAILED;
     } catch (error) {
       if (!signal.aborted) throw error;
@@ -174,7 +199,7 @@ export async function submitJob(
   });
 }
 
-/** Why a detached job cannot be a job of the master. */
+/** Why a cluster with older peers or `--no-jobs` cannot take a detached job. */
 export interface Refusal {
   readonly refusal: string;
 }
@@ -203,41 +228,47 @@ function isDeniedByAcls({ facts }: MeteError): boolean {
   return facts.kind === 'ACL_DENIED' && facts.principal !== undefined;
 }
 
-/**
- * Submits a detached job for which no flag has asked the master. The field `givenName` is `--name`. Throws MeteError
- * UNAVAILABLE, and FORBIDDEN if the ACLs deny the job to the principal.
- */
+/** Whether the master or an agent is an older release, or the master has `--no-jobs`. Throws those of the client. */
+export async function hasOlderPeers({ store }: JobClient): Promise<boolean> {
+  return (await store.obstacle())?.isOfOlderPeer === true;
+}
+
+/** The description of a detached job for which no flag has asked the master. */
+export interface DetachedSpec {
+  /** `--name` */
+  readonly givenName: string | undefined;
+  /** Sends its files. */
+  readonly describe: () => Promise<JobSpec>;
+}
+
+/** Submits a detached job. Only a cluster with older peers refuses one; other failures are thrown as MeteError. */
 export async function offerJob(
-  { givenName, ...fields }: Fields,
-  files: readonly PackedFile[],
-  { request }: JobClient,
+  { givenName, describe }: DetachedSpec,
+  client: JobClient,
 ): Promise<JobSummary | Refusal> {
+  const { request } = client;
   // A request that changes nothing comes first: after another one without a response, the master might have the job.
-  if (
-    !(await request('/jobs').then(
-      () => true,
-      () => false,
-    ))
-  )
+  const mayRefuse = await hasOlderPeers(client);
+  if (mayRefuse && (await request('/jobs').catch(() => null)) === null) {
     return { refusal: 'the master does not take jobs' };
+  }
+
   try {
-    const spec = specOf(fields, files);
-    if (spec === null) return { refusal: 'its files exceed 256 KiB' };
-    return await createNamed(request, spec, givenName as string | undefined);
+    return await createNamed(request, await describe(), givenName);
   } catch (error) {
-    if (!(error instanceof MeteError) || error.code === 'UNAVAILABLE' || isDeniedByAcls(error)) throw error;
+    const isFinal = !(error instanceof MeteError) || error.code === 'UNAVAILABLE' || isDeniedByAcls(error);
+    if (isFinal || !mayRefuse) throw error;
     return { refusal: `the master cannot take it: ${error.reason}` };
   }
 }
 
 /** The same, and prints its name. Returns the exit code. */
 export async function startDetached(
-  fields: Fields,
-  files: readonly PackedFile[],
+  spec: DetachedSpec,
   client: JobClient,
   context: CommandContext,
 ): Promise<number | Refusal> {
-  const job = await offerJob(fields, files, client);
+  const job = await offerJob(spec, client);
   if ('refusal' in job) return job;
   printWarning(job, context);
   context.out(job.name);

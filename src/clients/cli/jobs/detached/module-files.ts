@@ -1,0 +1,69 @@
+/** The files of a module that runs with a driver: its inputs on the way there, and its `--out` file on the way back. */
+import { writeFile } from 'node:fs/promises';
+import { dirname, join, relative, sep } from 'node:path';
+import { gatherInputs } from '../../../../framework/modules/shell/inputs.js';
+import { writeOutput } from '../../../../platform/storage/output-file.js';
+import type { CommandContext } from '../../context.js';
+import { noSandbox, openSandbox } from '../../tasks/sandbox.js';
+import { findRuns } from '../../tasks/task-runs.js';
+import { pathBelow } from '../files/ignore-rules.js';
+import { packed } from '../files/local-files.js';
+import { nameInSandbox, RESERVED_NAMES } from '../files/local-tree.js';
+import type { JobView } from '../managed/requests.js';
+import type { JobClient } from '../managed/submit.js';
+import { INPUT_NAMES_FILE, type PackedFile } from './package.js';
+
+/** The directory in the driver's sandbox for inputs from outside the working directory. */
+const INPUTS = 'inputs';
+
+/** The deepest directory that contains all files. */
+function commonDirectory(paths: readonly string[]): string {
+  let common = dirname(paths[0] ?? sep);
+  for (const path of paths) {
+    while (common !== dirname(common) && !path.startsWith(`${common}${sep}`)) common = dirname(common);
+  }
+  return common;
+}
+
+/** Inputs below the working directory keep their paths, as the files of a command do. `taken`: names in the sandbox. */
+export async function packInputs(inputs: readonly string[], taken: readonly string[]): Promise<PackedFile[]> {
+  const paths = (await gatherInputs(inputs)).map(({ path }) => path);
+
+  const names = paths.flatMap((path) => pathBelow('.', path) ?? []);
+  const isFree = (name: string): boolean => ![...RESERVED_NAMES, ...taken].includes(name.split('/')[0]!);
+  if (names.length === paths.length && names.every(isFree)) return paths.map((path, i) => packed(path, names[i]!));
+
+  const base = commonDirectory(paths);
+  return paths.map((path) => packed(path, [INPUTS, ...relative(base, path).split(sep)].join('/')));
+}
+
+/** A file that names the inputs, since a job has no room for thousands of flags. */
+export async function packInputNames(inputs: readonly PackedFile[], directory: string): Promise<PackedFile> {
+  const path = join(directory, INPUT_NAMES_FILE);
+  await writeFile(path, JSON.stringify(inputs.map(({ name }) => name)));
+  return packed(path, INPUT_NAMES_FILE);
+}
+
+/** Where a driver writes the file of `--out`. */
+export function outInSandbox(out: string): string {
+  const name = nameInSandbox(out);
+  return RESERVED_NAMES.includes(name) ? `out/${name}` : name;
+}
+
+/** Copies the `--out` file of a job that has succeeded to this machine. Throws MeteError. */
+export async function fetchOut(
+  out: string,
+  job: JobView,
+  { request, access }: JobClient,
+  context: CommandContext,
+): Promise<void> {
+  const { tasks } = await findRuns({ request, context, isPrevious: false, maxIndices: 1 }, job.name, job);
+  const task = tasks[0]!;
+  const { files, findDirectory } = await openSandbox(request, access, task);
+  const directory = await findDirectory();
+  if (directory === null) throw noSandbox(task);
+
+  const pieces: Uint8Array[] = [];
+  await files.read(`${directory}/${outInSandbox(out)}`, { from: 0 }, (bytes) => void pieces.push(Buffer.from(bytes)));
+  writeOutput('out', out, pieces);
+}

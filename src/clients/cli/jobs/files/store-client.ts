@@ -1,0 +1,211 @@
+/** The client of the master's file store (docs/internals/file-store.md). It uploads only the parts that it lacks. */
+import { backoffMs } from '../../../../base/backoff.js';
+import { counted } from '../../../../base/counted.js';
+import { invalid, MeteError } from '../../../../base/errors.js';
+import { MIB, printRoundBytes } from '../../../../base/size.js';
+import { sleep } from '../../../../base/wait.js';
+import { Semaphore } from '../../../../containers/images/store/concurrency.js';
+import { digestOf } from '../../../../platform/storage/objects/object-backend.js';
+import {
+  bytesOfParts,
+  IN_USE_MS,
+  MAX_OBJECT_BYTES,
+  type Part,
+  printManifest,
+  type StoreStatus,
+} from '../../../../protocol/file-store.js';
+import { type MasterClient, RateLimitError, unlessNotFound } from '../../master-client.js';
+import { partsOf } from './content-parts.js';
+import type { TreeEntry } from './local-tree.js';
+
+/** For the `MasterClient` of uploads: a request carries up to 4 MiB. */
+export const UPLOAD_TIMEOUT_MS = 120_000;
+
+const PARTS_PER_QUERY = 8;
+const UPLOADS_AT_ONCE = 4;
+
+/** The attempts of a request outlast a restart or a failover of the master. */
+const MAX_ATTEMPTS = 9;
+const FIRST_RETRY_MS = 250;
+const MAX_RETRY_MS = 4_000;
+
+const PROGRESS_MS = 2_000;
+/** The upload of a smaller content is not reported. */
+const REPORTED_BYTES = MIB;
+
+/** Why the store cannot be used. */
+export interface StoreObstacle {
+  readonly reason: string;
+  readonly hint: string;
+  /** The master or an agent is an older release, or the master has `--no-jobs`. */
+  readonly isOfOlderPeer: boolean;
+}
+
+export interface StoredContent {
+  readonly digest: string;
+  /** With a ticket, for the command of a task. */
+  readonly uri: string;
+}
+
+export interface StoreClientOptions {
+  readonly request: MasterClient;
+  /** With `UPLOAD_TIMEOUT_MS`. */
+  readonly upload: MasterClient;
+  readonly report: (line: string) => void;
+}
+
+interface HashedPart {
+  readonly digest: string;
+  readonly content: Buffer;
+}
+
+export function bytesOfEntries(entries: readonly Pick<TreeEntry, 'bytes'>[]): number {
+  return entries.reduce((sum, { bytes }) => sum + bytes, 0);
+}
+
+async function* batchesOf(entries: readonly TreeEntry[]): AsyncGenerator<HashedPart[]> {
+  let batch: Promise<HashedPart>[] = [];
+  for (const content of partsOf(entries)) {
+    batch.push(digestOf(content).then((digest) => ({ digest, content })));
+    if (batch.length < PARTS_PER_QUERY) continue;
+
+    yield await Promise.all(batch);
+    batch = [];
+  }
+  if (batch.length > 0) yield await Promise.all(batch);
+}
+
+function describe({ digest, content }: HashedPart): Part {
+  return [digest, content.length];
+}
+
+async function manifestOf(parts: readonly Part[]): Promise<HashedPart> {
+  const content = Buffer.from(printManifest(parts));
+  if (content.length <= MAX_OBJECT_BYTES) return { digest: await digestOf(content), content };
+
+  const size = printRoundBytes(bytesOfParts(parts));
+  throw invalid('files', size, 'they are too large for one job', 'keep large data on a shared file system');
+}
+
+/** The digest that an upload would return. */
+export async function digestOfTree(entries: readonly TreeEntry[]): Promise<string> {
+  const parts: Part[] = [];
+  for await (const batch of batchesOf(entries)) parts.push(...batch.map(describe));
+  return (await manifestOf(parts)).digest;
+}
+
+export class StoreClient {
+  private status: Promise<StoreStatus | null> | null = null;
+  private readonly uploads = new Semaphore(UPLOADS_AT_ONCE);
+
+  constructor(private readonly options: StoreClientOptions) {}
+
+  /** Null if the store can be used. Throws the errors of the client. */
+  async obstacle(): Promise<StoreObstacle | null> {
+    const status = await this.readStatus();
+    if (status === null) {
+      const reason = 'the master is an older release, or has --no-jobs';
+      return { reason, hint: 'upgrade the master, and start it without --no-jobs', isOfOlderPeer: true };
+    }
+
+    const { unavailable, older_agents: older } = status;
+    if (older > 0) {
+      const reason = `the cluster has ${counted(older, 'agent')} of an older release`;
+      return { reason, hint: 'upgrade all agents', isOfOlderPeer: true };
+    }
+    return unavailable === null ? null : { ...unavailable, isOfOlderPeer: false };
+  }
+
+  /** The limit of each principal; 0 without a store. */
+  async quotaBytes(): Promise<number> {
+    return (await this.readStatus())?.quota_bytes ?? 0;
+  }
+
+  /** Whether the master rejects every client without a certificate. */
+  async requiresCertificates(): Promise<boolean> {
+    return (await this.readStatus())?.requires_certificates === true;
+  }
+
+  /** Resolves when the content is durable. Throws MeteError. REQUIRES: there is no obstacle. */
+  async upload(entries: readonly TreeEntry[]): Promise<StoredContent> {
+    const totalBytes = bytesOfEntries(entries);
+    const total = printRoundBytes(totalBytes);
+    const quotaBytes = await this.quotaBytes();
+    if (totalBytes > quotaBytes) {
+      const reason = `the files exceed this limit of the master: they have ${total}`;
+      const hint = 'leave files out with .meteignore, or raise the limit';
+      throw invalid('--store-quota', printRoundBytes(quotaBytes), reason, hint);
+    }
+
+    const parts: Part[] = [];
+    let sentBytes = 0;
+    let reportedMs = performance.now();
+    let sending = Promise.resolve(0);
+    for await (const batch of batchesOf(entries)) {
+      // The next batch is read while this one is sent.
+      sentBytes += await sending;
+      sending = this.sendMissing(batch);
+      sending.catch(() => undefined);
+
+      if (performance.now() - reportedMs >= PROGRESS_MS) {
+        reportedMs = performance.now();
+        const done = printRoundBytes(Math.min(totalBytes, bytesOfParts(parts)));
+        this.options.report(`mete: uploading files: ${done} of ${total}`);
+      }
+      parts.push(...batch.map(describe));
+    }
+    sentBytes += await sending;
+
+    const manifest = await manifestOf(parts);
+    await this.send(manifest);
+    const uri = await this.confirm(manifest.digest);
+
+    const files = counted(entries.filter(({ kind }) => kind === 'file').length, 'file');
+    if (totalBytes >= REPORTED_BYTES)
+      this.options.report(`mete: sent ${printRoundBytes(sentBytes)} for ${files} of ${total}`);
+    return { digest: manifest.digest, uri };
+  }
+
+  /** Keeps a content that no job names from being collected, until the result is called. */
+  hold({ digest }: StoredContent): () => void {
+    const renew = (): void => void this.confirm(digest).catch(() => undefined);
+    const timer = setInterval(renew, IN_USE_MS / 3).unref();
+    return () => clearInterval(timer);
+  }
+
+  private readStatus(): Promise<StoreStatus | null> {
+    return (this.status ??= unlessNotFound(this.options.request('/store') as Promise<StoreStatus>));
+  }
+
+  /** Returns the bytes that it has sent. */
+  private async sendMissing(batch: readonly HashedPart[]): Promise<number> {
+    const { missing } = (await this.post('/store/missing', { parts: batch.map(describe) })) as { missing: string[] };
+    const parts = missing.flatMap((wanted) => batch.find(({ digest }) => digest === wanted) ?? []);
+
+    await Promise.all(parts.map((part) => this.send(part)));
+    return bytesOfParts(parts.map(describe));
+  }
+
+  private async send({ digest, content }: HashedPart): Promise<void> {
+    await this.uploads.run(() => this.post(`/store/objects/${digest}`, content));
+  }
+
+  private async confirm(digest: string): Promise<string> {
+    return ((await this.post(`/store/contents/${digest}`, {})) as { uri: string }).uri;
+  }
+
+  /** All requests to the store are idempotent. */
+  private async post(path: string, body: object): Promise<unknown> {
+    for (let failures = 0; ;) {
+      try {
+        return await this.options.upload(path, body);
+      } catch (error) {
+        if (!(error instanceof MeteError)) throw error;
+
+        if (error.cause instanceof RateLimitError) await sleep(error.cause.waitMs);
+        else if (error.code !== 'UNAVAILABLE' || ++failures === MAX_ATTEMPTS) throw error;
+        else await sleep(backoffMs(failures - 1, FIRST_RETRY_MS, MAX_RETRY_MS));
+      }
+    }
+  }
+}

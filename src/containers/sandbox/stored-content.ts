@@ -1,0 +1,146 @@
+/** Reads contents of the master's file store (docs/internals/file-store.md) through the cache of an agent. */
+import { readFile, writeFile } from 'node:fs/promises';
+import { backoffMs } from '../../base/backoff.js';
+import { errorMessage, MeteError } from '../../base/errors.js';
+import { sleep } from '../../base/wait.js';
+import { digestOf } from '../../platform/storage/objects/object-backend.js';
+import { sendRequest } from '../../platform/tls/fetch.js';
+import type { TlsIdentity } from '../../platform/tls/tls.js';
+import { factsOfResponse } from '../../protocol/error-header.js';
+import { bytesOfParts, type Grant, parseManifest, type Part, TICKET_HEADER } from '../../protocol/file-store.js';
+import type { FetchCache } from './fetch-cache.js';
+
+/** How an agent reaches the store. */
+export interface StoreSource {
+  /** `host:port` of the leading master; null while none is known. */
+  readonly master: () => string | null;
+  readonly tls: TlsIdentity | null;
+}
+
+export interface ContentRequest {
+  readonly source: StoreSource;
+  readonly cache: FetchCache;
+  readonly digest: string;
+  readonly grant: Grant;
+  /** How long a request may take, and how long failed ones are retried, as during a failover. */
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+}
+
+const PARTS_AHEAD = 4;
+const FIRST_RETRY_MS = 100;
+const MAX_RETRY_MS = 3_000;
+
+/** Throws MeteError if the master rejects the request, and Error if a retry may help. */
+async function requestObject(request: ContentRequest, object: string): Promise<Buffer> {
+  const { source, digest, grant, timeoutMs } = request;
+  const master = source.master();
+  if (master === null) throw new Error('no master leads');
+
+  const url = `${source.tls === null ? 'http' : 'https'}://${master}/store/contents/${digest}/${object}`;
+  const headers = { [TICKET_HEADER]: `${grant.space}:${grant.ticket}` };
+  const cancel = new AbortController();
+  const abort = (): void => cancel.abort(new Error('timeout'));
+  const timer = setTimeout(abort, timeoutMs);
+  request.signal.addEventListener('abort', abort);
+
+  try {
+    const response = await sendRequest(source.tls, url, { headers, signal: cancel.signal, server: 'master' });
+    if (!response.ok) {
+      const text = await response.text();
+      if (response.status < 400 || response.status >= 500) throw new Error(text || `status ${response.status}`);
+
+      const { cause: reason = text, hint = 'check the log of the master' } = factsOfResponse(response.headers, text);
+      throw new MeteError('NOT_FOUND', { field: 'files', value: digest, reason, hint });
+    }
+
+    const pieces: Uint8Array[] = [];
+    for await (const piece of response.body) {
+      pieces.push(piece);
+      timer.refresh();
+    }
+    const content = Buffer.concat(pieces);
+    if ((await digestOf(content)) !== object) throw new Error(`checksum mismatch of ${object}`);
+    return content;
+  } finally {
+    clearTimeout(timer);
+    request.signal.removeEventListener('abort', abort);
+  }
+}
+
+async function downloadObject(request: ContentRequest, object: string): Promise<Buffer> {
+  const { digest, timeoutMs, signal } = request;
+  const endMs = performance.now() + timeoutMs;
+
+  for (let attempt = 0; ; attempt++) {
+    signal.throwIfAborted();
+    try {
+      return await requestObject(request, object);
+    } catch (cause) {
+      if (cause instanceof MeteError) throw cause;
+      if (performance.now() >= endMs) {
+        const reason = `they cannot be read from the master: ${errorMessage(cause)}`;
+        const hint = 'check the connection of the agent to the master, and the log of the master';
+        throw new MeteError('UNREACHABLE', { field: 'files', value: digest, reason, hint, cause });
+      }
+    }
+    await sleep(backoffMs(attempt, FIRST_RETRY_MS, MAX_RETRY_MS), signal);
+  }
+}
+
+/** `scope`: whose requests may share the cached object. */
+async function readObject(request: ContentRequest, scope: string, object: string): Promise<Buffer> {
+  let content = null as Buffer | null;
+
+  const load = async (path: string): Promise<number> => {
+    content = await downloadObject(request, object);
+    await writeFile(path, content, { mode: 0o600 });
+    return content.length;
+  };
+  const take = async (path: string): Promise<void> => {
+    content ??= await readFile(path);
+  };
+
+  try {
+    await request.cache.use(`${scope} ${object}`, load, take);
+  } catch (cause) {
+    if (cause instanceof MeteError || request.signal.aborted) throw cause;
+    const reason = `the cache of the agent failed: ${errorMessage(cause)}`;
+    const hint = 'check the free disk space of the agent';
+    throw new MeteError('NOT_AVAILABLE', { field: 'files', value: request.digest, reason, hint, cause });
+  }
+  return content!;
+}
+
+export interface OpenContent {
+  readonly bytes: number;
+  /** The tar archive, in parts. It may be larger than the cache. Throws MeteError. */
+  readonly archive: AsyncIterable<Uint8Array>;
+}
+
+/** Throws MeteError. */
+export async function openContent(request: ContentRequest): Promise<OpenContent> {
+  const { digest, grant } = request;
+
+  // A cached manifest proves that the master has accepted this ticket, and so the space of the parts.
+  const manifest = await readObject(request, `${grant.space}:${grant.ticket}`, digest);
+  const parts = parseManifest(manifest.toString());
+  if (parts === null) {
+    const reason = 'the format of their manifest is unknown';
+    throw new MeteError('INVALID_ARGUMENT', { field: 'files', value: digest, reason, hint: 'upgrade the agent' });
+  }
+
+  return { bytes: bytesOfParts(parts), archive: readParts(request, parts) };
+}
+
+async function* readParts(request: ContentRequest, parts: readonly Part[]): AsyncGenerator<Uint8Array> {
+  const ahead: Promise<Buffer>[] = [];
+  for (const [part] of parts) {
+    const reading = readObject(request, request.grant.space, part);
+    // Its error is thrown when it is the next part.
+    reading.catch(() => undefined);
+    ahead.push(reading);
+    if (ahead.length === PARTS_AHEAD) yield await ahead.shift()!;
+  }
+  for (const reading of ahead) yield await reading;
+}

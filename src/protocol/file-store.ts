@@ -1,0 +1,85 @@
+/**
+ * The formats of the file store (docs/internals/file-store.md). A content is a tar archive that is cut into parts. Its
+ * manifest lists the parts, and the digest of the manifest names the content. Parts and manifests are objects.
+ */
+import { MIB } from '../base/size.js';
+import { orElse } from '../base/or-else.js';
+
+export const MAX_OBJECT_BYTES = 4 * MIB;
+
+/** An object that was used within this time is never collected. Clients renew theirs more often. */
+export const IN_USE_MS = 15 * 60_000;
+
+/** The header with `SPACE:TICKET` in the requests of agents. */
+export const TICKET_HEADER = 'mete-store-ticket';
+
+export const DIGEST = /^sha256:[0-9a-f]{64}$/;
+
+export type Part = readonly [digest: string, bytes: number];
+
+export function hexOf(digest: string): string {
+  return digest.slice('sha256:'.length);
+}
+
+export function isPart(value: unknown): value is Part {
+  if (!Array.isArray(value) || value.length !== 2) return false;
+
+  const [digest, bytes] = value as unknown[];
+  const isSize = typeof bytes === 'number' && Number.isInteger(bytes) && bytes > 0 && bytes <= MAX_OBJECT_BYTES;
+  return isSize && typeof digest === 'string' && DIGEST.test(digest);
+}
+
+export function printManifest(parts: readonly Part[]): string {
+  return JSON.stringify({ format: 1, parts });
+}
+
+/** Null if the text is not a manifest. */
+export function parseManifest(text: string): Part[] | null {
+  const { format, parts } = orElse(() => ({ ...(JSON.parse(text) as Record<string, unknown>) }), null) ?? {};
+  return format === 1 && Array.isArray(parts) && parts.every(isPart) ? parts : null;
+}
+
+export function bytesOfParts(parts: readonly Part[]): number {
+  return parts.reduce((sum, [, bytes]) => sum + bytes, 0);
+}
+
+/** The right to read one content. */
+export interface Grant {
+  /** The part of the store that belongs to a principal. */
+  readonly space: string;
+  readonly ticket: string;
+}
+
+export interface StoreUri {
+  readonly digest: string;
+  /** Absent until the master adds it to the task of a job. */
+  readonly grant?: Grant | undefined;
+}
+
+const STORE_URI = /^mete-store:\/\/(?:(\w+):(\w+)@)?sha256\/([0-9a-f]{64})$/;
+
+/** The URI of a content in a command. The ticket is its password, which views and logs hide. */
+export function printStoreUri({ digest, grant }: StoreUri): string {
+  const credentials = grant === undefined ? '' : `${grant.space}:${grant.ticket}@`;
+  return `mete-store://${credentials}sha256/${hexOf(digest)}`;
+}
+
+/** Null for other URIs. */
+export function parseStoreUri(uri: string): StoreUri | null {
+  const [, space, ticket = '', hex] = STORE_URI.exec(uri) ?? [];
+  if (hex === undefined) return null;
+
+  return { digest: `sha256:${hex}`, grant: space === undefined ? undefined : { space, ticket } };
+}
+
+/** The response of `GET /store`. */
+export interface StoreStatus {
+  /** Why the master has no store; null if it has one. */
+  readonly unavailable: { readonly reason: string; readonly hint: string } | null;
+  /** The registered agents that cannot fetch from a store. */
+  readonly older_agents: number;
+  /** For each principal. */
+  readonly quota_bytes: number;
+  /** The master has `--tls-verify mutual`, so the token of a job's driver is not enough to connect. */
+  readonly requires_certificates: boolean;
+}

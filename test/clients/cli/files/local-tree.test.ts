@@ -1,0 +1,122 @@
+/** What a client sends of a folder: its entries, their archive as the system's tar reads it, and its parts. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { createCipheriv } from 'node:crypto';
+import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { partsOf } from '../../../../src/clients/cli/jobs/files/content-parts.js';
+import { readTree } from '../../../../src/clients/cli/jobs/files/local-tree.js';
+import { digestOfTree } from '../../../../src/clients/cli/jobs/files/store-client.js';
+import { MAX_OBJECT_BYTES } from '../../../../src/protocol/file-store.js';
+import { temporaryFolder } from '../../../jobs/shell/store/stores.js';
+
+function write(folder: string, files: Record<string, string | Uint8Array>): void {
+  for (const [name, content] of Object.entries(files)) {
+    fs.mkdirSync(dirname(join(folder, name)), { recursive: true });
+    fs.writeFileSync(join(folder, name), content);
+  }
+}
+
+function treeOf(base: string, ...paths: string[]) {
+  return [...readTree(paths.map((path) => ({ field: '--file', path, base })))];
+}
+
+function namesOf(base: string, ...paths: string[]): string[] {
+  return treeOf(base, ...paths).map(({ name, target }) => (target === undefined ? name : `${name} -> ${target}`));
+}
+
+/** The same bytes in each run. */
+function noise(bytes: number): Buffer {
+  return createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16)).update(Buffer.alloc(bytes));
+}
+
+test('tar restores modes, empty folders, links, and long or odd names', (t) => {
+  const [from, to] = [temporaryFolder(t), temporaryFolder(t)];
+  const long = `${'é'.repeat(70)}/${'n'.repeat(200)}`;
+  const large = noise(5_000_001);
+  write(from, { key: 'k', 'bin/run': 'r', [long]: 'long', '-a b\n': '', large });
+  fs.chmodSync(join(from, 'key'), 0o600);
+  fs.chmodSync(join(from, 'bin/run'), 0o775);
+  fs.mkdirSync(join(from, 'empty'), 0o700);
+  fs.symlinkSync(long, join(from, 'link'));
+
+  execFileSync('tar', ['-x', '-p', '-f', '-'], { cwd: to, input: Buffer.concat([...partsOf(treeOf(from, '.'))]) });
+  const modes = ['key', 'bin/run', 'empty'].map((name) => fs.statSync(join(to, name)).mode & 0o777);
+  assert.deepEqual(modes, [0o600, 0o775, 0o700]);
+  assert.deepEqual(namesOf(to, '.'), namesOf(from, '.'));
+  assert.equal(fs.readFileSync(join(to, 'link'), 'utf8'), 'long');
+  assert.ok(fs.readFileSync(join(to, 'large')).equals(large));
+});
+
+test('links within the folder stay links, and links that leave it are followed', (t) => {
+  const folder = temporaryFolder(t);
+  write(folder, { 'app/lib/a': '', 'shared/pkg/cli': '', outside: '' });
+  const links = {
+    'app/absolute': join(folder, 'app/lib/a'),
+    'app/around': '../app/lib',
+    'app/dangling': 'later',
+    'app/lib/up': '..',
+    'app/modules': '../shared',
+    'app/out': '../outside',
+    'shared/bin': 'pkg/cli',
+    'shared/back': '../app/lib',
+  };
+  for (const [name, target] of Object.entries(links)) fs.symlinkSync(target, join(folder, name));
+
+  const expected = ['absolute -> lib/a', 'around -> lib', 'dangling -> later', 'lib', 'lib/a', 'lib/up -> ..'];
+  const followed = ['modules', 'modules/back -> ../lib', 'modules/bin -> pkg/cli', 'modules/pkg', 'modules/pkg/cli'];
+  assert.deepEqual(namesOf(join(folder, 'app'), '.'), [...expected, ...followed, 'out']);
+  // The script of a command may be behind a link that is sent already.
+  assert.deepEqual(namesOf(join(folder, 'app'), './modules/bin', 'around/a', '.'), [...expected, ...followed, 'out']);
+});
+
+test('.git and what .meteignore names are left out, unless the user names it; .gitignore is not read', (t) => {
+  const folder = temporaryFolder(t);
+  write(folder, { '.git/HEAD': '', '.gitignore': 'modules', 'modules/a': '', '.meteignore': '*.log\n/dist/\n' });
+  write(folder, { 'a.log': '', 'dist/b': '', 'src/c.log': '', 'src/kept.log': '', 'src/.meteignore': '!kept.log' });
+
+  const inSource = ['src', 'src/.meteignore', 'src/kept.log'];
+  assert.deepEqual(namesOf(folder, '.'), ['.gitignore', '.meteignore', 'modules', 'modules/a', ...inSource]);
+  assert.deepEqual(namesOf(folder, 'src'), inSource);
+  assert.deepEqual(namesOf(folder, 'dist', 'a.log'), ['dist', 'dist/b', 'a.log']);
+});
+
+test('names that collide, and files that cannot be sent, are errors of the flag', (t) => {
+  const folder = temporaryFolder(t);
+  write(folder, { 'a/x': '', 'b/x': '', 'c/stdout': '' });
+  fs.symlinkSync('/no/such/file', join(folder, 'b/broken'));
+
+  assert.throws(() => treeOf(join(folder, 'a'), 'x', '../b/x'), { field: '--file', reason: /another file called x/ });
+  assert.throws(() => treeOf(join(folder, 'c'), '.'), { reason: /another file called stdout/ });
+  assert.throws(() => treeOf(folder, 'b'), { reason: /ENOENT.*broken/, hint: /\.meteignore/ });
+
+  write(folder, { 'a/x': 'long' });
+  const listed = treeOf(folder, 'a');
+  write(folder, { 'a/x': '' });
+  assert.throws(() => [...partsOf(listed)], { reason: /truncated/ });
+});
+
+test('the digest depends on names, modes and bytes, not on the place or time', async (t) => {
+  const [one, other] = [temporaryFolder(t), temporaryFolder(t)];
+  for (const folder of [one, other]) write(folder, { a: '1' });
+  fs.utimesSync(join(other, 'a'), 5, 5);
+  const digest = await digestOfTree(treeOf(one, '.'));
+  assert.equal(await digestOfTree(treeOf(other, '.')), digest);
+
+  fs.chmodSync(join(other, 'a'), 0o700);
+  assert.notEqual(await digestOfTree(treeOf(other, '.')), digest);
+});
+
+test('an insertion changes only the parts near it, in a large file and among repetitive ones', (t) => {
+  const folder = temporaryFolder(t);
+  const large = noise(40 * 2 ** 20);
+  write(folder, { large });
+  for (let i = 0; i < 4000; i++) write(folder, { [`small/${i}`]: 'x'.repeat(5000) });
+  const before = [...partsOf(treeOf(folder, '.'))];
+  assert.ok(before.every(({ length }) => length <= MAX_OBJECT_BYTES));
+
+  write(folder, { large: Buffer.concat([Buffer.from('a line\n'), large]), 'small/0': 'x'.repeat(6000) });
+  const changed = [...partsOf(treeOf(folder, '.'))].filter((part) => !before.some((old) => old.equals(part)));
+  assert.ok(changed.length > 0 && changed.length <= 4, `${changed.length} of ${before.length} parts`);
+});
