@@ -123,7 +123,16 @@ stage_mesos_clients() {
 
 # Stages of --full
 
+# SeaweedFS is the S3 server of the tests. Debian has no package of it.
+need_seaweedfs() {
+  if command -v weed > /dev/null || ! command -v micromamba > /dev/null; then return 0; fi
+
+  quietly micromamba create --yes --prefix "$SCRATCH/seaweedfs" --override-channels --channel conda-forge seaweedfs
+  export PATH="$PATH:$SCRATCH/seaweedfs/bin"
+}
+
 stage_long() {
+  need_seaweedfs
   npm run --silent test:long
 }
 
