@@ -25,6 +25,7 @@ import updateAllocation from './allocator/update-allocation/scenario.js';
 import type { Problem } from './harness/problem.js';
 import services from './jobs/services/scenario.js';
 import submissions from './jobs/submissions/scenario.js';
+import upload from './jobs/upload/scenario.js';
 import calls from './library/calls/scenario.js';
 import fairGate from './library/fair-gate/scenario.js';
 import cluster from './master/cluster/scenario.js';
@@ -69,6 +70,7 @@ export const PROBLEMS: readonly Problem[] = [
   preemption,
   plan,
   submissions,
+  upload,
   fairGate,
   calls,
   codec,
