@@ -6,6 +6,7 @@ import { MAX_PRIORITY } from '../../allocator/demand/demand-checks.js';
 import { durationPattern } from '../../base/duration.js';
 import { MAX_HEALTH_FAILURES, MAX_PORTS, NAME } from '../../framework/task/core/check-task.js';
 import { SHELL_NAME } from '../../framework/task/core/prelude.js';
+import { DIGEST } from '../../protocol/file-store.js';
 import { SECRET_NAME } from '../../protocol/messages/hidden-secrets.js';
 import { MAX_COUNT, MAX_GANG_COUNT, MAX_VOLUMES } from '../core/check-job.js';
 
@@ -47,9 +48,10 @@ export const DEFINITIONS = { duration: text(durationPattern()) };
 
 /** Of an item of `files` that has its content or URL. */
 export const FILE_RULE: Rule = {
-  oneOf: [{ required: ['text'] }, { required: ['base64'] }, { required: ['url'] }],
+  oneOf: [{ required: ['text'] }, { required: ['base64'] }, hasAny('url', 'digest')],
+  anyOf: [fields({ name: SANDBOX_PATH }), { allOf: [is('name', '.'), hasAny('digest')] }],
   ...fields({
-    name: SANDBOX_PATH,
+    digest: text(DIGEST),
     base64: { pattern: '^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$' },
     url: text(/^(?:\/|file:\/\/\/|https?:\/\/\S+$)/),
   }),
@@ -94,6 +96,7 @@ const VALUES = fields({
   anyOf: ALTERNATIVES,
   noneOf: ALTERNATIVES,
   near: { minLength: 1 },
+  specificResources: text(/:/),
   stdin: SANDBOX_PATH,
   stdout: { minLength: 1 },
   stderr: { minLength: 1 },
@@ -174,6 +177,9 @@ export const JOB_RULES: readonly Rule[] = [
   when(hasAny('image'), fields({ volume: fields({ path: { pattern: '^(?:[\\w-][\\w.-]*|(?:/[\\w-][\\w.-]*)+)$' } }) })),
   when(lacks('image'), lacks('containerPorts'), fields({ volume: fields({ path: { pattern: '^[\\w-][\\w.-]*$' } }) })),
   when(hasAny('gpuModel'), inner('resources', inner('gpus', { minimum: 1 }))),
+
+  when(hasAny('networks'), hasAny('image'), lacks('containerPorts')),
+  when(hasAny('specificResources'), lacks('module', 'exclusive', 'gang')),
 
   // Ports. A gang has one of its own.
   when({ anyOf: [hasEntries('hostPorts'), hasEntries('containerPorts')] }, hasItems('ports')),

@@ -12,6 +12,7 @@ import fc from '../../property.js';
 
 const schema = Compile(JSON.parse(JSON.stringify(jobFileSchema())) as object);
 
+const DIGEST = `sha256:${'1'.repeat(64)}`;
 const FLAGS = [true, false];
 const DURATIONS = ['10s', '1h 30Mins', '0secs', '10', 10, '1M', 'soon'];
 const NUMBERS = [-1, 0, 1, 300, 501, 100_001, 1.5, '2'];
@@ -30,6 +31,8 @@ const VALUES: Record<string, readonly unknown[]> = {
   ports: [['http'], [], ['http', 'http'], ['a b'], ['http', 80]],
   hostPorts: [{}, { http: 80 }, { http: 0 }],
   containerPorts: [{}, { http: 80 }, { http: 70_000 }],
+  networks: [[{ name: 'bridge', portMappings: [{ hostPort: 31_080, containerPort: 80 }] }], [{}]],
+  specificResources: ['cpus(db):1', 'cpus'],
   env: [{ WORKERS: 4, DEBUG: true }, { 'A=B': 'x' }, { A: null }, { A: [] }],
   secrets: [{ A: 'db/password' }, { A: '../x' }],
   envPatterns: [{ A: '%j' }, { 'a.b': '%j' }],
@@ -42,6 +45,11 @@ const VALUES: Record<string, readonly unknown[]> = {
     [{ name: 'in', text: 1 }],
     [{ name: 'in', base64: 'YQ==' }],
     [{ name: 'in', url: 'https://example.org/a' }],
+    [{ name: 'in', url: 'https://example.org/a', digest: DIGEST }],
+    [{ name: '.', digest: DIGEST }],
+    [{ name: '.', text: '' }],
+    [{ name: 'in', text: '', digest: DIGEST }],
+    [{ name: 'in', digest: 'sha256:1' }],
     [{ name: 'in' }],
     [{ name: 'in', text: '', url: '/a' }],
     [{ name: 'in', base64: 'YQ' }],
@@ -91,7 +99,7 @@ const VALUES: Record<string, readonly unknown[]> = {
     ]),
   ),
   ...Object.fromEntries(
-    'preemptible gang everyAgent suspend append exclusive hold requeue afterOnce firstOnly'
+    'preemptible gang everyAgent suspend append exclusive hold requeue afterOnce firstOnly imageHealthCheck'
       .split(' ')
       .map((name) => [name, FLAGS]),
   ),
