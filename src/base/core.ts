@@ -11,7 +11,14 @@ export type LinkId = number;
 /** Events from every driver. `M` is the union of the messages of the core; `at` is in milliseconds. */
 export type DriverEvent<M> =
   | { readonly type: 'LinkOpened'; readonly at: number; readonly link: LinkId; readonly remote: string }
-  | { readonly type: 'LinkClosed'; readonly at: number; readonly link: LinkId; readonly reason: string }
+  | {
+      readonly type: 'LinkClosed';
+      readonly at: number;
+      readonly link: LinkId;
+      readonly reason: string;
+      /** This side has closed it because the peer was silent. */
+      readonly isTimeout?: true;
+    }
   | { readonly type: 'MessageReceived'; readonly at: number; readonly link: LinkId; readonly message: M }
   | { readonly type: 'TimerFired'; readonly at: number; readonly timer: string };
 

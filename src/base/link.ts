@@ -13,6 +13,8 @@ export interface Link {
   readonly protocolVersion?: number | undefined;
   /** Bytes in the send buffer. */
   readonly bufferedBytes: number;
+  /** This side has closed the connection because the peer was silent. */
+  readonly hasTimedOut?: boolean;
   send(frame: Uint8Array): SendResult;
   /** The peer is authenticated: the limits of unauthenticated clients end. Absent: there are none. */
   admit?(): void;

@@ -43,3 +43,48 @@ test('a call without a timeout fails if its module does not load, but may run fo
   assert.equal(after(600, true, [Frame.STARTED]), '');
   assert.equal(after(600, false), '');
 });
+
+/** The calls that a lease takes back from a batch of three, after each step of its clock. Alarms ring after a step. */
+function takenBack(stepsMs: readonly number[]): number[] {
+  const nothing = (): void => undefined;
+  const timers = new Set<{ atMs: number; act: () => void }>();
+  let nowMs = 0;
+  let count = 0;
+  const lease = new Lease({
+    clock: {
+      now: () => nowMs,
+      soon: (act) => act(),
+      after(ms, act) {
+        const timer = { atMs: nowMs + ms, act };
+        timers.add(timer);
+        return () => void timers.delete(timer);
+      },
+    },
+    limits: () => ({ ageMs: 2000, idleMs: 100 }),
+    ready: nothing,
+    answered: nothing,
+    giveBack: (calls) => void (count += calls.length),
+    warn: nothing,
+    ended: nothing,
+    kill: nothing,
+  });
+  lease.attach({ data: new Uint8Array(), send: () => false, updated: nothing, close: nothing });
+  lease.received(Frame.HELLO, 0, Buffer.alloc(0));
+  const spec = { name: 'f', timeoutMs: 0 } as CallSpec;
+  lease.run(
+    [1, 2, 3].map(() => new Call(spec, new Uint8Array(), nothing)),
+    false,
+  );
+  lease.received(Frame.STARTED, 0, Buffer.alloc(0));
+
+  return stepsMs.map((ms) => {
+    nowMs += ms;
+    for (const { atMs, act } of [...timers]) if (atMs <= nowMs) act();
+    return count;
+  });
+}
+
+test('a lease takes back the batch of a blocked worker, but first reads the results after a pause of its own', () => {
+  assert.deepEqual(takenBack([100, 399, 1]), [0, 0, 2]);
+  assert.deepEqual(takenBack([30_000, 499, 1]), [0, 0, 2]);
+});

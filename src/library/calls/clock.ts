@@ -23,9 +23,15 @@ export const REAL_CLOCK: Clock = {
   },
 };
 
+/** An alarm that is so late shows that the process was stopped, or its event loop was blocked. */
+const PAUSE_MS = 250;
+
 /** One timer for deadlines that change often. It may ring early: its owner then sets it again. */
 export class Alarm {
   private atMs = Infinity;
+  /** As `atMs`, but not before the alarm was set. */
+  private dueMs = Infinity;
+  private lateMs = -Infinity;
   private cancel: (() => void) | null = null;
 
   constructor(
@@ -33,11 +39,18 @@ export class Alarm {
     private readonly ring: () => void,
   ) {}
 
+  /** The end of the latest pause of this process that has delayed the alarm; -Infinity: there was none. */
+  get resumedMs(): number {
+    this.notePause();
+    return this.lateMs;
+  }
+
   /** It rings at this time or earlier. */
   set(atMs: number): void {
     if (atMs >= this.atMs) return;
     this.clear();
     this.atMs = atMs;
+    this.dueMs = Math.max(atMs, this.clock.now());
     this.cancel = this.clock.after(Math.ceil(atMs - this.clock.now()), () => {
       this.clear();
       this.ring();
@@ -45,8 +58,15 @@ export class Alarm {
   }
 
   clear(): void {
+    this.notePause();
     this.cancel?.();
     this.cancel = null;
     this.atMs = Infinity;
+    this.dueMs = Infinity;
+  }
+
+  private notePause(): void {
+    const nowMs = this.clock.now();
+    if (nowMs - this.dueMs >= PAUSE_MS) this.lateMs = nowMs;
   }
 }

@@ -135,6 +135,8 @@ export type MasterEvent =
       /** Why the agent cannot receive the tasks, with the field; absent in journals of older versions. */
       readonly reason?: string;
     }
+  /** A call of a framework waits for its rate limit; it follows as a message. */
+  | { readonly type: 'CallDelayed'; readonly at: number; readonly link: LinkId }
   /** A call of a framework does not match its schema. The valid part of an ACCEPT follows as a message. */
   | {
       readonly type: 'CallRefused';

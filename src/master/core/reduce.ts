@@ -17,7 +17,14 @@ import { request, revive, suppress } from './frameworks/demand.js';
 import { checkNextDemand } from './frameworks/unmet-demand.js';
 import type { MasterEffect, MasterEvent } from './events.js';
 import { exitedExecutor, messageToExecutor, messageToFramework, shutdownExecutor } from './tasks/executors.js';
-import { sendHeartbeat, disconnectFramework, failoverTimedOut, removeFramework } from './frameworks/frameworks.js';
+import {
+  sendHeartbeat,
+  disconnectFramework,
+  failoverTimedOut,
+  noteCall,
+  removeFramework,
+  silenceTimerFired,
+} from './frameworks/frameworks.js';
 import { kill } from './tasks/kill.js';
 import { launchTooLong } from './tasks/launch.js';
 import { allocate, respondToInverseOffers, decline, timeOutOffers } from './offers/offers.js';
@@ -93,6 +100,7 @@ const TIMERS: Readonly<Record<string, (state: MasterState, id: string, effects: 
     if (framework !== undefined) sendHeartbeat(state, framework, effects);
   },
   failover: (state, id, effects) => failoverTimedOut(state, id as FrameworkId, effects),
+  silence: (state, id, effects) => silenceTimerFired(state, id as FrameworkId, effects),
   drain: (state, id, effects) => drainTimerFired(state, id as AgentId, effects),
   ping: (state, id, effects) => pingTimedOut(state, id as AgentId, effects),
   reregister: (state, id, effects) => reregistrationTimedOut(state, id as AgentId, effects),
@@ -122,8 +130,11 @@ export function reduceMaster(state: MasterState, event: MasterEvent, effects: Ma
     case 'CallRefused':
       callRefused(state, event, effects);
       break;
+    case 'CallDelayed':
+      callDelayed(state, event.link);
+      break;
     case 'LinkClosed':
-      linkClosed(state, event.link, effects);
+      linkClosed(state, event, effects);
       break;
     case 'RegistryRecovered':
       registryRecovered(state, event.registry, effects);
@@ -170,6 +181,7 @@ function messageReceived(
   else if (type === 'REGISTER_AGENT' && owner?.type !== 'framework') registerAgent(state, link, message, effects);
   else if (type === 'REREGISTER_AGENT' && owner?.type !== 'framework') reregisterAgent(state, link, message, effects);
   else if (owner?.type === 'framework' && type in FRAMEWORK_CALLS) {
+    noteCall(state, owner.framework);
     owner.framework.counters.calls[type as keyof typeof FRAMEWORK_CALLS]++;
     const handler = FRAMEWORK_CALLS[type as keyof typeof FRAMEWORK_CALLS] as Handler<Framework, typeof message>;
     handler(state, owner.framework, message, effects);
@@ -194,11 +206,20 @@ function rejectUnregistered(
   else toLink(link.id, { type: 'ERROR', message: 'Framework disconnected' }, effects);
 }
 
-function linkClosed(state: MasterState, linkId: LinkId, effects: MasterEffect[]): void {
-  const link = state.links.get(linkId);
+function callDelayed(state: MasterState, linkId: LinkId): void {
+  const owner = state.links.get(linkId)?.owner;
+  if (owner?.type === 'framework') owner.framework.delayedCalls++;
+}
+
+function linkClosed(
+  state: MasterState,
+  event: Extract<MasterEvent, { type: 'LinkClosed' }>,
+  effects: MasterEffect[],
+): void {
+  const link = state.links.get(event.link);
   if (link === undefined) return;
-  state.links.delete(linkId);
-  if (link.owner?.type === 'framework') disconnectFramework(state, link.owner.framework, effects);
+  state.links.delete(event.link);
+  if (link.owner?.type === 'framework') disconnectFramework(state, link.owner.framework, effects, event.isTimeout);
   else if (link.owner?.type === 'agent') disconnectAgent(state, link.owner.agent, effects);
 }
 

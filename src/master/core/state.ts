@@ -50,7 +50,7 @@ export interface Framework {
   usesQueue: boolean;
   /** Null: it is disconnected, so it is not active and has no offers. */
   link: LinkId | null;
-  /** Whether it has a link and is not being removed. Only frameworks/frameworks.ts changes this. */
+  /** Whether it has a link, is not silent (offers/silence.ts) and is not being removed. Only frameworks/frameworks.ts changes this. */
   active: boolean;
   /** Reported by an agent, but not yet subscribed to this master: it has no link. */
   recovered: boolean;
@@ -68,6 +68,11 @@ export interface Framework {
   readonly offers: Set<Offer>;
   /** Time of the latest offer; null before the first one of this master. */
   lastOfferMs: number | null;
+  /** Time of its latest call, and the number of its calls that wait for its rate limit. */
+  lastCallMs: number;
+  delayedCalls: number;
+  /** When its silence is checked next; Infinity: there is no timer. */
+  silenceAtMs: number;
   readonly inverseOffers: Set<InverseOffer>;
   /** Operations with an id whose terminal status is not acknowledged. */
   readonly operations: Map<OperationId, FeedbackOperation>;

@@ -86,6 +86,7 @@ export function entryOf(
     else {
       const capacity = limit.enter(link, owner.framework.info.principal ?? '', later);
       if (capacity !== null) return { capacity };
+      if (limit.hasWaiting(link)) runner.push({ type: 'CallDelayed', at: runner.now(), link });
     }
     return 'accepted';
   };

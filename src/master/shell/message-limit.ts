@@ -51,6 +51,10 @@ export class MessageLimit {
     return null;
   }
 
+  hasWaiting(link: LinkId): boolean {
+    return this.links.has(link);
+  }
+
   /** Runs `run` after the waiting messages of a connection. */
   after(link: LinkId, run: () => void): void {
     const known = this.links.get(link);

@@ -113,12 +113,19 @@ export class CoreLinks<M extends Message> {
     const handlers: LinkHandlers = {
       frame: (link, bytes) => this.arrived(id, link, bytes),
       drained: (link) => this.sendBuffers.drained(id, link),
-      closed: (_link, reason) => {
+      closed: ({ hasTimedOut }, reason) => {
         this.links.delete(id);
         this.sendBuffers.delete(id);
         const held = this.queueOf(id);
         if (held !== undefined) held.end(id, reason);
-        else push({ type: 'LinkClosed', at: now(), link: id, reason });
+        else
+          push({
+            type: 'LinkClosed',
+            at: now(),
+            link: id,
+            reason,
+            ...(hasTimedOut === true ? { isTimeout: true } : {}),
+          });
       },
     };
     return { id, handlers };

@@ -67,6 +67,7 @@ export interface LinkEndOptions {
 export class LinkEnd implements Link {
   /** Timeout checks since the last received data; any frame, ping or pong resets it. */
   quietSweeps = 0;
+  hasTimedOut = false;
   /** Whether a frame was received. */
   hasReceivedFrame = false;
   /** Timeout checks since the connection was opened. */

@@ -54,6 +54,7 @@ export class LinkTimeouts {
         const missing = link.hasReceivedFrame ? 'not authenticated' : 'no frame received';
         link.end(CLOSE.POLICY_VIOLATION, `${missing} within ${this.limits.firstFrameTimeoutMs} ms`);
       } else if (link.quietSweeps > this.idleSweeps) {
+        link.hasTimedOut = true;
         link.end(CLOSE.POLICY_VIOLATION, `idle timeout: nothing received for ${this.limits.idleTimeoutMs} ms`);
       } else if (link.quietSweeps * 2 >= this.idleSweeps) {
         link.ping();

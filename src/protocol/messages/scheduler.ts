@@ -42,6 +42,9 @@ const errorFacts = object(
   { native: true },
 );
 
+/** The capability of a framework that responds to every offer at once. It loses its offers while it is silent. */
+export const PROMPT_RESPONSES = 'PROMPT_RESPONSES';
+
 /** The label of a framework that returns resources early when others wait. */
 export const LEASES_LABEL = 'mete.leases';
 

@@ -41,6 +41,8 @@ export function eventText(event: MasterEvent, names: MasterNames): string {
       return `connection ${event.link} authenticated, principal ${event.principal ?? '-'}`;
     case 'LaunchTooLong':
       return `launch of ${event.taskIds.length} tasks exceeds the message limit: ${event.bytes} bytes`;
+    case 'CallDelayed':
+      return `${peerText(event.link, names)} -> master  a call waits for the rate limit`;
     case 'CallRefused':
       return `${peerText(event.link, names)} -> master  invalid ${event.call}: ${event.reason}`;
     case 'TimerFired':

@@ -187,3 +187,14 @@ test("an older peer's status gets its exit code from its message; that of a curr
     ],
   );
 });
+
+test('the core learns whether a connection was closed by its timeout', () => {
+  const { connect, events } = setUp();
+  const [closed, silent] = [connect(), connect()];
+  closed.link.close('done');
+  Object.assign(silent.link, { hasTimedOut: true }).close('idle');
+  assert.deepEqual(events, [
+    { type: 'LinkClosed', at: 1, link: closed.id, reason: 'done' },
+    { type: 'LinkClosed', at: 1, link: silent.id, reason: 'idle', isTimeout: true },
+  ]);
+});

@@ -140,6 +140,7 @@ for (const transport of REAL) {
       );
       assert.equal(closeReason(bytes), 'idle timeout: nothing received for 10000 ms');
       assert.equal(await accepted[index]!.end(), 'idle timeout: nothing received for 10000 ms');
+      assert.equal(accepted[index]!.link!.hasTimedOut, true);
     });
   });
 

@@ -9,6 +9,7 @@ import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import type { MessageOf, SchedulerCall } from '../../../protocol/messages/messages.js';
 import type { TaskInfo, TaskStatus } from '../../../protocol/messages/task.js';
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
+import { PROMPT_RESPONSES } from '../../../protocol/messages/scheduler.js';
 import { shareEqualTasks } from './equal-tasks.js';
 import type { Effects, Notice } from './events.js';
 import { noteLaunched } from './reconciliation.js';
@@ -123,6 +124,9 @@ export const OWN_CAPABILITIES: NonNullable<FrameworkInfo['capabilities']> = [
   { type: 'RESERVATION_REFINEMENT' },
   { type: 'GPU_RESOURCES' },
 ];
+
+/** Those of a client, which is a process of its own: it may be stopped or blocked, and must not keep offers then. */
+export const CLIENT_CAPABILITIES: typeof OWN_CAPABILITIES = [...OWN_CAPABILITIES, { type: PROMPT_RESPONSES }];
 
 /**
  * Default failover timeout of a framework whose scheduler runs as one of its own tasks: how long the others run on when

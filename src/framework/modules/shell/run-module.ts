@@ -27,7 +27,7 @@ import { checkOutputs } from '../../../platform/storage/output-file.js';
 import { makeTemporaryDirectory } from '../../../platform/system/temporary-directory.js';
 import type { TlsIdentity } from '../../../platform/tls/tls.js';
 import { withCredential } from '../../../platform/transport/credentialed-transport.js';
-import { DRIVER_FAILOVER_SECONDS, OWN_CAPABILITIES } from '../../driver/core/calls.js';
+import { DRIVER_FAILOVER_SECONDS, CLIENT_CAPABILITIES } from '../../driver/core/calls.js';
 import type { ClientOptions } from '../../task/shell/run-one-task.js';
 import { createModule, type ModuleConfig, type ModuleProgress, type ModuleState } from '../core/module-state.js';
 import { type Transport, withTls } from '../../../platform/transport/transport.js';
@@ -234,7 +234,7 @@ function frameworkInfo(given: RunModuleOptions, module: AnyModule, task: TaskSpe
     roles: [role],
     offerFilters: { [role]: { minAllocatableResources: [least] } },
     hostname: hostname(),
-    capabilities: [...OWN_CAPABILITIES, { type: UNACKNOWLEDGED_STARTS }],
+    capabilities: [...CLIENT_CAPABILITIES, { type: UNACKNOWLEDGED_STARTS }],
     ...(principal === undefined ? {} : { principal }),
     ...(given.driver === undefined ? {} : { id: given.driver.frameworkId }),
   };

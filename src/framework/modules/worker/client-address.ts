@@ -23,11 +23,12 @@ function failure({ url }: ClientAddress, reason: string): Error {
   return new Error(`cannot connect to the client at ${new URL(url).host}: ${reason}`);
 }
 
-/** Opens a connection for frames. */
-export async function connectTo(address: ClientAddress): Promise<Socket> {
+/** Opens a connection for frames. `responseMs`: the kernel accepts connections also for a client that is paused. */
+export async function connectTo(address: ClientAddress, responseMs: number = CONNECT_MS): Promise<Socket> {
   const sent = await open(address, { headers: { connection: 'upgrade', upgrade: 'mete-lease' }, timeout: CONNECT_MS });
 
   return new Promise((done, fail) => {
+    sent.on('socket', (socket) => socket.once('connect', () => socket.setTimeout(responseMs)));
     sent.on('upgrade', (_response, socket) => done(socket.setTimeout(0).setNoDelay(true)));
     sent.on('response', ({ statusCode }) => {
       fail(failure(address, `status ${statusCode}`));

@@ -11,7 +11,7 @@ import { commandFramework } from '../../../protocol/messages/command-framework.j
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
 import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
-import { DRIVER_FAILOVER_SECONDS, OWN_CAPABILITIES } from '../../driver/core/calls.js';
+import { DRIVER_FAILOVER_SECONDS, CLIENT_CAPABILITIES } from '../../driver/core/calls.js';
 import { outcomeOf } from '../core/outcome.js';
 import { roleOf, type TaskTemplate } from '../core/template.js';
 import { agentReader, tokenPath } from './agent-reader.js';
@@ -78,7 +78,7 @@ function frameworkInfoOf(options: ExecuteOptions, user: string): FrameworkInfo {
     user,
     ...commandFramework(name),
     roles: [roleOf(task)],
-    capabilities: OWN_CAPABILITIES,
+    capabilities: CLIENT_CAPABILITIES,
     // The command survives a restart of its agent.
     checkpoint: true,
     ...defined({ principal: principal ?? credential?.principal }),

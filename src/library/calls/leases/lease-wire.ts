@@ -44,3 +44,6 @@ export interface Failure {
 
 /** No further call of a batch starts after this time. */
 export const BATCH_MS = 25;
+
+/** A worker that has reached the client waits so long for its response. A paused client must not keep resources. */
+export const RESPONSE_MS = 3000;

@@ -11,7 +11,7 @@ import { forwardOutput } from '../../../framework/modules/worker/output.js';
 import type { ArchiveAddress, SentCode } from '../../../framework/modules/worker/sent-code.js';
 import { decodeValue, encodeValue } from '../../../framework/modules/worker/values.js';
 import type { RunContext } from '../../../modules/definition.js';
-import { BATCH_MS, type Failure, Frame } from './lease-wire.js';
+import { BATCH_MS, type Failure, Frame, RESPONSE_MS } from './lease-wire.js';
 import { loadedCodes, loadFunction } from '../functions/load-function.js';
 import { type Outcome, outcomeOfCall, type RemoteContext, type RemoteFunction } from '../functions/remote-function.js';
 
@@ -229,5 +229,5 @@ class LeaseWorker {
 
 export default {
   run: async (piece: LeasePiece, task: RunContext<never>): Promise<Totals> =>
-    new LeaseWorker(await connectTo(piece), task, { url: piece.archivesUrl, ca: piece.ca }).serve(),
+    new LeaseWorker(await connectTo(piece, RESPONSE_MS), task, { url: piece.archivesUrl, ca: piece.ca }).serve(),
 };

@@ -168,7 +168,10 @@ export class Lease {
     if (state === 'closed') return Math.min(this.timeoutMs(), sinceMs + ORPHAN_MS);
     if (head === undefined) return state === 'open' ? sinceMs + this.owner.limits().idleMs : Infinity;
     if (head.isSettled) return Math.max(sinceMs, this.cancelledMs) + CANCEL_MS;
-    return Math.min(this.timeoutMs(), this.hasStarted && this.batch.length > 1 ? sinceMs + BLOCKED_MS : Infinity);
+    if (!this.hasStarted || this.batch.length === 1) return this.timeoutMs();
+
+    // After a pause of this process, the results of the whole batch may still be unread.
+    return Math.min(this.timeoutMs(), Math.max(sinceMs, this.alarm.resumedMs) + BLOCKED_MS);
   }
 
   /** Acts on a deadline that has passed. */

@@ -19,7 +19,7 @@ import { type CallQueue, CallQueues, noteCost } from '../call-queues.js';
 import { Alarm, type Clock } from '../clock.js';
 import { Lease, type LeaseOwner } from './lease.js';
 import { type LeaseLimits, LeaseTerms } from './lease-terms.js';
-import { type Failure, Frame } from './lease-wire.js';
+import { type Failure, Frame, RESPONSE_MS } from './lease-wire.js';
 import { type Executor, EXECUTOR_NEEDS, RoleExecutors } from './role-executors.js';
 import { closed, type Connection, RoleFramework } from './role-framework.js';
 import { decodeValue } from '../../../framework/modules/worker/values.js';
@@ -272,7 +272,9 @@ export class RoleClient implements LeaseOwner {
       else if (fate.code === 'CRASHED') this.retry(head, fate);
       else head.settle(false, fate);
     } else if (!lease.hasConnected && (status.state === 'TASK_FAILED' || status.state === 'TASK_ERROR')) {
-      this.launchFailed(queue, executor.agentId, status);
+      // A lease cannot connect while this process is paused.
+      const wasPaused = status.state === 'TASK_FAILED' && this.alarm.resumedMs > lease.launchedMs + RESPONSE_MS;
+      if (!wasPaused) this.launchFailed(queue, executor.agentId, status);
     }
     if (queue.size > 0) this.feedSoon(queue);
     this.alarm.set(this.clock.now() + REVIEW_MS);

@@ -6,7 +6,7 @@ import type { LogFunction } from '../../../base/core.js';
 import type { ErrorFacts } from '../../../base/error-facts.js';
 import { MeteError } from '../../../base/errors.js';
 import { ownUser } from '../../../base/own-user.js';
-import { OWN_CAPABILITIES } from '../../../framework/driver/core/calls.js';
+import { CLIENT_CAPABILITIES } from '../../../framework/driver/core/calls.js';
 import { type Scheduler, SchedulerDriver } from '../../../framework/driver/shell/scheduler-driver.js';
 import type { SchedulerDriverOptions } from '../../../framework/driver/shell/scheduler-options.js';
 import { thrownText } from '../../../framework/modules/shell/stack-mapper.js';
@@ -72,7 +72,7 @@ export class RoleFramework {
       user: ownUser(),
       name: `${process.title} ${process.pid}`,
       roles: [role],
-      capabilities: OWN_CAPABILITIES,
+      capabilities: CLIENT_CAPABILITIES,
       labels: [{ key: LEASES_LABEL, value: 'true' }],
       ...(principal === undefined ? {} : { principal }),
     };

@@ -7,6 +7,8 @@ import {
   offerConstraints,
   type OfferConstraintsMessage,
 } from '../../../protocol/messages/framework.js';
+import { labelValue } from '../../../protocol/messages/preemption-labels.js';
+import { LEASES_LABEL } from '../../../protocol/messages/scheduler.js';
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import { toV1Json } from '../../../protocol/v1/json.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
@@ -17,6 +19,7 @@ import type { MasterEffect } from '../events.js';
 import { removeExecutor } from '../tasks/executors.js';
 import { History } from '../history.js';
 import { discardOffer, removeInverseOffer, rescindOffer, withdrawInverseOffer } from '../offers/offers.js';
+import { checkSilence, stopWatchingSilence } from '../offers/silence.js';
 import { removeFrameworkOperations } from '../operations/feedback.js';
 import { info, toAgent, toFramework } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
@@ -89,6 +92,9 @@ export function newFramework(
     executors: new Set(),
     offers: new Set(),
     lastOfferMs: null,
+    lastCallMs: state.nowMs,
+    delayedCalls: 0,
+    silenceAtMs: Infinity,
     inverseOffers: new Set(),
     operations: new Map(),
     counters: createFrameworkCounters(),
@@ -158,6 +164,22 @@ export function deactivateFramework(
   framework.active = false;
   state.allocator.deactivateFramework(framework.id);
   withdrawOffers(state, framework, rescind, effects);
+  stopWatchingSilence(framework, effects);
+}
+
+export function silenceTimerFired(state: MasterState, id: FrameworkId, effects: MasterEffect[]): void {
+  const framework = state.frameworks.get(id);
+  if (framework === undefined || !checkSilence(state, framework, effects)) return;
+
+  info(effects, 'framework does not respond to offers: deactivated until its next call', { framework: id });
+  deactivateFramework(state, framework, true, effects);
+}
+
+/** A call of a connected framework is handled. */
+export function noteCall(state: MasterState, framework: Framework): void {
+  framework.lastCallMs = state.nowMs;
+  if (framework.delayedCalls > 0) framework.delayedCalls--;
+  activateFramework(state, framework);
 }
 
 /** Withdraws all offers and inverse offers of a framework. */
@@ -193,12 +215,31 @@ export function sendHeartbeat(state: MasterState, framework: Framework, effects:
   effects.push({ type: 'SetTimer', timer: heartbeatTimer(framework), atMs });
 }
 
-/** A framework lost its connection: it gets no offers and must resubscribe within its failover timeout. */
-export function disconnectFramework(state: MasterState, framework: Framework, effects: MasterEffect[]): void {
+/**
+ * The least failover timeout of a framework with leases whose connection has timed out. Its program may only be paused:
+ * removing it would kill its calls, which would then run again. Leases end by themselves, so it keeps little.
+ */
+const PAUSED_FAILOVER_MS = 24 * 3_600_000;
+
+/**
+ * A framework lost its connection: it gets no offers and must resubscribe within its failover timeout. `isTimeout`: the
+ * framework did not close the connection, but was silent.
+ */
+export function disconnectFramework(
+  state: MasterState,
+  framework: Framework,
+  effects: MasterEffect[],
+  isTimeout = false,
+): void {
   framework.link = null;
   if (framework.active) deactivateFramework(state, framework, true, effects);
   effects.push({ type: 'ClearTimer', timer: heartbeatTimer(framework) });
-  const failoverMs = (framework.info.failoverTimeoutSeconds ?? 0) * 1000;
+
+  const mayBePaused = isTimeout && labelValue(framework.info.labels, LEASES_LABEL) !== undefined;
+  const failoverMs = Math.max(
+    (framework.info.failoverTimeoutSeconds ?? 0) * 1000,
+    mayBePaused ? PAUSED_FAILOVER_MS : 0,
+  );
   const atMs = Math.min(state.nowMs + failoverMs, Number.MAX_SAFE_INTEGER);
   effects.push({ type: 'SetTimer', timer: failoverTimer(framework), atMs });
   info(effects, 'framework disconnected', { framework: framework.id, failoverMs });
@@ -212,6 +253,7 @@ export function connectFramework(
   effects: MasterEffect[],
 ): void {
   framework.link = link;
+  framework.delayedCalls = 0;
   effects.push({ type: 'ClearTimer', timer: failoverTimer(framework) });
   toFramework(framework, subscribedEvent(state, framework), effects);
   sendHeartbeat(state, framework, effects);

@@ -17,6 +17,7 @@ import { toFramework, warn } from '../send.js';
 import type { Agent, Framework, Gang, InverseOffer, MasterState, Offer } from '../state.js';
 import { validateInverseOffers } from '../validation/index.js';
 import { awaitedFrameworks, offersSent, responded } from './responses.js';
+import { watchSilence } from './silence.js';
 
 export function newOfferId(state: MasterState): OfferId {
   return `${state.settings.masterInfo.id}-O${state.nextOffer++}` as OfferId;
@@ -57,6 +58,7 @@ function sendRows(state: MasterState, rows: OfferRows, effects: MasterEffect[]):
   for (const [framework, offers] of byFramework) {
     framework.counters.offersSent += offers.length;
     offersSent(state, framework);
+    watchSilence(state, framework, effects);
     toFramework(framework, { type: 'OFFERS', offers }, effects);
   }
   if (rows.inverseOffers.length > 0) sendInverseOffers(state, rows, effects);

@@ -13,7 +13,7 @@ import { credentialOfClient } from '../../../../platform/settings/credentials.js
 import { tlsOfClient } from '../../../../daemon/settings/tls-settings.js';
 import type { RunConfiguration } from '../../../../daemon/settings/run-settings.js';
 import { isLoopback } from '../../../../framework/driver/shell/addresses.js';
-import { DRIVER_FAILOVER_SECONDS, OWN_CAPABILITIES } from '../../../../framework/driver/core/calls.js';
+import { DRIVER_FAILOVER_SECONDS, CLIENT_CAPABILITIES } from '../../../../framework/driver/core/calls.js';
 import { launchDriver } from '../../../../framework/task/shell/launch-driver.js';
 import { parseMasters } from '../../../../framework/driver/shell/master-source.js';
 import type { FrameworkInfo, MasterInfo } from '../../../../protocol/messages/framework.js';
@@ -100,7 +100,7 @@ function frameworkInfoOf(job: DetachedJob, user: string, principal: string | und
     // The driver and its tasks survive a restart of their agent.
     checkpoint: true,
     failoverTimeoutSeconds: (config.failoverTimeoutMs ?? 0) / 1000 || DRIVER_FAILOVER_SECONDS,
-    capabilities: OWN_CAPABILITIES,
+    capabilities: CLIENT_CAPABILITIES,
     ...defined({ principal, labels }),
   };
 }

@@ -177,7 +177,7 @@ function standstillOf(
   if (state.completedFrameworks.has(framework.id)) return ['completed', 'is completed and gets no more offers'];
   if (framework.recovered) return ['not-subscribed', 'has not reregistered since the failover; its tasks keep running'];
   if (framework.link === null) return ['disconnected', 'is disconnected; it gets offers when it subscribes again'];
-  if (!framework.active) return ['inactive', 'is inactive; it gets offers when it subscribes again'];
+  if (!framework.active) return ['inactive', 'has not responded to its offers; it gets offers after its next call'];
   if (roles.length === 0) return ['not-subscribed', 'is not subscribed to any role'];
   if (roles.every((role) => framework.suppressedRoles.has(role))) {
     return ['suppressed', `has suppressed offers in ${rolesText(roles)}; it gets offers when it revives them`];
