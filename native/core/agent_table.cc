@@ -43,6 +43,7 @@ void AgentTable::setAgent(int agent, uint32_t ordinal, bool offerable, int bars)
     a.indivisible = false;
     a.hasScalarLots = false;
     a.taken = false;
+    a.heldInStage1 = false;
   }
   a.ordinal = ordinal;
   a.offerable = offerable;
@@ -140,17 +141,38 @@ void AgentTable::sumLots(int agent, double sign, std::vector<double>& all, std::
 
 void AgentTable::openAll() {
   for (int agent = 0; agent < rows(); agent++) {
-    if (agents[agent].known && !agents[agent].open && hasAnything(agent)) openAgent(agent);
+    const Agent& a = agents[agent];
+    if (a.known && (!a.open || a.forSurplus) && hasAnything(agent)) openAgent(agent);
   }
 }
 
-void AgentTable::closedWith(const std::vector<double>& least, std::vector<int32_t>& list) {
-  const size_t count = findWith(least);
+void AgentTable::openForSurplus() {
+  for (int agent = 0; agent < rows(); agent++) {
+    Agent& a = agents[agent];
+    if (a.heldInStage1 && a.known) {
+      a.heldInStage1 = false;
+      openAgent(agent);
+    } else if (isIdle(agent)) {
+      openAgent(agent);
+      a.forSurplus = true;
+    }
+  }
+}
+
+bool AgentTable::hasSkipped() const {
+  for (int agent = 0; agent < rows(); agent++) {
+    if (isIdle(agent) || agents[agent].forSurplus) return true;
+  }
+  return false;
+}
+
+void AgentTable::closedWith(const std::vector<double>& least, bool allAgents, std::vector<int32_t>& list) {
+  const bool needsAny = std::ranges::any_of(least, [](double amount) { return amount > 0; });
+  const size_t count = allAgents ? findWith(least) : named.size();
   for (size_t i = 0; i < count; i++) {
-    const int agent = found_[i];
-    const Agent& a = agents[agent];
-    if (a.open || !a.known || !a.offerable || a.taken) continue;
-    if (hasAtLeast(agent, least)) list.push_back(agent);
+    const int agent = allAgents ? found_[i] : named[i];
+    if (!isClosedCandidate(agent)) continue;
+    if (needsAny ? hasAtLeast(agent, least) : hasAnything(agent)) list.push_back(agent);
   }
 }
 

@@ -4,7 +4,7 @@
  *
  * Plain resources (unreserved, non-revocable, without disk information) are one vector per agent; everything else is a
  * lot. An agent is open if something changed since a visit without a grant; a cycle visits open agents, and closed ones
- * only for new demand. `headroom` is the sum over all agents of unreserved non-revocable scalars that are neither
+ * only for fresh clients. `headroom` is the sum over all agents of unreserved non-revocable scalars that are neither
  * offered nor allocated.
  *
  * Invariants between cycles: `open` lists exactly the agents marked open, `named` exactly those marked named, each
@@ -70,6 +70,10 @@ struct alignas(CACHE_LINE / 2) Agent {
   bool indivisible : 1 = false;
   /** Whether any lot is a scalar, which counts for shares. */
   bool hasScalarLots : 1 = false;
+  /** Open, but it counts as closed in stage 1. */
+  bool forSurplus : 1 = false;
+  /** Whether headroom has reduced an offer for a guarantee since the surplus last grew. */
+  bool heldInStage1 : 1 = false;
 };
 
 class AgentTable {
@@ -168,19 +172,41 @@ class AgentTable {
   }
 
   void openAgent(int agent) {
-    if (agents[agent].open) return;
-    agents[agent].open = true;
+    Agent& a = agents[agent];
+    if (a.open) {
+      a.forSurplus = false;
+      return;
+    }
+    a.open = true;
     open.push_back(agent);
   }
 
-  /** Lists the closed agents that may be offered and have at least these amounts. */
-  void closedWith(const std::vector<double>& least, std::vector<int32_t>& list);
+  /** Whether the agent is closed, may be offered, and is not taken. */
+  bool isClosedCandidate(int agent) const {
+    const Agent& a = agents[agent];
+    return !a.open && a.known && a.offerable && !a.taken;
+  }
 
-  /** Opens all agents after a change that could let clients accept more. */
+  /** Whether it also has something. */
+  bool isIdle(int agent) const { return isClosedCandidate(agent) && hasAnything(agent); }
+
+  /** Whether a stage would skip an agent that has something. */
+  bool hasSkipped() const;
+
+  /** Lists the idle agents that have at least these amounts: all of them, or the named ones. */
+  void closedWith(const std::vector<double>& least, bool allAgents, std::vector<int32_t>& list);
+
+  /** Opens all agents after a change that could let any client accept more. */
   void openAll();
 
+  /** Opens all agents after the surplus has grown; for stage 1 only those where it has reduced an offer. */
+  void openForSurplus();
+
   /** Marks the agent closed; `compactOpen` removes it from the list. */
-  void closeAgent(int agent) { agents[agent].open = false; }
+  void closeAgent(int agent) {
+    agents[agent].open = false;
+    agents[agent].forSurplus = false;
+  }
 
   void compactOpen();
 

@@ -49,7 +49,10 @@ void addConsumption(Operands& p, int role, const double* vector) {
   addAmounts(roles.consumed.data() + roles.index(top), vector, p.kinds);
   if (!governed) return;
   p.cycle.quotaMoved = true;
-  if (std::any_of(vector, vector + p.kinds, [](double amount) { return amount < 0; })) p.cycle.relaxed = true;
+  if (std::any_of(vector, vector + p.kinds, [](double amount) { return amount < 0; })) {
+    roles.roles[top].relaxed = true;
+    roles.isAnyRelaxed = true;
+  }
 }
 
 void consume(Operands& p) {

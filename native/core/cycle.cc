@@ -24,49 +24,77 @@ Cycle::Cycle(EngineTables& tables, const EngineOptions& options, EngineCounters&
 
 void Cycle::start(double run, bool allAgents) {
   AgentTable& agents = tables_.agents;
-  QuotaLedger& ledger = tables_.ledger;
   counters_.cycles++;
   tables_.grants.clear();
-  if (quotaMoved) {
-    ledger.begin();
-    if (ledger.hasRelaxed()) relaxed = true;
-    quotaMoved = false;
-  }
-  if (relaxed || !options_.incremental) {
-    agents.openAll();
-    ledger.heldBack = false;
-    relaxed = false;
-  }
-  openForDemand(allAgents);
+  reopen();
+  findClosed(allAgents);
+
   const std::vector<int32_t>& list = allAgents ? agents.open : agents.named;
   visit_.wanting = list.empty() && closed_.empty() ? 0 : countWanting();
+  // Without a client that can get a grant, the open agents are not visited.
+  const bool isComplete = allAgents && (visit_.wanting > 0 || list.empty());
   if (visit_.wanting > 0) {
     gather(list);
   } else {
     candidates_.clear();
   }
   agents.clearNamed();
+
   if (!candidates_.empty() || !closed_.empty()) runStages(run);
-  tables_.demands.clearFresh();
+  if (isComplete) tables_.demands.clearFresh();
 }
 
-/** Finds the closed agents on which new demand may fit. */
-void Cycle::openForDemand(bool allAgents) {
+/** Opens agents, or makes clients fresh, for the changes since the last cycle. */
+void Cycle::reopen() {
+  AgentTable& agents = tables_.agents;
+  QuotaLedger& ledger = tables_.ledger;
+  if (quotaMoved) {
+    ledger.begin();
+    if (ledger.hasRelaxed()) {
+      agents.openForSurplus();
+      ledger.forgetHeld();
+    }
+    quotaMoved = false;
+  }
+
+  if (relaxed || !options_.incremental) {
+    agents.openAll();
+    ledger.forgetHeld();
+    tables_.demands.clearFresh();
+    relaxed = false;
+  } else if (tables_.roles.isAnyRelaxed && agents.hasSkipped()) {
+    refreshRelaxed();
+  }
+  tables_.roles.forgetRelaxed();
+}
+
+/** Makes the clients fresh whose roles consume less of their quota. Others can only get less. */
+void Cycle::refreshRelaxed() {
+  SorterForest& forest = tables_.forest;
+  const RoleTable& roles = tables_.roles;
+  for (const Role& role : roles.roles) {
+    if (!role.known || !roles.roles[role.topRole].relaxed || !forest.isRoot(role.frameworkRoot)) continue;
+
+    for (const int32_t node : forest.children(role.frameworkRoot)) {
+      const int client = roles.clientAt(node);
+      if (client >= 0) tables_.demands.addFresh(client);
+    }
+  }
+}
+
+/** Finds the closed agents on which a fresh client may get something. */
+void Cycle::findClosed(bool allAgents) {
   DemandTable& demands = tables_.demands;
   const RoleTable& roles = tables_.roles;
   demands.filterFresh([&](int client) {
     const int node = roles.clients[client].node;
     return node >= 0 && tables_.forest.state(node) == NodeState::ACTIVE;
   });
+  for (size_t i = 0; i < demands.fresh.size(); i++) demands.keepLeast(demands.fresh[i], least_, i == 0);
+
   visit_.newWaiting = static_cast<int>(demands.fresh.size());
   closed_.clear();
-  if (demands.fresh.empty()) return;
-  for (size_t i = 0; i < demands.fresh.size(); i++) demands.keepLeast(demands.fresh[i], least_, i == 0);
-  tables_.agents.closedWith(least_, closed_);
-  if (allAgents && roles.boundedCount == 0) return;
-  // A client without room, or without a visit of all agents, must find them open later.
-  for (const int32_t agent : closed_) tables_.agents.openAgent(agent);
-  closed_.clear();
+  if (!demands.fresh.empty()) tables_.agents.closedWith(least_, allAgents, closed_);
 }
 
 void Cycle::runStages(double run) {
@@ -76,7 +104,7 @@ void Cycle::runStages(double run) {
   runStage(run, 2);
   ledger.end();
   // Stage 2 may have met guarantees that `required` still counts, so check again.
-  quotaMoved = ledger.heldBack;
+  quotaMoved = ledger.heldBack > 0;
   close(run);
 }
 
@@ -130,7 +158,8 @@ METE_FLATTEN void Cycle::gather(const std::vector<int32_t>& list) {
 void Cycle::runStage(double run, int stage) {
   // Math.imul takes a run modulo 2^32, too.
   const uint32_t salt = stageSalt(options_.seed, static_cast<uint32_t>(static_cast<uint64_t>(run)), stage);
-  visit_.beginStage(run, stage, salt);
+  if (!visit_.beginStage(run, stage, salt)) return;
+
   AgentTable& agents = tables_.agents;
   order_.start(candidates_, closed_, agents.agents, salt);
   size_t open = candidates_.size();
@@ -144,10 +173,10 @@ void Cycle::runStage(double run, int stage) {
     prefetchLater();
     if (agents.agents[agent].open) {
       open--;
-      visit_.visit(agent);
+      visit_.visit(agent, stage == 1 && agents.agents[agent].forSurplus);
     } else if (visit_.newWaiting > 0) {
-      visit_.visit(agent);
-      if (agents.agents[agent].grantedRun == run) reopened_.push_back(agent);
+      visit_.visit(agent, true);
+      if (mayInterest(agent, run)) reopened_.push_back(agent);
     } else if (open == 0) {
       return;
     }
@@ -174,15 +203,22 @@ void Cycle::keepOpen(double run, int first) {
   }
 }
 
+/** Whether the next visit of a visited agent may grant something, even if nothing opens it. */
+bool Cycle::mayInterest(int agent, double run) const {
+  const Agent& a = tables_.agents.agents[agent];
+  return a.grantedRun == run || (a.indivisible && (tables_.roles.limitedCount > 0 || tables_.ledger.requiredAny));
+}
+
 /** Closes the visited agents without a grant. Those that were not fully visited stay open. */
 METE_FLATTEN void Cycle::close(double run) {
   AgentTable& agents = tables_.agents;
-  const bool governed = tables_.roles.limitedCount > 0 || tables_.ledger.requiredAny;
   const bool allMet = isAllMet();
   for (const int32_t agent : candidates_) {
-    const Agent& a = agents.agents[agent];
-    const bool mayInterest = a.grantedRun == run || (governed && a.indivisible);
-    if (allMet || !mayInterest || !agents.hasAnything(agent)) agents.closeAgent(agent);
+    if (allMet || !mayInterest(agent, run) || !agents.hasAnything(agent)) {
+      agents.closeAgent(agent);
+    } else {
+      agents.openAgent(agent);
+    }
   }
   agents.compactOpen();
   if (!allMet) {

@@ -32,7 +32,9 @@ class Cycle {
  private:
   int countWanting();
   void gather(const std::vector<int32_t>& list);
-  void openForDemand(bool allAgents);
+  void reopen();
+  void refreshRelaxed();
+  void findClosed(bool allAgents);
   void runStages(double run);
   void runStage(double run, int stage);
   void prefetchLater() const;
@@ -40,6 +42,7 @@ class Cycle {
   /** Whether no client waits for anything. Then every agent can be closed: later demand is new. */
   bool isAllMet() const { return visit_.wanting == 0 && tables_.roles.boundedCount == 0; }
   void keepOpen(double run, int first);
+  bool mayInterest(int agent, double run) const;
   void close(double run);
 
   EngineTables& tables_;
@@ -48,7 +51,7 @@ class Cycle {
   Visit visit_;
   VisitOrder order_;
   std::vector<int32_t> candidates_;
-  /** Agents that are visited only for new demand, and those of them that got a grant. */
+  /** Agents that are visited only for fresh clients, and those of them that must be opened. */
   std::vector<int32_t> closed_;
   std::vector<int32_t> reopened_;
   std::vector<double> least_;

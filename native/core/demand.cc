@@ -23,13 +23,15 @@ void DemandTable::set(int client, std::vector<TaskRequest> requests) {
 }
 
 void DemandTable::drop(int client) {
-  if (!states(client)) return;
-  count--;
+  if (static_cast<size_t>(client) >= rows_.size()) return;
+  if (states(client)) count--;
   if (rows_[client].isFresh) std::erase(fresh, client);
   rows_[client] = {};
 }
 
 void DemandTable::keepLeast(int client, std::vector<double>& least, bool isFirst) const {
+  if (!states(client)) return std::fill(least.begin(), least.end(), 0.0);
+
   bool isStart = isFirst;
   for (const TaskRequest& request : rows_[client].requests) {
     if (request.wanted <= 0) continue;

@@ -51,25 +51,25 @@ class DemandTable {
   void set(int client, std::vector<TaskRequest> requests);
 
   /**
-   * Clients that may now accept agents that are closed, because their demand grew or they became active. The next cycle
-   * opens the agents on which a task of theirs fits.
+   * Clients that may now accept agents that are closed: their demand grew, they became active, or their role consumes
+   * less of its quota. They remain fresh until a cycle over all agents.
    */
   std::vector<int32_t> fresh;
 
-  /** REQUIRES: the client states a demand. */
   void addFresh(int client) {
+    if (static_cast<size_t>(client) >= rows_.size()) rows_.resize(client + 1);
     if (rows_[client].isFresh) return;
     rows_[client].isFresh = true;
     fresh.push_back(client);
   }
 
-  bool isFresh(int client) const { return states(client) && rows_[client].isFresh; }
+  bool isFresh(int client) const { return static_cast<size_t>(client) < rows_.size() && rows_[client].isFresh; }
 
   /** Keeps those clients fresh that wait and satisfy `isActive`. */
   template <typename Predicate>
   void filterFresh(Predicate isActive) {
     std::erase_if(fresh, [&](int32_t client) {
-      if (isFresh(client) && isActive(client) && isWaiting(client)) return false;
+      if (isActive(client) && isWaiting(client)) return false;
       rows_[client].isFresh = false;
       return true;
     });

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/inlining.h"
 #include "core/simd.h"
 
 namespace mete {
@@ -49,7 +50,7 @@ bool Offering::isPointless(int agent, int role) {
   for (int k = 0; k < kinds_; k++) {
     if (amounts[k] <= 0 || roles_.limits[top + k] <= roles_.consumed[top + k]) continue;
     if (!ledger_.requiredAny || ledger_.surplus(k) > 0) return false;
-    ledger_.heldBack = true;
+    ledger_.holdBack(k);
   }
   return true;
 }
@@ -83,13 +84,13 @@ void Offering::readable(int agent, int can) {
   }
 }
 
-/** Cuts the amounts under quota to the budget, which they consume; returns whether anything was cut. */
-bool Offering::cut(const Lots& agentLots, std::vector<double>& plainAmounts, std::vector<double>& lotAmounts) {
-  bool isCut = false;
+/** Cuts the amounts under quota to the budget, which they consume. `isHeadroom`: the ledger records each cut. */
+void Offering::cut(const Lots& agentLots, std::vector<double>& plainAmounts, std::vector<double>& lotAmounts,
+                   bool isHeadroom) {
   for (int k = 0; k < kinds_; k++) {
     if (plainAmounts[k] > budget_[k]) {
       plainAmounts[k] = budget_[k];
-      isCut = true;
+      if (isHeadroom) ledger_.holdBack(k);
     }
     budget_[k] -= plainAmounts[k];
   }
@@ -98,11 +99,10 @@ bool Offering::cut(const Lots& agentLots, std::vector<double>& plainAmounts, std
     if (lotAmounts[l] <= 0 || !isQuotaLot(lot)) continue;
     if (lotAmounts[l] > budget_[lot.kind]) {
       lotAmounts[l] = (lot.flags & LotFlag::INDIVISIBLE) != 0 ? 0 : budget_[lot.kind];
-      isCut = true;
+      if (isHeadroom) ledger_.holdBack(lot.kind);
     }
     budget_[lot.kind] -= lotAmounts[l];
   }
-  return isCut;
 }
 
 void Offering::budgetFromLimits(int top) {
@@ -116,7 +116,21 @@ void Offering::budgetFromLimits(int top) {
 void Offering::cutToHeadroom(const Lots& agentLots) {
   if (!ledger_.requiredAny) return;
   for (int k = 0; k < kinds_; k++) budget_[k] = ledger_.surplus(k);
-  if (cut(agentLots, plain, lots)) ledger_.heldBack = true;
+  cut(agentLots, plain, lots, true);
+}
+
+METE_NOINLINE bool Offering::isWithheld(int agent, const double* least) {
+  takeAll(agent);
+  cutToHeadroom(agents_.lots(agent));
+  sumUp(agent);
+
+  for (int k = 0; least != nullptr && k < kinds_; k++) {
+    if (sums_[k] < least[k]) return true;
+  }
+  for (size_t minimum = 0; minimum < roles_.minimums.size(); minimum++) {
+    if (roles_.reachesMinimum(static_cast<int>(minimum), sums_.data())) return false;
+  }
+  return true;
 }
 
 bool Offering::shape(int agent, int role, int can) {
@@ -199,10 +213,15 @@ bool Offering::isSomething(size_t lotCount) const {
 }
 
 bool Offering::reachesMinimum(int agent, int minimum) {
+  sumUp(agent);
+  return roles_.reachesMinimum(minimum, sums_.data());
+}
+
+/** Writes the shaped offer's amount of each kind into `sums_`. */
+void Offering::sumUp(int agent) {
   const Lots& agentLots = agents_.lots(agent);
   copyAmounts(sums_.data(), plain.data(), kinds_);
   for (size_t l = 0; l < agentLots.size(); l++) sums_[agentLots[l].kind] += lots[l];
-  return roles_.reachesMinimum(minimum, sums_.data());
 }
 
 bool Offering::isWhole(int agent) const {

@@ -33,6 +33,12 @@ class Offering {
   /** Stage 2: whether limits or headroom leave nothing for the role on an agent with plain resources only. */
   bool isPointless(int agent, int role);
 
+  /**
+   * Stage 2: whether headroom leaves too little of the agent for any client: less than `least` (null: no limit), or
+   * than every minimum. REQUIRES: the agent has no indivisible lots, so no client can get more than this cut.
+   */
+  bool isWithheld(int agent, const double* least);
+
   /** Finds which lots the role may use; false when nothing is left for the role. */
   bool beginRole(int agent, int role, double run);
 
@@ -66,7 +72,9 @@ class Offering {
  private:
   void reserveLots(size_t count);
   void readable(int agent, int can);
-  bool cut(const Lots& agentLots, std::vector<double>& plainAmounts, std::vector<double>& lotAmounts);
+  void cut(const Lots& agentLots, std::vector<double>& plainAmounts, std::vector<double>& lotAmounts,
+           bool isHeadroom = false);
+  void sumUp(int agent);
   void budgetFromLimits(int top);
   void cutToHeadroom(const Lots& agentLots);
   void cutAdditional(const Lots& agentLots, int role);

@@ -20,12 +20,13 @@ class QuotaLedger {
         agents_(agents),
         required_(roles.kinds, 0.0),
         surplusAtEnd_(roles.kinds, 0.0),
-        isSpent_(roles.kinds, 0) {}
+        isSpent_(roles.kinds, 0),
+        isHeld_(roles.kinds, 0) {}
 
   /** Whether anything is required; if not, headroom has no effect. */
   bool requiredAny = false;
-  /** Whether headroom has reduced an offer since all agents were last opened. */
-  bool heldBack = false;
+  /** Number of times that headroom has reduced an offer since all agents were last opened. */
+  uint64_t heldBack = 0;
 
   void begin() {
     std::fill(isSpent_.begin(), isSpent_.end(), uint8_t{0});
@@ -36,6 +37,18 @@ class QuotaLedger {
   double surplus(int kind) const {
     const double surplus = agents_.headroom[kind] - required_[kind];
     return surplus > 0 ? surplus : 0;
+  }
+
+  /** Records that headroom has cut a kind of an offer. */
+  void holdBack(int kind) {
+    heldBack++;
+    isHeld_[kind] = 1;
+  }
+
+  /** All agents are open again. */
+  void forgetHeld() {
+    heldBack = 0;
+    std::fill(isHeld_.begin(), isHeld_.end(), uint8_t{0});
   }
 
   /** Records progress on a guarantee. */
@@ -73,10 +86,10 @@ class QuotaLedger {
 
   /** Whether resources that were withheld might be offered now; call after `begin`. */
   bool hasRelaxed() const {
-    if (!heldBack) return false;
+    if (heldBack == 0) return false;
     if (requiredAtEnd_ && !requiredAny) return true;
     for (int k = 0; k < roles_.kinds; k++) {
-      if (surplus(k) > surplusAtEnd_[k]) return true;
+      if (isHeld_[k] == 1 && surplus(k) > surplusAtEnd_[k]) return true;
     }
     return false;
   }
@@ -93,6 +106,8 @@ class QuotaLedger {
    * holds until the end of the cycle.
    */
   std::vector<uint8_t> isSpent_;
+  /** The kinds that `heldBack` counts. */
+  std::vector<uint8_t> isHeld_;
 };
 
 }  // namespace mete

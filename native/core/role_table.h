@@ -29,6 +29,8 @@ struct Role {
   bool known = false;
   bool hasGuarantees = false;
   bool hasLimits = false;
+  /** Of a top-level role with quota: its consumption has decreased since the last cycle. */
+  bool relaxed = false;
 };
 
 struct Client {
@@ -67,6 +69,7 @@ class RoleTable {
   /** Roles with guarantees, in no particular order. */
   std::vector<int32_t> guaranteed;
   int limitedCount = 0;
+  bool isAnyRelaxed = false;
   std::vector<Client> clients;
   /** Number of clients with a limit on grants. */
   int boundedCount = 0;
@@ -90,6 +93,12 @@ class RoleTable {
 
   /** Where a role's vectors of `kinds` amounts begin. */
   size_t index(int role) const { return static_cast<size_t>(role) * static_cast<size_t>(kinds); }
+
+  void forgetRelaxed() {
+    if (!isAnyRelaxed) return;
+    for (Role& role : roles) role.relaxed = false;
+    isAnyRelaxed = false;
+  }
 
   /** Clears the owner of a removed node. */
   void dropNode(int node);

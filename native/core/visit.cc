@@ -1,12 +1,20 @@
 /** The fast and the general path of a visit, and grants. */
 #include "core/visit.h"
 
+#include <algorithm>
 #include <span>
 
 #include "core/inlining.h"
 #include "core/mix32.h"
 
 namespace mete {
+
+namespace {
+
+/** Asking the fresh clients pays if they are at most this share of all. */
+constexpr double FEW_FRESH = 1.0 / 4;
+
+}  // namespace
 
 Visit::Visit(EngineTables& tables, const EngineOptions& options, EngineCounters& counters)
     : leastNeeded(options.kinds, 0.0),
@@ -16,21 +24,29 @@ Visit::Visit(EngineTables& tables, const EngineOptions& options, EngineCounters&
       offering_(tables.roles, tables.agents, tables.ledger),
       taskCut_(options.kinds, tables.excluded) {}
 
-void Visit::beginStage(double run, int stage, uint32_t salt) {
+bool Visit::beginStage(double run, int stage, uint32_t salt) {
   run_ = run;
   stage_ = stage;
   salt_ = salt;
-  if (stage == 1) findUnmetNodes();
+  hasGranted_ = false;
+  return stage == 2 || findUnmetNodes();
 }
 
-void Visit::findUnmetNodes() {
+/** Returns whether an active role with an unmet guarantee waits. */
+bool Visit::findUnmetNodes() {
   const SorterForest& forest = tables_.forest;
   const RoleTable& roles = tables_.roles;
   unmetNodes_.assign(static_cast<size_t>(forest.capacity()), 0);
+
+  bool any = false;
   for (const int32_t role : roles.guaranteed) {
-    if (!roles.isUnmet(role)) continue;
-    for (int node = roles.roles[role].roleNode; node >= 0; node = forest.parent(node)) unmetNodes_[node] = 1;
+    const int leaf = roles.roles[role].roleNode;
+    if (leaf < 0 || forest.state(leaf) != NodeState::ACTIVE || isMet(role) || !roles.isUnmet(role)) continue;
+
+    any = true;
+    for (int node = leaf; node >= 0; node = forest.parent(node)) unmetNodes_[node] = 1;
   }
+  return any;
 }
 
 /** A full agent often has some memory left, in which no task fits. No client needs to be asked then. */
@@ -38,22 +54,53 @@ bool Visit::hasAnythingWanted() const {
   return tables_.agents.hasAnything(agent_) && (!isAllStated || tables_.agents.hasAtLeast(agent_, leastNeeded));
 }
 
-METE_FLATTEN void Visit::visit(int agent) {
-  SorterForest& forest = tables_.forest;
+METE_FLATTEN void Visit::visit(int agent, bool isClosed) {
+  QuotaLedger& ledger = tables_.ledger;
   agent_ = agent;
   anythingLeft_ = hasAnythingWanted();
-  if (!anythingLeft_ || !forest.exists(0)) return;
+  if (!anythingLeft_ || !tables_.forest.exists(0)) return;
+
   counters_.visits++;
   remainder_++;
   const bool mayBeSpent = stage_ == 2 && options_.incremental;
-  if (mayBeSpent && tables_.ledger.isAllSpent(agent)) return;
-  isAnyRoleWalked_ = false;
-  if (options_.randomRoles) {
-    shuffleRoles();
-  } else {
-    walkRoles(0);
+  if (mayBeSpent && ledger.isAllSpent(agent)) return;
+
+  const uint64_t heldBack = ledger.heldBack;
+  if (!isInVain(isClosed)) {
+    isAnyRoleWalked_ = false;
+    hasGranted_ = false;
+    if (options_.randomRoles) {
+      shuffleRoles();
+    } else {
+      walkRoles(0);
+    }
+    if (mayBeSpent && !isAnyRoleWalked_) ledger.noteSpent(agent);
   }
-  if (mayBeSpent && !isAnyRoleWalked_) tables_.ledger.noteSpent(agent);
+  if (stage_ == 1 && ledger.heldBack != heldBack) tables_.agents.agents[agent].heldInStage1 = true;
+}
+
+/** Whether a walk over all roles is known to grant nothing. */
+bool Visit::isInVain(bool isClosed) {
+  if (isClosed && newWaiting == 0) return true;
+  if (hasGranted_ || !options_.incremental) return false;
+
+  const bool isGoverned = stage_ == 2 && tables_.ledger.requiredAny && !tables_.agents.agents[agent_].indivisible;
+  if (isGoverned && offering_.isWithheld(agent_, isAllStated ? leastNeeded.data() : nullptr)) return true;
+  if (!isClosed || static_cast<double>(tables_.demands.fresh.size()) > FEW_FRESH * tables_.roles.clientCapacity())
+    return false;
+
+  return !wouldFreshTake();
+}
+
+METE_NOINLINE bool Visit::wouldFreshTake() {
+  return std::ranges::any_of(tables_.demands.fresh, [this](int32_t client) { return wouldTake(client); });
+}
+
+/** Whether the client would get a grant if it were the first. */
+bool Visit::wouldTake(int client) {
+  const int role = tables_.roles.clients[client].role;
+  if (stage_ == 1 && !tables_.roles.isUnmet(role)) return false;
+  return isEligible(client) && offering_.beginRole(agent_, role, run_) && shapeFor(role, client);
 }
 
 METE_NOINLINE void Visit::shuffleRoles() {
@@ -83,7 +130,7 @@ METE_NOINLINE void Visit::walkSubroles(int parent) {
 }
 
 void Visit::visitRole(int role) {
-  if (role < 0 || (static_cast<size_t>(role) < waitingOf.size() && waitingOf[role] == 0)) return;
+  if (role < 0 || isMet(role)) return;
   const RoleTable& roles = tables_.roles;
   const Role& r = roles.roles[role];
   const bool isUniform = tables_.agents.agents[agent_].uniform;
@@ -121,11 +168,8 @@ METE_NOINLINE void Visit::shuffleClientsForWhole(int role, int root) {
 
 /** Offers all that is left to the client, or the part for its demand; returns whether nothing is left then. */
 bool Visit::takesWhole(int client) {
-  if (client < 0) return false;
+  if (client < 0 || !isEligible(client)) return false;
   const Client& c = tables_.roles.clients[client];
-  counters_.clientChecks++;
-  if ((tables_.agents.agents[agent_].bars & c.lacks) != 0 || isExcluded(client)) return false;
-  if (hasNoRoom(client) || !tables_.demands.isWaiting(client)) return false;
   const bool isStated = tables_.demands.states(client);
   if (!isStated && refusesWhole(client)) return false;
   if (!wholeReaches(c.minimum)) return false;
@@ -200,16 +244,25 @@ METE_NOINLINE METE_FLATTEN void Visit::walkClients(int role) {
 
 /** Makes an offer to the client; false when nothing is left for the role. */
 bool Visit::offerTo(int role, int client) {
-  if (client < 0) return true;
-  const Client& c = tables_.roles.clients[client];
-  counters_.clientChecks++;
-  if ((tables_.agents.agents[agent_].bars & c.lacks) != 0 || isExcluded(client)) return true;
-  if (hasNoRoom(client) || !tables_.demands.isWaiting(client)) return true;
-  const bool any = stage_ == 1 ? offering_.shapeGuarantee(agent_, role, c.can) : offering_.shape(agent_, role, c.can);
-  if (!any || !offering_.reachesMinimum(agent_, c.minimum)) return true;
-  if (!fitsDemand(client) || isRefused(client)) return true;
+  if (client < 0 || !isEligible(client) || !shapeFor(role, client)) return true;
   grant(client);
   return (stage_ == 2 || tables_.roles.isUnmet(role)) && offering_.beginRole(agent_, role, run_);
+}
+
+/** Whether the client waits, and may use the agent. */
+bool Visit::isEligible(int client) {
+  counters_.clientChecks++;
+  if ((tables_.agents.agents[agent_].bars & tables_.roles.clients[client].lacks) != 0 || isExcluded(client))
+    return false;
+  return !hasNoRoom(client) && tables_.demands.isWaiting(client);
+}
+
+/** Shapes the offer for a client; false if it gets none. REQUIRES: `beginRole`. */
+bool Visit::shapeFor(int role, int client) {
+  const Client& c = tables_.roles.clients[client];
+  const bool any = stage_ == 1 ? offering_.shapeGuarantee(agent_, role, c.can) : offering_.shape(agent_, role, c.can);
+  if (!any || !offering_.reachesMinimum(agent_, c.minimum)) return false;
+  return fitsDemand(client) && !isRefused(client);
 }
 
 /** Cuts the shaped offer to the client's demand, if it states one; false if nothing is left. */
@@ -264,6 +317,7 @@ bool Visit::usesUp(int client) {
 void Visit::count(int client) {
   const Client& c = tables_.roles.clients[client];
   counters_.grants++;
+  hasGranted_ = true;
   if (usesUp(client)) wanting--;
   tables_.agents.agents[agent_].grantedRun = run_;
   remainder_++;

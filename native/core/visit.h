@@ -73,7 +73,7 @@ class Visit {
 
   /** Number of active clients that can get a grant. At 0 the cycle ends. */
   int wanting = 0;
-  /** Number of clients that wait for tasks and did not in the last cycle. At 0 only open agents are visited. */
+  /** Number of fresh clients that still wait. At 0 only open agents are visited. */
   int newWaiting = 0;
   /** For each role, the number of active clients whose demand is not met. Empty if no client states one. */
   std::vector<int32_t> waitingOf;
@@ -81,13 +81,18 @@ class Visit {
   bool isAllStated = false;
   std::vector<double> leastNeeded;
 
-  void beginStage(double run, int stage, uint32_t salt);
+  /** False if the stage has no role to serve. */
+  bool beginStage(double run, int stage, uint32_t salt);
 
-  /** Visits one agent that exists; grants go to the grant list. */
-  void visit(int agent);
+  /** Visits one agent that exists; grants go to the grant list. `isClosed`: only fresh clients can get something. */
+  void visit(int agent, bool isClosed);
 
  private:
-  void findUnmetNodes();
+  bool findUnmetNodes();
+  bool isInVain(bool isClosed);
+  bool wouldFreshTake();
+  bool wouldTake(int client);
+  bool isMet(int role) const { return static_cast<size_t>(role) < waitingOf.size() && waitingOf[role] == 0; }
   bool hasAnythingWanted() const;
   void shuffleRoles();
   void walkRoles(int parent);
@@ -102,6 +107,8 @@ class Visit {
   Shuffle& shuffleOf(int role, int root);
   void walkClients(int role);
   bool offerTo(int role, int client);
+  bool isEligible(int client);
+  bool shapeFor(int role, int client);
   bool fitsDemand(int client);
   bool isRefused(int client) const;
   bool hasNoRoom(int client);
@@ -126,6 +133,8 @@ class Visit {
   std::vector<uint8_t> unmetNodes_;
   /** Whether the clients of a role were considered in this visit. */
   bool isAnyRoleWalked_ = false;
+  /** Whether the last walk of this stage has granted something. The next one is then likely to, and is not checked. */
+  bool hasGranted_ = false;
   /**
    * Incremented whenever the remaining resources of the visited agent change. Cached verdicts are valid if they equal
    * it; negative ones mean no. Used by the fast path.

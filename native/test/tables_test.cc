@@ -295,7 +295,7 @@ TEST(QuotaLedger, SurplusIsWhatNoGuaranteeNeeds) {
   ledger.begin();
   EXPECT_TRUE(ledger.requiredAny);
   EXPECT_EQ(ledger.surplus(0), 2);
-  ledger.heldBack = true;
+  ledger.holdBack(0);
   ledger.end();
   EXPECT_FALSE(ledger.hasRelaxed());
   agents.headroom[0] = 7;

@@ -4,7 +4,7 @@
  *
  * Plain resources (unreserved, non-revocable, without disk information) are one vector per agent; everything else is a
  * lot. An agent is open if something changed since a visit without a grant; a cycle visits open agents, and closed ones
- * only for new demand. `headroom` is the sum over all agents of unreserved non-revocable scalars that are neither
+ * only for fresh clients. `headroom` is the sum over all agents of unreserved non-revocable scalars that are neither
  * offered nor allocated.
  */
 import { LotFlag } from './opcodes.js';
@@ -22,6 +22,11 @@ export interface EngineLot {
   /** The last run in which a shared lot was offered; it is offered once per run. */
   offeredRun: number;
 }
+
+/** Values of `openFlag`. An agent that is open for the surplus counts as closed in stage 1. */
+const CLOSED = 0;
+const OPEN = 1;
+const OPEN_FOR_SURPLUS = 2;
 
 const NO_LOTS: EngineLot[] = [];
 
@@ -62,6 +67,8 @@ export class AgentTable {
   /** Whether one grant took all resources. The table keeps their amounts for `recover`. */
   taken = new Uint8Array(0);
   readonly headroom: Float64Array;
+  /** Whether headroom has reduced an offer for a guarantee since the surplus last grew. */
+  heldInStage1 = new Uint8Array(0);
   private openFlag = new Uint8Array(0);
   open: number[] = [];
   named: number[] = [];
@@ -97,6 +104,7 @@ export class AgentTable {
     this.indivisible = grown(Uint8Array, this.indivisible, size);
     this.hasScalarLots = grown(Uint8Array, this.hasScalarLots, size);
     this.taken = grown(Uint8Array, this.taken, size);
+    this.heldInStage1 = grown(Uint8Array, this.heldInStage1, size);
     this.openFlag = grown(Uint8Array, this.openFlag, size);
     this.namedFlag = grown(Uint8Array, this.namedFlag, size);
     for (let i = old; i < size; i++) this.lots.push(NO_LOTS);
@@ -111,6 +119,7 @@ export class AgentTable {
       this.indivisible[agent] = 0;
       this.hasScalarLots[agent] = 0;
       this.taken[agent] = 0;
+      this.heldInStage1[agent] = 0;
     }
     this.ordinal[agent] = ordinal;
     this.offerable[agent] = offerable;
@@ -226,18 +235,36 @@ export class AgentTable {
   }
 
   openAgent(agent: number): void {
-    if (this.openFlag[agent] === 1) return;
-    this.openFlag[agent] = 1;
-    this.open.push(agent);
+    if (this.openFlag[agent] === CLOSED) this.open.push(agent);
+    this.openFlag[agent] = OPEN;
   }
 
-  /** Lists the closed agents that may be offered and have at least these amounts. */
-  closedWith(least: Float64Array, list: number[]): void {
-    const count = this.findWith(least);
+  /** Whether the agent is closed, may be offered, and is not taken. */
+  private isClosedCandidate(agent: number): boolean {
+    if (this.openFlag[agent] !== CLOSED || this.known[agent] === 0) return false;
+    return this.offerable[agent] === 1 && this.taken[agent] === 0;
+  }
+
+  /** Whether it also has something. */
+  private isIdle(agent: number): boolean {
+    return this.isClosedCandidate(agent) && this.hasAnything(agent);
+  }
+
+  /** Whether a stage would skip an agent that has something. */
+  hasSkipped(): boolean {
+    for (let agent = 0; agent < this.known.length; agent++)
+      if (this.isIdle(agent) || this.isOpenForSurplus(agent)) return true;
+    return false;
+  }
+
+  /** Lists the idle agents that have at least these amounts: all of them, or the named ones. */
+  closedWith(least: Float64Array, allAgents: boolean, list: number[]): void {
+    const needsAny = least.some((amount) => amount > 0);
+    const count = allAgents ? this.findWith(least) : this.named.length;
     for (let i = 0; i < count; i++) {
-      const agent = this.found[i]!;
-      if (this.openFlag[agent] === 1 || this.known[agent] === 0 || this.offerable[agent] === 0) continue;
-      if (this.taken[agent] === 0 && this.hasAtLeast(agent, least)) list.push(agent);
+      const agent = allAgents ? this.found[i]! : this.named[i]!;
+      if (!this.isClosedCandidate(agent)) continue;
+      if (needsAny ? this.hasAtLeast(agent, least) : this.hasAnything(agent)) list.push(agent);
     }
   }
 
@@ -257,26 +284,43 @@ export class AgentTable {
     return count;
   }
 
-  /** Opens the agent to all clients after a change. */
+  /** Opens all agents after a change that could let any client accept more. */
   openAll(): void {
     for (let agent = 0; agent < this.known.length; agent++) {
-      if (this.known[agent] === 1 && this.openFlag[agent] === 0 && this.hasAnything(agent)) this.openAgent(agent);
+      if (this.known[agent] === 1 && this.openFlag[agent] !== OPEN && this.hasAnything(agent)) this.openAgent(agent);
+    }
+  }
+
+  /** Opens all agents after the surplus has grown; for stage 1 only those where it has reduced an offer. */
+  openForSurplus(): void {
+    for (let agent = 0; agent < this.known.length; agent++) {
+      if (this.heldInStage1[agent] === 1 && this.known[agent] === 1) {
+        this.heldInStage1[agent] = 0;
+        this.openAgent(agent);
+      } else if (this.isIdle(agent)) {
+        this.openFlag[agent] = OPEN_FOR_SURPLUS;
+        this.open.push(agent);
+      }
     }
   }
 
   isOpen(agent: number): boolean {
-    return this.openFlag[agent] === 1;
+    return this.openFlag[agent] !== CLOSED;
+  }
+
+  isOpenForSurplus(agent: number): boolean {
+    return this.openFlag[agent] === OPEN_FOR_SURPLUS;
   }
 
   /** Marks the agent closed; `compactOpen` removes it from the list. */
   closeAgent(agent: number): void {
-    this.openFlag[agent] = 0;
+    this.openFlag[agent] = CLOSED;
   }
 
   compactOpen(): void {
     let length = 0;
     for (const agent of this.open) {
-      if (this.openFlag[agent] === 1) this.open[length++] = agent;
+      if (this.openFlag[agent] !== CLOSED) this.open[length++] = agent;
     }
     this.open.length = length;
   }

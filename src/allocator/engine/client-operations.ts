@@ -44,7 +44,10 @@ function addConsumption(p: Operands, role: number, vector: Float64Array, at: num
   for (let k = 0, i = top * p.kinds; k < p.kinds; k++, i++) {
     const amount = vector[at + k]!;
     roles.consumed[i]! += amount;
-    if (amount < 0 && governed) p.cycle.relaxed = true;
+    if (amount < 0 && governed) {
+      roles.relaxed[top] = 1;
+      roles.isAnyRelaxed = true;
+    }
   }
   if (governed) p.cycle.quotaMoved = true;
 }

@@ -21,8 +21,8 @@ export class Cycle {
   private readonly visit: Visit;
   private readonly order = new VisitOrder();
   private readonly candidates: number[] = [];
-  /** Agents that are visited only for new demand, and those of them that got a grant. */
-  private closed: number[] = [];
+  /** Agents that are visited only for fresh clients, and those of them that must be opened. */
+  private readonly closed: number[] = [];
   private readonly reopened: number[] = [];
   private readonly least: Float64Array;
 
@@ -38,31 +38,65 @@ export class Cycle {
 
   /** Runs the cycle numbered `run`; the grants are in the grant list afterwards. */
   start(run: number, allAgents: boolean): void {
-    const { agents, demands, ledger, grants } = this.tables;
+    const { agents, demands, grants } = this.tables;
     this.counters.cycles++;
     grants.clear();
-    if (this.quotaMoved) {
-      ledger.begin();
-      if (ledger.hasRelaxed()) this.relaxed = true;
-      this.quotaMoved = false;
-    }
-    if (this.relaxed || !this.options.incremental) {
-      agents.openAll();
-      ledger.heldBack = false;
-      this.relaxed = false;
-    }
-    this.openForDemand(allAgents);
+    this.reopen();
+    this.findClosed(allAgents);
+
     const list = allAgents ? agents.open : agents.named;
     this.visit.wanting = list.length + this.closed.length > 0 ? this.countWanting() : 0;
+    // Without a client that can get a grant, the open agents are not visited.
+    const isComplete = allAgents && (this.visit.wanting > 0 || list.length === 0);
     if (this.visit.wanting > 0) this.gather(list);
     else this.candidates.length = 0;
     agents.clearNamed();
+
     if (this.candidates.length + this.closed.length > 0) this.runStages(run);
-    demands.fresh.clear();
+    if (isComplete) demands.fresh.clear();
   }
 
-  /** Finds the closed agents on which new demand may fit. */
-  private openForDemand(allAgents: boolean): void {
+  /** Opens agents, or makes clients fresh, for the changes since the last cycle. */
+  private reopen(): void {
+    const { agents, demands, ledger, roles } = this.tables;
+    if (this.quotaMoved) {
+      ledger.begin();
+      if (ledger.hasRelaxed()) {
+        agents.openForSurplus();
+        ledger.forgetHeld();
+      }
+      this.quotaMoved = false;
+    }
+
+    if (this.relaxed || !this.options.incremental) {
+      agents.openAll();
+      ledger.forgetHeld();
+      demands.fresh.clear();
+      this.relaxed = false;
+    } else if (roles.isAnyRelaxed && agents.hasSkipped()) {
+      this.refreshRelaxed();
+    }
+    roles.forgetRelaxed();
+  }
+
+  /** Makes the clients fresh whose roles consume less of their quota. Others can only get less. */
+  private refreshRelaxed(): void {
+    const { demands, forest, roles } = this.tables;
+    for (let role = 0; role < roles.capacity; role++) {
+      const root = roles.frameworkRoot[role]!;
+      if (!roles.roleExists(role) || roles.relaxed[roles.topRole[role]!] === 0 || !forest.isRoot(root)) continue;
+
+      const children = forest.children(root);
+      const count = forest.childCount(root);
+      for (let i = 0; i < count; i++) {
+        const client = roles.clientAt(children[i]!);
+        if (client >= 0) demands.fresh.add(client);
+      }
+    }
+  }
+
+  /** Finds the closed agents on which a fresh client may get something. */
+  private findClosed(allAgents: boolean): void {
     const { agents, demands, forest, roles } = this.tables;
     let waiting = 0;
     for (const client of demands.fresh) {
@@ -70,14 +104,10 @@ export class Cycle {
       if (!isActive || !demands.isWaiting(client)) demands.fresh.delete(client);
       else demands.keepLeast(client, this.least, waiting++ === 0);
     }
+
     this.visit.newWaiting = waiting;
-    this.closed = [];
-    if (waiting === 0) return;
-    agents.closedWith(this.least, this.closed);
-    if (allAgents && roles.boundedCount === 0) return;
-    // A client without room, or without a visit of all agents, must find them open later.
-    for (const agent of this.closed) agents.openAgent(agent);
-    this.closed = [];
+    this.closed.length = 0;
+    if (waiting > 0) agents.closedWith(this.least, allAgents, this.closed);
   }
 
   private runStages(run: number): void {
@@ -87,7 +117,7 @@ export class Cycle {
     this.runStage(run, 2);
     ledger.end();
     // Stage 2 may have met guarantees that `required` still counts, so check again.
-    this.quotaMoved = ledger.heldBack;
+    this.quotaMoved = ledger.heldBack > 0;
     this.close(run);
   }
 
@@ -138,8 +168,9 @@ export class Cycle {
     const { agents, ledger } = this.tables;
     const { order, visit } = this;
     const salt = stageSalt(this.options.seed, run, stage);
+    if (!visit.beginStage(run, stage, salt)) return;
+
     order.start(this.candidates, this.closed, agents, salt);
-    visit.beginStage(run, stage, salt);
     let open = this.candidates.length;
     for (let agent = order.next(); agent >= 0; agent = order.next()) {
       if (stage === 1 && !ledger.requiredAny) return;
@@ -149,10 +180,10 @@ export class Cycle {
       }
       if (agents.isOpen(agent)) {
         open--;
-        visit.visit(agent);
+        visit.visit(agent, stage === 1 && agents.isOpenForSurplus(agent));
       } else if (visit.newWaiting > 0) {
-        visit.visit(agent);
-        if (agents.grantedRun[agent] === run) this.reopened.push(agent);
+        visit.visit(agent, true);
+        if (this.mayInterest(agent, run)) this.reopened.push(agent);
       } else if (open === 0) {
         return;
       }
@@ -178,14 +209,20 @@ export class Cycle {
     }
   }
 
+  /** Whether the next visit of a visited agent may grant something, even if nothing opens it. */
+  private mayInterest(agent: number, run: number): boolean {
+    const { agents, roles, ledger } = this.tables;
+    if (agents.grantedRun[agent] === run) return true;
+    return agents.indivisible[agent] === 1 && (roles.limitedCount > 0 || ledger.requiredAny);
+  }
+
   /** Closes the visited agents without a grant. Those that were not fully visited stay open. */
   private close(run: number): void {
-    const { agents, roles, ledger } = this.tables;
-    const governed = roles.limitedCount > 0 || ledger.requiredAny;
+    const { agents } = this.tables;
     const isAllMet = this.isAllMet();
     for (const agent of this.candidates) {
-      const mayInterest = agents.grantedRun[agent] === run || (governed && agents.indivisible[agent] === 1);
-      if (isAllMet || !mayInterest || !agents.hasAnything(agent)) agents.closeAgent(agent);
+      if (isAllMet || !agents.hasAnything(agent) || !this.mayInterest(agent, run)) agents.closeAgent(agent);
+      else agents.openAgent(agent);
     }
     agents.compactOpen();
     if (!isAllMet) for (const agent of this.reopened) agents.openAgent(agent);

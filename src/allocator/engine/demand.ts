@@ -25,8 +25,8 @@ export class DemandTable {
   /** Number of clients that state a demand. */
   count = 0;
   /**
-   * Clients that may now accept agents that are closed, because their demand grew or they became active. The next cycle
-   * opens the agents on which a task of theirs fits.
+   * Clients that may now accept agents that are closed: their demand grew, they became active, or their role consumes
+   * less of its quota. They remain fresh until a cycle over all agents.
    */
   readonly fresh = new Set<number>();
 
@@ -58,6 +58,8 @@ export class DemandTable {
 
   /** Reduces `least` to what the wanted tasks of the client need at least; `isFirst`: starts it. */
   keepLeast(client: number, least: Float64Array, isFirst: boolean): void {
+    if (!this.states(client)) return void least.fill(0);
+
     let isStart = isFirst;
     for (const { wanted, entries } of this.of(client)) {
       if (wanted <= 0) continue;

@@ -68,7 +68,7 @@ export class Offering {
     for (let k = 0, i = agent * this.kinds; k < this.kinds; k++, i++) {
       if (this.agents.plain[i]! <= 0 || limits[top + k]! <= consumed[top + k]!) continue;
       if (!this.ledger.requiredAny || this.ledger.surplus(k) > 0) return false;
-      this.ledger.heldBack = true;
+      this.ledger.holdBack(k);
     }
     return true;
   }
@@ -102,14 +102,13 @@ export class Offering {
     }
   }
 
-  /** Cuts the amounts under quota to the budget, which they consume; returns whether anything was cut. */
-  private cut(agentLots: readonly EngineLot[], plain: Float64Array, lots: Float64Array): boolean {
+  /** Cuts the amounts under quota to the budget, which they consume. `isHeadroom`: the ledger records each cut. */
+  private cut(agentLots: readonly EngineLot[], plain: Float64Array, lots: Float64Array, isHeadroom = false): void {
     const { budget } = this;
-    let cut = false;
     for (let k = 0; k < this.kinds; k++) {
       if (plain[k]! > budget[k]!) {
         plain[k] = budget[k]!;
-        cut = true;
+        if (isHeadroom) this.ledger.holdBack(k);
       }
       budget[k]! -= plain[k]!;
     }
@@ -118,11 +117,10 @@ export class Offering {
       if (lots[l]! <= 0 || !isQuotaLot(lot)) continue;
       if (lots[l]! > budget[lot.kind]!) {
         lots[l] = (lot.flags & LotFlag.INDIVISIBLE) !== 0 ? 0 : budget[lot.kind]!;
-        cut = true;
+        if (isHeadroom) this.ledger.holdBack(lot.kind);
       }
       budget[lot.kind]! -= lots[l]!;
     }
-    return cut;
   }
 
   private budgetFromLimits(top: number): void {
@@ -136,7 +134,24 @@ export class Offering {
   private cutToHeadroom(lots: readonly EngineLot[]): void {
     if (!this.ledger.requiredAny) return;
     for (let k = 0; k < this.kinds; k++) this.budget[k] = this.ledger.surplus(k);
-    if (this.cut(lots, this.plain, this.lots)) this.ledger.heldBack = true;
+    this.cut(lots, this.plain, this.lots, true);
+  }
+
+  /**
+   * Stage 2: whether headroom leaves too little of the agent for any client: less than `least` (null: no limit), or than
+   * every minimum. REQUIRES: the agent has no indivisible lots, so no client can get more than this cut.
+   */
+  isWithheld(agent: number, least: Float64Array | null): boolean {
+    const { roles, sums } = this;
+    this.takeAll(agent);
+    this.cutToHeadroom(this.agents.lots[agent]!);
+    this.sumUp(agent);
+
+    for (let k = 0; least !== null && k < this.kinds; k++) if (sums[k]! < least[k]!) return true;
+    for (let minimum = 0; minimum < roles.minimums.length; minimum++) {
+      if (roles.reachesMinimum(minimum, sums)) return false;
+    }
+    return true;
   }
 
   /** Stage 2: shapes the client's offer; false if it is empty. */
@@ -223,10 +238,15 @@ export class Offering {
 
   /** Whether the shaped offer reaches the client's minimum; ranges and sets count by their items. */
   reachesMinimum(agent: number, minimum: number): boolean {
+    this.sumUp(agent);
+    return this.roles.reachesMinimum(minimum, this.sums);
+  }
+
+  /** Writes the shaped offer's amount of each kind into `sums`. */
+  private sumUp(agent: number): void {
     const lots = this.agents.lots[agent]!;
     for (let k = 0; k < this.kinds; k++) this.sums[k] = this.plain[k]!;
     for (let l = 0; l < lots.length; l++) this.sums[lots[l]!.kind]! += this.lots[l]!;
-    return this.roles.reachesMinimum(minimum, this.sums);
   }
 
   /** Whether the shaped offer is all that the agent has left, without shared lots. */

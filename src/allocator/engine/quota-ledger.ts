@@ -10,8 +10,9 @@ export class QuotaLedger {
   readonly required: Float64Array;
   /** Whether anything is required; if not, headroom has no effect. */
   requiredAny = false;
-  /** Whether headroom has reduced an offer since all agents were last opened. */
-  heldBack = false;
+  /** Number of times that headroom has reduced an offer since all agents were last opened, and the kinds it cut. */
+  heldBack = 0;
+  private readonly isHeld: Uint8Array;
   private readonly surplusAtEnd: Float64Array;
   private requiredAtEnd = false;
   /**
@@ -27,6 +28,7 @@ export class QuotaLedger {
     this.required = new Float64Array(roles.kinds);
     this.surplusAtEnd = new Float64Array(roles.kinds);
     this.isSpent = new Uint8Array(roles.kinds);
+    this.isHeld = new Uint8Array(roles.kinds);
   }
 
   begin(): void {
@@ -38,6 +40,18 @@ export class QuotaLedger {
   surplus(kind: number): number {
     const surplus = this.agents.headroom[kind]! - this.required[kind]!;
     return surplus > 0 ? surplus : 0;
+  }
+
+  /** Records that headroom has cut a kind of an offer. */
+  holdBack(kind: number): void {
+    this.heldBack++;
+    this.isHeld[kind] = 1;
+  }
+
+  /** All agents are open again. */
+  forgetHeld(): void {
+    this.heldBack = 0;
+    this.isHeld.fill(0);
   }
 
   /** Records progress on a guarantee. */
@@ -75,9 +89,11 @@ export class QuotaLedger {
 
   /** Whether resources that were withheld might be offered now; call after `begin`. */
   hasRelaxed(): boolean {
-    if (!this.heldBack) return false;
+    if (this.heldBack === 0) return false;
     if (this.requiredAtEnd && !this.requiredAny) return true;
-    for (let k = 0; k < this.required.length; k++) if (this.surplus(k) > this.surplusAtEnd[k]!) return true;
+    for (let k = 0; k < this.required.length; k++) {
+      if (this.isHeld[k] === 1 && this.surplus(k) > this.surplusAtEnd[k]!) return true;
+    }
     return false;
   }
 }

@@ -30,6 +30,9 @@ export class RoleTable {
   /** Roles with guarantees, in no particular order. */
   readonly guaranteed: number[] = [];
   limitedCount = 0;
+  /** Top-level roles with quota whose consumption has decreased since the last cycle, and whether there are any. */
+  relaxed = new Uint8Array(0);
+  isAnyRelaxed = false;
 
   private clientKnown = new Uint8Array(0);
   /** Leaf of the client below its role's framework root; -1 after its removal. */
@@ -63,6 +66,7 @@ export class RoleTable {
     this.known = grown(Uint8Array, this.known, size);
     this.hasGuarantees = grown(Uint8Array, this.hasGuarantees, size);
     this.hasLimits = grown(Uint8Array, this.hasLimits, size);
+    this.relaxed = grown(Uint8Array, this.relaxed, size);
     this.guarantees = grown(Float64Array, this.guarantees, size * this.kinds);
     this.limits = grown(Float64Array, this.limits, size * this.kinds);
     this.consumed = grown(Float64Array, this.consumed, size * this.kinds);
@@ -143,6 +147,11 @@ export class RoleTable {
     this.parentRole[role] = parentRole;
     this.topRole[role] = parentRole < 0 ? role : this.topRole[parentRole]!;
     this.treeSalt[role] = treeSalt;
+  }
+
+  forgetRelaxed(): void {
+    if (this.isAnyRelaxed) this.relaxed.fill(0);
+    this.isAnyRelaxed = false;
   }
 
   removeRole(role: number): void {

@@ -37,6 +37,9 @@ export interface EngineTables {
 /** Creates the visits of an engine; explaining-visit.ts creates those for explanations. */
 export type VisitMaker = (tables: EngineTables, options: EngineOptions, counters: EngineCounters) => Visit;
 
+/** Asking the fresh clients pays if they are at most this share of all. */
+const FEW_FRESH = 1 / 4;
+
 export class Visit {
   private run = 0;
   protected stage = 1;
@@ -45,7 +48,7 @@ export class Visit {
   private anythingLeft = false;
   /** Number of active clients that can get a grant. At 0 the cycle ends. */
   wanting = Infinity;
-  /** Number of clients that wait for tasks and did not in the last cycle. At 0 only open agents are visited. */
+  /** Number of fresh clients that still wait. At 0 only open agents are visited. */
   newWaiting = 0;
   /** For each role, the number of active clients whose demand is not met. Empty if no client states one. */
   readonly waitingOf: number[] = [];
@@ -67,6 +70,8 @@ export class Visit {
   private unmetNodes = new Uint8Array(0);
   /** Whether the clients of a role were considered in this visit. */
   private isAnyRoleWalked = false;
+  /** Whether the last walk of this stage has granted something. The next one is then likely to, and is not checked. */
+  private hasGranted = false;
   private readonly shuffles = new Shuffles();
   protected readonly taskCut: TaskCut;
 
@@ -80,21 +85,31 @@ export class Visit {
     this.taskCut = new TaskCut(tables.roles.kinds, tables.excluded);
   }
 
-  beginStage(run: number, stage: number, salt: number): void {
+  /** False if the stage has no role to serve. */
+  beginStage(run: number, stage: number, salt: number): boolean {
     this.run = run;
     this.stage = stage;
     this.salt = salt;
-    if (stage === 1) this.findUnmetNodes();
+    this.hasGranted = false;
+    return stage === 2 || this.findUnmetNodes();
   }
 
-  private findUnmetNodes(): void {
+  /** Returns whether an active role with an unmet guarantee waits. */
+  private findUnmetNodes(): boolean {
     const { forest, roles } = this.tables;
     if (this.unmetNodes.length < forest.capacity) this.unmetNodes = new Uint8Array(forest.capacity);
     else this.unmetNodes.fill(0);
+
+    let any = false;
     for (const role of roles.guaranteed) {
-      if (!roles.isUnmet(role)) continue;
-      for (let node = roles.roleNode[role]!; node >= 0; node = forest.parent[node]!) this.unmetNodes[node] = 1;
+      const leaf = roles.roleNode[role]!;
+      if (leaf < 0 || forest.state[leaf] !== NodeState.ACTIVE || this.waitingOf[role] === 0 || !roles.isUnmet(role))
+        continue;
+
+      any = true;
+      for (let node = leaf; node >= 0; node = forest.parent[node]!) this.unmetNodes[node] = 1;
     }
+    return any;
   }
 
   /** A full agent often has some memory left, in which no task fits. No client needs to be asked then. */
@@ -103,21 +118,52 @@ export class Visit {
     return agents.hasAnything(this.agent) && (!this.isAllStated || agents.hasAtLeast(this.agent, this.leastNeeded));
   }
 
-  /** Visits one agent; grants go to the grant list. */
-  visit(agent: number): void {
-    const { forest } = this.tables;
+  /** Visits one agent; grants go to the grant list. `isClosed`: only fresh clients can get something. */
+  visit(agent: number, isClosed: boolean): void {
+    const { agents, forest, ledger } = this.tables;
     this.agent = agent;
     this.anythingLeft = this.hasAnythingWanted();
     if (!this.anythingLeft || !forest.exists(0)) return;
+
     this.counters.visits++;
     this.remainder++;
-    const { ledger } = this.tables;
     const mayBeSpent = this.stage === 2 && this.options.incremental;
     if (mayBeSpent && ledger.isAllSpent(agent)) return;
-    this.isAnyRoleWalked = false;
-    if (this.options.randomRoles) this.shuffleRoles();
-    else this.walkRoles(0);
-    if (mayBeSpent && !this.isAnyRoleWalked) ledger.noteSpent(agent);
+
+    const { heldBack } = ledger;
+    if (!this.isInVain(isClosed)) {
+      this.isAnyRoleWalked = false;
+      this.hasGranted = false;
+      if (this.options.randomRoles) this.shuffleRoles();
+      else this.walkRoles(0);
+      if (mayBeSpent && !this.isAnyRoleWalked) ledger.noteSpent(agent);
+    }
+    if (this.stage === 1 && ledger.heldBack !== heldBack) agents.heldInStage1[agent] = 1;
+  }
+
+  /** Whether a walk over all roles is known to grant nothing. */
+  private isInVain(isClosed: boolean): boolean {
+    if (isClosed && this.newWaiting === 0) return true;
+    if (this.hasGranted || !this.options.incremental) return false;
+
+    const { agents, demands, ledger, roles } = this.tables;
+    const { agent } = this;
+    const isGoverned = this.stage === 2 && ledger.requiredAny && agents.indivisible[agent] === 0;
+    if (isGoverned && this.offering.isWithheld(agent, this.isAllStated ? this.leastNeeded : null)) return true;
+    if (!isClosed || demands.fresh.size > FEW_FRESH * roles.clientCapacity) return false;
+
+    for (const client of demands.fresh) if (this.wouldTake(client)) return false;
+    return true;
+  }
+
+  /** Whether the client would get a grant if it were the first. */
+  private wouldTake(client: number): boolean {
+    const { roles } = this.tables;
+    const role = roles.clientRole[client]!;
+    if (this.stage === 1 && !roles.isUnmet(role)) return false;
+    return (
+      this.isEligible(client) && this.offering.beginRole(this.agent, role, this.run) && this.shapeFor(role, client)
+    );
   }
 
   private shuffleRoles(): void {
@@ -175,12 +221,9 @@ export class Visit {
 
   /** Offers all that is left to the client, or the part for its demand; returns whether nothing is left then. */
   protected takesWhole(client: number): boolean {
-    if (client < 0) return false;
-    const { agents, roles, demands } = this.tables;
+    if (client < 0 || !this.isEligible(client)) return false;
+    const { roles, demands } = this.tables;
     const { agent } = this;
-    this.counters.clientChecks++;
-    if ((agents.bars[agent]! & roles.clientLacks[client]!) !== 0 || this.isExcluded(client)) return false;
-    if (this.hasNoRoom(client) || !demands.isWaiting(client)) return false;
     const isStated = demands.states(client);
     if (!isStated && this.refusesWhole(client)) return false;
     if (!this.wholeReaches(roles.clientMinimum[client]!)) return false;
@@ -256,18 +299,27 @@ export class Visit {
 
   /** Makes an offer to the client; false when nothing is left for the role. */
   protected offerTo(role: number, client: number): boolean {
-    if (client < 0) return true;
+    if (client < 0 || !this.isEligible(client) || !this.shapeFor(role, client)) return true;
+    this.grant(client);
+    return (this.stage === 2 || this.tables.roles.isUnmet(role)) && this.offering.beginRole(this.agent, role, this.run);
+  }
+
+  /** Whether the client waits, and may use the agent. */
+  private isEligible(client: number): boolean {
     const { agents, roles, demands } = this.tables;
-    const { agent, offering } = this;
     this.counters.clientChecks++;
-    if ((agents.bars[agent]! & roles.clientLacks[client]!) !== 0 || this.isExcluded(client)) return true;
-    if (this.hasNoRoom(client) || !demands.isWaiting(client)) return true;
+    if ((agents.bars[this.agent]! & roles.clientLacks[client]!) !== 0 || this.isExcluded(client)) return false;
+    return !this.hasNoRoom(client) && demands.isWaiting(client);
+  }
+
+  /** Shapes the offer for a client; false if it gets none. REQUIRES: `beginRole`. */
+  private shapeFor(role: number, client: number): boolean {
+    const { roles } = this.tables;
+    const { agent, offering } = this;
     const can = roles.clientCan[client]!;
     const any = this.stage === 1 ? offering.shapeGuarantee(agent, role, can) : offering.shape(agent, role, can);
-    if (!any || !offering.reachesMinimum(agent, roles.clientMinimum[client]!)) return true;
-    if (!this.fitsDemand(client) || this.isRefused(client)) return true;
-    this.grant(client);
-    return (this.stage === 2 || roles.isUnmet(role)) && offering.beginRole(agent, role, this.run);
+    if (!any || !offering.reachesMinimum(agent, roles.clientMinimum[client]!)) return false;
+    return this.fitsDemand(client) && !this.isRefused(client);
   }
 
   /** Cuts the shaped offer to the client's demand, if it states one; false if nothing is left. */
@@ -324,6 +376,7 @@ export class Visit {
     const { forest, roles, agents } = this.tables;
     const { allocated } = this.offering;
     this.counters.grants++;
+    this.hasGranted = true;
     if (this.usesUp(client)) this.wanting--;
     agents.grantedRun[this.agent] = this.run;
     this.remainder++;
