@@ -28,7 +28,12 @@ describe('the server of a journal', () => {
     (await (await fetch(`http://${server.address}/${what}`)).json()) as T;
   const post = (what: string, body: unknown, headers: Record<string, string> = {}): Promise<Response> =>
     fetch(`http://${server.address}/${what}`, { method: 'POST', headers, body: JSON.stringify(body) });
-  const move = async (target: object): Promise<Position> => (await (await post('journal', target)).json()) as Position;
+  // The response to a long move comes before its end.
+  const move = async (target: object): Promise<Position> => {
+    let position = await (await post('journal', target)).json();
+    while (position.is_moving) position = await get<Position>('journal');
+    return position;
+  };
   const running = async (): Promise<number> => (await get<{ total: number }>('tasks/active')).total;
 
   test('moves forward and back: state, offers and explanations are those of the event', async () => {
