@@ -15,6 +15,8 @@ import { type Instance, lastRunOf, wantedCount } from './state.js';
 /** The driver of a module leaves the work to its tasks. */
 const DRIVER_RESOURCES = { cpus: 0.1 } as const;
 
+const NO_LABELS: NonNullable<TaskInfo['labels']> = [];
+
 /** What the fields for networks and specific resources add to the template of a command. */
 function specificFieldsOf(spec: JobSpec): Partial<TaskTemplate> {
   const { networks, imageHealthCheck, specificResources } = spec;
@@ -53,19 +55,21 @@ function environmentOf(instance: Instance, share: Share, master: string, hostnam
   const { spec, number = 0 } = job.stored;
   const { scheduledMs, startedMs } = lastRunOf(job) ?? {};
   const runMs = scheduledMs ?? startedMs;
-  return {
+
+  const env: Record<string, string> = {
     METE_JOB: spec.name,
     METE_INDEX: String(index),
     METE_NUMBER: String(number),
-    ...(spec.indices === undefined ? {} : { METE_NUMBER_BASE: String(number + numberOffsetOf(spec, index) - index) }),
     METE_RESTARTS: String(restartsOf(instance)),
     METE_CPUS: String(Math.ceil(share.resources.amount('cpus'))),
     METE_LEADER: master,
     METE_HOST: hostname,
     METE_COUNT: String(wantedCount(job)),
-    ...(runMs === undefined ? {} : { METE_SCHEDULED: String(Math.floor(runMs / 1000)) }),
-    ...(spec.module === undefined ? {} : { METE_MASTER: master, METE_ROLE: roleOf(spec) }),
   };
+  if (spec.indices !== undefined) env['METE_NUMBER_BASE'] = String(number + numberOffsetOf(spec, index) - index);
+  if (runMs !== undefined) env['METE_SCHEDULED'] = String(Math.floor(runMs / 1000));
+  if (spec.module !== undefined) Object.assign(env, { METE_MASTER: master, METE_ROLE: roleOf(spec) });
+  return env;
 }
 
 type Discovery = NonNullable<TaskInfo['discovery']>;
@@ -86,26 +90,29 @@ export function taskOf(
 ): TaskInfo {
   const { spec } = instance.job.stored;
   const { ports: names = [], containerPorts, volume } = spec;
-  const inner = new Map(Object.entries(containerPorts ?? {}));
-  const mappings = share.ports.map((hostPort, i) => ({ hostPort, containerPort: inner.get(names[i]!) ?? hostPort }));
+  const mappings = share.ports.map((hostPort, i) => {
+    const isMapped = containerPorts !== undefined && Object.hasOwn(containerPorts, names[i]!);
+    return { hostPort, containerPort: isMapped ? containerPorts[names[i]!]! : hostPort };
+  });
+
   const task = commandTaskOf(isHolder(instance) ? holderTemplateOf(spec) : templateOf(spec), {
     name: `${spec.name}.${instance.index}`,
     taskId: instance.taskId!,
     agentId: instance.agentId!,
-    share: { ...share, ports: mappings.map(({ containerPort }) => containerPort) },
-    env: { ...environmentOf(instance, share, master, hostname), ...env },
+    share: { resources: share.resources, ports: mappings.map(({ containerPort }) => containerPort) },
+    env: Object.assign(environmentOf(instance, share, master, hostname), env),
   });
+
+  // The JSON of a job's task always has this list.
+  task.labels ??= NO_LABELS;
+  if (share.ports.length > 0) task.discovery = discoveryOf(spec, share.ports);
+
   const { container } = task;
-  const network = containerPorts === undefined ? {} : { networkInfos: [{ name: 'bridge', portMappings: mappings }] };
-  const mount =
-    volume?.path.startsWith('/') === true
-      ? { volumes: [{ containerPath: volume.path, hostPath: volumeNameOf(volume.path), mode: 'RW' as const }] }
-      : {};
-  return {
-    ...task,
-    // The JSON of a job's task always has this list.
-    labels: task.labels ?? [],
-    ...(container === undefined ? {} : { container: { ...container, ...network, ...mount } }),
-    ...(share.ports.length === 0 ? {} : { discovery: discoveryOf(spec, share.ports) }),
-  };
+  if (container === undefined) return task;
+
+  if (containerPorts !== undefined) container.networkInfos = [{ name: 'bridge', portMappings: mappings }];
+  if (volume?.path.startsWith('/') === true) {
+    container.volumes = [{ containerPath: volume.path, hostPath: volumeNameOf(volume.path), mode: 'RW' }];
+  }
+  return task;
 }

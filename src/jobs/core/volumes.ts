@@ -46,7 +46,7 @@ export function shareWithVolume(
   }
   const above = instance.failedPort || (instance.job.placement.takenPorts.get(agentId) ?? 0);
   const share = shareOf(template, offered.minus(disk), { fixed: spec.hostPorts, above });
-  return share === null ? null : { ...share, disk };
+  return share === null ? null : { resources: share.resources, ports: share.ports, disk };
 }
 
 /** Adds the volume of an instance to its task. If that is new, it is recorded, and made of `disk`. */

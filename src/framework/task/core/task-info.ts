@@ -29,22 +29,37 @@ export function portVariable(name: string): string {
   return `PORT_${name.toUpperCase().replace(/[^A-Z0-9]/g, '_')}`;
 }
 
-const variablesOf = cached((template: TaskTemplate): Record<string, string> => {
-  const carried = [...carriedVariables(template)].map(([carrier, [, value]]) => [carrier, value] as const);
-  return { ...template.env, ...Object.fromEntries(carried) };
-});
+/** The variables of a template. Its tasks share these objects. */
+const variablesOf = cached(
+  (template: TaskTemplate): { plain: ReadonlyMap<string, Variables[number]>; secret: Variables } => {
+    const { env, secrets = {} } = template;
+    const carried = [...carriedVariables(template)].map(([carrier, [, value]]) => [carrier, value] as const);
+    const plain = Object.entries({ ...env, ...Object.fromEntries(carried) }).filter(
+      ([name]) => !Object.hasOwn(secrets, name),
+    );
+    const secret = Object.entries(secrets).map(([name, reference]): Variables[number] => {
+      return { name, type: 'SECRET', secret: { type: 'REFERENCE', reference: { name: reference } } };
+    });
+    return { plain: new Map(plain.map(([name, value]) => [name, { name, value }])), secret };
+  },
+);
 
-function environmentOf(
+/** Adds the variables of a task to its command. Those of the template take precedence over `own`. */
+function withEnvironment(
+  command: CommandInfo,
   template: TaskTemplate,
   own: Readonly<Record<string, string>>,
-): Pick<CommandInfo, 'environment'> {
-  const { secrets = {} } = template;
-  const plain = Object.entries({ ...own, ...variablesOf(template) }).filter(([name]) => !Object.hasOwn(secrets, name));
-  const variables: Variables = plain.map(([name, value]) => ({ name, value }));
-  for (const [name, secret] of Object.entries(secrets)) {
-    variables.push({ name, type: 'SECRET', secret: { type: 'REFERENCE', reference: { name: secret } } });
+): CommandInfo {
+  const { plain, secret } = variablesOf(template);
+  const variables: Variables = [];
+  for (const name in own) {
+    if (!secret.some((variable) => variable.name === name))
+      variables.push(plain.get(name) ?? { name, value: own[name]! });
   }
-  return variables.length === 0 ? {} : { environment: { variables } };
+  for (const [name, variable] of plain) if (!Object.hasOwn(own, name)) variables.push(variable);
+  for (const variable of secret) variables.push(variable);
+
+  return variables.length === 0 ? command : Object.assign({ environment: { variables } }, command);
 }
 
 /** Agents take `mete` for their own program. */
@@ -125,18 +140,16 @@ function healthCheckOf(template: TaskTemplate, ports: readonly number[]): Pick<T
   return { healthCheck: { ...times, type: 'COMMAND', command: { value: command } } };
 }
 
-/** A task that runs the command of a template. */
-export function commandTaskOf(template: TaskTemplate, { share, env, ...ids }: Launch): TaskInfo {
+/** A task that runs the command of a template. A master makes thousands a second, and spreads are slow in Node 20. */
+export function commandTaskOf(template: TaskTemplate, { name, taskId, agentId, share, env = {} }: Launch): TaskInfo {
   const { image, networkInfos, ports: names = [] } = template;
-  const ports = Object.fromEntries(names.map((name, i) => [portVariable(name), String(share.ports[i])]));
-  return {
-    ...ids,
-    resources: resourcesToMessages(share.resources),
-    command: { ...commandOf(template), ...environmentOf(template, { ...env, ...ports }) },
-    ...(image === undefined ? {} : { container: containerOf(image, networkInfos) }),
-    ...commonFieldsOf(template),
-    ...healthCheckOf(template, share.ports),
-  };
+  const ports = names.map((port, i) => [portVariable(port), String(share.ports[i])] as const);
+  const own = ports.length === 0 ? env : Object.fromEntries([...Object.entries(env), ...ports]);
+
+  const command = withEnvironment(commandOf(template), template, own);
+  const task: TaskInfo = { name, taskId, agentId, resources: resourcesToMessages(share.resources), command };
+  if (image !== undefined) task.container = containerOf(image, networkInfos);
+  return Object.assign(task, commonFieldsOf(template), healthCheckOf(template, share.ports));
 }
 
 /**
@@ -149,7 +162,7 @@ export function executorOf(template: TaskTemplate, name: string, memMb: number):
     type: 'CUSTOM',
     executorId: `mete-${name}` as ExecutorInfo['executorId'],
     name: `mete executor of ${name}`,
-    command: { ...ownProgram(['executor', '--jobs']), ...environmentOf(template, {}), ...defined({ user }) },
+    command: withEnvironment({ ...ownProgram(['executor', '--jobs']), ...defined({ user }) }, template, {}),
     resources: [{ name: 'mem', type: 'SCALAR', scalar: memMb }],
   };
 }
