@@ -52,7 +52,6 @@ export const LONG = [
   'allocator/errors-random',
   'allocator/gangs-random',
   'allocator/laws-random',
-  'allocator/plan-random',
   'allocator/planning-random',
   'allocator/precedence',
   'allocator/properties',

@@ -63,8 +63,8 @@ import type {
   Unavailability,
   Used,
 } from './model.js';
-import { checkEnd, checkExpectedEnds, checkHeld } from './planner/state/checks.js';
-import { expectEnds, moveEnd } from './planner/state/ends.js';
+import { checkEnd, checkExpectedEnds, checkHeld } from './scheduler/cluster/checks.js';
+import { expectEnds, moveEnd } from './scheduler/cluster/ends.js';
 import { PreemptionCalls } from './preemption/preemption-calls.js';
 import * as quota from './roles/quota.js';
 import type { Quota } from './roles/role-tree.js';

@@ -13,7 +13,7 @@ import { takeGrants } from './offers/grants.js';
 import { makeInverseOffers } from './offers/inverse-offers.js';
 import { OfferColumns } from './offers/offer-rows.js';
 import type { Allocation, Offer } from './model.js';
-import { runPlan } from './planner/state/run.js';
+import { runPass } from './scheduler/pass/pass.js';
 import { sendRanks } from './demand/priorities.js';
 import { compactIfWorthwhile } from './program/rebuild.js';
 import { sendTotals } from './program/send.js';
@@ -131,7 +131,7 @@ function cycle(state: AllocatorState, candidates: AgentSet | null, due: Due, off
   if (state.rerankedRoles.size > 0) sendRanks(state);
   if (state.awaitingKinds.size > 0) sendAwaiting(state);
   const { plan } = state;
-  const isDeferred = (plan.clients.size > 0 || plan.cache !== null) && offerPlanned(state, offers, true);
+  const isDeferred = (plan.clients.size > 0 || plan.board !== null) && offerPlanned(state, offers, true);
   // Planned offers may have met the requests of a priority.
   if (state.rerankedRoles.size > 0) sendRanks(state);
   const isAll = candidates === null || candidates.size === state.agents.size;
@@ -163,10 +163,10 @@ function withoutOffer({ agents }: AllocatorState, candidates: AgentSet | null, o
   return [...(candidates ?? agents).indexes()].filter((index) => hasOffer[index] === 0);
 }
 
-/** As `runPlan`. */
+/** As `runPass`. */
 function offerPlanned(state: AllocatorState, offers: OfferColumns, isFirst: boolean): boolean {
   const planned: Offer[] = [];
-  const isDeferred = runPlan(state, planned, isFirst);
+  const isDeferred = runPass(state, planned, isFirst);
   offers.addAll(planned);
   return isDeferred;
 }

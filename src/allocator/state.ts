@@ -13,8 +13,8 @@ import { checkOptions } from './checks/input-checks.js';
 import type { Client, FaultDomain, FrameworkRecord, RequestRecord, RoleClients } from './model.js';
 import type { OfferConstraintLimits } from './filters/offer-constraints.js';
 import { Declines, OfferFilters } from './filters/offer-filters.js';
-import { PLAN_ORDERS, type PlanOrder } from './planner/search/plan-model.js';
-import { PlanTable } from './planner/state/table.js';
+import { PLAN_ORDERS, type PlanOrder } from './scheduler/model.js';
+import { SchedulerTable } from './scheduler/table.js';
 import { EngineProgram } from './program/program.js';
 import { ClientColumns } from './roles/client-columns.js';
 import { RoleTree } from './roles/role-tree.js';
@@ -53,7 +53,7 @@ export interface AllocatorOptions {
   readonly frameworkSorter?: FrameworkSorter;
   /** With the role sorter `usage`: the time after which past use counts half. */
   readonly usageHalfLifeMs?: number;
-  /** The order of requests with a duration and equal priority in a role (docs/run/plan.md). */
+  /** The order of the requests of one user and priority (docs/run/queue.md). */
   readonly planOrder?: PlanOrder;
   /** The master's own fault domain. */
   readonly domain?: FaultDomain | null;
@@ -115,7 +115,7 @@ export interface AllocatorState {
   readonly minimums: MinimumTable;
   constraints: ConstraintTable;
   readonly gangs: GangTable;
-  readonly plan: PlanTable;
+  readonly plan: SchedulerTable;
   /** Roles in which priorities have changed since the last run. */
   readonly rerankedRoles: Set<RoleClients>;
   /** Clients that wait for resources that no agent has, with the number of kinds when their demand was sent. */
@@ -277,7 +277,7 @@ export function createState(options: AllocatorOptions): AllocatorState {
     minimums: { sets: [settings.minAllocatable], numbers: new Map() },
     constraints: noConstraints(),
     gangs: noGangs(),
-    plan: new PlanTable(),
+    plan: new SchedulerTable(),
     rerankedRoles: new Set(),
     awaitingKinds: new Map(),
     totals: new ClusterTotals(),

@@ -36,9 +36,9 @@ export type { AllocatorSnapshot } from '../allocator/snapshot/snapshot-format.js
 export { weightedShuffle } from '../allocator/roles/sorter.js';
 export type { Asked, Explanation } from '../allocator/explain/explain.js';
 export type { WaitReason, WaitVerdict } from '../allocator/explain/why.js';
-export type { PlanOrder } from '../allocator/planner/search/plan-model.js';
-export type { PlannedStartView } from '../allocator/planner/state/view.js';
-export type { PlanExplanation } from '../allocator/planner/state/what-if.js';
+export type { PlanOrder } from '../allocator/scheduler/model.js';
+export type { PlannedStartView } from '../allocator/scheduler/views/view.js';
+export type { PlanExplanation } from '../allocator/scheduler/views/what-if.js';
 export type { Precedence } from '../allocator/explain/precedence.js';
 export type { AgentView, FrameworkView, Holding, RoleView } from '../allocator/views.js';
 export type { AllocationEngine, EngineCounters, EngineFactory, EngineOptions } from '../allocator/engine/engine.js';

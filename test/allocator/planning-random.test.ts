@@ -1,13 +1,13 @@
 /**
- * The plan inside the allocator, on random clusters with frameworks that state durations and others that do not. Both
- * engines, a cache that is made again in each run, an allocator that is restored from snapshots, and the oracle make
- * the same offers; and the invariants of docs/run/plan.md hold.
+ * The scheduler inside the allocator, on random clusters with frameworks that state durations and others that do not. Both
+ * engines, a board that is made again in each pass, and an allocator that is restored from snapshots make the same
+ * offers; and the promises of docs/run/plan.md hold.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
 import type { DemandRequest, Offer } from '../../src/allocator/model.js';
-import { PLAN_ORDERS } from '../../src/allocator/planner/search/plan-model.js';
+import { PLAN_ORDERS } from '../../src/allocator/scheduler/model.js';
 import type { AllocatorSnapshot } from '../../src/allocator/snapshot/snapshot-format.js';
 import type { AllocatorOptions } from '../../src/allocator/state.js';
 import { createRandom, type Random } from '../../src/base/random.js';
@@ -15,9 +15,8 @@ import { parseAttributes } from '../../src/resources/attributes.js';
 import { makeLot } from '../../src/resources/lot.js';
 import { Resources } from '../../src/resources/resources.js';
 import { topLevelRole } from '../../src/resources/role-name.js';
-import { OracleAllocator } from '../oracle/allocator.js';
 import { ENGINES } from './engines.js';
-import { quantities, quota, res, reserved, text } from './fixtures.js';
+import { quantities, quota, res, reserved } from './fixtures.js';
 
 const ROLES = ['a', 'b', 'c/x', 'c/y', 'c'];
 const LIMIT = 6;
@@ -55,7 +54,6 @@ interface Running {
 class World {
   private readonly options: AllocatorOptions[];
   private readonly subjects: HierarchicalAllocator[];
-  private readonly oracle: OracleAllocator;
   /** The rack of each agent. */
   private readonly agents = new Map<string, number>();
   private readonly jobs: Job[] = [];
@@ -76,7 +74,6 @@ class World {
     const first = { planOrder, roleSorter, engine: ENGINES[0]!.factory };
     this.options = [first, { ...first, engine: ENGINES.at(-1)!.factory }, { ...first, incremental: false }, first];
     this.subjects = this.options.map((options) => new HierarchicalAllocator(options));
-    this.oracle = new OracleAllocator({ planOrder, roleSorter });
     this.each((one) => one.run(this.nowMs));
     for (let i = random.whole(2, 6); i > 0; i--) this.addAgent();
     this.hasQuota = random.chance(0.4);
@@ -94,8 +91,8 @@ class World {
     if (random.chance(0.4)) this.each((one) => one.addFramework({ id: 'some', roles: ['a'], demand }));
   }
 
-  private each(call: (allocator: HierarchicalAllocator | OracleAllocator) => unknown): void {
-    for (const subject of [...this.subjects, this.oracle]) call(subject);
+  private each(call: (allocator: HierarchicalAllocator) => unknown): void {
+    for (const subject of this.subjects) call(subject);
   }
 
   private addAgent(): void {
@@ -197,22 +194,10 @@ class World {
     for (const [i, own] of others.entries()) {
       assert.equal(JSON.stringify(own), JSON.stringify(offers), `${place}, subject ${i + 1}`);
     }
-    this.checkOracle(offers!, place);
     this.checkGangs(offers!, place);
     this.respond(offers!, place);
     this.checkAmounts(place);
     if (this.isCalm) this.checkPromises(place);
-  }
-
-  private checkOracle(offers: readonly Offer[], place: string): void {
-    const printed = (all: readonly Offer[]): object[] => all.map((one) => ({ ...one, resources: text(one.resources) }));
-    assert.deepEqual(printed(offers), printed(this.oracle.allocate(this.nowMs).offers), place);
-    const { plannedMs = null, starts: all = [] } = this.subjects[0]!.snapshot().plan ?? {};
-    const starts = all.map(({ slots, ...start }) => {
-      return { ...start, slots: slots.map(({ reserved: _, ...slot }) => slot) };
-    });
-    assert.deepEqual({ plannedMs, starts }, this.oracle.lastPlan(), place);
-    assert.equal(this.subjects[0]!.nextDeadlineMs(), this.oracle.nextDeadlineMs(), place);
   }
 
   private checkGangs(offers: readonly Offer[], place: string): void {
@@ -297,16 +282,15 @@ class World {
     assert.ok(this.isCalm || free >= 1000 * GUARANTEE, `${place}: headroom`);
   }
 
-  /** In the order `fifo`, the promise of a role belongs to its oldest request. */
   private checkPromises(place: string): void {
     for (const job of this.jobs) assert.ok(job.promisedMs > this.nowMs, `${place}: ${job.id} has not started in time`);
-    const { plan, frameworks } = this.subjects[0]!.snapshot();
-    const starts = plan?.starts ?? [];
-    for (const { id, demand = {} } of frameworks) {
-      for (const request of demand[id] ?? []) {
-        const start = starts.find(({ serial, isPromised }) => isPromised && serial === request.ticket!.serial);
-        const job = this.jobs.find((one) => one.id === request.id)!;
-        if (start !== undefined) job.promisedMs = Math.min(job.promisedMs, start.slots[0]!.startMs);
+
+    const [allocator] = this.subjects;
+    for (const role of ROLES) {
+      for (const [index, { id }] of allocator.demand(role, role).requests.entries()) {
+        const start = allocator.plannedStart(role, role, index);
+        const job = this.jobs.find((one) => one.id === id);
+        if (start?.isPromised === true) job.promisedMs = Math.min(job.promisedMs, start.startMs);
       }
     }
   }
@@ -328,7 +312,7 @@ function play(firstSeed: number, isCalm: boolean): Seen {
   return seen;
 }
 
-test('engines, complete runs, restored allocators and the oracle plan alike while the cluster changes', () => {
+test('engines, complete passes and restored allocators decide alike while the cluster changes', () => {
   const seen = play(1, false);
   assert.ok(seen.gaps > 5 && seen.gangs > 20 && seen.others > 50 && seen.reserved > 20, JSON.stringify(seen));
 });

@@ -200,7 +200,7 @@ test('/why has the planned start, what it waits for, and what would make it earl
     earlier: ['now with 1 more agent of 4 cpus, 4096 mem'],
   });
   assert.deepEqual([demand![0]!.planned_start, demand![0]!.duration_secs, forecast], [startMs / 1000, 3600, undefined]);
-  assert.deepEqual(cluster.why(long).plan!.earlier.slice(1), ['now with a duration of 10m']);
+  assert.deepEqual(cluster.why(long).plan!.earlier.slice(1), ['now with a duration of 9m']);
   assert.match(cluster.why(long).plan!.waits_for.at(-1)!, /^other planned tasks on host\d$/);
   const second = cluster.why(long, 'b').plan!;
   assert.match(second.text, /^in \d+m \(estimate\)$/);

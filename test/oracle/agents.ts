@@ -63,7 +63,6 @@ export function removeAgent(state: OracleState, agentId: string): void {
 export function deactivateAgent(state: OracleState, agentId: string): void {
   const agent = knownAgent(state, agentId);
   agent.activated = false;
-  state.plan.isStale = true;
   dropPiecesOn(state, agent);
 }
 

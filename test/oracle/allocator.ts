@@ -13,7 +13,6 @@ import { checkQuota, checkTime, checkWeight, knownAgent, knownFramework } from '
 import * as frameworks from './frameworks.js';
 import * as holdings from './holdings.js';
 import { metricsOf } from './metrics.js';
-import { expectEnds, moveEnd } from './plan/ends.js';
 import * as runs from './runs.js';
 import { OracleState, settingsFrom } from './state.js';
 import type {
@@ -132,7 +131,6 @@ export class OracleAllocator {
 
   activateAgent(agentId: string): void {
     knownAgent(this.state, agentId).activated = true;
-    this.state.plan.isStale = true;
   }
 
   deactivateAgent(agentId: string): void {
@@ -189,34 +187,15 @@ export class OracleAllocator {
     holdings.recoverResources(this.state, frameworkId, agentId, role, resources, filters, isUnused);
   }
 
-  recoverOffers(offers: readonly (Used & Pick<Offer, 'planned'>)[], filters: Filters | null = null): void {
-    for (const { frameworkId, agentId, role, resources, planned } of offers) {
-      holdings.recoverResources(this.state, frameworkId, agentId, role, resources, filters, true, planned);
+  recoverOffers(offers: readonly Used[], filters: Filters | null = null): void {
+    for (const { frameworkId, agentId, role, resources } of offers) {
+      holdings.recoverResources(this.state, frameworkId, agentId, role, resources, filters, true);
     }
-  }
-
-  moveEnd(held: Used, fromMs: number, toMs: number): void {
-    moveEnd(this.state, held, fromMs, toMs);
-  }
-
-  expectEnds(ends: readonly (Used & { readonly endMs: number })[]): void {
-    expectEnds(this.state, ends);
-  }
-
-  /** The last plan as in snapshots, but without the reserved amounts of its slots. */
-  lastPlan(): { plannedMs: number | null; starts: object[] } {
-    const { plannedMs, later } = this.state.plan;
-    const starts = later.map(({ request, isPromised, slots }) => {
-      const named = slots.map(({ agent, count, startMs }) => ({ agentId: agent, count, startMs }));
-      return { serial: request.id, isPromised, slots: named };
-    });
-    return { plannedMs, starts };
   }
 
   updateQuota(role: string, quota: Quota): void {
     checkQuota(role, quota);
     this.state.roleTree.updateQuota(role, quota);
-    this.state.plan.isStale = true;
   }
 
   updateWeights(weights: readonly { readonly role: string; readonly weight: number }[]): void {
@@ -226,7 +205,6 @@ export class OracleAllocator {
       if (changes && this.state.roleSorter.grantsBelow(role) > 0) this.state.note('weight changed in use');
       this.state.roleTree.updateWeight(role, weight);
       this.state.roleSorter.updateWeight(role, weight);
-      this.state.plan.isStale = true;
     }
   }
 

@@ -80,7 +80,7 @@ class Cycle {
 
   /** The resources of the agent that are available to the role. */
   availableTo(role: string, agent: OracleAgent): Resources {
-    const available = agent.available.minus(this.state.withheldOn(agent)).allocatableTo(role);
+    const available = agent.available.allocatableTo(role);
     const left = available.minus(this.sharedOffered.get(agent.id) ?? Resources.EMPTY);
     if (!left.equals(available)) this.state.note('shared volume not offered twice in a run');
     return left;

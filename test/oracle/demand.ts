@@ -18,21 +18,18 @@ export interface OracleRequest {
   /** Tasks still to be offered. */
   wanted: number;
   readonly id: string | undefined;
-  readonly durationMs: number | undefined;
   /** As stated, without the count. */
   readonly fields: Omit<DemandRequest, 'count'>;
-  /** With a duration: the plan serves it. */
-  ticket?: { readonly serial: number; readonly sinceMs: number; promisedMs: number | null; servedUntilMs: number };
 }
 
 export type OracleDemand = readonly OracleRequest[];
 
 export function demandOf(requests: readonly DemandRequest[]): OracleDemand {
   return requests.map(({ count, ...fields }) => {
-    const { resources, constraints, agentId, gang = false, near, priority = 0, id, durationMs } = fields;
+    const { resources, constraints, agentId, gang = false, near, priority = 0, id } = fields;
     const violates = constraints === undefined ? () => false : compileRoleConstraints(constraints, 'constraints');
     const excludes = (agent: Agent): boolean => (agentId ?? agent.id) !== agent.id || violates(agent);
-    return { resources, count, excludes, gang, near, priority, wanted: count, id, durationMs, fields };
+    return { resources, count, excludes, gang, near, priority, wanted: count, id, fields };
   });
 }
 
@@ -55,10 +52,10 @@ export function openTasks(
 ): number[] {
   // A complete gang still collects until the end of the run.
   const gangAt = demand.findIndex((request) => {
-    return request === gang?.request || (request.gang && request.wanted > 0 && request.ticket === undefined);
+    return request === gang?.request || (request.gang && request.wanted > 0);
   });
   return demand.map((request, i) => {
-    if (request.priority !== priority || request.ticket !== undefined) return 0;
+    if (request.priority !== priority) return 0;
     if (gangAt < 0 || i < gangAt) return request.wanted;
     if (gang?.request !== request) return 0;
     return agent === null || attributeOf(agent, request.near) === gang.value ? request.wanted : 0;

@@ -11,7 +11,6 @@ import { checkId, checkRoles, checkSubscribed, knownFramework, refuse } from './
 import { demandOf } from './demand.js';
 import { OracleFramework } from './framework.js';
 import { refresh, stopInactive } from './gangs.js';
-import { issueTickets } from './plan/tickets.js';
 import type { OracleState } from './state.js';
 import type { DemandRequest, FrameworkUpdate, NewFramework } from './types.js';
 
@@ -60,7 +59,6 @@ function describe(
   const before = framework.demands;
   framework.describe(info, constraints);
   for (const role of new Set([...info.roles, ...before.keys()])) {
-    issueTickets(state, framework.demands.get(role) ?? [], before.get(role) ?? []);
   }
 }
 
@@ -122,7 +120,6 @@ export function updateFramework(
 export function removeFramework(state: OracleState, frameworkId: string): void {
   const framework = knownFramework(state, frameworkId);
   const { roles } = framework;
-  for (const demand of framework.demands.values()) issueTickets(state, [], demand);
   framework.demands = new Map();
   for (const role of roles) refresh(state, framework, role);
   framework.roles = new Set();
@@ -190,7 +187,6 @@ export function setDemand(
   checkSubscribed(framework, [role]);
   const others = [...framework.demands].filter(([other]) => other !== role);
   const demand = demandOf(requests ?? []);
-  issueTickets(state, demand, framework.demands.get(role) ?? []);
   framework.demands = new Map(requests === null ? others : [...others, [role, demand]]);
   refresh(state, framework, role);
   state.refreshActivity(framework);

@@ -36,7 +36,7 @@ export function refresh(state: OracleState, framework: OracleFramework, role: st
     stop(state, known);
     state.gangs.queue = state.gangs.queue.filter((other) => other !== known);
   }
-  if (request?.gang !== true || request.ticket !== undefined) return;
+  if (request?.gang !== true) return;
   const rest = { isDue: true, value: null, timer: null, holdMs: 1000, pieces: [] };
   state.gangs.queue.push({ framework, role, request, ...rest });
 }

@@ -1,11 +1,9 @@
 /** Operations on allocated resources, and their recovery. */
-import type { PlannedOffer } from '../../src/allocator/model.js';
 import { applyConversions, applyOperation, type Conversion, type Operation } from '../../src/resources/operations.js';
 import type { Resources } from '../../src/resources/resources.js';
 import { checkHeld, knownAgent, knownFramework, refuse } from './checks.js';
 import { type OracleRequest, wantAgain } from './demand.js';
 import { gangOf, offeredOn, refresh } from './gangs.js';
-import { removeEnd } from './plan/ends.js';
 import { refusalMs } from './refusal.js';
 import type { OracleState } from './state.js';
 import type { Filters } from './types.js';
@@ -31,7 +29,6 @@ export function updateAllocation(
   const total = applyConversions(agent.total, lasting);
 
   agent.setHeldBy(frameworkId, role, agent.heldBy(frameworkId, role).minus(offered).plus(updated));
-  state.plan.trimEnds({ frameworkId, role, agentId }, agent.heldBy(frameworkId, role));
   state.frameworkSorter(role).update(frameworkId, agentId, offered, updated);
   state.roleSorter.update(role, agentId, offered, updated);
   state.setTotal(agent, total);
@@ -60,14 +57,12 @@ export function recoverResources(
   resources: Resources,
   filters: Filters | null,
   isUnused: boolean,
-  planned?: PlannedOffer,
 ): void {
   const framework = state.frameworks.get(frameworkId);
   const agent = state.agents.get(agentId);
   if (framework === undefined || resources.isEmpty) return;
   if (agent !== undefined) checkHeld(offeredOn(state, agent, framework, role), resources);
-  // An offer of the plan is for one request, any other for those without a duration.
-  const demand = framework.demands.get(role)?.filter(({ ticket }) => ticket?.serial === planned?.serial);
+  const demand = framework.demands.get(role);
   const gang = gangOf(state, framework, role);
   const heldBack = (request: OracleRequest): number => {
     return gang?.request === request ? gang.pieces.reduce((sum, { tasks }) => sum + tasks, 0) : 0;
@@ -77,7 +72,6 @@ export function recoverResources(
     refresh(state, framework, role);
   }
   if (agent === undefined) return;
-  if (planned !== undefined) removeEnd(state, { frameworkId, role, agentId, resources }, planned.endMs);
   state.takeBack(agent, frameworkId, role, resources);
   const refusedMs = refusalMs(filters);
   if (refusedMs === 0 || !framework.roles.has(role)) return;

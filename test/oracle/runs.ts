@@ -3,7 +3,6 @@ import { checkQuota, refuse } from './checks.js';
 import { allocationCycle } from './cycle.js';
 import { complete, makeDue, returnPieces, start } from './gangs.js';
 import { inverseOffers } from './inverse-offers.js';
-import { runPlan } from './plan/run.js';
 import type { OracleState } from './state.js';
 import type { Quota, RunResult } from './types.js';
 
@@ -44,13 +43,11 @@ function runNow(state: OracleState, sent: RunResult): void {
     return;
   }
   state.runs++;
-  const isDeferred = runPlan(state, sent.offers, true);
   if (state.candidates.size === state.agents.size) start(state);
   const { offers, isCutShort } = allocationCycle(state);
   const together = complete(state);
   offers.push(...together);
   sent.offers.push(...offers);
-  if (isDeferred) runPlan(state, sent.offers, false);
   sent.inverseOffers.push(...inverseOffers(state));
   state.windows.runEnded();
   const rest = [...state.candidates].filter((id) => !offers.some(({ agentId }) => agentId === id));

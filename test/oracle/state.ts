@@ -5,14 +5,12 @@
  * sorter of the role (clients are frameworks). A framework is a client of a role while it is subscribed to it or has
  * allocations in it. Allocations of unknown frameworks are stored in the agent only.
  */
-import type { PlanOrder } from '../../src/allocator/planner/search/plan-model.js';
 import { Resources } from '../../src/resources/resources.js';
 import type { OracleAgent } from './agent.js';
 import { NOTHING, plus, type Amounts } from './amounts.js';
 import type { OracleFramework } from './framework.js';
 import type { OracleGangs } from './gang.js';
 import { OracleHdrfSorter } from './hdrf-sorter.js';
-import { OraclePlan } from './plan/records.js';
 import { OracleRandomSorter } from './random-sorter.js';
 import { OracleRoleTree } from './role-tree.js';
 import { OracleDrfSorter, type OracleSorter, type SorterOptions } from './sorter.js';
@@ -35,7 +33,6 @@ export interface Settings {
   readonly roleSorter: 'drf' | 'hdrf' | 'usage' | 'random';
   readonly usageHalfLifeMs: number;
   readonly frameworkSorter: 'drf' | 'random';
-  readonly planOrder: PlanOrder;
   readonly region: string | null;
   readonly seed: number;
   readonly agentRecoveryFactor: number;
@@ -54,7 +51,6 @@ export function settingsFrom(options: OracleOptions): Settings {
     roleSorter: options.roleSorter ?? 'drf',
     usageHalfLifeMs: options.usageHalfLifeMs ?? 86_400_000,
     frameworkSorter: options.frameworkSorter ?? 'drf',
-    planOrder: options.planOrder ?? 'fair',
     region: options.domain?.region ?? null,
     seed: options.seed ?? 0,
     agentRecoveryFactor: options.agentRecoveryFactor ?? 0.8,
@@ -73,7 +69,6 @@ export class OracleState {
   /** Framework sorters by role. */
   readonly frameworkSorters = new Map<string, OracleSorter>();
   readonly gangs: OracleGangs = { queue: [], restUntilMs: 0, offered: 0, isMore: false };
-  readonly plan = new OraclePlan();
   /** The whitelist of hostnames; null: all. */
   whitelist: ReadonlySet<string> | null = null;
   readonly isWhitelisted = ({ hostname }: { readonly hostname: string }): boolean =>
@@ -171,8 +166,6 @@ export class OracleState {
     this.windows.refresh(framework);
     for (const [role, sorter] of this.frameworkSorters) {
       if (!sorter.contains(framework.id)) continue;
-      const isChanged = (sorter.leaf(framework.id).kind === 'active') !== framework.wantsOffersIn(role);
-      if (isChanged && framework.demands.get(role)?.some(({ ticket }) => ticket) === true) this.plan.isStale = true;
       if (framework.wantsOffersIn(role)) sorter.activate(framework.id);
       else sorter.deactivate(framework.id);
       this.refreshRole(role);
@@ -208,26 +201,21 @@ export class OracleState {
   give(agent: OracleAgent, frameworkId: string, role: string, resources: Resources): void {
     agent.setHeldBy(frameworkId, role, agent.heldBy(frameworkId, role).plus(resources));
     this.enterInSorters(agent.id, frameworkId, role, resources);
-    this.plan.isStale = true;
   }
 
   takeBack(agent: OracleAgent, frameworkId: string, role: string, resources: Resources): void {
     agent.setHeldBy(frameworkId, role, agent.heldBy(frameworkId, role).minus(resources));
-    this.plan.trimEnds({ frameworkId, role, agentId: agent.id }, agent.heldBy(frameworkId, role));
     this.strikeFromSorters(agent.id, frameworkId, role, resources);
-    this.plan.isStale = true;
   }
 
   /** Adds the total of a new agent. */
   enterTotal(agent: OracleAgent): void {
-    this.plan.isStale = true;
     this.roleTree.trackReservations(agent.total);
     const scalars = agent.total.scalarQuantities();
     for (const sorter of this.allSorters()) sorter.addAgent(agent.id, scalars);
   }
 
   strikeTotal(agent: OracleAgent): void {
-    this.plan.isStale = true;
     this.roleTree.untrackReservations(agent.total);
     for (const sorter of this.allSorters()) sorter.removeAgent(agent.id);
   }
@@ -238,15 +226,10 @@ export class OracleState {
     this.enterTotal(agent);
   }
 
-  /** What the plan does not let the cycle see. */
-  withheldOn({ id }: OracleAgent): Resources {
-    return this.plan.withheld.get(id) ?? Resources.EMPTY;
-  }
-
-  /** Free scalars of all agents that are neither reserved, revocable nor withheld. */
+  /** Free scalars of all agents that are neither reserved nor revocable. */
   availableHeadroom(): Amounts {
     return this.agentsInOrder()
-      .map((agent) => agent.total.minus(agent.held).minus(this.withheldOn(agent)))
+      .map((agent) => agent.total.minus(agent.held))
       .map((free) => free.unreserved().nonRevocable().scalarQuantities())
       .reduce(plus, NOTHING);
   }

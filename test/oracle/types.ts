@@ -1,7 +1,5 @@
 /** Arguments and results of the oracle: those of the allocator's public methods. */
 import type { ConstrainedAgent, OfferConstraintLimits } from '../../src/allocator/filters/offer-constraints.js';
-import type { PlannedOffer } from '../../src/allocator/model.js';
-import type { PlanOrder } from '../../src/allocator/planner/search/plan-model.js';
 import type { Resources } from '../../src/resources/resources.js';
 import type { Amounts } from './amounts.js';
 import type { Witness } from './witness.js';
@@ -23,7 +21,6 @@ export interface OracleOptions {
   readonly filterGpuResources?: boolean;
   readonly roleSorter?: 'drf' | 'hdrf' | 'usage' | 'random';
   readonly usageHalfLifeMs?: number;
-  readonly planOrder?: PlanOrder;
   readonly frameworkSorter?: 'drf' | 'random';
   readonly domain?: Domain | null;
   readonly seed?: number;
@@ -78,7 +75,6 @@ export interface DemandRequest {
   readonly near?: string;
   readonly priority?: number;
   readonly agentId?: string;
-  readonly durationMs?: number;
   readonly id?: string;
 }
 
@@ -114,7 +110,6 @@ export interface Offer {
   readonly resources: Resources;
   readonly unavailability: Unavailability | null;
   readonly gang?: number;
-  readonly planned?: PlannedOffer | undefined;
 }
 
 export interface InverseOffer {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { PLAN_ORDERS } from '../../src/allocator/planner/search/plan-model.js';
+import { PLAN_ORDERS } from '../../src/allocator/scheduler/model.js';
 import { createRandom } from '../../src/base/random.js';
 import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
 import {
@@ -63,7 +63,7 @@ test('short jobs come first, or the oldest; in the order fair not before one wit
   assert.equal(simulatePlan(jobs, 'fifo').longestWaitMs, 108 * MINUTE_MS);
 });
 
-test('the planner alone and the whole master start jobs at about the same times', () => {
+test('the scheduler alone and the whole master start jobs at about the same times', () => {
   const random = createRandom(1);
   const batches = Array.from({ length: 40 }, (_, job): TaskBatch => {
     const tasks = { count: random.whole(1, 4), need: { cpus: random.whole(1, 2), mem: 1 }, isGang: true, near: 'rack' };

@@ -5,8 +5,8 @@ import { releaseRequestRow } from '../filters/constraint-rows.js';
 import { countTasks, isPlanned, sendDemand } from './demand.js';
 import { refreshGang } from './gangs.js';
 import type { Client, PlannedOffer, RequestRecord } from '../model.js';
-import { assignIdentities } from '../planner/state/identities.js';
-import { countOffer, dropQueue } from '../queue/changes.js';
+import { assignIdentities } from '../scheduler/requests/identities.js';
+import { countOffer, dropQueue } from '../scheduler/requests/changes.js';
 import type { AllocatorState } from '../state.js';
 
 /** Replaces the demand of a client; null: it states nothing. */

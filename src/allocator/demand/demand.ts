@@ -8,7 +8,7 @@ import type { Encoding } from '../program/encoding.js';
 import type { Client, DemandState, RequestRecord } from '../model.js';
 import { updatePriority } from './priorities.js';
 import type { ProgramRequest } from '../program/program.js';
-import { isQueued, tierOf } from '../queue/records.js';
+import { isQueued, tierOf } from '../scheduler/requests/records.js';
 import type { AllocatorState } from '../state.js';
 
 /** Stands for a resource that no agent has: no agent has so much of anything. */
@@ -87,7 +87,7 @@ export function dropDemand(state: AllocatorState, client: Client): void {
 /** A request without internal fields. */
 export function stateOf(record: RequestRecord): DemandState {
   if (isQueued(record)) {
-    const { client: _client, queued: _queued, offered: _offered, charged: _charged, heldSinceMs: _, ...plain } = record;
+    const { client: _client, queued: _queued, offered: _offered, charged: _charged, ...plain } = record;
     return stateOf(plain);
   }
   const { excludes: _excludes, identity: _ticket, ...state } = record;

@@ -1,8 +1,8 @@
 /**
- * The order of roles and of frameworks, for the engine and for all that explain or predict it: `mete why`, the planner,
+ * The order of roles and of frameworks, for the engine and for all that explain or predict it: `mete why`, the scheduler,
  * the forecast and preemption. Twin of `currentShare` and `precedes` in native/core/sorter_forest.
  *
- * Each criterion is a term of `weightedShare`. `mete why` and the planner start from the shares that the engine
+ * Each criterion is a term of `weightedShare`. `mete why` and the scheduler start from the shares that the engine
  * reports, so they need not know the terms.
  */
 

@@ -16,7 +16,7 @@ import { findPlaces } from '../demand/gang-places.js';
 import type { Client, FrameworkRecord, RequestRecord } from '../model.js';
 import { attributeValue } from '../filters/constraint-rows.js';
 import type { FilterRecord } from '../filters/offer-filters.js';
-import { heldForPlans } from '../planner/state/view.js';
+import { heldForPlans } from '../scheduler/views/view.js';
 import type { Quota } from '../roles/role-tree.js';
 import { AGENTS_PER_STEP, barsOf, isOfferable, lacksOf } from '../program/send.js';
 import type { AllocatorState } from '../state.js';
@@ -105,7 +105,7 @@ export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict
   const byAgent = new Map(agents.map((agent, at) => [agent, found[at]]));
   const filters = filtersOf(state, waiting);
   const gangs = new Map(waiting.clients.map((client) => [client, unplacedGang(state, client, waiting.requestId)]));
-  const isHeld = heldForPlans(state, waiting.clients);
+  const isHeld = heldForPlans(state);
   const queued = new Map(
     waiting.clients.flatMap((client) => {
       const requests = queuedOf(state, client, waiting.requestId) ?? [];

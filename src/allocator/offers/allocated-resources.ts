@@ -12,7 +12,7 @@ import { untrackClient } from '../roles/clients.js';
 import { wantAgain } from '../demand/demand-changes.js';
 import { addHeld, countHeld, holds, notHeld, recountAvailable, release, removeHeld, setAvailable } from './holdings.js';
 import type { Filters, PlannedOffer } from '../model.js';
-import { removeEnd, trimEnds } from '../planner/state/ends.js';
+import { removeEnd, trimEnds } from '../scheduler/cluster/ends.js';
 import { ensureKindsOf } from '../program/rebuild.js';
 import { sendAgent } from '../program/send.js';
 import type { AllocatorState } from '../state.js';

@@ -10,7 +10,7 @@ import type { AgentRecord } from '../agents/agent-record.js';
 import { mergeUsed } from './held-resources.js';
 import { trackClient, untrackClient } from '../roles/clients.js';
 import type { Client, FrameworkRecord, Used } from '../model.js';
-import { trimEnds } from '../planner/state/ends.js';
+import { trimEnds } from '../scheduler/cluster/ends.js';
 import { sendAvailable } from '../program/send.js';
 import type { AllocatorState } from '../state.js';
 

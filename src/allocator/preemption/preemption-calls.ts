@@ -10,11 +10,14 @@ import { countTasks, requestAt, sendDemand, stateOf } from '../demand/demand.js'
 import { refreshGang, stopGang } from '../demand/gangs.js';
 import { recountAvailable, trackUsed } from '../offers/holdings.js';
 import type { Client, DemandState, Offer, PlannedOffer, Used } from '../model.js';
-import { addEnd } from '../planner/state/ends.js';
-import { plannedAmounts } from '../planner/state/pools.js';
-import { noteServed } from '../queue/changes.js';
-import { isQueued, type QueuedRecord, tasksByAgent, tierOf } from '../queue/records.js';
+import { addEnd } from '../scheduler/cluster/ends.js';
+import { plannedAmounts } from '../scheduler/cluster/pools.js';
+import { isBefore } from '../scheduler/order.js';
+import { noteServed } from '../scheduler/requests/changes.js';
+import { isQueued, type QueuedRecord, tasksByAgent, tierOf } from '../scheduler/requests/records.js';
 import type { Quota } from '../roles/role-tree.js';
+import { entryOf } from '../scheduler/views/view.js';
+import { isFeasible } from '../scheduler/views/what-if.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
 import { viewWaitingClient } from '../explain/waiting-client.js';
@@ -97,10 +100,12 @@ export class PreemptionCalls {
 
   /** Without requests that no agent could run. */
   private queued(client: Client, aboveTier = -Infinity): WaitingRequest[] {
-    const ofRole = this.state.plan.cache?.subqueues.get(client.role) ?? [];
-    const subqueues = ofRole.filter((one) => one.client === client && one.tier > aboveTier);
-    const records = subqueues.flatMap(({ entries }) => entries.map(({ record }) => record));
-    return records.filter(({ wanted }) => wanted > 0).map(waitingRequestOf);
+    const { board } = this.state.plan;
+    const ofRole = [...(board?.queuesOf.get(client.role) ?? [])];
+    const lanes = ofRole.flatMap((one) => (one.client === client && one.tier > aboveTier ? one.lanes : []));
+    const entries = lanes.flatMap((lane) => (isFeasible(board!, lane) ? lane.entries : []));
+    entries.sort((a, b) => b.tier - a.tier || (isBefore(a, b) ? -1 : 1));
+    return entries.flatMap(({ record }) => (isQueued(record) && record.wanted > 0 ? [waitingRequestOf(record)] : []));
   }
 
   /** Clients with another priority than 0: the next run offers them tasks with this priority. */
@@ -135,7 +140,7 @@ export class PreemptionCalls {
     const { state } = this;
     const client = this.clientOf(name);
     const request = requestAt(state, client, index);
-    const entry = state.plan.cache?.queued.get(index);
+    const lane = isQueued(request) ? entryOf(state, request)?.lane : null;
     const waiting = viewWaitingClient(state, client.framework, name.role);
     const declined = new Set<number>();
     for (const { agent, resources } of state.filters.ofClient(client)) {
@@ -148,10 +153,7 @@ export class PreemptionCalls {
         if (!waiting.suits(agentId) || allowedOn(agentId) <= 0) return null;
         const agent = state.agents.get(agentId)!;
         if (request.excludes?.(agent) === true) return null;
-        const { cache } = state.plan;
-        if (entry?.record === request && cache !== null && !state.plan.isOutdated) {
-          if (entry.work.excluded?.[cache.places[agent.index]!] === 1) return null;
-        }
+        if (lane && (lane.excluded.has(agentId) || (!lane.isService && lane.avoided.has(agentId)))) return null;
         if (declined.has(agent.index)) return null;
         return request.near === undefined ? '' : attributeValue(agent, request.near);
       },

@@ -59,7 +59,7 @@ export function sendAgents(state: AllocatorState, indexes: readonly number[]): v
   } = state;
   const profile = profiles[indexes[0]!]!;
   const bars = barsOf(state, profile);
-  state.plan.outdate();
+  state.plan.touchAgents(indexes, 0, indexes.length);
   if (whitelist === null) program.setAgents(indexes, ordinals, profile.active, bars);
   else for (const index of indexes) program.setAgent(index, ordinals[index]!, isOfferable(state, { index }), bars);
 }

@@ -24,7 +24,7 @@ import {
   constraintCompiler,
   type OfferConstraintsFilter,
 } from '../filters/offer-constraints.js';
-import { assignIdentities } from '../planner/state/identities.js';
+import { assignIdentities } from '../scheduler/requests/identities.js';
 import { ensureKinds } from '../program/rebuild.js';
 import { sendClient } from '../program/send.js';
 import type { AllocatorState } from '../state.js';

@@ -171,7 +171,7 @@ const checkQueue = objectOf({
       wanted: checkCount,
       ticket: checkIdentity,
       offered: checkPairs,
-      heldSinceMs: orNull(checkMoment),
+      heldSinceMs: (field, value) => orNull(checkMoment)(field, value ?? null),
       queued: objectOf({
         running: checkCount,
         runningOn: checkAgentIds,
@@ -185,7 +185,19 @@ const checkQueue = objectOf({
   ),
 });
 
+const checkClaim = objectOf({
+  serial: checkPositive,
+  sinceMs: checkMoment,
+  parts: listOf(objectOf({ agentId: checkIdOf, tasks: checkPositive })),
+  fromMs: orNull(checkMoment),
+  isPromised: checkFlag,
+  lacksQuota: checkFlag,
+  revisedMs: orNull(checkMoment),
+});
+
 const checkPlan = objectOf({
+  claims: (field, value) => listOf(checkClaim)(field, value ?? []),
+  passedMs: (field, value) => orNull(checkMoment)(field, value ?? null),
   nextSerial: checkPositive,
   plannedMs: orNull(checkMoment),
   isStale: checkFlag,

@@ -3,7 +3,7 @@
  */
 import type { Attribute } from '../../resources/attributes.js';
 import type { FaultDomain, InverseOfferResponse, RequestIdentity, Unavailability } from '../model.js';
-import type { QueueFields } from '../queue/records.js';
+import type { QueueFields } from '../scheduler/requests/records.js';
 import type { RoleUsage } from '../roles/usage-table.js';
 
 export const FORMAT = 'mete-allocator';
@@ -110,11 +110,26 @@ export interface QueueSnapshot {
     ticket: RequestIdentity;
     queued: QueueFields;
     offered: [agentId: string, tasks: number][];
-    heldSinceMs: number | null;
+    /** Only in snapshots of 0.1. */
+    heldSinceMs?: number | null;
   })[];
 }
 
+/** A claim for the next start of the request whose ticket has this `serial`. A time is null if it is unknown. */
+export interface ClaimSnapshot {
+  serial: number;
+  sinceMs: number;
+  parts: { agentId: string; tasks: number }[];
+  fromMs: number | null;
+  isPromised: boolean;
+  lacksQuota: boolean;
+  revisedMs: number | null;
+}
+
 export interface PlanSnapshot {
+  /** In their order. These two fields are absent in snapshots of 0.1. */
+  claims?: ClaimSnapshot[];
+  passedMs?: number | null;
   /** Absent if no framework has a queue. */
   queues?: QueueSnapshot[];
   nextSerial: number;
@@ -122,7 +137,7 @@ export interface PlanSnapshot {
   isStale: boolean;
   rests: { role: string; untilMs: number }[];
   ends: (HoldingSnapshot & { agentId: string; resources: Amounts; endMs: number; isEstimate: boolean })[];
-  /** The later starts of the last plan; `serial` is that of a request's ticket. */
+  /** The planned starts in snapshots of 0.1; empty in later ones. `serial` is that of a request's ticket. */
   starts: {
     serial: number;
     isPromised: boolean;

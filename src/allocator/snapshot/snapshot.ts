@@ -21,7 +21,7 @@ import { addHeld, countHeld, noteUnclaimed, recountAvailable } from '../offers/h
 import type { AgentOptions, FrameworkRecord, RequestRecord, Used } from '../model.js';
 import { updateQuota, updateWeights } from '../roles/quota.js';
 import { constraintCompiler } from '../filters/offer-constraints.js';
-import { restorePlan, takePlan } from '../planner/state/snapshot.js';
+import { restorePlan, takePlan } from '../scheduler/snapshot.js';
 import { ensureKindsOf } from '../program/rebuild.js';
 import { isDefaultQuota } from '../roles/role-tree.js';
 import { checkSnapshot } from './snapshot-checks.js';

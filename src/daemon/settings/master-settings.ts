@@ -1,5 +1,5 @@
 /** Settings of `mete master`. Limits of ping settings are Mesos'. */
-import { PLAN_ORDERS } from '../../allocator/planner/search/plan-model.js';
+import { PLAN_ORDERS } from '../../allocator/scheduler/model.js';
 import { MIB } from '../../base/size.js';
 import { MASTER_DEFAULTS } from '../../master/core/config.js';
 import { MASTER_ACCESS } from './access-settings.js';
@@ -71,7 +71,7 @@ const ALLOCATION = {
   planOrder: setting(
     oneOf(PLAN_ORDERS),
     'fair',
-    'order of requests with a duration and equal priority in a role: short and old ones first (fair), short ones ' +
+    "order of one user's jobs with equal priority: short and old ones first (fair), short ones " +
       'first (short-first), or by arrival (fifo)',
   ),
   frameworkSorter: setting(FRAMEWORK_SORTER, 'drf', 'sorter for frameworks within a role', 'framework_sorter'),

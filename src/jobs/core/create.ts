@@ -104,6 +104,8 @@ export function createController(options: ControllerOptions): ControllerState {
     ending: new Set(),
     changedServices: new Set(),
     lastNumber: 0,
+    amended: new Set(),
+    isFlushDue: false,
     changedJobs: new Set(),
     removedJobs: new Set(),
     changedInstances: new Set(),

@@ -1,5 +1,5 @@
 /**
- * The demand of the jobs (docs/run/queue.md). It is derived from their instances: after every event, the master gets
+ * The demand of the jobs (docs/run/queue.md). It is derived from their instances: once in a turn, the master gets
  * the requests of each job that has changed.
  */
 import type { DemandRequestMessage, QueuedRequestMessage } from '../../protocol/messages/demand.js';
@@ -8,7 +8,7 @@ import type { AgentId } from '../../protocol/schema/schema.js';
 import { call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
 import { bySize } from './exclusive.js';
-import { FAILURES_TO_AVOID, recentlyFailedOn } from './failing-agents.js';
+import { recentlyFailedOn } from './failing-agents.js';
 import { requestOf } from './needs.js';
 import { joinRoles } from './permissions.js';
 import { isService, maxPerAgentOf, volumeMbOf } from './policies.js';
@@ -66,7 +66,7 @@ function requestsOf(job: Job): QueuedRequestMessage[] {
   if (running + runningOn.length > 0) ids.add(name);
   const hasMore = counts.queued > 0 || (maxPerAgent !== undefined && counts.ready > 0);
   const isLimited = hasMore && isStartable(job) && !isService(spec);
-  const limit = isService(spec) ? FAILURES_TO_MOVE : FAILURES_TO_AVOID;
+  const limit = isService(spec) ? FAILURES_TO_MOVE : Infinity;
   const failing = [...placement.failures].filter(([, { inRow }]) => inRow >= limit).map(([agentId]) => agentId);
   const recent = recentlyFailedOn(job);
   return [...ids].map((id) => {
@@ -74,8 +74,9 @@ function requestsOf(job: Job): QueuedRequestMessage[] {
     const [first] = waiting ?? [];
     const last = first?.failedOn ?? null;
     const ofRetry = last === null ? [] : [...recent.filter((agentId) => agentId !== last), last];
-    return {
-      ...tasksIn(spec, id),
+    const tasks = tasksIn(spec, id);
+    const request: QueuedRequestMessage = {
+      resources: tasks.resources,
       role: roleOf(job),
       id,
       count: waiting?.size ?? 0,
@@ -83,14 +84,17 @@ function requestsOf(job: Job): QueuedRequestMessage[] {
       sinceMs: lastRunOf(job)?.startedMs ?? stored.createdMs,
       running: id === name ? running : 0,
       service: isService(spec),
-      ...(isLimited ? { limited: true } : {}),
-      ...(maxPerAgent === undefined ? {} : { maxPerAgent }),
       runningOn: id === name || !isService(spec) ? runningOn : [],
       keptOn: waitingIds.has(id) ? (keptOn.get(id) ?? []) : [],
       avoided: failing,
       failedOn: spec.gang === true ? recent : ofRetry,
       excluded: [...placement.excluded.keys()],
     };
+    if (isLimited) request.limited = true;
+    if (maxPerAgent !== undefined) request.maxPerAgent = maxPerAgent;
+
+    // A spread would give each request a hidden class of its own in Node 20, which makes reading it ten times slower.
+    return Object.assign(request, tasks);
   });
 }
 
@@ -103,7 +107,11 @@ export function restateDemand(state: ControllerState): void {
   state.failing.isChanged = true;
 }
 
-/** Sends the requests of the jobs that have changed. Call it at the end of every event. */
+export function hasDemandToState({ changedDemand, failing, scheduler }: ControllerState): boolean {
+  return changedDemand.size > 0 || (failing.isChanged && scheduler.phase === 'SUBSCRIBED');
+}
+
+/** Sends the requests of the jobs that have changed. */
 export function stateDemand(state: ControllerState, effects: ControllerEffects): void {
   const { scheduler, changedDemand, failing } = state;
   if (changedDemand.size === 0 && !failing.isChanged) return;

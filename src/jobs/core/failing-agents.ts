@@ -1,6 +1,6 @@
 /**
- * Agents that jobs avoid (docs/run/queue.md): where an instance has just failed, where a job keeps failing at once,
- * where everything does, and where a job could not use an offer. All of it is forgotten after a while.
+ * Agents that jobs avoid (docs/run/queue.md): where an instance has just failed, where a job that succeeds elsewhere
+ * keeps failing at once, and where a job could not use an offer. All of it is forgotten after a while.
  */
 import { backoffMs } from '../../base/backoff.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
@@ -12,17 +12,14 @@ import { timerOf } from './timers.js';
 /** A task that ends within this time has failed at once. */
 const AT_ONCE_MS = 10_000;
 
-/** After so many such failures in a row a job avoids an agent. All jobs do if it has succeeded elsewhere. */
-export const FAILURES_TO_AVOID = 3;
-
-/** All jobs avoid an agent on which so many different ones have failed at once in a row. */
-const FAILED_JOBS = 5;
+/** All jobs avoid an agent after so many such failures in a row of a job that has succeeded elsewhere. */
+const FAILURES_TO_AVOID = 3;
 
 /** The time for which all jobs avoid an agent; it doubles while nothing succeeds there. */
 const FIRST_MS = 60_000;
 const LONGEST_MS = 3_600_000;
 
-/** A retry waits so long for another agent, and a job avoids an agent for this time. */
+/** A retry waits so long for another agent, and a job remembers its failures for this time. */
 const AVOID_MS = 600_000;
 
 /** A retry avoids at most so many agents besides its own last one. */
@@ -52,10 +49,9 @@ export function noteEnd(
     awaitExpiry(job, nowMs + AVOID_MS, effects);
   } else if (before !== undefined) placement.failures.set(agentId, { ...before, inRow: 0, hasSucceededSince: true });
   if (isAtOnce) {
-    const record = failing.agents.get(agentId) ?? { count: 0, jobs: new Set<string>(), reason: '', times: 0 };
+    const record = failing.agents.get(agentId) ?? { count: 0, reason: '', times: 0 };
     failing.agents.set(agentId, record);
     record.count++;
-    if (record.jobs.size < FAILED_JOBS) record.jobs.add(job.stored.spec.name);
     checkAgent(state, job, agentId, effects);
     return;
   }
@@ -71,14 +67,14 @@ export function recentlyFailedOn({ placement }: Job): AgentId[] {
   return failed.slice(-RECENT_AGENTS).map(([agentId]) => agentId);
 }
 
-/** A job that fails everywhere says nothing about an agent. */
+/** Failures may be those of the work. So an agent is blamed only if the same job succeeds on another one. */
 function checkAgent(state: ControllerState, job: Job, agentId: AgentId, effects: ControllerEffects): void {
   const record = state.failing.agents.get(agentId);
   if (record === undefined || record.reason !== '' || record.count < FAILURES_TO_AVOID) return;
   const { succeededOn, failures } = job.placement;
   const worksElsewhere = succeededOn !== null && succeededOn !== agentId;
   const failsHere = (failures.get(agentId)?.inRow ?? 0) >= FAILURES_TO_AVOID;
-  if (record.jobs.size < FAILED_JOBS && !(worksElsewhere && failsHere)) return;
+  if (!worksElsewhere || !failsHere) return;
   record.reason = `${record.count} tasks in a row failed at once`;
   state.failing.isChanged = true;
   const atMs = state.nowMs + backoffMs(record.times++, FIRST_MS, LONGEST_MS);

@@ -34,15 +34,22 @@ const SIZE_PER_OFFER = 2 ** 23;
 export function matchOffers(state: ControllerState, offers: readonly OfferMessage[], effects: ControllerEffects): void {
   const unused: OfferId[] = [];
   const gangs = new Map<string, OfferMessage[]>();
+  const waiting = new WaitingInstances();
   for (const offer of offers) {
     if (offer.gang !== undefined) {
       gangs.set(offer.gang, [...(gangs.get(offer.gang) ?? []), offer]);
       continue;
     }
     const job = state.jobs.get(offer.request?.split('/')[0] ?? '');
-    const launches = job === undefined || job.stored.spec.gang === true ? [] : tasksOn(state, job, offer, effects);
-    if (launches.length === 0) unused.push(offer.id);
-    else state.continuations.push({ type: 'launch', offerId: offer.id, launches });
+    const launches =
+      job === undefined || job.stored.spec.gang === true ? [] : tasksOn(state, job, offer, waiting, effects);
+    if (launches.length > 0) {
+      state.continuations.push({ type: 'launch', offerId: offer.id, launches });
+      continue;
+    }
+
+    unused.push(offer.id);
+    if (job !== undefined) state.changedDemand.add(job);
   }
   for (const own of gangs.values()) if (!launchGang(state, own, effects)) unused.push(...own.map(({ id }) => id));
   if (unused.length === 0) return;
@@ -89,21 +96,64 @@ function regularFirst(instance: Instance): Instance {
   return instance;
 }
 
-function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects: ControllerEffects): Launch[] {
+/** Goes through the instances of each request once, however many offers there are for it. */
+class WaitingInstances {
+  private readonly cursors = new Map<
+    Set<Instance>,
+    { readonly rest: Iterator<Instance, undefined>; first: Instance | undefined }
+  >();
+
+  /** The first instance of a request that is `ready`. */
+  first(job: Job, request: string): Instance | undefined {
+    const instances = job.placement.waiting.get(withoutSize(request));
+    if (instances === undefined) return undefined;
+
+    let cursor = this.cursors.get(instances);
+    if (cursor === undefined) {
+      const rest = instances.values();
+      cursor = { rest, first: rest.next().value };
+      this.cursors.set(instances, cursor);
+    }
+
+    while (cursor.first !== undefined && cursor.first.phase !== 'ready') cursor.first = cursor.rest.next().value;
+    return cursor.first;
+  }
+}
+
+function tasksOn(
+  state: ControllerState,
+  job: Job,
+  offer: OfferMessage,
+  waiting: WaitingInstances,
+  effects: ControllerEffects,
+): Launch[] {
   const { spec } = job.stored;
-  const template = templateOf(spec);
-  state.changedDemand.add(job);
   if (!isStartable(job) || roleOf(job) !== (offer.allocationInfo?.role ?? '*')) return [];
-  const room = mayRunOn(template, offer) ? Math.min(roomOn(job, offer), TASKS_PER_OFFER) : 0;
+
+  const room = mayRunOn(templateOf(spec), offer) ? Math.min(roomOn(job, offer), TASKS_PER_OFFER) : 0;
   const tasks: Launch[] = [];
   let left = resourcesFromMessages(offer.resources);
-  for (const asking of job.placement.waiting.get(withoutSize(offer.request!)) ?? []) {
-    if (asking.phase !== 'ready') continue;
+
+  // Instances without ports or volumes take equal shares, and their tasks then have the same objects.
+  const isPlain = (templateOf(spec).ports?.length ?? 0) === 0 && spec.volume === undefined && spec.everyAgent !== true;
+  let last: ReturnType<typeof shareWithVolume> = null;
+  for (
+    let asking = waiting.first(job, offer.request!);
+    asking !== undefined;
+    asking = waiting.first(job, offer.request!)
+  ) {
     const instance = regularFirst(asking);
-    const hasRoom = tasks.length < room && tasks.length * sizeOf(spec) <= SIZE_PER_OFFER;
-    const share = hasRoom ? shareWithVolume(state, instance, offer.agentId, left) : null;
+    const hasRoom = tasks.length < room && (tasks.length === 0 || tasks.length * sizeOf(spec) <= SIZE_PER_OFFER);
+    const isSameShare = last !== null && isPlain && left.contains(last.resources);
+    const share: typeof last = !hasRoom
+      ? null
+      : isSameShare
+        ? last
+        : shareWithVolume(state, instance, offer.agentId, left);
     if (share === null && tasks.length === 0) exclude(state, job, offer.agentId, effects);
     if (share === null) break;
+
+    last = share;
     left = left.minus(share.resources).minus(share.disk);
     tasks.push(withVolume(state, instance, newTask(state, instance, offer, share), share.disk));
   }

@@ -162,6 +162,7 @@ function dropJob(state: ControllerState, job: Job): void {
   state.updating.delete(job);
   state.ended.delete(job);
   state.changedJobs.delete(job);
+  state.amended.delete(job);
   state.removedJobs.add(spec.name);
   if (isService(spec)) state.changedServices.add(spec.name);
   for (const name of predecessorsOf(spec)) {

@@ -43,8 +43,6 @@ export interface Launch {
 /** The tasks that have failed at once on an agent since the last one that has not. */
 export interface AgentFailures {
   count: number;
-  /** Some of their jobs. */
-  readonly jobs: Set<string>;
   /** Why all jobs avoid the agent now, or empty; and how often they have. */
   reason: string;
   times: number;

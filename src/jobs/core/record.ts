@@ -79,7 +79,14 @@ function takeOperations(state: ControllerState): JobOperation[] {
   return operations;
 }
 
-/** Writes the changes of an event. What depends on them, or on earlier ones, continues when they are stored. */
+export function hasChangesToStore(state: ControllerState): boolean {
+  const { changedJobs, removedJobs, changedInstances, continuations, forgotten, scheduler } = state;
+  const changes = changedJobs.size + removedJobs.size + changedInstances.size + continuations.length + forgotten.length;
+  const isNewFramework = scheduler.frameworkId !== null && scheduler.frameworkId !== state.storedFramework;
+  return changes + state.usedNumber > 0 || isNewFramework;
+}
+
+/** Writes the changes since the last write. What depends on them, or on earlier ones, continues when they are stored. */
 export function storeChanges(state: ControllerState, effects: ControllerEffects): void {
   for (const job of state.forgotten.splice(0)) effects.push({ type: 'ArchiveJob', job });
   const operations = takeOperations(state);

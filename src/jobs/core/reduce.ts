@@ -8,7 +8,7 @@ import { stepScheduler } from '../../framework/driver/core/reduce-scheduler.js';
 import { agentsChanged } from './agent-changes.js';
 import { handleCall } from './calls.js';
 import { reconcileTasks, schedulerFor } from './create.js';
-import { restateDemand, stateDemand } from './demand.js';
+import { hasDemandToState, restateDemand, stateDemand } from './demand.js';
 import { handleEnds } from './ends.js';
 import type { ControllerEffect, ControllerEffects, ControllerEvent } from './events.js';
 import { endAvoidance, expireAvoided } from './failing-agents.js';
@@ -18,7 +18,7 @@ import { matchOffers } from './launch.js';
 import { forgetJob, stopJob } from './lifecycle.js';
 import { deliver, post, webhookPosted } from './notify.js';
 import { checkPermissions, joinRoles } from './permissions.js';
-import { jobsStored, storeChanges } from './record.js';
+import { hasChangesToStore, jobsStored, storeChanges } from './record.js';
 import { resumeSchedule, runIfDue } from './schedule.js';
 import { amend, type ControllerState, type Instance, isOver, type Job, removeInstance } from './state.js';
 import { awaitRetry, handleStatus, retryTimerFired } from './statuses.js';
@@ -51,17 +51,33 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
   keepGangsTogether(state);
   handleEnds(state, effects);
   checkWaiting(state, effects);
-  if (state.changedJobs.size > 0) {
-    for (const job of state.changedJobs) awaitBegin(state, job, effects);
-    checkPermissions(state, state.changedJobs);
-    joinRoles(state, state.changedJobs, effects);
+  if (state.amended.size > 0) {
+    for (const job of state.amended) awaitBegin(state, job, effects);
+    checkPermissions(state, state.amended);
+    joinRoles(state, state.amended, effects);
+    state.amended.clear();
   }
   subscribeIfNeeded(state, effects);
-  storeChanges(state, effects);
-  stateDemand(state, effects);
+  if (event.type === 'TimerFired' && event.timer === TIMERS.flush) flush(state, effects);
+  else awaitFlush(state, effects);
   if (state.changedServices.size === 0) return;
   for (const name of state.changedServices) effects.push({ type: 'PublishService', name });
   state.changedServices.clear();
+}
+
+/** The timer fires after the events that are queued now. So a busy controller makes one write and one call for many. */
+function awaitFlush(state: ControllerState, effects: ControllerEffects): void {
+  if (state.isFlushDue || !(hasChangesToStore(state) || hasDemandToState(state))) return;
+
+  state.isFlushDue = true;
+  effects.push({ type: 'SetTimer', timer: TIMERS.flush, atMs: state.nowMs });
+}
+
+function flush(state: ControllerState, effects: ControllerEffects): void {
+  state.isFlushDue = false;
+  storeChanges(state, effects);
+  stateDemand(state, effects);
+  awaitFlush(state, effects);
 }
 
 function clockSet(state: ControllerState, offsetMs: number, effects: ControllerEffects): void {

@@ -168,7 +168,7 @@ export interface ControllerState {
   readonly numbering: Numbering;
   /** The highest number that it has taken since its last write; 0: none. */
   usedNumber: number;
-  /** Jobs that were removed in this event, as they were before. */
+  /** Jobs that were removed since the last write, as they were before. */
   readonly forgotten: Job[];
   /** The jobs that name a job in `after`, by its name. */
   readonly followers: Map<string, Set<Job>>;
@@ -200,6 +200,10 @@ export interface ControllerState {
   readonly changedServices: Set<string>;
   /** Number in the latest id of a task or notification; it only grows. */
   lastNumber: number;
+  /** Jobs whose stored fields have changed in this event. */
+  readonly amended: Set<Job>;
+  /** The timer is set that writes the changes, and states the demand. */
+  isFlushDue: boolean;
   /** Changes that are not in a write yet. */
   readonly changedJobs: Set<Job>;
   readonly removedJobs: Set<string>;
@@ -273,6 +277,7 @@ export function amend(
   const fields = Object.entries({ ...job.stored, ...outdated, ...changes }).filter(([, value]) => value !== undefined);
   job.stored = Object.fromEntries(fields) as StoredJob;
   state.changedJobs.add(job);
+  state.amended.add(job);
   state.changedDemand.add(job);
 }
 
@@ -302,13 +307,20 @@ export function isOver(job: Job): boolean {
 }
 
 export function setPhase(state: ControllerState, instance: Instance, phase: Phase): void {
-  const { job } = instance;
-  job.counts[instance.phase]--;
+  const { job, phase: before } = instance;
+  const wasChanged = state.changedDemand.has(job);
+  job.counts[before]--;
   instance.phase = phase;
   job.counts[phase]++;
   if (phase !== 'running' && phase !== 'starting') setHealthy(state, instance, false);
   updateSets(state, instance);
   if (isIdle(job)) state.ending.add(job);
+
+  // The master counts these steps by itself. The demand counts a range that starts as one task.
+  const isLaunch = before === 'ready' && phase === 'storing';
+  const isRunning =
+    before === 'starting' && (phase === 'starting' || phase === 'running') && (job.rangeSize ?? 1) === 1;
+  if (!wasChanged && (isLaunch || isRunning)) state.changedDemand.delete(job);
 }
 
 /** Records how an instance has ended, in place of its former end. */
@@ -477,10 +489,12 @@ function releaseFollowers(state: ControllerState, { job, followers = [] }: Insta
 export function forgetTask(state: ControllerState, instance: Instance): void {
   releaseFollowers(state, instance);
   instance.followers = undefined;
-  if (instance.taskId !== null) state.byTask.delete(instance.taskId);
+  if (instance.taskId !== null) {
+    state.byTask.delete(instance.taskId);
+    state.changedDemand.add(instance.job);
+  }
   instance.taskId = null;
   instance.agentId = null;
-  state.changedDemand.add(instance.job);
   instance.address = null;
   instance.isMoving = false;
   instance.isSurplus = false;

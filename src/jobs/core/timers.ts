@@ -1,6 +1,7 @@
 /** The names of the job controller's timers. */
 
 export const TIMERS = {
+  flush: 'jobs/flush',
   delayed: 'jobs/delayed',
   updates: 'jobs/updates',
   subscribe: 'jobs/subscribe',

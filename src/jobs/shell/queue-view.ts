@@ -1,6 +1,6 @@
 /** What only the master knows of a job: its planned start, and whether the agents can run it at all. */
 import { requestFromMessage } from '../../allocator/demand/demand-message.js';
-import type { PlannedStartView } from '../../allocator/planner/state/view.js';
+import type { PlannedStartView } from '../../allocator/scheduler/views/view.js';
 import { unmetText } from '../../master/core/frameworks/unmet-demand.js';
 import type { MasterState } from '../../master/core/state.js';
 import { amountText } from '../../master/core/views/why/text.js';
@@ -31,7 +31,6 @@ interface Warning {
 
 /** For one response: it keeps what it has looked up. */
 export class QueueView {
-  private readonly starts = new Map<string, ReadonlyMap<string, PlannedStartView>>();
   private readonly warnings = new Map<string, Warning | null>();
   private agents: AgentList | null = null;
 
@@ -130,10 +129,10 @@ export class QueueView {
 
   private startOf({ state, job }: FoundJob): readonly [id?: string, start?: PlannedStartView] {
     const client = { frameworkId: state.scheduler.frameworkId ?? '', role: roleOf(job) };
-    const key = `${client.frameworkId} ${client.role}`;
-    const starts = this.starts.get(key) ?? this.master.allocator.queue.plannedStarts(client);
-    this.starts.set(key, starts);
-    const own = job.placement.stated.filter(({ id }) => starts.has(id)).map(({ id }) => [id, starts.get(id)!] as const);
+    const own = job.placement.stated.flatMap(({ id }) => {
+      const start = this.master.allocator.queue.plannedStart(client, id);
+      return start === null ? [] : [[id, start] as const];
+    });
     return own.sort(([, a], [, b]) => a.startMs - b.startMs)[0] ?? [];
   }
 

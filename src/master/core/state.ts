@@ -360,5 +360,10 @@ export interface MasterState {
   allocatedMs: number;
   offersAtMs: number;
   /** When the first offer of a lent gap may end, and when the plan may get new estimates of the ends of tasks. */
-  readonly plan: { gapsEndMs: number; expectEndsAtMs: number };
+  readonly plan: {
+    gapsEndMs: number;
+    expectEndsAtMs: number;
+    /** The open offers of the scheduler, by the serial number of their request. No set is empty. */
+    readonly offers: Map<number, Set<Offer>>;
+  };
 }

@@ -1,33 +1,25 @@
 /**
- * Simulates a workload whose jobs state how long they take: the planner of the allocator decides when and where they
- * start. There are no offers; a job starts as soon as its planned start is due.
+ * Simulates a workload whose jobs state how long they take: the scheduler of an allocator decides when and where they
+ * start, as it does for the jobs of a master. There are no messages, so a job starts at the moment of that decision.
  */
-import {
-  countOf,
-  type PlanInput,
-  type PlannedStart,
-  type PlanOrder,
-  type PlanRequest,
-  type RunningWork,
-} from '../../allocator/planner/search/plan-model.js';
-import { makePlan } from '../../allocator/planner/search/planner.js';
+import { MAX_DURATION_MS } from '../../allocator/demand/demand-checks.js';
+import { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
+import type { Offer } from '../../allocator/model.js';
+import { createEngineFactory } from '../../allocator/native/create-engine.js';
+import type { PlanOrder } from '../../allocator/scheduler/model.js';
 import { Heap } from '../../base/heap.js';
 import { mix32, uniform } from '../../base/mix32.js';
+import { parseAttributes } from '../../resources/attributes.js';
+import { type Quantities, quantitiesFromRecord } from '../../resources/quantities.js';
+import { Resources } from '../../resources/resources.js';
 import { amountsOf, KINDS } from './model/amounts.js';
-import type { AgentGroup, TaskBatch, Workload } from './model/workload.js';
+import type { TaskBatch, Workload } from './model/workload.js';
 import { addJobs, type JobResult, jobResult, NO_JOBS } from './job-times.js';
 import { type SimulateOptions, simulateWorkload } from './simulate-workload.js';
 
-/** Thousandths, as in the allocator. */
-const MILLI = 1000;
-
-/** Steps of 1/8 of their distance, for 25 days. */
-const TIME_LINE = { fineness: 8, horizonMs: 2 ** 31 };
-const LATER_STARTS = 32;
-
 export interface PlanOutcome extends JobResult {
   readonly order: PlanOrder;
-  /** Jobs that no plan could start: they need more than the cluster has. */
+  /** Jobs that could never start: they need more than the cluster has. */
   readonly neverStarted: number;
   /** The part of the cpus that jobs use, from the first arrival to the last end; and the length of this period. */
   readonly utilisation: number;
@@ -89,128 +81,158 @@ export function sampled(workload: Workload, from: number, count: number): Worklo
 
 /** A job whose tasks wait or run. */
 interface Job {
+  readonly id: string;
   readonly batch: TaskBatch;
-  readonly request: PlanRequest;
+  readonly resources: Quantities;
   waiting: number;
+  running: number;
 }
 
-interface RunningJob {
+interface RunningTasks {
   readonly endMs: number;
-  readonly works: readonly RunningWork[];
+  readonly job: Job;
+  readonly offer: Offer;
+  readonly tasks: number;
 }
+
+/** The fields of a request in the queue that these jobs do not use. */
+const PLAIN = {
+  isService: false,
+  isLimited: false,
+  maxPerAgent: null,
+  runningOn: [],
+  keptOn: [],
+  endedOn: [],
+  avoided: [],
+  failedOn: [],
+  excluded: [],
+} as const;
 
 /** Runs all jobs of the workload in this order. */
 export function simulatePlan(workload: Workload, order: PlanOrder): PlanOutcome {
   return new PlanSimulation(workload, order).run();
 }
 
-/** The number of each agent's rack. */
-function racksOf(groups: readonly AgentGroup[]): Int32Array {
-  const racks = [...new Set(groups.map(({ attributes }) => attributes))];
-  const numbers = groups.flatMap(({ count, attributes }) => Array<number>(count).fill(racks.indexOf(attributes)));
-  return Int32Array.from(numbers);
+function scalarsOf(
+  amounts: Readonly<Partial<Record<(typeof KINDS)[number], number | undefined>>>,
+): Record<string, number> {
+  return Object.fromEntries(KINDS.flatMap((kind) => ((amounts[kind] ?? 0) > 0 ? [[kind, amounts[kind]!]] : [])));
 }
 
 class PlanSimulation {
-  private readonly totals: Float64Array;
-  private readonly racks: Int32Array;
-  private readonly roles: readonly string[];
-  private readonly arrivals: Iterator<TaskBatch>;
-  private arrival: TaskBatch | undefined;
-  private readonly waiting = new Map<number, Job>();
-  private readonly running = new Heap<RunningJob>((a, b) => a.endMs < b.endMs);
-  private promises: readonly PlannedStart[] = [];
-  /** The first planned start after now. */
-  private nextStartMs = Infinity;
+  private readonly allocator: HierarchicalAllocator;
+  private readonly jobs = new Map<string, Job>();
+  private readonly running = new Heap<RunningTasks>((a, b) => a.endMs < b.endMs);
+  private cpus = 0;
   private nowMs = 0;
-  private jobs = 0;
+  private submitted = 0;
   private started = NO_JOBS;
-  /** Thousandths of cpus times milliseconds. */
+  /** Cpus times milliseconds. */
   private work = 0;
 
   constructor(
     private readonly workload: Workload,
     private readonly order: PlanOrder,
   ) {
-    const agents = workload.agents.flatMap(({ count, resources }) => {
-      const amounts = amountsOf(resources);
-      const own = KINDS.map((kind) => Math.round((amounts[kind] ?? 0) * MILLI));
-      return Array.from({ length: count }, () => own);
-    });
-    this.totals = Float64Array.from(agents.flat());
-    this.racks = racksOf(workload.agents);
-    this.roles = [...new Set(workload.frameworks.map(({ role }) => role))];
-    this.arrivals = workload.batches()[Symbol.iterator]();
-    this.arrival = this.nextArrival();
-  }
+    const allocator = new HierarchicalAllocator({ engine: createEngineFactory('typescript'), planOrder: order });
+    this.allocator = allocator;
 
-  private nextArrival(): TaskBatch | undefined {
-    const next = this.arrivals.next();
-    return next.done === true ? undefined : next.value;
+    workload.agents.forEach(({ count, resources, attributes = '' }, group) => {
+      const total = Resources.fromScalars(scalarsOf(amountsOf(resources)));
+      const ids = Array.from({ length: count }, (_, at) => `a${group}-${at}`);
+      allocator.addAgents({ ids, total, attributes: parseAttributes(attributes) });
+      this.cpus += count * total.amount('cpus');
+    });
+
+    // As in a master, one framework has the jobs of a role, and their users share it.
+    for (const role of new Set(workload.frameworks.map((framework) => framework.role))) {
+      allocator.addFramework({ id: role, roles: [role], capabilities: ['GPU_RESOURCES'], demand: { [role]: [] } });
+      allocator.updateWeights([{ role, weight: workload.weights?.[role] ?? 1 }]);
+    }
   }
 
   run(): PlanOutcome {
-    const firstMs = this.arrival?.atMs ?? 0;
+    const arrivals = this.workload.batches()[Symbol.iterator]();
+    let arrival = arrivals.next();
+    const firstMs = arrival.done === true ? 0 : arrival.value.atMs;
+
     for (;;) {
-      const endMs = this.running.first()?.endMs ?? Infinity;
-      const nextMs = Math.min(this.arrival?.atMs ?? Infinity, endMs, this.nextStartMs);
+      const nextMs = Math.min(
+        arrival.done === true ? Infinity : arrival.value.atMs,
+        this.running.first()?.endMs ?? Infinity,
+      );
       if (nextMs === Infinity) break;
+
       this.nowMs = nextMs;
-      while ((this.running.first()?.endMs ?? Infinity) <= nextMs) this.running.pop();
-      for (; this.arrival !== undefined && this.arrival.atMs <= nextMs; this.arrival = this.nextArrival()) {
-        this.submit(this.arrival);
-      }
-      this.nextStartMs = Infinity;
-      if (this.waiting.size > 0) this.plan();
+      while ((this.running.first()?.endMs ?? Infinity) <= nextMs) this.end(this.running.pop()!);
+      for (; arrival.done !== true && arrival.value.atMs <= nextMs; arrival = arrivals.next())
+        this.submit(arrival.value);
+      this.startOffered(this.allocator.allocate(nextMs).offers);
     }
+    this.allocator.close();
+
     const periodMs = Math.max(0, this.nowMs - firstMs);
-    const cpus = this.totals.reduce((sum, amount, at) => sum + (at % KINDS.length === 0 ? amount : 0), 0);
-    const utilisation = this.work === 0 ? 0 : this.work / (cpus * periodMs);
-    return { order: this.order, ...this.started, neverStarted: this.waiting.size, utilisation, periodMs };
+    const utilisation = this.work === 0 ? 0 : this.work / (this.cpus * periodMs);
+    return { order: this.order, ...this.started, neverStarted: this.jobs.size, utilisation, periodMs };
   }
 
   private submit(batch: TaskBatch): void {
-    const { need, count, statedMs = batch.lengthMs, isGang = false, near, priority = 0 } = batch;
-    const id = this.jobs++;
-    const amounts = Float64Array.from(KINDS, (kind) => Math.round((need[kind] ?? 0) * MILLI));
-    const role = this.roles.indexOf(this.workload.frameworks[batch.framework]!.role);
-    const places = near === undefined ? null : this.racks;
-    const work = { need: amounts, lengthMs: statedMs, isGang, excluded: null, places };
-    const request = { id, role, priority, sinceMs: batch.atMs, work, count };
-    this.waiting.set(id, { batch, request, waiting: count });
+    const resources = quantitiesFromRecord(scalarsOf(batch.need), 'need');
+    const job = { id: `j${this.submitted++}`, batch, resources, waiting: batch.count, running: 0 };
+    this.jobs.set(job.id, job);
+    this.state(job);
   }
 
-  private plan(): void {
-    const { nowMs, totals, order } = this;
-    const input: PlanInput = {
-      nowMs,
-      kinds: KINDS.length,
-      totals,
-      weights: this.roles.map((role) => this.workload.weights?.[role] ?? 1),
-      running: [...this.running.values()].flatMap(({ works }) => works),
-      requests: [...this.waiting.values()].map(({ request, waiting }) => ({ ...request, count: waiting })),
-      promises: this.promises,
+  /** Gives the allocator the present counts of a job. */
+  private state({ id, batch, resources, waiting, running }: Job): void {
+    const { statedMs = batch.lengthMs, isGang = false, near, priority = 0, atMs } = batch;
+    const { role, name: user } = this.workload.frameworks[batch.framework]!;
+    const client = { frameworkId: role, role };
+    if (waiting + running === 0) {
+      this.jobs.delete(id);
+      this.allocator.queue.remove(client, id);
+      return;
+    }
+
+    const request = {
+      id,
+      count: waiting,
+      resources,
+      durationMs: Math.min(MAX_DURATION_MS, Math.max(1, Math.ceil(statedMs))),
+      priority,
+      ...(isGang ? { gang: true, ...(near === undefined ? {} : { near }) } : {}),
     };
-    const plan = makePlan(input, { order, ...TIME_LINE, laterStarts: LATER_STARTS });
-    for (const start of plan.due) this.start(start);
-    this.promises = plan.later.filter(({ isPromised }) => isPromised);
-    for (const { slots } of plan.later) {
-      for (const { startMs } of slots) this.nextStartMs = Math.min(this.nextStartMs, startMs);
+    this.allocator.queue.put(client, request, { user, sinceMs: atMs, running, ...PLAIN }, []);
+  }
+
+  private startOffered(offers: readonly Offer[]): void {
+    const changed = new Set<Job>();
+    for (const offer of offers) {
+      const job = this.jobs.get(offer.planned!.request!)!;
+      const { lengthMs } = job.batch;
+      const [name, amount] = [...job.resources][0]!;
+      const tasks = offer.resources.get(name) / amount;
+
+      this.running.push({ endMs: this.nowMs + lengthMs, job, offer, tasks });
+      this.work += offer.resources.amount('cpus') * lengthMs;
+      job.waiting -= tasks;
+      job.running += tasks;
+      changed.add(job);
+    }
+
+    for (const job of changed) {
+      this.state(job);
+      if (job.waiting === 0) this.started = addJobs(this.started, jobResult(job.batch, this.nowMs));
     }
   }
 
-  private start({ request: { id, role, work }, slots }: PlannedStart): void {
-    const { nowMs } = this;
-    const job = this.waiting.get(id)!;
-    const { lengthMs } = job.batch;
-    const works = slots.map(({ agent, count }) => {
-      return { agent, role, need: work.need, count, endMs: nowMs + work.lengthMs };
-    });
-    this.running.push({ endMs: nowMs + lengthMs, works });
-    job.waiting -= countOf(slots);
-    this.work += work.need[0]! * countOf(slots) * lengthMs;
-    if (job.waiting > 0) return;
-    this.waiting.delete(id);
-    this.started = addJobs(this.started, jobResult(job.batch, nowMs));
+  private end({ job, offer, tasks }: RunningTasks): void {
+    const { frameworkId, role, agentId, resources, planned } = offer;
+    this.allocator.queue.taskEnded({ frameworkId, role }, `${job.id}.0`, agentId);
+    this.allocator.moveEnd(offer, planned!.endMs, Infinity);
+    this.allocator.recoverResources(frameworkId, agentId, role, resources);
+
+    job.running -= tasks;
+    this.state(job);
   }
 }

@@ -151,21 +151,63 @@ test('a promised start is shown, and holds against later and smaller jobs', () =
   assert.deepEqual([on.job('large').running, on.job('small0').succeeded], [1, 1]);
 });
 
-test('an agent on which different jobs fail at once is named and avoided for a while; one bad job is no reason', () => {
-  const on = clusterOf(2);
+function failingAgents(on) {
   const { state } = on.cluster.master;
-  const failing = (): string[] => [...state.agents.values()].flatMap((one) => viewAgent(state, one).failing ?? []);
-  submit(on, 'bad', 1, { count: 6, labels: ends('fail', 50) });
-  on.advance(1000);
-  assert.deepEqual(failing(), []);
-  for (let n = 0; n < 4; n++) submit(on, `job${n}`, 1, { labels: ends('fail', 50) });
-  assert.deepEqual(failing(), ['10 tasks in a row failed at once']);
+  return [...state.agents.values()].flatMap((one) => viewAgent(state, one).failing ?? []);
+}
+
+test('jobs that fail wherever they run keep nobody from an agent', () => {
+  const on = clusterOf(1);
+  submit(on, 'bad', 8, { count: 6, labels: ends('fail', 50) });
+  for (let n = 0; n < 6; n++) submit(on, `job${n}`, 8, { labels: ends('fail', 50) });
+  on.cluster.addAgent('busy', 'cpus:8;mem:4096');
+  on.advance(3000);
+
+  submit(on, 'good', 8, { count: 2 });
+  assert.deepEqual([failingAgents(on), on.job('bad').failed, on.job('good').running], [[], 6, 2]);
+});
+
+test('an agent on which a job fails at once while it succeeds elsewhere is named and avoided for a while', () => {
+  const on = clusterOf(2);
+  submit(on, 'sweep', 8, { count: 10, labels: ends('finish', 1000) });
+  const broken = on.view('sweep').instances[0].agent_id;
+  while (on.job('sweep').state !== 'FAILED') {
+    for (const { process } of on.cluster.executors.values()) {
+      for (const { info, behavior } of process?.state.tasks.values() ?? []) {
+        if (info.agentId === broken) Object.assign(behavior, { end: 'fail' });
+      }
+    }
+    on.advance(200);
+  }
+  assert.deepEqual([failingAgents(on), on.job('sweep').succeeded], [['3 tasks in a row failed at once'], 7]);
+
   submit(on, 'good', 8, { count: 2 });
   assert.equal(on.job('good').running, 1);
   assert.match(why(on, 'good').summary, /it avoids a\d, where tasks have failed\.$/);
   assert.equal(why(on, 'good').agents[0]?.text, 'avoided after failures');
+
   on.advance(61_000);
-  assert.deepEqual([failing(), on.job('good').running], [[], 2]);
+  assert.deepEqual([failingAgents(on), on.job('good').running], [[], 2]);
+});
+
+test('a job does not start if it would run into a maintenance window, and is promised its end', () => {
+  const on = clusterOf(1);
+  const { state } = on.cluster.master;
+  const [agentId] = state.agents.keys();
+  const window = { startMs: on.world.nowMs + 60_000, durationMs: 30_000 };
+  state.allocator.updateUnavailability(agentId, window);
+
+  submit(on, 'long', 4, { duration: '10mins' });
+  submit(on, 'short', 4, { duration: '30secs', labels: ends('finish', 1000) });
+  on.advance(3000);
+  assert.deepEqual(on.started(), ['short']);
+  assert.equal(why(on, 'long').summary, 'Job long waits: it would not end before the maintenance of a1.');
+  assert.equal(shown(on, 'long').promised, true);
+
+  on.advance(window.startMs + window.durationMs - on.world.nowMs - 1000);
+  assert.deepEqual(on.started(), ['short']);
+  on.advance(3000);
+  assert.deepEqual(on.started(), ['short', 'long']);
 });
 
 for (const limit of [{ parallelism: 1 }, { maxPerAgent: 1 }]) {

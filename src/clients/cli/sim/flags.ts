@@ -41,7 +41,7 @@ const POLICY_NAMES = Object.keys(POLICIES) as PolicyName[];
 export function policyNamed(name: string): PolicyName {
   const found = POLICY_NAMES.find((candidate) => candidate === name.trim());
   if (found !== undefined) return found;
-  if (name.trim() === 'plan') throw invalid('--policy', name, 'only the planner would run', 'use durations');
+  if (name.trim() === 'plan') throw invalid('--policy', name, 'only the scheduler would run', 'use durations');
   throw invalid('--policy', name, 'unknown policy', `use one of ${POLICY_NAMES.join(', ')}`);
 }
 

@@ -1,5 +1,5 @@
 /** `mete sim … --policy plan`: how long jobs wait if their users state how long they take. */
-import { PLAN_ORDERS, type PlanOrder } from '../../../allocator/planner/search/plan-model.js';
+import { PLAN_ORDERS, type PlanOrder } from '../../../allocator/scheduler/model.js';
 import { printDuration } from '../../../base/duration.js';
 import { invalid } from '../../../base/errors.js';
 import { flagOf } from '../../../platform/settings/setting.js';

@@ -41,7 +41,10 @@ function simulationCommand(sim: Command, flag: AddFlag, name: string, about: str
   flag(command, 'seed', SEED, 'random seed', 1);
   flag(command, 'order', TEXT, 'with --policy plan: fair, short-first, fifo; comma-separated (default: all)');
   flag(command, 'overstate', FACTOR, 'with --policy plan: users state up to n times the duration of a job');
-  return command.option('--with-master', 'with --policy plan: simulate the whole master, not only the planner; slower');
+  return command.option(
+    '--with-master',
+    'with --policy plan: simulate the whole master, not only the scheduler; slower',
+  );
 }
 
 export function addWorkloadCommands(sim: Command, context: CommandContext, done: (code: number) => void): void {

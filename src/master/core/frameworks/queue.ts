@@ -1,16 +1,18 @@
 /** Changes of a framework's queue (docs/run/queue.md). The allocator has the records. */
 import { requestFromMessage } from '../../../allocator/demand/demand-message.js';
-import type { QueuedRequest } from '../../../allocator/queue/records.js';
-import { groupBy } from '../../../base/group-by.js';
-import type { QueueChanges, QueuedRequestMessage } from '../../../protocol/messages/demand.js';
+import type { DemandRequest } from '../../../allocator/model.js';
+import type { QueueFields } from '../../../allocator/scheduler/requests/records.js';
+import type { DemandRequestMessage, QueueChanges, QueuedRequestMessage } from '../../../protocol/messages/demand.js';
 import { faultText } from '../../../protocol/messages/invalid-call.js';
 import { priorityRefusal } from '../authorization.js';
 import type { MasterEffect } from '../events.js';
 import { rescindOffer } from '../offers/offers.js';
 import { warn } from '../send.js';
-import type { Framework, MasterState } from '../state.js';
+import type { Framework, MasterState, Offer } from '../state.js';
 import { refusalOf } from '../validation/index.js';
 import { stateDemand } from './stated-demand.js';
+
+const NO_AGENTS: readonly string[] = [];
 
 export function changeQueue(
   state: MasterState,
@@ -21,40 +23,68 @@ export function changeQueue(
   const { queue } = state.allocator;
   const frameworkId = framework.id;
   framework.usesQueue = true;
+
   const added = [...framework.roles].filter((role) => !queue.has({ frameworkId, role }));
   if (added.length > 0) stateDemand(state, framework, added, Object.fromEntries(added.map((role) => [role, []])));
+
   const reasons = new Map(failing?.map(({ agentId, reason }) => [agentId, reason]));
   for (const role of failing === undefined ? added : framework.roles) queue.setFailing({ frameworkId, role }, reasons);
-  const open = groupBy([...framework.offers], ({ role, planned }) => `${role} ${planned?.request}`);
-  const withdraw = (role: string, id: string): void => {
-    for (const offer of open.get(`${role} ${id}`) ?? []) rescindOffer(state, offer, effects);
+
+  const offersFor = (role: string, id: string): Offer[] => {
+    const serial = queue.serialOf({ frameworkId, role }, id);
+    return serial === undefined ? [] : [...(state.plan.offers.get(serial) ?? [])];
   };
   const remove = (role: string, id: string): void => {
+    const offers = offersFor(role, id);
     queue.remove({ frameworkId, role }, id);
-    withdraw(role, id);
+    for (const offer of offers) rescindOffer(state, offer, effects);
   };
   for (const { role, id } of removed) remove(role, id);
+
   for (const request of requests) {
     const { role, id, priority = 0 } = request;
     if (!framework.roles.has(role)) continue;
+
     const put = (): void => {
-      const offers = (open.get(`${role} ${id}`) ?? []).filter((offer) => state.offers.has(offer.id));
-      if (!queue.put({ frameworkId, role }, queuedFromMessage(request, state.nowMs), offers)) withdraw(role, id);
+      const offers = offersFor(role, id);
+      if (queue.put({ frameworkId, role }, tasksOf(request), fieldsOf(request, state.nowMs), offers)) return;
+      for (const offer of offers) rescindOffer(state, offer, effects);
     };
     const reason =
       priorityRefusal(state, framework.info.principal ?? null, priority)?.message ?? refusalOf(put, faultText);
     if (reason === null) continue;
+
     warn(effects, 'ignoring a queued request', { framework: frameworkId, request: id, reason });
     remove(role, id);
   }
 }
 
-function queuedFromMessage(message: QueuedRequestMessage, nowMs: number): QueuedRequest {
-  const { role: _, id, user = '', sinceMs, running = 0, service = false, maxPerAgent = null, ...more } = message;
-  const { limited = false, runningOn = [], keptOn = [], avoided = [], failedOn = [], excluded = [], ...request } = more;
-  const since = Number.isFinite(sinceMs) ? sinceMs : nowMs;
-  const counts = { running: Math.max(0, running), isLimited: limited, maxPerAgent, endedOn: [] };
-  const agents = { runningOn, keptOn, avoided, failedOn, excluded };
-  const queued = { user, sinceMs: since, isService: service, ...counts, ...agents };
-  return { ...requestFromMessage(request), id, queued };
+function tasksOf(message: QueuedRequestMessage): DemandRequest & { readonly id: string } {
+  const { resources, count, id, constraints, agentId, gang, near, priority, durationMs } = message;
+  const tasks: DemandRequestMessage = { resources, count };
+  if (constraints !== undefined) tasks.constraints = constraints;
+  if (agentId !== undefined) tasks.agentId = agentId;
+  if (gang !== undefined) tasks.gang = gang;
+  if (near !== undefined) tasks.near = near;
+  if (priority !== undefined) tasks.priority = priority;
+  if (durationMs !== undefined) tasks.durationMs = durationMs;
+
+  return Object.assign(requestFromMessage(tasks), { id });
+}
+
+function fieldsOf(message: QueuedRequestMessage, nowMs: number): QueueFields {
+  return {
+    user: message.user ?? '',
+    sinceMs: Number.isFinite(message.sinceMs) ? message.sinceMs : nowMs,
+    running: Math.max(0, message.running ?? 0),
+    isService: message.service ?? false,
+    isLimited: message.limited ?? false,
+    maxPerAgent: message.maxPerAgent ?? null,
+    runningOn: message.runningOn ?? NO_AGENTS,
+    keptOn: message.keptOn ?? NO_AGENTS,
+    endedOn: NO_AGENTS,
+    avoided: message.avoided ?? NO_AGENTS,
+    failedOn: message.failedOn ?? NO_AGENTS,
+    excluded: message.excluded ?? NO_AGENTS,
+  };
 }

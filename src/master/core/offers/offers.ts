@@ -119,7 +119,11 @@ function makeOffer(
     gang,
     planned,
   };
-  if (planned !== undefined) state.plan.gapsEndMs = Math.min(state.plan.gapsEndMs, planned.untilMs ?? Infinity);
+  if (planned !== undefined) {
+    const { plan } = state;
+    plan.gapsEndMs = Math.min(plan.gapsEndMs, planned.untilMs ?? Infinity);
+    plan.offers.set(planned.serial, (plan.offers.get(planned.serial) ?? new Set<Offer>()).add(offer));
+  }
   if (number !== undefined && gang !== null) gangs.set(number, gang);
   gang?.offers.add(offer);
   state.offers.set(offer.id, offer);
@@ -182,6 +186,11 @@ export function removeOffer(state: MasterState, offer: Offer): void {
   if (framework.offers.size === 0) state.awaitedSince.delete(framework.id);
   offer.agent.offers.delete(offer);
   offer.gang?.offers.delete(offer);
+  if (offer.planned === undefined) return;
+
+  const ofRequest = state.plan.offers.get(offer.planned.serial);
+  ofRequest?.delete(offer);
+  if (ofRequest?.size === 0) state.plan.offers.delete(offer.planned.serial);
 }
 
 /** Recovers an offer's resources without notifying the framework. */

@@ -1,5 +1,6 @@
 /** The periodic check: which claimants have waited long enough, and a search for victims for some of them. */
 import type { WaitingRequest } from '../../../allocator/preemption/preemption-calls.js';
+import { START_MARGIN_MS } from '../../../allocator/scheduler/model.js';
 import { backoffMs } from '../../../base/backoff.js';
 import { addQuantities, NO_QUANTITIES, type Quantities } from '../../../resources/quantities.js';
 import type { MasterEffect } from '../events.js';
@@ -190,9 +191,13 @@ function startsInTime({ state, preemption: { settings } }: Search, { frameworkId
   if (request.durationMs === undefined) return false;
   const { allocator } = state;
   const start = allocator.queue.has({ frameworkId, role })
-    ? allocator.queue.plannedStarts({ frameworkId, role }).get(request.id!)
+    ? allocator.queue.plannedStart({ frameworkId, role }, request.id!, true)
     : allocator.plannedStart(frameworkId, role, request.index);
-  return start?.isPromised === true && start.startMs <= state.nowMs + settings.noticeMs + settings.waitMs;
+
+  // Victims take a while to be killed, too.
+  return (
+    start?.isPromised === true && start.startMs - START_MARGIN_MS <= state.nowMs + settings.noticeMs + settings.waitMs
+  );
 }
 
 /** Returns whether a preemption has begun. If not, and these were the last claims, the claimant backs off. */

@@ -1,7 +1,7 @@
 /** Stated demand in /state, /frameworks and the overview. */
 import { labelOf } from '../../../allocator/demand/demand-message.js';
 import type { DemandState } from '../../../allocator/model.js';
-import type { PlannedStartView } from '../../../allocator/planner/state/view.js';
+import type { PlannedStartView } from '../../../allocator/scheduler/views/view.js';
 import { defined } from '../../../base/defined.js';
 import type { DemandJson, FrameworkFields } from '../../../protocol/master-responses.js';
 import { quantitiesToRecord } from '../../../resources/quantities.js';
@@ -32,9 +32,9 @@ export function demandFields(
   const requests = [...demand].flatMap(([role, ofRole]) => {
     const isSuppressed = framework.suppressedRoles.has(role);
     const client = { frameworkId: framework.id, role };
-    const starts = state.allocator.queue.has(client) ? state.allocator.queue.plannedStarts(client) : null;
+    const isQueue = state.allocator.queue.has(client);
     const startOf = ({ id = '', durationMs }: DemandState, index: number): PlannedStartView | null => {
-      if (starts !== null) return starts.get(id) ?? null;
+      if (isQueue) return state.allocator.queue.plannedStart(client, id);
       return durationMs === undefined ? null : state.allocator.plannedStart(framework.id, role, index);
     };
     return ofRole.flatMap((request, index): DemandJson | [] => {

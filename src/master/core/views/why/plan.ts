@@ -1,5 +1,5 @@
 /** The planned start of a framework's tasks: when it is, what it waits for, and what would make it earlier. */
-import type { ExplainedStart, PlanExplanation } from '../../../../allocator/planner/state/what-if.js';
+import type { ExplainedStart, PlanExplanation } from '../../../../allocator/scheduler/views/what-if.js';
 import { withPauses } from '../../../../allocator/explain/why.js';
 import { counted } from '../../../../base/counted.js';
 import type { PlanJson } from '../../../../protocol/master-responses.js';
@@ -56,8 +56,8 @@ export function untimedPlanOf(context: Context, { id }: Framework, roles: readon
   const { state, nowMs, request } = context;
   if (request === undefined) return null;
   for (const role of roles) {
-    const start = state.allocator.queue.plannedStarts({ frameworkId: id, role }).get(request);
-    if (start === undefined) continue;
+    const start = state.allocator.queue.plannedStart({ frameworkId: id, role }, request);
+    if (start === null) continue;
     const { startMs, isPromised: promised } = start;
     const text = timeText(startMs, promised, nowMs);
     return { role, request, text, start: seconds(startMs), promised, agents: [], waits_for: [], earlier: [] };
@@ -88,7 +88,7 @@ function lengthText(ms: number): string {
 function noStartText({ allocator }: MasterState, { id }: Framework, role: string, request: string | undefined): string {
   const queued = request === undefined ? null : allocator.queue.explain({ frameworkId: id, role }, request);
   if (queued?.isCapped === true) return 'none yet: with maxPerAgent, it waits for the end of one of its own instances';
-  return 'none, because no room for it is known to become free within 49 days';
+  return 'none yet: it waits for tasks without a time limit, or behind many other requests';
 }
 
 function startText({ startMs, isPromised, tasks }: ExplainedStart, wanted: number, nowMs: number): string {

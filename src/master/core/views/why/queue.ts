@@ -1,5 +1,5 @@
 /** Why one job waits, as far as the rules of the queue are the cause (docs/run/queue.md). */
-import type { QueueExplanation, RequestName } from '../../../../allocator/queue/explain.js';
+import type { QueueExplanation, RequestName } from '../../../../allocator/scheduler/views/explain.js';
 import { counted } from '../../../../base/counted.js';
 import type { ReasonJson } from '../../../../protocol/master-responses.js';
 import type { AgentId, FrameworkId } from '../../../../protocol/schema/schema.js';
@@ -66,6 +66,9 @@ function causesOf(context: Context, role: string, found: QueueExplanation): Reas
     add('held', `the free resources of ${hosts} are held for ${holder}${rest}`);
   }
   if (atMaximum.length > 0) add('max-per-agent', `it has maxPerAgent instances on ${hostsText(state, atMaximum)}`);
+  if (found.inMaintenance.length > 0) {
+    add('maintenance', `it would not end before the maintenance of ${hostsText(state, found.inMaintenance)}`);
+  }
   if (avoided.length > 0) add('avoided', `it avoids ${hostsText(state, avoided)}, where tasks have failed`);
   if (unusable.length > 0) {
     const why = 'where it could not be launched, or a port or volume that it needs is not free';
@@ -82,6 +85,7 @@ function causesByAgent(found: QueueExplanation): Map<string, ReasonJson> {
   for (const [agentIds, reason, text] of [
     [found.heldForOthers.map(({ agentId }) => agentId), 'held', 'held for work that comes first'],
     [found.atMaximum, 'max-per-agent', 'has maxPerAgent instances'],
+    [found.inMaintenance, 'maintenance', 'its maintenance begins too soon'],
     [found.larger, 'exclusive', 'not available as a whole'],
     [found.avoided, 'avoided', 'avoided after failures'],
     [found.unusable, 'avoided', 'avoided: it could not be launched there'],

@@ -1,0 +1,221 @@
+/**
+ * The agents of the claims for starts. An agent has at most one such claim. Claims choose in their order, and one that
+ * finds too few agents keeps later ones from taking any that it could use. So every claim gets its agents in the end.
+ */
+import type { AllocatorState } from '../../state.js';
+import { groupOf, hasRoom, poolsFor, roomOn, sumOf } from '../cluster/filters.js';
+import { claimsOnQuota, fitsQuotaBesideServices, quotaStartMs } from '../cluster/quotas.js';
+import type { Board, Claim, Lane, Row } from '../model.js';
+import { outranks } from '../order.js';
+import { addClaim, endClaim, hasParts, newClaim, type Placement, setParts } from './claims.js';
+import { LATE_MS, type Search, type Slot, soonestSlots, visitSlots } from './soonest.js';
+
+/** A claim with an unknown start gets a second agent at this age, and another one whenever its age has doubled. */
+const SECOND_AGENT_MS = 15_000;
+
+/** The rows that one pass visits to improve claims and to make promises. The next pass goes on with the rest. */
+const ROWS_PER_PASS = 50_000;
+
+type Choice = Pick<Claim, 'fromMs' | 'isPromised' | 'lacksQuota'> & { readonly placements: readonly Placement[] };
+
+/** How many searches over all agents a pass makes without need. */
+export function searchesPerPass({ rows }: Board): number {
+  return Math.ceil(ROWS_PER_PASS / Math.max(1, rows.length));
+}
+
+/** Whether a claim could ever lead to a start: agents and quota have room once all batch work has ended. */
+export function mayClaim(state: AllocatorState, board: Board, lane: Lane): boolean {
+  return hasRoom(board, lane) && fitsQuotaBesideServices(state, board, lane);
+}
+
+/** Whether the lane may use reserved resources, which quota limits count whether they are used or not. */
+export function hasReservations(board: Board, lane: Lane): boolean {
+  return board.reservedRows > 0 && board.rows.some((row) => poolsFor(board, lane, row).length > 1);
+}
+
+function searchFor({ clockMs }: AllocatorState, board: Board, claim: Claim, rows: readonly Row[]): Search {
+  const { owner } = claim;
+  const lane = owner.lane!;
+
+  const waiting: Lane[] = [];
+  let isOlder = true;
+  for (const other of board.claims) {
+    isOlder &&= other !== claim;
+    const comesFirst = isOlder ? !outranks(owner, other.owner) : outranks(other.owner, owner);
+    if (comesFirst && other.parts.length === 0 && !other.lacksQuota) waiting.push(other.owner.lane!);
+  }
+
+  const holderOf = (row: Row): Claim | undefined => row.parts.find((part) => part.claim.kind === 'start')?.claim;
+  const isAllowed = (row: Row): boolean => {
+    const holder = holderOf(row);
+    if (holder === claim) return true;
+    if (holder !== undefined && !outranks(owner, holder.owner)) return false;
+
+    return !waiting.some((other) => roomOn(board, other, row) > 0);
+  };
+  const isPreferred = (row: Row): boolean => row.parts.length > 0 && holderOf(row) === claim;
+  return { lane, nowMs: clockMs, rows, count: lane.together, usesEstimates: !claim.isPromised, isAllowed, isPreferred };
+}
+
+/** The first tasks of these slots, by agent. */
+export function placementsOf(slots: readonly Slot[], count: number): Placement[] {
+  const byRow = new Map<Row, number>();
+  let left = count;
+  for (const { row, tasks } of slots) {
+    if (left === 0) break;
+
+    byRow.set(row, (byRow.get(row) ?? 0) + Math.min(tasks, left));
+    left -= Math.min(tasks, left);
+  }
+  return [...byRow].map(([row, tasks]) => ({ row, tasks }));
+}
+
+/** Of the slots that are free by the start of a gang, the latest. That leaves the agents that are idle now to others. */
+function latestSlots(board: Board, search: Search, last: Slot, fromMs: number): Slot[] {
+  const group = groupOf(search.lane, last.row);
+  const slots: Slot[] = [];
+  for (const row of search.rows) {
+    if (groupOf(search.lane, row) !== group) continue;
+
+    visitSlots(board, search, row, fromMs, (slot) => {
+      if (slot.startMs <= fromMs) slots.push(slot);
+    });
+  }
+  return slots.sort((a, b) => b.startMs - a.startMs || Number(b.isPreferred) - Number(a.isPreferred));
+}
+
+/** A task without a limit may never end. So a claim that keeps waiting for one tries other agents, too. */
+function secondAgent(board: Board, search: Search, { sinceMs }: Claim, first: Row): Placement[] {
+  const doublings = Math.floor(Math.log2((search.nowMs - sinceMs) / SECOND_AGENT_MS));
+  if (!(doublings >= 0) || search.count > 1) return [];
+
+  const others = board.rows.filter(
+    (row) => row !== first && roomOn(board, search.lane, row) > 0 && search.isAllowed(row),
+  );
+  return others.length === 0 ? [] : [{ row: others[doublings % others.length]!, tasks: 1 }];
+}
+
+/** When the quota has room for a claim. Claims that were made after its promise have left room for it by then. */
+function quotaStartOf(board: Board, { owner, fromMs }: Claim, nowMs: number): number {
+  if (board.quotas.size === 0) return 0;
+
+  const startBeside = (claims: readonly Claim[]): number => quotaStartMs(board, owner.shape, claims, nowMs - LATE_MS);
+  const startMs = startBeside(claimsOnQuota(board, owner, Infinity));
+  return startMs <= fromMs ? startMs : Math.max(fromMs, startBeside([]));
+}
+
+function choose(state: AllocatorState, board: Board, claim: Claim, rows: readonly Row[]): Choice {
+  const search = searchFor(state, board, claim, rows);
+  const { lane, nowMs, count } = search;
+  const earliestMs = quotaStartOf(board, claim, nowMs);
+
+  // Reservations may make up for what the quota lacks. Whether they do is not known before the start.
+  const isUncertain = earliestMs === Infinity && hasReservations(board, lane);
+  const quotaMs = isUncertain ? 0 : earliestMs;
+  const lacksQuota = quotaMs > 0;
+
+  const soonest = quotaMs === Infinity ? [] : soonestSlots(board, search);
+  const last = soonest.at(-1);
+  if (last === undefined) return { placements: [], fromMs: Infinity, isPromised: false, lacksQuota };
+
+  // A request that fits now is due: it starts in its turn of this pass.
+  const fromMs = Math.max(last.startMs, quotaMs) || Math.min(claim.fromMs, nowMs);
+  if (fromMs === Infinity || isUncertain) {
+    const placements = [...placementsOf(soonest, count), ...secondAgent(board, search, claim, last.row)];
+    return { placements, fromMs: Infinity, isPromised: false, lacksQuota };
+  }
+
+  const isPromised = soonest.every(({ isEstimate }) => !isEstimate);
+  const slots = count === 1 ? soonest : latestSlots(board, { ...search, usesEstimates: !isPromised }, last, fromMs);
+  return { placements: placementsOf(slots, count), fromMs, isPromised, lacksQuota };
+}
+
+function apply({ clockMs }: AllocatorState, board: Board, claim: Claim, { placements, ...facts }: Choice): void {
+  const isSame = facts.fromMs === claim.fromMs && facts.isPromised === claim.isPromised && hasParts(claim, placements);
+  Object.assign(claim, facts);
+  claim.revisedMs = clockMs;
+  if (isSame) return;
+
+  // Claims of lower tiers lose their agents, and choose again.
+  for (const { claim: other } of placements.flatMap(({ row }) => row.parts)) {
+    if (other.kind === 'start' && other !== claim) displace(board, other);
+  }
+  setParts(board, claim, placements);
+}
+
+function displace(board: Board, claim: Claim): void {
+  for (const { row } of claim.parts) row.closedIn = board.round;
+  claim.fromMs = Infinity;
+  claim.isPromised = false;
+  claim.revisedMs = -Infinity;
+  setParts(board, claim, []);
+}
+
+/** The rows that have something free of each resource that the lane needs. */
+function rowsWithSomething(board: Board, lane: Lane, rows: readonly Row[]): Row[] {
+  return rows.filter((row) => lane.kinds!.every((kind) => sumOf(row.free, poolsFor(board, lane, row), kind) > 0));
+}
+
+/**
+ * Gives the head of a lane a claim. It begins on agents that are partly free, if there are such among `likely`: they
+ * are few, and its next revision looks at all agents.
+ */
+export function beginClaim(state: AllocatorState, board: Board, lane: Lane, likely: readonly Row[]): void {
+  const claim = newClaim('start', lane.entries[0]!, state.clockMs);
+  addClaim(board, claim);
+
+  const isLarge = board.rows.length * board.claims.size > ROWS_PER_PASS;
+  const quick = isLarge ? choose(state, board, claim, rowsWithSomething(board, lane, likely)) : null;
+  apply(
+    state,
+    board,
+    claim,
+    quick !== null && quick.placements.length > 0 ? quick : choose(state, board, claim, board.rows),
+  );
+}
+
+/** Gives the head of a lane a claim if its start is known, and returns whether it is. */
+export function beginPromise(state: AllocatorState, board: Board, lane: Lane, before: () => void): boolean {
+  const claim = newClaim('start', lane.entries[0]!, state.clockMs);
+  if (choose(state, board, claim, board.rows).fromMs === Infinity) return false;
+
+  before();
+  const choice = choose(state, board, claim, board.rows);
+  if (choice.fromMs === Infinity) return false;
+
+  addClaim(board, claim);
+  apply(state, board, claim, choice);
+  return true;
+}
+
+/** Whether the agents of a claim are no longer enough for it, as after their loss or a start of a higher tier. */
+function isBroken(state: AllocatorState, board: Board, claim: Claim): boolean {
+  const { parts, fromMs, owner, isPromised } = claim;
+  const lane = owner.lane!;
+  const any = (): boolean => true;
+  const search = { lane, nowMs: state.clockMs, rows: [], usesEstimates: !isPromised, isAllowed: any, isPreferred: any };
+
+  return parts.some(({ row, tasks }) => {
+    if (fromMs === Infinity) return roomOn(board, lane, row) < tasks;
+
+    let inTime = 0;
+    visitSlots(board, { ...search, count: tasks }, row, fromMs, (slot) => {
+      if (slot.startMs <= fromMs) inTime += slot.tasks;
+    });
+    return inTime < tasks;
+  });
+}
+
+/** Chooses the agents of claims again: at once where that is needed, and otherwise once in an allocation interval. */
+export function reviseClaims(state: AllocatorState, board: Board): void {
+  const dueMs = state.clockMs - state.settings.allocationIntervalMs;
+  const due = [...board.claims].filter(({ revisedMs }) => revisedMs > -Infinity && revisedMs <= dueMs);
+  const chosen = new Set(due.sort((a, b) => a.revisedMs - b.revisedMs).slice(0, searchesPerPass(board)));
+
+  for (const claim of [...board.claims]) {
+    if (claim.revisedMs > -Infinity && !chosen.has(claim) && !isBroken(state, board, claim)) continue;
+
+    if (mayClaim(state, board, claim.owner.lane!)) apply(state, board, claim, choose(state, board, claim, board.rows));
+    else endClaim(board, claim);
+  }
+}

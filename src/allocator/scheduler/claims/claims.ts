@@ -1,0 +1,146 @@
+/** Claims on rows: what they keep free, and how they begin and end. choice.ts decides on their agents. */
+import { groupBy } from '../../../base/group-by.js';
+import type { AllocatorState } from '../../state.js';
+import { lacksSpecial, poolsFor, suits, tasksOnEmpty } from '../cluster/filters.js';
+import type { Board, Claim, ClaimPart, Entry, Row } from '../model.js';
+import { outranks } from '../order.js';
+import { reorder } from '../requests/lanes.js';
+import type { QueueFields } from '../requests/records.js';
+
+/** So many tasks on an agent. */
+export interface Placement {
+  readonly row: Row;
+  readonly tasks: number;
+}
+
+/** The claim for the next start of a request. */
+export function claimOf(entry: Entry): Claim | null {
+  const claim = entry.lane?.line.claim ?? null;
+  return claim?.owner === entry ? claim : null;
+}
+
+export function newClaim(kind: Claim['kind'], owner: Entry, sinceMs: number): Claim {
+  return {
+    kind,
+    owner,
+    sinceMs,
+    parts: [],
+    fromMs: Infinity,
+    isPromised: false,
+    lacksQuota: false,
+    revisedMs: -Infinity,
+  };
+}
+
+/** Claims are in the order in which their requests began to wait. An array begins anew with each claim. */
+function waitsSinceMs({ owner, sinceMs }: Claim): number {
+  return owner.record.identity!.servedUntilMs === null ? owner.sinceMs : sinceMs;
+}
+
+/** REQUIRES: its owner is the head of a lane, and its line has no claim. */
+export function addClaim(board: Board, claim: Claim): void {
+  claim.owner.lane!.line.claim = claim;
+
+  const later = [...board.claims].filter((other) => waitsSinceMs(other) > waitsSinceMs(claim));
+  board.claims.add(claim);
+  for (const other of later) board.claims.delete(other);
+  for (const other of later) board.claims.add(other);
+}
+
+export function endClaim(board: Board, claim: Claim): void {
+  setParts(board, claim, []);
+  if (!board.claims.delete(claim)) return;
+
+  claim.owner.lane!.line.claim = null;
+  reorder(claim.owner);
+
+  // Claims that wait for agents or quota may get those of this one.
+  for (const other of board.claims) if (other.parts.length === 0) other.revisedMs = -Infinity;
+}
+
+export function hasParts({ parts }: Claim, placements: readonly Placement[]): boolean {
+  return (
+    parts.length === placements.length &&
+    parts.every(({ row, tasks }, at) => row === placements[at]!.row && tasks === placements[at]!.tasks)
+  );
+}
+
+/** Gives a claim these agents. REQUIRES: its `fromMs` is set. */
+export function setParts(board: Board, claim: Claim, placements: readonly Placement[]): void {
+  const before = claim.parts;
+  for (const part of before) part.row.parts = part.row.parts.filter((other) => other !== part);
+
+  claim.parts = placements.map(({ row, tasks }) => ({ claim, row, tasks, kept: [] }));
+  for (const part of claim.parts) part.row.parts.push(part);
+
+  for (const row of new Set([...before, ...claim.parts].map((part) => part.row))) {
+    if (board.rowOf.get(row.agent.index) !== row) continue;
+
+    board.opened.add(row);
+    updateKept(board, row);
+  }
+}
+
+/** The places of a request follow from its fields. It has none on agents that are away, or could not run it. */
+export function setPlaces(state: AllocatorState, board: Board, entry: Entry, { keptOn, endedOn }: QueueFields): void {
+  if (entry.places.length + keptOn.length + endedOn.length === 0) return;
+
+  const claimOn = (kind: Claim['kind'], ids: readonly string[]): Claim => {
+    const rows = ids.flatMap((id) => board.rowOf.get(state.agents.indexOf(id)) ?? []);
+    const usable = rows.filter((row) => tasksOnEmpty(board, entry.shape, row, false) > 0 && suits(entry.shape, row));
+    const placements = [...groupBy(usable, (row) => row)].map(([row, { length }]) => ({ row, tasks: length }));
+
+    const claim = entry.places.find((place) => place.kind === kind) ?? newClaim(kind, entry, entry.sinceMs);
+    if (!hasParts(claim, placements)) setParts(board, claim, placements);
+    return claim;
+  };
+  const places = [claimOn('place', keptOn), claimOn('turn', endedOn)];
+  entry.places = keptOn.length + endedOn.length === 0 ? [] : places;
+}
+
+/** Places come before the claim for a start, unless that has a higher tier. */
+function precedence({ claim }: ClaimPart, start: Claim | undefined): number {
+  if (claim.kind === 'start') return 1;
+  return start !== undefined && outranks(start.owner, claim.owner) ? 2 : 0;
+}
+
+/** Divides the free amounts of a row among its claims. Call it after every change of either. */
+export function updateKept(board: Board, row: Row): void {
+  board.unsettled.add(row);
+  if (row.parts.length === 0) return;
+
+  const start = row.parts.find(({ claim }) => claim.kind === 'start')?.claim;
+  row.parts.sort((a, b) => precedence(a, start) - precedence(b, start) || a.claim.owner.serial - b.claim.owner.serial);
+
+  const left = [...row.free];
+  for (const part of row.parts) {
+    part.kept = keptBy(board, part, left);
+    part.kept.forEach((amount, at) => (left[at]! -= amount));
+  }
+}
+
+/** A claim keeps what its tasks need beyond the resources that become free by its time. */
+function keptBy(board: Board, { claim, row, tasks }: ClaimPart, left: readonly number[]): number[] {
+  const { shape } = claim.owner;
+  const { fromMs, isPromised } = claim;
+  const pools = poolsFor(board, shape, row);
+  const kept = left.map(() => 0);
+
+  // While a GPU is missing for an unknown time, the cpus are not kept.
+  const isOnlySpecial = claim.kind === 'start' && fromMs === Infinity && lacksSpecial(board, shape, row, tasks);
+  const ends =
+    fromMs === Infinity ? [] : row.ends.filter((end) => end.endMs <= fromMs && !(isPromised && end.isEstimate));
+
+  shape.kinds!.forEach((kind, i) => {
+    if (isOnlySpecial && !board.isSpecial[kind]!) return;
+
+    let missing = tasks * shape.amounts[i]!;
+    for (const { amounts } of ends) for (const pool of pools) missing -= amounts[pool + kind]!;
+
+    for (const pool of pools) {
+      kept[pool + kind] = Math.max(0, Math.min(missing, left[pool + kind]!));
+      missing -= kept[pool + kind]!;
+    }
+  });
+  return kept;
+}

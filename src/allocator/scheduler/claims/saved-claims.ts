@@ -1,0 +1,55 @@
+/** Claims outlive a board: in snapshots, and while it is made again, they name their requests and agents. */
+import type { ClaimSnapshot } from '../../snapshot/snapshot-format.js';
+import type { AllocatorState } from '../../state.js';
+import type { Board } from '../model.js';
+import { reorder } from '../requests/lanes.js';
+import { newClaim, setParts } from './claims.js';
+
+function finiteOrNull(ms: number): number | null {
+  return Number.isFinite(ms) ? ms : null;
+}
+
+/** The claims for starts, in their order. Places follow from their requests. */
+export function saveClaims({ plan }: AllocatorState): readonly ClaimSnapshot[] {
+  if (plan.board === null) return plan.savedClaims;
+
+  return [...plan.board.claims].map(({ owner, sinceMs, parts, fromMs, isPromised, lacksQuota, revisedMs }) => ({
+    serial: owner.serial,
+    sinceMs,
+    parts: parts.map(({ row, tasks }) => ({ agentId: row.agent.id, tasks })),
+    fromMs: finiteOrNull(fromMs),
+    isPromised,
+    lacksQuota,
+    revisedMs: finiteOrNull(revisedMs),
+  }));
+}
+
+/** A claim whose request no longer waits is dropped. One whose agents are gone or taken chooses again. */
+export function restoreClaims({ agents }: AllocatorState, board: Board, saved: readonly ClaimSnapshot[]): void {
+  let isAnyDropped = false;
+  for (const { serial, sinceMs, parts, fromMs, isPromised, lacksQuota, revisedMs } of saved) {
+    const owner = board.entries.get(serial);
+    if (owner?.lane?.line.claim !== null || owner.shape.kinds === null) {
+      isAnyDropped = true;
+      continue;
+    }
+
+    const claim = Object.assign(newClaim('start', owner, sinceMs), {
+      fromMs: fromMs ?? Infinity,
+      isPromised,
+      lacksQuota,
+    });
+    owner.lane.line.claim = claim;
+    board.claims.add(claim);
+    reorder(owner);
+
+    const placements = parts.flatMap(({ agentId, tasks }) => {
+      const row = board.rowOf.get(agents.indexOf(agentId));
+      return row === undefined || row.parts.some((part) => part.claim.kind === 'start') ? [] : [{ row, tasks }];
+    });
+    if (placements.length === parts.length) claim.revisedMs = revisedMs ?? -Infinity;
+    setParts(board, claim, placements);
+  }
+
+  for (const claim of isAnyDropped ? board.claims : []) if (claim.parts.length === 0) claim.revisedMs = -Infinity;
+}

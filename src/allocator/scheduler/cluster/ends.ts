@@ -1,0 +1,104 @@
+/**
+ * Known ends: when parts of holdings are free again. They come from planned offers, from the limits of tasks, and from
+ * estimates. The rest of a holding may last for ever.
+ */
+import { addQuantities, NO_QUANTITIES, subtractQuantities } from '../../../resources/quantities.js';
+import type { Resources } from '../../../resources/resources.js';
+import type { AgentRecord } from '../../agents/agent-record.js';
+import type { Client, ExpectedEnd, HeldResources } from '../../model.js';
+import type { AllocatorState } from '../../state.js';
+import { plannedAmounts } from './pools.js';
+import type { KnownEnd, SchedulerTable } from '../table.js';
+
+export function addEnd(plan: SchedulerTable, { index }: AgentRecord, end: KnownEnd): void {
+  if (end.amounts.size === 0 || end.endMs === Infinity) return;
+  plan.touchAgent(index);
+  const ends = plan.ends.get(index);
+  const same = ends?.find(({ client, endMs, isEstimate }) => {
+    return endMs === end.endMs && client === end.client && isEstimate === end.isEstimate;
+  });
+  if (same !== undefined) same.amounts = addQuantities(same.amounts, end.amounts);
+  else if (ends === undefined) plan.ends.set(index, [end]);
+  else ends.push(end);
+}
+
+/** The end of these resources is no longer `endMs`. */
+export function removeEnd(
+  plan: SchedulerTable,
+  agent: AgentRecord,
+  client: Client,
+  of: Resources,
+  endMs: number,
+): void {
+  const ends = plan.ends.get(agent.index) ?? [];
+  const end = ends.find((one) => one.endMs === endMs && one.client === client && !one.isEstimate);
+  if (end === undefined) return;
+  end.amounts = subtractQuantities(end.amounts, plannedAmounts(of));
+  keepEnds(plan, agent.index, ({ amounts }) => amounts.size > 0);
+}
+
+function keepEnds(plan: SchedulerTable, index: number, isKept: (end: KnownEnd) => boolean): void {
+  const kept = plan.ends.get(index)!.filter(isKept);
+  if (kept.length > 0) plan.ends.set(index, kept);
+  else plan.ends.delete(index);
+  plan.touchAgent(index);
+}
+
+/**
+ * Cuts the known ends of a client on an agent to what it holds. Estimates go first, then the earliest ends: if it is
+ * not known which task has ended, no end becomes earlier than it is.
+ */
+export function trimEnds(plan: SchedulerTable, agent: AgentRecord, client: Client): void {
+  const own = plan.ends.get(agent.index)?.filter((end) => end.client === client) ?? [];
+  if (own.length === 0) return;
+  const holding = agent.holdings[agent.holders.indexOf(client)];
+  const held = holding === undefined ? NO_QUANTITIES : plannedAmounts(holding);
+  const sums = new Map<string, number>();
+  for (const { amounts } of own) for (const [name, amount] of amounts) sums.set(name, (sums.get(name) ?? 0) + amount);
+  let excess = subtractQuantities(sums, held);
+  if (excess.size === 0) return;
+  own.sort((a, b) => Number(b.isEstimate) - Number(a.isEstimate) || a.endMs - b.endMs);
+  for (const end of own) {
+    const { amounts } = end;
+    end.amounts = subtractQuantities(amounts, excess);
+    excess = subtractQuantities(excess, amounts);
+  }
+  keepEnds(plan, agent.index, ({ amounts }) => amounts.size > 0);
+}
+
+function partiesOf(state: AllocatorState, held: HeldResources): readonly [AgentRecord, Client] | null {
+  const agent = state.agents.get(held.agentId);
+  const client = state.frameworks.get(held.frameworkId)?.clients.get(held.role);
+  return agent === undefined || client === undefined ? null : [agent, client];
+}
+
+/** Changes the latest end of held resources; Infinity: unknown. Ignores frameworks and agents that are gone. */
+export function moveEnd(state: AllocatorState, held: HeldResources, fromMs: number, toMs: number): void {
+  const parties = partiesOf(state, held);
+  if (parties === null) return;
+  const [agent, client] = parties;
+  const { plan } = state;
+  if (fromMs < Infinity) removeEnd(plan, agent, client, held.resources, fromMs);
+  if (toMs === Infinity) return;
+  addEnd(plan, agent, { client, endMs: toMs, isEstimate: false, amounts: plannedAmounts(held.resources) });
+  trimEnds(plan, agent, client);
+}
+
+/** Replaces all estimates. */
+export function expectEnds(state: AllocatorState, expected: readonly ExpectedEnd[]): void {
+  const { plan } = state;
+  for (const [index, ends] of plan.ends) {
+    if (ends.some(({ isEstimate }) => isEstimate)) keepEnds(plan, index, ({ isEstimate }) => !isEstimate);
+  }
+  const changed = new Set<AgentRecord>();
+  for (const held of expected) {
+    const parties = partiesOf(state, held);
+    if (parties === null) continue;
+    const [agent, client] = parties;
+    addEnd(plan, agent, { client, endMs: held.endMs, isEstimate: true, amounts: plannedAmounts(held.resources) });
+    changed.add(agent);
+  }
+  for (const agent of changed) {
+    for (const client of new Set(plan.ends.get(agent.index)?.map((end) => end.client))) trimEnds(plan, agent, client);
+  }
+}

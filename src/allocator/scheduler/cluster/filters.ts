@@ -1,0 +1,157 @@
+/** The placement rules: which agents a lane may use, how many of its tasks fit there, and which agent it prefers. */
+import { attributeValue, isExcluded } from '../../filters/constraint-rows.js';
+import type { Board, Claim, Entry, Lane, Row, Shape } from '../model.js';
+import { outranks } from '../order.js';
+import { mayUse } from './pools.js';
+
+const ONLY_UNRESERVED: readonly number[] = [0];
+
+/** Whether the agent is one for these tasks, whatever runs there. */
+export function suits({ lacks, sample, client }: Shape, row: Row): boolean {
+  if (!row.isOfferable || (row.bars & lacks) !== 0 || sample.excludes?.(row.agent) === true) return false;
+  if (sample.near !== undefined && attributeValue(row.agent, sample.near) === null) return false;
+
+  return client.framework.constraints?.roles.includes(client.role.name) !== true || !isExcluded(client, row.agent);
+}
+
+/** How many more tasks the lane may have on an agent; 0 if it does not use the agent. */
+export function allowedOn(lane: Lane, row: Row): number {
+  const { id } = row.agent;
+  if (lane.excluded.size > 0 && lane.excluded.has(id)) return 0;
+  if (lane.avoided.size > 0 && !lane.isService && lane.avoided.has(id)) return 0;
+
+  return suits(lane, row) ? lane.maxPerAgent - (lane.running?.get(id) ?? 0) : 0;
+}
+
+/** The first time from `startMs` on at which a task would not run into the agent's maintenance; maybe Infinity. */
+export function afterMaintenance({ durationMs }: Shape, { maintenance }: Row, startMs: number): number {
+  if (maintenance === null) return startMs;
+
+  // Nothing is known of the end of a task without a duration, so only its start counts.
+  const endMs = durationMs === Infinity ? startMs : startMs + durationMs;
+  return endMs < maintenance.startMs
+    ? startMs
+    : Math.max(startMs, maintenance.startMs + (maintenance.durationMs ?? Infinity));
+}
+
+/** The tasks of a gang with `near` run on agents with the same value. */
+export function groupOf({ sample: { near } }: Shape, row: Row): string {
+  return near === undefined ? '' : (attributeValue(row.agent, near) ?? '');
+}
+
+/** Where the pools that a shape may use begin in the vectors of a row. Reserved ones are used first. */
+export function poolsFor({ names }: Board, { client }: Shape, { pools }: Row): readonly number[] {
+  if (pools.length === 1) return ONLY_UNRESERVED;
+
+  const reserved = pools.flatMap((pool, at) => (at > 0 && mayUse(client, pool) ? [at * names.length] : []));
+  return [...reserved, 0];
+}
+
+/** Whether a claim keeps a task of this request off its resources. */
+export function binds(claim: Claim, entry: Entry, endMs: number): boolean {
+  if (claim.owner === entry) return claim.kind === 'turn';
+
+  const endsInTime = claim.fromMs < Infinity && endMs <= claim.fromMs;
+  return !endsInTime && !outranks(entry, claim.owner);
+}
+
+/** The free amount at a position of the row's vectors that no claim keeps from a request. */
+export function usableAt(row: Row, at: number, entry: Entry, endMs: number): number {
+  let amount = row.free[at]!;
+  for (const { claim, kept } of row.parts) if (kept[at]! > 0 && binds(claim, entry, endMs)) amount -= kept[at]!;
+  return amount;
+}
+
+/** How many tasks of the lane's head can start on an agent now. `quotaRoom` is by the kinds of the lane. */
+export function tasksNow(
+  board: Board,
+  lane: Lane,
+  row: Row,
+  nowMs: number,
+  quotaRoom: readonly number[] | null,
+): number {
+  const { kinds, amounts, entries, durationMs } = lane;
+  const pools = poolsFor(board, lane, row);
+
+  let tasks = Infinity;
+  for (let i = 0; i < amounts.length; i++) {
+    let sum = 0;
+    for (const pool of pools) {
+      const usable = usableAt(row, pool + kinds![i]!, entries[0]!, nowMs + durationMs);
+      sum += pool === 0 && quotaRoom !== null ? Math.min(usable, quotaRoom[i]!) : usable;
+    }
+    if (sum < amounts[i]!) return 0;
+
+    tasks = Math.min(tasks, Math.floor(sum / amounts[i]!));
+  }
+
+  if (row.closedIn === board.round || afterMaintenance(lane, row, nowMs) > nowMs) return 0;
+  return Math.max(0, Math.min(tasks, allowedOn(lane, row)));
+}
+
+/** The sum of a kind over the pools that a shape may use. */
+export function sumOf(vector: readonly number[], pools: readonly number[], kind: number): number {
+  let sum = 0;
+  for (const pool of pools) sum += vector[pool + kind]!;
+  return sum;
+}
+
+/** How many tasks fit into the whole agent; with `besideServices`, into what its services leave. */
+export function tasksOnEmpty(board: Board, shape: Shape, row: Row, besideServices: boolean): number {
+  const { kinds, amounts } = shape;
+  if (kinds === null) return 0;
+
+  const pools = poolsFor(board, shape, row);
+  let tasks = Infinity;
+  for (let i = 0; i < kinds.length; i++) {
+    const amount = sumOf(row.total, pools, kinds[i]!) - (besideServices ? row.services[kinds[i]!]! : 0);
+    tasks = Math.min(tasks, Math.floor(amount / amounts[i]!));
+  }
+  return Math.max(0, tasks);
+}
+
+/** How many more tasks of a lane an agent could run once all its batch work has ended. */
+export function roomOn(board: Board, lane: Lane, row: Row): number {
+  const tasks = tasksOnEmpty(board, lane, row, true);
+  return tasks === 0 ? 0 : Math.max(0, Math.min(tasks, allowedOn(lane, row)));
+}
+
+/** Whether the rows together have room for one start of the shape. */
+export function isEnough(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) => number): boolean {
+  const sums = new Map<string, number>();
+  for (const row of rows) {
+    const tasks = tasksOn(row);
+    if (tasks === 0) continue;
+
+    const group = groupOf(shape, row);
+    const sum = (sums.get(group) ?? 0) + tasks;
+    if (sum >= shape.together) return true;
+
+    sums.set(group, sum);
+  }
+  return false;
+}
+
+/** Whether the lane can start once the batch work of the cluster has ended. */
+export function hasRoom(board: Board, lane: Lane): boolean {
+  return (lane.hasRoom ??= isEnough(lane, board.rows, (row) => roomOn(board, lane, row)));
+}
+
+/** Whether a special resource, such as a GPU, is missing for so many tasks; those in `except` do not count. */
+export function lacksSpecial(board: Board, shape: Shape, row: Row, tasks: number, except?: Shape): boolean {
+  const pools = poolsFor(board, shape, row);
+  return shape.kinds!.some((kind, at) => {
+    if (!board.isSpecial[kind]! || except?.kinds?.includes(kind) === true) return false;
+    return sumOf(row.free, pools, kind) < tasks * shape.amounts[at]!;
+  });
+}
+
+/** Whether `first` waits for what `second` would take on an agent. A job that lacks a GPU waits for no cpus. */
+export function competes(board: Board, first: Lane, second: Shape, row: Row): boolean {
+  return roomOn(board, first, row) > 0 && !lacksSpecial(board, first, row, 1, second);
+}
+
+/** The score of an agent for a service; the lowest is best. Agents that it avoids come last. */
+export function spreadScore(lane: Lane, { agent: { id } }: Row): number {
+  return (lane.avoided.has(id) ? 2 ** 30 : 0) + (lane.running!.get(id) ?? 0);
+}

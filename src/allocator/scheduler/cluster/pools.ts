@@ -1,0 +1,106 @@
+/**
+ * Pools: the resources of an agent that the same clients may use. One has the unreserved resources. Each role with
+ * reservations has another, and a further one for refined reservations, which need a capability.
+ */
+import type { Descriptor } from '../../../resources/descriptor.js';
+import { type Lot, makeLot, scalarLot } from '../../../resources/lot.js';
+import type { Quantities } from '../../../resources/quantities.js';
+import { Resources } from '../../../resources/resources.js';
+import { isSelfOrAncestor } from '../../../resources/role-name.js';
+import { amountOf, isPlain } from '../../../resources/task-resources.js';
+import type { Client } from '../../model.js';
+
+/** The name of a pool is its role; with this end, which no role has, that of refined reservations. */
+const REFINED = '/.';
+
+export const UNRESERVED = '';
+
+const ONLY_UNRESERVED: readonly string[] = [UNRESERVED];
+
+function poolOf({ reservedRole, refined }: Descriptor): string {
+  return reservedRole === null ? UNRESERVED : refined ? reservedRole + REFINED : reservedRole;
+}
+
+function roleOf(pool: string): string {
+  return pool.endsWith(REFINED) ? pool.slice(0, -REFINED.length) : pool;
+}
+
+/** The pools of an agent with this total: the unreserved one, then the others in the order in which tasks use them. */
+export function poolsIn(total: Resources): readonly string[] {
+  if (total.lots.every(({ descriptor }) => descriptor.reservedRole === null)) return ONLY_UNRESERVED;
+  const pools = new Set(total.lots.map(({ descriptor }) => poolOf(descriptor)));
+  pools.delete(UNRESERVED);
+  return [UNRESERVED, ...[...pools].sort((a, b) => roleOf(b).length - roleOf(a).length || b.length - a.length)];
+}
+
+/** Whether a client may use a pool of reserved resources. */
+export function mayUse({ role, framework }: Client, pool: string): boolean {
+  if (pool.endsWith(REFINED) && !framework.capabilities.has('RESERVATION_REFINEMENT')) return false;
+  return isSelfOrAncestor(roleOf(pool), role.name);
+}
+
+/** The key of a resource in `plannedAmounts`: `cpus` or `(ads) cpus`. Roles have no spaces, so keys are unique. */
+export function keyOf(pool: string, name: string): string {
+  return pool === UNRESERVED && !name.startsWith('(') ? name : `(${pool}) ${name}`;
+}
+
+/** The key of a lot; null if the scheduler does not use it. */
+export function keyOfLot(lot: Lot): string | null {
+  return isPlain(lot) ? keyOf(poolOf(lot.descriptor), lot.descriptor.name) : null;
+}
+
+/** The amount with a key. */
+export function amountAt({ lots }: Resources, key: string): number {
+  let sum = 0;
+  for (const lot of lots) if (keyOfLot(lot) === key) sum += amountOf(lot);
+  return sum;
+}
+
+const AMOUNTS = new WeakMap<Resources, Quantities>();
+
+/** The amounts that tasks can use, by pool and name. */
+export function plannedAmounts(resources: Resources): Quantities {
+  const known = AMOUNTS.get(resources);
+  if (known !== undefined) return known;
+  const amounts = new Map<string, number>();
+  for (const lot of resources.lots) {
+    const key = keyOfLot(lot);
+    if (key !== null) amounts.set(key, (amounts.get(key) ?? 0) + amountOf(lot));
+  }
+  AMOUNTS.set(resources, amounts);
+  return amounts;
+}
+
+/** The last parts of the lots that have these amounts, by pool and name. */
+export function lastOf(lots: readonly Lot[], amounts: Quantities): Resources {
+  if (amounts.size === 0) return Resources.EMPTY;
+  const missing = new Map(amounts);
+  const parts: Lot[] = [];
+  for (const lot of [...lots].reverse()) {
+    const key = keyOfLot(lot);
+    const amount = key === null ? 0 : (missing.get(key) ?? 0);
+    if (amount <= 0) continue;
+    parts.unshift(lastPart(lot, amount));
+    missing.set(key!, amount - amountOf(lot));
+  }
+  return Resources.ofNormal(parts);
+}
+
+function lastPart(lot: Lot, amount: number): Lot {
+  const { descriptor } = lot;
+  if (amount >= amountOf(lot)) return lot;
+  if (descriptor.type === 'SCALAR') return scalarLot(descriptor, amount);
+  const items = Math.ceil(amount / 1000);
+  return makeLot(descriptor, 0, lastNumbers(lot.ranges, items), lot.items.slice(-items), 1);
+}
+
+function lastNumbers(ranges: readonly number[], count: number): number[] {
+  const last: number[] = [];
+  for (let at = ranges.length - 2, left = count; at >= 0 && left > 0; at -= 2) {
+    const end = ranges[at + 1]!;
+    const begin = Math.max(ranges[at]!, end - left + 1);
+    last.unshift(begin, end);
+    left -= end - begin + 1;
+  }
+  return last;
+}

@@ -1,0 +1,160 @@
+/** Reads agents into rows. Only agents that have changed are read again. */
+import { insertionPoint } from '../../../base/insertion-point.js';
+import type { Quantities } from '../../../resources/quantities.js';
+import type { Resources } from '../../../resources/resources.js';
+import { topLevelRole } from '../../../resources/role-name.js';
+import type { AgentRecord } from '../../agents/agent-record.js';
+import type { Client } from '../../model.js';
+import { barsOf, isOfferable } from '../../program/send.js';
+import type { AllocatorState } from '../../state.js';
+import type { Board, QuotaUse, Row, RowEnd } from '../model.js';
+import { amountAt, keyOf, poolsIn } from './pools.js';
+
+/** More than any ordinal: work without GPUs is to leave the cpus and memory of agents with GPUs free. */
+const GPU_RANK = 2 ** 45;
+
+/** A row that `readRow` has yet to fill. */
+export function addRow(board: Board, agent: AgentRecord): Row {
+  const none = board.names.map(() => 0);
+  const row: Row = {
+    agent,
+    rank: NaN,
+    profile: agent,
+    hostname: '',
+    maintenance: null,
+    isOfferable: false,
+    bars: 0,
+    pools: [],
+    total: none,
+    services: none,
+    free: none,
+    ends: [],
+    uses: [],
+    parts: [],
+    closedIn: 0,
+  };
+  board.rowOf.set(agent.index, row);
+  return row;
+}
+
+export function removeRow(board: Board, row: Row): void {
+  addToSums(board, row, -1);
+  setRank(board, row, NaN);
+  row.isOfferable = false;
+  board.rowOf.delete(row.agent.index);
+  board.opened.delete(row);
+  board.unsettled.delete(row);
+}
+
+/** What has changed of a row: at most its free amounts and ends, also its services, or the agent itself. */
+export type RowChange = 'amounts' | 'services' | 'agent';
+
+export function readRow(state: AllocatorState, board: Board, row: Row): RowChange {
+  const { agent, free: before } = row;
+  addToSums(board, row, -1);
+
+  const change = readShape(state, board, row);
+  row.free = vectorOf(board, row, agent.available);
+  row.ends = endsOf(state, board, row);
+  if (board.quotas.size > 0 || row.uses.length > 0) row.uses = usesOf(board, agent);
+  addToSums(board, row, 1);
+
+  if (change === 'agent' || row.free.some((amount, at) => amount > before[at]!)) board.opened.add(row);
+  return change;
+}
+
+function readShape(state: AllocatorState, board: Board, row: Row): RowChange {
+  const { agent } = row;
+  const profile = state.agents.profiles[agent.index]!;
+  const maintenance = agent.maintenance?.unavailability ?? null;
+  const mayBeOffered = isOfferable(state, agent);
+  const services = state.plan.queues.services.get(agent.id);
+
+  const isSameAgent = profile === row.profile && agent.hostname === row.hostname && mayBeOffered === row.isOfferable;
+  const hasSameServices = board.names.every((name, kind) => (services?.get(name) ?? 0) === row.services[kind]);
+  if (!hasSameServices) row.services = board.names.map((name) => services?.get(name) ?? 0);
+  if (isSameAgent && maintenance === row.maintenance) return hasSameServices ? 'amounts' : 'services';
+
+  row.profile = profile;
+  row.hostname = agent.hostname;
+  row.maintenance = maintenance;
+  row.isOfferable = mayBeOffered;
+  row.bars = barsOf(state, profile);
+  row.pools = poolsIn(profile.total);
+  row.total = vectorOf(board, row, profile.total);
+  setRank(board, row, agent.ordinal + (profile.total.get('gpus') > 0 ? GPU_RANK : 0));
+  return 'agent';
+}
+
+/** Moves a row to its position among the rows; with NaN it has none. */
+function setRank({ rows }: Board, row: Row, rank: number): void {
+  if (rank === row.rank) return;
+
+  const positionOf = (wanted: number): number => insertionPoint(rows, (other) => other.rank < wanted);
+  if (!Number.isNaN(row.rank)) rows.splice(positionOf(row.rank), 1);
+  row.rank = rank;
+  if (!Number.isNaN(rank)) rows.splice(positionOf(rank), 0, row);
+}
+
+function addToSums(board: Board, row: Row, sign: 1 | -1): void {
+  if (row.pools.length > 1) board.reservedRows += sign;
+
+  for (let kind = 0; kind < board.names.length; kind++) {
+    board.total[kind]! += sign * row.total[kind]!;
+    board.free[kind]! += sign * row.free[kind]!;
+    for (const { quota, amounts } of row.uses) quota.used[kind]! += sign * amounts[kind]!;
+  }
+}
+
+function vectorOf({ names }: Board, { pools }: Row, resources: Resources): number[] {
+  const vector: number[] = [];
+  for (const pool of pools) for (const name of names) vector.push(amountAt(resources, keyOf(pool, name)));
+  return vector;
+}
+
+function vectorOfAmounts({ names }: Board, { pools }: Row, amounts: Quantities): number[] {
+  const vector: number[] = [];
+  for (const pool of pools) for (const name of names) vector.push(amounts.get(keyOf(pool, name)) ?? 0);
+  return vector;
+}
+
+function quotaOf({ quotas }: Board, { role }: Client): QuotaUse | null {
+  return quotas.size === 0 ? null : (quotas.get(topLevelRole(role.name)) ?? null);
+}
+
+function endsOf({ plan }: AllocatorState, board: Board, row: Row): RowEnd[] {
+  // On an agent that has shrunk, what ends may not become free.
+  const known = row.agent.overcommitted ? undefined : plan.ends.get(row.agent.index);
+  if (known === undefined) return [];
+
+  const ends = known.map(({ endMs, isEstimate, amounts, client }) => {
+    return { endMs, isEstimate, amounts: vectorOfAmounts(board, row, amounts), quota: quotaOf(board, client) };
+  });
+  return ends.sort((a, b) => a.endMs - b.endMs);
+}
+
+/** Reserved resources count against a quota whether they are used or not, so only unreserved ones are added up. */
+function usesOf(board: Board, { holders, holdings }: AgentRecord): Row['uses'] {
+  return holders.flatMap((client, at) => {
+    const quota = quotaOf(board, client);
+    if (quota === null) return [];
+
+    const held = holdings[at]!.unreserved().nonRevocable().scalarQuantities();
+    return [{ quota, amounts: board.names.map((name) => held.get(name) ?? 0) }];
+  });
+}
+
+/** Books tasks that start. `amounts` is a vector of the row. */
+export function takeFrom(board: Board, row: Row, end: RowEnd): void {
+  const { amounts, endMs, quota } = end;
+  addToSums(board, row, -1);
+
+  for (let at = 0; at < amounts.length; at++) row.free[at]! -= amounts[at]!;
+  if (quota !== null) row.uses = [...row.uses, { quota, amounts: amounts.slice(0, board.names.length) }];
+  addToSums(board, row, 1);
+
+  if (endMs === Infinity) return;
+
+  const position = insertionPoint(row.ends, (other) => other.endMs <= endMs);
+  row.ends.splice(position, 0, end);
+}

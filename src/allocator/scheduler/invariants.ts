@@ -1,0 +1,82 @@
+/** Checks what the comments of model.ts and requests/records.ts state. For tests and simulations. */
+import { MeteError } from '../../base/errors.js';
+import type { AllocatorState } from '../state.js';
+import type { Board } from './model.js';
+import { isBefore } from './order.js';
+
+function check(holds: boolean, reason: string): void {
+  if (holds) return;
+  throw new MeteError('INTERNAL', { field: 'scheduler', value: 'its state', reason, hint: 'report this as a bug' });
+}
+
+/** Throws MeteError (INTERNAL). */
+export function checkSchedulerInvariants({ plan, agents }: AllocatorState): void {
+  for (const { byId, bySerial, users } of plan.queues.byClient.values()) {
+    check(byId.size === bySerial.size, 'a queue has different requests by id and by serial number');
+
+    const counted = [...users.values()].reduce((sum, { records }) => sum + records, 0);
+    check(counted === byId.size, 'the users of a queue miscount their requests');
+
+    for (const { id, count, wanted, offered } of byId.values()) {
+      const inOffers = [...offered.values()].reduce((sum, tasks) => sum + tasks, 0);
+      check(wanted >= 0 && count - wanted === inOffers, `request ${id} miscounts its offered tasks`);
+    }
+  }
+
+  for (const [index, ends] of plan.ends) {
+    const isValid = ends.length > 0 && ends.every(({ endMs, amounts }) => endMs < Infinity && amounts.size > 0);
+    check(isValid && agents.has(agents.ids[index]!), 'a known end is empty, or on an agent that is gone');
+  }
+
+  if (plan.board === null) return;
+  checkLanes(plan.board);
+  checkRows(plan.board);
+}
+
+function checkLanes({ queues, lanes, claims, entries }: Board): void {
+  const inQueues = [...queues.values()].flatMap((queue) => queue.lanes);
+  check(inQueues.length === lanes.size, 'a lane is in no queue');
+
+  for (const queue of queues.values()) {
+    const heads = queue.lanes.map((lane) => lane.entries[0]!);
+    check(
+      heads.length > 0 && heads.every((head, at) => at === 0 || isBefore(heads[at - 1]!, head)),
+      'lanes are not in order',
+    );
+  }
+
+  for (const lane of lanes.values()) {
+    const sorted = lane.entries.filter((entry) => entry !== lane.line.claim?.owner);
+    check(
+      sorted.every((entry, at) => at === 0 || isBefore(sorted[at - 1]!, entry)),
+      'a lane is not in order',
+    );
+
+    const isOwn = lane.entries.every((entry) => entry.lane === lane && entry.left > 0 && entries.has(entry.serial));
+    check(isOwn, 'a lane has a request that does not wait there');
+  }
+
+  for (const claim of claims) {
+    const { lane } = claim.owner;
+    check(lane?.line.claim === claim && lane.entries[0] === claim.owner, 'a claim is not for the head of a lane');
+  }
+}
+
+function checkRows({ rows, rowOf, free, names, claims }: Board): void {
+  check(
+    rows.length === rowOf.size && rows.every((row, at) => at === 0 || rows[at - 1]!.rank < row.rank),
+    'rows are not in order',
+  );
+
+  names.forEach((name, kind) => {
+    check(free[kind] === rows.reduce((sum, row) => sum + row.free[kind]!, 0), `the sum of free ${name} is wrong`);
+  });
+
+  for (const row of rows) {
+    const starts = row.parts.filter(({ claim }) => claim.kind === 'start');
+    check(starts.length <= 1 && starts.every(({ claim }) => claims.has(claim)), 'an agent has a wrong claim');
+
+    const fits = row.free.every((amount, at) => row.parts.reduce((sum, { kept }) => sum + kept[at]!, 0) <= amount);
+    check(fits, 'claims keep more than is free');
+  }
+}

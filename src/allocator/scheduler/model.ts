@@ -1,0 +1,212 @@
+/**
+ * The data of the scheduler (docs/internals/scheduler.md). Amounts are thousandths. A **kind** is the number of a
+ * resource's name; a vector of a row has one amount for each of its pools and each kind.
+ */
+import type { AgentProfile, AgentRecord } from '../agents/agent-record.js';
+import type { Client, RequestRecord, RoleClients, Unavailability } from '../model.js';
+
+/** The values of `--plan-order`. */
+export const PLAN_ORDERS = ['fair', 'short-first', 'fifo'] as const;
+export type PlanOrder = (typeof PLAN_ORDERS)[number];
+
+/** A start is promised for this time after the last end that it waits for: tasks take a while to be killed. */
+export const START_MARGIN_MS = 10_000;
+
+/** Resources of an agent that become free at a known time. */
+export interface RowEnd {
+  readonly endMs: number;
+  /** No limit enforces it. */
+  readonly isEstimate: boolean;
+  readonly amounts: readonly number[];
+  /** The quota that they count against. */
+  readonly quota: QuotaUse | null;
+}
+
+/** An agent. Its row lasts as long as it is registered. */
+export interface Row {
+  readonly agent: AgentRecord;
+  /** Rows are tried in ascending rank: those without GPUs first, then by age. */
+  rank: number;
+  /** What the row was read from; a change of these can change who may use it. */
+  profile: AgentProfile;
+  hostname: string;
+  maintenance: Unavailability | null;
+  isOfferable: boolean;
+  /** The capabilities that it requires of frameworks. */
+  bars: number;
+  /** The unreserved pool comes first. */
+  pools: readonly string[];
+  total: readonly number[];
+  /** What services use, by kind. */
+  services: readonly number[];
+  free: number[];
+  /** The earliest first. */
+  ends: RowEnd[];
+  /** What counts against quotas, by kind. */
+  uses: readonly { readonly quota: QuotaUse; readonly amounts: number[] }[];
+  parts: ClaimPart[];
+  /** The round in which a claim on it has ended. It is used again in the next round, which begins the order anew. */
+  closedIn: number;
+}
+
+/** The quota of a top-level role, without its reservations; by kind. */
+export interface QuotaUse {
+  guarantees: readonly number[];
+  limits: readonly number[];
+  readonly used: number[];
+}
+
+/** What each of some equal tasks needs. */
+export interface Shape {
+  readonly client: Client;
+  /** One of the requests; it has the constraints. */
+  readonly sample: RequestRecord;
+  /** The kinds that a task needs, and its amount of each. Null if no agent has ever had one of its resources. */
+  readonly kinds: readonly number[] | null;
+  readonly amounts: readonly number[];
+  /** Infinity: a task may run for ever. */
+  readonly durationMs: number;
+  /** The tasks that must start together; 1 unless it is a gang. */
+  readonly together: number;
+  readonly maxPerAgent: number;
+  readonly isService: boolean;
+  /** The capabilities that its framework lacks. */
+  readonly lacks: number;
+  /** The top-level role. */
+  readonly quotaRole: string;
+}
+
+/** Waiting requests of one user and tier with equal shapes, in their order. Only the first, its head, is examined. */
+export interface Lane extends Shape {
+  readonly key: string;
+  readonly line: Line;
+  /** Never empty. */
+  readonly entries: Entry[];
+  /** The ids of agents that it must not use, and of those that it uses only if no other could run it. */
+  excluded: ReadonlySet<string>;
+  avoided: ReadonlySet<string>;
+  /** Its tasks by the id of their agent, for a service or with `maxPerAgent`; otherwise null. */
+  running: Map<string, number> | null;
+  /** Whether agents could run it beside their services; null until that is needed. */
+  hasRoom: boolean | null;
+  /** It may fit on any agent. Other lanes can fit only on agents that have changed. */
+  isFresh: boolean;
+  /** Where its search of this round continues. */
+  search: { readonly round: number; readonly rows: readonly Row[]; at: number } | null;
+}
+
+/** The lanes of a user and tier that compete for the same agents. One of their requests at a time has a claim. */
+export interface Line {
+  readonly key: string;
+  readonly queue: UserQueue;
+  lanes: number;
+  claim: Claim | null;
+  /** The round in which its first request did not fit. */
+  passedIn: number;
+}
+
+/** The lanes of one user and tier, in the order of their heads. */
+export interface UserQueue {
+  readonly key: string;
+  readonly client: Client;
+  /** Null: the requests are those of a stated demand. */
+  readonly user: string | null;
+  /** The key of its client and user. */
+  readonly owner: string;
+  readonly tier: number;
+  /** Never empty. */
+  readonly lanes: Lane[];
+}
+
+/** A request that waits, or keeps a place. */
+export interface Entry {
+  readonly serial: number;
+  readonly client: Client;
+  readonly tier: number;
+  readonly sinceMs: number;
+  /** How much later than its arrival it counts in the order, because of its duration. */
+  readonly delayMs: number;
+  record: RequestRecord;
+  shape: Shape;
+  /** Those of the framework when the entry was last updated. */
+  capabilities: ReadonlySet<string>;
+  /** The tasks that still have to start. */
+  left: number;
+  /** Null if `left` is 0. */
+  lane: Lane | null;
+  /** Its claims of the kinds `place` and `turn`. */
+  places: readonly Claim[];
+}
+
+/**
+ * Resources that are kept free for a request.
+ *
+ * - `start`: for its next start. It has no parts while older claims have all agents that it could use.
+ * - `place`: where an instance of a service will start again.
+ * - `turn`: where an instance has ended, until the next one waits. It binds its own request, too.
+ */
+export interface Claim {
+  readonly kind: 'start' | 'place' | 'turn';
+  readonly owner: Entry;
+  readonly sinceMs: number;
+  parts: readonly ClaimPart[];
+  /** When the resources are free at the latest; Infinity: unknown. Tasks that end by then may use them. */
+  fromMs: number;
+  /** Limits enforce all ends that `fromMs` relies on. */
+  isPromised: boolean;
+  /** The quota of its role leaves too little for it now. */
+  lacksQuota: boolean;
+  /** When its agents were last chosen; -Infinity: they must be chosen again. */
+  revisedMs: number;
+}
+
+export interface ClaimPart {
+  readonly claim: Claim;
+  readonly row: Row;
+  readonly tasks: number;
+  /** The part of the row's free amounts that it keeps. */
+  kept: readonly number[];
+}
+
+/** When the first tasks of a request are expected to start. */
+export interface Estimate {
+  readonly startMs: number;
+  readonly tasks: number;
+  readonly rows: readonly Row[];
+  /** Other requests start on these agents before it. */
+  readonly isAfterOthers: boolean;
+}
+
+/** The cluster and its waiting requests. Except for the claims, it can be made again from the allocator's records. */
+export interface Board {
+  /** The names of the kinds. */
+  readonly names: readonly string[];
+  /** The kinds that not every task needs, such as GPUs and ports. */
+  readonly isSpecial: readonly boolean[];
+  /** In ascending rank; and by the index of the agent. */
+  readonly rows: Row[];
+  readonly rowOf: Map<number, Row>;
+  /** The number of rows with reservations. */
+  reservedRows: number;
+  /** The unreserved amounts of all rows, by kind. */
+  readonly total: number[];
+  readonly free: number[];
+  /** By top-level role. */
+  readonly quotas: Map<string, QuotaUse>;
+  readonly entries: Map<number, Entry>;
+  /** The entries of stated demands. */
+  readonly stated: Map<Client, readonly Entry[]>;
+  readonly lanes: Map<string, Lane>;
+  readonly lines: Map<string, Line>;
+  readonly queues: Map<string, UserQueue>;
+  readonly queuesOf: Map<RoleClients, Set<UserQueue>>;
+  /** The claims of the kind `start`, in the order in which they choose their agents. */
+  readonly claims: Set<Claim>;
+  /** Rows on which a lane that is not fresh may fit. */
+  opened: Set<Row>;
+  /** Rows of which the withheld resources must be computed again. */
+  readonly unsettled: Set<Row>;
+  round: number;
+  /** The estimates that were last asked for, by serial number. */
+  estimates: { readonly atMs: number; readonly round: number; readonly starts: ReadonlyMap<number, Estimate> } | null;
+}

@@ -1,0 +1,173 @@
+/** Books the starts of a pass. Each becomes an offer for one request; its resources are held as after a grant. */
+import type { Resources } from '../../../resources/resources.js';
+import { isPlanned, sendDemand } from '../../demand/demand.js';
+import { refreshGang } from '../../demand/gangs.js';
+import { updatePriority } from '../../demand/priorities.js';
+import type { Client, Offer, PlannedOffer } from '../../model.js';
+import { addHeld, countHeld, setAvailable } from '../../offers/holdings.js';
+import type { AllocatorState } from '../../state.js';
+import type { Placement } from '../claims/claims.js';
+import { addEnd } from '../cluster/ends.js';
+import { amountAt, keyOf, keyOfLot, lastOf, plannedAmounts } from '../cluster/pools.js';
+import { type Board, type Claim, type Entry, type Row, START_MARGIN_MS } from '../model.js';
+import { noteServed } from '../requests/changes.js';
+import { isQueued } from '../requests/records.js';
+
+/** The time that users are told for a start that is possible at `fromMs`. */
+export function withMargin({ fromMs }: Pick<Claim, 'fromMs'>): number {
+  return fromMs + START_MARGIN_MS;
+}
+
+/** The tasks of one request that start on one agent in one round. */
+interface Start {
+  readonly entry: Entry;
+  readonly row: Row;
+  tasks: number;
+  /** A vector of the row. */
+  readonly amounts: number[];
+}
+
+export class Starts {
+  /** Some tasks got no offer: an earlier offer has all ports of their agent until its framework responds. */
+  isAnyLeft = false;
+  private readonly byEntry = new Map<Entry, Start[]>();
+  private readonly byRow = new Map<Row, Start[]>();
+  private readonly clients = new Set<Client>();
+
+  constructor(
+    private readonly state: AllocatorState,
+    private readonly board: Board,
+    private readonly offers: Offer[],
+  ) {}
+
+  add(entry: Entry, { row, tasks }: Placement, amounts: readonly number[]): void {
+    const onRow = this.byRow.get(row) ?? [];
+    const known = onRow.find((start) => start.entry === entry);
+    if (known !== undefined) {
+      known.tasks += tasks;
+      amounts.forEach((amount, at) => (known.amounts[at]! += amount));
+      return;
+    }
+
+    const start = { entry, row, tasks, amounts: [...amounts] };
+    onRow.push(start);
+    this.byRow.set(row, onRow);
+    if (!this.byEntry.has(entry)) this.byEntry.set(entry, []);
+    this.byEntry.get(entry)!.push(start);
+  }
+
+  /** Makes the offers for the starts since the last call, so that shares include them. */
+  book(): void {
+    for (const [entry, starts] of this.byEntry) this.offer(entry, starts);
+    this.byEntry.clear();
+    this.byRow.clear();
+  }
+
+  private offer(entry: Entry, starts: readonly Start[]): void {
+    const { state } = this;
+    const { client, record, shape } = entry;
+    const parts = starts.map((start) => this.resourcesFor(start));
+    this.clients.add(client);
+
+    if (parts.includes(null)) {
+      this.isAnyLeft = true;
+      for (const { row } of starts) state.plan.touchAgent(row.agent.index);
+      if (isQueued(record)) state.plan.queues.changed.add(record);
+      if (record.gang === true) return;
+    }
+
+    const gang = record.gang === true ? ++state.gangs.offered : undefined;
+    const endMs = state.clockMs + shape.durationMs;
+    starts.forEach(({ row, tasks }, at) => {
+      const resources = parts[at]!;
+      if (resources === null) return;
+
+      const { agent } = row;
+      addHeld(agent, client, resources);
+      countHeld(state, client, agent, resources, 1, 1);
+      setAvailable(state, agent, agent.available.minus(resources));
+      addEnd(state.plan, agent, { client, endMs, isEstimate: false, amounts: plannedAmounts(resources) });
+
+      const offer = offerOf(entry, row, resources, endMs);
+      this.offers.push(gang === undefined ? offer : { ...offer, gang });
+      if (isQueued(record)) noteServed(state, record, agent.id, tasks);
+      else record.wanted -= tasks;
+      record.identity!.servedUntilMs = Math.min(endMs, Number.MAX_SAFE_INTEGER);
+    });
+  }
+
+  /** After the last offer: the engine learns what the clients with a stated demand still want. */
+  finish(): void {
+    const { state } = this;
+    for (const client of this.clients) {
+      if (state.plan.queues.byClient.has(client)) continue;
+
+      if (state.plan.onlyPlanned.has(client)) {
+        // The engine has nothing to offer it, before and after.
+        updatePriority(state, client);
+        state.plan.touchClient(client);
+        continue;
+      }
+
+      refreshGang(state, client);
+      sendDemand(state, client);
+      if (client.demand!.some((request) => request.wanted > 0 && !isPlanned(request))) state.gangs.isMoreOpen = true;
+    }
+  }
+
+  /** The resources of a start; null if they are not free. */
+  private resourcesFor(start: Start): Resources | null {
+    const { row, amounts } = start;
+    const { names } = this.board;
+    const { available } = row.agent;
+    const others = this.byRow.get(row)!;
+    others.splice(others.indexOf(start), 1);
+
+    const taken = new Map<string, number>();
+    const spared = new Map<string, number>();
+    for (let at = 0; at < amounts.length; at++) {
+      const needed = amounts[at]!;
+      if (needed === 0) continue;
+
+      const key = keyOf(row.pools[Math.floor(at / names.length)]!, names[at % names.length]!);
+      const free = amountAt(available, key);
+      if (free < needed) return null;
+
+      const isScalar = available.lots.find((lot) => keyOfLot(lot) === key)!.descriptor.type === 'SCALAR';
+      taken.set(key, isScalar ? needed : free);
+      if (isScalar) continue;
+
+      // Tasks may need certain ports, so an offer has all, except as many as other starts and claims need.
+      const wanted = [...others.map((other) => other.amounts[at]!), ...row.parts.map(({ kept }) => kept[at]!)];
+      const sum = wanted.reduce((a, b) => a + b, 0);
+      if (sum > 0) spared.set(key, Math.min(sum, free - 1000 * Math.ceil(needed / 1000)));
+    }
+
+    const resources = lastOf(available.lots, taken);
+    return this.state.arithmetic.share(spared.size === 0 ? resources : resources.minus(lastOf(available.lots, spared)));
+  }
+}
+
+/** Tasks in the gap before a claim must end by its time, however late they are launched. */
+function offerOf({ serial, client, record, shape }: Entry, row: Row, resources: Resources, endMs: number): Offer {
+  const claim = row.parts.find((part) => part.claim.fromMs < Infinity && part.claim.fromMs >= endMs)?.claim;
+  const untilMs = claim === undefined ? Infinity : withMargin(claim);
+  const { maintenance } = row;
+
+  const planned: { -readonly [Key in keyof PlannedOffer]: PlannedOffer[Key] } = {
+    serial,
+    durationMs: shape.durationMs,
+    endMs,
+  };
+  if (record.id !== undefined) planned.request = record.id;
+  if (untilMs < Infinity) planned.untilMs = untilMs;
+
+  return {
+    frameworkId: client.framework.id,
+    role: client.role.name,
+    agentId: row.agent.id,
+    resources,
+    unavailability: untilMs < (maintenance?.startMs ?? Infinity) ? { startMs: untilMs } : maintenance,
+    planned,
+  };
+}

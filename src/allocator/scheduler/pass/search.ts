@@ -1,0 +1,191 @@
+/** Finds agents on which the head of a lane can start now. It looks only where something may have changed. */
+import type { Placement } from '../claims/claims.js';
+import { groupOf, poolsFor, spreadScore, tasksNow, usableAt } from '../cluster/filters.js';
+import { isShortOf, quotaRoomNow } from '../cluster/quotas.js';
+import type { Board, Lane, Row } from '../model.js';
+
+const NOWHERE: readonly Placement[] = [];
+
+/** Rows in ascending rank, with an upper bound of what one of them has free. The bound rules out most lanes at once. */
+class Candidates {
+  private most: number[] = [];
+  private starts = -1;
+
+  constructor(
+    private readonly kinds: number,
+    readonly rows: readonly Row[],
+  ) {
+    this.tighten(0);
+  }
+
+  /** Computes the bound again if there were starts since. */
+  tighten(starts: number): void {
+    if (starts === this.starts) return;
+
+    this.starts = starts;
+    this.most = new Array<number>(this.kinds).fill(0);
+    for (const { free } of this.rows) {
+      for (let kind = 0; kind < this.kinds; kind++)
+        this.most[kind] = Math.max(this.most[kind]!, freeOf(free, kind, this.kinds));
+    }
+  }
+
+  mayFit({ kinds, amounts }: Lane): boolean {
+    for (let i = 0; i < amounts.length; i++) if (amounts[i]! > this.most[kinds![i]!]!) return false;
+    return true;
+  }
+}
+
+/** The sum over all pools. */
+function freeOf(free: readonly number[], kind: number, kinds: number): number {
+  let sum = 0;
+  for (let at = kind; at < free.length; at += kinds) sum += free[at]!;
+  return sum;
+}
+
+/** The searches of one round. Within a round nothing becomes free, so a lane never looks at a row twice in vain. */
+export class AgentSearch {
+  /** The number of starts so far; the caller counts them. */
+  starts = 0;
+  /** The lanes for which a quota had too little room in this round. */
+  readonly limited = new Set<Lane>();
+  private readonly opened: Candidates;
+  private readonly withFree = new Map<number, Candidates>();
+
+  constructor(
+    private readonly board: Board,
+    private readonly nowMs: number,
+    opened: ReadonlySet<Row>,
+  ) {
+    const rows = [...opened].sort((a, b) => a.rank - b.rank);
+    this.opened = new Candidates(board.names.length, rows);
+  }
+
+  /** The rows on which some of the lane's scarcest resource is free. */
+  rowsFor(lane: Lane): readonly Row[] {
+    return this.allFor(lane).rows;
+  }
+
+  private allFor({ kinds, amounts }: Lane): Candidates {
+    const { rows, names, free } = this.board;
+    const tasksOf = (i: number): number => free[kinds![i]!]! / amounts[i]!;
+    let scarcest = 0;
+    for (let i = 1; i < amounts.length; i++) if (tasksOf(i) < tasksOf(scarcest)) scarcest = i;
+
+    const kind = kinds![scarcest]!;
+    if (!this.withFree.has(kind)) {
+      const some = rows.filter((row) => freeOf(row.free, kind, names.length) > 0);
+      this.withFree.set(kind, new Candidates(names.length, some));
+    }
+    return this.withFree.get(kind)!;
+  }
+
+  /** The agents for the next start of a lane: one task, or all tasks of a gang. Empty if it does not fit. */
+  find(lane: Lane): readonly Placement[] {
+    const { board, nowMs } = this;
+    if (lane.kinds === null || !(lane.isFresh || this.opened.mayFit(lane))) return NOWHERE;
+
+    const quotaRoom = quotaRoomNow(board, lane.entries[0]!, lane, nowMs);
+    // Quota can become free anywhere, so a lane that it limits is examined on all agents again.
+    const isShort = isShortOf(quotaRoom, lane);
+    if (isShort) this.limited.add(lane);
+    if (isShort && board.reservedRows === 0) return NOWHERE;
+
+    const first = this.firstFit(lane, quotaRoom);
+    if (first === null) return NOWHERE;
+    if (lane.together > 1) return this.placeGang(lane, quotaRoom);
+
+    return [{ row: lane.isService ? this.bestSpread(lane, first, quotaRoom) : first, tasks: 1 }];
+  }
+
+  private firstFit(lane: Lane, quotaRoom: readonly number[] | null): Row | null {
+    const { board, nowMs } = this;
+    const candidates = lane.isFresh ? this.allFor(lane) : this.opened;
+    if (!candidates.mayFit(lane)) return null;
+
+    if (lane.search?.round !== board.round)
+      lane.search = { round: board.round, rows: this.inOrder(lane, candidates), at: 0 };
+
+    const { search } = lane;
+    if (search.at === search.rows.length) return null;
+
+    for (; search.at < search.rows.length; search.at++) {
+      const row = search.rows[search.at]!;
+      if (tasksNow(board, lane, row, nowMs, quotaRoom) > 0) return row;
+    }
+
+    candidates.tighten(this.starts);
+    return null;
+  }
+
+  /** Agents with reservations for the lane come first, since other roles cannot use those. */
+  private inOrder(lane: Lane, { rows }: Candidates): readonly Row[] {
+    if (this.board.reservedRows === 0) return rows;
+
+    const isReserved = (row: Row): boolean => poolsFor(this.board, lane, row).length > 1;
+    return [...rows.filter(isReserved), ...rows.filter((row) => !isReserved(row))];
+  }
+
+  /** An instance of a service returns to its place. A new one goes to the first agent with the fewest instances. */
+  private bestSpread(lane: Lane, first: Row, quotaRoom: readonly number[] | null): Row {
+    const { board, nowMs } = this;
+    const fits = (row: Row): boolean => tasksNow(board, lane, row, nowMs, quotaRoom) > 0;
+
+    const places = lane.entries[0]!.places.flatMap(({ kind, parts }) => (kind === 'place' ? parts : []));
+    let best = places.find(({ row }) => fits(row))?.row ?? first;
+    let least = spreadScore(lane, best);
+
+    const { rows, at } = lane.search!;
+    for (let i = at; i < rows.length && least > 0; i++) {
+      const score = spreadScore(lane, rows[i]!);
+      if (score >= least || !fits(rows[i]!)) continue;
+
+      best = rows[i]!;
+      least = score;
+    }
+    return best;
+  }
+
+  /** A gang fills agents in their order. With `near`, it takes the first group that has room for all its tasks. */
+  private placeGang(lane: Lane, quotaRoom: readonly number[] | null): readonly Placement[] {
+    const { board, nowMs } = this;
+    const groups = new Map<string, { left: number; placements: Placement[]; quotaRoom: number[] | null }>();
+
+    for (const row of this.inOrder(lane, this.allFor(lane))) {
+      if (tasksNow(board, lane, row, nowMs, quotaRoom) === 0) continue;
+
+      const name = groupOf(lane, row);
+      const group = groups.get(name) ?? { left: lane.together, placements: [], quotaRoom: quotaRoom?.slice() ?? null };
+      groups.set(name, group);
+
+      const tasks = Math.min(group.left, tasksNow(board, lane, row, nowMs, group.quotaRoom));
+      if (tasks === 0) continue;
+
+      group.placements.push({ row, tasks });
+      group.left -= tasks;
+      if (group.left === 0) return group.placements;
+
+      const taken = group.quotaRoom === null ? [] : amountsFor(board, lane, { row, tasks }, nowMs);
+      group.quotaRoom = group.quotaRoom?.map((room, i) => room - taken[lane.kinds![i]!]!) ?? null;
+    }
+
+    // Nothing becomes free in this round, so the gang is not tried again.
+    lane.search!.at = lane.search!.rows.length;
+    return NOWHERE;
+  }
+}
+
+/** What tasks of the lane's head take on an agent, as a vector of its row. REQUIRES: they fit. */
+export function amountsFor(board: Board, lane: Lane, { row, tasks }: Placement, nowMs: number): number[] {
+  const taken = row.free.map(() => 0);
+  const pools = poolsFor(board, lane, row);
+
+  lane.kinds!.forEach((kind, i) => {
+    let missing = tasks * lane.amounts[i]!;
+    for (const pool of pools) {
+      taken[pool + kind] = Math.min(missing, usableAt(row, pool + kind, lane.entries[0]!, nowMs + lane.durationMs));
+      missing -= taken[pool + kind]!;
+    }
+  });
+  return taken;
+}

@@ -1,0 +1,50 @@
+/** The shares of roles, frameworks and users. The engine has the first two, so jobs and frameworks share by one DRF. */
+import { withoutRank } from '../../demand/priorities.js';
+import { type TreeNode, VIRTUAL_LEAF } from '../../roles/sorter-tree.js';
+import type { AllocatorState } from '../../state.js';
+import type { UserQueue } from '../model.js';
+
+let nodeRow = new Float64Array(0);
+
+/** The share of a node of a sorter, past use and weight included. */
+export function shareOfNode({ program }: AllocatorState, { id }: TreeNode): number {
+  program.flush();
+
+  const { engine } = program;
+  if (nodeRow.length !== 2 + engine.kinds) nodeRow = new Float64Array(2 + engine.kinds);
+  engine.readNode(id, nodeRow);
+  return nodeRow[0]!;
+}
+
+/** The weight of a node of the role sorter. */
+export function weightOf({ roleTree }: AllocatorState, node: TreeNode): number {
+  if (node.name === VIRTUAL_LEAF) return 1;
+
+  let path = node.name;
+  for (let at = node.parent!; at.parent !== null; at = at.parent) path = `${at.name}/${path}`;
+  return roleTree.get(path)?.weight ?? 1;
+}
+
+/** The largest part of the cluster that these amounts are. */
+export function dominantShare({ totals, settings }: AllocatorState, amounts: ReadonlyMap<string, number>): number {
+  const cluster = totals.amounts();
+  let share = 0;
+  for (const [name, amount] of amounts) {
+    const total = cluster.get(name) ?? 0;
+    if (total > 0 && !settings.fairSharingExcludedResourceNames.includes(name)) share = Math.max(share, amount / total);
+  }
+  return share;
+}
+
+/** The share of a user's tasks without services. A framework with a stated demand is one user. */
+export function shareOfUser(state: AllocatorState, { client, user }: UserQueue): number {
+  if (user === null) return withoutRank(shareOfNode(state, client.node), client);
+
+  const held = state.plan.queues.byClient.get(client)?.users.get(user)?.held;
+  return held === undefined ? 0 : dominantShare(state, held);
+}
+
+/** When a task of the user last started or ended. */
+export function servedMsOf({ plan }: AllocatorState, { client, user }: UserQueue): number {
+  return (user === null ? undefined : plan.queues.byClient.get(client)?.users.get(user)?.servedMs) ?? -Infinity;
+}

@@ -1,0 +1,170 @@
+/** Whose turn it is: a tree of roles, tiers and users, in which the comparator orders the children of each node. */
+import { groupBy } from '../../../base/group-by.js';
+import { Heap } from '../../../base/heap.js';
+import type { TreeNode } from '../../roles/sorter-tree.js';
+import type { AllocatorState } from '../../state.js';
+import type { Board, Entry, UserQueue } from '../model.js';
+import { comesFirst } from '../order.js';
+import { dominantShare, servedMsOf, shareOfNode, shareOfUser, weightOf } from './shares.js';
+
+/** The position of a user in its queue. The caller moves it. */
+export interface Cursor {
+  readonly queue: UserQueue;
+  at: number;
+}
+
+interface TurnNode {
+  readonly parent: TurnNode | null;
+  /** Null for a user, who has a cursor instead. */
+  readonly children: Heap<TurnNode> | null;
+  readonly cursor: Cursor | null;
+  /** What a start adds to `share`, for each unit of its dominant share: 1 / weight. It is 0 for a tier. */
+  readonly growth: number;
+  readonly servedMs: number;
+  share: number;
+  waitsSinceMs: number;
+  serial: number;
+  /** The smallest share of a child with a request that did not fit. */
+  leastPassed: number;
+  /** Of a tier: shares of its users have grown by starts in a higher tier. */
+  isUnsorted: boolean;
+  /** Of a user: its nodes in all tiers of the role. */
+  namesakes: TurnNode[];
+}
+
+export interface Turn {
+  readonly cursor: Cursor;
+  readonly entry: Entry;
+}
+
+function newNode(
+  parent: TurnNode | null,
+  share: number,
+  growth: number,
+  cursor: Cursor | null,
+  servedMs = 0,
+): TurnNode {
+  const children = cursor === null ? new Heap<TurnNode>(comesFirst) : null;
+  return {
+    parent,
+    children,
+    cursor,
+    growth,
+    servedMs,
+    share,
+    waitsSinceMs: 0,
+    serial: 0,
+    leastPassed: Infinity,
+    isUnsorted: false,
+    namesakes: [],
+  };
+}
+
+function sortAgain(tier: TurnNode): void {
+  const users = tier.children!;
+  users.reset([...users.values()]);
+  tier.isUnsorted = false;
+  tier.waitsSinceMs = users.first()!.waitsSinceMs;
+  tier.serial = users.first()!.serial;
+}
+
+export class Turns {
+  private readonly root = newNode(null, 0, 0, null);
+  private readonly heads = new Map<TurnNode, Entry>();
+  private current: TurnNode | null = null;
+
+  /** `advance` moves a cursor to the user's next request that needs a turn, and returns it; null if there is none. */
+  constructor(
+    private readonly state: AllocatorState,
+    board: Board,
+    private readonly advance: (cursor: Cursor) => Entry | null,
+  ) {
+    const roles = new Map<TreeNode, TurnNode>();
+    const nodeOf = (node: TreeNode): TurnNode => {
+      if (node.parent === null) return this.root;
+      if (!roles.has(node))
+        roles.set(node, newNode(nodeOf(node.parent), shareOfNode(state, node), 1 / weightOf(state, node), null));
+      return roles.get(node)!;
+    };
+
+    for (const [role, queues] of board.queuesOf) {
+      const parent = nodeOf(state.roleSorter.leafOf(role.name));
+      const users = new Map<string, TurnNode[]>();
+      for (const [tier, ofTier] of groupBy([...queues], (queue) => queue.tier)) {
+        const node = newNode(parent, -tier, 0, null);
+        for (const queue of ofTier) {
+          const user = newNode(node, shareOfUser(state, queue), 1, { queue, at: 0 }, servedMsOf(state, queue));
+          user.namesakes = users.get(queue.owner) ?? user.namesakes;
+          user.namesakes.push(user);
+          users.set(queue.owner, user.namesakes);
+          this.enter(user);
+        }
+        this.enter(node);
+      }
+    }
+
+    // A role was added after the roles above it.
+    for (const node of [...roles.values()].reverse()) this.enter(node);
+  }
+
+  /** Puts a node among the children of its parent, unless nothing below it needs a turn. */
+  private enter(node: TurnNode): void {
+    if (node.cursor === null) {
+      const first = node.children!.first();
+      if (first === undefined) return;
+
+      if (first.isUnsorted) sortAgain(first);
+      node.waitsSinceMs = first.waitsSinceMs;
+      node.serial = first.serial;
+    } else {
+      const head = this.advance(node.cursor);
+      if (head === null) return;
+
+      this.heads.set(node, head);
+      node.waitsSinceMs = Math.max(head.sinceMs, node.servedMs);
+      node.serial = head.serial;
+    }
+    node.parent!.children!.push(node);
+  }
+
+  /** Ends the current turn, and begins the next one; null if nobody needs one. */
+  next(): Turn | null {
+    for (let node = this.current; node !== null && node.parent !== null; node = node.parent) this.enter(node);
+
+    let node: TurnNode | undefined = this.root;
+    while (node !== undefined && node.cursor === null) node = node.children!.pop();
+
+    this.current = node ?? null;
+    return node === undefined ? null : { cursor: node.cursor!, entry: this.heads.get(node)! };
+  }
+
+  /** Tasks of the current turn start, so its user and roles have larger shares. Services do not count for a user. */
+  charge({ record, shape }: Entry, tasks: number): void {
+    const share = tasks * dominantShare(this.state, record.resources);
+    const current = this.current!;
+    for (let node = current.parent; node !== null; node = node.parent) node.share += share * node.growth;
+    if (shape.isService) return;
+
+    for (const user of current.namesakes) {
+      user.share += share;
+      user.parent!.isUnsorted ||= user !== current;
+    }
+  }
+
+  /** The request of the current turn does not fit. Returns whether a user or role with a smaller share waits, too. */
+  pass(): boolean {
+    let isBehind = false;
+    for (let node = this.current!; node.parent !== null; node = node.parent) {
+      isBehind ||= node.growth > 0 && node.parent.leastPassed < node.share;
+      node.parent.leastPassed = Math.min(node.parent.leastPassed, node.share);
+    }
+    return isBehind;
+  }
+
+  /** The role of the current turn gets no further one. */
+  skipRole(): void {
+    const role = this.current!.parent!.parent!;
+    role.children!.reset();
+    this.current = role;
+  }
+}

@@ -1,0 +1,50 @@
+/**
+ * Withheld resources: what claims keep of the free ones. The engine makes offers without an end, so it does not see
+ * them. Guarantees come first: nothing is withheld that they need.
+ */
+import { Resources } from '../../../resources/resources.js';
+import type { AgentRecord } from '../../agents/agent-record.js';
+import { sendOfferable } from '../../program/send.js';
+import type { AllocatorState } from '../../state.js';
+import { keyOf, lastOf } from '../cluster/pools.js';
+import { headroomOf } from '../cluster/quotas.js';
+import type { Board, Row } from '../model.js';
+
+/** Updates what is withheld on the rows that have changed. With guarantees, all rows with claims share the surplus. */
+export function withhold(state: AllocatorState, board: Board): void {
+  const { names, unsettled, free } = board;
+  const headroom = names.map((_, kind) => headroomOf(board, kind));
+  const surplus = headroom.map((amount, kind) => (amount === 0 ? Infinity : Math.max(0, free[kind]! - amount)));
+
+  const hasGuarantees = [...board.quotas.values()].some(({ guarantees }) => guarantees.some((amount) => amount > 0));
+  const rows = hasGuarantees ? board.rows.filter((row) => row.parts.length > 0 || unsettled.has(row)) : unsettled;
+  for (const row of rows) setWithheld(state, row.agent, keptOn(board, row, surplus));
+  unsettled.clear();
+}
+
+function keptOn({ names }: Board, { parts, pools, agent }: Row, surplus: number[]): Resources {
+  if (parts.length === 0) return Resources.EMPTY;
+
+  const amounts = new Map<string, number>();
+  pools.forEach((pool, position) => {
+    names.forEach((name, kind) => {
+      const kept = parts.reduce((sum, part) => sum + part.kept[position * names.length + kind]!, 0);
+      const taken = position === 0 ? Math.min(kept, surplus[kind]!) : kept;
+      if (position === 0) surplus[kind]! -= taken;
+      if (taken > 0) amounts.set(keyOf(pool, name), taken);
+    });
+  });
+  return lastOf(agent.available.lots, amounts);
+}
+
+export function withholdNothing(state: AllocatorState): void {
+  for (const index of state.plan.withheld.keys()) setWithheld(state, state.agents.at(index), Resources.EMPTY);
+}
+
+function setWithheld(state: AllocatorState, agent: AgentRecord, resources: Resources): void {
+  const { withheld } = state.plan;
+  if (resources.equals(withheld.get(agent.index) ?? Resources.EMPTY)) return;
+  if (resources.isEmpty) withheld.delete(agent.index);
+  else withheld.set(agent.index, resources);
+  sendOfferable(state, agent);
+}

@@ -1,0 +1,122 @@
+/** What the master needs from the allocator for queues (docs/run/queue.md); not part of the library's interface. */
+import { checkRequest } from '../demand/demand-checks.js';
+import { compareRequest, type UnmetRequest } from '../demand/stated-demand.js';
+import { constraintCompiler } from '../filters/offer-constraints.js';
+import type { Client, DemandRequest } from '../model.js';
+import type { ClientName } from '../preemption/preemption-calls.js';
+import type { AllocatorState } from '../state.js';
+import { triggerAll } from '../triggers.js';
+import { checkSchedulerInvariants } from './invariants.js';
+import { noteTaskEnd, type OpenOffer, putRequest, queueOf, removeRecord } from './requests/changes.js';
+import { type Queue, type QueueFields, requestOfTask } from './requests/records.js';
+import { explainQueued, type QueueExplanation } from './views/explain.js';
+import { type PlannedStartView, viewOf } from './views/view.js';
+
+export class QueueCalls {
+  constructor(private readonly currentState: () => AllocatorState) {}
+
+  private get state(): AllocatorState {
+    return this.currentState();
+  }
+
+  has(name: ClientName): boolean {
+    return this.find(name) !== undefined;
+  }
+
+  /**
+   * Adds or replaces a request, whose `count` may be 0; `open` are its unanswered offers. Returns false if they are for other tasks, and must
+   * be withdrawn. Throws MeteError if it is invalid. REQUIRES: the client has stated an empty demand.
+   */
+  put(
+    name: ClientName,
+    request: DemandRequest & { readonly id: string },
+    fields: QueueFields,
+    open: readonly OpenOffer[],
+  ): boolean {
+    const isSame = putRequest(this.state, this.clientOf(name)!, request, fields, open);
+    if (request.count > 0 || this.state.plan.withheld.size > 0) triggerAll(this.state);
+    return isSame;
+  }
+
+  /** The number that the offers for a request have. */
+  serialOf(name: ClientName, id: string): number | undefined {
+    return this.find(name)?.byId.get(id)?.identity.serial;
+  }
+
+  remove(name: ClientName, id: string): void {
+    const record = this.find(name)?.byId.get(id);
+    if (record === undefined) return;
+    removeRecord(this.state, record);
+    if (this.state.plan.queues.waiting.has(record)) triggerAll(this.state);
+  }
+
+  /** Sets the agents that all requests of a client avoid, each with the reason. */
+  setFailing(name: ClientName, failing: ReadonlyMap<string, string>): void {
+    const queue = queueOf(this.state, this.clientOf(name)!);
+    const isSame = failing.size === queue.failing.size && [...failing.keys()].every((id) => queue.failing.has(id));
+    queue.failing = failing;
+    if (isSame) return;
+    this.state.plan.outdate();
+    triggerAll(this.state);
+  }
+
+  /** Why a queue avoids the agent; null if none does. */
+  failureOf(agentId: string): string | null {
+    for (const { failing } of this.state.plan.queues.byClient.values()) {
+      if (failing.has(agentId)) return failing.get(agentId)!;
+    }
+    return null;
+  }
+
+  /** What the services on an agent use of a resource, in thousandths. */
+  usedByServices(agentId: string, name: string): number {
+    return this.state.plan.queues.services.get(agentId)?.get(name) ?? 0;
+  }
+
+  taskEnded(name: ClientName, taskName: string, agentId: string): void {
+    const record = this.find(name)?.byId.get(requestOfTask(taskName));
+    if (record !== undefined) noteTaskEnd(this.state, record, agentId);
+  }
+
+  /** The present priority of a task's request; undefined if it is in no queue. */
+  priorityOfTask(name: ClientName, taskName: string): number | undefined {
+    const record = this.find(name)?.byId.get(requestOfTask(taskName));
+    return record && (record.priority ?? 0);
+  }
+
+  /** The planned start of a request; null if it has none. With `isPromise`, no estimate is computed. */
+  plannedStart(name: ClientName, id: string, isPromise = false): PlannedStartView | null {
+    return viewOf(this.state, this.find(name)?.byId.get(id), isPromise);
+  }
+
+  /** What keeps a request from starting; null if it does not wait. */
+  explain(name: ClientName, id: string): QueueExplanation | null {
+    const record = this.find(name)?.byId.get(id);
+    return record === undefined ? null : explainQueued(this.state, record);
+  }
+
+  /**
+   * Null if the empty cluster, or its agents `among`, could run a task of the request in this role. Throws MeteError if
+   * the request is invalid.
+   */
+  compare(role: string, request: DemandRequest, maxPerAgent?: number, among?: Set<string>): UnmetRequest | null {
+    const record = checkRequest('request', request, constraintCompiler(this.state.settings.offerConstraintLimits));
+    const excludes: typeof record.excludes = (agent) =>
+      among?.has(agent.id) === false || record.excludes?.(agent) === true;
+    return compareRequest(this.state, role, { ...record, excludes }, maxPerAgent);
+  }
+
+  /** Throws MeteError (INTERNAL) if the records of the scheduler contradict each other. For tests and simulations. */
+  checkInvariants(): void {
+    checkSchedulerInvariants(this.state);
+  }
+
+  private clientOf({ frameworkId, role }: ClientName): Client | undefined {
+    return this.state.frameworks.get(frameworkId)?.clients.get(role);
+  }
+
+  private find(name: ClientName): Queue | undefined {
+    const client = this.clientOf(name);
+    return client && this.state.plan.queues.byClient.get(client);
+  }
+}

@@ -1,0 +1,192 @@
+/** Changes of a queue: requests that are stated or removed, and tasks that are offered, come back or end. */
+import type { Resources } from '../../../resources/resources.js';
+import { amountsFor } from '../../../resources/task-resources.js';
+import { checkRequest } from '../../demand/demand-checks.js';
+import { countTasks } from '../../demand/demand.js';
+import { constraintCompiler } from '../../filters/offer-constraints.js';
+import type { Client, DemandRequest, RequestIdentity, RequestRecord } from '../../model.js';
+import { hasEqualTasks } from './identities.js';
+import type { AllocatorState } from '../../state.js';
+import { addTimes, type Queue, type QueuedRecord, type QueueFields } from './records.js';
+
+/** An offer for a request that its framework has not answered. */
+export interface OpenOffer {
+  readonly agentId: string;
+  readonly resources: Resources;
+}
+
+export function queueOf({ plan }: AllocatorState, client: Client): Queue {
+  let queue = plan.queues.byClient.get(client);
+  if (queue === undefined) {
+    const { capabilities } = client.framework;
+    const assumed = { isActive: true, capabilities };
+    queue = {
+      byId: new Map(),
+      bySerial: new Map(),
+      users: new Map(),
+      services: new Map(),
+      failing: new Map(),
+      ...assumed,
+    };
+    plan.queues.byClient.set(client, queue);
+    plan.clients.add(client);
+  }
+  return queue;
+}
+
+/**
+ * Adds or replaces a request. Returns whether its tasks are as before; if not, its open offers must be withdrawn.
+ * Throws MeteError before anything changes.
+ */
+export function putRequest(
+  state: AllocatorState,
+  client: Client,
+  request: DemandRequest & { readonly id: string },
+  queued: QueueFields,
+  open: readonly OpenOffer[],
+): boolean {
+  const { id, count } = request;
+  const compile = constraintCompiler(state.settings.offerConstraintLimits);
+  const checked = checkRequest('request', count === 0 ? { ...request, count: 1 } : request, compile);
+  const queue = queueOf(state, client);
+  let record = queue.byId.get(id);
+  const { user, isService, sinceMs } = queued;
+  const isSame =
+    record !== undefined &&
+    hasEqualTasks(record, checked) &&
+    record.queued.user === user &&
+    record.queued.isService === isService &&
+    record.queued.sinceMs === sinceMs;
+  if (record === undefined || !isSame) {
+    if (record !== undefined) removeRecord(state, record);
+    const identity = { serial: state.plan.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
+    record = addRecord(state, client, checked, identity, queued);
+  }
+  const {
+    charged,
+    queued: { endedOn },
+  } = record;
+  setFields(state, record, queued);
+  record.count = count;
+  record.wanted = count;
+  record.offered.clear();
+  // The framework counts tasks as waiting until it has answered their offers.
+  for (const { agentId, resources } of isSame ? open : []) {
+    countOffer(state, record, agentId, countTasks(record, amountsFor(resources), record.wanted));
+  }
+  // The framework has not yet learned of the latest ends if it counts more tasks than there are.
+  const unknown = Math.min(endedOn.length, queued.running, queued.running + count - record.wanted - charged);
+  if (queued.isLimited && unknown > 0) {
+    record.queued = { ...queued, running: queued.running - unknown, endedOn: endedOn.slice(-unknown) };
+  }
+  recount(state, record);
+  return isSame;
+}
+
+/** Makes a checked request a record of the queue. Its services do not count until `setFields`. */
+export function addRecord(
+  state: AllocatorState,
+  client: Client,
+  checked: RequestRecord,
+  identity: RequestIdentity,
+  fields: QueueFields,
+): QueuedRecord {
+  const { byId, bySerial, users } = queueOf(state, client);
+  const queued = fields.runningOn.length === 0 ? fields : { ...fields, runningOn: [] };
+  // A spread would give each record a hidden class of its own in Node 20, which makes reading it ten times slower.
+  const record = Object.assign(checked, {
+    id: checked.id!,
+    client,
+    identity,
+    queued,
+    offered: new Map<string, number>(),
+    charged: 0,
+  });
+  byId.set(record.id, record);
+  bySerial.set(identity.serial, record);
+
+  const user = users.get(queued.user) ?? { records: 0, held: new Map<string, number>(), servedMs: 0 };
+  user.records++;
+  users.set(queued.user, user);
+  return record;
+}
+
+export function removeRecord(state: AllocatorState, record: QueuedRecord): void {
+  const { byId, bySerial, users } = queueOf(state, record.client);
+  setFields(state, record, { ...record.queued, running: 0, runningOn: [], keptOn: [], endedOn: [] });
+  record.count = 0;
+  record.wanted = 0;
+  recount(state, record);
+  byId.delete(record.id);
+  bySerial.delete(record.identity.serial);
+  const user = users.get(record.queued.user)!;
+  if (--user.records === 0) users.delete(record.queued.user);
+}
+
+/** A client that states another demand, or is removed, has no queue. */
+export function dropQueue(state: AllocatorState, client: Client): void {
+  const { byClient } = state.plan.queues;
+  for (const record of byClient.get(client)?.byId.values() ?? []) removeRecord(state, record);
+  if (byClient.delete(client)) state.plan.touchClient(client);
+}
+
+export function setFields(state: AllocatorState, record: QueuedRecord, fields: QueueFields): void {
+  const { plan } = state;
+  const { services } = plan.queues;
+  const count = (agents: readonly string[], sign: 1 | -1): void => {
+    addTimes(queueOf(state, record.client).services, record.resources, sign * agents.length);
+    for (const agentId of agents) {
+      if (state.agents.has(agentId)) plan.touchAgent(state.agents.indexOf(agentId));
+      const used = services.get(agentId) ?? new Map<string, number>();
+      addTimes(used, record.resources, sign);
+      if (used.size === 0) services.delete(agentId);
+      else services.set(agentId, used);
+    }
+  };
+  if (fields.isService && fields.runningOn !== record.queued.runningOn) {
+    count(record.queued.runningOn, -1);
+    count(fields.runningOn, 1);
+  }
+  record.queued = fields;
+}
+
+/** Counts tasks as offered; a negative number as wanted again. */
+export function countOffer(state: AllocatorState, record: QueuedRecord, agentId: string, tasks: number): void {
+  record.wanted -= tasks;
+  const offered = (record.offered.get(agentId) ?? 0) + tasks;
+  if (offered === 0) record.offered.delete(agentId);
+  else record.offered.set(agentId, offered);
+  recount(state, record);
+}
+
+/** Tasks of the request have got an offer. */
+export function noteServed(state: AllocatorState, record: QueuedRecord, agentId: string, tasks: number): void {
+  countOffer(state, record, agentId, tasks);
+  queueOf(state, record.client).users.get(record.queued.user)!.servedMs = state.clockMs;
+  const at = record.queued.keptOn.indexOf(agentId);
+  if (record.queued.keptOn.length === 0) return;
+  record.queued = { ...record.queued, keptOn: record.queued.keptOn.toSpliced(Math.max(0, at), tasks) };
+}
+
+/**
+ * A task has ended. Its framework learns that only after the next run. So if the end lets another task of the request
+ * start, the place is held until the framework has learned it.
+ */
+export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId: string): void {
+  const { running, isService, isLimited, keptOn, endedOn } = record.queued;
+  if (!isService) queueOf(state, record.client).users.get(record.queued.user)!.servedMs = state.clockMs;
+  const kept = isService ? [...keptOn, agentId] : keptOn;
+  const ended = isLimited ? [...endedOn, agentId] : endedOn;
+  record.queued = { ...record.queued, running: Math.max(0, running - 1), keptOn: kept, endedOn: ended };
+  recount(state, record);
+}
+
+/** Call it after every change of a record. */
+export function recount(state: AllocatorState, record: QueuedRecord): void {
+  const { queued, count, wanted, client, resources } = record;
+  const charged = queued.isService ? 0 : queued.running + count - wanted;
+  addTimes(queueOf(state, client).users.get(queued.user)!.held, resources, charged - record.charged);
+  record.charged = charged;
+  state.plan.queues.changed.add(record);
+  state.plan.isStale = true;
+}

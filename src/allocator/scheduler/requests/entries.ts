@@ -1,0 +1,189 @@
+/**
+ * The adapter from requests to entries. Requests of a queue and stated requests with a duration become the same
+ * entries; the scheduler knows no other difference between them.
+ */
+import { containsQuantities } from '../../../resources/quantities.js';
+import { topLevelRole } from '../../../resources/role-name.js';
+import { amountsFor } from '../../../resources/task-resources.js';
+import { isPlanned } from '../../demand/demand.js';
+import type { Client, RequestRecord } from '../../model.js';
+import { lacksOf } from '../../program/send.js';
+import type { AllocatorState } from '../../state.js';
+import { claimOf, endClaim, setPlaces } from '../claims/claims.js';
+import { isEnough, roomOn } from '../cluster/filters.js';
+import type { Board, Entry, Lane, Shape } from '../model.js';
+import { delayOf } from '../order.js';
+import { joinLane, type LaneKeys, leaveLane } from './lanes.js';
+import { isQueued, tasksByAgent, tierOf } from './records.js';
+
+/** The stated requests of a client that wait for the scheduler. */
+export function statedRequests({ demand, role, framework }: Client): RequestRecord[] {
+  const waiting = demand?.filter((request) => isPlanned(request) && request.wanted > 0) ?? [];
+  return waiting.length > 0 && role.frameworks.isActive(framework.id) ? waiting : [];
+}
+
+function shapeOf({ names }: Board, client: Client, record: RequestRecord): Shape {
+  const needs = [...record.resources].map(([name, amount]) => ({ kind: names.indexOf(name), amount }));
+  needs.sort((a, b) => a.kind - b.kind);
+
+  const queued = isQueued(record) ? record.queued : null;
+  return {
+    client,
+    sample: record,
+    kinds: needs.some(({ kind }) => kind < 0) ? null : needs.map(({ kind }) => kind),
+    amounts: needs.map(({ amount }) => amount),
+    durationMs: record.durationMs ?? Infinity,
+    together: record.gang === true ? record.wanted : 1,
+    maxPerAgent: queued?.maxPerAgent ?? Infinity,
+    isService: queued?.isService ?? false,
+    lacks: lacksOf(client.framework, client.role.name),
+    quotaRole: topLevelRole(client.role.name),
+  };
+}
+
+/** Whether the request has rules for single agents, which no other request shares. */
+function isUnique(record: RequestRecord): boolean {
+  if (!isQueued(record)) return true;
+
+  const { isService, maxPerAgent, avoided, failedOn, excluded, keptOn, endedOn } = record.queued;
+  const listed = avoided.length + failedOn.length + excluded.length + keptOn.length + endedOn.length;
+  return isService || maxPerAgent !== null || listed > 0;
+}
+
+function keysOf(board: Board, { record, shape, client, tier, serial }: Entry): LaneKeys {
+  const { constraints, agentId, near } = record;
+  const user = isQueued(record) ? record.queued.user : null;
+  const special = shape.kinds?.filter((kind) => board.isSpecial[kind]);
+
+  const queue = JSON.stringify([client.index, tier, user]);
+  const line = queue + JSON.stringify([constraints, agentId, special]);
+  const own = isUnique(record) ? serial : null;
+  const lane =
+    line + JSON.stringify([shape.kinds, shape.amounts, record.durationMs, shape.together, near, shape.lacks, own]);
+  return { user, queue, line, lane };
+}
+
+function newEntry({ settings }: AllocatorState, client: Client, record: RequestRecord, shape: Shape): Entry {
+  const { serial, sinceMs } = record.identity!;
+  return {
+    serial,
+    client,
+    tier: tierOf(record),
+    sinceMs,
+    delayMs: delayOf(settings.planOrder, record, shape.together),
+    record,
+    shape,
+    capabilities: client.framework.capabilities,
+    left: 0,
+    lane: null,
+    places: [],
+  };
+}
+
+/** Adds or updates the entry of a request that waits, or keeps a place. */
+export function putEntry(state: AllocatorState, board: Board, client: Client, record: RequestRecord): Entry {
+  const { serial, sinceMs } = record.identity!;
+  const shape = shapeOf(board, client, record);
+
+  // A request with another age, or a gang of another size, has another place in the order.
+  const known = board.entries.get(serial);
+  if (known?.sinceMs !== sinceMs || known.shape.together !== shape.together) removeEntry(board, serial);
+
+  const entry = board.entries.get(serial) ?? newEntry(state, client, record, shape);
+  const isUpdatedFramework = entry.capabilities !== client.framework.capabilities;
+  board.entries.set(serial, entry);
+  entry.record = record;
+  entry.shape = shape;
+  entry.capabilities = client.framework.capabilities;
+  entry.left = record.wanted;
+
+  if (isQueued(record)) setPlaces(state, board, entry, record.queued);
+  if (entry.left === 0) {
+    stopWaiting(board, entry);
+    return entry;
+  }
+
+  const lane = moveToLane(board, entry);
+  if (isUpdatedFramework || isUnique(record) || lane.hasRoom === null) reviewLane(state, board, lane);
+  return entry;
+}
+
+/** A request keeps its claim when it moves to another lane of its line. */
+function moveToLane(board: Board, entry: Entry): Lane {
+  const keys = keysOf(board, entry);
+  if (entry.lane?.key === keys.lane) return entry.lane;
+
+  const claim = claimOf(entry);
+  if (entry.lane !== null) leaveLane(board, entry);
+
+  const lane = joinLane(board, entry, keys);
+  if (claim === null) return lane;
+
+  // The claim is for the head of a lane. Behind an equal request, it would keep that one from starting.
+  lane.line.claim = claim;
+  claim.revisedMs = -Infinity;
+  if (lane.entries[0] !== entry) endClaim(board, claim);
+  return lane;
+}
+
+function stopWaiting(board: Board, entry: Entry): void {
+  const claim = claimOf(entry);
+  if (entry.lane !== null && claim !== null) endClaim(board, claim);
+  if (entry.lane !== null) leaveLane(board, entry);
+}
+
+export function removeEntry(board: Board, serial: number): void {
+  const entry = board.entries.get(serial);
+  if (entry === undefined) return;
+
+  stopWaiting(board, entry);
+  for (const place of entry.places) endClaim(board, place);
+  board.entries.delete(serial);
+}
+
+/** Works out which agents a lane excludes and avoids. It is then examined on all agents. */
+export function reviewLane(state: AllocatorState, board: Board, lane: Lane): void {
+  const { record, client } = lane.entries[0]!;
+  lane.isFresh = true;
+  lane.hasRoom = null;
+  if (!isQueued(record)) {
+    lane.excluded = declinedAgents(state, client, record);
+    return;
+  }
+
+  const { excluded, avoided, failedOn, isService, maxPerAgent } = record.queued;
+  const failing = [...(state.plan.queues.byClient.get(client)?.failing.keys() ?? [])];
+  if (isService || maxPerAgent !== null) lane.running = tasksByAgent(record);
+  if (excluded.length + lane.excluded.size > 0) lane.excluded = new Set(excluded);
+  if (failing.length + avoided.length + failedOn.length + lane.avoided.size === 0) return;
+
+  // A service only prefers other agents: it must not lose its place to wait for one.
+  lane.avoided = new Set(isService ? [...failing, ...avoided] : []);
+  if (isService) return;
+
+  for (const ids of [failing, avoided, ...failedOn.map((id) => [id]).reverse()]) {
+    const before = lane.avoided;
+    lane.avoided = new Set([...before, ...ids]);
+    if (!isEnough(lane, board.rows, (row) => roomOn(board, lane, row))) lane.avoided = before;
+  }
+}
+
+/** Whether the agents that a lane avoids depend on the rest of the cluster. */
+export function mayAvoid({ plan }: AllocatorState, { entries, isService, client }: Lane): boolean {
+  const { record } = entries[0]!;
+  if (isService || !isQueued(record)) return false;
+
+  const failing = plan.queues.byClient.get(client)?.failing.size ?? 0;
+  return failing + record.queued.avoided.length + record.queued.failedOn.length > 0;
+}
+
+/** The agents on which the client has declined enough resources for a task of the request. */
+function declinedAgents({ clients, filters }: AllocatorState, client: Client, request: RequestRecord): Set<string> {
+  const ids = new Set<string>();
+  if (!clients.mayHaveFilters(client)) return ids;
+
+  for (const { agent, resources } of filters.ofClient(client)) {
+    if (containsQuantities(amountsFor(resources), request.resources)) ids.add(agent.id);
+  }
+  return ids;
+}

@@ -1,0 +1,73 @@
+/** Takes the scheduler into snapshots, and restores it. Identities are part of the requests. */
+import { invalid } from '../../base/errors.js';
+import { quantitiesFromRecord, quantitiesToRecord } from '../../resources/quantities.js';
+import type { AgentRecord } from '../agents/agent-record.js';
+import type { ClaimSnapshot, PlanSnapshot } from '../snapshot/snapshot-format.js';
+import type { AllocatorState } from '../state.js';
+import { saveClaims } from './claims/saved-claims.js';
+import { addEnd, trimEnds } from './cluster/ends.js';
+import { restoreQueue, takeQueues } from './requests/queue-snapshot.js';
+
+/** Undefined if there was no request with a duration yet, and no end is known. */
+export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
+  const { nextSerial, passedMs, promisedMs, isStale, cooldowns, ends, queues } = state.plan;
+  if (nextSerial === 1 && ends.size === 0) return undefined;
+
+  return {
+    nextSerial,
+    plannedMs: promisedMs,
+    passedMs,
+    isStale,
+    rests: [...cooldowns].map(([role, untilMs]) => ({ role, untilMs })),
+    ends: [...state.agents.values()].flatMap(({ id: agentId, index }) => {
+      return (ends.get(index) ?? []).map(({ client: { framework, role }, amounts, endMs, isEstimate }) => {
+        const resources = quantitiesToRecord(amounts);
+        return { frameworkId: framework.id, role: role.name, agentId, resources, endMs, isEstimate };
+      });
+    }),
+    ...(queues.byClient.size === 0 ? {} : { queues: takeQueues(state) }),
+    starts: [],
+    claims: [...saveClaims(state)],
+  };
+}
+
+/** Snapshots of 0.1 have promised starts and holds instead of claims. These choose their agents in the first pass. */
+function claimsOfRelease({ starts, queues = [] }: PlanSnapshot, nowMs: number): ClaimSnapshot[] {
+  const unplaced = { parts: [], fromMs: null, isPromised: false, lacksQuota: false, revisedMs: null };
+  const promised = starts
+    .filter(({ isPromised }) => isPromised)
+    .sort((a, b) => a.slots[0]!.startMs - b.slots[0]!.startMs);
+  const held = queues.flatMap(({ requests }) => requests.filter(({ heldSinceMs }) => typeof heldSinceMs === 'number'));
+  return [
+    ...promised.map(({ serial }) => ({ ...unplaced, serial, sinceMs: nowMs })),
+    ...held.map(({ ticket, heldSinceMs }) => ({ ...unplaced, serial: ticket.serial, sinceMs: heldSinceMs! })),
+  ];
+}
+
+/** REQUIRES: frameworks with their demand, agents with what is held on them. */
+export function restorePlan(state: AllocatorState, snapshot: PlanSnapshot): void {
+  const { plan, agents, frameworks } = state;
+  const unknown = (id: string): never => {
+    throw invalid('plan', id, 'it refers to something that is not in the snapshot', 'take a new snapshot');
+  };
+  const agentOf = (id: string): AgentRecord => agents.get(id) ?? unknown(id);
+
+  for (const { frameworkId, role, agentId, resources, endMs, isEstimate } of snapshot.ends) {
+    const client = frameworks.get(frameworkId)?.clients.get(role) ?? unknown(frameworkId);
+    const amounts = quantitiesFromRecord(resources, 'plan.ends');
+    addEnd(plan, agentOf(agentId), { client, endMs, isEstimate, amounts });
+    trimEnds(plan, agentOf(agentId), client);
+  }
+
+  for (const queue of snapshot.queues ?? []) {
+    const { frameworkId, role } = queue;
+    restoreQueue(state, frameworks.get(frameworkId)?.clients.get(role) ?? unknown(frameworkId), queue);
+  }
+
+  for (const { role, untilMs } of snapshot.rests) plan.cooldowns.set(role, untilMs);
+  plan.savedClaims = snapshot.claims ?? claimsOfRelease(snapshot, state.clockMs);
+  plan.nextSerial = snapshot.nextSerial;
+  plan.promisedMs = snapshot.plannedMs;
+  plan.passedMs = snapshot.passedMs ?? null;
+  plan.isStale = snapshot.isStale;
+}

@@ -1,0 +1,84 @@
+/**
+ * The scheduler in the allocator's state. The rest of the allocator only reports changes here; without jobs or stated
+ * durations, these calls do next to nothing.
+ */
+import type { Quantities } from '../../resources/quantities.js';
+import type { Resources } from '../../resources/resources.js';
+import type { Client } from '../model.js';
+import type { ClaimSnapshot } from '../snapshot/snapshot-format.js';
+import type { Board } from './model.js';
+import { QueueTable } from './requests/records.js';
+
+/** A part of a client's holding on an agent that ends at a known time. */
+export interface KnownEnd {
+  readonly client: Client;
+  readonly endMs: number;
+  /** It is only expected: no limit enforces it. */
+  readonly isEstimate: boolean;
+  /** By pool and name (pools.ts). */
+  amounts: Quantities;
+}
+
+export class SchedulerTable {
+  /** Clients with a request that states a duration, or with a queue. */
+  readonly clients = new Set<Client>();
+  /** Those of them whose stated requests all have a duration. */
+  readonly onlyPlanned = new Set<Client>();
+  /** Those of them that have changed since the last pass, or have offer filters, which may end. */
+  readonly changedClients = new Set<Client>();
+  /** The indexes of agents that have changed since the last pass; empty without a board. */
+  readonly changedAgents = new Set<number>();
+  /** By the index of a registered agent. No list is empty, and each end is finite and has amounts. */
+  readonly ends = new Map<number, KnownEnd[]>();
+  /** Free resources that the engine does not see because claims keep them, by the index of the agent; never empty. */
+  readonly withheld = new Map<number, Resources>();
+  /** Roles that get no new promise before a time, by name. */
+  readonly cooldowns = new Map<string, number>();
+  readonly queues = new QueueTable();
+  /** Null until a request waits, and again some time after the last one. */
+  board: Board | null = null;
+  /** The claims while there is no board. */
+  savedClaims: readonly ClaimSnapshot[] = [];
+  /** Whether quotas, reservations or failing agents have changed since the last pass. */
+  isOutdated = false;
+  /** Whether anything has changed since the last pass. */
+  isStale = false;
+  /** The time of the last pass, and of the last one that made promises; null: there was none. */
+  passedMs: number | null = null;
+  promisedMs: number | null = null;
+  nextSerial = 1;
+
+  /** An agent has changed, was added or was removed. */
+  touchAgent(index: number): void {
+    this.isStale = true;
+    if (this.board !== null) this.changedAgents.add(index);
+  }
+
+  /** As `touchAgent` for the agents in a part of a list. */
+  touchAgents(indexes: ArrayLike<number>, start: number, end: number): void {
+    if (start < end) this.isStale = true;
+    if (this.board === null) return;
+
+    for (let at = start; at < end; at++) this.changedAgents.add(indexes[at]!);
+  }
+
+  /** Demand, activity or filters of a client have changed. */
+  touchClient(client: Client): void {
+    if (!this.clients.has(client)) return;
+
+    this.isStale = true;
+    this.changedClients.add(client);
+  }
+
+  /** An agent is removed. */
+  forget(index: number): void {
+    this.touchAgent(index);
+    this.ends.delete(index);
+    this.withheld.delete(index);
+  }
+
+  outdate(): void {
+    this.isStale = true;
+    this.isOutdated = true;
+  }
+}

@@ -1,0 +1,198 @@
+/** Brings the board up to date before a pass. The work follows what has changed since the last one. */
+import { isPlanned } from '../demand/demand.js';
+import type { Client } from '../model.js';
+import type { AllocatorState } from '../state.js';
+import { updateKept } from './claims/claims.js';
+import { restoreClaims, saveClaims } from './claims/saved-claims.js';
+import { roomOn } from './cluster/filters.js';
+import { readQuotas } from './cluster/quotas.js';
+import { addRow, readRow, removeRow } from './cluster/rows.js';
+import type { Board, Row } from './model.js';
+import { mayAvoid, putEntry, removeEntry, reviewLane, statedRequests } from './requests/entries.js';
+import { keepsPlace, type QueuedRecord } from './requests/records.js';
+
+/** Every task needs these. */
+const COMMON_RESOURCES = ['cpus', 'mem'];
+
+/** The board is kept for this time after the last request, so that the next job does not read all agents again. */
+const KEEP_MS = 60_000;
+
+/** The current board; null if no request has waited lately. */
+export function updateBoard(state: AllocatorState): Board | null {
+  const { plan, encoding, settings, clockMs } = state;
+  const clients = takeClients(state);
+  const records = takeRecords(state);
+  const isWaiting = plan.queues.waiting.size > 0 || clients.some((client) => statedRequests(client).length > 0);
+
+  if (plan.board?.entries.size === 0 && !isWaiting && clockMs - (plan.passedMs ?? 0) > KEEP_MS) plan.board = null;
+
+  const names = plan.board?.names ?? [];
+  const hasSameKinds =
+    names.length === encoding.kindCount && names.every((name) => encoding.kindIfKnown(name) !== undefined);
+  if (plan.board !== null && !(hasSameKinds && settings.incremental)) {
+    plan.savedClaims = saveClaims(state);
+    plan.board = newBoard(state);
+  } else if (plan.board !== null) applyChanges(state, plan.board, clients, records);
+  else if (isWaiting) plan.board = newBoard(state);
+
+  plan.savedClaims = [];
+  plan.changedAgents.clear();
+  plan.isOutdated = false;
+  return plan.board;
+}
+
+/** The clients that have changed. One with filters stays among them, since the end of a filter is not reported. */
+function takeClients(state: AllocatorState): Client[] {
+  const { plan } = state;
+  const clients = [...plan.changedClients];
+  plan.changedClients.clear();
+
+  for (const client of clients) {
+    const isTimed = client.demand?.some(isPlanned) ?? false;
+    if (isTimed && client.demand!.every(isPlanned)) plan.onlyPlanned.add(client);
+    else plan.onlyPlanned.delete(client);
+
+    if (!isTimed && !plan.queues.byClient.has(client)) plan.clients.delete(client);
+    if (statedRequests(client).length > 0 && state.clients.mayHaveFilters(client)) plan.changedClients.add(client);
+  }
+  return clients;
+}
+
+/** The records of queues that have changed, also through their framework. */
+function takeRecords({ plan: { queues } }: AllocatorState): QueuedRecord[] {
+  for (const [{ role, framework }, queue] of queues.byClient) {
+    const isActive = role.frameworks.isActive(framework.id);
+    if (isActive === queue.isActive && framework.capabilities === queue.capabilities) continue;
+
+    queue.isActive = isActive;
+    queue.capabilities = framework.capabilities;
+    for (const record of queue.byId.values()) queues.changed.add(record);
+  }
+
+  const records = [...queues.changed];
+  queues.changed.clear();
+  for (const record of records) {
+    const isActive = queues.byClient.get(record.client)?.isActive === true;
+    if (isActive && (record.wanted > 0 || keepsPlace(record))) queues.waiting.add(record);
+    else queues.waiting.delete(record);
+
+    if (isActive && keepsPlace(record)) queues.keepers.add(record);
+    else queues.keepers.delete(record);
+  }
+  return records;
+}
+
+function newBoard(state: AllocatorState): Board {
+  const { plan, agents, encoding } = state;
+  const names = encoding.kindNames();
+  const board: Board = {
+    names,
+    isSpecial: names.map((name) => !COMMON_RESOURCES.includes(name)),
+    rows: [],
+    rowOf: new Map(),
+    reservedRows: 0,
+    total: names.map(() => 0),
+    free: names.map(() => 0),
+    quotas: new Map(),
+    entries: new Map(),
+    stated: new Map(),
+    lanes: new Map(),
+    lines: new Map(),
+    queues: new Map(),
+    queuesOf: new Map(),
+    claims: new Set(),
+    opened: new Set(),
+    unsettled: new Set(),
+    round: 1,
+    estimates: null,
+  };
+
+  readQuotas(state, board);
+  for (const agent of agents.values()) readRow(state, board, addRow(board, agent));
+  for (const index of plan.withheld.keys()) board.unsettled.add(board.rowOf.get(index)!);
+
+  for (const client of plan.clients) updateStated(state, board, client);
+  for (const record of plan.queues.waiting) putEntry(state, board, record.client, record);
+  restoreClaims(state, board, plan.savedClaims);
+  return board;
+}
+
+function applyChanges(state: AllocatorState, board: Board, clients: Client[], records: QueuedRecord[]): void {
+  const { plan } = state;
+  if (plan.isOutdated && readQuotas(state, board))
+    for (const index of board.rowOf.keys()) plan.changedAgents.add(index);
+
+  const { reshaped, changedIds } = updateRows(state, board);
+  for (const client of clients) updateStated(state, board, client);
+
+  // Places follow the agents that come and go.
+  const keepers =
+    changedIds.size === 0
+      ? []
+      : [...plan.queues.keepers].filter(({ queued }) =>
+          [...queued.keptOn, ...queued.endedOn].some((id) => changedIds.has(id)),
+        );
+  for (const record of new Set([...records, ...keepers])) {
+    if (plan.queues.waiting.has(record)) putEntry(state, board, record.client, record);
+    else removeEntry(board, record.identity.serial);
+  }
+
+  if (reshaped.length > 0 || plan.isOutdated) reviewLanes(state, board, reshaped);
+  openAfterMaintenance(state, board);
+}
+
+/**
+ * `reshaped` are the rows that other requests than before could use. `changedIds` are those of them that have not only
+ * got other services.
+ */
+function updateRows(state: AllocatorState, board: Board): { reshaped: Row[]; changedIds: Set<string> } {
+  const { agents, plan } = state;
+  const reshaped: Row[] = [];
+  const changedIds = new Set<string>();
+
+  for (const index of plan.changedAgents) {
+    const agent = agents.get(agents.ids[index]!);
+    const known = board.rowOf.get(index);
+    if (known !== undefined && known.agent !== agent) {
+      removeRow(board, known);
+      reshaped.push(known);
+      changedIds.add(known.agent.id);
+    }
+    if (agent === undefined) continue;
+
+    const row = board.rowOf.get(index) ?? addRow(board, agent);
+    const change = readRow(state, board, row);
+    if (change !== 'amounts') reshaped.push(row);
+    if (change === 'agent') changedIds.add(agent.id);
+    if (row.parts.length === 0) continue;
+
+    board.opened.add(row);
+    updateKept(board, row);
+  }
+  return { reshaped, changedIds };
+}
+
+function updateStated(state: AllocatorState, board: Board, client: Client): void {
+  const requests = statedRequests(client);
+  const serials = new Set(requests.map(({ identity }) => identity!.serial));
+  for (const { serial } of board.stated.get(client) ?? []) if (!serials.has(serial)) removeEntry(board, serial);
+
+  const entries = requests.map((request) => putEntry(state, board, client, request));
+  if (entries.length > 0) board.stated.set(client, entries);
+  else board.stated.delete(client);
+}
+
+function reviewLanes(state: AllocatorState, board: Board, reshaped: readonly Row[]): void {
+  for (const lane of board.lanes.values()) {
+    if (state.plan.isOutdated || mayAvoid(state, lane)) reviewLane(state, board, lane);
+    else if (lane.hasRoom === true || reshaped.some((row) => roomOn(board, lane, row) > 0)) lane.hasRoom = null;
+  }
+}
+
+function openAfterMaintenance({ inMaintenance, plan, clockMs }: AllocatorState, board: Board): void {
+  for (const { index, maintenance } of inMaintenance) {
+    const { startMs, durationMs = Infinity } = maintenance!.unavailability;
+    const endMs = startMs + durationMs;
+    if (endMs <= clockMs && endMs > (plan.passedMs ?? 0)) board.opened.add(board.rowOf.get(index)!);
+  }
+}

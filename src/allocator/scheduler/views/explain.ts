@@ -1,0 +1,148 @@
+/** What keeps one queued request from starting. It reads what the last pass has left, and plans nothing. */
+import { compareRequest } from '../../demand/stated-demand.js';
+import type { AllocatorState } from '../../state.js';
+import { hasReservations } from '../claims/choice.js';
+import { claimOf } from '../claims/claims.js';
+import { afterMaintenance, binds, competes, hasRoom, poolsFor, roomOn, suits, sumOf } from '../cluster/filters.js';
+import { claimsOnQuota, exceedsLimit, isShortOf, quotaRoomNow, quotaRoomOf } from '../cluster/quotas.js';
+import type { Board, Entry, Lane, Row } from '../model.js';
+import { isBefore } from '../order.js';
+import { shareOfUser } from '../pass/shares.js';
+import type { QueuedRecord } from '../requests/records.js';
+import { entryOf } from './view.js';
+import { isFeasible } from './what-if.js';
+
+/** Another request, and whose it is. */
+export interface RequestName {
+  readonly frameworkId: string;
+  readonly role: string;
+  readonly id: string | undefined;
+}
+
+export interface QueueExplanation {
+  /** The request is for more than the quota limit of its role. */
+  readonly exceedsLimit: boolean;
+  /** That limit leaves too little for it now. */
+  readonly lacksQuota: boolean;
+  /** The request for which the rest of that limit is held. */
+  readonly quotaHeldFor: RequestName | null;
+  /** It is a gang, and `maxPerAgent` allows too few tasks on the agents that it may use. */
+  readonly lacksAgents: boolean;
+  /** It has `maxPerAgent` tasks on some agent. The scheduler does not count on their ends for its next tasks. */
+  readonly isCapped: boolean;
+  /** It would fit on an empty agent, but on none beside the services that run there. */
+  readonly isBlockedByServices: boolean;
+  /**
+   * Agents with enough free resources that it does not use: tasks have failed there, it could not use their last offer,
+   * or it has `maxPerAgent` tasks there.
+   */
+  readonly avoided: readonly string[];
+  readonly unusable: readonly string[];
+  readonly atMaximum: readonly string[];
+  /** Agents with enough free resources on which it would run into a maintenance window. */
+  readonly inMaintenance: readonly string[];
+  /** Of an exclusive job: agents with enough for this request, for which it has a request with more resources. */
+  readonly larger: readonly string[];
+  /** Agents with enough free resources that are held for other requests. */
+  readonly heldForOthers: readonly { readonly agentId: string; readonly by: RequestName }[];
+  /** Agents that are held for it. */
+  readonly held: readonly string[];
+  /** Other jobs of its role that come first and wait for the same agents. */
+  readonly before: { readonly higher: number; readonly own: number; readonly otherUsers: number };
+}
+
+export function explainQueued(state: AllocatorState, record: QueuedRecord): QueueExplanation | null {
+  const entry = entryOf(state, record);
+  if (entry === null) return null;
+
+  const { clockMs } = state;
+  const board = state.plan.board!;
+  const lane = entry.lane!;
+  const { maxPerAgent } = lane;
+
+  // Each agent with enough free resources has the first of these causes that applies.
+  let rest = board.rows.filter((row) => hasEnoughFree(board, lane, row) && suits(lane, row));
+  const take = (applies: (id: string, row: Row) => boolean): string[] => {
+    const taken = new Set(rest.filter((row) => applies(row.agent.id, row)));
+    rest = rest.filter((row) => !taken.has(row));
+    return [...taken].map(({ agent }) => agent.id);
+  };
+  const avoided = take((id) => !lane.isService && lane.avoided.has(id));
+  const sizes = lane.excluded.size === 0 ? [] : largerSizesOf(state, record);
+  const larger = take((id) => lane.excluded.has(id) && sizes.some(({ queued }) => !queued.excluded.includes(id)));
+  const unusable = take((id) => lane.excluded.has(id));
+  const atMaximum = take((id) => (lane.running?.get(id) ?? 0) >= maxPerAgent);
+  const inMaintenance = take((_, row) => afterMaintenance(lane, row, clockMs) > clockMs);
+
+  const isCapped = [...(lane.running?.values() ?? [])].some((tasks) => tasks >= maxPerAgent);
+  const fitsWith = (most: number): boolean => compareRequest(state, record.client.role.name, record, most) === null;
+  const hasQuota = board.quotas.has(lane.quotaRole) && !hasReservations(board, lane);
+  const lacksQuota = hasQuota && isShortOf(quotaRoomOf(board, lane, []), lane);
+  const isQuotaHeld = hasQuota && !lacksQuota && isShortOf(quotaRoomNow(board, entry, lane, clockMs), lane);
+  const [quotaClaim] = isQuotaHeld ? claimsOnQuota(board, entry, clockMs + lane.durationMs) : [];
+  const ownClaims = [...entry.places, claimOf(entry) ?? []].flat();
+
+  return {
+    exceedsLimit: hasQuota && exceedsLimit(board, lane),
+    lacksQuota,
+    quotaHeldFor: quotaClaim === undefined ? null : nameOf(quotaClaim.owner),
+    lacksAgents: record.gang === true && maxPerAgent < Infinity && fitsWith(Infinity) && !fitsWith(maxPerAgent),
+    isCapped,
+    isBlockedByServices: !isCapped && lane.excluded.size === 0 && !hasRoom(board, lane) && isFeasible(board, lane),
+    avoided,
+    unusable,
+    atMaximum,
+    inMaintenance,
+    larger,
+    heldForOthers: rest.flatMap(({ agent, parts }) => {
+      const part = parts.find(({ claim }) => claim.owner !== entry && binds(claim, entry, clockMs + lane.durationMs));
+      return part === undefined ? [] : [{ agentId: agent.id, by: nameOf(part.claim.owner) }];
+    }),
+    held: ownClaims.flatMap(({ parts }) => parts.map(({ row }) => row.agent.id)),
+    before: countBefore(state, board, entry),
+  };
+}
+
+function hasEnoughFree(board: Board, lane: Lane, row: Row): boolean {
+  const pools = poolsFor(board, lane, row);
+  return lane.kinds?.every((kind, at) => sumOf(row.free, pools, kind) >= lane.amounts[at]!) ?? false;
+}
+
+/** The other requests of an exclusive job. */
+function largerSizesOf({ plan }: AllocatorState, { client, id }: QueuedRecord): QueuedRecord[] {
+  return [...plan.queues.waiting].filter((other) => other.client === client && other.id.startsWith(`${id}/size/`));
+}
+
+function nameOf({ client, record }: Entry): RequestName {
+  return { frameworkId: client.framework.id, role: client.role.name, id: record.id };
+}
+
+/** The number of agents with which each other lane is compared. */
+const SAMPLED_AGENTS = 8;
+
+function countBefore(state: AllocatorState, board: Board, entry: Entry): QueueExplanation['before'] {
+  const lane = entry.lane!;
+  const own = lane.line.queue;
+  const rows: Row[] = [];
+  for (const row of board.rows) if (roomOn(board, lane, row) > 0 && rows.push(row) === SAMPLED_AGENTS) break;
+
+  // The ids of a job's requests begin with its name.
+  const jobOf = ({ record }: Entry): string | undefined => record.id?.split('/')[0];
+  const counts = { higher: 0, own: 0, otherUsers: 0 };
+  const share = shareOfUser(state, own);
+
+  for (const queue of board.queuesOf.get(entry.client.role)!) {
+    const isSmaller = queue.tier === own.tier && queue !== own && shareOfUser(state, queue) < share;
+    const group = queue === own ? 'own' : queue.tier > own.tier ? 'higher' : isSmaller ? 'otherUsers' : null;
+    if (group === null) continue;
+
+    const jobs = new Set<string | undefined>();
+    for (const other of queue.lanes) {
+      if (!rows.some((row) => competes(board, other, lane, row))) continue;
+      for (const one of other.entries) if (queue !== own || isBefore(one, entry)) jobs.add(jobOf(one));
+    }
+    if (queue.client === entry.client) jobs.delete(jobOf(entry));
+    counts[group] += jobs.size;
+  }
+  return counts;
+}

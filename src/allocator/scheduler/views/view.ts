@@ -1,0 +1,88 @@
+/** The planned starts of requests: the time of their claim, or else an estimate. */
+import type { AgentRecord } from '../../agents/agent-record.js';
+import { requestsOf } from '../../demand/demand.js';
+import type { Client, RequestRecord } from '../../model.js';
+import { isOfferable } from '../../program/send.js';
+import type { AllocatorState } from '../../state.js';
+import { claimOf } from '../claims/claims.js';
+import type { Entry, Estimate } from '../model.js';
+import { withMargin } from '../pass/offers.js';
+import { estimatesOf } from './estimates.js';
+
+export interface PlannedStartView {
+  /** When the first tasks start at the latest, on the allocator's clock. */
+  readonly startMs: number;
+  /** No later plan delays it; otherwise it is an estimate. */
+  readonly isPromised: boolean;
+}
+
+/** Whether a request with a duration waits. */
+export function isPlanning({ plan }: AllocatorState): boolean {
+  for (const { durationMs } of plan.board?.lanes.values() ?? []) if (durationMs < Infinity) return true;
+  return false;
+}
+
+/** The entry of a request that waited in the last pass, and still does. */
+export function entryOf({ plan }: AllocatorState, record: RequestRecord | undefined): Entry | null {
+  const entry = record?.identity && record.wanted > 0 ? plan.board?.entries.get(record.identity.serial) : undefined;
+  return entry === undefined || entry.lane === null ? null : entry;
+}
+
+/** An agent may have been lost or deactivated since the last pass. */
+function isUsable(state: AllocatorState, { rows }: Pick<Estimate, 'rows'>): boolean {
+  return rows.every(({ agent }) => state.agents.get(agent.id) === agent && isOfferable(state, agent));
+}
+
+/** The start that the claim of a request has; null if it has none, or if its time is unknown. */
+export function claimedStartOf(state: AllocatorState, entry: Entry): (Estimate & PlannedStartView) | null {
+  const claim = claimOf(entry);
+  if (claim === null || claim.fromMs === Infinity) return null;
+
+  const startMs = withMargin(claim);
+  const start = {
+    startMs,
+    // A task that is late may delay it.
+    isPromised: claim.isPromised && startMs >= state.clockMs,
+    tasks: entry.shape.together,
+    rows: claim.parts.map(({ row }) => row).sort((a, b) => a.rank - b.rank),
+    isAfterOthers: false,
+  };
+  return isUsable(state, start) ? start : null;
+}
+
+export function startOf(state: AllocatorState, entry: Entry): (Estimate & PlannedStartView) | null {
+  if ((claimOf(entry)?.parts.length ?? 0) > 0) return claimedStartOf(state, entry);
+
+  const estimate = estimatesOf(state, state.plan.board!).get(entry.serial);
+  if (estimate === undefined || !isUsable(state, estimate)) return null;
+
+  return { ...estimate, startMs: withMargin({ fromMs: estimate.startMs }), isPromised: false };
+}
+
+/** The planned start of a request; null if it has none. With `isPromise`, estimates are not computed. */
+export function viewOf(
+  state: AllocatorState,
+  record: RequestRecord | undefined,
+  isPromise = false,
+): PlannedStartView | null {
+  const entry = entryOf(state, record);
+  const start = entry === null ? null : isPromise ? claimedStartOf(state, entry) : startOf(state, entry);
+  return start === null ? null : { startMs: start.startMs, isPromised: start.isPromised };
+}
+
+/** The earliest start of the client's waiting requests, or of the one at `index`; null if none has one. */
+export function plannedStartOf(state: AllocatorState, client: Client, index?: number): PlannedStartView | null {
+  if (!state.plan.clients.has(client)) return null;
+
+  const all = requestsOf(state, client) ?? [];
+  const starts = (index === undefined ? all : all.slice(index, index + 1)).flatMap((one) => viewOf(state, one) ?? []);
+  return starts.sort((a, b) => a.startMs - b.startMs)[0] ?? null;
+}
+
+/** Whether claims keep free resources of an agent from a client. */
+export function heldForPlans({ plan }: AllocatorState): (client: Client, agent: AgentRecord) => boolean {
+  return (client, { index }) => {
+    const hasClaims = (plan.board?.rowOf.get(index)?.parts.length ?? 0) > 0;
+    return plan.withheld.has(index) || (hasClaims && plan.clients.has(client));
+  };
+}

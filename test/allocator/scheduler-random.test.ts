@@ -1,0 +1,174 @@
+/**
+ * The scheduler and its slow reference start the same tasks and make the same promises after every step of random
+ * plays, on clusters that are too small. METE_SEED and METE_RUNS select other plays.
+ */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
+import { createRandom } from '../../src/base/random.js';
+import { Resources } from '../../src/resources/resources.js';
+import { ReferenceScheduler } from '../oracle/scheduler.js';
+import { ENGINES } from './engines.js';
+import { quantities, quota } from './fixtures.js';
+
+const FIRST_SEED = Number(process.env['METE_SEED'] ?? 1);
+const RUNS = Number(process.env['METE_RUNS'] ?? 40);
+const STEPS = 60;
+const ROLES = ['a', 'b'];
+const MARGIN_MS = 10_000;
+
+const NO_LISTS = { keptOn: [], endedOn: [], avoided: [], failedOn: [], excluded: [] };
+
+function withoutZeros(amounts) {
+  return Object.fromEntries(Object.entries(amounts).filter(([, amount]) => amount > 0));
+}
+
+class Play {
+  nowMs = 1e6;
+
+  constructor(seed, seen) {
+    this.random = createRandom(seed);
+    this.seen = seen;
+
+    const { random } = this;
+    const planOrder = random.pick(['fair', 'fifo']);
+    this.allocator = new HierarchicalAllocator({ engine: random.pick(ENGINES).factory, planOrder });
+    this.reference = new ReferenceScheduler(planOrder === 'fair' ? 12 * 3_600_000 : 0);
+    this.timedPart = random.pick([0, 0.7, 1]);
+
+    for (const role of ROLES) {
+      this.allocator.addFramework({ id: role, roles: [role], capabilities: ['GPU_RESOURCES'], demand: { [role]: [] } });
+    }
+
+    // The totals are powers of two, so that shares are exact and ties are ties on both sides.
+    const sizes = random.pick([[8], [4, 4], [8, 4, 4], [2, 8, 4, 2], [8, 8, 8, 4, 4]]);
+    for (const [at, cpus] of sizes.entries()) {
+      const agent = { id: `s${at}`, total: { cpus, mem: 128 * cpus, gpus: at === 0 ? 2 : 0 } };
+      this.reference.agents.push(agent);
+      this.allocator.addAgent({ id: agent.id, total: Resources.fromScalars(withoutZeros(agent.total)) });
+    }
+
+    if (random.chance(0.4)) {
+      this.reference.limits.set('b', 6);
+      this.allocator.updateQuota('b', quota({}, { cpus: 6 }));
+    }
+  }
+
+  submit() {
+    const { random, reference } = this;
+    const left = random.pick([1, 1, 1, 2, 3, 6]);
+    const isGang = left > 1 && random.chance(0.4);
+    const job = {
+      serial: reference.jobs.length + 1,
+      role: random.pick(ROLES),
+      user: random.pick(['ann', 'bob', 'eve']),
+      priority: random.pick([0, 0, 0, 1]),
+      sinceMs: this.nowMs,
+      need: {
+        cpus: random.pick([1, 1, 2, 2, 4, 8]),
+        mem: random.pick([64, 64, 256]),
+        gpus: Number(random.chance(0.15)),
+      },
+      durationMs: random.chance(this.timedPart) ? random.pick([10_000, 30_000, 100_000]) : Infinity,
+      left,
+      isGang,
+      together: isGang ? left : 1,
+      maxPerAgent: left > 1 && random.chance(0.2) ? 1 : Infinity,
+      agentId: random.chance(0.1) ? random.pick(reference.agents).id : undefined,
+    };
+    reference.jobs.push(job);
+    this.state(job);
+  }
+
+  /** As the controller of jobs does after each change. Jobs stay in the queue, so that their users are remembered. */
+  state(job) {
+    const { serial, role, user, priority, sinceMs, need, durationMs, left, isGang, maxPerAgent, agentId } = job;
+    const runningOn = this.reference.tasks.filter((task) => task.job === job).map(({ agent }) => agent.id);
+    const request = {
+      id: `j${serial}`,
+      count: left,
+      resources: quantities(withoutZeros(need)),
+      priority,
+      gang: isGang,
+      agentId,
+      durationMs: durationMs === Infinity ? undefined : durationMs,
+    };
+    const limit = maxPerAgent === Infinity ? null : maxPerAgent;
+    const fields = { ...NO_LISTS, user, sinceMs, running: runningOn.length, runningOn, maxPerAgent: limit };
+    this.allocator.queue.put(
+      { frameworkId: role, role },
+      request,
+      { ...fields, isService: false, isLimited: false },
+      [],
+    );
+  }
+
+  end(task) {
+    const { job, agent, endMs } = task;
+    const resources = Resources.fromScalars(withoutZeros(job.need));
+    const held = { frameworkId: job.role, role: job.role, agentId: agent.id, resources };
+    this.allocator.queue.taskEnded(held, `j${job.serial}.0`, agent.id);
+    this.allocator.moveEnd(held, endMs, Infinity);
+    this.allocator.recoverResources(job.role, agent.id, job.role, resources);
+
+    this.reference.end(task);
+    this.state(job);
+  }
+
+  step(place) {
+    const { random, reference, allocator } = this;
+    this.nowMs += random.pick([1000, 3000, 8000]);
+    for (const task of reference.tasks) if (task.realEndMs <= this.nowMs) this.end(task);
+
+    const waiting = reference.jobs.filter(({ left }) => left > 0);
+    for (let n = waiting.length < 12 ? random.whole(0, 2) : 0; n > 0; n--) this.submit();
+    if (waiting.length > 0 && random.chance(0.08)) this.state(Object.assign(random.pick(waiting), { left: 0 }));
+
+    const { offers } = allocator.allocate(this.nowMs);
+    const started = reference.pass(this.nowMs);
+    const offered = offers.flatMap(({ planned, agentId, resources }) => {
+      const { need } = reference.jobs[planned.serial - 1];
+      return Array(resources.amount('cpus') / need.cpus).fill(`${planned.request} on ${agentId}`);
+    });
+    const expected = started.map(({ job, agent }) => `j${job.serial} on ${agent.id}`);
+    assert.deepEqual(offered.sort(), expected.sort(), place);
+
+    for (const task of started) task.realEndMs = Math.min(task.endMs, this.nowMs + random.whole(2000, 60_000));
+    for (const { job } of started) this.state(job);
+    allocator.queue.checkInvariants();
+    this.checkClaims(place);
+
+    this.seen.starts += started.length;
+    this.seen.gangs += started.filter(({ job }) => job.isGang).length;
+  }
+
+  checkClaims(place) {
+    const { reference, allocator, seen } = this;
+    const claims = allocator.snapshot().plan?.claims ?? [];
+    const printed = claims.map(({ serial, fromMs, parts }) => {
+      return [serial, fromMs ?? Infinity, parts.map(({ agentId, tasks }) => `${tasks} on ${agentId}`).sort()];
+    });
+    const expected = reference.claims.map(({ job, fromMs, parts }) => {
+      return [job.serial, fromMs, [...parts].map(([{ id }, tasks]) => `${tasks} on ${id}`).sort()];
+    });
+    assert.deepEqual(printed, expected, place);
+
+    for (const { job, fromMs, lacksQuota } of reference.claims) {
+      const start = allocator.queue.plannedStart({ frameworkId: job.role, role: job.role }, `j${job.serial}`, true);
+      assert.deepEqual(start, fromMs === Infinity ? null : { startMs: fromMs + MARGIN_MS, isPromised: true }, place);
+      seen[lacksQuota ? 'quotaClaims' : fromMs < Infinity ? 'promises' : 'otherClaims']++;
+    }
+  }
+}
+
+test(`the scheduler and its reference agree after every step of ${RUNS} random plays`, (t) => {
+  const seen = { starts: 0, gangs: 0, promises: 0, quotaClaims: 0, otherClaims: 0 };
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
+    const play = new Play(seed, seen);
+    for (let step = 0; step < STEPS; step++) play.step(`seed ${seed}, step ${step}`);
+    play.allocator.close();
+  }
+
+  t.diagnostic(JSON.stringify(seen));
+  if (RUNS >= 40) for (const [name, count] of Object.entries(seen)) assert.ok(count > 0, `the plays had no ${name}`);
+});

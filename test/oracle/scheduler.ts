@@ -1,0 +1,442 @@
+/**
+ * A slow reference of the scheduler, written from docs/run/queue.md and docs/internals/scheduler.md. It imports nothing
+ * of mete, and has no rows, lanes or caches: each turn looks at every job on every agent.
+ *
+ * It covers roles, priorities, users, durations, gangs, `maxPerAgent`, constraints to one agent and quota limits.
+ * Steps must be an allocation interval apart, and no task may be late.
+ */
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const KINDS = ['cpus', 'mem', 'gpus'];
+
+export class ReferenceScheduler {
+  /** `{ id, total }`, in the order of their addition. */
+  agents = [];
+  /** `{ serial, role, user, priority, sinceMs, need, durationMs, left, together, maxPerAgent, agentId }` */
+  jobs = [];
+  /** `{ job, agent, endMs }` */
+  tasks = [];
+  /** `{ job, sinceMs, parts, fromMs, lacksQuota, isRevised }`; `parts` maps agents to numbers of tasks. */
+  claims = [];
+  /** The limit of cpus, by role. */
+  limits = new Map();
+  servedMs = new Map();
+  /** The agents on which a claim has ended in this round. */
+  closed = new Set();
+  nowMs = 0;
+
+  constructor(doublingMs) {
+    this.doublingMs = doublingMs;
+  }
+
+  end(task) {
+    this.tasks = this.tasks.filter((one) => one !== task);
+    this.servedMs.set(userOf(task.job), this.nowMs);
+  }
+
+  /** The tasks that start at this time. */
+  pass(nowMs) {
+    this.nowMs = nowMs;
+    for (const claim of this.claims) if (claim.job.left === 0) this.endClaim(claim);
+    for (const claim of this.claims) claim.isRevised = false;
+
+    const before = this.tasks.length;
+    do this.reviseClaims();
+    while (this.round());
+    return this.tasks.slice(before);
+  }
+
+  // Order
+
+  /** The jobs of a user and tier in their order. A job with a claim comes before equal ones. */
+  queueOf(job) {
+    const turnMs = ({ sinceMs, durationMs, need, together }) => {
+      const cpus = durationMs === Infinity ? 1 : together * need.cpus;
+      const seconds = (durationMs === Infinity ? DAY_MS : durationMs) / 1000;
+      return sinceMs + Math.round(this.doublingMs * (Math.log2(1 + seconds) + Math.log2(cpus) / 5));
+    };
+    const own = this.jobs.filter((other) => other.left > 0 && tierOf(other) === tierOf(job));
+    own.sort((a, b) => turnMs(a) - turnMs(b) || a.serial - b.serial);
+
+    const headOf = (one) =>
+      own.find((other) => areEqual(one, other) && this.claimOf(other)) ?? own.find((other) => areEqual(one, other));
+    return own.filter((one) => headOf(one) === one);
+  }
+
+  shareOf(tasks) {
+    return Math.max(
+      ...KINDS.map(
+        (kind) => sum(tasks, ({ job }) => job.need[kind]) / (sum(this.agents, ({ total }) => total[kind]) || 1),
+      ),
+    );
+  }
+
+  /** One round through the order. Returns whether another one follows. */
+  round() {
+    const shares = new Map();
+    for (const job of this.jobs) {
+      shares.set(job.role, this.shareOf(this.tasks.filter((task) => task.job.role === job.role)));
+      shares.set(userOf(job), this.shareOf(this.tasks.filter((task) => userOf(task.job) === userOf(job))));
+    }
+
+    const state = { shares, done: new Set(), passedLines: new Set(), passed: [], waiting: [], started: [] };
+    this.closed = new Set();
+    for (let job = this.nextTurn(state); job !== undefined; job = this.nextTurn(state)) this.take(job, state);
+
+    for (const job of state.started) {
+      this.servedMs.set(userOf(job), this.nowMs);
+      job.servedUntilMs = this.nowMs + job.durationMs;
+    }
+    return state.isReopened === true || this.claims.some(({ isRevised }) => !isRevised);
+  }
+
+  isFirstInLine(job, { passedLines }) {
+    const claim = this.claims.find((one) => lineOf(one.job) === lineOf(job));
+    return !passedLines.has(lineOf(job)) && (claim === undefined ? this.mayClaim(job) : claim.job === job);
+  }
+
+  /** Each user's next job that fits or is first in its line; of these the first by role, tier and user. */
+  nextTurn(state) {
+    const { shares, done } = state;
+    state.next ??= new Map();
+    for (const job of this.jobs) {
+      if (state.next.has(tierOf(job))) continue;
+
+      const needsTurn = (one) => {
+        if (!done.has(one) && !this.isFirstInLine(one, state) && this.place(one) === null) done.add(one);
+        return !done.has(one);
+      };
+      state.next.set(tierOf(job), this.queueOf(job).find(needsTurn));
+    }
+
+    const waitsSinceMs = (job) => Math.max(job.sinceMs, this.servedMs.get(userOf(job)) ?? 0);
+    const byWait = (a, b) => waitsSinceMs(a) - waitsSinceMs(b) || a.serial - b.serial;
+    const jobs = [...state.next.values()].filter((job) => job !== undefined);
+    jobs.sort((a, b) => b.priority - a.priority || shares.get(userOf(a)) - shares.get(userOf(b)) || byWait(a, b));
+
+    const firsts = jobs.filter((job) => jobs.find(({ role }) => role === job.role) === job);
+    const [first] = firsts.sort((a, b) => shares.get(a.role) - shares.get(b.role) || byWait(a, b));
+    if (first !== undefined) state.next.delete(tierOf(first));
+    return first;
+  }
+
+  // Starts
+
+  take(job, state) {
+    const placed = this.place(job);
+    if (placed === null) {
+      state.done.add(job);
+      if (this.isFirstInLine(job, state)) this.passOver(job, state);
+      return;
+    }
+
+    const isOvertaken = (other) => {
+      if (this.claimOf(job) === undefined ? !this.isProtected(other, job) : !outranks(other, job)) return false;
+
+      const lacksGpu = (agent) => job.need.gpus === 0 && this.freeOn(agent, 'gpus') < other.need.gpus;
+      return (
+        (other.role === job.role && this.lacksQuota(other)) ||
+        [...placed.keys()].some((agent) => this.roomOn(other, agent) > 0 && !lacksGpu(agent))
+      );
+    };
+    if (this.claimFor(state, isOvertaken)) return;
+
+    for (const [agent, count] of placed) {
+      for (let n = 0; n < count; n++) this.tasks.push({ job, agent, endMs: this.nowMs + job.durationMs });
+    }
+    state.isReopened ||= this.claims.some(
+      (other) => outranks(job, other.job) && [...placed.keys()].some((agent) => other.parts.has(agent)),
+    );
+    job.left -= job.together;
+    state.started.push(job);
+    for (const key of [job.role, userOf(job)])
+      state.shares.set(key, state.shares.get(key) + job.together * this.shareOf([{ job }]));
+
+    const claim = this.claimOf(job);
+    if (claim === undefined) return;
+
+    for (const agent of claim.parts.keys()) this.closed.add(agent);
+    state.isReopened = true;
+    this.endClaim(claim);
+    for (const other of this.jobs) if (tierOf(other) === tierOf(job)) state.done.delete(other);
+  }
+
+  passOver(job, state) {
+    const { shares, waiting } = state;
+    const own = { job, role: shares.get(job.role), user: shares.get(userOf(job)) };
+    const isBehind = waiting.some(
+      (other) =>
+        other.role < own.role ||
+        (other.job.role === job.role && other.job.priority === job.priority && other.user < own.user),
+    );
+    waiting.push(own);
+    state.passedLines.add(lineOf(job));
+    if (this.claimOf(job) !== undefined) return;
+
+    const isRunning = !job.isGang && (job.servedUntilMs ?? 0) > this.nowMs;
+    const claim = this.newClaim(job);
+    if (!isBehind && !isRunning && this.choose(claim).fromMs < Infinity) {
+      this.claimFor(state, (other) => this.isProtected(other, job));
+
+      const choice = this.choose(claim);
+      if (choice.fromMs < Infinity) {
+        this.addClaim(claim);
+        this.apply(claim, choice);
+        return;
+      }
+    }
+    state.passed.push(job);
+  }
+
+  isProtected(job, later) {
+    return outranks(job, later) || this.nowMs - job.sinceMs >= 10_000;
+  }
+
+  claimFor(state, isChosen) {
+    const { length } = state.passed;
+    state.passed = state.passed.filter((job) => {
+      if (!isChosen(job)) return true;
+
+      const claim = this.newClaim(job);
+      this.addClaim(claim);
+      this.apply(claim, this.choose(claim));
+      return false;
+    });
+    return state.passed.length < length;
+  }
+
+  // Agents
+
+  get rankedAgents() {
+    return [
+      ...this.agents.filter(({ total }) => total.gpus === 0),
+      ...this.agents.filter(({ total }) => total.gpus > 0),
+    ];
+  }
+
+  /** What is free by a time, if the tasks that end by then have. */
+  freeOn(agent, kind, byMs = -1) {
+    const running = this.tasks.filter((task) => task.agent === agent && task.endMs > byMs);
+    return agent.total[kind] - sum(running, ({ job }) => job.need[kind]);
+  }
+
+  roomOn(job, agent) {
+    if ((job.agentId ?? agent.id) !== agent.id) return 0;
+
+    const own = this.tasks.filter((task) => task.agent === agent && task.job === job).length;
+    return Math.min(job.maxPerAgent - own, Math.floor(tasksIn(job, (kind) => agent.total[kind])));
+  }
+
+  /** What the claim on an agent keeps from a job. */
+  keptFrom(job, agent, kind) {
+    const claim = this.claims.find(({ parts }) => parts.has(agent));
+    if (claim === undefined || claim.job === job || outranks(job, claim.job)) return 0;
+
+    const { fromMs, parts, job: owner } = claim;
+    const free = this.freeOn(agent, kind);
+    const needed = parts.get(agent) * owner.need[kind];
+    if (fromMs < Infinity)
+      return this.nowMs + job.durationMs <= fromMs
+        ? 0
+        : Math.max(0, Math.min(free, needed - (this.freeOn(agent, kind, fromMs) - free)));
+
+    const lacksGpu = this.freeOn(agent, 'gpus') < parts.get(agent) * owner.need.gpus;
+    return lacksGpu && kind !== 'gpus' ? 0 : Math.min(free, needed);
+  }
+
+  /** The agents of the next start, with their numbers of tasks; null if it does not fit. */
+  place(job) {
+    if (this.lacksQuota(job)) return null;
+
+    const placed = new Map();
+    let left = job.together;
+    for (const agent of this.rankedAgents.filter((one) => !this.closed.has(one))) {
+      const fitting = Math.floor(tasksIn(job, (kind) => this.freeOn(agent, kind) - this.keptFrom(job, agent, kind)));
+      const count = Math.min(left, fitting, this.roomOn(job, agent));
+      if (count > 0) placed.set(agent, count);
+      left -= Math.max(0, count);
+    }
+    return left === 0 ? placed : null;
+  }
+
+  // Quota
+
+  lacksQuota(job) {
+    const claims = this.claimOf(job)?.fromMs <= this.nowMs ? [] : this.claimsOnQuota(job, this.nowMs + job.durationMs);
+    return this.belowLimit(job, claims) < job.together * job.need.cpus;
+  }
+
+  claimsOnQuota(job, endMs) {
+    const own = this.claimOf(job);
+    return this.claims.filter((claim, at) => {
+      if (claim === own || claim.job.role !== job.role || outranks(job, claim.job)) return false;
+      if (claim.fromMs < Infinity) return endMs > claim.fromMs;
+
+      return claim.lacksQuota && (own === undefined || (own.fromMs === Infinity && at < this.claims.indexOf(own)));
+    });
+  }
+
+  belowLimit({ role }, claims, byMs = -1) {
+    const used = sum(this.tasks, (task) => (task.job.role === role && task.endMs > byMs ? task.job.need.cpus : 0));
+    return (this.limits.get(role) ?? Infinity) - used - sum(claims, ({ job }) => job.together * job.need.cpus);
+  }
+
+  quotaStartMs({ job, fromMs }) {
+    const beside = (claims) =>
+      this.moments.find((ms) => this.belowLimit(job, claims, ms) >= job.together * job.need.cpus) ?? Infinity;
+    const startMs = beside(this.claimsOnQuota(job, Infinity));
+    return startMs <= fromMs ? startMs : Math.max(fromMs, beside([]));
+  }
+
+  // Claims
+
+  /** Now, as 0, and the known ends. */
+  get moments() {
+    return [0, ...this.tasks.map(({ endMs }) => endMs).filter(Number.isFinite)].sort((a, b) => a - b);
+  }
+
+  claimOf(job) {
+    return this.claims.find((claim) => claim.job === job);
+  }
+
+  mayClaim(job) {
+    const fitsLimit = job.together * job.need.cpus <= (this.limits.get(job.role) ?? Infinity);
+    return fitsLimit && sum(this.agents, (agent) => this.roomOn(job, agent)) >= job.together;
+  }
+
+  newClaim(job) {
+    return { job, sinceMs: this.nowMs, parts: new Map(), fromMs: Infinity, lacksQuota: false, isRevised: false };
+  }
+
+  addClaim(claim) {
+    const ageOf = ({ job, sinceMs }) => (job.servedUntilMs === undefined ? job.sinceMs : sinceMs);
+    const isLater = (other) => ageOf(other) > ageOf(claim);
+    this.claims = [...this.claims.filter((other) => !isLater(other)), claim, ...this.claims.filter(isLater)];
+  }
+
+  endClaim(claim) {
+    this.claims = this.claims.filter((other) => other !== claim);
+    for (const other of this.claims) if (other.parts.size === 0) other.isRevised = false;
+  }
+
+  /** Whether a start of a higher tier has taken what a claim needs. */
+  isBroken({ job, parts, fromMs }) {
+    const roomBy = (agent) =>
+      fromMs === Infinity ? Infinity : tasksIn(job, (kind) => this.freeOn(agent, kind, fromMs));
+    return [...parts].some(([agent, count]) => Math.min(roomBy(agent), this.roomOn(job, agent)) < count);
+  }
+
+  reviseClaims() {
+    for (const claim of this.claims) {
+      if (claim.isRevised && !this.isBroken(claim)) continue;
+
+      if (this.mayClaim(claim.job)) this.apply(claim, this.choose(claim));
+      else this.endClaim(claim);
+    }
+  }
+
+  apply(claim, choice) {
+    Object.assign(claim, choice, { isRevised: true });
+    for (const other of this.claims) {
+      if (other === claim || ![...other.parts.keys()].some((agent) => claim.parts.has(agent))) continue;
+
+      for (const agent of other.parts.keys()) this.closed.add(agent);
+      Object.assign(other, { parts: new Map(), fromMs: Infinity, isRevised: false });
+    }
+  }
+
+  /** The agents that a claim may have: not those of other claims, nor those that earlier claims still wait for. */
+  allowedFor(claim) {
+    const { job } = claim;
+    const position = this.claims.includes(claim) ? this.claims.indexOf(claim) : Infinity;
+    const waiting = this.claims.filter((other, at) => {
+      const comesFirst = at < position ? !outranks(job, other.job) : outranks(other.job, job);
+      return comesFirst && other.parts.size === 0 && !other.lacksQuota;
+    });
+
+    return this.rankedAgents.filter((agent) => {
+      const holder = this.claims.find(({ parts }) => parts.has(agent));
+      if (this.roomOn(job, agent) <= 0 || (holder !== undefined && holder !== claim && !outranks(job, holder.job)))
+        return false;
+      return holder === claim || waiting.every((other) => this.roomOn(other.job, agent) <= 0);
+    });
+  }
+
+  choose(claim) {
+    const { job } = claim;
+    const quotaMs = this.quotaStartMs(claim);
+    const unknown = { parts: new Map(), fromMs: Infinity, lacksQuota: quotaMs > 0 };
+    const agents = this.allowedFor(claim);
+
+    // One slot for each task that an agent could run, with the time from which it fits.
+    const slots = agents.flatMap((agent, rank) => {
+      const most = Math.min(job.together, this.roomOn(job, agent));
+      const tasksBy = (ms) => tasksIn(job, (kind) => this.freeOn(agent, kind, ms));
+      return Array.from({ length: most }, (_, before) => {
+        const startMs = this.moments.find((ms) => tasksBy(ms) >= before + 1) ?? Infinity;
+        const missing = startMs === Infinity ? 1 - Math.min(1, tasksBy(0) / most) : 0;
+        return { agent, rank, startMs, missing, isOwn: Number(claim.parts.has(agent)) };
+      });
+    });
+    if (quotaMs === Infinity || slots.length < job.together) return unknown;
+
+    const soonest = slots.toSorted(
+      (a, b) => compare(a.startMs, b.startMs) || a.missing - b.missing || b.isOwn - a.isOwn || a.rank - b.rank,
+    );
+    const last = soonest[job.together - 1];
+    const fromMs = Math.max(last.startMs, quotaMs) || Math.min(claim.fromMs, this.nowMs);
+    if (fromMs < Infinity && job.together > 1) {
+      const latest = slots
+        .filter(({ startMs }) => startMs <= fromMs)
+        .sort((a, b) => b.startMs - a.startMs || b.isOwn - a.isOwn);
+      return { ...unknown, fromMs, parts: countByAgent(latest.slice(0, job.together)) };
+    }
+
+    const parts = countByAgent(soonest.slice(0, job.together));
+    const doublings = Math.floor(Math.log2((this.nowMs - claim.sinceMs) / 15_000));
+    const others = agents.filter((agent) => agent !== last.agent);
+    const hasSecond = fromMs === Infinity && job.together === 1 && doublings >= 0 && others.length > 0;
+    if (hasSecond) parts.set(others[doublings % others.length], 1);
+    return { ...unknown, fromMs, parts };
+  }
+}
+
+function sum(items, valueOf) {
+  return items.reduce((total, item) => total + valueOf(item), 0);
+}
+
+function compare(a, b) {
+  return a === b ? 0 : a - b;
+}
+
+function countByAgent(slots) {
+  const counts = new Map();
+  for (const { agent } of slots) counts.set(agent, (counts.get(agent) ?? 0) + 1);
+  return counts;
+}
+
+/** How many tasks fit into these amounts; not rounded. */
+function tasksIn({ need }, amountOf) {
+  return Math.min(...KINDS.filter((kind) => need[kind] > 0).map((kind) => amountOf(kind) / need[kind]));
+}
+
+function userOf({ role, user }) {
+  return `${role} ${user}`;
+}
+
+function tierOf(job) {
+  return `${userOf(job)} ${job.priority}`;
+}
+
+function lineOf(job) {
+  return `${tierOf(job)} ${job.agentId} ${job.need.gpus > 0}`;
+}
+
+function areEqual(a, b) {
+  const shapeOf = (job) => JSON.stringify([lineOf(job), job.need, job.durationMs, job.together]);
+  return a === b || (a.maxPerAgent === Infinity && b.maxPerAgent === Infinity && shapeOf(a) === shapeOf(b));
+}
+
+function outranks(a, b) {
+  return a.role === b.role && a.priority > b.priority;
+}
