@@ -187,3 +187,19 @@ test('tasks end with their framework, and at the latest with the journal', () =>
     String(short.finishes),
   );
 });
+
+test('a journal of 1b99fe18 shows every task that it launched, and says where this version decides differently', () => {
+  const replay = openReplay(fileURLToPath(new URL('../journals/jobs-of-release.journal', import.meta.url)), factory);
+  const effects = [];
+  for (let step = replay.next(); step !== null; step = replay.next()) effects.push(...step.effects);
+  replay.close();
+
+  const launched = effects
+    .filter(({ message }) => message?.type === 'RUN_TASK')
+    .map(({ message }) => message.task.name);
+  assert.deepEqual(launched, ['first.0', 'untimed.0', 'gang.0', 'gang.1', 'timed.0', 'timed.1', 'after']);
+
+  // That release started the oldest job first, and this one would start the shortest.
+  const { fields } = effects.find(({ text }) => text?.includes('would have decided differently'));
+  assert.match(fields.task, /^first\.0\./);
+});

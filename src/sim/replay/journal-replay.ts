@@ -2,11 +2,10 @@
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import { MeteError } from '../../base/errors.js';
 import type { MasterEffect, MasterEvent } from '../../master/core/events.js';
-import { reduceMaster } from '../../master/core/reduce.js';
 import type { MasterState } from '../../master/core/state.js';
 import type { JournalHeader } from '../../platform/runner/journal-format.js';
 import { type JournalReader, openJournal, type TornTail } from '../../platform/runner/journal-reader.js';
-import { masterTarget } from './replay-cores.js';
+import { type MasterTarget, masterTarget } from './replay-cores.js';
 
 export interface Step {
   readonly number: number;
@@ -22,6 +21,7 @@ export class JournalReplay {
   readonly startMs: number;
   /** Truncated data at the end of the journal; known at the end. */
   torn: TornTail | null = null;
+  private readonly target: MasterTarget;
   private readonly turns;
   private turn: readonly MasterEvent[] = [];
   private at = 0;
@@ -32,7 +32,8 @@ export class JournalReplay {
     engine: EngineFactory,
   ) {
     this.header = reader.header;
-    this.state = masterTarget(reader.header.config, engine).state;
+    this.target = masterTarget(reader.header, engine);
+    this.state = this.target.state;
     this.turns = reader.turns();
     this.startMs = this.peek()?.at ?? 0;
   }
@@ -58,7 +59,7 @@ export class JournalReplay {
     this.at++;
     const number = ++this.number;
     const effects: MasterEffect[] = [];
-    reduceMaster(this.state, event, effects);
+    this.target.core.reduce(this.state, event, effects);
     return { number, event, effects };
   }
 

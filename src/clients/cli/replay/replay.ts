@@ -1,5 +1,6 @@
 /** Implements `mete replay`: replays journals, compares engines and versions, and explains offers. */
 import type { EngineFactory } from '../../../allocator/engine/engine.js';
+import { counted } from '../../../base/counted.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { packageVersion } from '../../../base/package-folder.js';
 import { duration } from '../../../platform/settings/value-types.js';
@@ -93,12 +94,18 @@ function printDigests(path: string, flags: ReplayFlags, context: CommandContext)
   try {
     const { core, engine, program } = reader.header;
     context.out(`${path}: ${core} of mete ${program}, recorded with the ${engine} engine, replayed with ${name}`);
-    const result = replay(reader, ({ config }) => masterTarget(config, factory));
+    const target = masterTarget(reader.header, factory);
+    const result = replay(reader, () => target);
     context.out(`events   ${result.events}`);
     context.out(`effects  ${result.effects}  ${result.effectsDigest}`);
     context.out(`state    ${result.stateDigest}`);
     context.out(`digest   ${result.digest}`);
     context.out(`time     ${result.durationMs.toFixed(0)} ms`);
+    const differences = target.launches?.differences ?? 0;
+    if (differences > 0) {
+      context.err(`mete: this version would have decided ${counted(differences, 'launch', 'launches')} differently`);
+      context.err('mete: the replay follows the journal; --step marks these events');
+    }
     warnAboutTornTail(result.torn, context);
   } finally {
     reader.close();
