@@ -6,6 +6,7 @@
  */
 import type { LinkId } from '../../base/core.js';
 import { hasImage } from '../../protocol/container-images.js';
+import { parseStoreUri } from '../../protocol/file-store.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
 import { checkpointExecutor, checkpointProcess, checkpointTask, withoutData } from './checkpoint.js';
 import { takeDue } from './deadlines.js';
@@ -125,9 +126,10 @@ function markDelivered(task: Task, effects: Effects): void {
   checkpointExecutor(executor, effects);
 }
 
-/** Images may take long to pull, so the timeout counts from the start of the executor's process. */
+/** Images and contents of the store may take long to download, so the timeout counts from the start of the process. */
 function isPreparing({ info, pid, registerByMs = 0 }: Executor, atMs: number): boolean {
-  return hasImage(info.container) && (pid === null || atMs < registerByMs);
+  const hasContent = info.command?.uris?.some(({ value }) => parseStoreUri(value) !== null) ?? false;
+  return (hasImage(info.container) || hasContent) && (pid === null || atMs < registerByMs);
 }
 
 export function deadlinesTimerFired(state: AgentState, effects: Effects): void {

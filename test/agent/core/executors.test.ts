@@ -145,6 +145,21 @@ test('[C29] the time to pull an image does not count towards the registration ti
   assert.deepEqual(only(agent.take(), 'DestroyExecutor'), [{ type: 'DestroyExecutor', containerId }]);
 });
 
+test('[C29] the time to download from the file store does not count towards the registration timeout', () => {
+  const agent = Harness.registered({ executorRegistrationTimeoutMs: 90_000 });
+  const uris = [{ value: `mete-store://anonymous:ticket@sha256/${'0'.repeat(64)}` }];
+  const { executor: _executor, ...info } = task('t1');
+  agent.run({ ...info, command: { value: 'true', uris } });
+  const { containerId } = launched(agent.take());
+  agent.advance(600_000);
+  assert.deepEqual(only(agent.take(), 'DestroyExecutor'), []);
+  agent.event({ type: 'ExecutorStarted', at: agent.nowMs, containerId, pid: 7 });
+  agent.advance(89_999);
+  assert.deepEqual(only(agent.take(), 'DestroyExecutor'), []);
+  agent.advance(90_000);
+  assert.deepEqual(only(agent.take(), 'DestroyExecutor'), [{ type: 'DestroyExecutor', containerId }]);
+});
+
 test('[C29] an executor that registered in time keeps running', () => {
   const agent = Harness.registered();
   agent.running('t1');
