@@ -22,8 +22,14 @@ export interface Webhooks {
 const TIMEOUT_MS = 10_000;
 /** A server cannot hold back notifications for longer, at a time. */
 const MAX_PAUSE_MS = 3_600_000;
-/** Further requests to a host wait. */
-const SOCKETS_PER_HOST = 8;
+/** Further requests to a host wait; their timeout starts when they are sent. */
+const REQUESTS_PER_HOST = 8;
+
+interface HostQueue {
+  /** Requests that are in progress or wait. */
+  count: number;
+  readonly waiting: (() => void)[];
+}
 
 /** `pattern`: `*`, a host, or `*.` and a domain; the last two may have a port. */
 function matches(pattern: string, { hostname, port, protocol }: URL): boolean {
@@ -40,8 +46,8 @@ function resultOf(status: number): WebhookResult {
 
 export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIMEOUT_MS): Webhooks {
   const patterns = hosts.map((host) => host.toLowerCase());
-  const plain = new http.Agent({ maxSockets: SOCKETS_PER_HOST });
-  const secure = new https.Agent({ maxSockets: SOCKETS_PER_HOST });
+  const plain = new http.Agent();
+  const secure = new https.Agent();
   const pending = new Set<http.ClientRequest>();
   /** By URL, the end of the pause that its server has asked for. */
   const pauses = new Map<string, Promise<void>>();
@@ -79,18 +85,38 @@ export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIM
     });
     request.end(body);
   };
+  const queues = new Map<string, HostQueue>();
+  const inTurn = async <T>(host: string, work: () => Promise<T>): Promise<T> => {
+    const queue = queues.get(host) ?? { count: 0, waiting: [] };
+    queues.set(host, queue);
+    if (++queue.count > REQUESTS_PER_HOST) await new Promise<void>((resolve) => queue.waiting.push(resolve));
+    try {
+      return await work();
+    } finally {
+      if (--queue.count === 0) queues.delete(host);
+      queue.waiting.shift()?.();
+    }
+  };
+  /** Null: its server has asked for a pause while it was queued. */
+  const attempt = async (notification: StoredNotification): Promise<WebhookResult | null> => {
+    if (isClosed) return { outcome: 'failed', reason: 'the master is stopping' };
+    if (pauses.has(notification.url)) return null;
+    // Node throws for a URL whose user or password is not properly escaped.
+    return new Promise<WebhookResult>((done) => send(notification, done)).catch(() => ({
+      outcome: 'rejected',
+      reason: 'the URL, or the proxy of the master, is invalid',
+    }));
+  };
   return {
     refusal,
     async post(notification) {
       const reason = refusal(notification.url);
       if (reason !== null) return { outcome: 'rejected', reason };
-      while (pauses.has(notification.url)) await pauses.get(notification.url);
-      if (isClosed) return { outcome: 'failed', reason: 'the master is stopping' };
-      // Node throws for a URL whose user or password is not properly escaped.
-      return new Promise<WebhookResult>((done) => send(notification, done)).catch(() => ({
-        outcome: 'rejected',
-        reason: 'the URL, or the proxy of the master, is invalid',
-      }));
+      for (;;) {
+        await pauses.get(notification.url);
+        const result = await inTurn(new URL(notification.url).host, () => attempt(notification));
+        if (result !== null) return result;
+      }
     },
     close() {
       isClosed = true;

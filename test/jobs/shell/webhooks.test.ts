@@ -5,6 +5,7 @@ import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { createWebhooks } from '../../../src/jobs/shell/webhooks.js';
+import { until } from '../../wait.js';
 
 /** Responds with the status in the path, or never. */
 async function serve(t: TestContext, headers = {}): Promise<{ host: string; requests: IncomingMessage[] }> {
@@ -81,4 +82,18 @@ test('requests pass through the proxy of the environment', async (t) => {
   t.after(() => (process.env = before));
   const result = await createWebhooks(['*']).post({ id: 'a', url: 'http://chat.invalid/204', body: '' });
   assert.deepEqual([result.outcome, requests[0]?.url], ['delivered', 'http://chat.invalid/204']);
+});
+
+test('the timeout of a request starts when it leaves the queue of its host', async (t) => {
+  const { host, requests } = await serve(t);
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const webhooks = createWebhooks([host]);
+  const post = (path: string) => webhooks.post({ id: 'a', url: `http://${host}/${path}`, body: '' });
+  const silent = Array.from({ length: 8 }, () => post('never'));
+  const queued = post('200');
+  await until(() => requests.length === 8);
+
+  t.mock.timers.tick(10_000);
+  assert.ok((await Promise.all(silent)).every(({ outcome }) => outcome === 'failed'));
+  assert.deepEqual(await queued, { outcome: 'delivered' });
 });
