@@ -8,6 +8,7 @@ export const ERROR_KINDS = [
   'FRAMEWORK_REMOVED',
   'FRAMEWORK_FAILED_OVER',
   'NOT_A_JOURNAL',
+  'NO_LEADER',
 ] as const;
 
 /** The details of an error. Each is absent if it does not apply. */

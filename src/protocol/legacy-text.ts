@@ -260,6 +260,8 @@ export function factsInError(message: string): ErrorFacts {
 
 /** The facts in the body of an error response of an older master or agent. */
 export function factsInResponse(body: string): ErrorFacts {
+  if (body === 'No leader elected' || body === 'Master has not finished recovery') return { kind: 'NO_LEADER' };
+
   const certificate = /^(?:Certificate rejected|401 Unauthorized): (.+?)(?:; (.*?))?\.?$/s.exec(body);
   if (certificate !== null) {
     return { kind: 'CERTIFICATE_REJECTED', ...defined({ cause: certificate[1], hint: certificate[2] }) };

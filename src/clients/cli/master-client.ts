@@ -2,6 +2,7 @@
 import type { ErrorFacts } from '../../base/error-facts.js';
 import { MeteError } from '../../base/errors.js';
 import { UI_HEADER } from '../../base/exchange.js';
+import { sleep } from '../../base/wait.js';
 import { basicAuthorization, type PrincipalSecret } from '../../platform/settings/credentials.js';
 import { findMaster } from '../../platform/ha/master-watch.js';
 import { type MasterLocator, printServer } from '../../base/ensemble-url.js';
@@ -13,6 +14,12 @@ import { type Deadline, deadlineAfter, textOf } from './response-deadline.js';
 import { printableCell } from './table.js';
 
 const TIMEOUT_MS = 10_000;
+
+/** A request waits for a new leader for this many of its timeouts; by default, that is three session timeouts. */
+const ELECTION_TIMEOUTS = 3;
+const ELECTION_PAUSE_MS = 250;
+/** A new leader may still redirect to the former one. */
+const MAX_REDIRECTS = 2;
 
 /**
  * Sends a request to the master and returns its JSON response; null if it is empty. With a body, JSON, a form or bytes, it
@@ -35,7 +42,7 @@ export type ReadChunks = (chunks: AsyncIterable<Uint8Array>) => unknown;
 
 /**
  * A client of the leader among these masters. With an election it finds the leader for the first request, and again
- * when a request fails. `tls` null: clear text. Aborting `cancel` ends its requests, which then reject with the reason.
+ * when a request fails. Requests wait out a failover. `tls` null: clear text. Aborting `cancel` ends its requests, which then reject with the reason.
  */
 export function clientFor(
   place: MasterLocator,
@@ -47,28 +54,53 @@ export function clientFor(
 ): MasterClient {
   const call = { credential, flagName, timeoutMs, tls, cancel };
   let found: string | null = null;
-  return async (path, body, read) => {
-    if (found !== null && place.type === 'election') {
+  const send: MasterClient = async (path, body, read) => {
+    if (place.type === 'election') {
+      const isKnown = found !== null;
+      found ??= await findMaster(place, tls, cancel);
       try {
-        return await request(found, path, { ...call, read }, body);
+        return await request(found, path, { ...call, read, isElected: true }, body);
       } catch (error) {
-        // The leader may have changed, unless it rejected the request.
-        if (!(error instanceof MeteError) || error.code !== 'UNAVAILABLE') throw error;
+        if (!isUnavailable(error)) throw error;
+        found = null;
+        // The leader may have changed since the last request.
+        if (isKnown) return send(path, body, read);
+        throw error;
       }
     }
-    if (place.type === 'addresses' && place.addresses.length > 1) {
-      const addresses = place.addresses.map(printServer);
-      if (body === undefined) return firstResponse(addresses, (address) => request(address, path, { ...call, read }));
-      // A change is sent only once, to a master that responds.
-      const responding = (address: string): Promise<string> => request(address, '/health', call).then(() => address);
-      return request(await firstResponse(addresses, responding), path, { ...call, read }, body);
+
+    const addresses = place.addresses.map(printServer);
+    const isRepeatable = body === undefined || addresses.length === 1;
+    if (isRepeatable) return firstResponse(addresses, (address) => request(address, path, { ...call, read }, body));
+    // A change is sent only once, to a master that responds.
+    const responding = (address: string): Promise<string> => request(address, '/health', call).then(() => address);
+    return request(await firstResponse(addresses, responding), path, { ...call, read }, body);
+  };
+
+  return async (path, body, read) => {
+    const endMs = performance.now() + ELECTION_TIMEOUTS * timeoutMs;
+    for (;;) {
+      try {
+        return await send(path, body, read);
+      } catch (error) {
+        if (!isLeaderless(error) || performance.now() >= endMs) throw error;
+      }
+      await sleep(ELECTION_PAUSE_MS, ...(cancel === undefined ? [] : [cancel]));
+      cancel?.throwIfAborted();
     }
-    found = await findMaster(place, tls, cancel);
-    return request(found, path, { ...call, read }, body);
   };
 }
 
-/** Tries the masters in order. Only for requests that change nothing. */
+function isUnavailable(error: unknown): error is MeteError {
+  return error instanceof MeteError && error.code === 'UNAVAILABLE';
+}
+
+/** Whether the masters are between two leaders, and the request can be repeated. */
+function isLeaderless(error: unknown): boolean {
+  return isUnavailable(error) && error.facts.kind === 'NO_LEADER';
+}
+
+/** Tries the masters in order. If all fail, the error of one that awaits a leader says the most. */
 async function firstResponse<T>(
   [address = '', ...others]: readonly string[],
   send: (address: string) => Promise<T>,
@@ -76,8 +108,10 @@ async function firstResponse<T>(
   try {
     return await send(address);
   } catch (error) {
-    if (others.length === 0 || !(error instanceof MeteError) || error.code !== 'UNAVAILABLE') throw error;
-    return firstResponse(others, send);
+    if (others.length === 0 || !isUnavailable(error)) throw error;
+    return firstResponse(others, send).catch((later: unknown) => {
+      throw isUnavailable(later) && isLeaderless(error) ? error : later;
+    });
   }
 }
 
@@ -163,8 +197,10 @@ const REJECTION_HINTS = {
 } as const;
 
 interface RequestOptions {
-  /** Set after a standby master has redirected the request. */
-  readonly isRedirected?: boolean;
+  /** How often standby masters have redirected the request. */
+  readonly redirects?: number;
+  /** The election servers have named this master as the leader. */
+  readonly isElected?: boolean;
   readonly credential: PrincipalSecret | null;
   /** The flag or context with the address of the master, for errors. */
   readonly flagName: string;
@@ -196,8 +232,16 @@ async function* chunksOf(
   }
 }
 
+const NOT_CONNECTED = ['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH'];
+
+/** Whether a request failed because its master is gone, and had no effect. */
+function mayRepeat(error: unknown, body: unknown, { signal }: Deadline): boolean {
+  const { code = '' } = error as NodeJS.ErrnoException;
+  return NOT_CONNECTED.includes(code) || (body === undefined && (signal.aborted || code === 'ECONNRESET'));
+}
+
 async function request(address: string, path: string, options: RequestOptions, body?: unknown): Promise<unknown> {
-  const { credential, flagName, timeoutMs, tls, isRedirected = false, read, cancel } = options;
+  const { credential, flagName, timeoutMs, tls, redirects = 0, isElected = false, read, cancel } = options;
   const unavailable = (reason: string, cause?: unknown): MeteError =>
     new MeteError('UNAVAILABLE', {
       field: flagName,
@@ -208,6 +252,16 @@ async function request(address: string, path: string, options: RequestOptions, b
         : 'check that master, or use another one with --context or --master',
       cause,
     });
+  const leaderless = (reason: string): MeteError => {
+    const hint = 'check the masters and their election servers, then retry';
+    return new MeteError('UNAVAILABLE', {
+      field: flagName,
+      value: address,
+      reason,
+      hint,
+      facts: { kind: 'NO_LEADER' },
+    });
+  };
   const failure = (error: unknown): MeteError => {
     cancel?.throwIfAborted();
     const cause = error instanceof Error ? (error.cause ?? error) : error;
@@ -234,16 +288,26 @@ async function request(address: string, path: string, options: RequestOptions, b
     response = await sendRequest(tls, url, { headers, ...call, signal, server: 'master' });
     text = response.ok && read !== undefined ? '' : await textOf(response, deadline);
   } catch (error) {
-    throw failure(error);
+    const failed = failure(error);
+    // The others name a dead leader until its session has expired.
+    const wasLeader = redirects > 0 || isElected;
+    throw wasLeader && mayRepeat(error, body, deadline) ? leaderless(failed.reason) : failed;
   } finally {
     deadline.stop();
   }
   if (response.ok && read !== undefined) return read(chunksOf(response, deadline, failure));
   const leader = response.headers.location;
-  if (response.status === 307 && leader !== undefined && !isRedirected) {
-    return request(new URL(leader, `http://${address}`).host, path, { ...options, isRedirected: true }, body);
+  if (response.status === 307 && leader !== undefined && redirects < MAX_REDIRECTS) {
+    return request(new URL(leader, `http://${address}`).host, path, { ...options, redirects: redirects + 1 }, body);
   }
-  if (response.ok) return text === '' ? null : JSON.parse(text);
+  const excerpt = printableCell(text.trim().slice(0, 500).replace(/\s+/g, ' '));
+  if (response.ok) {
+    try {
+      return text === '' ? null : JSON.parse(text);
+    } catch (error) {
+      throw unavailable(`the response for ${path} is not JSON, so this may be no master: ${excerpt}`, error);
+    }
+  }
   const limit =
     response.status === 429 ? new RateLimitError(1000 * (Number(response.headers['retry-after']) || 1)) : undefined;
   const refused = { status: response.status, text, facts: factsOfResponse(response.headers, text), limit };
@@ -252,7 +316,8 @@ async function request(address: string, path: string, options: RequestOptions, b
     throw accessDenied(address, type, refused, options);
   }
   if (response.status >= 400 && response.status < 500) throw rejection(address, path, refused);
-  throw unavailable(`HTTP status ${response.status} for ${path}: ${text.slice(0, 500)}`);
+  const reason = `HTTP status ${response.status} for ${path}: ${excerpt}`;
+  throw refused.facts.kind === 'NO_LEADER' ? leaderless(reason) : unavailable(reason);
 }
 
 /** The response to a request; null if the master does not know the object, or the path. */

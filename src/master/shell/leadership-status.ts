@@ -1,6 +1,6 @@
 /** The leadership status of a master, and its HTTP responses while it is not the leader. */
 import type { Exchange } from '../../base/exchange.js';
-import { respondText } from '../../platform/http/responses.js';
+import { respondRejection, respondText } from '../../platform/http/responses.js';
 import { hostPort } from '../../platform/transport/transport.js';
 
 export type LeadershipStatus =
@@ -10,6 +10,9 @@ export type LeadershipStatus =
   | { readonly type: 'following'; readonly leader: { readonly hostname: string; readonly port: number } }
   /** No leader is known. */
   | { readonly type: 'leaderless' };
+
+/** The request had no effect, so clients may repeat it. */
+const NO_LEADER = { kind: 'NO_LEADER' } as const;
 
 /** The status of a master without an election. */
 export const STANDALONE: () => LeadershipStatus = () => ({ type: 'leading' });
@@ -21,10 +24,10 @@ export function isLeading(exchange: Exchange, leadershipStatus: LeadershipStatus
     case 'leading':
       return true;
     case 'recovering':
-      respondText(exchange, 503, 'Master has not finished recovery');
+      respondRejection(exchange, 503, { message: 'Master has not finished recovery', facts: NO_LEADER });
       return false;
     case 'leaderless':
-      respondText(exchange, 503, 'No leader elected');
+      respondRejection(exchange, 503, { message: 'No leader elected', facts: NO_LEADER });
       return false;
     case 'following': {
       const { hostname, port } = leadershipStatus.leader;

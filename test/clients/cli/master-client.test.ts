@@ -7,6 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { MeteError } from '../../../src/base/errors.js';
 import { clientAt, clientFor, type MasterClient } from '../../../src/clients/cli/master-client.js';
 import { parseMasters } from '../../../src/framework/driver/shell/master-source.js';
+import { freePorts } from '../../platform/ha/server-process.js';
 
 /** Starts a server; returns its address. */
 async function serve(t: TestContext, respond: RequestListener): Promise<string> {
@@ -90,4 +91,45 @@ test('a compressed response is decompressed; a truncated one is an error', async
   });
   assert.deepEqual(await anonymousClient(address)('/whole'), { name: 'ü'.repeat(5000) });
   await assert.rejects(anonymousClient(address)('/part'), { code: 'UNAVAILABLE', reason: /unexpected end/ });
+});
+
+test('a request waits out an election, and a change reaches the new leader once', async (t) => {
+  const [deadPort] = await freePorts(1);
+  const dead = `127.0.0.1:${deadPort}`;
+  for (const body of [undefined, { count: 2 }]) {
+    const seen: string[] = [];
+    const standby = await serve(t, ({ url = '', method = '' }, response) => {
+      if (url === '/health') return void response.end();
+      seen.push(method);
+      if (seen.length === 1) response.writeHead(307, { location: `//${dead}${url}` }).end();
+      else if (seen.length === 2) response.writeHead(503).end('No leader elected');
+      else if (seen.length === 3) response.writeHead(503, { 'mete-error': '{"kind":"NO_LEADER"}' }).end('wait');
+      else response.end('"done"');
+    });
+
+    const addresses = body === undefined ? [standby, dead] : [dead, standby];
+    assert.equal(await clientFor(parseMasters(addresses), null, null)('/jobs', body), 'done');
+    assert.equal(seen.length, 4);
+  }
+});
+
+test('a change whose outcome is unknown is not repeated', async (t) => {
+  let changes = 0;
+  const leader = await serve(t, (request) => {
+    changes++;
+    request.socket.destroy();
+  });
+  const standby = await serve(t, ({ url }, response) => {
+    response.writeHead(307, { location: `//${leader}${url}` }).end();
+  });
+
+  await assert.rejects(anonymousClient(standby)('/jobs', {}), { code: 'UNAVAILABLE' });
+  assert.equal(changes, 1);
+});
+
+test('the page of another server is an error of one line', async (t) => {
+  for (const status of [200, 502]) {
+    const address = await serve(t, (_request, response) => response.writeHead(status).end('<html>\n<p>\nHello'));
+    await assert.rejects(anonymousClient(address)('/jobs'), { code: 'UNAVAILABLE', message: /^.*<html> <p> Hello.*$/ });
+  }
 });
