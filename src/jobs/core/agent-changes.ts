@@ -5,7 +5,7 @@ import { call } from '../../framework/driver/core/calls.js';
 import type { AgentList } from './agent-watch.js';
 import type { ControllerEffects } from './events.js';
 import { startIfDue } from './lifecycle.js';
-import type { ControllerState } from './state.js';
+import { type ControllerState, setHealthy } from './state.js';
 import { continueUpdateSoon } from './update.js';
 import { checkVolumes } from './volumes.js';
 
@@ -13,6 +13,8 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
   state.agents = list.agents;
   for (const [id, { hostname }] of list.agents) state.hostnames.set(id, hostname);
   killUnknownTasks(state, list, effects);
+  relistReturned(state, list, effects);
+  if (list.areAbsentOverdue === true) unlistAbsent(state, list);
   for (const job of state.jobs.values()) {
     if (job.stored.spec.exclusive === true && job.ready.size > 0) {
       // It could not use the offers of agents whose size it did not know.
@@ -26,6 +28,26 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
     } = job.stored;
     if (everyAgent === true) startIfDue(state, job, effects);
     if (everyAgent === true || volumes !== undefined) continueUpdateSoon(state, job, effects);
+  }
+}
+
+/** Instances on agents that were lost with the former leader get no more requests. They are replaced only later. */
+function unlistAbsent(state: ControllerState, { agents }: AgentList): void {
+  for (const instance of state.byTask.values()) {
+    if (agents.get(instance.agentId!)?.status === 'absent') setHealthy(state, instance, false);
+  }
+}
+
+/** If their agent returns, they do not wait for the next reconciliation, which may be a minute away by then. */
+function relistReturned(
+  { byTask, scheduler }: ControllerState,
+  { tasks }: AgentList,
+  effects: ControllerEffects,
+): void {
+  for (const { taskId, agentId } of tasks) {
+    const instance = byTask.get(taskId);
+    const isUnlisted = instance?.phase === 'starting' && instance.healthyMs !== null && !instance.isHealthy;
+    if (isUnlisted) call(scheduler, { type: 'RECONCILE', tasks: [{ taskId, agentId }] }, effects);
   }
 }
 

@@ -30,6 +30,8 @@ export interface AgentList {
   /** Unreachable agents are not listed. */
   readonly agents: ReadonlyMap<AgentId, AgentFacts>;
   readonly gone: ReadonlySet<AgentId>;
+  /** The absent agents have been silent for as long as makes a registered one unreachable. */
+  readonly areAbsentOverdue?: boolean;
   /** The tasks of jobs on the agents that have registered since the last list. */
   readonly tasks: readonly ReportedTask[];
 }
@@ -56,6 +58,10 @@ export function watchAgents(master: MasterState): (isForced?: boolean) => AgentL
     const { agents, recoveredAgents, goneAgents, draining } = master;
     const before = sizes;
     sizes = `${agents.size} ${recoveredAgents.size} ${goneAgents.size} ${[...goneAgents.keys()].at(-1)}`;
+    const silentMs = master.nowMs - (master.electedMs ?? master.nowMs);
+    const { agentPingTimeoutMs, maxAgentPingTimeouts } = master.settings;
+    const areAbsentOverdue = recoveredAgents.size > 0 && silentMs >= agentPingTimeoutMs * maxAgentPingTimeouts;
+    sizes += ` ${areAbsentOverdue}`;
     let isChanged = isForced || sizes !== before;
     const tasks: ReportedTask[] = [];
     for (const agent of agents.values()) {
@@ -83,6 +89,6 @@ export function watchAgents(master: MasterState): (isForced?: boolean) => AgentL
       if (agents.has(id)) listed.set(id, facts);
       else seen.delete(id);
     }
-    return { agents: listed, gone: new Set(goneAgents.keys()), tasks };
+    return { agents: listed, gone: new Set(goneAgents.keys()), areAbsentOverdue, tasks };
   };
 }

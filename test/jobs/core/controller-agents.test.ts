@@ -196,6 +196,24 @@ test('an update says that it waits for an agent that has not returned after a fa
   assert.equal(on.job().message, 'instance 0 waits for its agent to reregister');
 });
 
+test('instances on an agent that is lost with the leader leave the service after the usual pings', () => {
+  const on = new ControlledCluster(1);
+  on.applyAll([{ ...WEB, ports: ['http'] }]);
+  on.advance(10_000);
+  const listed = on.listed();
+  on.cluster.crashAgent('a1');
+  on.failOver();
+  on.advance(2000);
+  assert.deepEqual([listed.length, on.listed()], [1, listed]);
+
+  on.advance(4000);
+  assert.deepEqual(on.listed(), []);
+
+  on.cluster.restartAgent('a1');
+  on.advance(13_000);
+  assert.deepEqual(on.listed(), listed);
+});
+
 const WATCHED = { update: { progressDeadline: '20secs' }, notify: { url: 'http://hooks.example.org/' } };
 
 test('new constraints of a service on every agent stop no instance before the new version is healthy', () => {
