@@ -72,6 +72,7 @@ export const LONG = [
   'e2e/authentication',
   'e2e/bad-jobs',
   'e2e/documented-passwords',
+  'e2e/election-servers',
   'e2e/faults',
   'e2e/history',
   'e2e/images',

@@ -42,6 +42,10 @@ export interface RegistryBackend {
   commit(expectedVersion: number, writes: readonly RegistryWrite[]): Promise<number>;
   /** The last error of a call that is being retried; null: none. */
   retryError?(): { readonly reason: string; readonly hint: string } | null;
+  /** Whether a call waits for space in the storage. */
+  isFull?(): boolean;
+  /** The size of a registry for which the storage has room; null: unknown. */
+  capacityBytes?(): Promise<number | null>;
   /** Waits for pending calls, then closes the storage. */
   close(): Promise<void>;
 }

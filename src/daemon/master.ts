@@ -141,6 +141,7 @@ async function startIn(
     jobs: config.jobs,
     store,
     notifyHosts: config.notifyHosts,
+    jobBudget: { totalBytes: config.jobsMaxSizeBytes, principalBytes: config.jobsMaxSizePerPrincipalBytes },
     history: historyOf(config),
     logFile: config.logFile ?? config.externalLogFile,
     webuiDir: config.webuiDir ?? join(packageFolder(), 'dist/ui'),

@@ -55,8 +55,10 @@ export function registrarOpener(
     const backend = await backendOf(kind, config, opened, log);
     log('info', 'reading the registry', { place: backend.location });
     const { registryFetchTimeoutMs: fetchTimeoutMs, registryStoreTimeoutMs: storeTimeoutMs } = config;
+    const onFull = (reason: string, hint: string): void =>
+      log('error', 'the storage of the registry is full; changes wait', { reason, hint });
     try {
-      return await openRegistrar({ backend, leader, fetchTimeoutMs, storeTimeoutMs, onFailure });
+      return await openRegistrar({ backend, leader, fetchTimeoutMs, storeTimeoutMs, onFailure, onFull });
     } catch (error) {
       // Closing may hang after a timeout, so do not wait for it.
       backend.close().catch(() => undefined);

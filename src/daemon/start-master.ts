@@ -40,6 +40,7 @@ import { createStandaloneElection } from '../platform/ha/standalone-election.js'
 import { ipNumber } from '../protocol/stored/master-znode.js';
 import { externalAddress } from '../platform/transport/external-address.js';
 import { driveMaster, type MasterDriver, type MasterRegistrar } from '../master/shell/drive-master.js';
+import type { JobBudget } from '../jobs/shell/budget.js';
 import { DriverTokens } from '../jobs/shell/driver-tokens.js';
 import { createJobControllers, type JobControllersOptions } from '../jobs/shell/job-controllers.js';
 import { JobPolicy, type Trust } from '../jobs/shell/policy.js';
@@ -84,6 +85,8 @@ export interface MasterOptions {
   readonly store?: StoreSettings | undefined;
   /** Hosts of the webhooks of jobs; default: all if `host` is a loopback address, else none. */
   readonly notifyHosts?: readonly string[] | undefined;
+  /** How much of the registry jobs may take; absent: the default. */
+  readonly jobBudget?: JobBudget;
   /** The history of ended tasks on disk; absent: none. */
   readonly history?: HistorySettings | undefined;
   /** Path of the event journal. */
@@ -210,12 +213,12 @@ function jobOptions(
   options: MasterOptions,
   info: MasterInfo,
   state: MasterState,
-): Pick<JobControllersOptions, 'policy' | 'address' | 'webhooks' | 'timeOfDayMs'> {
+): Pick<JobControllersOptions, 'policy' | 'address' | 'webhooks' | 'timeOfDayMs' | 'budget'> {
   const { host, advertise, notifyHosts = isLoopback(host) ? ['*'] : [] } = options;
   const address = hostPort(advertise?.ip ?? info.hostname ?? host, info.port);
   const timeOfDayMs = options.clock === undefined ? Date.now : undefined;
   const policy = new JobPolicy(state, trustOf(options));
-  return { policy, address, webhooks: createWebhooks(notifyHosts), timeOfDayMs };
+  return { policy, address, webhooks: createWebhooks(notifyHosts), timeOfDayMs, budget: options.jobBudget };
 }
 
 /** The options of the routes that come from the options of the master. */

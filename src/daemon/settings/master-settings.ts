@@ -1,6 +1,7 @@
 /** Settings of `mete master`. Limits of ping settings are Mesos'. */
 import { PLAN_ORDERS } from '../../allocator/scheduler/model.js';
 import { MIB } from '../../base/size.js';
+import { DEFAULT_JOB_BUDGET } from '../../jobs/shell/budget.js';
 import { MASTER_DEFAULTS } from '../../master/core/config.js';
 import { MASTER_ACCESS } from './access-settings.js';
 import type { Config } from './config.js';
@@ -117,6 +118,16 @@ const ALLOCATION = {
 
 const JOBS = {
   jobs: setting(FLAG, true, 'run the jobs of users (docs/run/services.md) while this master leads'),
+  jobsMaxSizeBytes: setting(
+    bytes({ min: MIB }),
+    DEFAULT_JOB_BUDGET.totalBytes,
+    'jobs are refused if the registry would exceed this size, or a fifth of the quota of etcd',
+  ),
+  jobsMaxSizePerPrincipalBytes: setting(
+    bytes({ min: MIB }),
+    DEFAULT_JOB_BUDGET.principalBytes,
+    'jobs of a principal are refused if they would take more of the registry',
+  ),
   notifyHosts: optional(
     LIST,
     'hosts of the webhooks of jobs: host, host:port, *.example.org, or * for all; default: all if --ip is a loopback ' +

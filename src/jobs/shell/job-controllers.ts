@@ -30,6 +30,8 @@ import type { MasterState } from '../../master/core/state.js';
 import type { MasterDriver, MasterRegistrar } from '../../master/shell/drive-master.js';
 import { summarizeJob } from '../core/view.js';
 import type { JobArchive } from './archive.js';
+import { budgetRefusal, bytesOfSpecs, DEFAULT_JOB_BUDGET, type JobBudget } from './budget.js';
+import { createPartSharer } from './equal-parts.js';
 import type { FoundJob } from './found-job.js';
 import { factsOf, recordOf } from './job-record.js';
 import { caseConflict, hasAddresses, nameConflict } from './names.js';
@@ -51,6 +53,7 @@ export interface JobControllersOptions {
   /** Where the drivers of modules reach this master. */
   readonly address: string;
   readonly webhooks: Webhooks;
+  readonly budget?: JobBudget | undefined;
   /** Absent: the master keeps no history. */
   readonly archive?: JobArchive | undefined;
   /** Checked before effects are performed; if false, they are dropped. */
@@ -77,6 +80,8 @@ export interface JobControllers {
 interface WaitingCall {
   readonly principal: string | null;
   readonly names: readonly string[];
+  /** The size of its descriptions. */
+  readonly bytes: number;
   readonly answer: JobCallback;
 }
 
@@ -106,6 +111,7 @@ class Controllers implements JobControllers {
     isNameTaken: (name) =>
       this.find(name) !== undefined || [...this.waiting.values()].some(({ names }) => names.includes(name)),
   };
+  private readonly shareParts = createPartSharer();
   private registrar: MasterRegistrar | null = null;
   private requests = 0;
   private hasStopped = false;
@@ -171,11 +177,30 @@ class Controllers implements JobControllers {
       const taken = nameConflict(this, principal, spec, expectedVersion(given, spec.name));
       if (taken !== null) return answer(409, taken);
     }
+    const bytes = bytesOfSpecs(specs);
+    const excess = this.excessOf(principal, given, bytes);
+    if (excess !== null) return answer(409, excess);
     const controller = this.controllerOf(principal);
     const request = ++this.requests;
-    this.waiting.set(request, { principal, names, answer });
-    const call = this.withOwnVersions(controller, given);
+    this.waiting.set(request, { principal, names, bytes, answer });
+    const call = this.withOwnVersions(controller, this.shareParts(given));
     controller.push({ type: 'JobCalled', at: controller.now(), request, call, credential });
+  }
+
+  /** Why the registry has no room for a call; null if it has. A repeated submission needs none. */
+  private excessOf(principal: string | null, call: JobCall, bytes: number): string | null {
+    const space = this.registrar!.space?.();
+    const isRepeated = call.type === 'CREATE' && this.controllers.get(principal)?.state.byKey.has(call.key ?? '');
+    if (bytes === 0 || space === undefined || isRepeated === true) return null;
+
+    const claims = [...this.waiting.values(), { principal, bytes }];
+    const sumOf = (some: typeof claims): number => some.reduce((sum, claim) => sum + claim.bytes, 0);
+    return budgetRefusal(this.options.budget ?? DEFAULT_JOB_BUDGET, space, {
+      principal,
+      bytes: sumOf(claims),
+      ownBytes: sumOf(claims.filter((claim) => claim.principal === principal)),
+      addsJobs: specsOf(call).some(({ name }) => this.find(name) === undefined),
+    });
   }
 
   /** A name belongs to one principal and has one spelling, also while its job is being added, and within a call. */

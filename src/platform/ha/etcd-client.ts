@@ -1,77 +1,97 @@
 /**
- * An etcd client for a URL `etcd://…`. Every call has a deadline and is sent once. The etcd3 library would resend calls
- * whose response was lost, writes too, and then conflict with its own write. The caller decides which calls are
- * idempotent (`withRetries`). The next call tries a failed server again at once; the library would skip it for five
- * seconds.
+ * The etcd client of a process. It has one connection, to one server, and keeps it while it works. If a call gets no
+ * response, the next call connects to the next server; a server that is frozen, or cut off from the quorum, so costs one
+ * timeout. The address, the certificates and the auth token belong to the connection, and each new one gets them anew.
  */
-import type { Etcd3, IOptions } from 'etcd3';
-import { rootCertificates } from 'node:tls';
-import { type EnsembleUrl, printServer } from '../../base/ensemble-url.js';
-import type { TlsIdentity } from '../tls/tls.js';
+import type { Etcd3 } from 'etcd3';
+import type { EnsembleUrl } from '../../base/ensemble-url.js';
+import { sleep } from '../../base/wait.js';
+import type { TlsIdentity, TlsMaterial } from '../tls/tls.js';
+import { connectEtcd } from './etcd-connection.js';
 import { etcdError, isStaleToken } from './etcd-errors.js';
-import { etcd } from './etcd-package.js';
-
-type Policy = NonNullable<NonNullable<IOptions['faultHandling']>['global']>;
-
-/** Sends each call once, without a circuit breaker. */
-const ONCE = {
-  execute: (call: (context: { readonly signal: AbortSignal }) => unknown) =>
-    Promise.resolve().then(() => call({ signal: new AbortController().signal })),
-} as unknown as Policy;
 
 const PAUSE_MS = 50;
 
-/** Short gRPC backoff. The timers of closed channels also keep the process alive for as long as their backoff. */
-const RECONNECT = {
-  'grpc.initial_reconnect_backoff_ms': 100,
-  'grpc.max_reconnect_backoff_ms': 1000,
-  'grpc.dns_min_time_between_resolutions_ms': 100,
-};
-
-/** `tls`: the certificates for `etcds://`; absent: the authorities of Node. */
-export function openEtcd(
-  { servers, credentials, isSecure = false }: EnsembleUrl,
-  callTimeoutMs: number,
-  tls: TlsIdentity | null = null,
-): Etcd3 {
-  const scheme = isSecure ? 'https' : 'http';
-  return new etcd.Etcd3({
-    hosts: servers.map((server) => `${scheme}://${printServer(server)}`),
-    ...(isSecure ? { credentials: etcdCertificates(tls) } : {}),
-    dialTimeout: callTimeoutMs,
-    defaultCallOptions: ({ isStream }) => (isStream ? {} : { deadline: Date.now() + callTimeoutMs }),
-    grpcOptions: RECONNECT,
-    faultHandling: { global: ONCE, host: () => ONCE },
-    ...(credentials === null ? {} : { auth: { username: credentials.user, password: credentials.password } }),
-  });
+interface Connection {
+  readonly api: Etcd3;
+  readonly material: TlsMaterial | undefined;
+  readonly replaced: AbortController;
 }
 
-/** The library requires an authority. */
-function etcdCertificates(tls: TlsIdentity | null): NonNullable<IOptions['credentials']> {
-  const { ca = [], identity = null } = tls?.material ?? {};
-  const own = identity === null ? {} : { privateKey: Buffer.from(identity.key), certChain: Buffer.from(identity.cert) };
-  return { rootCertificate: Buffer.from((ca.length === 0 ? rootCertificates : ca).join('\n')), ...own };
-}
+/** One or more requests on a connection. `replaced` is aborted when the client leaves it; streams must end then. */
+export type EtcdCall<T> = (api: Etcd3, replaced: AbortSignal) => Promise<T>;
 
-/** The next call authenticates again. The library does this by itself for only one of the errors of expired tokens. */
-export function forgetToken(client: Etcd3): void {
-  const { pool } = client as unknown as { pool: { authenticator: { invalidateMetadata(): void } } };
-  pool.authenticator.invalidateMetadata();
-}
+export class EtcdClient {
+  private connection: Connection | null = null;
+  private server: number;
+  private isClosed = false;
 
-/**
- * Retries idempotent calls. Each attempt picks a server at random, so a failed server does no harm. After `forMs` it
- * throws the last error.
- */
-export async function withRetries<T>(client: Etcd3, forMs: number, work: () => Promise<T>): Promise<T> {
-  const endMs = performance.now() + forMs;
-  for (;;) {
+  /** `tls`: the certificates for `etcds://`; null: the authorities of Node. */
+  constructor(
+    readonly url: EnsembleUrl,
+    readonly callTimeoutMs: number,
+    readonly tls: TlsIdentity | null = null,
+  ) {
+    // Agents spread over the servers.
+    this.server = Math.floor(Math.random() * url.servers.length);
+  }
+
+  /** Makes a call once. Throws the errors of etcd3. */
+  async call<T>(work: EtcdCall<T>): Promise<T> {
+    const connection = this.connect();
     try {
-      return await work();
+      return await work(connection.api, connection.replaced.signal);
     } catch (error) {
-      if (isStaleToken(error)) forgetToken(client);
-      if (etcdError('etcd', '', error).code !== 'UNREACHABLE' || performance.now() >= endMs) throw error;
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+      if (connection === this.connection && isUnreachable(error)) {
+        if (!isStaleToken(error)) this.server = (this.server + 1) % this.url.servers.length;
+        this.disconnect();
+      }
+      throw error;
     }
   }
+
+  /** Retries an idempotent call. After `forMs`, and an attempt at each server, it throws the last error. */
+  async retry<T>(forMs: number, work: EtcdCall<T>): Promise<T> {
+    const endMs = performance.now() + forMs;
+    for (let attempts = 1; ; attempts++) {
+      try {
+        return await this.call(work);
+      } catch (error) {
+        const isOver = performance.now() >= endMs && attempts >= this.url.servers.length;
+        if (this.isClosed || isOver || !isUnreachable(error)) throw error;
+        await sleep(PAUSE_MS);
+      }
+    }
+  }
+
+  /** The next call connects and authenticates again. */
+  disconnect(): void {
+    const { connection } = this;
+    this.connection = null;
+    connection?.replaced.abort();
+    connection?.api.close();
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.disconnect();
+  }
+
+  private connect(): Connection {
+    if (this.isClosed) throw new Error('the etcd client is closed');
+
+    const material = this.url.isSecure === true ? this.tls?.material : undefined;
+    if (this.connection?.material !== material) this.disconnect();
+
+    this.connection ??= {
+      api: connectEtcd(this.url, this.server, this.callTimeoutMs, this.tls),
+      material,
+      replaced: new AbortController(),
+    };
+    return this.connection;
+  }
+}
+
+function isUnreachable(error: unknown): boolean {
+  return etcdError('etcd', '', error).code === 'UNREACHABLE';
 }

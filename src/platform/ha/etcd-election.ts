@@ -6,14 +6,15 @@
  * Detectors watch the keys, and poll them as well. If no server responds for the session timeout, they report no
  * leader.
  */
-import type { Etcd3, Lease } from 'etcd3';
+import type { Etcd3, IKeyValue, ILeaseKeepAliveResponse } from 'etcd3';
 import { createBackoff } from '../../base/backoff.js';
 import { sleep } from '../../base/wait.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
 import { MASTER_ENTRY, parseMasterEntry, printMasterEntry } from '../../protocol/stored/master-znode.js';
 import { LeaderNotifier, type Candidacy, type Election, type ElectionOptions } from './election.js';
-import { withRetries, openEtcd } from './etcd-client.js';
+import { EtcdClient } from './etcd-client.js';
 import { etcdError } from './etcd-errors.js';
+import { reclaimSpace } from './etcd-space.js';
 import { watchPrefix } from './etcd-watch.js';
 import { LeaderRefresh } from './leader-refresh.js';
 import { etcd } from './etcd-package.js';
@@ -23,7 +24,7 @@ const INITIAL_BACKOFF_MS = 200;
 const MAX_BACKOFF_MS = 2_000;
 
 export class EtcdElection implements Election {
-  readonly client: Etcd3;
+  readonly client: EtcdClient;
   private readonly notifier = new LeaderNotifier();
   private readonly prefix: string;
   private readonly callTimeoutMs: number;
@@ -37,7 +38,7 @@ export class EtcdElection implements Election {
 
   constructor(private readonly options: ElectionOptions) {
     this.callTimeoutMs = Math.max(300, options.sessionTimeoutMs / 3);
-    this.client = openEtcd(options.url, this.callTimeoutMs, options.tls);
+    this.client = new EtcdClient(options.url, this.callTimeoutMs, options.tls);
     this.prefix = `${options.url.path}/${MASTER_ENTRY}`;
   }
 
@@ -72,12 +73,15 @@ export class EtcdElection implements Election {
     }
   }
 
+  private async readFirstEntry(): Promise<IKeyValue | undefined> {
+    const read = (api: Etcd3) => api.getAll().prefix(this.prefix).sort('Create', 'Ascend').limit(1).exec();
+    return (await this.client.retry(this.callTimeoutMs, read)).kvs[0];
+  }
+
   private async readLeader(): Promise<void> {
-    const read = () => this.client.getAll().prefix(this.prefix).sort('Create', 'Ascend').limit(1).exec();
-    const { kvs } = await withRetries(this.client, this.callTimeoutMs, read);
+    const first = await this.readFirstEntry();
     if (this.isClosed) return;
     this.lastReadMs = performance.now();
-    const first = kvs[0];
     if (first === undefined) return this.notifier.notify(null);
     const name = first.key.toString();
     this.notifier.notify(parseMasterEntry({ name, form: 'json' }, first.value), name);
@@ -90,15 +94,15 @@ export class EtcdElection implements Election {
     const backoff = createBackoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS);
     for (;;) {
       const beganMs = performance.now();
-      const lease = this.client.lease(seconds, { autoKeepAlive: false });
-      // The calls that fail report a lost lease.
-      lease.on('lost', () => undefined);
       let id: string | null = null;
       try {
-        id = await lease.grant();
-        const key = `${this.prefix}${BigInt(id).toString(16)}`;
+        const lease = (await this.client.call((api) => api.leaseClient.leaseGrant({ TTL: seconds }))).ID;
+        id = lease;
+        const key = `${this.prefix}${BigInt(lease).toString(16)}`;
         // Writing the same key under the same lease is idempotent.
-        await withRetries(this.client, this.callTimeoutMs, () => lease.put(key).value(printMasterEntry(info)).exec());
+        await this.client.retry(this.callTimeoutMs, (api) =>
+          api.put(key).value(printMasterEntry(info)).lease(lease).exec(),
+        );
         this.options.log('info', 'joined the leader election', { key });
         const candidacy = createCandidacy(this.client, lease, key, beganMs, seconds * 1000);
         this.withdraw = () => candidacy.withdraw();
@@ -110,56 +114,80 @@ export class EtcdElection implements Election {
         // The write may have succeeded although its response was lost. Revoke its lease before the next attempt, so
         // that there is only one entry.
         if (id !== null) await revoke(this.client, id, Infinity).catch(() => undefined);
+        if (error.code === 'LIMIT_EXCEEDED') await this.reclaimWithoutLeader().catch(() => undefined);
         await sleep(backoff.next());
       }
     }
   }
+
+  /** A full etcd grants no lease. If there is a leader, it reclaims the space. */
+  private async reclaimWithoutLeader(): Promise<void> {
+    if ((await this.readFirstEntry()) === undefined) await reclaimSpace(this.client, this.prefix);
+  }
 }
 
 /** Revokes a lease, which removes its keys. */
-async function revoke(client: Etcd3, id: string, forMs: number): Promise<void> {
+async function revoke(client: EtcdClient, id: string, forMs: number): Promise<void> {
   try {
-    await withRetries(client, forMs, () => client.leaseClient.leaseRevoke({ ID: id }));
+    await client.retry(forMs, (api) => api.leaseClient.leaseRevoke({ ID: id }));
   } catch (error) {
     if (!(error instanceof etcd.EtcdLeaseInvalidError)) throw error;
   }
 }
 
-function createCandidacy(client: Etcd3, lease: Lease, key: string, beganMs: number, timeoutMs: number): Candidacy {
+/** Renews a lease. Returns false if it has expired. */
+async function keepAlive(api: Etcd3, lease: string, timeoutMs: number): Promise<boolean> {
+  const stream = await api.leaseClient.leaseKeepAlive({ deadline: Date.now() + timeoutMs });
+  const response = await new Promise<ILeaseKeepAliveResponse>((resolve, reject) => {
+    stream.on('data', resolve);
+    stream.on('error', (error) => reject(etcd.castGrpcError(error)));
+    stream.on('end', () => reject(new etcd.GRPCUnavailableError('the keep-alive stream ended')));
+    stream.write({ ID: lease });
+  });
+  stream.end();
+  return Number(response.TTL) > 0;
+}
+
+/** Confirmations start at a fixed interval, so one that waits for a silent server does not delay the next. */
+function createCandidacy(
+  client: EtcdClient,
+  lease: string,
+  key: string,
+  beganMs: number,
+  timeoutMs: number,
+): Candidacy {
   let confirmedMs = beganMs;
   let isOver = false;
-  let timer: NodeJS.Timeout | undefined;
   let settle!: (why: string) => void;
   const lost = new Promise<string>((resolve) => (settle = resolve));
   const end = (why: string): void => {
     isOver = true;
-    clearTimeout(timer);
+    clearInterval(timer);
     settle(why);
   };
-  const confirm = async (): Promise<void> => {
-    const sentMs = performance.now();
-    try {
-      await withRetries(client, timeoutMs / 3, () => lease.keepaliveOnce({ deadline: Date.now() + timeoutMs / 3 }));
-      if ((await withRetries(client, timeoutMs / 3, () => client.get(key).exec())).kvs.length === 0) {
-        end(`its key ${key} was removed`);
-      }
-      confirmedMs = sentMs;
-    } catch (error) {
-      if (lease.revoked()) end(`lease lost: ${(error as Error).message}`);
-    }
+
+  const confirm = async (api: Etcd3): Promise<void> => {
     if (isOver) return;
+    const sentMs = performance.now();
+    if (!(await keepAlive(api, lease, client.callTimeoutMs))) return end('lease lost: it has expired or was revoked');
+    // Unlike the keep-alive, a read passes through a quorum.
+    if ((await api.get(key).exec()).kvs.length === 0) return end(`its key ${key} was removed`);
+    confirmedMs = Math.max(confirmedMs, sentMs);
+  };
+  const tick = (): void => {
     const silentMs = performance.now() - confirmedMs;
     if (silentMs >= timeoutMs) end(`lease expired: no keep-alive succeeded for ${Math.round(silentMs)} ms`);
-    else timer = setTimeout(() => void confirm(), timeoutMs / 6);
+    else client.retry(timeoutMs / 6, confirm).catch(() => undefined);
   };
-  void confirm();
+  const timer = setInterval(tick, timeoutMs / 6);
+  client.retry(timeoutMs / 6, confirm).catch(() => undefined);
+
   return {
     lost,
     isCertain: () => !isOver && performance.now() - confirmedMs < timeoutMs,
     async withdraw() {
       end('candidacy withdrawn');
-      lease.release();
-      await revoke(client, await lease.grant(), timeoutMs / 3);
+      await revoke(client, lease, timeoutMs / 3);
     },
   };
 }

@@ -32,7 +32,9 @@ function classOf(cause: unknown, reason: string): readonly [ErrorCode, string] {
   if (cause instanceof etcd.EtcdAuthenticationFailedError || cause instanceof etcd.EtcdPermissionDeniedError) {
     return ['FORBIDDEN', 'check user and password in the URL'];
   }
-  const isPassing = isStaleToken(cause) || (cause instanceof Error && etcd.isRecoverableError(cause));
+  // The connection of a call may be replaced before the call is sent.
+  const isReplaced = cause instanceof etcd.ClientClosedError;
+  const isPassing = isReplaced || isStaleToken(cause) || (cause instanceof Error && etcd.isRecoverableError(cause));
   if (isPassing) return ['UNREACHABLE', 'check that the etcd servers are running and reachable'];
   return ['UNAVAILABLE', 'see the log of the etcd servers'];
 }

@@ -6,10 +6,10 @@
  * (`--auto-compaction-retention`), the history of a registry would fill the database. So the writer of the registry
  * compacts revisions older than some minutes, as the API servers of Kubernetes do.
  */
-import type { Etcd3 } from 'etcd3';
 import { MeteError } from '../../base/errors.js';
-import { forgetToken } from './etcd-client.js';
-import { etcdError, isStaleToken } from './etcd-errors.js';
+import type { EtcdCall, EtcdClient } from './etcd-client.js';
+import { etcdError } from './etcd-errors.js';
+import { readQuotaBytes, reclaimSpace } from './etcd-space.js';
 import { type CellStore, LogRegistry, type LogRegistryOptions } from './log-registry.js';
 
 export interface EtcdRegistryOptions extends LogRegistryOptions {
@@ -20,13 +20,15 @@ export interface EtcdRegistryOptions extends LogRegistryOptions {
 }
 
 const HISTORY_MS = 5 * 60_000;
+/** The database also holds the log, a second snapshot while it is written, and the history of both. */
+const SHARE_OF_QUOTA = 1 / 5;
 
-export function createEtcdRegistry(client: Etcd3, options: EtcdRegistryOptions): LogRegistry {
+export function createEtcdRegistry(client: EtcdClient, options: EtcdRegistryOptions): LogRegistry {
   const root = `${options.path}/registry/`;
   const location = `etcd at ${options.location ?? options.path}`;
   const head = `${root}head`;
-  const request = <T>(work: () => Promise<T>): Promise<T> => callOnce(client, location, work);
-  const read = async (key: string) => (await request(() => client.get(key).exec())).kvs[0] ?? null;
+  const request = <T>(work: EtcdCall<T>): Promise<T> => callOnce(client, location, work);
+  const read = async (key: string) => (await request((api) => api.get(key).exec())).kvs[0] ?? null;
   const store: CellStore = {
     location,
     async readHead() {
@@ -34,33 +36,31 @@ export function createEtcdRegistry(client: Etcd3, options: EtcdRegistryOptions):
       return found === null ? null : { data: found.value, token: Number(found.mod_revision) };
     },
     async exchange(token, data, cells) {
-      const isSame = token === null ? client.if(head, 'Create', '==', 0) : client.if(head, 'Mod', '==', token);
       const puts = [[head, data] as const, ...cells.map(([name, cell]) => [root + name, cell] as const)];
-      const writes = puts.map(([key, value]) => client.put(key).value(Buffer.from(value)));
-      const { succeeded, header } = await request(() => isSame.then(...writes).commit());
+      const { succeeded, header } = await request((api) => {
+        const isSame = token === null ? api.if(head, 'Create', '==', 0) : api.if(head, 'Mod', '==', token);
+        return isSame.then(...puts.map(([key, value]) => api.put(key).value(Buffer.from(value)))).commit();
+      });
       if (succeeded) return Number(header.revision);
       const reason = 'another master has written to it';
       const hint = 'restart this master: it has lost leadership';
       throw new MeteError('REGISTRY_CONFLICT', { field: 'registry', value: location, reason, hint });
     },
     read: async (name) => (await read(root + name))?.value ?? null,
-    write: (name, data) => request(async () => void (await client.put(root + name).value(Buffer.from(data)))),
+    write: (name, data) => request(async (api) => void (await api.put(root + name).value(Buffer.from(data)))),
     async list() {
-      const keys = await request(() => client.getAll().prefix(root).keys());
+      const keys = await request((api) => api.getAll().prefix(root).keys());
       return keys.map((key) => key.slice(root.length)).filter((name) => name !== 'head');
     },
     async remove(names) {
-      await Promise.all(
-        names.map((name) =>
-          request(() =>
-            client
-              .delete()
-              .key(root + name)
-              .exec(),
-          ),
-        ),
-      );
+      const keys = names.map((name) => root + name);
+      await Promise.all(keys.map((key) => request((api) => api.delete().key(key).exec())));
     },
+    async capacityBytes() {
+      const quota = await readQuotaBytes(client);
+      return quota === null ? null : Math.floor(quota * SHARE_OF_QUOTA);
+    },
+    reclaim: () => reclaimSpace(client, head),
     compactHistory: createHistoryCompactor(client, head, options.historyMs ?? HISTORY_MS),
     close: () => Promise.resolve(options.ownsClient === true ? client.close() : undefined),
   };
@@ -68,26 +68,25 @@ export function createEtcdRegistry(client: Etcd3, options: EtcdRegistryOptions):
 }
 
 /** Compacts up to the latest revision that is older than `historyMs`. */
-function createHistoryCompactor(client: Etcd3, key: string, historyMs: number): () => Promise<void> {
+function createHistoryCompactor(client: EtcdClient, key: string, historyMs: number): () => Promise<void> {
   const seen: { readonly revision: number; readonly atMs: number }[] = [];
   return async () => {
     const nowMs = performance.now();
-    const { header } = await client.get(key).exec();
+    const { header } = await client.call((api) => api.get(key).exec());
     seen.push({ revision: Number(header.revision), atMs: nowMs });
     const old = seen.filter(({ atMs }) => nowMs - atMs >= historyMs);
     const last = old.at(-1);
     if (last === undefined) return;
     seen.splice(0, old.length);
-    await client.kv.compact({ revision: last.revision });
+    await client.call((api) => api.kv.compact({ revision: last.revision }));
   };
 }
 
 /** Sends a call once, without retries. */
-async function callOnce<T>(client: Etcd3, location: string, work: () => Promise<T>): Promise<T> {
+async function callOnce<T>(client: EtcdClient, location: string, work: EtcdCall<T>): Promise<T> {
   try {
-    return await work();
+    return await client.call(work);
   } catch (cause) {
-    if (isStaleToken(cause)) forgetToken(client);
     const error = etcdError('registry', location, cause);
     if (error.code === 'UNREACHABLE' || error.code === 'LIMIT_EXCEEDED') throw error;
     const { reason, hint } = error;

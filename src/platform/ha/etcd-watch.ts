@@ -2,11 +2,12 @@
  * Watches a key prefix in etcd, with reconnects. The watchers of the etcd3 library resume from their last revision:
  * they end when it is compacted, and they reuse a stream that was rejected for its expired token. This watcher has its
  * own stream, watches from the current revision, and reports a possible change whenever it starts again: the caller
- * then reads the current keys.
+ * then reads the current keys. It moves to each new connection of the client.
  */
 import type { Etcd3, IDuplexStream, IWatchRequest, IWatchResponse } from 'etcd3';
 import { createBackoff } from '../../base/backoff.js';
-import { forgetToken } from './etcd-client.js';
+import { sleep } from '../../base/wait.js';
+import type { EtcdClient } from './etcd-client.js';
 import { etcd } from './etcd-package.js';
 
 /** Exponential backoff between attempts to watch. */
@@ -22,50 +23,56 @@ function end(stream: Stream): void {
 }
 
 /** Calls `changed` whenever a key with the prefix may have changed. Returns a function that stops the watch. */
-export function watchPrefix(client: Etcd3, prefix: string, changed: () => void): () => void {
+export function watchPrefix(client: EtcdClient, prefix: string, changed: () => void): () => void {
   const backoff = createBackoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS);
-  let isClosed = false;
-  let stream: Stream | null = null;
-  let timer: NodeJS.Timeout | undefined;
+  const stopped = new AbortController();
+
   const run = async (): Promise<void> => {
-    let hasBegun = false;
-    try {
-      stream = await client.watchClient.watch();
-      // It may have been closed while the stream was opened.
-      if (!isClosed) hasBegun = await listen(client, stream, prefix, changed);
-      end(stream);
-    } catch {
-      // No server is reachable, or authentication failed.
+    while (!stopped.signal.aborted) {
+      // If no server is reachable, or authentication fails, the caller's reads report it.
+      const outcome = await client
+        .call((api, replaced) => listen(api, prefix, changed, [replaced, stopped.signal]))
+        .catch(() => 'failed');
+      // etcd rejects a watch with `permission denied` for expired tokens too.
+      if (outcome === 'rejected') client.disconnect();
+      if (outcome === 'watched') backoff.reset();
+      await sleep(backoff.next(), stopped.signal);
     }
-    if (isClosed) return;
-    timer = setTimeout(() => void run(), backoff.next());
-    if (hasBegun) backoff.reset();
   };
   void run();
-  return () => {
-    isClosed = true;
-    clearTimeout(timer);
-    if (stream !== null) end(stream);
-  };
+  return () => stopped.abort();
 }
 
-/** Resolves when the stream ends: whether the watch had started. */
-function listen(client: Etcd3, stream: Stream, prefix: string, changed: () => void): Promise<boolean> {
-  return new Promise((resolve) => {
-    let hasBegun = false;
-    const over = (): void => resolve(hasBegun);
+type Outcome = 'watched' | 'rejected' | 'failed';
+
+/** Resolves when the stream ends, or one of the signals is aborted. */
+async function listen(
+  api: Etcd3,
+  prefix: string,
+  changed: () => void,
+  signals: readonly AbortSignal[],
+): Promise<Outcome> {
+  const stream = await api.watchClient.watch();
+  let outcome: Outcome = 'failed';
+  let over = (): void => undefined;
+
+  await new Promise<void>((resolve) => {
+    over = () => resolve();
     stream.on('error', over);
     stream.on('end', over);
+    for (const signal of signals) signal.addEventListener('abort', over);
+    if (signals.some(({ aborted }) => aborted)) return over();
+
     stream.on('data', ({ canceled, created, events }) => {
-      if (canceled) {
-        // etcd reports `permission denied` for expired tokens too.
-        forgetToken(client);
-        return over();
-      }
-      hasBegun = true;
-      if (created || events.length > 0) changed();
+      outcome = canceled ? 'rejected' : 'watched';
+      if (canceled) over();
+      else if (created || events.length > 0) changed();
     });
     const range = etcd.Range.prefix(prefix);
     stream.write({ create_request: { key: range.start, range_end: range.end } });
   });
+
+  for (const signal of signals) signal.removeEventListener('abort', over);
+  end(stream);
+  return outcome;
 }

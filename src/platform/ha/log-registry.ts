@@ -9,6 +9,10 @@
  * snapshot, a new snapshot is written, the head switches to it, and unreferenced cells are removed. A crash leaves the
  * old or the new snapshot, and cells that the next writer removes.
  *
+ * Many small writes make a log of many cells long before it is large. Then the latest values of the keys that they have
+ * changed are appended to the snapshot, as further parts. A writer appends only to a snapshot of its own, so that a
+ * former leader cannot overwrite the parts of the current one.
+ *
  * A write that exceeds a transaction stores its later parts first, each with a head of the old version. So only the
  * current writer can store them, and no reader uses them before part 0 and the new head exist.
  *
@@ -52,6 +56,10 @@ export interface CellStore {
   remove(names: readonly string[]): Promise<void>;
   /** Called after removals: compacts the history of former cells, if the store keeps one. */
   compactHistory?(): Promise<void>;
+  /** The size of a registry for which the store has room; null: unknown. */
+  capacityBytes?(): Promise<number | null>;
+  /** Called while the store is full: frees the space of former cells. */
+  reclaim?(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -93,6 +101,8 @@ const STEP_PARTS = 2;
 const MAX_PARTS = 255;
 const COMPACT_AT_BYTES = 4 * 1024 * 1024;
 const COMPACT_AT_WRITES = 500;
+/** Parts that are appended to a snapshot before it is written anew; a new leader reads each. */
+const MAX_APPENDED_PARTS = 2000;
 /** Cells that are read or removed concurrently. */
 const AT_ONCE = 100;
 const PAUSE_MS = 50;
@@ -106,6 +116,13 @@ interface Known {
   readonly token: number;
 }
 
+type Snapshot = NonNullable<RegistryHead['snapshot']>;
+
+interface Written {
+  readonly snapshot: Snapshot;
+  readonly bytes: number;
+}
+
 export class LogRegistry implements RegistryBackend {
   readonly location: string;
   private readonly writer = randomUUID();
@@ -114,11 +131,17 @@ export class LogRegistry implements RegistryBackend {
   private isLoaded = false;
   private logBytes = 0;
   private snapshotBytes = 0;
+  /** What this writer has appended to the snapshot. */
+  private appended = { bytes: 0, parts: 0 };
+  /** The version of the last change of each key that this writer has changed in the log. */
+  private readonly changes = new Map<string, number>();
   private turn: Promise<unknown> = Promise.resolve();
   private compacting: Promise<void> | null = null;
   private isClosed = false;
   /** The last error of each call that is being retried. */
   private readonly retryErrors = new Map<symbol, MeteError>();
+  /** The calls that have found the store full, and have not succeeded since. */
+  private readonly blocked = new Set<symbol>();
 
   constructor(
     private readonly store: CellStore,
@@ -129,6 +152,14 @@ export class LogRegistry implements RegistryBackend {
 
   retryError(): MeteError | null {
     return [...this.retryErrors.values()].at(-1) ?? null;
+  }
+
+  isFull(): boolean {
+    return this.blocked.size > 0;
+  }
+
+  async capacityBytes(): Promise<number | null> {
+    return (await this.store.capacityBytes?.()) ?? null;
   }
 
   load(): Promise<RegistryImage | null> {
@@ -182,10 +213,16 @@ export class LogRegistry implements RegistryBackend {
         const code = error instanceof MeteError ? error.code : '';
         if (this.isClosed || (code !== 'UNREACHABLE' && code !== 'LIMIT_EXCEEDED')) throw error;
         this.retryErrors.set(call, error as MeteError);
+        if (code === 'LIMIT_EXCEEDED') {
+          this.blocked.add(call);
+          // If it fails, the hint of the error tells the operator what to do.
+          await this.store.reclaim?.().catch(() => undefined);
+        }
         await sleep(code === 'UNREACHABLE' ? PAUSE_MS : FULL_PAUSE_MS);
       }
     } finally {
       this.retryErrors.delete(call);
+      this.blocked.delete(call);
     }
   }
 
@@ -269,6 +306,7 @@ export class LogRegistry implements RegistryBackend {
       }
       await this.exchange({ version, snapshot, logFrom }, cells.slice(0, STEP_PARTS));
       this.logBytes += bytes.length;
+      for (const [key] of writes) this.changes.set(key, version);
       applyWrites(this.image, writes);
       return;
     }
@@ -279,7 +317,9 @@ export class LogRegistry implements RegistryBackend {
     await this.exchange({ version, snapshot: taken.snapshot, logFrom: version + 1 }, []);
     applyWrites(this.image, writes);
     this.logBytes = 0;
+    this.changes.clear();
     this.snapshotBytes = taken.bytes;
+    this.appended = { bytes: 0, parts: 0 };
     this.removeLater(version);
   }
 
@@ -319,47 +359,66 @@ export class LogRegistry implements RegistryBackend {
   }
 
   /** Writes a new snapshot; the current one stays in use. */
-  private async snap(
-    version: number,
-    entries: readonly RegistryEntry[],
-  ): Promise<{ snapshot: NonNullable<RegistryHead['snapshot']>; bytes: number }> {
+  private snap(version: number, entries: readonly RegistryEntry[]): Promise<Written> {
+    return this.writeParts({ name: `${version}-${this.writer.slice(0, 8)}`, parts: 0 }, entries);
+  }
+
+  /** Writes parts after the last one of a snapshot. No reader uses them until a head counts them. */
+  private async writeParts({ name, parts: first }: Snapshot, writes: readonly RegistryWrite[]): Promise<Written> {
     this.options.reached?.('snapping');
-    const name = `${version}-${this.writer.slice(0, 8)}`;
-    const bytes = encodeWrites(entries);
+    const bytes = encodeWrites(writes);
     const parts = splitParts(bytes, PART_BYTES);
-    const names = partNames(`snap-${name}`, parts.length);
+    const names = partNames(`snap-${name}`, first + parts.length).slice(first);
     for (let i = 0; i < parts.length; i++) {
       await this.retry(() => this.store.write(names[i]!, parts[i]!));
       this.options.reached?.('snapped-part');
     }
     this.options.reached?.('snapped');
-    return { snapshot: { name, parts: parts.length }, bytes: bytes.length };
+    return { snapshot: { name, parts: first + parts.length }, bytes: bytes.length };
   }
 
   private compactIfDue(): void {
-    const { head } = this.known!;
+    if (this.compacting !== null || this.isClosed) return;
+
+    const { version, logFrom, snapshot } = this.known!.head;
     const { compactAtBytes = COMPACT_AT_BYTES, compactAtWrites = COMPACT_AT_WRITES } = this.options;
-    const writes = head.version - head.logFrom + 1;
-    const parts = head.snapshot?.parts ?? 0;
-    const isDue =
-      this.logBytes >= Math.max(compactAtBytes, this.snapshotBytes) || writes >= Math.max(compactAtWrites, 16 * parts);
-    if (!isDue || this.compacting !== null || this.isClosed) return;
-    this.compacting = this.compact(head.version, [...this.image])
+    const isLarge = this.logBytes + this.appended.bytes >= Math.max(compactAtBytes, this.snapshotBytes);
+    if (!isLarge && version - logFrom + 1 < compactAtWrites) return;
+
+    const isOwn = snapshot?.name.endsWith(`-${this.writer.slice(0, 8)}`) === true;
+    const appends = isOwn && !isLarge && this.snapshotBytes > PART_BYTES && this.appended.parts < MAX_APPENDED_PARTS;
+    this.compacting = this.compact(version, appends ? snapshot : null)
       // The log is still complete; the next write tries again.
       .catch(() => undefined)
       .finally(() => (this.compacting = null));
   }
 
-  private async compact(version: number, entries: readonly RegistryEntry[]): Promise<void> {
-    const { snapshot, bytes } = await this.snap(version, entries);
+  /** Replaces the log up to the current version: by further parts of `base`, or without one by a new snapshot. */
+  private async compact(version: number, base: Snapshot | null): Promise<void> {
+    const { logBytes } = this;
+    const { snapshot, bytes } = await (base === null
+      ? this.snap(version, [...this.image])
+      : this.writeParts(
+          base,
+          [...this.changes.keys()].map((key) => [key, this.image.get(key) ?? null]),
+        ));
+
     await this.next(async () => {
       const { head } = this.known!;
       // A very large write has written a newer snapshot meanwhile; there is no log before it.
       if (head.logFrom > version + 1) return;
       await this.exchange({ version: head.version, snapshot, logFrom: version + 1 }, []);
       this.options.reached?.('turned');
-      this.logBytes = 0;
-      this.snapshotBytes = bytes;
+
+      this.logBytes -= logBytes;
+      for (const [key, changed] of this.changes) if (changed <= version) this.changes.delete(key);
+      if (base === null) {
+        this.snapshotBytes = bytes;
+        this.appended = { bytes: 0, parts: 0 };
+      } else {
+        this.appended.bytes += bytes;
+        this.appended.parts += snapshot.parts - base.parts;
+      }
     });
     await this.remove(version);
   }

@@ -26,6 +26,6 @@ export async function openRegistryAt(options: SessionOptions): Promise<LogRegist
     return createZooKeeperRegistry(new zookeeper.ZooKeeperSession(options), { ...where, ownsSession: true });
   }
   const { createEtcdRegistry } = await import('./etcd-registry.js');
-  const { openEtcd } = await import('./etcd-client.js');
-  return createEtcdRegistry(openEtcd(url, timeoutMs, tls), { ...where, ownsClient: true });
+  const { EtcdClient } = await import('./etcd-client.js');
+  return createEtcdRegistry(new EtcdClient(url, timeoutMs, tls), { ...where, ownsClient: true });
 }

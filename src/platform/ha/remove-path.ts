@@ -5,8 +5,10 @@ import type { ZooKeeperSession } from './zookeeper-session.js';
 
 /** Removes an absolute path and everything below it; does nothing if it does not exist. Throws MeteError. */
 export async function removePath(opened: OpenElection, path: string): Promise<void> {
-  if (opened.scheme === 'zk') await removeZnode(opened.election.session, path);
-  else await opened.election.client.delete().prefix(`${path}/`);
+  if (opened.scheme === 'zk') return removeZnode(opened.election.session, path);
+
+  const { client } = opened.election;
+  await client.retry(client.callTimeoutMs, (api) => api.delete().prefix(`${path}/`).exec());
 }
 
 async function removeZnode(session: ZooKeeperSession, path: string): Promise<void> {

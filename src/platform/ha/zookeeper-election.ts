@@ -166,6 +166,7 @@ function createCandidacy(session: ZooKeeperSession, znode: string, beganMs: numb
   };
   const confirm = async (): Promise<void> => {
     const sentMs = performance.now();
+    let pauseMs = session.timeoutMs / 5;
     try {
       await session.transact([{ type: 'check', path: znode, version: -1 }]);
       // A queued request was sent later than this time, so the result is conservative.
@@ -174,8 +175,10 @@ function createCandidacy(session: ZooKeeperSession, znode: string, beganMs: numb
       const { code, message } = error as MeteError;
       if (code === 'NOT_FOUND') end(`its znode ${znode} was removed`);
       else if (code !== 'UNREACHABLE') end(message);
+      // A silent server has used up most of the session. The next request waits for the new connection.
+      pauseMs = 0;
     }
-    if (!isOver) timer = setTimeout(() => void confirm(), session.timeoutMs / 5);
+    if (!isOver) timer = setTimeout(() => void confirm(), pauseMs);
   };
   const watch = (): void => {
     if (isOver) return;

@@ -5,12 +5,13 @@
  *
  * After a failed write or a timeout it is unknown what is stored, and a master must not rely on it. So the registrar
  * stops at the first failure: it reports the failure once and completes no more operations. The owner exits the
- * process; the next one reads the stored state.
+ * process; the next one reads the stored state. Only a full storage is no failure: the write waits for space, because
+ * the next master could not write either.
  */
 import { errorMessage, MeteError } from '../../base/errors.js';
 import type { RegistryBackend, RegistryWrite } from '../../base/registry-backend.js';
 import { timerMetrics } from '../../base/timer-metrics.js';
-import { withTimeout } from '../../base/wait.js';
+import { atMost, withTimeout } from '../../base/wait.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
 import {
   applyToRegistry,
@@ -25,6 +26,16 @@ import { readRegistry, RegistryForm } from '../../protocol/stored/registry-form.
 /** Called once: whether all operations succeeded, and the result of each. */
 export type Stored = (ok: boolean, outcomes: readonly RegistryOutcome[]) => void;
 
+export interface RegistrySpace {
+  readonly usedBytes: number;
+  /** The size for which the storage has room; Infinity: unknown. */
+  readonly capacityBytes: number;
+  /** Whether a write waits for space. */
+  readonly isFull: boolean;
+  /** What the jobs of a principal take. */
+  readonly bytesOf: (principal: string | null) => number;
+}
+
 export interface Registrar {
   /** The state after all accepted operations; it may be ahead of the stored state by one write. */
   readonly registry: Registry;
@@ -34,6 +45,8 @@ export interface Registrar {
   store(operations: readonly RegistryOperation[], done: Stored): void;
   /** Metrics with the names of Mesos, `registrar/…`. */
   metrics(): Readonly<Record<string, number>>;
+  /** Absent: nothing is stored. */
+  space?(): RegistrySpace;
   /** Waits for the current write; queued operations are dropped. */
   close(): Promise<void>;
 }
@@ -47,11 +60,15 @@ export interface RegistrarOptions {
   readonly storeTimeoutMs: number;
   /** Called once if a write fails: no more operations complete, and the process must exit. */
   readonly onFailure: (error: MeteError) => void;
+  /** Called once in each `storeTimeoutMs` while a write waits for space. */
+  readonly onFull?: (reason: string, hint: string) => void;
 }
 
 /** Maximum number of operations in a write: so many agents stay below the request limits of distributed backends. */
 export const MAX_OPERATIONS = 500;
 const DURATIONS_KEPT = 1000;
+/** An operator may change the quota of the storage. */
+const CAPACITY_CHECK_MS = 60_000;
 
 interface Queued {
   readonly operations: readonly RegistryOperation[];
@@ -117,6 +134,8 @@ class StoringRegistrar implements Registrar {
   private queuedOperations = 0;
   private ended = false;
   private hasFailed = false;
+  private capacityBytes = Infinity;
+  private capacityReadMs = -Infinity;
 
   constructor(
     private readonly options: RegistrarOptions,
@@ -126,6 +145,24 @@ class StoringRegistrar implements Registrar {
   ) {
     this.version = opened.version;
     this.previousLeader = opened.previousLeader;
+    this.readCapacity();
+  }
+
+  space(): RegistrySpace {
+    this.readCapacity();
+    return {
+      usedBytes: this.form.bytes,
+      capacityBytes: this.capacityBytes,
+      isFull: this.options.backend.isFull?.() ?? false,
+      bytesOf: (principal) => this.form.bytesOf(principal ?? ''),
+    };
+  }
+
+  /** In the background: a silent server must delay nothing. */
+  private readCapacity(): void {
+    if (performance.now() - this.capacityReadMs < CAPACITY_CHECK_MS) return;
+    this.capacityReadMs = performance.now();
+    void this.options.backend.capacityBytes?.().then((bytes) => (this.capacityBytes = bytes ?? this.capacityBytes));
   }
 
   store(operations: readonly RegistryOperation[], done: Stored): void {
@@ -148,7 +185,8 @@ class StoringRegistrar implements Registrar {
 
   async close(): Promise<void> {
     this.ended = true;
-    await this.pendingWrite;
+    // Closing the backend ends a write that waits for space.
+    if (this.options.backend.isFull?.() !== true) await this.pendingWrite;
     const closed = this.options.backend.close();
     // A failed backend may never finish closing.
     if (this.hasFailed) closed.catch(() => undefined);
@@ -164,9 +202,10 @@ class StoringRegistrar implements Registrar {
       );
       const failure = changed.length === 0 ? null : await this.write(this.form.writesOf(changed));
       if (failure !== null) {
+        const isClosing = this.ended;
         this.ended = true;
         this.hasFailed = true;
-        this.options.onFailure(failure);
+        if (!isClosing) this.options.onFailure(failure);
         return;
       }
       batch.forEach(({ operations, done }, i) => {
@@ -193,15 +232,27 @@ class StoringRegistrar implements Registrar {
   }
 
   private async write(writes: readonly RegistryWrite[]): Promise<MeteError | null> {
-    const { backend, storeTimeoutMs } = this.options;
+    const { backend } = this.options;
     const started = performance.now();
     try {
       const commit = backend.commit(this.version, writes);
-      this.version = await inTime(storeTimeoutMs, 'registry_store_timeout', backend, commit);
+      this.version = await this.inTimeUnlessFull(commit);
       if (this.durations.push(performance.now() - started) > DURATIONS_KEPT) this.durations.shift();
       return null;
     } catch (error) {
       return error instanceof MeteError ? error : unknownFailure(error, backend.location);
+    }
+  }
+
+  private async inTimeUnlessFull(commit: Promise<number>): Promise<number> {
+    const { backend, storeTimeoutMs, onFull } = this.options;
+    for (;;) {
+      const version = await atMost(storeTimeoutMs, commit, null);
+      if (version !== null) return version;
+      if (backend.isFull?.() !== true) throw timeoutError(storeTimeoutMs, 'registry_store_timeout', backend);
+
+      const { reason = '', hint = '' } = backend.retryError?.() ?? {};
+      onFull?.(reason, hint);
     }
   }
 }

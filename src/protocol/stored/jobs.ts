@@ -72,6 +72,9 @@ const storedVolume = object(
 );
 export type StoredVolume = Type.Static<typeof storedVolume>;
 
+/** Only in entries of the registry (shared-parts.ts). */
+const shared = since(5, optional(list(text('Id.'), 'Entries with further fields of `spec`.')));
+
 export const storedVersion = object(
   {
     revision: since(4, integer('Its last revision.')),
@@ -79,6 +82,7 @@ export const storedVersion = object(
     healthy: flag('It was healthy once.'),
     credential: optional(text('The `credential` of the job when it had this version.')),
     replacedMs: timeMs('When the next version took its place.', 'replaced'),
+    shared,
   },
   'A former version of a job.',
 );
@@ -125,6 +129,7 @@ export const storedJob = object(
     scaled: since(4, optional(flag('Its count is that of `mete scale`.'))),
     volumes: since(4, optional(list(storedVolume, 'Its volumes, also those of indices that are not wanted now.'))),
     notificationLost: since(5, optional(flag('`message` reports a notification that was not delivered.'))),
+    shared,
   },
   'A job.',
 );
@@ -238,17 +243,13 @@ function instancesKey(name: string, index: number): string {
   return `${INSTANCES}${name}/${Math.floor(index / INSTANCES_PER_ENTRY)}`;
 }
 
-/** The keys that an operation can change; `keys` are the stored ones. */
-export function keysOfJobOperation(operation: JobOperation, keys: Iterable<string>): string[] {
+/** The keys that an operation can change; `keysOf` returns the stored keys of a job. */
+export function keysOfJobOperation(operation: JobOperation, keysOf: (name: string) => Iterable<string>): string[] {
   switch (operation.type) {
     case 'SET_JOB':
       return [JOB + operation.job.spec.name];
-    case 'REMOVE_JOB': {
-      const instances = `${INSTANCES}${operation.name}/`;
-      const versions = `${VERSIONS}${operation.name}/`;
-      const own = [...keys].filter((key) => key.startsWith(instances) || key.startsWith(versions));
-      return [JOB + operation.name, ...own];
-    }
+    case 'REMOVE_JOB':
+      return [JOB + operation.name, ...keysOf(operation.name)];
     case 'SET_VERSIONS': {
       const { name, added, removed } = operation;
       return [...added.map(({ revision }) => revision), ...removed].map((revision) => `${VERSIONS}${name}/${revision}`);

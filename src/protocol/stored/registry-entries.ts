@@ -6,7 +6,7 @@ import { drainInfo, machineId, maintenanceSchedule, quotaConfig } from '../messa
 import { compileChecks } from '../schema/check-compiler.js';
 import { findFault } from '../schema/refusal.js';
 import { jobFrameworks, jobNumbers, storedInstance, storedJob, storedVersion } from './jobs.js';
-import { flag, integer, list, number, object, optional, since, text, timeMs } from '../schema/schema.js';
+import { flag, integer, list, map, number, object, optional, since, text, timeMs } from '../schema/schema.js';
 import { type Node, nodeOf } from '../schema/shape.js';
 import { roleUsages } from './registry.js';
 import { versionFinder } from './stored-version.js';
@@ -41,6 +41,15 @@ const maintenance = object(
   'Maintenance of machines.',
 );
 
+const shared = object(
+  {
+    env: optional(map(text('Value.'), 'Variables.')),
+    envPatterns: optional(map(text('Pattern.'), 'Variables with patterns.')),
+    script: optional(text('Script.')),
+  },
+  'Fields that several jobs may have.',
+);
+
 const SCHEMAS = {
   head,
   leader: masterInfo,
@@ -54,6 +63,7 @@ const SCHEMAS = {
   version: storedVersion,
   jobFrameworks,
   jobNumbers,
+  shared,
 } as const;
 export type Kind = keyof typeof SCHEMAS;
 /** The contents of an entry. */

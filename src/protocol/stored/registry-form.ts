@@ -10,6 +10,7 @@
  *     job/NAME         a job
  *     instances/NAME/N the latest runs of some instances of a job
  *     versions/NAME/N  a former version of a job
+ *     shared/ID        an environment or a script of jobs and versions (shared-parts.ts)
  *     job-frameworks   the frameworks that run the jobs
  *     job-numbers      the highest number that a job has had
  *
@@ -21,6 +22,7 @@
 import type { RegistryEntry, RegistryWrite } from '../../base/registry-backend.js';
 import { adapted } from '../codec/adapted.js';
 import { type AgentInfo, agentInfo, masterInfo, type MasterInfo } from '../messages/framework.js';
+import type { JobSpec } from '../messages/job.js';
 import { setSchedule, startMaintenance } from '../messages/maintenance.js';
 import { type AgentId, FIRST_VERSION } from '../schema/schema.js';
 import { nodeOf } from '../schema/shape.js';
@@ -48,6 +50,7 @@ import {
   jobValueAt,
   keysOfJobOperation,
 } from './jobs.js';
+import { createJoiner, SHARED, SharedParts } from './shared-parts.js';
 import { versionFinder } from './stored-version.js';
 
 /** The latest supported format version. */
@@ -61,6 +64,9 @@ export function storedAgentInfo(info: AgentInfo): AgentInfo {
 }
 
 const AGENT = 'agent/';
+
+/** A smaller registry shares no parts of jobs, so that masters of format 4 can still take over. */
+const SHARE_FROM_BYTES = 4 * 2 ** 20;
 
 /** The stored registry and the master that wrote it. */
 export interface StoredRegistry {
@@ -80,6 +86,10 @@ export class RegistryForm {
   private form: number = FIRST_VERSION;
   private storedBytes = 0;
   private readonly sizes = new Map<string, number>();
+  /** By the name of a job: its stored keys, and the principal whose budget each counts towards. */
+  private readonly jobKeys = new Map<string, Map<string, string>>();
+  private readonly principalBytes = new Map<string, number>();
+  readonly shared = new SharedParts((principal, bytes) => this.charge(principal, bytes));
 
   constructor(private readonly registry: Registry) {}
 
@@ -88,8 +98,36 @@ export class RegistryForm {
     return this.storedBytes;
   }
 
-  /** Records a stored entry. */
+  /** Size of the entries of a principal's jobs; '' stands for jobs without one. */
+  bytesOf(principal: string): number {
+    return this.principalBytes.get(principal) ?? 0;
+  }
+
+  private charge(principal: string, bytes: number): void {
+    this.principalBytes.set(principal, this.bytesOf(principal) + bytes);
+  }
+
+  private principalAt(key: string): string {
+    return this.registry.jobs.jobs.get(jobNameIn(key))?.job.principal ?? '';
+  }
+
+  private noteJobKey(key: string, value: Uint8Array | null): void {
+    const name = jobNameIn(key);
+    const keys = this.jobKeys.get(name) ?? new Map<string, string>();
+    this.charge(keys.get(key) ?? '', -(this.sizes.get(key) ?? 0));
+
+    if (value === null) keys.delete(key);
+    else {
+      keys.set(key, this.principalAt(key));
+      this.charge(this.principalAt(key), key.length + value.length);
+    }
+    if (keys.size === 0) this.jobKeys.delete(name);
+    else this.jobKeys.set(name, keys);
+  }
+
+  /** Records a stored entry. For that of a job, the registry must have the job. */
   note(key: string, value: Uint8Array | null, order = 0): void {
+    if (isJobKey(key) && jobNameIn(key) !== '') this.noteJobKey(key, value);
     const before = this.digests.get(key);
     if (before !== undefined) this.sum = minus(this.sum, before);
     this.storedBytes -= this.sizes.get(key) ?? 0;
@@ -136,7 +174,7 @@ export class RegistryForm {
     for (const operation of operations) {
       const moved = movedAgent(operation);
       if (moved !== undefined) this.orders.set(moved, this.nextOrder++);
-      for (const key of keysOf(operation, this.digests.keys())) keys.add(key);
+      for (const key of keysOf(operation, (name) => this.jobKeys.get(name)?.keys() ?? [])) keys.add(key);
     }
     return this.writesOfKeys(keys);
   }
@@ -158,6 +196,14 @@ export class RegistryForm {
       this.note(key, value);
       writes.push([key, value]);
     }
+    for (const key of this.shared.changed) {
+      const value = this.shared.valueAt(key);
+      // The value of a shared entry never changes.
+      if (this.digests.has(key) === (value !== null)) continue;
+      this.note(key, value);
+      writes.push([key, value]);
+    }
+    this.shared.changed.clear();
     writes.push(['head', encodeEntry('head', this.head())]);
     return writes;
   }
@@ -165,10 +211,7 @@ export class RegistryForm {
   private valueAt(key: string): Uint8Array | null {
     if (key.startsWith(AGENT)) return this.agentAt(key.slice(AGENT.length) as AgentId);
     const { registry } = this;
-    if (isJobKey(key)) {
-      const found = jobValueAt(registry.jobs, key);
-      return found === null ? null : this.encoded(found.kind, found.value);
-    }
+    if (isJobKey(key)) return this.jobEntryAt(key);
     switch (key) {
       case 'leader':
         return this.leader === null ? null : this.encoded('leader', adapted(atFirst(nodeOf(masterInfo)), this.leader));
@@ -188,6 +231,20 @@ export class RegistryForm {
         return this.encoded('maintenance', { schedule, downMachines });
       }
     }
+  }
+
+  private jobEntryAt(key: string): Uint8Array | null {
+    const found = jobValueAt(this.registry.jobs, key);
+    if (found === null) {
+      this.shared.refer(key, '');
+      return null;
+    }
+    if (found.kind !== 'job' && found.kind !== 'version') return this.encoded(found.kind, found.value);
+
+    const { spec } = found.value;
+    const parts: Sharing = this.storedBytes < SHARE_FROM_BYTES ? { spec } : this.shared.split(spec);
+    this.shared.refer(key, this.principalAt(key), parts.shared);
+    return this.encoded(found.kind, { ...found.value, ...parts });
   }
 
   private agentAt(id: AgentId): Uint8Array | null {
@@ -235,7 +292,7 @@ function movedAgent(operation: RegistryOperation): AgentId | undefined {
 }
 
 /** The keys that an operation can change. */
-function keysOf(operation: RegistryOperation, stored: Iterable<string>): string[] {
+function keysOf(operation: RegistryOperation, keysOfJob: (name: string) => Iterable<string>): string[] {
   switch (operation.type) {
     case 'UPDATE_WEIGHTS':
       return ['weights'];
@@ -259,7 +316,7 @@ function keysOf(operation: RegistryOperation, stored: Iterable<string>): string[
     case 'SET_VERSIONS':
     case 'SET_JOB_FRAMEWORK':
     case 'USE_JOB_NUMBERS':
-      return keysOfJobOperation(operation, stored);
+      return keysOfJobOperation(operation, keysOfJob);
     default:
       return [AGENT + operation.agentId];
   }
@@ -275,6 +332,7 @@ export function readRegistry(entries: readonly RegistryEntry[], location: string
   for (const name of stored.minimumCapabilities ?? []) registry.minimumCapabilities.add(name);
   const agents: [AgentId, EntryOf<'agent'>][] = [];
   let leader: MasterInfo | null = null;
+  readJobs(registry.jobs, form, entries, location);
   for (const [key, value] of byKey) {
     if (key === 'head') continue;
     if (key.startsWith(AGENT)) {
@@ -283,24 +341,60 @@ export function readRegistry(entries: readonly RegistryEntry[], location: string
       form.note(key, value, entry.order);
     } else {
       if (key === 'leader') leader = decodeEntry('leader', key, value, location);
-      else if (!isJobKey(key)) readOther(registry, key, value, location);
+      else if (!isJobKey(key) && !key.startsWith(SHARED)) readOther(registry, key, value, location);
       form.note(key, value);
     }
   }
   agents.sort(([, a], [, b]) => a.order - b.order);
   for (const [id, entry] of agents) enterAgent(registry, form, id, entry, location);
-  readJobs(registry.jobs, entries, location);
   const found = form.head();
   if (found.entries === stored.entries && found.digest === stored.digest) return { registry, leader, form };
   const value = `${found.entries} entries, digest ${found.digest}`;
   throw bad('REGISTRY_CORRUPT', location, value, `its head records ${stored.entries} entries, digest ${stored.digest}`);
 }
 
+interface Sharing {
+  readonly spec: JobSpec;
+  readonly shared?: string[];
+}
+
+/** Reads the shared entries. Returns a function that completes a job or version with them. */
+function readShared({ shared }: RegistryForm, entries: readonly RegistryEntry[], location: string) {
+  const parts = new Map<string, EntryOf<'shared'>>();
+  for (const [key, value] of entries) {
+    if (!key.startsWith(SHARED)) continue;
+    parts.set(key.slice(SHARED.length), decodeEntry('shared', key, value, location));
+    shared.note(key.slice(SHARED.length), value);
+  }
+  const join = createJoiner((id) => {
+    const part = parts.get(id);
+    if (part === undefined) throw bad('REGISTRY_CORRUPT', location, SHARED + id, 'an entry of a job is missing');
+    return part;
+  });
+
+  return <T extends Sharing>(key: string, principal: string | undefined, stored: T): T => {
+    const { shared: ids, ...rest } = stored;
+    if (ids === undefined) return stored;
+    const spec = join(stored.spec, ids);
+    shared.refer(key, principal ?? '', ids);
+    return { ...rest, spec } as T;
+  };
+}
+
 /** Reads the jobs, oldest first, and then their instances. */
-function readJobs(registry: JobRegistry, entries: readonly RegistryEntry[], location: string): void {
+function readJobs(
+  registry: JobRegistry,
+  form: RegistryForm,
+  entries: readonly RegistryEntry[],
+  location: string,
+): void {
   const keyed = (kind: JobKind): readonly RegistryEntry[] =>
     entries.filter(([key]) => isJobKey(key) && jobKindOf(key) === kind);
-  const jobs = keyed('job').map(([key, value]) => decodeEntry('job', key, value, location));
+  const complete = readShared(form, entries, location);
+  const jobs = keyed('job').map(([key, value]) => {
+    const job = decodeEntry('job', key, value, location);
+    return complete(key, job.principal, job);
+  });
   for (const job of jobs.sort((a, b) => a.createdMs - b.createdMs)) addStoredJob(registry, { job, instances: [] });
   for (const [key, value] of keyed('instances')) {
     const name = jobNameIn(key);
@@ -311,7 +405,7 @@ function readJobs(registry: JobRegistry, entries: readonly RegistryEntry[], loca
   for (const [key, value] of keyed('version')) {
     const entry = registry.jobs.get(jobNameIn(key));
     if (entry === undefined) throw bad('REGISTRY_CORRUPT', location, key, 'a version belongs to no job');
-    const version = decodeEntry('version', key, value, location);
+    const version = complete(key, entry.job.principal, decodeEntry('version', key, value, location));
     entry.versions.set(version.revision, version);
   }
   for (const [key, value] of keyed('jobNumbers')) {

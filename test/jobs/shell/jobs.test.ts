@@ -5,6 +5,8 @@ import { Readable } from 'node:stream';
 import { test, type TestContext } from 'node:test';
 import type { Realm } from '../../../src/platform/http/access.js';
 import type { MasterOptions } from '../../../src/daemon/start-master.js';
+import { createMemoryBackend } from '../../../src/platform/storage/memory-backend.js';
+import { openRegistrar } from '../../../src/platform/storage/registrar.js';
 import type { JobRecordsJson } from '../../../src/protocol/job-records.js';
 import type { AppliedJob, JobView } from '../../../src/protocol/job-responses.js';
 import { master, TestAgent } from '../../master/shell/v1/fixtures.js';
@@ -181,4 +183,29 @@ test('the services that have ports are listed, also as a stream of changes', asy
   input.destroy();
   assert.deepEqual(JSON.parse((await ask('/services/api')).text), api);
   assert.equal((await ask('/services/db?watch')).status, 404);
+});
+
+test('jobs beyond the budget of their principal, or of all, are refused until others are deleted', async (t) => {
+  const timeouts = { fetchTimeoutMs: 60_000, storeTimeoutMs: 60_000 };
+  const { ask } = await serving(t, {
+    access: {
+      credentials: new Map(['ann', 'bob'].map((name) => [name, 'secret'])),
+      realms: new Set<Realm>(['readwrite']),
+    },
+    jobBudget: { totalBytes: 350_000, principalBytes: 250_000 },
+    openRegistrar: (leader, onFailure) =>
+      openRegistrar({ backend: createMemoryBackend(), leader, onFailure, ...timeouts }),
+  });
+  const submit = (name: string, principal: string): Promise<Answer> =>
+    ask('/jobs', { name, command: 'x', hold: true, env: { A: name.repeat(100_000) } }, principal);
+
+  const together = await Promise.all(['a', 'b', 'c'].map((name) => submit(name, 'ann')));
+  assert.deepEqual(together.map(({ status }) => status).sort(), [200, 200, 409]);
+  assert.match((await submit('d', 'ann')).text, /^the jobs of ann take .* raise --jobs-max-size-per-principal$/);
+  assert.equal((await submit('e', 'bob')).status, 200);
+  assert.match((await submit('f', 'bob')).text, /^jobs take .* raise --jobs-max-size$/);
+
+  await ask('/jobs/e/stop', {}, 'bob');
+  assert.equal((await ask('/jobs/e/delete', {}, 'bob')).status, 200);
+  assert.equal((await submit('f', 'bob')).status, 200);
 });

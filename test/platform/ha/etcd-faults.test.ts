@@ -3,32 +3,34 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { Etcd3 } from 'etcd3';
 import { parseEnsembleUrl } from '../../../src/base/ensemble-url.js';
-import { openEtcd } from '../../../src/platform/ha/etcd-client.js';
+import { EtcdClient } from '../../../src/platform/ha/etcd-client.js';
+import { connectEtcd } from '../../../src/platform/ha/etcd-connection.js';
 import { EtcdElection } from '../../../src/platform/ha/etcd-election.js';
 import { createEtcdRegistry } from '../../../src/platform/ha/etcd-registry.js';
 import { watchPrefix } from '../../../src/platform/ha/etcd-watch.js';
 import { openRegistrar } from '../../../src/platform/storage/registrar.js';
 import { until } from '../../wait.js';
-import { type EtcdServer, NO_ETCD, startEtcd } from './etcd-server.js';
+import { type EtcdServer, NO_ETCD, startEtcd, startEtcdCluster } from './etcd-server.js';
 import { type LossyProxy, startLossyProxy } from './lossy-proxy.js';
 import { electionAt, listen, masterInfo } from './masters.js';
 
 const CALL_MS = 2_000;
 
-function clientAt(port: number, credentials = ''): Etcd3 {
-  return openEtcd(parseEnsembleUrl(`etcd://${credentials}127.0.0.1:${port}/mete`, 'url'), CALL_MS);
-}
+const urlAt = (port: number, credentials: string) =>
+  parseEnsembleUrl(`etcd://${credentials}127.0.0.1:${port}/mete`, 'url');
+const clientAt = (port: number, credentials = ''): EtcdClient => new EtcdClient(urlAt(port, credentials), CALL_MS);
+const connectionTo = (port: number, credentials = ''): Etcd3 => connectEtcd(urlAt(port, credentials), 0, CALL_MS);
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Runs a test with a server, a proxy in front of it, and clients of both; closes all. */
 async function withProxy(
   options: readonly string[],
-  body: (server: EtcdServer, proxy: LossyProxy, direct: Etcd3, client: Etcd3) => Promise<void>,
+  body: (server: EtcdServer, proxy: LossyProxy, direct: Etcd3, client: EtcdClient) => Promise<void>,
 ): Promise<void> {
   const server = await startEtcd(...options);
   const proxy = await startLossyProxy(server.port);
-  const [direct, client] = [clientAt(server.port), clientAt(proxy.port)];
+  const [direct, client] = [connectionTo(server.port), clientAt(proxy.port)];
   try {
     await body(server, proxy, direct, client);
   } finally {
@@ -46,9 +48,9 @@ async function versionOf(client: Etcd3, key: string): Promise<number> {
 describe('etcd', { skip: NO_ETCD, timeout: 120_000 }, () => {
   test('the library does not repeat a write whose response was lost, and the registry detects its own write', () =>
     withProxy([], async (_server, proxy, direct, client) => {
-      await client.put('/plain').value('before');
+      await client.call((api) => api.put('/plain').value('before').exec());
       proxy.loseAnswers();
-      const put = client.put('/plain').value('after').exec();
+      const put = client.call((api) => api.put('/plain').value('after').exec());
       put.catch(() => undefined);
       await until(async () => (await versionOf(direct, '/plain')) === 2);
       proxy.cut(false);
@@ -66,7 +68,7 @@ describe('etcd', { skip: NO_ETCD, timeout: 120_000 }, () => {
       assert.equal(await registry.commit(2, [['b', Uint8Array.of(3)]]), 3);
       assert.equal(await versionOf(direct, '/mete/registry/head'), 3);
       await registry.close();
-      const image = await createEtcdRegistry(direct, { path: '/mete' }).load();
+      const image = await createEtcdRegistry(client, { path: '/mete' }).load();
       assert.deepEqual(image, {
         version: 3,
         entries: [
@@ -115,12 +117,13 @@ describe('etcd', { skip: NO_ETCD, timeout: 120_000 }, () => {
       const registry = createEtcdRegistry(client, { path: '/mete' });
       assert.equal(await registry.commit(0, [['a', Uint8Array.of(1)]]), 1);
       const fill = async (): Promise<void> => {
-        for (;;) await client.put('/other').value(Buffer.alloc(100_000, 'x'));
+        for (let i = 0; ; i++)
+          await client.call((api) => api.put(`/other/${i}`).value(Buffer.alloc(100_000, 'x')).exec());
       };
       await assert.rejects(fill(), /database space exceeded/);
 
-      const write = registry.commit(1, [['a', Uint8Array.of(2)]]);
-      await until(() => registry.retryError() !== null);
+      const write = registry.commit(1, [['a', new Uint8Array(300_000)]]);
+      await until(() => registry.isFull());
       assert.match(registry.retryError()!.message, /database space exceeded.*etcdctl alarm disarm/);
       const opening = openRegistrar({
         backend: createEtcdRegistry(client, { path: '/other' }),
@@ -137,10 +140,7 @@ describe('etcd', { skip: NO_ETCD, timeout: 120_000 }, () => {
       await one.close();
       await leaders.until('id-2');
 
-      const { header } = await client.get('/other').exec();
-      await server.control('compact', header.revision);
-      await server.control('defrag');
-      await server.control('alarm', 'disarm');
+      await server.control('del', '--prefix', '/other/');
       assert.equal(await write, 2);
       assert.ok((await standing).isCertain());
       await two.close();
@@ -152,18 +152,48 @@ describe('etcd', { skip: NO_ETCD, timeout: 120_000 }, () => {
     }
   });
 
+  test('a registry reclaims the space of the history when etcd is full', () =>
+    withProxy(['--quota-backend-bytes', String(5 * 2 ** 20)], async (_server, _proxy, direct, client) => {
+      const backend = createEtcdRegistry(client, { path: '/mete' });
+      assert.equal(await backend.capacityBytes(), 2 ** 20);
+      const options = { backend, leader: masterInfo(1), fetchTimeoutMs: 60_000, storeTimeoutMs: 60_000 };
+      const registrar = await openRegistrar({ ...options, onFailure: (error) => assert.fail(error) });
+      const fill = async (): Promise<void> => {
+        for (;;) await direct.put('/other').value(Buffer.alloc(100_000, 'x'));
+      };
+      await assert.rejects(fill(), /database space exceeded/);
+
+      assert.ok(await new Promise((done) => registrar.store([{ type: 'USE_JOB_NUMBERS', last: 7 }], done)));
+      assert.equal(registrar.space?.().isFull, false);
+      await registrar.close();
+    }));
+
+  test('a client leaves a server without a quorum, and stays with the next one', async (t) => {
+    const [minority, whole] = await Promise.all([startEtcdCluster(2), startEtcd()]);
+    t.after(() => Promise.all([minority.close(), whole.close()]));
+    await minority.servers[1]!.kill();
+    const url = parseEnsembleUrl(minority.url('/mete'), 'url');
+    t.mock.method(Math, 'random', () => 0, { times: 1 });
+    const client = new EtcdClient(
+      { ...url, servers: [...url.servers, { host: '127.0.0.1', port: whole.port }] },
+      CALL_MS,
+    );
+    t.after(() => client.close());
+
+    await client.retry(60_000, (api) => api.put('/a').value('1').exec());
+    for (let i = 0; i < 10; i++) assert.equal(await client.call((api) => api.get('/a').string()), '1');
+  });
+
   test('the writer of the registry compacts the history of etcd', async () => {
     const server = await startEtcd();
     const client = clientAt(server.port);
     try {
-      const { header } = await client.put('/other').value('1').exec();
+      const { header } = await client.call((api) => api.put('/other').value('1').exec());
       const often = { compactAtBytes: 1, compactAtWrites: 1, historyMs: 0 };
       const registry = createEtcdRegistry(client, { path: '/mete', ...often });
       const isCompacted = (): Promise<boolean> =>
         client
-          .get('/other')
-          .revision(header.revision)
-          .exec()
+          .call((api) => api.get('/other').revision(header.revision).exec())
           .then(
             () => false,
             (error: Error) => {
@@ -206,7 +236,7 @@ describe('etcd', { skip: NO_ETCD, timeout: 120_000 }, () => {
       await server.control('user', 'grant-role', 'root', 'root');
       await server.control('auth', 'enable');
       const client = clientAt(proxy.port, 'root:secret@');
-      const other = clientAt(server.port, 'root:secret@');
+      const other = connectionTo(server.port, 'root:secret@');
       try {
         let calls = 0;
         const end = watchPrefix(client, '/mete/', () => calls++);

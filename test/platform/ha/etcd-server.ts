@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { waitFor } from '../../wait.js';
 import { createServerProcess, freePorts, hasProgram, missing, type ServerProcess } from './server-process.js';
 
 /** The reason for `skip` if etcd is missing; false if it is installed. CI requires it. */
@@ -25,6 +26,11 @@ async function isHealthy(port: number): Promise<boolean> {
   } catch {
     return false;
   }
+}
+
+async function control(port: number, args: readonly string[]): Promise<string> {
+  const env = { ...process.env, ETCDCTL_API: '3' };
+  return (await promisify(execFile)('etcdctl', ['--endpoints', `http://127.0.0.1:${port}`, ...args], { env })).stdout;
 }
 
 interface Member {
@@ -52,6 +58,8 @@ function createMember(
 
 export interface EtcdCluster {
   readonly servers: readonly ServerProcess[];
+  /** Replaces a member by a new one, without data, at the same address. */
+  replace(index: number): Promise<void>;
   /** The URL of all servers. */
   url(path: string): string;
   close(): Promise<void>;
@@ -78,13 +86,28 @@ export async function startEtcdCluster(count: number): Promise<EtcdCluster> {
     throw error;
   }
   const hosts = members.map(({ port }) => `127.0.0.1:${port}`).join();
-  return { servers, url: (path) => `etcd://${hosts}${path}`, close };
+  const replace = async (index: number): Promise<void> => {
+    const member = members[index]!;
+    const { port } = members[(index + 1) % count]!;
+    const peer = `http://127.0.0.1:${member.peerPort}`;
+    // etcd rejects a change of its members until they have been connected for some seconds.
+    const change = (...args: string[]) =>
+      waitFor(`etcdctl ${args.join(' ')}`, () => control(port, args).catch(() => null));
+    const listed = (await change('member', 'list')).split('\n').find((line) => line.includes(`${peer},`))!;
+    await servers[index]!.kill();
+    await change('member', 'remove', listed.split(',')[0]!);
+    rmSync(join(directory, member.name), { recursive: true });
+
+    await change('member', 'add', member.name, '--peer-urls', peer);
+    servers[index] = createMember(directory, member, members, ['--initial-cluster-state', 'existing']);
+    await servers[index].start();
+  };
+  return { servers, replace, url: (path) => `etcd://${hosts}${path}`, close };
 }
 
 export async function startEtcd(...options: string[]): Promise<EtcdServer> {
   const directory = mkdtempSync(join(tmpdir(), 'mete-etcd-'));
   const [port, peerPort] = (await freePorts(2)) as [number, number];
-  const client = `http://127.0.0.1:${port}`;
   const member = { name: 'a', port, peerPort };
   const server = createMember(directory, member, [member], options);
   const close = async (): Promise<void> => {
@@ -97,9 +120,6 @@ export async function startEtcd(...options: string[]): Promise<EtcdServer> {
     await close();
     throw error;
   }
-  const control = async (...args: string[]): Promise<string> => {
-    const environment = { ...process.env, ETCDCTL_API: '3' };
-    return (await promisify(execFile)('etcdctl', ['--endpoints', client, ...args], { env: environment })).stdout;
-  };
-  return Object.assign(server, { port, url: (path: string) => `etcd://127.0.0.1:${port}${path}`, control, close });
+  const url = (path: string): string => `etcd://127.0.0.1:${port}${path}`;
+  return Object.assign(server, { port, url, control: (...args: string[]) => control(port, args), close });
 }

@@ -133,3 +133,29 @@ test('a large write costs its own size, and is whole or absent wherever its writ
     assert.equal(entries.map(([key, data]) => `${key}${data.at(-1)}`).join(' '), expected);
   }
 });
+
+test('small writes cost their own size beside a large registry, and survive a change of the writer', async () => {
+  const cells = new MemoryCells();
+  const expected = new Map([['base', new Uint8Array(5 << 20)]]);
+  let version = 0;
+  let snapshotCells = 0;
+  cells.gate = () => Promise.resolve(void snapshotCells++);
+
+  for (const writer of [1, 2]) {
+    const registry = new LogRegistry(cells, { compactAtWrites: 10 });
+    if (writer === 1) version = await registry.commit(0, [...expected]);
+    for (let i = 0; i < 300; i++) {
+      const [key, value] = [`key${i % 17}`, i % 5 === 0 ? null : Uint8Array.of(writer, i)];
+      if (value === null) expected.delete(key);
+      else expected.set(key, value);
+      version = await registry.commit(version, [[key, value]]);
+      await new Promise(setImmediate);
+    }
+    await registry.close();
+    assert.deepEqual(new Map((await new LogRegistry(cells).load())!.entries), expected);
+  }
+
+  // Each writer writes one snapshot of 13 parts, and appends a part after ten writes.
+  assert.ok(snapshotCells <= 2 * (13 + 30), String(snapshotCells));
+  assert.ok([...cells.cells.keys()].filter((name) => name.startsWith('log-')).length <= 10);
+});

@@ -39,6 +39,8 @@ export interface ZooKeeperServers {
    * proposals for ever without committing one. Such a leader is restarted, as an operator would do.
    */
   repair(): Promise<void>;
+  /** Replaces a server by one without data, at the same address. */
+  replace(index: number): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -155,6 +157,11 @@ export async function startZooKeeper(
     servers,
     url: (path, credentials) => `zk://${credentials === undefined ? '' : `${credentials}@`}${hosts}${path}`,
     leader,
+    async replace(index) {
+      await servers[index]!.kill();
+      rmSync(join(directory, String(index + 1), 'version-2'), { recursive: true });
+      await servers[index]!.start();
+    },
     async repair() {
       for (let failures = 1, first = await leader(); !(await opensSession(host, first.port)); first = await leader()) {
         // The first attempt may have met an election.

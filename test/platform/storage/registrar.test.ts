@@ -336,3 +336,24 @@ test('rejects corrupted, unknown or newer data, with its name and a hint', async
   for (const [change, text] of cases) assert.match(await tampered(change), text);
   assert.equal(await tampered(() => undefined), 'it opened');
 });
+
+test('a write waits beyond its timeout while the storage is full', async (t) => {
+  const memory = createMemoryBackend();
+  let space = Promise.resolve();
+  let free = (): void => undefined;
+  const backend = {
+    ...memory,
+    isFull: () => true,
+    commit: (...args: Parameters<typeof memory.commit>) => space.then(() => memory.commit(...args)),
+  };
+  const onFull = t.mock.fn();
+  const onFailure = t.mock.fn();
+  const leader = masterInfo('one');
+  const registrar = await openRegistrar({ backend, leader, fetchTimeoutMs: 50, storeTimeoutMs: 50, onFull, onFailure });
+
+  space = new Promise((resolve) => (free = resolve));
+  const stored = new Promise((done) => registrar.store([{ type: 'USE_JOB_NUMBERS', last: 1 }], done));
+  await until(() => onFull.mock.callCount() >= 2);
+  free();
+  assert.deepEqual([await stored, onFailure.mock.callCount()], [true, 0]);
+});

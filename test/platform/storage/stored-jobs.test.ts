@@ -47,7 +47,7 @@ function stored(batches: readonly (readonly JobOperation[])[]) {
       else entries.set(key, value);
     }
   }
-  return { registry, entries };
+  return { registry, entries, form };
 }
 
 test('after random operations the stored jobs equal the current ones', () => {
@@ -83,4 +83,58 @@ test('an instance without its job is reported', () => {
   ]);
   entries.delete('job/web');
   refuses('REGISTRY_CORRUPT', () => readRegistry([...entries], 'memory'), 'belongs to no job');
+});
+
+/** A job that makes the registry large enough to share parts. */
+const LARGE: JobOperation = {
+  type: 'SET_JOB',
+  job: { ...jobOf('large', 1), principal: 'ops', spec: { name: 'large', command: 'x'.repeat(2 ** 22) } },
+};
+
+function batchJob(name: string, principal: string, variant: number): StoredJob {
+  const env = { MODULES: String(variant % 2).repeat(15_000), SLURM_JOB_DEPENDENCY: String(variant) };
+  return { ...jobOf(name, 1), principal, spec: { name, script: `#!${String(variant % 3).repeat(2000)}`, env } };
+}
+
+test('equal environments and scripts are stored once, and count once for each principal', () => {
+  const jobs = Array.from({ length: 1000 }, (_, i) => batchJob(`j${i}`, i < 900 ? 'ann' : 'bob', 6 * i));
+  const additions = jobs.map((job): JobOperation => ({ type: 'SET_JOB', job }));
+  const { registry, entries, form } = stored([[LARGE], additions]);
+  assert.ok(form.bytes - form.bytesOf('ops') < 400_000);
+  assert.ok(form.bytesOf('bob') > 17_000 && form.bytesOf('bob') < 60_000);
+  assert.equal(form.head().form, 5);
+
+  const read = readRegistry([...entries], 'memory');
+  assert.deepEqual(read.registry.jobs, registry.jobs);
+  assert.equal(read.form.bytesOf('ann'), form.bytesOf('ann'));
+
+  const shared = [...entries.keys()].find((key) => key.startsWith('shared/'));
+  const damaged = [...entries].filter(([key]) => key !== shared);
+  assert.throws(() => readRegistry(damaged, 'memory'), { code: 'REGISTRY_CORRUPT' });
+});
+
+test('a shared entry lasts as long as a job or version uses it', () => {
+  const changes = fc
+    .tuple(names, fc.constantFrom('ann', 'bob'), fc.nat(5), fc.nat(2))
+    .map(([name, principal, variant, kind]): JobOperation => {
+      const job = batchJob(name, principal, variant);
+      const added = [{ revision: variant, spec: job.spec, healthy: true, replacedMs: 1e12 }];
+      if (kind === 0) return { type: 'SET_VERSIONS', name, added, removed: [variant - 1] };
+      return kind === 1 ? { type: 'SET_JOB', job } : { type: 'REMOVE_JOB', name };
+    });
+  const removals = ['web', 'web-1', 'sweep'].map((name): JobOperation => ({ type: 'REMOVE_JOB', name }));
+
+  fc.assert(
+    fc.property(fc.array(fc.array(changes, { maxLength: 4 }), { minLength: 4 }), (batches) => {
+      const { registry, entries } = stored([[LARGE], ...batches]);
+      const read = readRegistry([...entries], 'memory');
+      assert.deepEqual(read.registry.jobs, registry.jobs);
+
+      for (const removal of removals) applyToRegistry(read.registry, removal);
+      for (const [key, value] of read.form.writesOf(removals)) if (value === null) entries.delete(key);
+      assert.deepEqual([...entries.keys()].sort(), ['head', 'job/large']);
+      assert.deepEqual([read.form.bytesOf('ann'), read.form.bytesOf('bob')], [0, 0]);
+    }),
+    { numRuns: 15 },
+  );
 });

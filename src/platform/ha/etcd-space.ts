@@ -1,0 +1,59 @@
+/** The space in etcd: its quota, and the repair of a database that has reached it. */
+import { printServer } from '../../base/ensemble-url.js';
+import { sendRequest } from '../tls/fetch.js';
+import { Tls } from '../tls/tls.js';
+import type { EtcdClient } from './etcd-client.js';
+import { connectEtcd } from './etcd-connection.js';
+
+const DEFRAGMENT_TIMEOUT_MS = 120_000;
+
+/** The smallest `--quota-backend-bytes` of the servers; null if none reports it. Only their metrics have it. */
+export async function readQuotaBytes({ url, tls, callTimeoutMs }: EtcdClient): Promise<number | null> {
+  const identity = url.isSecure === true ? (tls ?? new Tls({})) : null;
+  const scheme = identity === null ? 'http' : 'https';
+  const read = async (server: string): Promise<number> => {
+    const signal = AbortSignal.timeout(callTimeoutMs);
+    const text = await (await sendRequest(identity, `${scheme}://${server}/metrics`, { signal })).text();
+    return Number(/^etcd_server_quota_backend_bytes (\S+)$/m.exec(text)?.[1]);
+  };
+
+  const all = await Promise.all(url.servers.map((server) => read(printServer(server)).catch(() => NaN)));
+  const quotas = all.filter((bytes) => bytes > 0);
+  return quotas.length === 0 ? null : Math.min(...quotas);
+}
+
+/** The revision at which each client has last reclaimed space. */
+const reclaimedAt = new WeakMap<EtcdClient, string>();
+
+/**
+ * Compacts the history of a full etcd, defragments its servers one after the other, and disarms its alarm. That blocks
+ * each server for a while, so it is repeated only after something was written or deleted. With authentication, etcd
+ * lets only its root do this. `key`: any key that the client may read.
+ */
+export async function reclaimSpace(client: EtcdClient, key: string): Promise<void> {
+  const { url, tls, callTimeoutMs } = client;
+  const { revision } = (await client.retry(callTimeoutMs, (api) => api.get(key).exec())).header;
+  if (reclaimedAt.get(client) === revision) return;
+  reclaimedAt.set(client, revision);
+
+  for (const index of url.servers.keys()) {
+    const api = connectEtcd(url, index, DEFRAGMENT_TIMEOUT_MS, tls);
+    try {
+      await api.maintenance.status({ deadline: Date.now() + callTimeoutMs });
+      // It fails if this revision is compacted already.
+      await api.kv.compact({ revision, physical: true }).catch(() => undefined);
+      await api.maintenance.defragment();
+    } catch {
+      // The other servers may have space now. If they have not, the next write raises the alarm again.
+    } finally {
+      api.close();
+    }
+  }
+
+  await client.retry(callTimeoutMs, async ({ maintenance }) => {
+    const { alarms } = await maintenance.alarm({ action: 'GET' });
+    for (const { memberID, alarm } of alarms) {
+      if (String(alarm) === 'NOSPACE') await maintenance.alarm({ action: 'DEACTIVATE', memberID, alarm });
+    }
+  });
+}
