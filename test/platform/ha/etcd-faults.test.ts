@@ -7,6 +7,7 @@ import { EtcdClient } from '../../../src/platform/ha/etcd-client.js';
 import { connectEtcd } from '../../../src/platform/ha/etcd-connection.js';
 import { EtcdElection } from '../../../src/platform/ha/etcd-election.js';
 import { createEtcdRegistry } from '../../../src/platform/ha/etcd-registry.js';
+import { reclaimSpace } from '../../../src/platform/ha/etcd-space.js';
 import { watchPrefix } from '../../../src/platform/ha/etcd-watch.js';
 import { openRegistrar } from '../../../src/platform/storage/registrar.js';
 import { until } from '../../wait.js';
@@ -121,8 +122,12 @@ describe('etcd', { skip: NO_ETCD, timeout: 120_000 }, () => {
           await client.call((api) => api.put(`/other/${i}`).value(Buffer.alloc(100_000, 'x')).exec());
       };
       await assert.rejects(fill(), /database space exceeded/);
+      // These keys are in use, so there is still no room, and the client does not try again before something changes.
+      await reclaimSpace(client, '/other');
+      const large = client.call((api) => api.put('/other/large').value(Buffer.alloc(1_400_000)).exec());
+      await assert.rejects(large, /database space exceeded/);
 
-      const write = registry.commit(1, [['a', new Uint8Array(300_000)]]);
+      const write = registry.commit(1, [['a', Uint8Array.of(2)]]);
       await until(() => registry.isFull());
       assert.match(registry.retryError()!.message, /database space exceeded.*etcdctl alarm disarm/);
       const opening = openRegistrar({
