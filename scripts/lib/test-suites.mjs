@@ -31,6 +31,7 @@ export const SERVERS = [
   'e2e/ordinary-code',
   'e2e/file-store',
   'e2e/ranges',
+  'e2e/reload',
   'e2e/services',
   'e2e/teams',
   'e2e/tls',

@@ -110,3 +110,23 @@ function patternOf(value: string, kind: ObjectKind): CompiledRule['pattern'] {
 function compileEntity(entity: Entity): CompiledRule['objects'] {
   return entity.type === 'SOME' ? new Set(entity.values) : entity.type;
 }
+
+/** An authorizer whose ACLs a reload replaces. */
+export class LiveAuthorizer implements Authorizer {
+  /** Counts the changes. */
+  generation = 0;
+  private current: Authorizer;
+
+  constructor(public acls: Acls) {
+    this.current = createAuthorizer(acls);
+  }
+
+  readonly approves: Authorizer['approves'] = (subject, action, object, container) =>
+    this.current.approves(subject, action, object, container);
+
+  replace(acls: Acls): void {
+    this.acls = acls;
+    this.current = createAuthorizer(acls);
+    this.generation++;
+  }
+}

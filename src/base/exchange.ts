@@ -51,6 +51,8 @@ export interface Exchange {
   stream(status: number, headers: Readonly<Record<string, string>>): ExchangeStream;
   /** The client may use this server: its connection is not closed to make room for others. */
   admit?(): void;
+  /** Closes the connection if the signal is aborted before the response has ended. */
+  abortOn?(signal: AbortSignal): void;
   /** Called once if the client disconnects before the response is complete. */
   onAborted(callback: () => void): void;
 }

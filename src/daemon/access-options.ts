@@ -1,20 +1,25 @@
-/** Access options of masters and agents: loads credentials, keys and ACLs from the configured files. */
+/** Access options of masters and agents: loads credentials and keys from the configured files. */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { createAuthorizer } from '../authorizer/authorizer.js';
 import { FailureLimit } from '../base/failure-limit.js';
 import { RequestLimit } from '../base/request-limit.js';
 import type { AgentConfiguration } from './settings/agent-settings.js';
-import { readCredential, readCredentials, readKey } from '../platform/settings/credentials.js';
+import { type PrincipalSecret, readCredential, readCredentials, readKey } from '../platform/settings/credentials.js';
 import type { MasterConfiguration } from './settings/master-settings.js';
 import { rejectValue } from '../platform/settings/setting.js';
 import type { AccessOptions, Realm } from '../platform/http/access.js';
 import { createKnownHosts, type IsKnownHost } from '../platform/http/known-hosts.js';
 import { warnIfOpen } from '../platform/tls/identity-files.js';
+import { LiveCredentials } from '../platform/tls/live-credentials.js';
+import type { Credentials } from '../platform/tls/password-hash.js';
 import { type AuthenticationTimes, withCredential } from '../platform/transport/credentialed-transport.js';
 import type { Transport } from '../platform/transport/transport.js';
 
 type Warn = (text: string) => void;
+
+function credentialsIn(path: string | undefined, flag: string, warn: Warn): Credentials {
+  return path === undefined ? new Map() : new LiveCredentials(readCredentials(path, flag, warn));
+}
 
 /** The authentication realms that the flags enable. */
 function realmsOf(
@@ -42,7 +47,7 @@ export function knownHostsOf(config: MasterConfiguration | AgentConfiguration): 
 /** `hasCertificates`: clients can authenticate with a certificate instead. Throws MeteError (INVALID_ARGUMENT). */
 export function masterAccess(config: MasterConfiguration, warn: Warn, hasCertificates = false): AccessOptions {
   const { credentials: path, sessionKey } = config;
-  const credentials = path === undefined ? new Map<string, string>() : readCredentials(path, '--credentials', warn);
+  const credentials = credentialsIn(path, '--credentials', warn);
   const flags = {
     '--authenticate-http-readonly': [config.authenticateHttpReadonly, 'readonly'],
     '--authenticate-http-readwrite': [config.authenticateHttpReadwrite, 'readwrite'],
@@ -63,9 +68,8 @@ export function masterAccess(config: MasterConfiguration, warn: Warn, hasCertifi
 
 /** As `masterAccess`. */
 export function agentAccess(config: AgentConfiguration, warn: Warn, hasCertificates = false): AccessOptions {
-  const { httpCredentials: path, jwtSecretKey, authenticateHttpExecutors, acls } = config;
-  const credentials =
-    path === undefined ? new Map<string, string>() : readCredentials(path, '--http-credentials', warn);
+  const { httpCredentials: path, jwtSecretKey, authenticateHttpExecutors } = config;
+  const credentials = credentialsIn(path, '--http-credentials', warn);
   const flags = {
     '--authenticate-http-readonly': [config.authenticateHttpReadonly, 'readonly'],
     '--authenticate-http-readwrite': [config.authenticateHttpReadwrite, 'readwrite'],
@@ -82,7 +86,6 @@ export function agentAccess(config: AgentConfiguration, warn: Warn, hasCertifica
     credentials,
     realms,
     tokenKey,
-    authorizer: acls === undefined ? null : createAuthorizer(acls),
     isKnownHost: knownHostsOf(config),
   };
 }
@@ -97,15 +100,22 @@ export function secretDirOf({ secretDir }: AgentConfiguration, warn: Warn): stri
   return path;
 }
 
-/**
- * The transport from an agent to its master, with authentication if configured. Throws MeteError (INVALID_ARGUMENT).
- */
-export function transportToMaster(transport: Transport, config: AgentConfiguration, warn: Warn): Transport {
-  if (config.credential === undefined) return transport;
+/** The credential with which an agent authenticates; null: none. Throws MeteError (INVALID_ARGUMENT). */
+export function credentialOfAgent({ credential }: AgentConfiguration, warn: Warn): PrincipalSecret | null {
+  return credential === undefined ? null : readCredential(credential, '--credential', warn);
+}
+
+/** The transport from an agent to its master. Each connection uses the fields that `credential` has then. */
+export function transportToMaster(
+  transport: Transport,
+  config: AgentConfiguration,
+  credential: PrincipalSecret | null,
+): Transport {
+  if (credential === null) return transport;
   const times: AuthenticationTimes = {
     backoffFactorMs: config.authenticationBackoffFactorMs,
     timeoutMinMs: config.authenticationTimeoutMinMs,
     timeoutMaxMs: config.authenticationTimeoutMaxMs,
   };
-  return withCredential(transport, readCredential(config.credential, '--credential', warn), times);
+  return withCredential(transport, credential, times);
 }

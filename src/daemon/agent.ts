@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import type { StopMode } from '../agent/shell/drive-agent.js';
 import type { AgentOptions } from '../agent/shell/agent-options.js';
 import { startAgent } from '../agent/shell/start-agent.js';
+import { LiveAuthorizer } from '../authorizer/authorizer.js';
 import { invalid, stackText } from '../base/errors.js';
 import { DEFAULT_MASTER } from '../base/mesos-defaults.js';
 import { packageVersion } from '../base/package-folder.js';
@@ -32,12 +33,13 @@ import {
   watchExpiry,
 } from '../platform/tls/tls.js';
 import { clientLimit } from '../platform/transport/client-limit.js';
-import { agentAccess, secretDirOf, transportToMaster } from './access-options.js';
+import { agentAccess, credentialOfAgent, secretDirOf, transportToMaster } from './access-options.js';
 import { openContainerizers } from './containerizers.js';
 import { openDevices } from './devices.js';
 import { hostnameOf } from './hostname.js';
 import { openAgentImages } from './image-store.js';
 import { Opened } from './opened.js';
+import { aclsReader, credentialsReader, type SettingsSource, watchSettings } from './reload.js';
 import { openTransport } from './server-transport.js';
 import type { Daemon } from './lifecycle.js';
 import { workDirOf } from './work-dir.js';
@@ -110,10 +112,10 @@ function tlsVariables(tls: Tls | null): Record<string, string> {
   return { METE_TLS_VERIFY: verify, ...(authorities === '' ? {} : { METE_TLS_CA: authorities }) };
 }
 
-function coreOptions(config: AgentConfiguration, tls: Tls | null): AgentOptions['core'] {
+function coreOptions(config: AgentConfiguration, executorEnvironment: Record<string, string>): AgentOptions['core'] {
   return {
     version: MESOS_VERSION,
-    executorEnvironment: { ...tlsVariables(tls), ...config.executorEnvironmentVariables },
+    executorEnvironment,
     switchUser: config.switchUser,
     defaultTaskUser: defaultUserOf(config),
     taskUsersBy: taskUsersOf(config)?.by ?? null,
@@ -159,6 +161,7 @@ export interface AgentPlace extends Host {
   /** What happens to its tasks when it is closed. */
   readonly stop: () => StopMode;
   readonly handlesSignals: boolean;
+  readonly source: SettingsSource<AgentConfiguration>;
 }
 
 /** Tasks of other users can read its files only if the umask of the process allows it. */
@@ -171,7 +174,7 @@ export function startAgentProcess(config: AgentConfiguration, place: AgentPlace)
 async function startIn(
   opened: Opened,
   config: AgentConfiguration,
-  { self, logger, environment, stop, handlesSignals }: AgentPlace,
+  { self, logger, environment, stop, handlesSignals, source }: AgentPlace,
 ): Promise<Daemon> {
   const log: Logger['log'] = (level, text, fields) => logger.log(level, text, fields);
   const warn = (text: string): void => log('warn', text);
@@ -188,6 +191,11 @@ async function startIn(
   const images = await openAgentImages(config, log);
   opened.add(() => images?.close());
   const containerizers = await openContainerizers(config, { workDir, images, log });
+  const access = agentAccess(config, warn, usesCertificates(tls));
+  const authorizer = config.acls === undefined ? null : new LiveAuthorizer(config.acls);
+  const credential = credentialOfAgent(config, warn);
+  const variablesNow = (): Record<string, string> => ({ ...tlsVariables(tls), ...config.executorEnvironmentVariables });
+  const executorEnvironment = variablesNow();
   const agent = await startAgent({
     host: config.ip,
     port: config.port,
@@ -200,7 +208,7 @@ async function startIn(
     ...(config.domain === undefined ? {} : { domain: domainOf(config.domain) }),
     transport,
     limits: { maxConnections: clientLimit(config.maxConnections, warn) },
-    transportToMaster: transportToMaster(transport, config, warn),
+    transportToMaster: transportToMaster(transport, config, credential),
     tls,
     fetcherLimits: { maxCacheBytes: config.fetcherCacheSizeBytes },
     isolation: isolationOf(config, config.isolation),
@@ -209,12 +217,13 @@ async function startIn(
     devices: await openDevices(config, environment, log),
     sandboxLimits: sandboxLimitsOf(config),
     portLimits: portLimitsOf(config),
-    access: { ...agentAccess(config, warn, usesCertificates(tls)), audit },
+    access: { ...access, authorizer, audit },
+    onRevoked: (ids) => tls?.peers.revoke(ids),
     secretDir: secretDirOf(config, warn),
     taskUids: taskUsersOf(config),
     program: self,
     handlesSignals,
-    core: coreOptions(config, tls),
+    core: coreOptions(config, executorEnvironment),
     gc: config,
     pruneImages: (excluded) => images?.collect({ excluded }) ?? Promise.resolve(),
     recover: config.recover,
@@ -231,6 +240,24 @@ async function startIn(
   warnOfPurpose(tls, 'agent', warn);
   opened.add(watchExpiry(tls, warn));
   opened.add(() => agent.close(stop()));
+
+  const watch = watchSettings<AgentConfiguration>({
+    config,
+    source,
+    tls,
+    filesOf: (settings) => [settings.httpCredentials, settings.credential],
+    readers: [
+      credentialsReader(access.credentials, '--http-credentials', ({ httpCredentials }) => httpCredentials, warn),
+      aclsReader(config.acls, (acls) => authorizer?.replace(acls)),
+      (settings) => {
+        const next = credentialOfAgent(settings, warn);
+        return () => void Object.assign(credential ?? {}, next);
+      },
+    ],
+    onCertificates: () => void Object.assign(executorEnvironment, variablesNow()),
+    log,
+  });
+  opened.add(watch.stop);
   const ended = Promise.race([agent.ended, failed]);
-  return { address: agent.address, isSecure: tls !== null, ended, close: () => opened.close() };
+  return { address: agent.address, isSecure: tls !== null, ended, reload: watch.reload, close: () => opened.close() };
 }

@@ -11,6 +11,8 @@ export interface Daemon {
   /** It uses TLS. */
   readonly isSecure?: boolean;
   close(): Promise<void>;
+  /** Reads certificates, credentials and ACLs again. */
+  readonly reload?: () => void;
   /** Resolves when the daemon ends by itself, with the reason and exit code; a reason alone means exit code 1. */
   readonly ended?: Promise<string | { readonly reason: string; readonly code: number }>;
 }
@@ -63,6 +65,14 @@ export function untilStopped(): Promise<string> {
     }
     if (process.send !== undefined) process.once('disconnect', () => resolve('the parent process exited'));
   });
+}
+
+/** Starts a daemon that SIGHUP reloads. A signal during the start takes effect after it. */
+export function reloadingOnHangup(start: () => Promise<Daemon>): Promise<Daemon> {
+  const started = start();
+  const reload = (daemon: Daemon): void => daemon.reload?.();
+  process.on('SIGHUP', () => void started.then(reload, () => undefined));
+  return started;
 }
 
 /** Runs a started daemon until it is stopped or ends. Returns the exit code. */

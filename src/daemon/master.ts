@@ -1,5 +1,6 @@
 /** `mete master`: starts a master from its configuration. */
 import { join } from 'node:path';
+import type { Acls } from '../authorizer/acls.js';
 import { defined } from '../base/defined.js';
 import { stackText } from '../base/errors.js';
 import { packageFolder, packageVersion } from '../base/package-folder.js';
@@ -28,6 +29,7 @@ import { hostnameOf } from './hostname.js';
 import { registrarOpener } from './open-registry.js';
 import { storeOf } from './open-store.js';
 import { Opened } from './opened.js';
+import { aclsReader, credentialsReader, type SettingsSource, watchSettings } from './reload.js';
 import { openTransport } from './server-transport.js';
 import type { Daemon } from './lifecycle.js';
 
@@ -59,7 +61,6 @@ function coreOptions(config: MasterConfiguration): MasterOptions['core'] {
     maxUnreachableTasksPerFramework: config.maxUnreachableTasksPerFramework,
     maxReportedTasks: config.maxReportedTasks,
     heartbeatIntervalMs: config.heartbeatIntervalMs,
-    flags: configTexts(MASTER_SETTINGS, config),
   });
 }
 
@@ -94,6 +95,7 @@ export interface MasterPlace {
   /** Called once nothing can be sent any more, because the master lost its leadership or the registry failed. */
   readonly exit: (reason: string, code: number) => void;
   readonly onEvent?: MasterOptions['onEvent'];
+  readonly source: SettingsSource<MasterConfiguration>;
 }
 
 /** Starts a master. `ended` of the result resolves if its core fails; the process should exit then. */
@@ -110,7 +112,7 @@ async function startIn(
   opened: Opened,
   config: MasterConfiguration,
   engine: ChosenEngine,
-  { logger, environment, exit, onEvent }: MasterPlace,
+  { logger, environment, exit, onEvent, source }: MasterPlace,
 ): Promise<Daemon> {
   const warning = loopbackWarning('master', config.ip);
   if (warning !== null) logger.log('warn', warning);
@@ -126,6 +128,8 @@ async function startIn(
   const election = await electionOf(config, log, tls);
   let fail: (why: string) => void = () => undefined;
   const ended = new Promise<string>((resolve) => (fail = resolve));
+  const access = masterAccess(config, warn, usesCertificates(tls));
+  const flags = configTexts(MASTER_SETTINGS, config);
   const master = await startMaster({
     host: config.ip,
     port: config.port,
@@ -135,7 +139,7 @@ async function startIn(
     limits: { maxConnections: clientLimit(config.maxConnections, warn) },
     engine: engine.factory,
     allocator: allocatorOptions(config),
-    core: coreOptions(config),
+    core: { ...coreOptions(config), flags },
     version: packageVersion(),
     journal: config.journal,
     jobs: config.jobs,
@@ -145,7 +149,7 @@ async function startIn(
     history: historyOf(config),
     logFile: config.logFile ?? config.externalLogFile,
     webuiDir: config.webuiDir ?? join(packageFolder(), 'dist/ui'),
-    access: { ...masterAccess(config, warn, usesCertificates(tls)), audit },
+    access: { ...access, audit },
     ...(config.rateLimits === undefined ? {} : { rateLimits: config.rateLimits }),
     authenticationTimeoutMs: config.authenticationTimeoutMs,
     ...(election === null ? {} : { election: election.election }),
@@ -167,5 +171,23 @@ async function startIn(
   warnOfPurpose(tls, 'master', warn);
   opened.add(watchExpiry(tls, warn));
   opened.add(() => master.close());
-  return { address: master.address, isSecure: tls !== null, ended, close: () => opened.close() };
+
+  const useAcls = (acls: Acls): void => {
+    flags['acls'] = MASTER_SETTINGS.acls.print(acls);
+    master.updateAccess(acls);
+  };
+  const { reload, stop } = watchSettings<MasterConfiguration>({
+    config,
+    source,
+    tls,
+    filesOf: ({ credentials }) => [credentials],
+    readers: [
+      credentialsReader(access.credentials, '--credentials', ({ credentials }) => credentials, warn),
+      aclsReader(config.acls, useAcls),
+    ],
+    onCertificates: () => master.updateAccess(),
+    log,
+  });
+  opened.add(stop);
+  return { address: master.address, isSecure: tls !== null, ended, reload, close: () => opened.close() };
 }

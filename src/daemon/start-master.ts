@@ -4,6 +4,7 @@ import { hostname as machineName } from 'node:os';
 import type { LogFunction } from '../base/core.js';
 import type { EngineFactory } from '../allocator/engine/engine.js';
 import type { AllocatorOptions } from '../allocator/state.js';
+import type { Acls } from '../authorizer/acls.js';
 import { isLoopback } from '../base/host-port.js';
 import type { RateLimits } from '../base/request-limit.js';
 import { refusedConnection } from '../base/audit.js';
@@ -55,6 +56,7 @@ import { Leadership } from '../master/shell/leadership.js';
 import type { LeadershipStatus } from '../master/shell/leadership-status.js';
 import { MessageLimit } from '../master/shell/message-limit.js';
 import { watchRecentUse } from '../master/shell/recent-use.js';
+import { Revocations } from '../master/shell/revocations.js';
 import { createRoutes } from '../master/shell/routes.js';
 import { watchWhitelist } from '../master/shell/whitelist.js';
 
@@ -125,6 +127,8 @@ export interface RunningMaster {
   /** The advertised `host:port`. */
   readonly address: string;
   readonly masterInfo: MasterInfo;
+  /** Applies the revocations that `tls` has now, and new ACLs if there are any. */
+  updateAccess(acls?: Acls): void;
   close(): Promise<void>;
 }
 
@@ -324,6 +328,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     options.jobs === false
       ? null
       : createJobControllers({ ...common, archive, ...jobOptions(options, masterInfo, state) });
+  const revocations = new Revocations(options.tls ?? null, driver);
   let registrar: MasterRegistrar | null = null;
   const references = () => referencesOf(registrar!.registry.jobs);
   const store: FileStore | null = options.store
@@ -339,6 +344,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
       history?.start(registrar.previousLeader ?? null);
       driver.recover(registrar);
       store?.start();
+      revocations.recover(registrar);
       jobs?.recover(registrar);
     },
     isRecovered: () => state.electedMs !== null,
@@ -382,5 +388,10 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     await close();
     log('info', 'master stopped');
   };
-  return { address: hostPort(masterInfo.address?.ip ?? options.host, masterInfo.port), masterInfo, close: stop };
+  const updateAccess = (acls?: Acls): void => {
+    revocations.update();
+    if (acls !== undefined) driver.operate({ type: 'UPDATE_ACCESS', acls }, () => undefined);
+  };
+  const address = hostPort(masterInfo.address?.ip ?? options.host, masterInfo.port);
+  return { address, masterInfo, updateAccess, close: stop };
 }

@@ -62,6 +62,7 @@ export const STANDS_FOR: Readonly<Record<MessageType, string>> = {
   PING: 'PingSlaveMessage',
   DRAIN: 'DrainSlaveMessage',
   LIST_COMPLETED_TASKS: 'nothing: agents send their completed tasks unasked',
+  UPDATE_ACCESS: 'nothing: Mesos reloads no ACLs',
   EXECUTOR_SUBSCRIBE: 'executor Call SUBSCRIBE',
   EXECUTOR_UPDATE: 'executor Call UPDATE',
   EXECUTOR_SEND: 'executor Call MESSAGE',

@@ -7,7 +7,7 @@ import type { Device } from '../../resources/devices.js';
 import type { Resources } from '../../resources/resources.js';
 
 /** Permitted changes of resources and attributes after a restart. */
-export type ReconfigurationPolicy = 'equal' | 'additive';
+export type ReconfigurationPolicy = 'equal' | 'additive' | 'any';
 
 /** What to do with the executors of a former run. */
 export type RecoverMode = 'reconnect' | 'cleanup';

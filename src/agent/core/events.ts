@@ -111,6 +111,7 @@ export type AgentEffect =
   | { readonly type: 'ConnectMaster'; readonly address: string }
   /** The ACLs of the cluster, in JSON, apply from now on, also after a restart; null: it has none. */
   | { readonly type: 'UseClusterAcls'; readonly acls: string | null }
+  | { readonly type: 'RevokeCertificates'; readonly ids: readonly string[] }
   | LaunchExecutor
   | Checkpoint
   /** The tasks of the executor changed. `shrinks`: one ended. Only sent if containers are isolated. */

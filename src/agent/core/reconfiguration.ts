@@ -1,7 +1,8 @@
 /**
- * Checks whether an agent may recover its id with changed resources or attributes: not at all (`equal`), or only with
- * additional ones (`additive`). Facts: `compatibility.cpp` of Mesos' agent.
+ * Checks whether an agent may recover its id with changed resources or attributes: not at all (`equal`), only with
+ * additional ones (`additive`), or with any. Facts: `compatibility.cpp` of Mesos' agent.
  */
+import { defined } from '../../base/defined.js';
 import type { AttributeMessage } from '../../protocol/messages/common.js';
 import type { AgentInfo } from '../../protocol/messages/framework.js';
 import { attributesFromMessages, resourcesFromMessages } from '../../resources/message-form.js';
@@ -23,6 +24,8 @@ export function reconfigurationRefusal(
   previous: AgentInfo,
   current: AgentInfo,
 ): string | null {
+  if (policy === 'any')
+    return notEqual(previous, { ...previous, hostname: current.hostname, ...defined({ port: current.port }) });
   return policy === 'equal' ? notEqual(previous, current) : notAdditive(previous, current);
 }
 

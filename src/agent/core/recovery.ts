@@ -23,7 +23,8 @@ import { shutdownExecutor } from './shutdown.js';
 import { type AgentState, droppedState, type Executor, type Framework, type Task, TIMERS } from './state.js';
 import { restoreStream } from './status-updates.js';
 import { noteStatus } from './task-status.js';
-import { isTerminal } from '../../protocol/messages/task.js';
+import { executorResources } from './views.js';
+import { isTerminal, type Reason } from '../../protocol/messages/task.js';
 
 /**
  * Restores a former run into a new state. If the agent id differs, only reservations and volumes are restored. Throws
@@ -103,8 +104,36 @@ export function recoveryBegan(state: AgentState, effects: Effects): void {
     return;
   }
   if (executors === 0) return;
+  if (state.config.reconfigurationPolicy === 'any') endUnfitting(state, effects);
   state.recoveryWaits = WAITS;
   waitForExecutors(state, effects);
+}
+
+/** Kills the executors for which the agent has no resources any more. Those with the oldest tasks stay. */
+function endUnfitting(state: AgentState, effects: Effects): void {
+  const sinceMs = ({ launched }: Executor): number =>
+    [...launched.values()].reduce((first, task) => Math.min(first, task.launchedMs), state.nowMs);
+  const executors = [...state.recovering].map((containerId) => state.containers.get(containerId)!);
+  let free = state.totalResources;
+
+  for (const executor of executors.sort((a, b) => sinceMs(a) - sinceMs(b))) {
+    const used = executorResources(executor).nonRevocable();
+    if (free.contains(used)) {
+      free = free.minus(used.nonShared());
+      continue;
+    }
+
+    const message = `The agent was restarted with resources that lack ${String(used)}`;
+    log(effects, 'warn', message, { executorId: executor.id, containerId: executor.containerId });
+    destroy(executor, 'REASON_AGENT_RESTARTED', message, effects);
+  }
+}
+
+function destroy(executor: Executor, reason: Reason, message: string, effects: Effects): void {
+  executor.state = 'TERMINATING';
+  const to = executor.framework.partitionAware ? 'TASK_GONE' : droppedState(executor.framework);
+  executor.pendingTermination = { state: to, reason, message };
+  effects.push({ type: 'DestroyExecutor', containerId: executor.containerId });
 }
 
 /**
@@ -148,11 +177,7 @@ export function recoveryTimerFired(state: AgentState, effects: Effects): void {
     const executor = state.containers.get(containerId);
     if (executor?.state !== 'REGISTERING') continue;
     log(effects, 'warn', message, { executorId: executor.id, containerId });
-    executor.state = 'TERMINATING';
-    const reason = 'REASON_EXECUTOR_REREGISTRATION_TIMEOUT';
-    const to = executor.framework.partitionAware ? 'TASK_GONE' : droppedState(executor.framework);
-    executor.pendingTermination = { state: to, reason, message };
-    effects.push({ type: 'DestroyExecutor', containerId });
+    destroy(executor, 'REASON_EXECUTOR_REREGISTRATION_TIMEOUT', message, effects);
   }
   state.recovering.clear();
   finish(state, effects);

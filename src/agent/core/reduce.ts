@@ -30,6 +30,7 @@ import {
   registered,
   registerTimerFired,
   reregistered,
+  useAccess,
 } from './registration.js';
 import { runTask, runTaskGroup } from './run-task.js';
 import { dropMessage } from './send.js';
@@ -160,6 +161,8 @@ function masterMessage(state: AgentState, message: AgentMessage, effects: Effect
       return drain(state, message.config, effects);
     case 'LIST_COMPLETED_TASKS':
       return listCompletedTasks(state, message.limit, effects);
+    case 'UPDATE_ACCESS':
+      return useAccess(message, effects);
     case 'PING':
       return ping(state, message.connected, effects);
     default:

@@ -245,11 +245,16 @@ function run(
     agentId: message.agentId,
     masterId: message.masterId,
   });
-  effects.push({ type: 'UseClusterAcls', acls: message.acls ?? null });
+  useAccess(message, effects);
   effects.push({ type: 'ClearTimer', timer: TIMERS.register });
   setPingTimer(state, effects);
   forwardUpdates(state, resumeStreams(state.streams, state.nowMs), effects);
   resumeOperations(state, effects);
+}
+
+export function useAccess({ acls, revoked }: Omit<MessageOf<'UPDATE_ACCESS'>, 'type'>, effects: Effects): void {
+  effects.push({ type: 'UseClusterAcls', acls: acls ?? null });
+  if (revoked !== undefined) effects.push({ type: 'RevokeCertificates', ids: revoked });
 }
 
 function exitWithWrongId(state: AgentState, verb: string, id: string, effects: Effects): void {

@@ -92,6 +92,8 @@ export interface AgentOptions extends AgentPlace {
   /** The log file, served over HTTP as `/slave/log`. */
   readonly logFile?: string | undefined;
   readonly log: LogFunction;
+  /** Receives the ids of the certificates that the master has revoked. */
+  readonly onRevoked?: (ids: readonly string[]) => void;
   /** The core threw an exception, which is a bug. The process should exit. */
   readonly onDefect: (error: unknown) => void;
   /** The boot id of the machine; default: that of the system. */

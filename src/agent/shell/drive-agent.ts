@@ -62,6 +62,7 @@ export interface AgentDriverOptions extends Omit<AgentOptions, 'workDir'> {
   /** Run the executors of command tasks. */
   readonly hosts: CommandHosts;
   readonly secrets: TaskSecretsOptions['secrets'];
+  readonly onRevoked?: ((ids: readonly string[]) => void) | undefined;
   readonly acls: Pick<ClusterAcls, 'use' | 'approves'>;
   readonly withKey: AgentAccess['withKey'];
   readonly store: CheckpointFiles;
@@ -303,6 +304,7 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
     if (effect.type === 'CloseLink') links.close(effect.link, effect.reason);
     else if (effect.type === 'Log') log(effect.level, effect.text, effect.fields);
     else if (effect.type === 'UseClusterAcls') options.acls.use(effect.acls);
+    else if (effect.type === 'RevokeCertificates') options.onRevoked?.(effect.ids);
     else if (effect.type === 'ConnectMaster') void connect(effect.address);
     else if (effect.type === 'LaunchExecutor') launch(effect);
     else if (effect.type === 'ResizeExecutor') resize(effect);

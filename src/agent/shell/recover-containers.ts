@@ -141,7 +141,9 @@ export function recoverableId(
   const refusal = reconfigurationRefusal(policy, before, now);
   if (refusal === null) return before.id ?? null;
   if (rebooted) return null;
-  const hint = policy === 'equal' ? ', add --reconfiguration-policy=additive if it only gained resources' : '';
+  const additive = policy === 'equal' ? ', add --reconfiguration-policy=additive if it only gained resources' : '';
+  const mayChange = reconfigurationRefusal('any', before, now) === null;
+  const hint = `${additive}${mayChange ? ', add --reconfiguration-policy=any to keep the tasks that still fit' : ''}`;
   throw new MeteError('INVALID_ARGUMENT', {
     field: 'agent',
     value: before.id,

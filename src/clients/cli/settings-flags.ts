@@ -1,5 +1,6 @@
 /** Command line flags for a table of settings, and the resulting configuration. */
 import type { Command } from 'commander';
+import type { SettingsSource } from '../../daemon/reload.js';
 import { type Config, flagDeclarations, loadConfig, type Settings } from '../../daemon/settings/config.js';
 import { type ValueType, readValue, type Warn } from '../../platform/settings/setting.js';
 import type { CommandContext } from './context.js';
@@ -30,6 +31,16 @@ export function configOf<S extends Settings>(
   const { config, ...given } = flags;
   const file = typeof config === 'string' ? config : undefined;
   return loadConfig(settings, given, context.environment, file, warnOn(context));
+}
+
+/** Where a daemon reads its settings again. */
+export function sourceOf<S extends Settings>(
+  settings: S,
+  flags: Readonly<Record<string, unknown>>,
+  context: CommandContext,
+): SettingsSource<Config<S>> {
+  const { config } = flags;
+  return { file: typeof config === 'string' ? config : undefined, read: () => configOf(settings, flags, context) };
 }
 
 function warnOn({ err }: CommandContext): Warn {

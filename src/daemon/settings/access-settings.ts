@@ -7,13 +7,25 @@ import { type ValueType, optional, setting } from '../../platform/settings/setti
 const SECOND = 1_000;
 const POSITIVE_TIME = duration({ min: 1 });
 
+const ACL_FILES = new WeakMap<Acls, string>();
+
+/** The file from which the ACLs of a configuration were read, if any. */
+export function fileOfAcls(acls: Acls | undefined): string | undefined {
+  return acls && ACL_FILES.get(acls);
+}
+
 const ACLS_JSON = json((value, source): Acls => readAcls(value, source));
 
 /** ACLs: JSON, or the path of a file of it, with or without `file://`. */
 const ACLS: ValueType<Acls> = {
   form: '<json|path>',
   besideFile: true,
-  read: (value, source) => ACLS_JSON.read(typeof value === 'string' ? jsonOrFile(value) : value, source),
+  read(value, source) {
+    const given = typeof value === 'string' ? jsonOrFile(value) : value;
+    const acls = ACLS_JSON.read(given, source);
+    if (typeof given === 'string' && given.startsWith('file://')) ACL_FILES.set(acls, given.slice('file://'.length));
+    return acls;
+  },
   print: (acls) => JSON.stringify(aclsToJson(acls)),
 };
 

@@ -152,9 +152,9 @@ const REGISTRATION = {
     'registration_backoff_factor',
   ),
   reconfigurationPolicy: setting(
-    oneOf(['equal', 'additive']),
+    oneOf(['equal', 'additive', 'any']),
     AGENT_DEFAULTS.reconfigurationPolicy,
-    'changes of resources and attributes allowed after a restart: none (equal) or additions (additive)',
+    'changes of resources and attributes allowed after a restart: none (equal), additions (additive) or any',
     'reconfiguration_policy',
   ),
   statusUpdateRetryMinMs: setting(

@@ -30,8 +30,9 @@ export function usersOf(jobs: Iterable<Job>, usual: string): string[] {
 }
 
 /**
- * Adds the roles and users of these jobs to the framework. It never leaves a role while this master leads: the ACLs do
- * not change in that time, and every update of a framework is sent to all agents.
+ * Adds the roles and users of these jobs to the framework. It leaves no role, since every update of a framework is sent
+ * to all agents. If reloaded ACLs forbid a former role, the master rejects the update, and the controller subscribes
+ * again with the roles in use.
  */
 export function joinRoles({ scheduler, user }: ControllerState, jobs: Iterable<Job>, effects: ControllerEffects): void {
   const { frameworkInfo: before, frameworkId: id } = scheduler;

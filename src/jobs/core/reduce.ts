@@ -33,7 +33,7 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
   if (event.at > state.nowMs) state.nowMs = event.at;
   state.scheduler.nowMs = state.nowMs;
   if (event.type === 'JobCalled') handleCall(state, event, effects);
-  else if (event.type === 'PermissionsChanged') checkPermissions(state, state.jobs.values());
+  else if (event.type === 'PermissionsChanged') permissionsChanged(state, effects);
   else if (event.type === 'JobTakenOver') forgetJob(state, event.name);
   else if (event.type === 'JobsStored') jobsStored(state, event.write, effects);
   else if (event.type === 'ClockSet') clockSet(state, event.offsetMs, effects);
@@ -78,6 +78,11 @@ function flush(state: ControllerState, effects: ControllerEffects): void {
   storeChanges(state, effects);
   stateDemand(state, effects);
   awaitFlush(state, effects);
+}
+
+function permissionsChanged(state: ControllerState, effects: ControllerEffects): void {
+  checkPermissions(state, state.jobs.values());
+  joinRoles(state, [...state.jobs.values()], effects);
 }
 
 function clockSet(state: ControllerState, offsetMs: number, effects: ControllerEffects): void {

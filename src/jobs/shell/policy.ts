@@ -6,8 +6,8 @@ import { type Action, TASK_USER } from '../../authorizer/actions.js';
 import { aclDenial, plainRejection, type Rejection } from '../../base/error-facts.js';
 import { priorityRefusal } from '../../master/core/authorization.js';
 import type { MasterState } from '../../master/core/state.js';
+import { generationOf } from '../../platform/tls/live-credentials.js';
 import type { Credentials } from '../../platform/tls/password-hash.js';
-import { isRevoked } from '../../platform/tls/revocation.js';
 import { type TlsIdentity, usesCertificates } from '../../platform/tls/tls.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { BY_PASSWORD } from '../../protocol/stored/jobs.js';
@@ -42,7 +42,8 @@ export class JobPolicy {
   generation = 0;
   /** The users as which agents may run jobs that name none. */
   private defaultUsers: readonly string[] = [];
-  private revocationLists = '';
+  /** Differs after each change of the revocations, credentials or ACLs. */
+  private accessVersion = '';
 
   constructor(
     private readonly state: MasterState,
@@ -54,7 +55,7 @@ export class JobPolicy {
 
   /** Whether refusals can change while this master runs. */
   get mayChange(): boolean {
-    return this.state.authorizer !== null || this.hasCertificates;
+    return this.state.authorizer !== null || this.hasCertificates || (this.trust.credentials?.size ?? 0) > 0;
   }
 
   get requiresCertificates(): boolean {
@@ -65,15 +66,22 @@ export class JobPolicy {
     return usesCertificates(this.trust.tls ?? null);
   }
 
-  /** Reads the revocation lists and the users of agents again. */
+  /** Reads the access rules and the users of agents again. */
   refresh(): void {
-    const before = `${this.defaultUsers.join()} ${this.revocationLists}`;
+    const before = `${this.defaultUsers.join()} ${this.accessVersion}`;
     const users = new Set([this.user, TASK_USER]);
     const agents = this.state.authorizer === null ? [] : this.state.agents.values();
     for (const { defaultUsers } of agents) for (const user of defaultUsers) users.add(user);
     this.defaultUsers = this.user === 'root' ? [...users].sort() : [this.user];
-    this.revocationLists = this.trust.tls?.material.crl.join() ?? '';
-    if (before !== `${this.defaultUsers.join()} ${this.revocationLists}`) this.generation++;
+    const { tls, credentials } = this.trust;
+    const lists = tls?.material.crl.length;
+    this.accessVersion = [
+      lists,
+      tls?.revoked?.size,
+      generationOf(credentials),
+      this.state.authorizer?.generation,
+    ].join();
+    if (before !== `${this.defaultUsers.join()} ${this.accessVersion}`) this.generation++;
   }
 
   /** Why the submitter may not run this job; null if it may. */
@@ -125,7 +133,7 @@ export class JobPolicy {
       const isRemoved = credentials !== undefined && credentials.size > 0 && !credentials.has(principal);
       return isRemoved ? `${principal} is no longer in the master's --credentials` : null;
     }
-    if (credential === undefined || !isRevoked(tls?.material.crl ?? [], credential)) return null;
+    if (credential === undefined || tls?.revoked?.has(credential) !== true) return null;
     return `The certificate with which ${principal} submitted the job is revoked`;
   }
 }

@@ -69,7 +69,8 @@ function running(
 
 export async function openMaster(options: StartMasterOptions): Promise<MasterService> {
   const { onLog: _onLog, onEvent, ...given } = options;
-  const config = readSettings(MASTER_SETTINGS, given, { ip: LOOPBACK });
+  const source = { read: () => readSettings(MASTER_SETTINGS, given, { ip: LOOPBACK }) };
+  const config = source.read();
   const engine = engineOfProgram(config.engine);
   const logger = loggerOf('master', options, config);
   const listener = (event: OperatorEvent): void => {
@@ -78,7 +79,13 @@ export async function openMaster(options: StartMasterOptions): Promise<MasterSer
   let exit: (reason: string) => void = () => undefined;
   const exited = new Promise<string>((done) => (exit = done));
   try {
-    const service = await startMasterProcess(config, engine, { logger, environment: {}, exit, onEvent: listener });
+    const service = await startMasterProcess(config, engine, {
+      logger,
+      environment: {},
+      exit,
+      onEvent: listener,
+      source,
+    });
     return running(service, exited, () => logger.close());
   } catch (error) {
     logger.close();
@@ -98,7 +105,8 @@ export async function openAgent(options: StartAgentOptions): Promise<AgentServic
   const defaults = { ip: LOOPBACK, port: 0, registrationBackoffFactorMs: BACKOFF_MS };
   // No agent returns to a temporary directory, so the tasks end with this process, however it ends.
   const recovery = given.workDir === undefined ? { recoveryTimeoutMs: NO_RECOVERY_MS } : {};
-  const config = readSettings(AGENT_SETTINGS, given, { ...defaults, ...recovery });
+  const source = { read: () => readSettings(AGENT_SETTINGS, given, { ...defaults, ...recovery }) };
+  const config = source.read();
   const self = programOfPackage();
   const workDir = resolve(config.workDir ?? makeTemporaryDirectory('mete-agent-'));
   const logger = loggerOf('agent', options, config);
@@ -107,7 +115,7 @@ export async function openAgent(options: StartAgentOptions): Promise<AgentServic
     if (config.workDir === undefined) rmSync(workDir, { recursive: true, force: true });
   };
   let stop: 'end' | 'leave' = 'end';
-  const place = { self, logger, environment: {}, stop: () => stop, handlesSignals: false };
+  const place = { self, logger, environment: {}, stop: () => stop, handlesSignals: false, source };
   try {
     const service = await startAgentProcess({ ...config, workDir }, place);
     const { close, ...rest } = running(service, new Promise(() => undefined), clearUp);

@@ -23,14 +23,20 @@ import { printSet, type Refusal } from './validation/refusal.js';
 
 const texts = new WeakMap<Acls, string>();
 
-/** The ACLs in a message to an agent, which applies them, too. */
-export function aclsForAgent({ settings: { acls } }: MasterState): { readonly acls?: string } {
-  if (acls === undefined) return {};
-  // Only masters check priorities, and agents of earlier releases reject lists that they do not know.
-  const { set_priorities: _priorities, ...lists } = acls.lists;
+/** The ACLs and revocations in a message to an agent, which applies them, too. */
+export function accessForAgent({ authorizer, revokedCertificates }: MasterState): {
+  readonly acls?: string;
+  readonly revoked?: string[];
+} {
+  const revoked = revokedCertificates.size === 0 ? {} : { revoked: [...revokedCertificates] };
+  if (authorizer === null) return revoked;
+
+  const { acls } = authorizer;
+  // Only masters check these lists, and agents of earlier releases reject lists that they do not know.
+  const { set_priorities: _priorities, manage_jobs: _jobs, ...lists } = acls.lists;
   const text = texts.get(acls) ?? JSON.stringify(aclsToJson({ ...acls, lists }));
   texts.set(acls, text);
-  return { acls: text };
+  return { acls: text, ...revoked };
 }
 
 /** A required permission; `object` is absent for actions without an object. */
@@ -81,8 +87,8 @@ function infoOn(state: MasterState, framework: Framework, agent: Agent, task?: T
 
 /** Why a principal may not set a priority. Without the list all are allowed, also if the ACLs are not permissive. */
 export function priorityRefusal(state: MasterState, principal: string | null, priority: number): Rejection | null {
-  if (!(priority > 0) || state.settings.acls?.lists.set_priorities === undefined) return null;
-  if (state.authorizer?.approves(principal, 'SET_PRIORITY', String(priority)) ?? true) return null;
+  if (!(priority > 0) || state.authorizer?.acls.lists.set_priorities === undefined) return null;
+  if (state.authorizer.approves(principal, 'SET_PRIORITY', String(priority))) return null;
   const who = principal ?? 'An unauthenticated client';
   const message = `${who} is not authorized to set the priority ${priority} (ACL set_priorities)`;
   const { facts } = aclDenial(message, 'set_priorities', principal);

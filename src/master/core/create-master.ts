@@ -1,7 +1,7 @@
 /** The initial state of a master: empty at its start, and filled from the registry after its election. */
 import { checkWeight } from '../../allocator/checks/checks.js';
 import { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
-import { createAuthorizer } from '../../authorizer/authorizer.js';
+import { LiveAuthorizer } from '../../authorizer/authorizer.js';
 import { noMaintenance } from '../../protocol/messages/maintenance.js';
 import { emptyRegistry, type Registry } from '../../protocol/stored/registry.js';
 import { AllocatorBatches } from './allocator-batches.js';
@@ -22,7 +22,8 @@ export function createMaster(config: MasterConfig): MasterState {
   const fields: Omit<MasterState, 'allocator'> = {
     settings,
     batches,
-    authorizer: settings.acls === undefined ? null : createAuthorizer(settings.acls),
+    authorizer: settings.acls === undefined ? null : new LiveAuthorizer(settings.acls),
+    revokedCertificates: new Set(),
     nowMs: settings.startMs,
     electedMs: null,
     isRecovered: false,

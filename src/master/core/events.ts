@@ -1,4 +1,5 @@
 /** Events and effects of the master's core, in addition to those of every core (base/core.ts). */
+import type { Acls } from '../../authorizer/acls.js';
 import type { AuditEntry } from '../../base/audit.js';
 import type { DriverEffect, DriverEvent, LinkId } from '../../base/core.js';
 import type { Purpose } from '../../base/peer-certificate.js';
@@ -91,6 +92,8 @@ export type OperatorCall =
   | { readonly type: 'WATCH'; readonly watching: boolean }
   /** UPDATE_FRAMEWORK of the v1 API, which responds with the result. */
   | { readonly type: 'UPDATE_FRAMEWORK'; readonly frameworkId: FrameworkId; readonly update: FrameworkUpdate }
+  /** Reloaded ACLs, and ids of revoked certificates. */
+  | { readonly type: 'UPDATE_ACCESS'; readonly acls?: Acls; readonly revoked?: readonly string[] }
   /** Whitelist of hostnames whose agents get offers; null: all. */
   | { readonly type: 'UPDATE_WHITELIST'; readonly hostnames: readonly string[] | null }
   /** Unavailability of an agent; null: none. */
@@ -103,7 +106,7 @@ export type OperatorCall =
 /** The calls that clients can make over HTTP; the master makes the others itself. */
 export type ExternalCall = Exclude<
   OperatorCall,
-  { readonly type: 'UPDATE_FRAMEWORK' | 'UPDATE_UNAVAILABILITY' | 'UPDATE_WHITELIST' | 'WATCH' }
+  { readonly type: 'UPDATE_ACCESS' | 'UPDATE_FRAMEWORK' | 'UPDATE_UNAVAILABILITY' | 'UPDATE_WHITELIST' | 'WATCH' }
 >;
 
 export type MasterEvent =

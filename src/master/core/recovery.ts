@@ -29,7 +29,7 @@ export function rejectBeforeRecovery(state: MasterState, event: MasterEvent, eff
     return true;
   }
   if (event.type !== 'OperatorCalled') return false;
-  if (event.call.type === 'WATCH' || event.call.type === 'UPDATE_WHITELIST') return false;
+  if (['WATCH', 'UPDATE_WHITELIST', 'UPDATE_ACCESS'].includes(event.call.type)) return false;
   effects.push({ type: 'AnswerOperator', request: event.request, status: 503, body: NOT_RECOVERED });
   return true;
 }

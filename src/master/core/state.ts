@@ -7,7 +7,7 @@
  */
 import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
 import type { OfferRows, PlannedOffer } from '../../allocator/model.js';
-import type { Authorizer } from '../../authorizer/authorizer.js';
+import type { LiveAuthorizer } from '../../authorizer/authorizer.js';
 import type { LinkId } from '../../base/core.js';
 import type { DeviceReport } from '../../protocol/messages/agent.js';
 import type { UnavailabilityMessage } from '../../protocol/messages/common.js';
@@ -273,7 +273,9 @@ export interface MasterState {
   readonly allocator: HierarchicalAllocator;
   readonly batches: AllocatorBatches;
   /** Null: everything is allowed. */
-  readonly authorizer: Authorizer | null;
+  readonly authorizer: LiveAuthorizer | null;
+  /** Ids of certificates, which agents reject, too. */
+  readonly revokedCertificates: Set<string>;
   /** Time of the current event. */
   nowMs: number;
   /** Time of the election; null before it. */

@@ -12,6 +12,7 @@ import { purposeRefusal } from '../../base/peer-certificate.js';
 import type { Audit } from '../../base/audit.js';
 import type { RequestLimit } from '../../base/request-limit.js';
 import { errorHeader } from '../../protocol/error-header.js';
+import { secretChangeOf } from '../tls/live-credentials.js';
 import type { Credentials } from '../tls/password-hash.js';
 import { respondText } from './responses.js';
 import { readToken } from './json-web-token.js';
@@ -125,6 +126,10 @@ export function createAccess(options: AccessOptions): Access {
         if ('subject' in found) {
           const busyMs = realm === 'scheduler' ? 0 : excessOf(exchange.request, found.subject);
           if (busyMs === 0) {
+            const { subject } = found;
+            const change =
+              authenticator === named && typeof subject === 'string' && secretChangeOf(credentials, subject);
+            if (change instanceof AbortSignal) exchange.abortOn?.(change);
             exchange.admit?.();
             audit.authenticated(exchange.request, found.subject);
             return found.subject;

@@ -5,6 +5,7 @@
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Exchange, ExchangeHandler, ExchangeRequest } from '../../base/exchange.js';
 import { type FailureLimit, hostOf } from '../../base/failure-limit.js';
+import { derivedFrom } from '../tls/live-credentials.js';
 import { type Credentials, type Derivation, derivationsOf, deriveKeys, digestOf } from '../tls/password-hash.js';
 import type { RequestAudit } from './request-audit.js';
 
@@ -36,11 +37,11 @@ function isSame(a: string, b: string): boolean {
 }
 
 export class PasswordChecks {
-  private readonly hasHashes: boolean;
+  private readonly hasHashes: () => boolean;
   private readonly derivationOf: (principal: string) => Derivation | null;
   private readonly key = randomBytes(32);
-  /** By principal: keyed digests of passwords that have matched their hash. */
-  private readonly proved = new Map<string, Buffer>();
+  /** By hash: keyed digests of the passwords that have matched. */
+  private readonly proved = new WeakMap<object, Buffer>();
   private readonly results = new WeakMap<ExchangeRequest, PasswordResult>();
   private queue: Promise<unknown> = Promise.resolve();
   /** By principal and password: the checks that run or wait. */
@@ -52,14 +53,13 @@ export class PasswordChecks {
     private readonly audit: RequestAudit,
   ) {
     this.derivationOf = derivationsOf(credentials);
-    this.hasHashes = [...credentials.values()].some((secret) => typeof secret !== 'string');
+    this.hasHashes = derivedFrom(credentials, () => [...credentials.values()].some((one) => typeof one !== 'string'));
   }
 
   /** Checks the password of each request before it is handled, if that takes time. */
   before(handle: ExchangeHandler): ExchangeHandler {
-    if (!this.hasHashes) return handle;
     return (exchange) => {
-      const given = givenIn(exchange.request);
+      const given = this.hasHashes() ? givenIn(exchange.request) : null;
       if (given === null) return handle(exchange);
       const result = this.checkNow(exchange.request.remote, given);
       if (result === null) return void this.handleLater(exchange, given, handle);
@@ -111,7 +111,7 @@ export class PasswordChecks {
       const isRight = isSame(typeof known === 'string' ? known : '', secret); // as slow for unknown principals
       return this.settled(remote, principal, isRight && known !== undefined);
     }
-    const before = this.proved.get(principal);
+    const before = typeof known === 'object' ? this.proved.get(known) : undefined;
     const isProved = before !== undefined && timingSafeEqual(before, this.digestOf(secret));
     return isProved ? this.settled(remote, principal, true) : null;
   }
@@ -123,8 +123,9 @@ export class PasswordChecks {
     const { principal, secret } = given;
     const hash = this.credentials.get(principal);
     const { client } = await deriveKeys(secret, this.derivationOf(principal)!);
-    const isRight = typeof hash === 'object' && timingSafeEqual(digestOf(client), hash.clientDigest);
-    if (isRight) this.proved.set(principal, this.digestOf(secret));
+    const isCurrent = typeof hash === 'object' && hash === this.credentials.get(principal);
+    const isRight = isCurrent && timingSafeEqual(digestOf(client), hash.clientDigest);
+    if (isRight) this.proved.set(hash, this.digestOf(secret));
     return this.settled(remote, principal, isRight);
   }
 

@@ -9,6 +9,7 @@
 import { createHmac, randomBytes, scryptSync, timingSafeEqual } from 'node:crypto';
 import { type ExchangeRequest, UI_HEADER } from '../../base/exchange.js';
 import { RecentMap } from '../../base/recent-map.js';
+import { derivedFrom } from '../tls/live-credentials.js';
 import type { Credentials } from '../tls/password-hash.js';
 
 const LIFE_SECONDS = 12 * 60 * 60;
@@ -46,16 +47,19 @@ export function deriveKey(credentials: Credentials, of: string): Buffer {
 export class WebSessions {
   /** Sessions that were signed out here before their end, with the time of their end. */
   private readonly ended = new RecentMap<string, number>(MAX_ENDED);
-  private key: Buffer | null = null;
+  private readonly keyOf: () => Buffer;
 
   /** `of`: the kind of process; masters accept no sessions of agents. */
   constructor(
     private readonly credentials: Credentials,
     private readonly nowMs: () => number,
-    private readonly of: 'master' | 'agent' = 'master',
+    of: 'master' | 'agent' = 'master',
     sessionKey?: Uint8Array,
   ) {
-    if (sessionKey !== undefined) this.key = createHmac('sha256', sessionKey).update(`mete ${of} sessions`).digest();
+    this.keyOf = derivedFrom(credentials, () => {
+      if (sessionKey === undefined) return deriveKey(credentials, of);
+      return createHmac('sha256', sessionKey).update(`mete ${of} sessions`).digest();
+    });
   }
 
   /** Opens a session for an authenticated principal. Returns the value of `Set-Cookie`. */
@@ -103,10 +107,6 @@ export class WebSessions {
     const mac = createHmac('sha256', this.keyOf()).update(`${content}.`);
     const secret = this.credentials.get(principal) ?? '';
     return mac.update(typeof secret === 'string' ? secret : secret.text).digest();
-  }
-
-  private keyOf(): Buffer {
-    return (this.key ??= deriveKey(this.credentials, this.of));
   }
 
   /** Clusters on one machine need different cookies, which do not depend on the port; masters of one need the same. */

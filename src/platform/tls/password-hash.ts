@@ -76,11 +76,11 @@ function newDerivation(): Derivation {
  */
 export function derivationsOf(credentials: Credentials): (principal: string) => Derivation | null {
   const key = randomBytes(SALT_BYTES);
-  const [hash] = [...credentials.values()].filter((secret) => typeof secret !== 'string');
-  const cost = hash?.derivation.text.replace(/[^$]*$/, '');
   return (principal) => {
     const secret = credentials.get(principal);
     if (secret !== undefined) return typeof secret === 'string' ? null : secret.derivation;
+    const hash = [...credentials.values()].find((known) => typeof known !== 'string');
+    const cost = hash?.derivation.text.replace(/[^$]*$/, '');
     const salt = createHmac('sha256', key).update(principal).digest().subarray(0, SALT_BYTES);
     return cost === undefined ? null : readDerivation(`${cost}${printed(salt)}`);
   };

@@ -28,19 +28,11 @@ export function certificateId({ raw }: Pick<X509Certificate, 'raw'>): string {
   return serialNumber === undefined || issuer === undefined ? '' : idOf(issuer, serialNumber);
 }
 
-function idsIn(pem: string): string[] {
+/** The results of `certificateId` for the certificates in a revocation list in PEM. */
+export function revokedIdsIn(pem: string): string[] {
   const fields = signedFields(Buffer.from(pem.replace(/-----[^-]+-----/g, ''), 'base64'));
   const [, issuer, entries] = fields.filter(({ tag }) => tag === SEQUENCE);
   if (issuer === undefined) return [];
   const serialNumbers = readValues(entries?.content).flatMap(({ content }) => readValues(content).slice(0, 1));
   return serialNumbers.map((serialNumber) => idOf(issuer, serialNumber));
-}
-
-const revokedIds = new WeakMap<readonly string[], ReadonlySet<string>>();
-
-/** `lists` are in PEM; `id` is a result of `certificateId`. */
-export function isRevoked(lists: readonly string[], id: string): boolean {
-  const ids = revokedIds.get(lists) ?? new Set(lists.flatMap(idsIn));
-  revokedIds.set(lists, ids);
-  return ids.has(id);
 }

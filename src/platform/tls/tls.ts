@@ -1,7 +1,7 @@
 /**
  * The TLS identity of a process: its certificate with the key, and the authorities that it trusts. One identity serves
  * all connections, as in Mesos. Files are read again when they change, so certificates are renewed without a restart:
- * each new connection checks the files, at most once a second.
+ * each new connection checks the files, at most once a second. Masters and agents also reload them by themselves.
  */
 import { X509Certificate } from 'node:crypto';
 import { readdirSync, statSync } from 'node:fs';
@@ -13,6 +13,8 @@ import { type Certificate, peerOf } from './certificates.js';
 import { blocksOf, checkChain, checkValidity, readIdentity, readPem, warnIfOpen } from './identity-files.js';
 import { purposeFault } from './purposes.js';
 import { otherNames } from './rejected-identity.js';
+import { certificateId, revokedIdsIn } from './revocation.js';
+import { TrustedPeers } from './trusted-peers.js';
 
 /**
  * Which certificates are verified. `server`: clients verify servers, and servers verify clients that present one.
@@ -138,11 +140,18 @@ export interface TlsIdentity {
   readonly acceptsAnyName?: boolean;
   /** Peers whose certificates do not state their purpose are rejected. */
   readonly requiresPurpose?: boolean;
+  /** The ids of revoked certificates, also those that `material` no longer lists. */
+  readonly revoked?: ReadonlySet<string>;
+}
+
+/** The open connections of an identity; null if it never changes. */
+export function peersOf(tls: TlsIdentity | null | undefined): TrustedPeers | null {
+  return tls instanceof Tls ? tls.peers : null;
 }
 
 /** The options of node:tls for outgoing connections. `server`: what its certificate must be for; null: anything. */
 export function clientOptions(
-  { verify, material, acceptsAnyName, requiresPurpose = false }: TlsIdentity,
+  { verify, material, acceptsAnyName, requiresPurpose = false, revoked }: TlsIdentity,
   server: Purpose | null = null,
 ): {
   readonly secureContext: SecureContext;
@@ -153,6 +162,9 @@ export function clientOptions(
     secureContext: material.client,
     rejectUnauthorized: verify !== 'none',
     checkServerIdentity(host, certificate) {
+      if (revoked?.size && revoked.has(certificateId(certificate))) {
+        return Object.assign(new Error('certificate revoked'), { code: 'CERT_REVOKED' });
+      }
       const fault = acceptsAnyName === true ? undefined : checkServerIdentity(host, certificate);
       return fault ?? (server === null ? undefined : purposeFault(certificate, server, requiresPurpose));
     },
@@ -201,6 +213,7 @@ export class Tls implements TlsIdentity {
   readonly verify: TlsVerify;
   readonly supportsDowngrade: boolean;
   readonly requiresPurpose: boolean;
+  readonly peers = new TrustedPeers();
   private known: TlsMaterial;
   private stamp: string;
   private checkedMs = performance.now();
@@ -219,25 +232,40 @@ export class Tls implements TlsIdentity {
     checkCurves(files.curves);
     this.stamp = this.stampNow();
     this.known = this.read();
+    this.peers.revoke(this.known.crl.flatMap(revokedIdsIn));
+  }
+
+  get revoked(): ReadonlySet<string> {
+    return this.peers.revoked;
   }
 
   get material(): TlsMaterial {
     const nowMs = performance.now();
     if (nowMs - this.checkedMs < CHECK_MS) return this.known;
     this.checkedMs = nowMs;
-    const stamp = this.stampNow();
-    if (stamp === this.stamp) return this.known;
-    this.stamp = stamp;
-    const hadLists = this.known.crl.length > 0;
+    if (this.stampNow() === this.stamp) return this.known;
     try {
-      this.known = this.read();
+      this.reload();
     } catch (error) {
       this.warn(`certificates not reloaded: ${(error as Error).message}`);
     }
-    if (hadLists && this.known.crl.length === 0) {
-      this.warn('--tls-ca has lost its revocation list, so revoked certificates are accepted; copy the latest ca.crt');
-    }
     return this.known;
+  }
+
+  /** Reads the files again, and closes the connections that they reject. Throws MeteError, and then changes nothing. */
+  reload(): void {
+    this.stamp = this.stampNow();
+    const former = this.known;
+    const next = this.read();
+    const revoked = next.crl.flatMap(revokedIdsIn);
+    if (JSON.stringify(contextOptions(next)) === JSON.stringify(contextOptions(former))) return;
+
+    this.known = next;
+    this.peers.revoke(revoked);
+    if (former.ca.some((authority) => !next.ca.includes(authority))) this.peers.keepIssuedBy(next.ca);
+    if (former.crl.length > 0 && next.crl.length === 0) {
+      this.warn('--tls-ca has lost its revocation list; the known revocations still apply; copy the latest ca.crt');
+    }
   }
 
   private read(): TlsMaterial {

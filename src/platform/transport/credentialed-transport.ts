@@ -122,14 +122,16 @@ function ticketProof(credential: Credential): Pick<ConnectOptions, 'proofFor'> {
 /** Keys for a server that has only a hash of the secret. Their derivation takes time, and its result is remembered. */
 class DerivedKeys {
   private derivation: string | null = null;
+  private secret: string | null = null;
   private keys: Promise<PasswordKeys> | null = null;
 
   /** Null: the server names an unknown or too expensive derivation. */
   of(secret: string, text: string): Promise<PasswordKeys> | null {
-    if (this.derivation !== text || this.keys === null) {
+    if (this.derivation !== text || this.secret !== secret || this.keys === null) {
       const derivation = readDerivation(text);
       this.keys = derivation === null ? null : deriveKeys(secret, derivation);
       this.derivation = text;
+      this.secret = secret;
     }
     return this.keys;
   }

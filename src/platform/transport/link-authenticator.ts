@@ -12,6 +12,7 @@ import type { Purpose } from '../../base/peer-certificate.js';
 import { decodeFrame, encodeFrame, firstOpcode } from '../../protocol/codec/codec.js';
 import { commonVersion } from '../../protocol/versions.js';
 import { type Message, type MessageOf, OPCODES } from '../../protocol/messages/messages.js';
+import { secretChangeOf } from '../tls/live-credentials.js';
 import { type Credentials, type Derivation, derivationsOf, type KnownSecret } from '../tls/password-hash.js';
 import { type Exchanged, isProof, isProofOfKey, NONCE_BYTES, newNonce, proofOf } from './link-proof.js';
 
@@ -57,6 +58,7 @@ function isRightProof(proof: Uint8Array, secret: KnownSecret, exchanged: Exchang
 
 class AuthenticatedLink implements LinkHandlers {
   private isOpen = false;
+  private unwatchSecret = (): void => undefined;
   private pending: { readonly exchanged: Exchanged; readonly timer: NodeJS.Timeout } | null = null;
 
   constructor(
@@ -87,6 +89,7 @@ class AuthenticatedLink implements LinkHandlers {
 
   closed(link: Link, reason: string): void {
     if (this.pending !== null) clearTimeout(this.pending.timer);
+    this.unwatchSecret();
     this.inner.closed(link, reason);
   }
 
@@ -147,7 +150,15 @@ class AuthenticatedLink implements LinkHandlers {
     }
     this.options.failures?.succeeded(address, exchanged.principal);
     const key = typeof secret === 'string' ? secret : secret.serverKey;
+    this.watchSecret(link, exchanged.principal);
     this.open(link, exchanged.principal, proofOf('server', key, exchanged));
+  }
+
+  private watchSecret(link: Link, principal: string): void {
+    const change = secretChangeOf(this.options.credentials, principal);
+    const close = (): void => link.close('the secret of the principal was changed or removed');
+    change?.addEventListener('abort', close);
+    this.unwatchSecret = () => change?.removeEventListener('abort', close);
   }
 
   /** Refuses an attempt that comes too early after failures. */

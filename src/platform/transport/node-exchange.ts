@@ -92,6 +92,15 @@ export class NodeExchange implements Exchange {
     this.client.onAdmitted();
   }
 
+  abortOn(signal: AbortSignal): void {
+    const { response } = this;
+    if (response.closed) return;
+
+    const abort = (): void => void response.destroy();
+    signal.addEventListener('abort', abort);
+    response.once('close', () => signal.removeEventListener('abort', abort));
+  }
+
   onAborted(callback: () => void): void {
     this.abortedCallback = callback;
     if (this.isGone) process.nextTick(callback);

@@ -16,7 +16,7 @@ import { certificateId } from '../tls/revocation.js';
 import { noPurposeText } from '../tls/purposes.js';
 import { causeOfAlert, doubtsAbout } from '../tls/rejected-identity.js';
 import { explainTls } from '../tls/tls-errors.js';
-import { contextOptions, type TlsIdentity, type TlsMaterial } from '../tls/tls.js';
+import { contextOptions, peersOf, type TlsIdentity, type TlsMaterial } from '../tls/tls.js';
 import type { Connections } from './connections.js';
 import { answerRaw, remoteOf, splitTarget } from './exchange-text.js';
 import { LINK_PATH, type ListenOptions, NATIVE_HEADER } from './transport.js';
@@ -66,7 +66,8 @@ function hostOf({ servername, localAddress }: Socket & Partial<Pick<TLSSocket, '
   return servername || localAddress?.replace(/^::ffff:/, '');
 }
 
-function clientOf(socket: TLSSocket, { verify, requiresPurpose = false }: TlsIdentity): Peer {
+function clientOf(socket: TLSSocket, tls: TlsIdentity): Peer {
+  const { verify, requiresPurpose = false } = tls;
   const certificate = verify === 'none' ? undefined : socket.getPeerX509Certificate();
   if (certificate === undefined) {
     const refusal = verify === 'mutual' ? { status: 403, text: NEEDS_CERTIFICATE } : null;
@@ -74,13 +75,16 @@ function clientOf(socket: TLSSocket, { verify, requiresPurpose = false }: TlsIde
   }
   // A resumed TLS session may be older than the end of the certificate.
   const isExpired = Date.parse(certificate.validTo) < Date.now();
-  if (socket.authorized && !isExpired) {
+  const isRevoked = peersOf(tls)?.isRevoked(certificate) === true;
+  if (socket.authorized && !isExpired && !isRevoked) {
+    peersOf(tls)?.add(socket, certificate);
     const peer = peerOf(certificate);
     const isUnclear = requiresPurpose && peer !== undefined && peer.purposes === undefined;
     const refusal = isUnclear ? certificateRefusal(noPurposeText(peer.name)) : null;
     return { certificate: peer && { ...peer, id: certificateId(certificate) }, refusal, isLocal: false };
   }
-  const code = socket.authorized ? 'CERT_HAS_EXPIRED' : String(socket.authorizationError);
+  const ownCode = isRevoked ? 'CERT_REVOKED' : 'CERT_HAS_EXPIRED';
+  const code = socket.authorized ? ownCode : String(socket.authorizationError);
   const { reason, hint } = explainTls({ code, message: code }, 'client') ?? { reason: code, hint: '' };
   // The audit log should say whose certificate is still in use.
   const name = code === 'CERT_REVOKED' || code === 'CERT_HAS_EXPIRED' ? peerOf(certificate)?.name : undefined;

@@ -13,6 +13,7 @@ import {
   frameworkId,
   integer,
   list,
+  longList,
   number,
   object,
   optional,
@@ -40,6 +41,7 @@ const agentKey = since(
 const workingResources = since(4, optional(resourceList));
 const release = since(3, optional(text('Release of mete that the agent runs.')));
 const acls = since(3, optional(text('ACLs of the cluster in JSON; absent: everything is allowed.')));
+const revoked = since(5, optional(longList(text('Id of a certificate.'), 'Revoked certificates.')));
 const resourceVersion = optional(text('Changes when the resources of the agent change by themselves.'));
 
 /** An operation with feedback, and its unacknowledged status. */
@@ -155,12 +157,14 @@ export const AGENT_EVENTS = {
     masterId: text('Id of the master.'),
     totalPingTimeoutSeconds: number('Without a PING for this time the agent detects the master again.'),
     acls,
+    revoked,
   }),
   AGENT_REREGISTERED: message('AGENT_REREGISTERED', 'The agent is reregistered.', {
     agentId,
     masterId: text('Id of the master.'),
     totalPingTimeoutSeconds: number('Without a PING for this time the agent detects the master again.'),
     acls,
+    revoked,
     reconciliations: optional(
       list(
         object(
@@ -228,6 +232,7 @@ export const AGENT_EVENTS = {
       limit: integer('Maximum number of tasks.'),
     }),
   ),
+  UPDATE_ACCESS: since(5, message('UPDATE_ACCESS', 'The ACLs or revocations have changed.', { acls, revoked })),
 } as const;
 
 export { taskState };

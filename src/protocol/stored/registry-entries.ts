@@ -8,7 +8,7 @@ import { findFault } from '../schema/refusal.js';
 import { jobFrameworks, jobNumbers, storedInstance, storedJob, storedVersion } from './jobs.js';
 import { flag, integer, list, map, number, object, optional, since, text, timeMs } from '../schema/schema.js';
 import { type Node, nodeOf } from '../schema/shape.js';
-import { roleUsages } from './registry.js';
+import { revocations, roleUsages } from './registry.js';
 import { versionFinder } from './stored-version.js';
 
 const head = object(
@@ -64,6 +64,7 @@ const SCHEMAS = {
   jobFrameworks,
   jobNumbers,
   shared,
+  revocations,
 } as const;
 export type Kind = keyof typeof SCHEMAS;
 /** The contents of an entry. */

@@ -6,7 +6,7 @@
  *     head             format version, number and digest of the other entries, capabilities that a master needs
  *     leader           MasterInfo of the master that wrote last
  *     agent/ID         an agent: admitted, unreachable or gone, deactivated, draining
- *     weights, quotas, maintenance, usages
+ *     weights, quotas, maintenance, usages, revocations
  *     job/NAME         a job
  *     instances/NAME/N the latest runs of some instances of a job
  *     versions/NAME/N  a former version of a job
@@ -185,7 +185,7 @@ export class RegistryForm {
     const ids = new Set([...agents.keys(), ...unreachable.keys(), ...gone.keys(), ...deactivated]);
     const ofAgents = [...ids].map((id) => AGENT + id);
     const ofJobs = allJobKeys(this.registry.jobs);
-    return this.writesOfKeys([...ofAgents, 'weights', 'quotas', 'maintenance', 'usages', ...ofJobs]);
+    return this.writesOfKeys([...ofAgents, 'weights', 'quotas', 'maintenance', 'usages', 'revocations', ...ofJobs]);
   }
 
   private writesOfKeys(keys: Iterable<string>): RegistryWrite[] {
@@ -222,6 +222,8 @@ export class RegistryForm {
         );
       case 'quotas':
         return this.unlessEmpty('quotas', [...registry.quotas.values()]);
+      case 'revocations':
+        return registry.revoked.size === 0 ? null : this.encoded('revocations', { ids: [...registry.revoked] });
       case 'usages':
         return registry.roleUsages === null ? null : this.encoded('usages', registry.roleUsages);
       default: {
@@ -296,6 +298,8 @@ function keysOf(operation: RegistryOperation, keysOfJob: (name: string) => Itera
   switch (operation.type) {
     case 'UPDATE_WEIGHTS':
       return ['weights'];
+    case 'REVOKE_CERTIFICATES':
+      return ['revocations'];
     case 'UPDATE_QUOTA':
       return ['quotas'];
     case 'UPDATE_ROLE_USAGES':
@@ -440,6 +444,9 @@ function readOther(registry: Registry, key: string, value: Uint8Array, location:
       for (const quota of decodeEntry('quotas', key, value, location)) {
         registry.quotas.set(quota.role, quota);
       }
+      return;
+    case 'revocations':
+      for (const id of decodeEntry('revocations', key, value, location).ids) registry.revoked.add(id);
       return;
     case 'usages':
       registry.roleUsages = decodeEntry('usages', key, value, location);

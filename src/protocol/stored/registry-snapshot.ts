@@ -42,6 +42,7 @@ export const registrySnapshot = object(
     jobs: since(3, optional(storedJobs)),
     jobFrameworks: since(3, optional(jobFrameworks)),
     jobNumbers: since(4, optional(jobNumbers)),
+    revoked: since(5, optional(longList(text('Id.'), 'Revoked certificates.'))),
     minimumCapabilities: optional(list(text('Name.'), 'Capabilities that a master needs.')),
   },
   'A stored registry.',
@@ -62,6 +63,7 @@ export function snapshotRegistry(registry: Registry): RegistrySnapshot {
     downMachines: down,
     jobs: snapshotJobs(registry.jobs),
     jobFrameworks: snapshotFrameworks(registry.jobs),
+    revoked: [...registry.revoked],
     minimumCapabilities: [...registry.minimumCapabilities],
   };
   const filled = Object.fromEntries(Object.entries(lists).filter(([, items]) => items.length > 0));
@@ -104,6 +106,7 @@ export function restoreRegistry(snapshot: unknown): Registry {
   for (const { principal = '', frameworkId } of rest.jobFrameworks ?? []) {
     registry.jobs.frameworks.set(principal, frameworkId);
   }
+  for (const id of rest.revoked ?? []) registry.revoked.add(id);
   for (const name of rest.minimumCapabilities ?? []) registry.minimumCapabilities.add(name);
   return registry;
 }

@@ -43,6 +43,8 @@ export interface Registry {
   /** Past use of roles; null if no master with the role sorter `usage` has stored any. */
   roleUsages: RoleUsages | null;
   readonly jobs: JobRegistry;
+  /** Ids of revoked certificates. */
+  readonly revoked: Set<string>;
   /** Capabilities that a master needs to take over this registry; unknown names are kept. */
   readonly minimumCapabilities: Set<string>;
 }
@@ -72,6 +74,8 @@ export const roleUsages = object(
 );
 export type RoleUsages = Type.Static<typeof roleUsages>;
 
+export const revocations = object({ ids: since(5, longList(text('Id.'), 'Certificates.')) }, 'Revoked certificates.');
+
 /** Operations that a master can request. The info of an agent has its id; times are in milliseconds since 1970. */
 export type RegistryOperation =
   | { readonly type: 'ADMIT_AGENT'; readonly agentInfo: AgentInfo; readonly principal?: string }
@@ -98,6 +102,7 @@ export type RegistryOperation =
   | { readonly type: 'UPDATE_MAINTENANCE_SCHEDULE'; readonly schedule: MaintenanceSchedule }
   | { readonly type: 'START_MAINTENANCE'; readonly machines: readonly MachineId[] }
   | { readonly type: 'STOP_MAINTENANCE'; readonly machines: readonly MachineId[] }
+  | { readonly type: 'REVOKE_CERTIFICATES'; readonly ids: readonly string[] }
   | JobOperation;
 
 /** Result of an operation. A rejected operation does not change the registry. */
@@ -123,6 +128,7 @@ export function emptyRegistry(): Registry {
     maintenance: noMaintenance(),
     roleUsages: null,
     jobs: noJobs(),
+    revoked: new Set(),
     minimumCapabilities: new Set(),
   };
 }
@@ -187,6 +193,9 @@ function applyOperators(registry: Registry, operation: OperatorOperation): Regis
     case 'REACTIVATE_AGENT':
       draining.delete(operation.agentId);
       return deactivated.delete(operation.agentId) ? CHANGED : UNCHANGED;
+    case 'REVOKE_CERTIFICATES':
+      for (const id of operation.ids) registry.revoked.add(id);
+      return CHANGED;
     case 'UPDATE_WEIGHTS':
       for (const { role, weight } of operation.weights) registry.weights.set(role, weight);
       return CHANGED;

@@ -10,7 +10,7 @@ import { loadConfig } from '../../../src/daemon/settings/config.js';
 import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js';
 import { issueCertificate } from '../../../src/platform/tls/certificates.js';
 import { isPasswordOf, readHash } from '../../../src/platform/tls/password-hash.js';
-import { certificateId, isRevoked } from '../../../src/platform/tls/revocation.js';
+import { certificateId } from '../../../src/platform/tls/revocation.js';
 import { Tls } from '../../../src/platform/tls/tls.js';
 import { mete, type Printed } from './run-mete.js';
 
@@ -219,10 +219,10 @@ test('[B95] a revocation covers the certificates that a name had before its rene
   const second = idOf('ann');
   await certs('revoke', 'ann');
   await certs('issue', 'ann', '--renew');
-  const { crl } = new Tls({ ca: join(dir, 'ca.crt') }).material;
+  const { revoked } = new Tls({ ca: join(dir, 'ca.crt') });
   const ids = [first, second, idOf('ann'), idOf('bob'), idOf('m1')];
   assert.deepEqual(
-    ids.map((id) => isRevoked(crl, id)),
+    ids.map((id) => revoked.has(id)),
     [true, true, false, false, false],
   );
 });
@@ -241,9 +241,9 @@ test('[B95] certificates whose directory is gone can be revoked, and count when 
   const ids = ['ann', 'bob', 'm1'].map(handOver);
   await certs('issue', 'ann');
   assert.equal((await certs('revoke', 'ann', 'bob')).code, 0);
-  const { crl } = new Tls({ ca: join(dir, 'ca.crt') }).material;
+  const { revoked } = new Tls({ ca: join(dir, 'ca.crt') });
   assert.deepEqual(
-    ids.map((id) => isRevoked(crl, id)),
+    ids.map((id) => revoked.has(id)),
     [true, true, false],
   );
   assert.match((await certs('issue', 'm2=10.77.0.2')).out, /m2: for an agent/);

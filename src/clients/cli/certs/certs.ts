@@ -204,8 +204,11 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
     mkdirSync(place, { recursive: true });
     write(join(place, FILES.key), made.key, true);
     write(join(place, FILES.cert), made.cert);
-    write(join(place, FILES.ca), authority.cert);
-    if (hosts.length > 0) writeConfiguration(dir, place, purpose, isStrict);
+    const former = known.get(name);
+    // A renewal changes nothing but the certificate and its key.
+    const isRenewal = former !== undefined && purposeIn(former) === purpose;
+    if (!isRenewal || !existsSync(join(place, FILES.ca))) write(join(place, FILES.ca), authority.cert);
+    if (hosts.length > 0 && !isRenewal) writeConfiguration(dir, place, purpose, isStrict);
     out(`${place}: for ${[TEXTS[purpose ?? 'any'], ...hosts].join(', ')}, ${Math.round(days)} days`);
     if (days < wantedDays) out('  it ends with the authority');
     if (purpose === null) out('  add --for master or --for agent, so that its key is good for nothing else');

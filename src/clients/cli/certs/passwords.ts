@@ -138,5 +138,5 @@ export function changePassword(principal: string, flags: PasswordFlags, context:
   const done = `${isNew ? 'added' : 'changed'} the password of ${principal}${chosen === null ? `: see ${path}` : ''}`;
   context.out(remove ? `removed the password of ${principal}` : done);
   const files = masters.map((name) => join(dir, name, FILES.credentials)).join(', ');
-  if (masters.length > 0) context.out(`next: copy ${files} to the masters, and restart them`);
+  if (masters.length > 0) context.out(`next: copy ${files} to the masters`);
 }

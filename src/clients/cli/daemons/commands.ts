@@ -11,8 +11,8 @@ import { createLogger } from '../../../platform/telemetry/logger.js';
 import { engineOf } from '../engine-flags.js';
 import { cancellable } from '../interrupts.js';
 import { addAgentVerbs } from '../operators/agent-commands.js';
-import { reportFailure, serve, urlOf } from '../../../daemon/lifecycle.js';
-import { configOf, withSettings } from '../settings-flags.js';
+import { reloadingOnHangup, reportFailure, serve, urlOf } from '../../../daemon/lifecycle.js';
+import { configOf, sourceOf, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
 
 type Done = (code: number) => void;
@@ -24,12 +24,15 @@ async function runMaster(flags: Fields, context: CommandContext): Promise<number
   const config = configOf(MASTER_SETTINGS, flags, context);
   const logger = createLogger('master', config);
   const { startMasterProcess } = await import('../../../daemon/master.js');
-  const daemon = await startMasterProcess(config, engineOf(config.engine, context), {
-    logger,
-    environment: context.environment,
-    // At once: a master that lost its leadership must not send anything.
-    exit: (_reason, code) => process.exit(code),
-  });
+  const daemon = await reloadingOnHangup(() =>
+    startMasterProcess(config, engineOf(config.engine, context), {
+      logger,
+      source: sourceOf(MASTER_SETTINGS, flags, context),
+      environment: context.environment,
+      // At once: a master that lost its leadership must not send anything.
+      exit: (_reason, code) => process.exit(code),
+    }),
+  );
   context.out(`mete master on ${urlOf(daemon)}`);
   return serve(daemon, (line) => logger.log('info', line));
 }
@@ -46,7 +49,10 @@ async function runAgent(flags: Fields, context: CommandContext): Promise<number>
   const { startAgentProcess } = await import('../../../daemon/agent.js');
   const stop = endTasks === true ? 'end' : 'leave';
   process.umask(READABLE);
-  const daemon = await startAgentProcess(config, { ...context, logger, stop: () => stop, handlesSignals: true });
+  const source = sourceOf(AGENT_SETTINGS, given, context);
+  const daemon = await reloadingOnHangup(() =>
+    startAgentProcess(config, { ...context, logger, source, stop: () => stop, handlesSignals: true }),
+  );
   context.out(`mete agent on ${urlOf(daemon)}`);
   return serve(daemon, (line) => logger.log('info', line));
 }

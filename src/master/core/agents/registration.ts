@@ -12,7 +12,7 @@ import type { Resources } from '../../../resources/resources.js';
 import { removeAgent } from './loss.js';
 import { addressOf } from './addresses.js';
 import { shutdownReason } from './drain.js';
-import { aclsForAgent, agentAccessRefusal } from '../authorization.js';
+import { accessForAgent, agentAccessRefusal } from '../authorization.js';
 import { addAgent, closeLink, disconnectAgent, ipOfAgent, isStale, newAgent, type Registration } from './agents.js';
 import type { MasterEffect } from '../events.js';
 import { startPings } from './pings.js';
@@ -186,7 +186,7 @@ function registeredMessage(state: MasterState, agent: Agent): MessageOf<'AGENT_R
     agentId: agent.id,
     masterId: state.settings.masterInfo.id,
     totalPingTimeoutSeconds: totalPingTimeoutSeconds(state),
-    ...aclsForAgent(state),
+    ...accessForAgent(state),
   };
 }
 

@@ -39,7 +39,7 @@ import { sendCheckpointed } from '../operations/resource-operations.js';
 import { markUnreachable } from './loss.js';
 import { startPings } from './pings.js';
 import { bindPrincipal, ownerRefusal } from './principals.js';
-import { aclsForAgent, agentAccessRefusal } from '../authorization.js';
+import { accessForAgent, agentAccessRefusal } from '../authorization.js';
 import { agentRefusal, createAgent, refuseAgent, totalPingTimeoutSeconds, totalRefusal } from './registration.js';
 import { beginTransition, endTransition, isChanging } from './transitions.js';
 import { cancelRemoval } from './unreachable.js';
@@ -198,7 +198,7 @@ function reregisteredMessage(
     agentId: agent.id,
     masterId: state.settings.masterInfo.id,
     totalPingTimeoutSeconds: totalPingTimeoutSeconds(state),
-    ...aclsForAgent(state),
+    ...accessForAgent(state),
     ...(reconciliations.length === 0 ? {} : { reconciliations }),
   };
 }

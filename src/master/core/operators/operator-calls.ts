@@ -4,6 +4,7 @@
  * unavailable.
  */
 import { MeteError } from '../../../base/errors.js';
+import { UPDATE_ACCESS } from './access.js';
 import { OPERATOR_AGENT_CALLS } from './agents.js';
 import type { MasterEffect, OperatorCall } from '../events.js';
 import { removeFramework } from '../frameworks/frameworks.js';
@@ -28,6 +29,7 @@ const HANDLERS: Handlers = {
   ...OPERATOR_RESOURCE_CALLS,
   ...OPERATOR_MAINTENANCE_CALLS,
   ...OPERATOR_AGENT_CALLS,
+  UPDATE_ACCESS,
   TEARDOWN: {
     check: (state, { frameworkId }) => refused(state.frameworks.has(frameworkId) ? null : NO_FRAMEWORK),
     act(state, { frameworkId }, effects) {
