@@ -206,7 +206,7 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
     write(join(place, FILES.cert), made.cert);
     const former = known.get(name);
     // A renewal changes nothing but the certificate and its key.
-    const isRenewal = former !== undefined && purposeIn(former) === purpose;
+    const isRenewal = former !== undefined && purpose !== null && purposeIn(former) === purpose;
     if (!isRenewal || !existsSync(join(place, FILES.ca))) write(join(place, FILES.ca), authority.cert);
     if (hosts.length > 0 && !isRenewal) writeConfiguration(dir, place, purpose, isStrict);
     out(`${place}: for ${[TEXTS[purpose ?? 'any'], ...hosts].join(', ')}, ${Math.round(days)} days`);
