@@ -33,6 +33,7 @@ export const SERVERS = [
   'e2e/ranges',
   'e2e/reload',
   'e2e/services',
+  'e2e/takeover',
   'e2e/teams',
   'e2e/tls',
   'platform/ha/',

@@ -71,7 +71,8 @@ export function createAuthorizer({ permissive, lists }: Acls): Authorizer {
           if (matches(objects, about)) return principals !== 'NONE' && objects !== 'NONE';
         } else if (about !== undefined && pattern(about)) return principals !== 'NONE';
       }
-      return permissive;
+      // Only a rule grants it, so that ACLs from before this list permit nothing new.
+      return permissive && action !== 'MANAGE_JOBS';
     },
   };
 }

@@ -130,7 +130,7 @@ export interface AppliedJob {
   readonly count: number | null;
   readonly stopped: boolean;
   readonly was_stopped: boolean;
-  /** It replaces an ended job of another principal. */
+  /** It replaces an ended job of another principal, or takes over a job of its team. */
   readonly takes_over?: true;
   /** It lets a job start instances again that had lost a permission, for example by a revocation. */
   readonly unblocks?: true;

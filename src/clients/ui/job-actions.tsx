@@ -13,6 +13,7 @@ function specIn(fields: FormData): object {
   const text = (name: string): string | undefined => (fields.get(name) as string | null)?.trim() || undefined;
   return {
     name: text('name'),
+    role: text('role'),
     command: text('command'),
     image: text('image'),
     count: Number(text('count')),
@@ -34,6 +35,7 @@ function JobFields(): JSX.Element {
   return (
     <>
       <Field label="Name" name="name" required pattern="[A-Za-z0-9][A-Za-z0-9_\-]*" />
+      <Field label="Role (optional)" name="role" placeholder="*" />
       <Field label="Command line" name="command" />
       <Field label="Image (optional)" name="image" />
       <div class="fields">

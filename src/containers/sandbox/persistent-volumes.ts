@@ -6,6 +6,7 @@ import { chownSync, mkdirSync, statSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize, relative, resolve } from 'node:path';
 import type { Resource } from '../../protocol/messages/common.js';
+import { changeOwnerBelow } from './change-owner.js';
 import { guardShared } from './guards.js';
 import { linkInSandbox } from './sandbox-links.js';
 
@@ -61,6 +62,8 @@ export function openVolumes(
     mkdirSync(path, { recursive: true, mode: 0o750 });
     const { uid: owner } = statSync(path);
     if (owner !== uid && (!isShared || owner === process.getuid?.())) {
+      // Root needs no ownership, and its files stay its own.
+      if (owner !== 0 && uid !== 0 && mode === 'RW') changeOwnerBelow(path, owner, { uid, gid });
       chownSync(path, uid, gid);
       // The former owner is no longer admitted.
       if (path !== disk) guardShared(disk, dirname(path));

@@ -55,7 +55,7 @@ function relistReturned(
 function killUnknownTasks(state: ControllerState, { tasks }: AgentList, effects: ControllerEffects): void {
   const { scheduler, byTask, storedFramework } = state;
   for (const { frameworkId, agentId, taskId } of tasks) {
-    if (frameworkId !== storedFramework || byTask.has(taskId)) continue;
+    if (frameworkId !== storedFramework || byTask.has(taskId) || state.handedOver.has(taskId)) continue;
     // If the call is lost, reconciliation reports the task again.
     scheduler.tasks.set(taskId, { agentId, lastStatusMs: 0 });
     call(scheduler, { type: 'KILL', taskId, agentId }, effects);

@@ -94,6 +94,7 @@ export function createController(options: ControllerOptions): ControllerState {
     hostnames: new Map(),
     hasSubscribed: false,
     byTask: new Map(),
+    handedOver: new Set(),
     delayed: new Set(),
     changedDemand: new Set(),
     failing: { agents: new Map(), isChanged: false },
@@ -129,7 +130,7 @@ export function reconcileTasks({ scheduler, byTask }: ControllerState): void {
   }
 }
 
-function recoverJob(state: ControllerState, entry: JobEntry): void {
+export function recoverJob(state: ControllerState, entry: JobEntry): void {
   const stored = upgradeJob(migratedJob(entry));
   const { spec, stopped, onTrial } = stored;
   // The clock of a former leader may have been ahead, and tasks that are older than their job count as another job's.

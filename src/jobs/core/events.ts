@@ -120,6 +120,8 @@ export type ControllerEvent =
   | { readonly type: 'PermissionsChanged'; readonly at: number }
   /** Another principal has replaced this job, which had ended, in the registry. */
   | { readonly type: 'JobTakenOver'; readonly at: number; readonly name: string }
+  /** `handOver` has moved these jobs to this controller. */
+  | { readonly type: 'JobsInherited'; readonly at: number; readonly names: readonly string[] }
   | { readonly type: 'JobsStored'; readonly at: number; readonly write: number }
   | { readonly type: 'AgentsChanged'; readonly at: number; readonly list: AgentList }
   /** The time of day is now `offsetMs` ahead of the time of events, which never jumps. */

@@ -4,6 +4,7 @@
  */
 import type { FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import type { Notice } from '../../framework/driver/core/events.js';
+import { reconcileKnown } from '../../framework/driver/core/reconciliation.js';
 import { stepScheduler } from '../../framework/driver/core/reduce-scheduler.js';
 import { agentsChanged } from './agent-changes.js';
 import { handleCall } from './calls.js';
@@ -35,6 +36,7 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
   if (event.type === 'JobCalled') handleCall(state, event, effects);
   else if (event.type === 'PermissionsChanged') permissionsChanged(state, effects);
   else if (event.type === 'JobTakenOver') forgetJob(state, event.name);
+  else if (event.type === 'JobsInherited') inherited(state, event.names, effects);
   else if (event.type === 'JobsStored') jobsStored(state, event.write, effects);
   else if (event.type === 'ClockSet') clockSet(state, event.offsetMs, effects);
   else if (event.type === 'AgentsChanged') agentsChanged(state, event.list, effects);
@@ -96,18 +98,27 @@ function clockSet(state: ControllerState, offsetMs: number, effects: ControllerE
 function started(state: ControllerState, effects: ControllerEffects): void {
   awaitRetry(state, effects);
   effects.push({ type: 'ListAgents' });
-  for (const job of state.jobs.values()) {
-    resumeSchedule(state, job, effects);
-    awaitBegin(state, job, effects);
-    deliver(job, effects);
-  }
+  for (const job of state.jobs.values()) resume(state, job, effects);
+}
+
+function resume(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  resumeSchedule(state, job, effects);
+  awaitBegin(state, job, effects);
+  deliver(job, effects);
+}
+
+function inherited(state: ControllerState, names: readonly string[], effects: ControllerEffects): void {
+  awaitRetry(state, effects);
+  effects.push({ type: 'ListAgents' });
+  for (const job of names.flatMap((name) => state.jobs.get(name) ?? [])) resume(state, job, effects);
+  if (state.scheduler.phase === 'SUBSCRIBED') reconcileKnown(state.scheduler, effects);
 }
 
 /** Without jobs there is no framework. */
 function subscribeIfNeeded(state: ControllerState, effects: ControllerEffects): void {
   const { scheduler, jobs, nowMs } = state;
   scheduler.nowMs = nowMs;
-  if (jobs.size === 0 || scheduler.phase !== 'DISCONNECTED' || scheduler.attempts > 0) return;
+  if (jobs.size + state.handedOver.size === 0 || scheduler.phase !== 'DISCONNECTED' || scheduler.attempts > 0) return;
   stepScheduler(scheduler, { type: 'Started', at: nowMs }, effects);
 }
 

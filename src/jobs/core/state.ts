@@ -182,6 +182,8 @@ export interface ControllerState {
   hasSubscribed: boolean;
   /** Instances by their latest task. */
   readonly byTask: Map<TaskId, Instance>;
+  /** Tasks in its framework whose job another principal has taken over (takeover.ts). */
+  readonly handedOver: Set<TaskId>;
   readonly delayed: Set<Instance>;
   /** When the timer for them fires. */
   delayedTimerMs: number;

@@ -43,6 +43,7 @@ const MAX_LOSSES = 5;
 export function handleStatus(state: ControllerState, status: TaskStatus, effects: ControllerEffects): void {
   const { taskId } = status;
   if (state.recording.has(taskId)) return; // it is acknowledged when its end is stored
+  if (state.handedOver.has(taskId)) return; // the new owner acknowledges it when it is sent again
   const instance = state.byTask.get(taskId);
   if (instance === undefined) {
     killUnknown(state, status, effects);

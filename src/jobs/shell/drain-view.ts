@@ -10,7 +10,7 @@ type Jobs = Pick<JobControllers, 'findByTask'> | null;
 
 function viewTask(task: Task, jobs: Jobs): DrainedTask {
   const found = jobs?.findByTask(task.id);
-  const isInstance = found?.state.scheduler.frameworkId === task.framework.id;
+  const isInstance = found !== undefined && task.framework.info.runsJobs === true;
   return {
     task_id: task.id,
     name: task.name,

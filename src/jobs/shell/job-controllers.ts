@@ -11,13 +11,16 @@ import {
   type ControllerEffect,
   type ControllerEvent,
   expectedVersion,
+  isDryRun,
+  isSubmission,
   type JobCall,
   namesOf,
   specsOf,
 } from '../core/events.js';
 import type { Numbering } from '../core/numbers.js';
 import { reduceController } from '../core/reduce.js';
-import type { ControllerState } from '../core/state.js';
+import type { ControllerState, Job } from '../core/state.js';
+import { handOver, inheritedTasks, planTakeover } from '../core/takeover.js';
 import type { AppliedJob } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
@@ -33,6 +36,7 @@ import type { JobArchive } from './archive.js';
 import { budgetRefusal, bytesOfSpecs, DEFAULT_JOB_BUDGET, type JobBudget } from './budget.js';
 import { createPartSharer } from './equal-parts.js';
 import type { FoundJob } from './found-job.js';
+import { InheritedTasks } from './inherited-tasks.js';
 import { factsOf, recordOf } from './job-record.js';
 import { caseConflict, hasAddresses, nameConflict } from './names.js';
 import type { JobPolicy, Submitter } from './policy.js';
@@ -70,7 +74,7 @@ export interface JobControllers {
   findByTask(taskId: TaskId): FoundJob | undefined;
   list(): FoundJob[];
   /** An authorized call for a job of `owner`, or for a job that it will own. It is always answered. */
-  call(owner: Submitter, call: JobCall, answer: JobCallback): void;
+  call(owner: Submitter, call: JobCall, answer: JobCallback, takenOver?: readonly FoundJob[]): void;
   /** Calls `listener` when the healthy instances of a job have changed, until the result is called. */
   onServiceChange(listener: (name: string) => void): () => void;
   /** Answers the calls that wait with an error, and all later ones. */
@@ -112,6 +116,7 @@ class Controllers implements JobControllers {
       this.find(name) !== undefined || [...this.waiting.values()].some(({ names }) => names.includes(name)),
   };
   private readonly shareParts = createPartSharer();
+  private readonly inherited = new InheritedTasks();
   private registrar: MasterRegistrar | null = null;
   private requests = 0;
   private hasStopped = false;
@@ -139,6 +144,7 @@ class Controllers implements JobControllers {
     this.numbering.last = registrar.registry.jobs.lastNumber;
     if (this.hasStopped) return;
     for (const { job } of registrar.registry.jobs.jobs.values()) this.controllerOf(job.principal ?? null);
+    for (const { job } of this.list()) this.noteInherited(job);
     this.checkAgents();
   }
 
@@ -163,7 +169,12 @@ class Controllers implements JobControllers {
     return states.flatMap((state) => [...state.jobs.values()].map((job) => ({ state, job })));
   }
 
-  call({ principal, credential }: Submitter, given: JobCall, answer: JobCallback): void {
+  call(
+    { principal, credential }: Submitter,
+    given: JobCall,
+    answer: JobCallback,
+    takenOver: readonly FoundJob[] = [],
+  ): void {
     if (this.hasStopped) return answer(503, STOPPED);
     const names = namesOf(given);
     const specs = specsOf(given);
@@ -174,17 +185,67 @@ class Controllers implements JobControllers {
     const conflict = this.raceOf(principal, names, specs);
     if (conflict !== null) return answer(409, conflict);
     for (const spec of specs) {
-      const taken = nameConflict(this, principal, spec, expectedVersion(given, spec.name));
+      const owner = takenOver.find(({ job }) => job.stored.spec.name === spec.name)?.state ?? { principal };
+      const taken = nameConflict(this, owner.principal, spec, expectedVersion(given, spec.name));
       if (taken !== null) return answer(409, taken);
     }
     const bytes = bytesOfSpecs(specs);
     const excess = this.excessOf(principal, given, bytes);
     if (excess !== null) return answer(409, excess);
     const controller = this.controllerOf(principal);
+    if (takenOver.length > 0 && isSubmission(given)) {
+      const plans = planTakeover(controller.state, takenOver, given);
+      if ('status' in plans) return answer(plans.status, plans.message);
+      if (isDryRun(given)) return answer(200, '', plans);
+      this.moveJobs(takenOver, controller, credential);
+    }
     const request = ++this.requests;
     this.waiting.set(request, { principal, names, bytes, answer });
     const call = this.withOwnVersions(controller, this.shareParts(given));
     controller.push({ type: 'JobCalled', at: controller.now(), request, call, credential });
+  }
+
+  /** Both controllers change at once, so that the jobs are never missing, or there twice. */
+  private moveJobs(jobs: readonly FoundJob[], to: Controller, credential: string | undefined): void {
+    for (const found of jobs) {
+      for (const [taskId] of inheritedTasks(found.job)) this.inherited.set(taskId, null);
+      const job = handOver(found, to.state, credential);
+      this.noteInherited(job);
+      const from = this.controllerOf(found.state.principal);
+      from.push({ type: 'JobTakenOver', at: from.now(), name: job.stored.spec.name });
+    }
+    to.push({ type: 'JobsInherited', at: to.now(), names: jobs.map(({ job }) => job.stored.spec.name) });
+  }
+
+  private noteInherited(job: Job): void {
+    for (const [taskId, host] of inheritedTasks(job)) this.inherited.set(taskId, this.controllerOf(host || null).state);
+  }
+
+  /** Passes the status of an inherited task to the controller of its job. False: it is for the one that has got it. */
+  private relay(receiver: Controller, message: SchedulerEvent): boolean {
+    if (message.type !== 'UPDATE' || !this.inherited.has(message.status.taskId)) return false;
+    const { taskId } = message.status;
+    const owner = this.findByTask(taskId)?.state;
+    if (owner === undefined) {
+      receiver.state.handedOver.delete(taskId);
+      return false;
+    }
+
+    const controller = this.controllerOf(owner.principal);
+    const { link, phase } = owner.scheduler;
+    // Otherwise the owner reconciles the task when it has subscribed.
+    if (link !== null && phase === 'SUBSCRIBED')
+      controller.push({ type: 'MessageReceived', at: controller.now(), link, message });
+    return true;
+  }
+
+  /** Sends a call of a controller; one about an inherited task on the connection of its host. */
+  private send(link: LinkId, call: SchedulerCall): void {
+    const { driver } = this.options;
+    const own = this.inherited.divert(call, ({ scheduler }, diverted) => {
+      if (scheduler.link !== null && scheduler.phase === 'SUBSCRIBED') driver.receive(scheduler.link, diverted);
+    });
+    if (own !== null) driver.receive(link, own);
   }
 
   /** Why the registry has no room for a call; null if it has. A repeated submission needs none. */
@@ -291,6 +352,10 @@ class Controllers implements JobControllers {
     const { clock } = this.options;
     this.cancelAgentCheck = clock.wakeAt(clock.nowMs() + AGENT_POLL_MS, () => this.checkAgents());
     this.reportAgents(false);
+    this.inherited.prune((taskId, { storedFramework }) => {
+      const framework = storedFramework === null ? undefined : this.options.state.frameworks.get(storedFramework);
+      return this.findByTask(taskId) !== undefined || framework?.tasks.has(taskId) === true;
+    });
   }
 
   /** After the restore of a backup, agents may have tasks of a framework that no controller will subscribe with. */
@@ -301,7 +366,9 @@ class Controllers implements JobControllers {
     const controllers = [...this.controllers.values()];
     for (const each of controllers) each.push({ type: 'AgentsChanged', at: each.now(), list });
     for (const frameworkId of new Set(list.tasks.map((task) => task.frameworkId))) {
-      const isOwned = controllers.some(({ state }) => state.storedFramework === frameworkId && state.jobs.size > 0);
+      const isOwned = controllers.some(
+        ({ state }) => state.storedFramework === frameworkId && state.jobs.size + state.handedOver.size > 0,
+      );
       if (isOwned || master.frameworks.get(frameworkId)?.recovered !== true) continue;
       log('warn', 'ending the instances of jobs that the registry does not have', { framework: frameworkId });
       driver.operate({ type: 'TEARDOWN', frameworkId }, () => undefined);
@@ -334,7 +401,7 @@ class Controllers implements JobControllers {
 
   private perform(controller: Controller, principal: string | null, { sends, rest }: Batch): void {
     const { driver, log, webhooks } = this.options;
-    for (const { link, messages } of sends) for (const message of messages) driver.receive(link, message);
+    for (const { link, messages } of sends) for (const message of messages) this.send(link, message);
     for (const effect of rest) {
       if (effect.type === 'ConnectMaster') this.connect(controller, principal);
       else if (effect.type === 'ListAgents') this.reportAgents(true);
@@ -365,8 +432,9 @@ class Controllers implements JobControllers {
   private connect(controller: Controller, principal: string | null): void {
     const own = {
       remote: JOBS_REMOTE,
-      send(messages: readonly unknown[]): void {
+      send: (messages: readonly unknown[]): void => {
         for (const message of messages as readonly SchedulerEvent[]) {
+          if (this.relay(controller, message)) continue;
           controller.push({ type: 'MessageReceived', at: controller.now(), link, message });
         }
       },

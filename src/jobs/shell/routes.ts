@@ -224,7 +224,10 @@ function changing({ access: { audit }, store = null }: JobRouteOptions, readCall
     const warnings = new Map(specs.map((spec) => [spec.name, queue.warningFor(spec)]));
     const { type, ...request } = call;
     const isHidden = !isSubmission(call) && session.isHidden(call.name);
-    const exchange = audit.watch(given, { action: `${type}_JOB`, details: { request: auditable(request) }, isHidden });
+    const formerOwners = session.takenOverBy(call).map(({ job, state }) => [job.stored.spec.name, state.principal]);
+    const takeovers = formerOwners.length === 0 ? {} : { takesOver: Object.fromEntries(formerOwners) as object };
+    const details = { request: auditable(request), ...takeovers };
+    const exchange = audit.watch(given, { action: `${type}_JOB`, details, isHidden });
     const answer: JobCallback = (status, message, applied) => {
       const changed = session.find(applied?.[0]?.name ?? namesOf(call)[0] ?? '');
       if (status !== 200) respondRejection(exchange, status, { message, facts: status === 404 ? NO_SUCH_JOB : {} });

@@ -5,6 +5,7 @@
 import { aclDenial, type Rejection } from '../../base/error-facts.js';
 import { type Change, isSubmission, type JobCall, namesOf, specsOf } from '../core/events.js';
 import { countOf } from '../core/policies.js';
+import { roleOf } from '../core/state.js';
 import { previousOf } from '../core/versions.js';
 import { mayViewPart } from '../../authorizer/viewing.js';
 import type { Authorizer } from '../../platform/http/access.js';
@@ -66,12 +67,17 @@ export class JobSession {
     return ownerOf(found) === this.client.principal || this.startRefusal(found, found.job.stored.spec) === null;
   }
 
-  /** Whether the client may destroy the volumes of a job and release their disk. Its principal has made both. */
+  /** Whether the client may destroy the volumes of a job and release their disk. A former principal may have made them. */
   mayDeleteVolumes(found: FoundJob): boolean {
-    const approves = (action: 'DESTROY_VOLUME' | 'UNRESERVE_RESOURCES'): boolean =>
-      this.authorizer?.approves(this.client.principal, action, ownerOf(found) ?? '') ?? true;
-    const isReserved = (found.job.stored.volumes ?? []).some(({ reserved }) => reserved);
-    return approves('DESTROY_VOLUME') && (!isReserved || approves('UNRESERVE_RESOURCES'));
+    const approves = (action: 'DESTROY_VOLUME' | 'UNRESERVE_RESOURCES', maker: string): boolean =>
+      this.authorizer?.approves(this.client.principal, action, maker) ?? true;
+    const { volumes = [] } = found.job.stored;
+    if (volumes.length === 0) return approves('DESTROY_VOLUME', ownerOf(found) ?? '');
+
+    return volumes.every(({ resource, reserved }) => {
+      const maker = resource.disk?.persistence?.principal ?? '';
+      return approves('DESTROY_VOLUME', maker) && (!reserved || approves('UNRESERVE_RESOURCES', maker));
+    });
   }
 
   /** Authorizes a call and makes it. Either `answer` or `deny` is called. */
@@ -85,9 +91,14 @@ export class JobSession {
         );
       }
       const taken = new Set(namesOf(call).filter((name) => this.isOfOther(name)));
-      const marked = (job: AppliedJob): AppliedJob => (taken.has(job.name) ? { ...job, takes_over: true } : job);
+      const marked = (job: AppliedJob): AppliedJob => {
+        if (!taken.has(job.name)) return job;
+        const before = job.action === 'unchanged' ? (this.jobs.find(job.name)?.job.stored.spec ?? null) : job.before;
+        return { ...job, action: job.action === 'create' ? 'create' : 'change', before, takes_over: true };
+      };
+      const answerMarked: JobCallback = (status, message, plans) => answer(status, message, plans?.map(marked));
       // A description always runs as the client that submits it. Other calls leave the identity of the job as it is.
-      return this.jobs.call(this.client, call, (status, message, plans) => answer(status, message, plans?.map(marked)));
+      return this.jobs.call(this.client, call, answerMarked, this.takenOverBy(call));
     }
     const found = this.find(call.name);
     if (found === undefined) return answer(404, `there is no job ${call.name}; mete jobs lists them`);
@@ -98,6 +109,16 @@ export class JobSession {
     // The job gets the credential of its owner's call, which ends a revocation. A call that ends work must not do that.
     const isSigned = principal === this.client.principal && started !== null;
     this.jobs.call(isSigned ? this.client : { principal }, call, answer);
+  }
+
+  /** The jobs of other principals that a call takes over with their instances and volumes. */
+  takenOverBy(call: JobCall): FoundJob[] {
+    const existing = specsOf(call).flatMap(({ name }) => this.jobs.find(name) ?? []);
+    return existing.filter((found) => ownerOf(found) !== this.client.principal && this.mayManage(roleOf(found.job)));
+  }
+
+  private mayManage(role: string): boolean {
+    return this.authorizer?.approves(this.client.principal, 'MANAGE_JOBS', role) ?? false;
   }
 
   private lookUp(text: string): FoundJob | undefined {
@@ -118,10 +139,11 @@ export class JobSession {
     return this.policy.refusal(this.client, spec) ?? (found === undefined ? null : this.stopRefusal(found));
   }
 
-  /** Ending the work of another principal needs the permission to tear down its frameworks. */
+  /** Ending the work of another principal needs the permission to manage its role, or to tear down its frameworks. */
   private stopRefusal(found: FoundJob): Rejection | null {
     const { principal } = this.client;
     const owner = ownerOf(found);
+    if (this.mayManage(roleOf(found.job))) return null;
     if (owner === principal || (this.authorizer?.approves(principal, 'TEARDOWN_FRAMEWORK', owner ?? '') ?? true)) {
       return null;
     }
@@ -140,7 +162,7 @@ export class JobSession {
       authorizer,
       client: { principal },
     } = this;
-    if (authorizer === null || (owner !== null && owner === principal)) return true;
+    if (authorizer === null || (owner !== null && owner === principal) || this.mayManage(role)) return true;
     const isVisible = mayViewPart(authorizer, principal, 'VIEW_TASK', { runsJobs: true, user });
     return isVisible && authorizer.approves(principal, 'VIEW_ROLE', role);
   }

@@ -129,6 +129,10 @@ export const storedJob = object(
     scaled: since(4, optional(flag('Its count is that of `mete scale`.'))),
     volumes: since(4, optional(list(storedVolume, 'Its volumes, also those of indices that are not wanted now.'))),
     notificationLost: since(5, optional(flag('`message` reports a notification that was not delivered.'))),
+    inherited: since(
+      5,
+      optional(map(text('Principal.'), 'By task id: whose framework has a task from before a takeover.')),
+    ),
     shared,
   },
   'A job.',

@@ -152,3 +152,19 @@ test('errors of jobs have their facts in a header, and the same sentence in the 
     value: '作业',
   });
 });
+
+test('only a rule of manage_jobs permits a takeover, and only in its roles', async (t) => {
+  const { ask, job } = await serve(t, {
+    manage_jobs: [{ principals: { values: ['bob'] }, roles: { values: ['ads'] } }],
+  });
+  const [ads, web] = [
+    { ...JOB, name: 'ads', role: 'ads' },
+    { ...JOB, role: 'web' },
+  ];
+  assert.match(await ask('ann', '/apply', { jobs: [ads, web] }), /^200/);
+
+  assert.match(await ask('ops', '/jobs/ads', ads), /^409/);
+  assert.match(await ask('bob', '/jobs/web', { ...web, role: 'ads' }), /^409/);
+  assert.match(await ask('bob', '/jobs/ads', ads), /^200/);
+  assert.deepEqual([(await job('ads')).principal, (await job('web')).principal], ['bob', 'ann']);
+});

@@ -119,7 +119,8 @@ function planLines(plan: AppliedJob, given: JobSpec, context: CommandContext): s
   const spec = { ...given, ...(count === null ? {} : { count }), ...(user === undefined ? {} : { user }) };
   const state = stopped === wasStopped ? [] : [stopped ? '  it is stopped' : '  it is resumed'];
   if (plan.unblocks === true) state.push('  it may start instances again');
-  const takeover = plan.takes_over === true ? '; it replaces the job of another principal' : '';
+  const verb = action === 'create' ? 'replaces' : 'takes over';
+  const takeover = plan.takes_over === true ? `; it ${verb} the job of another principal` : '';
   const title = `${name}: ${action === 'create' ? 'new' : 'changes'}${takeover}${stays}`;
   return [title, ...changeLines(before, spec, fields), ...state];
 }

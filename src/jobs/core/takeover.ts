@@ -1,0 +1,105 @@
+/**
+ * A principal takes over the job of another. The job moves to the controller of its new principal as it would to a new
+ * leader, with its versions, volumes and instances. Tasks that run stay in the framework of the former principal until
+ * they end, and the driver of the controllers passes their statuses and calls between the two.
+ */
+import { defined } from '../../base/defined.js';
+import type { AppliedJob } from '../../protocol/job-responses.js';
+import type { TaskId } from '../../protocol/schema/schema.js';
+import { type JobEntry, noJobs } from '../../protocol/stored/jobs.js';
+import { predecessorsOf } from './after.js';
+import { submit } from './apply.js';
+import { createController, recoverJob } from './create.js';
+import { conflict, type Refusal, type Submission } from './events.js';
+import { forgetJob } from './lifecycle.js';
+import { recordOf } from './record.js';
+import { amend, type ControllerState, type Job } from './state.js';
+
+export interface ForeignJob {
+  readonly state: ControllerState;
+  readonly job: Job;
+}
+
+/** The principals in whose frameworks the inherited tasks of a job run; '' stands for none. */
+export function inheritedTasks({ stored, instances }: Job): [TaskId, string][] {
+  const { inherited } = stored;
+  if (inherited === undefined) return [];
+
+  const tasks = [...instances.values()].flatMap(({ taskId }) => taskId ?? []);
+  return tasks.filter((taskId) => Object.hasOwn(inherited, taskId)).map((taskId) => [taskId, inherited[taskId]!]);
+}
+
+/** A job as the registry would have it for a new principal. Its former versions act as that principal, too. */
+function entryFor(job: Job, principal: string | null, credential: string | undefined): JobEntry {
+  const { principal: _principal, credential: _credential, ...rest } = job.stored;
+  const stored = [...job.instances.values()].filter(({ isStored }) => isStored);
+  const versions = job.versions.map(({ credential: _former, ...one }) => ({ ...one, ...defined({ credential }) }));
+  return {
+    job: { ...rest, ...defined({ principal: principal ?? undefined, credential }) },
+    instances: new Map(stored.map((instance) => [instance.index, recordOf(instance)])),
+    versions: new Map(versions.map((version) => [version.revision, version])),
+  };
+}
+
+/** Jobs wait only for those of their own principal, so the jobs of a chain move together. */
+function chainRefusal(foreign: readonly ForeignJob[]): Refusal | null {
+  const moving = new Set(foreign.map(({ job }) => job));
+  for (const { state, job } of foreign) {
+    const { spec } = job.stored;
+    const predecessors = predecessorsOf(spec).flatMap((name) => state.jobs.get(name) ?? []);
+    const left = [...predecessors, ...(state.followers.get(spec.name) ?? [])].find((other) => !moving.has(other));
+    if (left === undefined) continue;
+    const { name } = left.stored.spec;
+    return conflict(
+      `jobs ${spec.name} and ${name} are linked by after; take both over with one file, or delete ${name}`,
+    );
+  }
+  return null;
+}
+
+/** What a submission would do after these jobs were handed over. It is made on a copy of the controller. */
+export function planTakeover(
+  to: ControllerState,
+  foreign: readonly ForeignJob[],
+  call: Submission,
+): AppliedJob[] | Refusal {
+  const refusal = chainRefusal(foreign);
+  if (refusal !== null) return refusal;
+
+  const registry = noJobs();
+  for (const job of [...to.jobs.values(), ...foreign.map((one) => one.job)]) {
+    registry.jobs.set(job.stored.spec.name, entryFor(job, to.principal, undefined));
+  }
+  const { principal, user, master, timeZones, seed, nowMs } = to;
+  const copy = createController({ principal, user, master, timeZones, seed, nowMs, registry });
+  return submit(copy, call, []);
+}
+
+/** Moves a job. Each controller must then get an event: `JobTakenOver`, and `JobsInherited`. */
+export function handOver({ state: from, job }: ForeignJob, to: ControllerState, credential: string | undefined): Job {
+  const { name } = job.stored.spec;
+  const earlier = new Map(inheritedTasks(job));
+  const tasks = [...job.instances.values()].flatMap(({ taskId, agentId }) =>
+    taskId === null || agentId === null ? [] : [{ taskId, agentId, host: earlier.get(taskId) ?? from.principal ?? '' }],
+  );
+  recoverJob(to, entryFor(job, to.principal, credential));
+  const moved = to.jobs.get(name)!;
+
+  forgetJob(from, name);
+  // The job goes on, so it is not archived.
+  from.forgotten.pop();
+  for (const { taskId, agentId } of tasks) {
+    from.handedOver.add(taskId);
+    from.scheduler.tasks.delete(taskId);
+    to.handedOver.delete(taskId);
+    to.scheduler.tasks.set(taskId, { agentId, lastStatusMs: 0 });
+  }
+
+  const foreign = tasks.filter(({ host }) => host !== (to.principal ?? ''));
+  const inherited = Object.fromEntries(foreign.map(({ taskId, host }) => [taskId, host]));
+  amend(to, moved, { inherited: foreign.length === 0 ? undefined : inherited });
+  // The registry gets the versions and instances again, under their new principal.
+  moved.storedVersions = [];
+  for (const instance of moved.instances.values()) if (instance.isStored) to.changedInstances.add(instance);
+  return moved;
+}

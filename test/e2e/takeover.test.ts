@@ -1,0 +1,96 @@
+/** Services outlive their authors: a colleague ships the next version, with the ACL `manage_jobs`. */
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import type { JobView } from '../../src/protocol/job-responses.js';
+import { type Cluster, PORTABLE, startCluster } from './cluster.js';
+import { type Ground, openGround, waitFor } from './ground.js';
+import { type Person, SECURED } from './setups.js';
+
+const SERVICE = { role: 'ads', restart: 'always', shutdownDelay: '0s', resources: { cpus: 0.1, mem: 32 } };
+
+describe('a team of alice and bob', { skip: SECURED.missing }, () => {
+  let ground: Ground;
+  let cluster: Cluster;
+  before(async () => {
+    ground = await openGround();
+    const [acls, workDir, audit] = ['team.json', 'master', 'audit'].map((name) => join(ground.directory, name));
+    const example = readFileSync(new URL('../../docs/examples/acls.json', import.meta.url), 'utf8');
+    writeFileSync(
+      acls!,
+      example
+        .replaceAll('["alice"]', '["alice", "bob"]')
+        .replace(
+          /"register_agents".*\n/,
+          '"register_agents": [{"principals": {"type": "ANY"}, "agents": {"type": "ANY"}}],',
+        ),
+    );
+    cluster = await startCluster(ground, PORTABLE, {
+      setup: SECURED,
+      agents: 1,
+      resources: 'cpus:4;mem:2048;disk:100;ports:[31000-31009]',
+      masterFlags: ['--acls', acls!, '--work-dir', workDir!, '--audit-log', audit!],
+    });
+  });
+  after(() => ground.close());
+
+  const apply = async (person: Person, jobs: readonly object[], more = {}): Promise<string> => {
+    const response = await cluster.request(person, '/apply', { jobs, ...more });
+    return `${response.status} ${await response.text()}`;
+  };
+  const jobWhen = (name: string, holds: (job: JobView) => boolean): Promise<JobView> => {
+    const look = (): Promise<JobView | null> => cluster.ask<JobView>(`/jobs/${name}`).catch(() => null);
+    return waitFor(`job ${name}`, () => look().then((job) => job !== null && holds(job) && job), look);
+  };
+  const taskOf = ({ instances }: JobView): string | null | undefined => instances[0]?.task_id;
+  const activeTasks = async (): Promise<string[]> =>
+    (await cluster.state()).frameworks.flatMap(({ tasks }) => tasks.map(({ id }) => id));
+
+  test('an instance serves on through a takeover and a failover, until its update', async () => {
+    const shop = { ...SERVICE, name: 'shop', command: 'exec sleep 600', ports: ['http'] };
+    assert.match(await apply('alice', [shop]), /^200/);
+    const first = taskOf(await jobWhen('shop', ({ healthy }) => healthy === 1));
+
+    assert.match(await apply('ops', [shop]), /^409 job shop belongs to another principal/);
+    assert.match(await apply('bob', [shop], { dry_run: true }), /"action":"change".*"takes_over":true/);
+    assert.match(await apply('bob', [shop], { versions: { shop: 99 } }), /^409 job shop has changed/);
+    assert.equal((await jobWhen('shop', () => true)).principal, 'alice');
+
+    assert.match(await apply('bob', [shop]), /^200/);
+    assert.match(await (await cluster.request('bob', '/services/shop')).text(), new RegExp(first!));
+    await cluster.restartMaster();
+    const taken = await jobWhen('shop', ({ running }) => running === 1);
+    assert.deepEqual([taken.principal, taskOf(taken)], ['bob', first]);
+
+    assert.match(await apply('bob', [{ ...shop, command: 'exec sleep 601' }]), /^200/);
+    await waitFor('the former task to end', async () => !(await activeTasks()).includes(first!));
+    await jobWhen('shop', (job) => job.state === 'RUNNING' && job.healthy === 1 && taskOf(job) !== first);
+    assert.match(readFileSync(join(ground.directory, 'audit'), 'utf8'), /"takesOver":{"shop":"alice"}/);
+  });
+
+  test('a database keeps its volume, and its next version has the uid of who submitted it', async () => {
+    const command = 'umask 077; mkdir -p data/a; id -u >> data/a/rows; cat data/a/rows; exec sleep 600';
+    const db = { ...SERVICE, name: 'db', command, volume: { path: 'data', size: '1MB' } };
+    const rowsOf = async (person: Person): Promise<string[]> =>
+      (await ground.run(['logs', '--master', cluster.master, 'db'], cluster.site.as(person))).stdout.match(/\d+/g) ??
+      [];
+    assert.match(await apply('alice', [db]), /^200/);
+    await waitFor('the first row', async () => (await rowsOf('alice')).length === 1);
+
+    assert.match(await apply('bob', [{ ...db, env: { VERSION: '2' } }]), /^200/);
+    await waitFor('the rows of two users', async () => new Set(await rowsOf('bob')).size === 2);
+  });
+
+  test('the jobs of a chain are taken over together', async () => {
+    const held = { role: 'ads', command: 'true', hold: true };
+    const chain = [
+      { ...held, name: 'one' },
+      { ...held, name: 'two', after: { one: 'ended' } },
+    ];
+    assert.match(await apply('alice', chain), /^200/);
+    assert.match(await apply('bob', chain.slice(0, 1)), /^409 jobs one and two are linked by after/);
+    assert.match(await apply('bob', chain), /^200/);
+    assert.equal((await jobWhen('two', () => true)).principal, 'bob');
+  });
+});
