@@ -51,9 +51,9 @@ export async function reclaimSpace(client: EtcdClient, key: string): Promise<voi
   }
 
   await client.retry(callTimeoutMs, async ({ maintenance }) => {
-    const { alarms } = await maintenance.alarm({ action: 'GET' });
+    const { alarms } = await maintenance.alarm({ action: 'Get' });
     for (const { memberID, alarm } of alarms) {
-      if (String(alarm) === 'NOSPACE') await maintenance.alarm({ action: 'DEACTIVATE', memberID, alarm });
+      if (String(alarm) === 'Nospace') await maintenance.alarm({ action: 'Deactivate', memberID, alarm });
     }
   });
 }

@@ -209,7 +209,7 @@ test('instances on an agent that is lost with the leader leave the service after
   on.advance(4000);
   assert.deepEqual(on.listed(), []);
 
-  on.cluster.restartAgent('a1');
+  on.cluster.restartAgent('a1', 'disk');
   on.advance(13_000);
   assert.deepEqual(on.listed(), listed);
 });
