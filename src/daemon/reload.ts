@@ -59,12 +59,15 @@ export function watchSettings<C extends { readonly acls: Acls | undefined }>(
   let files = filesOf(options.config);
   let stamp = stampOf(files);
   let material = tls?.material;
+  let hasFailed = false;
 
   const checkCertificates = (): void => {
     if (tls?.material === material) return;
     material = tls?.material;
     log('info', 'reloaded the certificates');
     options.onCertificates();
+    // Half-copied certificates may have held back the other files.
+    if (hasFailed) reload();
   };
   const reload = (): void => {
     stamp = stampOf(files);
@@ -79,8 +82,10 @@ export function watchSettings<C extends { readonly acls: Acls | undefined }>(
 
       const named = filesOf(config);
       if (named.join() !== files.join()) stamp = stampOf((files = named));
+      hasFailed = false;
       log('info', 'reloaded the credentials and ACLs');
     } catch (error) {
+      hasFailed = true;
       log('error', 'settings not reloaded; the former ones stay in force', { error: errorMessage(error) });
     }
     checkCertificates();

@@ -41,11 +41,14 @@ export class InheritedTasks {
   }
 
   /** Forgets the tasks that are no instance any more, and that their host's framework does not have. */
-  prune(isKnown: (taskId: TaskId, host: ControllerState) => boolean): void {
-    for (const [taskId, host] of this.hosts) {
-      if (isKnown(taskId, host)) continue;
-      this.hosts.delete(taskId);
-      host.handedOver.delete(taskId);
+  prune(
+    controllers: Iterable<{ readonly state: ControllerState }>,
+    isKnown: (taskId: TaskId, host: ControllerState) => boolean,
+  ): void {
+    for (const [taskId, host] of this.hosts) if (!isKnown(taskId, host)) this.hosts.delete(taskId);
+
+    for (const { state } of controllers) {
+      for (const taskId of state.handedOver) if (!isKnown(taskId, state)) state.handedOver.delete(taskId);
     }
   }
 }

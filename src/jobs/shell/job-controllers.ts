@@ -352,7 +352,7 @@ class Controllers implements JobControllers {
     const { clock } = this.options;
     this.cancelAgentCheck = clock.wakeAt(clock.nowMs() + AGENT_POLL_MS, () => this.checkAgents());
     this.reportAgents(false);
-    this.inherited.prune((taskId, { storedFramework }) => {
+    this.inherited.prune(this.controllers.values(), (taskId, { storedFramework }) => {
       const framework = storedFramework === null ? undefined : this.options.state.frameworks.get(storedFramework);
       return this.findByTask(taskId) !== undefined || framework?.tasks.has(taskId) === true;
     });
