@@ -12,6 +12,8 @@ export interface LogLimits {
   readonly maxBytes: number;
   /** Number of old files. */
   readonly files: number;
+  /** Of a file that has grown beyond this size, only the end is kept; absent: all. */
+  readonly maxCopyBytes?: number;
 }
 
 const NAMES = ['stdout', 'stderr'];
@@ -57,7 +59,7 @@ function renameCopies(path: string, fresh: string, files: number): void {
  * The sandbox belongs to a task, which may replace files by links. What readers of the log depend on changes within one
  * turn of the event loop.
  */
-async function rotate(path: string, { maxBytes, files }: LogLimits): Promise<void> {
+async function rotate(path: string, { maxBytes, files, maxCopyBytes = Infinity }: LogLimits): Promise<void> {
   const log = await open(path, O_RDWR | O_NOFOLLOW | O_NONBLOCK);
   const fresh = join(dirname(path), `.${basename(path)}-copy`);
   let old: FileHandle | null = null;
@@ -69,8 +71,8 @@ async function rotate(path: string, { maxBytes, files }: LogLimits): Promise<voi
       old = await open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0o644);
       await old.chown(uid, gid);
     }
-    let end = size;
-    for (let round = 0; old !== null && round < ROUNDS; round++) end = await copy(log, old, round === 0 ? 0 : end);
+    let end = old === null ? size : Math.max(0, size - maxCopyBytes);
+    for (let round = 0; old !== null && round < ROUNDS; round++) end = await copy(log, old, end);
     if (old !== null) end = copyRest(log, old, end);
     ftruncateSync(log.fd, 0);
     if (old !== null) renameCopies(path, fresh, files);

@@ -107,7 +107,7 @@ function removeEmpty(directory: string, root: string): void {
  * Removes a directory tree. Its owner may replace directories by links meanwhile; `rm` uses directory file descriptors
  * and never follows links.
  */
-function removeTree(path: string): Promise<void> {
+export function removeTree(path: string): Promise<void> {
   const directory = dirname(path);
   const signal = AbortSignal.timeout(HOUR_MS);
   return runTool('rm', ['-rf', '--', path], { directory, user: null, signal });

@@ -1,26 +1,35 @@
-/** Watches the files of running executors: their disk quota and the size of their logs. */
+/** Watches the files of running executors: their disk quota and the size of their logs; and the sandboxes of services. */
+import { dirname } from 'node:path';
 import type { CoreAccess } from './core-access.js';
 import { checkDiskQuotas } from './disk-quota.js';
 import { type LogLimits, rotateLogs } from './log-rotation.js';
+import { removeTree } from './sandbox-gc.js';
+import { createSurplusFinder, serviceTaskOf } from './service-sandboxes.js';
 
 export interface SandboxLimits {
   /** Whether to kill executors that use more than their disk resource. */
   readonly enforcesDisk: boolean;
   /** Null: logs are not limited. */
   readonly logs: LogLimits | null;
+  /** Those of services, if `logs` is null. */
+  readonly serviceLogs?: LogLimits;
   readonly intervalMs: number;
 }
 
 /** Starts the watch. Returns a function that ends it. */
 export function watchSandboxes(limits: SandboxLimits | undefined, options: CoreAccess): () => void {
-  if (limits === undefined || (!limits.enforcesDisk && limits.logs === null)) return () => undefined;
+  if (limits === undefined) return () => undefined;
   let timer: NodeJS.Timeout;
   let hasEnded = false;
+  const findSurplus = createSurplusFinder(options.state);
   const poll = async (): Promise<void> => {
     if (limits.enforcesDisk) await checkDiskQuotas(options);
-    if (limits.logs !== null) {
-      for (const { directory } of [...options.state.containers.values()]) await rotateLogs(directory, limits.logs);
+    for (const executor of [...options.state.containers.values()]) {
+      const logs = limits.logs ?? (serviceTaskOf(executor) === undefined ? undefined : limits.serviceLogs);
+      if (logs !== undefined) await rotateLogs(executor.directory, logs);
     }
+    // A command has an executor of its own, so the directory of that goes, too. If it fails, the sandbox expires by age.
+    for (const sandbox of findSurplus()) await removeTree(dirname(dirname(sandbox))).catch(() => undefined);
     if (!hasEnded) arm();
   };
   const arm = (): void => void (timer = setTimeout(() => void poll(), limits.intervalMs).unref());

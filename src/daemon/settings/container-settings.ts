@@ -114,7 +114,7 @@ export const CONTAINER_SETTINGS = {
   ),
   containerLogMaxBytes: optional(
     bytes({ min: 4096 }),
-    'size at which stdout and stderr of a task are rotated; default: never',
+    'size at which stdout and stderr of a task are rotated; default: 50MB for services, else never',
   ),
   containerLogFiles: setting(
     integer({ min: 0, max: 1000 }),

@@ -10,6 +10,7 @@ import { parseResources } from '../../resources/parse-text.js';
 import { batchFieldsOf, holderOf, warningLabels } from './batch-template.js';
 import { restartsOf } from './ended-task.js';
 import { isBound, isService, numberOffsetOf, portsOf, volumeNameOf } from './policies.js';
+import { SERVICE_LABEL } from '../../protocol/messages/service-label.js';
 import { type Instance, lastRunOf, wantedCount } from './state.js';
 
 /** The driver of a module leaves the work to its tasks. */
@@ -31,6 +32,7 @@ function specificFieldsOf(spec: JobSpec): Partial<TaskTemplate> {
 export const templateOf = cached((spec: JobSpec): TaskTemplate => {
   const { module, args = [], resources, labels } = spec;
   const own = {
+    ...(isService(spec) ? { [SERVICE_LABEL]: spec.name } : {}),
     ...(isService(spec) && !isBound(spec) ? { [MOVES_LABEL.key]: MOVES_LABEL.value } : {}),
     ...(portsOf(spec).length > 0 ? { [PORTS_LABEL.key]: PORTS_LABEL.value } : {}),
   };
