@@ -133,6 +133,7 @@ need_seaweedfs() {
 
 stage_long() {
   need_seaweedfs
+  need_program prometheus prometheus
   npm run --silent test:long
 }
 

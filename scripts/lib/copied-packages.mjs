@@ -13,6 +13,7 @@ import { ROOT } from './process.mjs';
 export const COPYING_MODULES = {
   'hdr-histogram-js': 'src/sim/workloads/model/histogram-package.ts',
   'node-zookeeper-client': 'src/platform/ha/zookeeper-package.ts',
+  'prom-client': 'src/platform/telemetry/prom-client-package.ts',
   protobufjs: 'src/protocol/protobuf/protobuf-package.ts',
   s3mini: 'src/platform/storage/objects/s3-package.ts',
   typebox: 'bench/network/codec/typebox-package.ts',

@@ -65,6 +65,7 @@ export function withResponses(exchange: Exchange, responses: Pick<Exchange, 'res
     pauseBody: () => exchange.pauseBody(),
     resumeBody: () => exchange.resumeBody(),
     admit: () => exchange.admit?.(),
+    abortOn: (signal) => exchange.abortOn?.(signal),
     onAborted: (callback) => exchange.onAborted(callback),
     ...responses,
   };

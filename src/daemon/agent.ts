@@ -140,11 +140,14 @@ function warningsFor(config: AgentConfiguration): string[] {
   return [...warnings.filter((text) => text !== null), ...misnamedResources(config)];
 }
 
+const SERVICE_LOG_BYTES = 50 * 2 ** 20;
+
 function sandboxLimitsOf(config: AgentConfiguration): NonNullable<AgentOptions['sandboxLimits']> {
   const { containerLogMaxBytes: maxBytes, containerLogFiles: files } = config;
   return {
     enforcesDisk: config.enforceContainerDiskQuota,
     logs: maxBytes === undefined ? null : { maxBytes, files },
+    serviceLogs: { maxBytes: SERVICE_LOG_BYTES, files, maxCopyBytes: 2 * SERVICE_LOG_BYTES },
     intervalMs: config.containerDiskWatchIntervalMs,
   };
 }

@@ -51,14 +51,14 @@ export function registrarOpener(
   if (kind === 'memory' && config.registry === undefined) {
     log('warn', 'the registry is kept in memory and lost at exit; set --work-dir to persist it');
   }
-  return async (leader, onFailure) => {
+  return async (leader, onFailure, onWritten) => {
     const backend = await backendOf(kind, config, opened, log);
     log('info', 'reading the registry', { place: backend.location });
     const { registryFetchTimeoutMs: fetchTimeoutMs, registryStoreTimeoutMs: storeTimeoutMs } = config;
     const onFull = (reason: string, hint: string): void =>
       log('error', 'the storage of the registry is full; changes wait', { reason, hint });
     try {
-      return await openRegistrar({ backend, leader, fetchTimeoutMs, storeTimeoutMs, onFailure, onFull });
+      return await openRegistrar({ backend, leader, fetchTimeoutMs, storeTimeoutMs, onFailure, onFull, onWritten });
     } catch (error) {
       // Closing may hang after a timeout, so do not wait for it.
       backend.close().catch(() => undefined);

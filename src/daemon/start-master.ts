@@ -41,7 +41,10 @@ import { createStandaloneElection } from '../platform/ha/standalone-election.js'
 import { ipNumber } from '../protocol/stored/master-znode.js';
 import { externalAddress } from '../platform/transport/external-address.js';
 import { driveMaster, type MasterDriver, type MasterRegistrar } from '../master/shell/drive-master.js';
-import type { JobBudget } from '../jobs/shell/budget.js';
+import { DEFAULT_JOB_BUDGET, type JobBudget, totalBudgetBytes } from '../jobs/shell/budget.js';
+import { jobFiguresOf } from '../jobs/shell/metrics.js';
+import { MetricsExporter } from '../platform/telemetry/typed-metrics.js';
+import { MASTER_DURATIONS, MASTER_METRICS } from './master-metrics.js';
 import { DriverTokens } from '../jobs/shell/driver-tokens.js';
 import { createJobControllers, type JobControllersOptions } from '../jobs/shell/job-controllers.js';
 import { JobPolicy, type Trust } from '../jobs/shell/policy.js';
@@ -100,7 +103,11 @@ export interface MasterOptions {
    * Opens the registry once this master is elected; `onFailure` is called when a write fails. Absent: an in-memory
    * registry.
    */
-  readonly openRegistrar?: (leader: MasterInfo, onFailure: (error: MeteError) => void) => Promise<MasterRegistrar>;
+  readonly openRegistrar?: (
+    leader: MasterInfo,
+    onFailure: (error: MeteError) => void,
+    onWritten: (ms: number) => void,
+  ) => Promise<MasterRegistrar>;
   /** Authentication and authorization over HTTP; absent: everything is allowed. */
   readonly access?: AccessOptions;
   /** Rate limits of the messages of frameworks. */
@@ -305,6 +312,8 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     () => jobs,
     (task) => (store === null || jobs === null ? task : withTickets(store, jobs, task)),
   );
+  const exporter = new MetricsExporter(MASTER_METRICS);
+  const onWritten = exporter.durations(MASTER_DURATIONS.write);
   const driver = publishing(
     options.onEvent,
     driveMaster({
@@ -318,6 +327,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
       onExit: leave,
       mayAct,
       onTurn: () => history?.take(),
+      onAllocated: exporter.durations(MASTER_DURATIONS.allocation),
       readToken: tokens.read,
       ...connectionRulesOf(options),
     }),
@@ -340,7 +350,11 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     log,
     async takeOver() {
       const open = options.openRegistrar ?? (() => Promise.resolve(createMemoryRegistrar()));
-      registrar = await open(masterInfo, (error) => leave(`Failed to write the registry: ${error.message}`, 1));
+      registrar = await open(
+        masterInfo,
+        (error) => leave(`Failed to write the registry: ${error.message}`, 1),
+        onWritten,
+      );
       history?.start(registrar.previousLeader ?? null);
       driver.recover(registrar);
       store?.start();
@@ -365,7 +379,17 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     state.allocator.close();
   };
   const leadershipStatus = (): LeadershipStatus => leadership.status();
-  const served = { state, driver, history, metrics, recentUse, version, log, level, onFault, nowMs };
+  const printMetrics = (): Promise<string> => {
+    const space = registrar?.space?.();
+    const { jobBudget = DEFAULT_JOB_BUDGET, tls = null } = options;
+    return exporter.print({
+      tls,
+      state: leadershipStatus().type === 'leading' ? state : null,
+      jobs: jobFiguresOf(jobs?.list() ?? [], nowMs()),
+      registry: space === undefined ? null : { ...space, budgetBytes: totalBudgetBytes(jobBudget, space) },
+    });
+  };
+  const served = { state, driver, history, metrics, printMetrics, recentUse, version, log, level, onFault, nowMs };
   handlers.routes = createRoutes({
     ...served,
     ...routeOptions(options),

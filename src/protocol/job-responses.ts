@@ -55,6 +55,8 @@ export interface JobSummary {
   readonly message: string;
   /** Why the latest change has not taken effect, such as a rollback; else null. Absent from older masters. */
   readonly change_failure?: string | null;
+  /** Set while an instance of a service keeps crashing. Programs match `state`, so that does not say it. */
+  readonly failing?: { readonly restarts: number };
   /** These four are absent from older masters. */
   readonly priority?: number;
   /** Seconds since 1970; null if the plan has no start for it. Unless it is `promised`, it is an estimate. */

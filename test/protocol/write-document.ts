@@ -2,6 +2,7 @@
  * Writes docs/reference/protocol.md and job-fields.md from the schemas; with --check it only reports whether the files
  * are up to date.
  */
+import { metricsDocument } from '../daemon/metrics-document.js';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { jobSpec } from '../../src/protocol/messages/job.js';
 import { nodeOf } from '../../src/protocol/schema/shape.js';
@@ -29,6 +30,7 @@ function jobFieldsPage(): string {
 }
 
 const PAGES = {
+  'docs/reference/metrics.md': metricsDocument,
   'docs/reference/protocol.md': protocolDocument,
   'docs/reference/job-fields.md': jobFieldsPage,
 } as const;

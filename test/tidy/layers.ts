@@ -96,7 +96,7 @@ export const MODULES: readonly SourceModule[] = [
   impure('platform/http', 2),
   impure('platform/ha', 2, { 'node-zookeeper-client': 'zookeeper-package', etcd3: '' }),
   impure('platform/storage', 2, { lmdb: '', s3mini: 's3-package' }),
-  impure('platform/telemetry', 2, { pino: '' }),
+  impure('platform/telemetry', 2, { pino: '', 'prom-client': 'prom-client-package' }),
   impure('platform/settings', 2),
 
   impure('containers/archive', 0, { zstddec: 'zstd' }),

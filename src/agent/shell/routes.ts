@@ -22,6 +22,9 @@ import { viewContainersInUse } from './container-statistics.js';
 import type { CommandHosts } from './command-hosts.js';
 import type { AgentDriver } from './drive-agent.js';
 import { fileGuard } from './file-access.js';
+import { MetricsExporter } from '../../platform/telemetry/typed-metrics.js';
+import type { TlsIdentity } from '../../platform/tls/tls.js';
+import { AGENT_METRICS } from './metrics.js';
 import type { SandboxGc } from './sandbox-gc.js';
 import { sandboxRoots } from './sandbox-roots.js';
 import { inputRoute } from './task-input.js';
@@ -35,6 +38,7 @@ type GivenContext = Omit<AgentReadContext, 'figures' | 'flags' | 'files' | 'sess
 export interface RouteOptions extends GivenContext, Pick<AgentOptions, 'version' | 'logFile'> {
   readonly hosts: Pick<CommandHosts, 'input'>;
   readonly gc: SandboxGc;
+  readonly tls?: TlsIdentity | null | undefined;
   readonly containerizers: readonly Containerizer[];
   readonly onFault: (error: unknown) => void;
 }
@@ -133,12 +137,14 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
       return respondPieces(exchange, [JSON.stringify(view(visibleTo(context, subject), subject))]);
     },
   });
-  const metrics = (path: string, print: () => Iterable<string>, contentType: string): Route => ({
+  const exporter = new MetricsExporter(AGENT_METRICS);
+  type Print = () => Iterable<string> | Promise<Iterable<string>>;
+  const metrics = (path: string, print: Print, contentType: string): Route => ({
     method: 'GET',
     path,
-    handle(exchange) {
+    async handle(exchange) {
       if (!authorizeRequest(access, exchange, 'readonly', ...endpoint('/metrics/snapshot'))) return;
-      return respondPieces(exchange, print(), { contentType });
+      return respondPieces(exchange, await print(), { contentType });
     },
   });
   const showsFlags = (subject: Subject): boolean => access.approves(subject, 'VIEW_FLAGS');
@@ -167,6 +173,7 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
     // Containers with a hanging launch. There are none: slow launches appear as executors in REGISTERING.
     read('/containerizer/debug', () => ({ pending: [] }), endpoint('/containerizer/debug')),
     read('/flags', () => ({ flags: flagsOf(options) }), ['VIEW_FLAGS']),
+    metrics('/metrics', async () => [await exporter.print({ state, tls: options.tls ?? null })], PROMETHEUS_TYPE),
     metrics('/metrics/snapshot', () => snapshotPieces([figures()]), 'application/json'),
     metrics('/metrics/prometheus', () => prometheusPieces([figures()]), PROMETHEUS_TYPE),
     ...fileRoutes(context.files, access.audit, fileGuard(access, options)),

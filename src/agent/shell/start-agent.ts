@@ -197,7 +197,18 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
   const devices = { devices: state.devices, holdDevices: driver.holdDevices };
   const standalone = new StandaloneContainers({ workDir: workDir.path, containerizers, cgroups, secrets, ...devices });
   const where = { workDir: workDir.path, logFile, gc, containerizers, standalone, pruneImages: options.pruneImages };
-  handlers.routes = createRoutes({ state, driver, hosts, nowMs, version, ...where, access, level, onFault });
+  handlers.routes = createRoutes({
+    state,
+    driver,
+    hosts,
+    nowMs,
+    version,
+    ...where,
+    tls: options.tls,
+    access,
+    level,
+    onFault,
+  });
   driver.recover(leftovers);
   master.watch((address) => driver.detected(address));
   log('info', 'agent listens', { address: state.config.endpoint, resources: String(state.config.resources) });

@@ -10,6 +10,16 @@ export function hasEnded({ state }: JobSummary): boolean {
   return ['SUCCEEDED', 'FAILED', 'STOPPED'].includes(state);
 }
 
+/** The state for people: a service that keeps crashing must not look like one that waits. */
+export function shownState({ state, failing }: JobSummary): string {
+  return failing === undefined ? state : 'FAILING';
+}
+
+/** `, 7 restarts` for a failing service. */
+export function restartsText({ failing }: JobSummary): string {
+  return failing === undefined ? '' : `, ${counted(failing.restarts, 'restart')}`;
+}
+
 export function endOf({ ended, changed }: JobSummary): number {
   return ended ?? changed;
 }

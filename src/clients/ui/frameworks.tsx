@@ -52,6 +52,15 @@ const COMPLETED: readonly Column<FrameworkJson>[] = [
 
 const newest = (a: FrameworkJson, b: FrameworkJson): number => b.registered_time - a.registered_time;
 
+/** The frameworks that run no jobs; nothing if there are none. */
+export function OtherFrameworks(): JSX.Element {
+  const { overview } = usePageContext();
+  const rows = overview.frameworks.filter(({ runs_jobs: runsJobs }) => runsJobs !== true).sort(newest);
+  return (
+    <Table name="frameworks" title="Frameworks" rows={rows} columns={columnsIn(overview)} keyOf={({ id }) => id} />
+  );
+}
+
 export function FrameworksPage(): JSX.Element {
   const { overview } = usePageContext();
   const { frameworks, completed_frameworks: completed } = overview;

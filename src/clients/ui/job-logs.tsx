@@ -113,7 +113,7 @@ function createReader(name: string, only: string): () => Promise<Seen> {
   return () => (last = last.then(read, read));
 }
 
-function Lines({ name, only }: { readonly name: string; readonly only: string }): JSX.Element {
+export function Lines({ name, only }: { readonly name: string; readonly only: string }): JSX.Element {
   const { query } = usePageContext().route;
   const [read] = useState(() => createReader(name, only));
   const { data, error, again } = useFollow(`logs ${name}`, read);

@@ -1,14 +1,17 @@
 /** Page of all jobs that the master looks after; page of a job with its instances and runs. */
 import type { JSX } from 'preact';
-import { inOrder, provenTitle, specFacts } from '../columns/jobs.js';
+import { inOrder, provenTitle, restartsText, shownState, specFacts } from '../columns/jobs.js';
 import type { InstanceView, JobSummary, JobView, RunView, VersionView } from '../../protocol/job-responses.js';
-import { FactList, Id, Page, Status, Time } from './components.jsx';
+import { FactList, Id, Page, ResourceBars, Status, Time } from './components.jsx';
 import { usePageContext } from './context.js';
 import { ErrorNotice } from './error-notice.jsx';
 import { count, duration, exact } from './format.js';
+import { OtherFrameworks } from './frameworks.jsx';
 import { requestJson } from './http-client.js';
 import { JobActions, NewJob, RollBack } from './job-actions.jsx';
+import { Lines } from './job-logs.jsx';
 import { usePoll } from './poll.js';
+import { RoleShares } from './roles.jsx';
 import { link } from './route.js';
 import { type Column, Table } from './table.jsx';
 import { WhyPanel } from './why.jsx';
@@ -18,6 +21,7 @@ const TONES: Readonly<Record<string, string>> = {
   RUNNING: 'busy',
   SUCCEEDED: 'good',
   FAILED: 'bad',
+  FAILING: 'bad',
   BACKOFF: 'bad',
   MISSED: 'bad',
   STOPPED: '',
@@ -66,8 +70,8 @@ const RUN_TIMES: readonly Column<JobSummary>[] = [
 function jobColumns(hasSchedules: boolean): readonly Column<JobSummary>[] {
   return [
     { title: 'Job', value: ({ name }) => name, show: ({ name }) => <a href={link(['jobs', name])}>{name}</a> },
-    { title: 'State', value: ({ state }) => state, show: ({ state }) => <State of={state} /> },
-    { title: 'Instances', value: ({ running }) => running, show: progressOf },
+    { title: 'State', value: shownState, show: (job) => <State of={shownState(job)} /> },
+    { title: 'Instances', value: ({ running }) => running, show: (job) => progressOf(job) + restartsText(job) },
     ...(hasSchedules ? RUN_TIMES : []),
     {
       title: 'Role',
@@ -80,14 +84,24 @@ function jobColumns(hasSchedules: boolean): readonly Column<JobSummary>[] {
   ];
 }
 
+/** The master sends only so many; a search finds the others. */
+const LISTED_JOBS = 1000;
+
 export function JobsPage(): JSX.Element {
-  const { data, error } = usePoll<{ jobs: readonly JobSummary[] }>('jobs', requestJson);
+  const { route, overview } = usePageContext();
+  const search = route.query.get('search') ?? '';
+  const query = new URLSearchParams({ limit: String(LISTED_JOBS), search });
+  const { data, error } = usePoll<{ jobs: readonly JobSummary[]; total?: number }>(`jobs?${query}`, requestJson);
   return (
     <Page title="Jobs" hasHeading={false}>
+      <div class="glance">
+        <ResourceBars of={Object.entries(overview.resources).filter(([, { total }]) => total > 0)} />
+      </div>
       {error === null ? null : <ErrorNotice error={error} />}
       <Table
         title="Jobs"
         rows={data === null ? null : inOrder(data.jobs)}
+        {...(data?.total === undefined ? {} : { total: data.total })}
         failure={error?.message}
         columns={jobColumns(data?.jobs.some(({ schedule }) => schedule !== null) ?? false)}
         keyOf={({ name }) => name}
@@ -95,6 +109,8 @@ export function JobsPage(): JSX.Element {
         empty="No jobs."
       />
       <NewJob />
+      <OtherFrameworks />
+      <RoleShares />
     </Page>
   );
 }
@@ -209,14 +225,14 @@ function Versions({ job: { name, spec, versions = [] } }: { readonly job: JobVie
 
 function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
   const { now } = usePageContext();
-  const { name, state, message, next_run: next, framework_id: framework, instances } = job;
+  const { name, message, next_run: next, framework_id: framework, instances } = job;
   const waitsForOffers = framework !== null && instances.some((instance) => instance.state === 'WAITING');
   return (
     <>
       <FactList
         of={[
-          { name: 'State', value: <State of={state} /> },
-          { name: 'Instances', value: progressOf(job) },
+          { name: 'State', value: <State of={shownState(job)} /> },
+          { name: 'Instances', value: progressOf(job) + restartsText(job) },
           { name: 'Next run', value: next === null ? '' : <Time at={next} isPlanned /> },
           ...specFacts(job.spec).map(([title, value]) => ({ name: title, value })),
           { name: 'Role', value: <a href={link(['roles', job.role])}>{job.role}</a> },
@@ -235,6 +251,7 @@ function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
         <a href={link(['jobs', name, 'logs'])}>Logs of all instances</a>
         <a href={link(['history'], { job: name, by: 'agent' })}>History</a>
       </p>
+      {job.failing === undefined ? null : <Lines name={name} only="" />}
       {waitsForOffers ? (
         <WhyPanel of={{ framework, request: job.request_id, request_role: job.role }} title="Why instances wait" />
       ) : null}

@@ -81,6 +81,13 @@ function inTree(roles: readonly RoleJson[]): RoleJson[] {
   return keyed.sort((a, b) => (a.key < b.key ? -1 : 1)).map(({ role }) => role);
 }
 
+/** The roles and what they hold; nothing unless there are several. */
+export function RoleShares(): JSX.Element | null {
+  const { data } = usePoll<{ roles: readonly RoleJson[] }>('roles', requestJson);
+  if (data === null || data.roles.length < 2) return null;
+  return <Table name="roles" title="Roles" rows={inTree(data.roles)} columns={COLUMNS} keyOf={({ name }) => name} />;
+}
+
 export function RolesPage(): JSX.Element {
   const { data, error } = usePoll<{ roles: readonly RoleJson[] }>('roles', requestJson);
   const hasUsage = data?.roles.some(({ usage }) => usage !== undefined) === true;

@@ -16,6 +16,7 @@ import type { StoredRun, StoredVolume } from '../../protocol/stored/jobs.js';
 import { toV1Json } from '../../protocol/v1/json.js';
 import { blockerOf, obstacleFor } from './after.js';
 import { changedFields } from './changed-fields.js';
+import { restartsOf } from './ended-task.js';
 import { FAILING_MS } from './notify.js';
 import { isService } from './policies.js';
 import { listedTaskId, rangeObstacleOf } from './ranges.js';
@@ -47,7 +48,7 @@ const STATES: Readonly<Record<Phase, string>> = {
   stopped: 'STOPPED',
 };
 
-function stateOf({ updating }: ControllerState, job: Job): JobState {
+export function stateOf({ updating }: ControllerState, job: Job): JobState {
   const { counts, stored } = job;
   const { spec } = stored;
   if (stored.stopped === true) return isOver(job) ? 'STOPPED' : 'STOPPING';
@@ -61,6 +62,18 @@ function stateOf({ updating }: ControllerState, job: Job): JobState {
   // The indices of a range run before they are reported.
   const hasRanges = (job.rangeSize ?? 1) > 1 && launched > 0;
   return counts.running > 0 || hasRanges ? 'RUNNING' : launched > 0 ? 'STARTING' : 'WAITING';
+}
+
+/** Whether an instance of a service keeps crashing, and has not run well since. */
+export function isFailing({ nowMs }: ControllerState, job: Job): boolean {
+  const { crash, stored, healthy } = job;
+  if (crash === null || !isService(stored.spec) || stored.stopped === true) return false;
+  return nowMs - crash.atMs < FAILING_MS && healthy < wantedCount(job);
+}
+
+/** How often the current instances of a job have started again. */
+export function restartsIn({ instances }: Job): number {
+  return [...instances.values()].reduce((sum, instance) => sum + restartsOf(instance), 0);
 }
 
 /** How an instance failed that does not run, for jobs that are not as they should be. */
@@ -185,6 +198,7 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
     display_name: spec.displayName ?? null,
     ended: endOf(job),
     change_failure: changeFailureOf(state, job),
+    ...(isFailing(state, job) ? { failing: { restarts: restartsIn(job) } } : {}),
   };
 }
 

@@ -28,6 +28,7 @@ import type { JobCallback, JobControllers } from './job-controllers.js';
 import { hasAddresses } from './names.js';
 import { QueueView } from './queue-view.js';
 import { listRecords } from './record-route.js';
+import { searchJobs } from './search-jobs.js';
 import { createServiceStreams } from './service-streams.js';
 import { JobSession } from './session.js';
 import type { FileStore } from './store/file-store.js';
@@ -200,7 +201,15 @@ function summaryOf(found: FoundJob, queue: QueueView): JobSummary {
 /** The routes that read jobs, by path. */
 const READS: Readonly<Record<string, Handler>> = {
   '/jobs': (exchange, session, _name, queue) => {
-    respondJson(exchange, { jobs: session.list().map((found) => summaryOf(found, queue)) });
+    const all = session.list();
+    if (parameterIn(exchange, 'limit') === null) {
+      return respondJson(exchange, { jobs: all.map((found) => summaryOf(found, queue)) });
+    }
+
+    const matches = searchJobs(all, parameterIn(exchange, 'search') ?? '');
+    const { offset = 0 } = numberIn(exchange, 'offset');
+    const jobs = matches.slice(offset, offset + limitIn(exchange)).map((found) => summaryOf(found, queue));
+    respondJson(exchange, { jobs, total: matches.length });
   },
   '/history/jobs': (exchange, session, _name, queue) => listRecords(exchange, session, queue),
   '/jobs/:name': (exchange, session, name, queue) => {

@@ -42,6 +42,7 @@ export interface ReadOptions {
   readonly leadershipStatus: () => LeadershipStatus;
   /** Metrics that are cheap for any cluster size: process, connections, queue, usage, allocator. */
   readonly quickMetrics: () => Metrics;
+  readonly printMetrics?: (() => Promise<string>) | undefined;
   readonly nowMs: () => number;
   readonly version: string;
   readonly recentUse: Pick<RecentUse, 'view'>;
@@ -223,8 +224,20 @@ export function readRoutes(options: ReadOptions): Route[] {
     ),
     json('/maintenance/status', (_query, principal) => [printV1Json(clusterStatus, statusOf(context, principal))]),
     ...metricsRoutes(context, quickMetrics, json),
+    ...(options.printMetrics === undefined ? [] : [typedMetricsRoute(context, options.printMetrics)]),
     { method: '*', path: '/redirect', handle: (exchange) => redirect(exchange, context, leadershipStatus()) },
   ];
+}
+
+function typedMetricsRoute({ access }: ReadContext, print: () => Promise<string>): Route {
+  return {
+    method: 'GET',
+    path: '/metrics',
+    async handle(exchange) {
+      if (!authorizeRequest(access, exchange, 'readonly', ...METRICS)) return;
+      await respondPieces(exchange, [await print()], { contentType: PROMETHEUS_TYPE });
+    },
+  };
 }
 
 function metricsRoutes(

@@ -43,6 +43,8 @@ export interface RouteOptions {
   readonly nowMs: () => number;
   readonly version: string;
   readonly metrics: ProcessMetrics;
+  /** The text of `/metrics`; absent: there is no such route. */
+  readonly printMetrics?: () => Promise<string>;
   /** Samples of the last hour, for /history. */
   readonly recentUse: Pick<RecentUse, 'view'>;
   /** The routes of jobs, which are a layer above the master. */
@@ -108,7 +110,15 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
     ...webRoutes(options.webuiDir, (exchange) => canServeWebUi(exchange, leadershipStatus())),
   ];
   const endpoints: Route[] = [
-    ...readRoutes({ context, leadershipStatus, quickMetrics, nowMs, version, recentUse: options.recentUse }),
+    ...readRoutes({
+      context,
+      leadershipStatus,
+      quickMetrics,
+      nowMs,
+      version,
+      recentUse: options.recentUse,
+      printMetrics: options.printMetrics,
+    }),
     ...historyRoutes({ access, leadershipStatus, history: options.history }),
     ...writeRoutes({ access, leadershipStatus, operatorRequests }),
     ...fileRoutes(files, access.audit, canReadFile),

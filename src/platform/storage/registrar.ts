@@ -60,6 +60,8 @@ export interface RegistrarOptions {
   readonly storeTimeoutMs: number;
   /** Called once if a write fails: no more operations complete, and the process must exit. */
   readonly onFailure: (error: MeteError) => void;
+  /** Receives the duration of each write. */
+  readonly onWritten?: ((ms: number) => void) | undefined;
   /** Called once in each `storeTimeoutMs` while a write waits for space. */
   readonly onFull?: (reason: string, hint: string) => void;
 }
@@ -237,7 +239,9 @@ class StoringRegistrar implements Registrar {
     try {
       const commit = backend.commit(this.version, writes);
       this.version = await this.inTimeUnlessFull(commit);
-      if (this.durations.push(performance.now() - started) > DURATIONS_KEPT) this.durations.shift();
+      const ms = performance.now() - started;
+      this.options.onWritten?.(ms);
+      if (this.durations.push(ms) > DURATIONS_KEPT) this.durations.shift();
       return null;
     } catch (error) {
       return error instanceof MeteError ? error : unknownFailure(error, backend.location);

@@ -89,7 +89,7 @@ test('jobs run in a framework of their principal, whose permissions apply', asyn
   ]);
   const authorizer = {
     approves: (subject: unknown, action: string, object = ''): boolean =>
-      action !== 'TEARDOWN_FRAMEWORK' || subject === object,
+      action !== 'MANAGE_JOBS' && (action !== 'TEARDOWN_FRAMEWORK' || subject === object),
   };
   const access = { credentials, realms: new Set<Realm>(['readonly', 'readwrite']), authorizer };
   const { port, ask } = await serving(t, { core: { authenticateFrameworks: true }, access });
@@ -128,7 +128,9 @@ test('the filter user selects the jobs of root by their principal, and root only
 });
 
 test('a principal kills the tasks of its jobs without teardown_frameworks, and no others', async (t) => {
-  const authorizer = { approves: (_subject: unknown, action: string): boolean => action !== 'TEARDOWN_FRAMEWORK' };
+  const authorizer = {
+    approves: (_subject: unknown, action: string): boolean => !['TEARDOWN_FRAMEWORK', 'MANAGE_JOBS'].includes(action),
+  };
   const { port, ask } = await serving(t, { access: { ...TWO_USERS, authorizer } });
   const agent = await TestAgent.join(t, port, 'cpus:4;mem:1024');
   await ask('/jobs', SPEC, 'ann');
@@ -208,4 +210,22 @@ test('jobs beyond the budget of their principal, or of all, are refused until ot
   await ask('/jobs/e/stop', {}, 'bob');
   assert.equal((await ask('/jobs/e/delete', {}, 'bob')).status, 200);
   assert.equal((await submit('f', 'bob')).status, 200);
+});
+
+test('the list of jobs has a search and pages; services come first', async (t) => {
+  const { ask } = await serving(t);
+  const batch = ['a', 'b', 'c'].map((name) => ({
+    name: `sweep-${name}`,
+    command: 'x',
+    role: name === 'c' ? 'lab' : '*',
+  }));
+  await ask('/apply', { jobs: [...batch, SPEC] });
+  const listed = async (query: string): Promise<string> => {
+    const { jobs, total } = JSON.parse((await ask(`/jobs?${query}`)).text) as { jobs: JobView[]; total: number };
+    return `${jobs.map(({ name }) => name).join()} of ${total}`;
+  };
+
+  assert.equal(await listed('limit=1'), 'web of 4');
+  assert.equal(await listed('limit=2&offset=1'), 'sweep-a,sweep-b of 4');
+  assert.equal(await listed('limit=9&search=SWEEP+lab'), 'sweep-c of 1');
 });

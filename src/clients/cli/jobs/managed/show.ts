@@ -1,6 +1,6 @@
 /** `mete jobs` and `mete job NAME`: the jobs that the master looks after. */
 import { timeBetween } from '../../../../base/duration.js';
-import { endOf, hasEnded, inOrder, provenTitle, specFacts } from '../../../columns/jobs.js';
+import { endOf, hasEnded, inOrder, provenTitle, specFacts, restartsText, shownState } from '../../../columns/jobs.js';
 import type { RangeObstacle, RunView } from '../../../../protocol/job-responses.js';
 import { clientOf, type ShowFlags } from '../../client-flags.js';
 import type { CommandContext } from '../../context.js';
@@ -42,7 +42,7 @@ function jobTable(jobs: readonly JobSummary[], terminal: TerminalSize): string {
   if (!terminal.isTerminal) {
     const rows = jobs.map((job) => [
       job.name,
-      job.state,
+      shownState(job),
       progressText(job),
       job.role,
       ageText(job.created),
@@ -71,8 +71,8 @@ function jobTable(jobs: readonly JobSummary[], terminal: TerminalSize): string {
   const all: readonly (readonly [title: string, cell: (job: JobSummary) => string])[] = [
     ['NAME', ({ name }) => name],
     ['DISPLAY NAME', (job) => job.display_name ?? ''],
-    ['STATE', ({ state }) => state],
-    ['INSTANCES', instancesText],
+    ['STATE', shownState],
+    ['INSTANCES', (job) => instancesText(job) + restartsText(job)],
     ['PRIORITY', ({ priority = 0 }) => (priority === 0 ? '' : String(priority))],
     ['START', startText],
     ['NEXT RUN', ({ next_run: next }) => (next === null ? '' : untilText(next))],

@@ -1,0 +1,24 @@
+/** The metrics of an agent at `/metrics`. */
+import { counter, gauge, type Metric, PROCESS_METRICS } from '../../platform/telemetry/typed-metrics.js';
+import type { TlsIdentity } from '../../platform/tls/tls.js';
+import type { AgentState } from '../core/state.js';
+import { diskUsage } from './sandbox-gc.js';
+
+export interface AgentFigures {
+  readonly tls: TlsIdentity | null;
+  readonly state: AgentState;
+}
+
+export const AGENT_METRICS: readonly Metric<AgentFigures>[] = [
+  gauge('mete_agent_registered', '1 while the agent is registered.', [], ({ state }) =>
+    Number(state.phase === 'RUNNING'),
+  ),
+  gauge('mete_agent_executors', 'Executors; each command has one.', [], ({ state }) => state.containers.size),
+  counter('mete_agent_tasks_ended_total', 'Tasks that have ended since the start.', ['state'], ({ state }) =>
+    [...state.tasksEnded].map(([name, count]) => [count, name]),
+  ),
+  gauge('mete_agent_disk_used_ratio', 'Used share of the disk of --work-dir.', [], ({ state }) =>
+    diskUsage(state.config.workDir),
+  ),
+  ...PROCESS_METRICS,
+];

@@ -1,0 +1,97 @@
+/** The metrics of a master at `/metrics`. A standby has those of its process, and `mete_master_leading`. */
+import { JOB_METRICS, type JobFigures } from '../jobs/shell/metrics.js';
+import type { MasterState } from '../master/core/state.js';
+import {
+  counter,
+  gauge,
+  type Metric,
+  type MetricInfo,
+  PROCESS_METRICS,
+  type Sample,
+} from '../platform/telemetry/typed-metrics.js';
+import type { TlsIdentity } from '../platform/tls/tls.js';
+import { fromMilli } from '../resources/amount.js';
+
+export interface MasterFigures {
+  readonly tls: TlsIdentity | null;
+  /** Null unless the master leads. */
+  readonly state: MasterState | null;
+  readonly jobs: JobFigures;
+  readonly registry: { readonly usedBytes: number; readonly budgetBytes: number; readonly isFull: boolean } | null;
+}
+
+type Read = Metric<MasterFigures>['read'];
+
+function ofLeader(read: (state: MasterState) => ReturnType<Read>): Read {
+  return ({ state }) => (state === null ? [] : read(state));
+}
+
+function agentsByState({ agents, recoveredAgents, unreachableAgents }: MasterState): Sample[] {
+  const connected = [...agents.values()].filter(({ link }) => link !== null).length;
+  return [
+    [connected, 'connected'],
+    [agents.size - connected, 'disconnected'],
+    [recoveredAgents.size, 'awaited'],
+    [unreachableAgents.size, 'unreachable'],
+  ];
+}
+
+function amounts(of: 'total' | 'used'): Read {
+  return ofLeader(({ counters }) => [...counters[of].nonRevocable].map(([name, milli]) => [fromMilli(milli), name]));
+}
+
+export const MASTER_METRICS: readonly Metric<MasterFigures>[] = [
+  gauge('mete_master_leading', '1 if this master leads.', [], ({ state }) => Number(state !== null)),
+  gauge(
+    'mete_agents',
+    'Agents by state: connected, disconnected, awaited (not back since the failover) or unreachable.',
+    ['state'],
+    ofLeader(agentsByState),
+  ),
+  gauge(
+    'mete_frameworks',
+    'Frameworks, also those of jobs.',
+    [],
+    ofLeader(({ frameworks }) => frameworks.size),
+  ),
+  gauge(
+    'mete_resources_capacity',
+    'Scalar resources of the agents; mem and disk in MB.',
+    ['resource'],
+    amounts('total'),
+  ),
+  gauge('mete_resources_used', 'Scalar resources that tasks and executors hold.', ['resource'], amounts('used')),
+  counter(
+    'mete_tasks_ended_total',
+    'Tasks that have ended under this leader.',
+    ['state'],
+    ofLeader(({ counters }) => Object.entries(counters.ended).map(([state, count]) => [count, state])),
+  ),
+  gauge('mete_registry_size_bytes', 'Size of the registry.', [], ({ registry }) => registry?.usedBytes ?? []),
+  gauge(
+    'mete_registry_budget_bytes',
+    'Size at which jobs are refused.',
+    [],
+    ({ registry }) => registry?.budgetBytes ?? [],
+  ),
+  gauge('mete_registry_full', '1 while a write waits for space.', [], ({ registry }) =>
+    registry === null ? [] : Number(registry.isFull),
+  ),
+  ...JOB_METRICS,
+  ...PROCESS_METRICS,
+];
+
+export const MASTER_DURATIONS = {
+  allocation: {
+    type: 'histogram',
+    name: 'mete_allocation_duration_seconds',
+    help: 'Time of an allocation cycle.',
+    labels: [],
+  },
+  write: {
+    type: 'histogram',
+    name: 'mete_registry_write_duration_seconds',
+    help: 'Time of a write to the registry.',
+    labels: [],
+  },
+} as const satisfies Record<string, MetricInfo>;
