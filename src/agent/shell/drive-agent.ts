@@ -62,7 +62,6 @@ export interface AgentDriverOptions extends Omit<AgentOptions, 'workDir'> {
   /** Run the executors of command tasks. */
   readonly hosts: CommandHosts;
   readonly secrets: TaskSecretsOptions['secrets'];
-  readonly onRevoked?: ((ids: readonly string[]) => void) | undefined;
   readonly acls: Pick<ClusterAcls, 'use' | 'approves'>;
   readonly withKey: AgentAccess['withKey'];
   readonly store: CheckpointFiles;

@@ -1,4 +1,4 @@
-/** Watches the files of running executors: their disk quota and the size of their logs; and the sandboxes of services. */
+/** Watches the disk quota and the logs of running executors, and the number of sandboxes of services. */
 import { dirname } from 'node:path';
 import type { CoreAccess } from './core-access.js';
 import { checkDiskQuotas } from './disk-quota.js';
@@ -28,7 +28,7 @@ export function watchSandboxes(limits: SandboxLimits | undefined, options: CoreA
       const logs = limits.logs ?? (serviceTaskOf(executor) === undefined ? undefined : limits.serviceLogs);
       if (logs !== undefined) await rotateLogs(executor.directory, logs);
     }
-    // A command has an executor of its own, so the directory of that goes, too. If it fails, the sandbox expires by age.
+    // A command has an executor of its own, whose directory goes, too. After a failure, it expires by age.
     for (const sandbox of findSurplus()) await removeTree(dirname(dirname(sandbox))).catch(() => undefined);
     if (!hasEnded) arm();
   };

@@ -42,7 +42,8 @@ export type ReadChunks = (chunks: AsyncIterable<Uint8Array>) => unknown;
 
 /**
  * A client of the leader among these masters. With an election it finds the leader for the first request, and again
- * when a request fails. Requests wait out a failover. `tls` null: clear text. Aborting `cancel` ends its requests, which then reject with the reason.
+ * when a request fails. Requests wait out a failover. `tls` null: clear text. Aborting `cancel` ends its
+ * requests, which then reject with the reason.
  */
 export function clientFor(
   place: MasterLocator,

@@ -67,7 +67,7 @@ export class JobSession {
     return ownerOf(found) === this.client.principal || this.startRefusal(found, found.job.stored.spec) === null;
   }
 
-  /** Whether the client may destroy the volumes of a job and release their disk. A former principal may have made them. */
+  /** Whether the client may destroy the volumes of a job and release their disk. Their maker's ACLs apply. */
   mayDeleteVolumes(found: FoundJob): boolean {
     const approves = (action: 'DESTROY_VOLUME' | 'UNRESERVE_RESOURCES', maker: string): boolean =>
       this.authorizer?.approves(this.client.principal, action, maker) ?? true;

@@ -102,7 +102,7 @@ export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIM
     if (isClosed) return { outcome: 'failed', reason: 'the master is stopping' };
     if (pauses.has(notification.url)) return null;
     // Node throws for a URL whose user or password is not properly escaped.
-    return new Promise<WebhookResult>((done) => send(notification, done)).catch(() => ({
+    return new Promise<WebhookResult>((done) => send(notification, done)).catch((): WebhookResult => ({
       outcome: 'rejected',
       reason: 'the URL, or the proxy of the master, is invalid',
     }));

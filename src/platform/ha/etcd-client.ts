@@ -1,7 +1,7 @@
 /**
  * The etcd client of a process. It has one connection, to one server, and keeps it while it works. If a call gets no
- * response, the next call connects to the next server; a server that is frozen, or cut off from the quorum, so costs one
- * timeout. The address, the certificates and the auth token belong to the connection, and each new one gets them anew.
+ * response, the next call connects to the next server; a server that is frozen, or cut off from the quorum, costs one
+ * timeout. The address, the certificates and the auth token belong to the connection; each new one gets them anew.
  */
 import type { Etcd3 } from 'etcd3';
 import type { EnsembleUrl } from '../../base/ensemble-url.js';

@@ -83,7 +83,8 @@ export class MetricsExporter<S> {
       const samples: readonly Sample[] = typeof found === 'number' ? [[found]] : found;
       if (samples.length === 0) continue;
 
-      const metric = new (type === 'counter' ? Counter : Gauge)({ name, help, labelNames, registers });
+      const options = { name, help, labelNames, registers };
+      const metric = type === 'counter' ? new Counter(options) : new Gauge(options);
       for (const [value, ...labels] of samples.slice(0, MAX_SERIES)) metric.labels(...labels).inc(value);
       dropped += Math.max(0, samples.length - MAX_SERIES);
     }
