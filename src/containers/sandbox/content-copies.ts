@@ -48,6 +48,9 @@ export class ContentCopies {
 
     await runTool('sh', ['-c', LIST], tool);
     await sleep(TICK_MS);
+
+    // Backpressure: new copies must not appear faster than old ones are removed.
+    await this.removals.run(() => Promise.resolve());
     this.running.set(tool.directory, { directory: tool.directory, user: tool.user, bytes });
   }
 
