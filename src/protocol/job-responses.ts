@@ -151,6 +151,7 @@ export type RangeObstacle = Extract<
   | 'health'
   | 'volume'
   | 'resources'
+  | 'specificResources'
   | 'warning'
   | 'requeue'
   | 'timeout'

@@ -161,6 +161,18 @@ test('packages that a bundle would break travel as folders with a module', async
   assert.equal(resultOf(await run('run: () => text,', [], "import { text } from 'tables';")), 'changed');
 });
 
+test('packages travel with a detached module, whose console is in its log', async () => {
+  writePackages();
+  const parts = "run() { console.log('on the agent'); return work(); },";
+  project.write({ 'mine.mjs': moduleText(parts, "import { work } from './work.mjs';") });
+  const name = (await project.mete('run', '--detach', './mine.mjs')).stdout.trim();
+
+  const followed = await project.mete('logs', '-f', name);
+  const { stdout: log } = await project.mete('logs', '--stderr', name);
+  assert.deepEqual(resultOf({ ...followed, stderr: log }), EXPECTED);
+  assert.match(log, /^on the agent$/m);
+});
+
 test('a TMPDIR that does not exist is an error only where it is needed, and has no stack trace', async () => {
   const env = { METE_MASTER: project.cluster.master, TMPDIR: join(project.directory, 'missing') };
   assert.equal(await project.ground.succeed(['run', '--count', '1', '--', 'echo', 'a'], { env }), 'a\n');

@@ -70,12 +70,13 @@ async function prepare(info: TaskInfo, alone: boolean, options: SandboxOptions, 
     if (uris.length > 0) await fetchUris(place, { uris, directory, user, signal });
   }
   // The executor has those of its own user.
-  const given = user === null ? options.environment : { ...options.environment, ...loginVariables(user, directory) };
+  const sandbox = join(options.directory, ...below);
+  const given = user === null ? options.environment : { ...options.environment, ...loginVariables(user, sandbox) };
   return {
     id: info.taskId,
     command,
     directory,
-    environment: environmentOfTask(info, given, containerId, join(options.directory, ...below)),
+    environment: environmentOfTask(info, given, containerId, sandbox),
     user,
     openFiles: await options.openFiles(),
     stdout: join(directory, 'stdout'),

@@ -18,6 +18,7 @@ import { ContentCopies } from './content-copies.js';
 import { download } from './download.js';
 import { createFetchCache } from './fetch-cache.js';
 import { openContent, type StoreSource } from './stored-content.js';
+import { keepingAccess } from './keep-access.js';
 import { runTool, type ToolOptions } from './tool.js';
 import type { User } from '../launch/users.js';
 
@@ -139,7 +140,7 @@ async function extractFile(uri: FetchUri, name: string, tool: ToolOptions): Prom
   const unpacker = unpackerOf(uri, name);
   if (unpacker === null) return;
   const [, program, args] = unpacker;
-  await runTool(program, args(to), tool);
+  await keepingAccess(tool.directory, () => runTool(program, args(to), tool));
   // As in Mesos: the archive is kept, unless it is a copy of a cached file.
   if (uri.cache === true) await runTool('rm', ['-f', to], tool);
 }

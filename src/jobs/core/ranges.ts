@@ -59,6 +59,7 @@ const OBSTACLES: Readonly<Record<RangeObstacle, (spec: JobSpec) => boolean>> = {
   health: ({ health }) => health !== undefined,
   volume: ({ volume }) => volume !== undefined,
   resources: ({ resources = {} }) => (resources['disk'] ?? 0) > 0,
+  specificResources: ({ specificResources }) => specificResources !== undefined,
   // The signal could reach another index than the one that is ended.
   warning: ({ warning }) => warning !== undefined,
   // The indices of a lost range run again.

@@ -115,6 +115,15 @@ test('[C101] archives are extracted, unless extract is false or they are executa
   assert.ok(existsSync(join(kept, 'pack.tar')) && existsSync(join(kept, 'x.tar')) && !existsSync(join(kept, 'dir')));
 });
 
+test('an archive with the entry ./ changes neither the mode nor the owner of the sandbox', async () => {
+  chmodSync(join(source, 'dir'), 0o755);
+  run('tar', '-cf', 'open.tar', '--owner=4242', '--group=4242', '-C', 'dir', '.');
+  const sandbox = await fetched([{ value: join(source, 'open.tar') }]);
+
+  const { mode, uid } = statSync(sandbox);
+  assert.deepEqual([read(sandbox, 'b.txt'), mode & 0o777, uid], ['b', 0o700, process.getuid!()]);
+});
+
 test('[C101] credentials in a URI are sent by Basic authentication and never logged', async () => {
   const withCredentials = (userinfo: string, path: string): string => url.replace('://', `://${userinfo}@`) + path;
   const basic = (text: string): string => `Basic ${Buffer.from(text).toString('base64')}`;

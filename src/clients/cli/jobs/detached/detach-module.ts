@@ -3,8 +3,7 @@
  * as a job of the master, which starts its driver again if that is lost. On a cluster with older peers or `--no-jobs` it
  * may have to start a driver itself.
  */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MeteError } from '../../../../base/errors.js';
 import type { Fields } from '../../../../base/fields.js';
@@ -20,6 +19,7 @@ import {
 } from '../../../../framework/modules/shell/bundle.js';
 import { readOptions } from '../../../../modules/check-module.js';
 import { checkOutputs } from '../../../../platform/storage/output-file.js';
+import { withTemporaryDirectory } from '../../../../platform/system/temporary-directory.js';
 import type { AgentListJson } from '../../../../protocol/master-responses.js';
 import type { JobSpec } from '../../../../protocol/messages/job.js';
 import { quantitiesToRecord } from '../../../../resources/quantities.js';
@@ -75,6 +75,8 @@ interface Packed {
   readonly name: string;
   /** Null: it is built in. */
   readonly code: PackedFile | null;
+  /** The files of the packages that travel as folders. */
+  readonly packages: readonly PackedFile[];
   readonly inputs: readonly PackedFile[] | null;
   /** Flags that are not settings. */
   readonly flags: readonly string[];
@@ -116,13 +118,19 @@ async function hasOnlyNewAgents({ request }: JobClient): Promise<boolean> {
   return slaves?.every(({ release }) => release !== undefined) ?? false;
 }
 
+/** Without a store there is no room for packages, so agents need them at the same paths. */
+async function codeFiles({ code, packages }: Packed, { store }: JobClient): Promise<PackedFile[]> {
+  if (code === null) return [];
+  return packages.length > 0 && (await store.obstacle()) === null ? [code, ...packages] : [code];
+}
+
 /** Sends code and inputs. Throws MeteError. */
-async function specWithInputs(given: DetachedRequest, module: Packed, { store }: JobClient): Promise<JobSpec> {
+async function specWithInputs(given: DetachedRequest, module: Packed, client: JobClient): Promise<JobSpec> {
   const inputs = module.inputs ?? [];
   const list = inputs.length > MAX_INPUT_FLAGS ? [await packInputNames(inputs, module.directory)] : [];
   const flagged = list.length > 0 ? [] : inputs.map(({ name }) => name);
-  const files = [...(module.code === null ? [] : [module.code]), ...list, ...inputs];
-  return specOf(fieldsOf(given, module, flagged), withFiles(localFiles([]), files), store);
+  const files = [...(await codeFiles(module, client)), ...list, ...inputs];
+  return specOf(fieldsOf(given, module, flagged), withFiles(localFiles([]), files), client.store);
 }
 
 /** Inputs that neither the store nor the job can take may be on a shared file system. Throws MeteError. */
@@ -135,7 +143,7 @@ async function specOfModule(
   try {
     return await specWithInputs(given, module, client);
   } catch (error) {
-    const { inputs, code } = module;
+    const { inputs } = module;
     if (inputs === null || !(error instanceof MeteError) || !['files', '--store-quota'].includes(error.field))
       throw error;
 
@@ -143,7 +151,7 @@ async function specOfModule(
     if ((await store.obstacle()) === null && bytesOfEntries(inputs) <= (await store.quotaBytes())) throw error;
 
     const paths = inputs.map(({ path }) => path);
-    const files = withFiles(localFiles([]), code === null ? [] : [code]);
+    const files = withFiles(localFiles([]), await codeFiles(module, client));
     const spec = await specOf(fieldsOf(given, module, paths), files, store);
     err(`mete: agents need the inputs at the same paths: ${error.reason}; ${error.hint}`);
     return spec;
@@ -195,8 +203,8 @@ export async function detachModule(given: DetachedRequest, context: CommandConte
   if (config.local) refuseAttached('--local', true);
   if (agents !== undefined) refuseAttached('--agents', agents);
   if (resources !== undefined) refuseAttached('--resources', resources);
-  const directory = await mkdtemp(join(tmpdir(), 'mete-job-'));
-  try {
+  return withTemporaryDirectory('mete-job-', async (create) => {
+    const directory = create();
     const bundle = await bundleModule(request.module, directory);
     const { module } = bundle;
     readOptions(module.options ?? {}, request.options);
@@ -206,14 +214,20 @@ export async function detachModule(given: DetachedRequest, context: CommandConte
     }
     const isBuiltIn = builtInModules().includes(request.module);
     const code = isBuiltIn ? null : await packCode(bundle, directory);
-    const inputs = request.inputs === undefined ? null : await packInputs(request.inputs, code ? [code.name] : []);
+    const packages = (bundle.archive?.files ?? []).map(({ path, name }) => packed(path, name));
+    const taken = [...(code === null ? [] : [code.name]), ...(packages.length === 0 ? [] : ['node_modules'])];
+    const inputs = request.inputs === undefined ? null : await packInputs(request.inputs, taken);
     const { copies, out } = request;
     if (returnsOut(given)) checkOutputs({ out }, [...bundle.sources, ...(inputs ?? []).map(({ path }) => path)]);
     const flags = [
       ...(copies === undefined ? [] : [`--copies=${copies}`]),
       ...(out === undefined ? [] : [`--out=${returnsOut(given) ? outInSandbox(out) : out}`]),
     ];
-    const submitted = await submitModule(given, { name: module.name, code, inputs, flags, directory }, context);
+    const submitted = await submitModule(
+      given,
+      { name: module.name, code, packages, inputs, flags, directory },
+      context,
+    );
     if (typeof submitted === 'number') return submitted;
     return await detach(
       {
@@ -229,7 +243,5 @@ export async function detachModule(given: DetachedRequest, context: CommandConte
       },
       context,
     );
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+  });
 }

@@ -1,6 +1,4 @@
 /** The files of the jobs in a job file: local ones and those at URLs become contents of the store. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { invalid, MeteError } from '../../../../base/errors.js';
 import { printableCell } from '../../../../base/printable.js';
@@ -8,6 +6,7 @@ import { hidePassword } from '../../../../base/url-passwords.js';
 import { changedFields } from '../../../../jobs/core/changed-fields.js';
 import { checkJob } from '../../../../jobs/core/check-job.js';
 import type { LocalFile } from '../../../../jobs/files/job-file.js';
+import { withTemporaryDirectory } from '../../../../platform/system/temporary-directory.js';
 import type { JobSpec } from '../../../../protocol/messages/job.js';
 import type { JobFile } from '../../../../protocol/messages/task-spec.js';
 import {
@@ -118,10 +117,9 @@ async function pinned(item: JobFile, current: JobSpec | null, options: SendOptio
   const { name, url = '', executable = false } = item;
   const { download } = await import('../../../../containers/sandbox/download.js');
   const maxBytes = await options.store.quotaBytes();
-  const directory = await mkdtemp(join(tmpdir(), 'mete-url-'));
 
-  try {
-    const path = join(directory, 'content');
+  return withTemporaryDirectory('mete-url-', async (directory) => {
+    const path = join(directory(), 'content');
     const limits = { maxBytes, stallTimeoutMs: STALL_TIMEOUT_MS, signal: new AbortController().signal };
     const bytes = await download(new URL(url), path, limits).catch((error: MeteError) => error);
     if (typeof bytes === 'number') {
@@ -138,9 +136,7 @@ async function pinned(item: JobFile, current: JobSpec | null, options: SendOptio
     const effect = 'agents fetch it at each start, and a rollback does not restore it';
     options.warn(printableCell(`${hidePassword(url)} cannot be stored (${bytes.reason}): ${effect}`));
     return item;
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+  });
 }
 
 /** Whether the job is as a client without the store has submitted it. Its files moving there would run it again. */
