@@ -72,8 +72,8 @@ function defineTests(hasJobs: boolean): void {
     return state;
   };
 
-  const testOfJobs = hasJobs ? test : () => undefined;
-  const testOfDrivers = hasJobs ? () => undefined : test;
+  const testOfJobs = (title: string, run: () => Promise<void>): void => void (hasJobs && test(title, run));
+  const testOfDrivers = (title: string, run: () => Promise<void>): void => void (hasJobs || test(title, run));
 
   const withPort = (...args: string[]): Promise<string> =>
     detach('execute', '--resources', 'cpus:0.1;mem:32;ports:[31000-31000]', ...args);
