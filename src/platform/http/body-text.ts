@@ -4,7 +4,7 @@ import { decodeText } from '../../base/text-decoder.js';
 
 /** Returns UTF-8 unchanged and converts other encodings. Throws MeteError INVALID_ARGUMENT for binary data. */
 export function utf8Body(body: Uint8Array): Buffer {
-  const bytes = body instanceof Buffer ? body : Buffer.from(body.buffer, body.byteOffset, body.byteLength);
+  const bytes = Buffer.isBuffer(body) ? body : Buffer.from(body.buffer, body.byteOffset, body.byteLength);
   const first = bytes[0] ?? 1;
   const second = bytes[1] ?? 1;
   const isMarked = first >= 0xef || first === 0 || second === 0;
