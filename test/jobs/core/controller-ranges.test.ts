@@ -27,7 +27,9 @@ class ArrayPlay {
   advance(ms: number): void {
     for (let left = ms; left > 0; left -= RUN_MS / 2) {
       this.on.advance(RUN_MS / 2);
-      for (const info of this.on.infos().filter(({ taskId }) => !this.tasks.has(taskId))) {
+
+      // A task that is killed at once may end between two looks at the executors, so launches are counted.
+      for (const info of this.on.launchedInfos.splice(0)) {
         this.tasks.add(info.taskId);
         const first = Number(info.name.split('.')[1]);
         const last = first + (succeededInRange(info) ?? 0);
