@@ -3,12 +3,13 @@
  *
  * The records count what has been offered; the engine has a copy of the numbers and decides with it.
  */
+import { defined } from '../../base/defined.js';
 import { releaseRequestRow, rowOfRequest } from '../filters/constraint-rows.js';
 import type { Encoding } from '../program/encoding.js';
 import type { Client, DemandState, RequestRecord } from '../model.js';
 import { updatePriority } from './priorities.js';
 import type { ProgramRequest } from '../program/program.js';
-import { isQueued, tierOf } from '../scheduler/requests/records.js';
+import { tierOf } from '../scheduler/requests/records.js';
 import type { AllocatorState } from '../state.js';
 
 /** Stands for a resource that no agent has: no agent has so much of anything. */
@@ -86,12 +87,18 @@ export function dropDemand(state: AllocatorState, client: Client): void {
 
 /** A request without internal fields. */
 export function stateOf(record: RequestRecord): DemandState {
-  if (isQueued(record)) {
-    const { client: _client, queued: _queued, offered: _offered, charged: _charged, ...plain } = record;
-    return stateOf(plain);
-  }
-  const { excludes: _excludes, identity: _ticket, ...state } = record;
-  return state;
+  const { resources, count, constraints, agentId, gang, near, priority, durationMs, id, wanted } = record;
+  return { resources, count, ...defined({ constraints, agentId, gang, near, priority, durationMs, id }), wanted };
+}
+
+/** The number of tasks for which a client waits; null if it states no demand. */
+export function wantedTasksOf({ plan }: AllocatorState, client: Client): number | null {
+  const requests = plan.queues.byClient.get(client)?.byId.values() ?? client.demand;
+  if (requests === null) return null;
+
+  let sum = 0;
+  for (const { wanted } of requests) sum += wanted;
+  return sum;
 }
 
 /** The request at a position of the demand, or with this serial number in a queue. */
@@ -99,11 +106,13 @@ export function requestAt({ plan }: AllocatorState, client: Client, index: numbe
   return plan.queues.byClient.get(client)?.bySerial.get(index) ?? client.demand![index]!;
 }
 
-/** The stated requests of a client, or those of its queue that have tasks, the highest priority first. */
-export function requestsOf({ plan }: AllocatorState, client: Client): readonly RequestRecord[] | null {
+/** The stated requests of a client, or those of its queue that have tasks, the highest priority first. `id` selects one of a queue. */
+export function requestsOf({ plan }: AllocatorState, client: Client, id?: string): readonly RequestRecord[] | null {
   const queue = plan.queues.byClient.get(client);
   if (queue === undefined) return client.demand;
-  return [...queue.byId.values()].filter(({ count }) => count > 0).sort((a, b) => tierOf(b) - tierOf(a));
+
+  const records = id === undefined ? [...queue.byId.values()] : [queue.byId.get(id) ?? []].flat();
+  return records.filter(({ count }) => count > 0).sort((a, b) => tierOf(b) - tierOf(a));
 }
 
 /**

@@ -55,8 +55,9 @@ interface Check {
   isMet: boolean;
 }
 
-export function demandIn(state: AllocatorState, client: Client): StatedDemand {
-  const requests = requestsOf(state, client);
+/** With an `id`, a queue shows only that request: it may have a hundred thousand. */
+export function demandIn(state: AllocatorState, client: Client, id?: string): StatedDemand {
+  const requests = requestsOf(state, client, id);
   return {
     requests: requests?.map(stateOf) ?? null,
     canRunOn: (agentId) => canRunAll(client, state.agents.get(agentId)),

@@ -1,6 +1,7 @@
 /** What the master needs from the allocator for queues (docs/run/queue.md); not part of the library's interface. */
 import { checkRequest } from '../demand/demand-checks.js';
-import { compareRequest, type UnmetRequest } from '../demand/stated-demand.js';
+import { wantedTasksOf } from '../demand/demand.js';
+import { compareRequest, demandIn, type StatedDemand, type UnmetRequest } from '../demand/stated-demand.js';
 import { constraintCompiler } from '../filters/offer-constraints.js';
 import type { Client, DemandRequest } from '../model.js';
 import type { ClientName } from '../preemption/preemption-calls.js';
@@ -36,6 +37,23 @@ export class QueueCalls {
     const isSame = putRequest(this.state, this.clientOf(name)!, request, fields, open);
     if (request.count > 0 || this.state.plan.withheld.size > 0) triggerAll(this.state);
     return isSame;
+  }
+
+  /** The demand of a client; of a queue only the request with this id. */
+  demand(name: ClientName, id: string | undefined): StatedDemand {
+    return demandIn(this.state, this.clientOf(name)!, id);
+  }
+
+  /** The number of tasks for which a client waits, with or without a queue; null if it states no demand. */
+  wantedTasks(name: ClientName): number | null {
+    const client = this.clientOf(name);
+    return client === undefined ? null : wantedTasksOf(this.state, client);
+  }
+
+  /** Undefined if there is no such request, Infinity if it has no duration. */
+  durationOf(name: ClientName, id: string): number | undefined {
+    const record = this.find(name)?.byId.get(id);
+    return record && (record.durationMs ?? Infinity);
   }
 
   /** The number that the offers for a request have. */

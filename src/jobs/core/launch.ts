@@ -144,8 +144,8 @@ function tasksOn(
   ) {
     const instance = regularFirst(asking);
     const hasRoom = tasks.length < room && (tasks.length === 0 || tasks.length * sizeOf(spec) <= SIZE_PER_OFFER);
-    const isSameShare = last !== null && isPlain && left.contains(last.resources);
-    const share: typeof last = !hasRoom
+    const isSameShare: boolean = last !== null && isPlain && left.contains(last.resources);
+    const share: ReturnType<typeof shareWithVolume> = !hasRoom
       ? null
       : isSameShare
         ? last

@@ -10,5 +10,6 @@ import { templateOf } from './task.js';
  */
 export const requestOf = task.cached((spec: JobSpec): DemandRequestMessage => {
   const { gang, near } = spec;
-  return { ...task.requestOf(templateOf(spec))!, ...(gang === true ? defined({ gang, near }) : {}) };
+  const request = task.requestOf(templateOf(spec))!;
+  return gang === true ? Object.assign(request, defined({ gang, near })) : request;
 });

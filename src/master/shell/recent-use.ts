@@ -9,7 +9,6 @@ import type { Resources } from '../../resources/resources.js';
 import { TERMINAL_STATES } from '../core/counters.js';
 import type { Framework, MasterState } from '../core/state.js';
 import { hasReleasedResources } from '../core/usage.js';
-import { demandOf } from '../core/views/demand.js';
 
 /** Time between two samples. */
 export const SAMPLE_MS = 10_000;
@@ -90,8 +89,7 @@ function* usedByRole({ frameworks }: MasterState): Generator<'', Map<string, num
 function isWaiting(state: MasterState, framework: Framework): boolean {
   const { active, roles, suppressedRoles, offers } = framework;
   if (!active || offers.size > 0) return false;
-  const demand = demandOf(state, framework);
-  const isMet = (role: string): boolean => demand.get(role)?.every(({ wanted }) => wanted === 0) === true;
+  const isMet = (role: string): boolean => state.allocator.queue.wantedTasks({ frameworkId: framework.id, role }) === 0;
   return [...roles].some((role) => !suppressedRoles.has(role) && !isMet(role));
 }
 
@@ -99,10 +97,9 @@ function isWaiting(state: MasterState, framework: Framework): boolean {
 function waitingTasks(state: MasterState): number {
   let sum = 0;
   for (const framework of state.frameworks.values()) {
-    if (framework.demandRoles.size === 0) continue;
-    for (const [role, requests] of demandOf(state, framework)) {
+    for (const role of framework.demandRoles) {
       if (framework.suppressedRoles.has(role)) continue;
-      for (const { wanted } of requests) sum += wanted;
+      sum += state.allocator.queue.wantedTasks({ frameworkId: framework.id, role }) ?? 0;
     }
   }
   return sum;

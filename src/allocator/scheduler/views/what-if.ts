@@ -12,6 +12,7 @@ import { exceedsLimit, isShortOf, quotaRoomNow } from '../cluster/quotas.js';
 import type { Board, Entry, Lane, Row } from '../model.js';
 import { isBefore } from '../order.js';
 import { withMargin } from '../pass/offers.js';
+import { isQueued } from '../requests/records.js';
 import { bookInOrder, Forecast } from './estimates.js';
 import { entryOf, startOf } from './view.js';
 
@@ -49,17 +50,14 @@ const GAPS = 5;
 
 /** The request with a duration that has this id, or the client's first one in the order. */
 function subjectOf(state: AllocatorState, client: Client, id: string | undefined): Entry | null {
-  const named = id === undefined ? undefined : state.plan.queues.byClient.get(client)?.byId.get(id);
-  const records = named === undefined ? (requestsOf(state, client) ?? []) : [named];
-
   let first: Entry | null = null;
-  for (const record of records) {
+  for (const record of requestsOf(state, client, id) ?? []) {
     const entry = record.durationMs === undefined || (id ?? record.id) !== record.id ? null : entryOf(state, record);
     if (entry === null) continue;
     if (first === null || entry.tier > first.tier || (entry.tier === first.tier && isBefore(entry, first)))
       first = entry;
   }
-  return first !== null && (named === undefined || isFeasible(state.plan.board!, first.lane!)) ? first : null;
+  return first !== null && (!isQueued(first.record) || isFeasible(state.plan.board!, first.lane!)) ? first : null;
 }
 
 /** Whether the empty cluster could run it. */
@@ -81,7 +79,7 @@ export function* explainPlan(
 
   const { record } = subject;
   const board = state.plan.board!;
-  const index = requestsOf(state, client)!.indexOf(record);
+  const index = requestsOf(state, client, id)!.indexOf(record);
   const start = explainStart(state, board, subject);
   const { behind, highest } = standingOf(board, subject);
   const model = modelFor(board, subject.lane!);

@@ -44,8 +44,12 @@ export const DEFAULT_RESOURCES = { cpus: 1, mem: 128 } as const;
 export function cached<K extends object, V>(compute: (key: K) => V): (key: K) => V {
   const values = new WeakMap<K, V>();
   return (key) => {
-    if (!values.has(key)) values.set(key, compute(key));
-    return values.get(key) as V;
+    const known = values.get(key);
+    if (known !== undefined) return known;
+
+    const value = compute(key);
+    values.set(key, value);
+    return value;
   };
 }
 
@@ -66,7 +70,7 @@ export function timeLimitMsOf({ timeout, duration }: TaskSpec): number | null {
 
 /** The resources of a task, without its named ports. Throws MeteError for invalid amounts. */
 export const needsOf = cached(({ exactResources, resources }: TaskTemplate): Resources => {
-  const amounts = Object.entries<number>({ ...DEFAULT_RESOURCES, ...resources });
+  const amounts = Object.entries<number>(Object.assign({}, DEFAULT_RESOURCES, resources));
   return exactResources ?? Resources.fromScalars(Object.fromEntries(amounts.filter(([, amount]) => amount !== 0)));
 });
 
@@ -78,14 +82,15 @@ export function requestOf(template: TaskTemplate, besides?: Resources): DemandRe
   const { ports = [], priority = 0, duration } = template;
   const needs = besides === undefined ? needsOf(template) : needsOf(template).plus(besides);
   if ((needs.isEmpty && ports.length === 0) || !needs.lots.every(isPlain)) return null;
-  const resources = { ...quantitiesToRecord(amountsFor(needs)) };
+  const resources = Object.assign({}, quantitiesToRecord(amountsFor(needs)));
   if (ports.length > 0) resources['ports'] = (resources['ports'] ?? 0) + ports.length;
-  return {
-    resources,
-    ...requiring(template),
-    ...(priority === 0 ? {} : { priority }),
-    ...(duration === undefined ? {} : { durationMs: msOf(duration) }),
-  };
+
+  const request: DemandRequestMessage = { resources };
+  const { constraints } = requiring(template);
+  if (constraints !== undefined) request.constraints = constraints;
+  if (priority !== 0) request.priority = priority;
+  if (duration !== undefined) request.durationMs = msOf(duration);
+  return request;
 }
 
 /** Whether the task may run on the agent of an offer. */

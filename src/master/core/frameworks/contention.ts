@@ -34,7 +34,7 @@ export function checkContentionSoon(state: MasterState, framework: Framework, ef
 function isWaiting({ frameworks, allocator }: MasterState, framework: Framework): boolean {
   if (frameworks.get(framework.id) !== framework || !framework.active) return false;
   const roles = [...framework.demandRoles].filter((role) => !framework.suppressedRoles.has(role));
-  return roles.some((role) => allocator.demand(framework.id, role).requests?.some(({ wanted }) => wanted > 0));
+  return roles.some((role) => (allocator.queue.wantedTasks({ frameworkId: framework.id, role }) ?? 0) > 0);
 }
 
 /** Sends a heartbeat to each holder for which the answer has changed, or which has a new connection. */

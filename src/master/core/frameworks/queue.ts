@@ -7,6 +7,7 @@ import { faultText } from '../../../protocol/messages/invalid-call.js';
 import { priorityRefusal } from '../authorization.js';
 import type { MasterEffect } from '../events.js';
 import { rescindOffer } from '../offers/offers.js';
+import { moveLimits } from '../offers/time-limits.js';
 import { warn } from '../send.js';
 import type { Framework, MasterState, Offer } from '../state.js';
 import { refusalOf } from '../validation/index.js';
@@ -46,9 +47,13 @@ export function changeQueue(
     if (!framework.roles.has(role)) continue;
 
     const put = (): void => {
+      const { durationMs = Infinity } = request;
+      const formerMs = queue.durationOf({ frameworkId, role }, id) ?? durationMs;
       const offers = offersFor(role, id);
       if (queue.put({ frameworkId, role }, tasksOf(request), fieldsOf(request, state.nowMs), offers)) return;
+
       for (const offer of offers) rescindOffer(state, offer, effects);
+      if (formerMs !== durationMs && framework.info.runsJobs === true) moveLimits(state, framework, id, durationMs);
     };
     const reason =
       priorityRefusal(state, framework.info.principal ?? null, priority)?.message ?? refusalOf(put, faultText);

@@ -3,10 +3,11 @@
  * `max_completion_time`, and in a lent gap at most its end. The allocator learns the latest end of each task with one.
  */
 import type { Filters, HeldResources } from '../../../allocator/model.js';
+import { requestOfTask } from '../../../allocator/scheduler/requests/records.js';
 import type { ReportedTask } from '../../../protocol/messages/agent.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import type { Resources } from '../../../resources/resources.js';
-import type { Agent, MasterState, Offer, Task } from '../state.js';
+import type { Agent, Framework, MasterState, Offer, Task } from '../state.js';
 import { hasReleasedResources } from '../usage.js';
 import type { Acceptance } from './acceptance.js';
 
@@ -79,6 +80,17 @@ export function recoverEnds(state: MasterState, agent: Agent, reported: readonly
     if (task?.agent !== agent || task.latestEndMs !== undefined || hasReleasedResources(task.state)) continue;
     task.latestEndMs = task.startedMs + limitMs;
     state.allocator.moveEnd(heldBy(task), Infinity, task.latestEndMs);
+  }
+}
+
+/** The tasks of a job get another limit while they run. Infinity: none. */
+export function moveLimits(state: MasterState, { tasks }: Framework, job: string, limitMs: number): void {
+  for (const task of tasks.values()) {
+    if (requestOfTask(task.name) !== job || task.agent === null || hasReleasedResources(task.state)) continue;
+
+    const endMs = task.startedMs + limitMs;
+    state.allocator.moveEnd(heldBy(task), task.latestEndMs ?? Infinity, endMs);
+    task.latestEndMs = endMs === Infinity ? undefined : endMs;
   }
 }
 

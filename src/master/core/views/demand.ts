@@ -8,13 +8,16 @@ import { quantitiesToRecord } from '../../../resources/quantities.js';
 import type { Framework, MasterState } from '../state.js';
 import { seconds } from './json.js';
 
-/** What a framework waits for, by role; empty if it has not stated it. */
+/** What a framework waits for, by role; empty if it has not stated it. Of a queue, `id` selects one request. */
 export function demandOf(
   { allocator, frameworks }: MasterState,
   framework: Framework,
+  id?: string,
 ): Map<string, readonly DemandState[]> {
   const roles = frameworks.get(framework.id) === framework ? [...framework.demandRoles] : [];
-  return new Map(roles.map((role) => [role, allocator.demand(framework.id, role).requests ?? []]));
+  return new Map(
+    roles.map((role) => [role, allocator.queue.demand({ frameworkId: framework.id, role }, id).requests ?? []]),
+  );
 }
 
 /**
@@ -27,7 +30,7 @@ export function demandFields(
   framework: Framework,
   label?: string,
 ): Pick<FrameworkFields, 'demand'> {
-  const demand = demandOf(state, framework);
+  const demand = demandOf(state, framework, label);
   if (demand.size === 0) return {};
   const requests = [...demand].flatMap(([role, ofRole]) => {
     const isSuppressed = framework.suppressedRoles.has(role);

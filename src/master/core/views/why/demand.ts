@@ -27,9 +27,13 @@ export function statedNeed(
   roles: readonly string[],
   label?: string,
 ): StatedNeed | null {
-  const stated = [...demandOf(state, framework)].filter(([role]) => roles.includes(role));
+  const statedIn = (id?: string): [string, readonly DemandState[]][] => {
+    return [...demandOf(state, framework, id)].filter(([role]) => roles.includes(role));
+  };
   const isNamed = (request: DemandState): boolean => request.wanted > 0 && labelOf(request) === label;
-  const named = label === undefined ? null : (stated.flatMap(([, requests]) => requests).find(isNamed) ?? null);
+  const selected = statedIn(label);
+  const named = label === undefined ? null : (selected.flatMap(([, requests]) => requests).find(isNamed) ?? null);
+  const stated = named === null && label !== undefined ? statedIn() : selected;
   const isMeant = (request: DemandState): boolean => (named === null ? request.wanted > 0 : isNamed(request));
   let first: StatedNeed | null = null;
   for (const [role, requests] of stated) {
@@ -59,10 +63,15 @@ export function awaitedDevices({ id, state, agent, resources }: Task): string | 
   return `suitable ${cutName(needed.resource)} (mete agents --devices lists the tasks that have them)`;
 }
 
-/** Whether only one request waits in these roles. */
-export function isOnlyRequest(state: MasterState, framework: Framework, roles: readonly string[]): boolean {
-  const demand = demandOf(state, framework);
-  return roles.flatMap((role) => demand.get(role) ?? []).filter(({ wanted }) => wanted > 0).length === 1;
+/** Whether no other request waits in these roles. */
+export function isOnlyRequest(
+  { allocator }: MasterState,
+  { id }: Framework,
+  roles: readonly string[],
+  request: DemandState,
+): boolean {
+  const wanted = roles.map((role) => allocator.queue.wantedTasks({ frameworkId: id, role }) ?? 0);
+  return wanted.reduce((sum, tasks) => sum + tasks, 0) === request.wanted;
 }
 
 /**
@@ -76,7 +85,7 @@ export function demandMet(
   nowMs: number,
   queued?: string,
 ): [reason: string, text: string] | null {
-  const demand = demandOf(state, framework);
+  const demand = demandOf(state, framework, queued);
   if (queued !== undefined) {
     const isWaiting = roles.some((role) => demand.get(role)?.some(({ id, wanted }) => id === queued && wanted > 0));
     if (isWaiting) return null;

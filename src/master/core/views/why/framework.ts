@@ -101,7 +101,8 @@ export function* explainFramework(
   const doubt = failing ?? decliningText(framework, count.nearest());
   const plan = impossible === null ? yield* planOf(context, framework, waiting) : null;
   // A forecast is for any task of the framework.
-  const hasForecast = plan === null && cause === null && (named === null || isOnlyRequest(state, framework, waiting));
+  const hasForecast =
+    plan === null && cause === null && (named === null || isOnlyRequest(state, framework, waiting, named));
   const when = hasForecast ? yield* forecastOf(context, framework, waiting, obstacles, refusedUntil, doubt) : {};
   const start = plan ?? ('forecast' in when ? null : untimedPlanOf(context, framework, waiting));
   const agents = count.nearest().flatMap((near) => {

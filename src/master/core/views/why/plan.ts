@@ -32,7 +32,7 @@ export function* planOf(
   for (const role of roles) {
     // The framework may have left the role in a pause.
     if (!state.frameworks.has(framework.id) || !framework.roles.has(role)) continue;
-    const { requests } = state.allocator.demand(framework.id, role);
+    const { requests } = state.allocator.queue.demand({ frameworkId: framework.id, role }, context.request);
     const plan = yield* withPauses(state.allocator.explainPlan(framework.id, role, context.request), '' as const);
     if (plan === null) continue;
     const { wanted, id } = requests![plan.index]!;
