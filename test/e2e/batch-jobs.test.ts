@@ -149,6 +149,27 @@ forEachSetup((setup) => {
     assert.equal(warned.instances[0]!.exit_code, 3);
   });
 
+  test('scontrol update changes the time limit of a running job, which does not start again', async () => {
+    const out = join(sharedDirectory(ground), 'out');
+    const number = await submit({ command: 'echo start; sleep 600', stdout: out, append: true, duration: '1hrs' });
+    const update = (limit: string): Promise<{ code: number | null; stderr: string }> => {
+      const words = ['slurm', 'scontrol', 'update', `JobId=${number}`, limit];
+      return endOf(ground.start(words, { env: { METE_MASTER: cluster.master } }), 'scontrol');
+    };
+    await written(out, 'start');
+
+    assert.equal((await update('TimeLimit=+30')).code, 0);
+    assert.equal((await records(`number=${number}`))[0]!.time_limit, 5400);
+    assert.match((await update('TimeLimit-=2:00:00')).stderr, /no time would be left/);
+    assert.match((await update('Partition=other')).stderr, /write update JobId=JOB TimeLimit=TIME/);
+
+    await json(`/jobs/${number}/duration`, { duration: '1secs' });
+    const record = await ended(number);
+    assert.equal(record.instances[0]!.cause, 'timeout');
+    assert.equal(textOf(out), 'start\n');
+    assert.match((await update('TimeLimit=10')).stderr, /it has ended/);
+  });
+
   test('a requeued job appends to its output, and is found by number and name after its deletion', async () => {
     const out = join(sharedDirectory(ground), 'out');
     const command = 'echo start $METE_RESTARTS; [ $METE_RESTARTS = 1 ] || sleep 600';

@@ -13,9 +13,9 @@ import { hasCapability } from '../../protocol/messages/framework-capabilities.js
 import type { ExecutorCall, ExecutorEvent, MessageOf } from '../../protocol/messages/messages.js';
 import { signalIn, warningIn } from '../../protocol/messages/task-signals.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
+import { limitIn } from '../../protocol/messages/time-limit.js';
 import {
   containerStatusOf,
-  endOverdue,
   finalReport,
   graceOf,
   type Group,
@@ -24,11 +24,12 @@ import {
   stopWatching,
 } from './running-task.js';
 import type { TaskEvents, TaskHandle } from './task-handle.js';
+import { awaitLimit, awaitWarning, changeLimit } from './time-limit.js';
 import { type TaskReport, Updates } from './updates.js';
 import type { ExecutorEnvironment } from './environment.js';
 import type { ProbePlace } from './probe.js';
 import { noCheckStatus, watchTask } from './task-watch.js';
-import { noticeMs, warningDelayMs } from './warning.js';
+import { noticeMs } from './warning.js';
 
 export interface ExecutorOptions {
   readonly environment: ExecutorEnvironment;
@@ -124,7 +125,7 @@ export class Executor {
       case 'EXECUTOR_ERROR':
         return this.shutdown(`error from the agent: ${event.message}`, environment.shutdownGracePeriodMs, 1);
       case 'FRAMEWORK_MESSAGE':
-        return this.signal(event.data);
+        return this.message(event.data);
     }
   };
 
@@ -168,7 +169,7 @@ export class Executor {
     }
     this.updates.tasks.set(info.taskId, info);
     const flags = { killed: false, timedOut: false, unhealthy: false, cause: '' };
-    const timers = { timer: null, warningTimer: undefined };
+    const timers = { timer: null, warningTimer: undefined, startMs: NaN, limitMs: Infinity };
     const checks = { watch: null, healthy: undefined, checkStatus: noCheckStatus(info), containerStatus: {} };
     const task: RunningTask = { info, group, handle: null, ...timers, ...flags, ...checks };
     this.tasks.set(info.taskId, task);
@@ -179,25 +180,20 @@ export class Executor {
   private start(task: RunningTask, isReported = false): void {
     const { info } = task;
     this.alone = info.executor === undefined && info.command !== undefined;
-    const limitMs = info.maxCompletionTimeMs;
     const startMs = performance.now();
-    const limitTime = (delayMs: number): void => {
-      if (limitMs === undefined) return;
-      if (task.timer !== null) clearTimeout(task.timer);
-      const leftMs = Math.max(0, startMs + delayMs + limitMs - performance.now());
-      task.timer = startTimer(() => endOverdue(task, limitMs), Math.ceil(leftMs));
-    };
-    limitTime(0);
-    const warning = limitMs === undefined ? null : warningIn(info.labels);
-    if (warning !== null && limitMs !== undefined) {
-      task.warningTimer = startTimer(() => task.handle?.signal?.(warning), warningDelayMs(warning, limitMs));
-    }
+    task.startMs = startMs;
+    task.limitMs = info.maxCompletionTimeMs ?? Infinity;
+    awaitLimit(task);
+    awaitWarning(task);
     task.handle = this.options.startTask(info, this.alone, {
       running: (place) => {
         if (place === undefined) return this.sendUpdate(info.taskId, { state: 'TASK_RUNNING' });
         task.containerStatus = containerStatusOf(place);
         const { range } = place;
-        if (range !== undefined) limitTime(range.delayMs);
+        if (range !== undefined) {
+          task.startMs = startMs + range.delayMs;
+          awaitLimit(task);
+        }
         // A range is reported late. Its status has the time at which its last index started.
         const agoMs = range === undefined ? 0 : Math.max(0, performance.now() - startMs - range.delayMs);
         if (!isReported) this.sendRunning(task, range === undefined ? {} : { labels: range.labels }, agoMs);
@@ -297,11 +293,15 @@ export class Executor {
     if (this.supportsTaskKilling) this.sendUpdate(task.info.taskId, { state: 'TASK_KILLING' });
   }
 
-  /** The only framework message that this executor knows is a signal for its command. */
-  private signal(data: Uint8Array): void {
-    const signal = this.alone ? signalIn(new TextDecoder().decode(data.subarray(0, 100))) : null;
-    if (signal === null) this.options.log('ignored a framework message: not supported by this executor');
-    else for (const { handle } of this.tasks.values()) handle?.signal?.(signal);
+  /** This executor knows two framework messages for its command: a signal, and a new time limit. */
+  private message(data: Uint8Array): void {
+    const text = this.alone ? new TextDecoder().decode(data.subarray(0, 100)) : '';
+    const signal = signalIn(text);
+    const limitMs = limitIn(text);
+
+    if (signal !== null) for (const { handle } of this.tasks.values()) handle?.signal?.(signal);
+    else if (limitMs !== null) for (const task of this.tasks.values()) changeLimit(task, limitMs);
+    else this.options.log('ignored a framework message: not supported by this executor');
   }
 
   /** Exits if all tasks have ended and all updates are acknowledged. */

@@ -24,6 +24,9 @@ export interface RunningTask {
   handle: TaskHandle | null;
   killed: boolean;
   timedOut: boolean;
+  /** When its time began, by `performance.now`, and how much it has; Infinity: it has no limit. */
+  startMs: number;
+  limitMs: number;
   timer: NodeJS.Timeout | null;
   /** Of its warning; after a preemption, of the SIGTERM that follows it. */
   warningTimer: NodeJS.Timeout | undefined;

@@ -49,6 +49,10 @@ function conditionsIn(text: string): Map<number, Condition> {
   return conditions;
 }
 
+export function isSingleton(dependency: string): boolean {
+  return dependency.split(/[,:]/).includes('singleton');
+}
+
 function isMet(job: JobRecord, condition: Condition): boolean {
   if (job.ended === null) return false;
   if (condition === 'started' || condition === 'ended') return true;
@@ -76,8 +80,9 @@ export async function dependenciesOf(text: string, namesakes: JobQuery, request:
     }
     after.set(job.name, condition);
   }
-  const isSingleton = text.split(/[,:]/).includes('singleton');
-  for (const { name } of isSingleton ? await readJobs(request, { ...namesakes, active: true }) : []) {
+
+  // The master adds those that arrive meanwhile. One of 0.1 adds none.
+  for (const { name } of isSingleton(text) ? await readJobs(request, { ...namesakes, active: true }) : []) {
     if ((after.get(name) ?? 'started') === 'started') after.set(name, 'ended');
   }
   return Object.fromEntries(after);

@@ -124,7 +124,7 @@ export const sbatch: SlurmCommand = {
     const translated = await jobOf({ options, defaultName, command, environment: context.environment }, request);
     const job = { ...translated, ...output, script, ...(args.length === 0 ? {} : { args }) };
     if (options.has('test-only')) return void context.err('sbatch: the options are valid; nothing was submitted');
-    const { number, warning } = await submit(request, job);
+    const { number, warning } = await submit(request, job, options);
     if (options.has('parsable')) context.out(String(number));
     else if (!options.has('quiet')) context.out(`Submitted batch job ${number}`);
     // Some clients read the id from the first line of both streams.

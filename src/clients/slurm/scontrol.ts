@@ -1,9 +1,10 @@
-/** scontrol: shows jobs, nodes, partitions and settings, converts lists of hosts, and holds or requeues jobs. */
+/** scontrol: shows jobs, nodes, partitions and settings, converts lists of hosts, and holds, requeues or updates jobs. */
 import { groupBy } from '../../base/group-by.js';
 import { MAX_INDICES } from '../../base/index-set.js';
 import { printableCell } from '../../base/printable.js';
 import { hasInstanceMessage } from '../../protocol/legacy-text.js';
 import type { CommandContext } from '../cli/context.js';
+import type { MasterClient } from '../cli/master-client.js';
 import { CLUSTER_NAME, connect, readJobs } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import { refused, SlurmError, UNKNOWN_JOB } from './errors.js';
@@ -13,10 +14,11 @@ import { allPartitions, DEFAULT_PARTITION, type Node, partitionsOf, printGres, r
 import { actOn, isWhole } from './scancel.js';
 import { printFeatures, totalOf, usedOf } from './sinfo.js';
 import { endOf, fieldOfJob, MIN_JOB_AGE_SECONDS, NONE, startOf } from './squeue.js';
-import { KILL_WAIT_SECONDS } from './submit.js';
-import { printMoment, printSpan } from './values.js';
+import { durationOf, KILL_WAIT_SECONDS } from './submit.js';
+import { printMoment, printSpan, readTimeLimit } from './values.js';
 
-const REQUESTS = 'show job|node|partition|config|hostnames|hostlist, hold|release|requeue JOB, ping';
+const REQUESTS =
+  'show job|node|partition|config|hostnames|hostlist, hold|release|requeue JOB, update JobId=JOB TimeLimit=TIME, ping';
 
 const SETTINGS = {
   ClusterName: CLUSTER_NAME,
@@ -121,14 +123,21 @@ async function show(words: readonly string[], isOneLine: boolean, context: Comma
   return records.map((lines) => (isOneLine ? lines.join(' ') : `${lines.join('\n   ')}\n`));
 }
 
+async function rowsByJob(
+  request: MasterClient,
+  ids: ReturnType<typeof readJobIds>,
+): Promise<Map<JobRow['job'], JobRow[]>> {
+  const jobs = await readJobs(request, { number: ids.map(({ number }) => number) });
+  const unknown = ids.find((id) => rowsWithIds(jobs, [id]).length === 0);
+  if (unknown !== undefined) throw new SlurmError(`${UNKNOWN_JOB}: ${unknown.text}`);
+  return groupBy(rowsWithIds(jobs, ids), (row) => row.job);
+}
+
 async function change(action: string, words: readonly string[], context: CommandContext): Promise<void> {
   const ids = readJobIds(words.map((word) => word.replace(/^job(?:id)?=/i, '')));
   if (ids.length === 0) throw new SlurmError(`${action} needs a job id`);
   const request = connect(context);
-  const jobs = await readJobs(request, { number: ids.map(({ number }) => number) });
-  const unknown = ids.find((id) => rowsWithIds(jobs, [id]).length === 0);
-  if (unknown !== undefined) throw new SlurmError(`${UNKNOWN_JOB}: ${unknown.text}`);
-  for (const [job, rows] of groupBy(rowsWithIds(jobs, ids), (row) => row.job)) {
+  for (const [job, rows] of await rowsByJob(request, ids)) {
     const id = String(job.number);
     if (action === 'requeue') {
       if (!job.requeue) throw refused('job', id, 'it was submitted with --no-requeue, or by srun');
@@ -138,6 +147,37 @@ async function change(action: string, words: readonly string[], context: Command
     } else if (!rows.some(isActive)) throw refused('job', id, 'it has ended');
     else if (isWhole(job, rows)) await request(`/jobs/${id}/${action}`, {});
     else throw refused('job', id, `${action} takes only the whole array`);
+  }
+}
+
+/** Reads `TimeLimit=TIME`, `TimeLimit=+TIME` and `TimeLimit+=TIME`, also with a minus. */
+function changedDuration(sign: string, text: string, seconds: number | null): string | null {
+  if (sign === '') return durationOf('TimeLimit', text);
+
+  const change = readTimeLimit(text);
+  if (seconds === null || change === null)
+    throw refused('TimeLimit', sign + text, 'the job has no limit to change by that');
+
+  const left = seconds + (sign === '+' ? change : -change);
+  if (left <= 0) throw refused('TimeLimit', sign + text, 'no time would be left; scancel ends the job');
+  return `${left}secs`;
+}
+
+async function update(words: readonly string[], context: CommandContext): Promise<void> {
+  const [, id] = words.map((word) => /^job(?:id)?=(.*)$/i.exec(word)).find(Boolean) ?? [];
+  const others = words.filter((word) => !/^job(?:id)?=/i.test(word));
+  const [, before = '', after = '', time] = /^timelimit([+-]?)=([+-]?)(.+)$/i.exec(others.join(' ')) ?? [];
+  if (id === undefined || time === undefined || others.length > 1) {
+    throw refused('request', `update ${words.join(' ')}`, 'write update JobId=JOB TimeLimit=TIME');
+  }
+
+  const request = connect(context);
+  for (const [job, rows] of await rowsByJob(request, readJobIds([id]))) {
+    const number = String(job.number);
+    if (!rows.some(isActive)) throw refused('job', number, 'it has ended');
+    if (!isWhole(job, rows)) throw refused('job', number, 'update takes only the whole array');
+
+    await request(`/jobs/${number}/duration`, { duration: changedDuration(before || after, time, job.time_limit) });
   }
 }
 
@@ -153,6 +193,7 @@ export const scontrol: SlurmCommand = {
       await connect(context, 0)('/health');
       context.out(`Slurmctld(primary) at ${CLUSTER_NAME} is UP`);
     } else if (['hold', 'release', 'requeue'].includes(verb)) await change(verb, words, context);
+    else if (verb === 'update') await update(words, context);
     else throw refused('request', given, `it is not supported; use ${REQUESTS}`);
     return 0;
   },

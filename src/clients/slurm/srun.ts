@@ -106,7 +106,7 @@ async function runAsJob(options: Options, command: readonly string[], context: C
   const translated = await jobOf(submission, request);
   const spec = { ...translated, labels: { ...translated.labels, [HOLDER_LABEL]: '' }, script: HOLDER, requeue: false };
   const startMs = Date.now();
-  const { number, warning } = await submit(request, spec);
+  const { number, warning } = await submit(request, spec, options);
   let isQuiet = options.has('quiet');
   const tell = ({ waits_for: cause }: JobRecord): void => {
     if (isQuiet || cause === null || Date.now() - startMs < NOTICE_AFTER_MS) return;

@@ -9,7 +9,7 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { allocationOf } from './allocation.js';
 import { checkClusters } from './cluster.js';
-import { dependenciesOf } from './dependencies.js';
+import { dependenciesOf, isSingleton } from './dependencies.js';
 import { asText, type Environment, jobEnvironment, jobRole, jobUser } from './environment.js';
 import { malformed, refused } from './errors.js';
 import { readNodes } from './nodes.js';
@@ -61,12 +61,18 @@ function priorityOf(nice: string): number {
   return 0 - Number(nice || DEFAULT_NICE);
 }
 
+/** A time limit as the duration of a job; null: there is none. */
+export function durationOf(option: string, text: string): string | null {
+  const limit = readTimeLimit(text);
+  if ((limit ?? 0) * 1000 > MAX_DURATION_MS) throw refused(option, text, TIME_HINT);
+  return limit === null ? null : `${limit}secs`;
+}
+
 /** The fields that need no knowledge of the cluster. */
 function plainFieldsOf(options: Options, environment: Environment): NewJob {
   const read = <T>(name: string, reader: (text: string) => T): T | undefined =>
     options.has(name) ? reader(options.get(name)!) : undefined;
-  const limit = read('time', readTimeLimit) ?? null;
-  if ((limit ?? 0) * 1000 > MAX_DURATION_MS) throw refused('--time', options.get('time')!, TIME_HINT);
+  const duration = read('time', (text) => durationOf('--time', text)) ?? undefined;
   const begin = read('begin', (text) => readMoment('--begin', text, Date.now() / 1000, true));
   const exclusive = options.get('exclusive');
   if (exclusive) throw refused('--exclusive', exclusive, 'only whole nodes are supported; omit the value');
@@ -78,7 +84,7 @@ function plainFieldsOf(options: Options, environment: Environment): NewJob {
     user: user === 'root' ? undefined : user,
     role: jobRole(options, environment),
     priority: read('nice', priorityOf),
-    duration: limit === null ? undefined : `${limit}secs`,
+    duration,
     killTimeout: `${KILL_WAIT_SECONDS}secs`,
     warning: read('signal', warningOf),
     notBefore: begin === undefined ? undefined : new Date(begin * 1000).toISOString(),
@@ -124,9 +130,14 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
 }
 
 /** The key makes a repeated request harmless. It needs no secrecy, and node:crypto would delay the start. */
-export async function submit(request: MasterClient, job: NewJob): Promise<JobSummary & { number: number }> {
+export async function submit(
+  request: MasterClient,
+  job: NewJob,
+  options: Options,
+): Promise<JobSummary & { number: number }> {
   const key = [Date.now(), process.pid, Math.floor(Math.random() * 2 ** 52)].map((part) => part.toString(36)).join('-');
-  const summary = (await request(`/jobs?key=${key}`, job)) as JobSummary & { number: number };
+  const singleton = isSingleton(options.get('dependency') ?? '') ? '&singleton' : '';
+  const summary = (await request(`/jobs?key=${key}${singleton}`, job)) as JobSummary & { number: number };
   // The instances of the job are its nodes, and a user of Slurm has not set maxPerAgent.
   const { shortage = null } = withShortage(summary);
   if (shortage === null) return summary;

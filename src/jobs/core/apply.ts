@@ -18,10 +18,11 @@ import {
 } from './events.js';
 import { createJob, recreateJob, startIfDue, stopJob } from './lifecycle.js';
 import { nextName } from './numbers.js';
-import { isService } from './policies.js';
+import { isBatch, isService } from './policies.js';
 import { announceRun } from './runs.js';
 import { reschedule, runIfDue } from './schedule.js';
 import { amend, type ControllerState, hasTasks, isIdle, isOver, type Job, latestSpecOf } from './state.js';
+import { announceLimit } from './time-limits.js';
 import { continueUpdateSoon } from './update.js';
 import { changeSpec, isCompatible, nextVersion } from './versions.js';
 
@@ -65,7 +66,10 @@ export function submit(state: ControllerState, call: Submission, effects: Contro
   }
   const named = (spec: JobSpec): JobSpec =>
     spec.name === UNNAMED ? { ...spec, name: nextName(state.numbering) } : spec;
-  const specs = inOrder(state, call.type === 'APPLY_ALL' ? call.specs : [named(call.spec)]);
+  const specs = inOrder(
+    state,
+    call.type === 'APPLY_ALL' ? call.specs : [afterNamesakes(state, call, named(call.spec))],
+  );
   if ('status' in specs) return specs;
   // A change must not drop a run that is due.
   for (const job of specs.flatMap(({ name }) => state.jobs.get(name) ?? [])) runIfDue(state, job, effects);
@@ -79,6 +83,19 @@ export function submit(state: ControllerState, call: Submission, effects: Contro
   if (isDryRun(call)) return applied;
   for (const plan of plans) carryOut(state, plan, effects);
   return applied.map((one) => ({ ...one, version: state.jobs.get(one.name)?.stored.version ?? 0 }));
+}
+
+/** With `singleton`, a job waits for the end of its user's jobs with its display name. They are looked up only now. */
+function afterNamesakes({ jobs }: ControllerState, call: Submission, spec: JobSpec): JobSpec {
+  if (call.type !== 'CREATE' || call.singleton !== true) return spec;
+
+  const after = { ...spec.after };
+  for (const job of jobs.values()) {
+    const { name, displayName = name, user } = job.stored.spec;
+    const isNamesake = displayName === (spec.displayName ?? spec.name) && user === spec.user && name !== spec.name;
+    if (isNamesake && !isOver(job) && (after[name] ?? 'started') === 'started') after[name] = 'ended';
+  }
+  return Object.keys(after).length === 0 ? spec : { ...spec, after, afterOnce: true };
 }
 
 /** Sorts descriptions so that predecessors come first. Rejects unknown predecessors and cycles. */
@@ -170,7 +187,8 @@ function stepFor(
     return isIdle(job) ? 'rerun' : conflict(`job ${name} is stopping; apply the file again when it has ended`);
   }
   if (fields.length === 0) return 'none';
-  if (fields.every((field) => LIVE_FIELDS.has(field))) return 'adjust';
+  const hasLiveDuration = isBatch(before) && !isOver(job);
+  if (fields.every((field) => LIVE_FIELDS.has(field) || (field === 'duration' && hasLiveDuration))) return 'adjust';
   if (isLasting && isCompatible(before, spec)) return isService(spec) && stopped !== true ? 'roll' : 'redescribe';
   if (!hasTasks(job)) return 'rerun';
   if (isLasting) return conflict(`job ${name} is running, and would become another kind of job; stop it first`);
@@ -219,6 +237,7 @@ export function adjust(state: ControllerState, job: Job, spec: JobSpec, effects:
   if (pending === undefined) changeSpec(state, job, spec);
   else changeSpec(state, job, spec.count === pending.count ? running : { ...running, count: spec.count ?? 1 }, spec);
   startIfDue(state, job, effects);
+  if (spec.duration !== running.duration && pending === undefined) announceLimit(state, job, effects);
   if (wasIdle && !isIdle(job) && !isService(spec)) announceRun(state, job, 'retry');
 }
 

@@ -15,7 +15,7 @@ import {
 } from './events.js';
 import { cancel, requeue, sendSignal, startAfresh } from './instance-calls.js';
 import { recreateJob, removeJob, stopJob } from './lifecycle.js';
-import { countOf, isService } from './policies.js';
+import { countOf, isService, isBatch } from './policies.js';
 import { changeRun, runIfDue, startRun } from './schedule.js';
 import {
   amend,
@@ -60,6 +60,8 @@ function change(state: ControllerState, call: Change, effects: ControllerEffects
       return null;
     case 'CANCEL':
       return cancel(state, job, call.indices);
+    case 'DURATION':
+      return setDuration(state, job, call.duration, effects);
     case 'HOLD':
     case 'RELEASE':
       return setHold(state, job, call.type === 'HOLD', effects);
@@ -90,6 +92,20 @@ function scale(state: ControllerState, job: Job, count: number, effects: Control
   if (fault !== null) return badRequest(`count ${count}: ${fault.reason}; ${fault.hint}`);
   adjust(state, job, spec, effects);
   amend(state, job, { scaled: true });
+  return null;
+}
+
+function setDuration(
+  state: ControllerState,
+  job: Job,
+  duration: string | null,
+  effects: ControllerEffects,
+): Refusal | null {
+  const { duration: _former, ...spec } = job.stored.spec;
+  if (!isBatch(spec)) return badRequest(`job ${spec.name} is a service or has a schedule; change it with mete apply`);
+  if (isOver(job)) return badRequest(`job ${spec.name} has ended`);
+
+  adjust(state, job, duration === null ? spec : { ...spec, duration }, effects);
   return null;
 }
 

@@ -19,7 +19,7 @@ export const UNNAMED = '';
 /** Calls with descriptions of jobs. */
 export type Submission =
   /** Adds a job; fails if one with this name is active. A call with the `key` of an existing job changes nothing. */
-  | { readonly type: 'CREATE'; readonly spec: JobSpec; readonly key?: string }
+  | { readonly type: 'CREATE'; readonly spec: JobSpec; readonly key?: string; readonly singleton?: boolean }
   /** Adds or changes a job. With `version` it fails if the job has changed since that version (0: it is new). */
   | { readonly type: 'APPLY'; readonly spec: JobSpec; readonly version?: number }
   /** Applies a file: all its jobs or none. Unchanged ones do not run again, and stopped ones stay stopped. */
@@ -39,6 +39,8 @@ export type Change =
   | { readonly type: 'STOP'; readonly name: string; readonly ifActive?: boolean }
   /** Stops some indices. */
   | { readonly type: 'CANCEL'; readonly name: string; readonly indices: readonly number[] }
+  /** Changes the duration of a job that waits or runs; null removes it. */
+  | { readonly type: 'DURATION'; readonly name: string; readonly duration: string | null }
   | { readonly type: 'HOLD'; readonly name: string }
   | { readonly type: 'RELEASE'; readonly name: string }
   /** Starts instances again that run or have ended; by default all. */

@@ -24,6 +24,8 @@ import {
 import { matchCount, startUpdate } from './update.js';
 import { changeSpec, fallbackOf, isCompatible, nextVersion } from './versions.js';
 
+const NO_INSTANCES = Object.fromEntries(PHASES.map((phase) => [phase, 0])) as Readonly<Record<Phase, number>>;
+
 export function addJob(state: ControllerState, stored: StoredJob): Job {
   const job: Job = {
     stored,
@@ -31,7 +33,7 @@ export function addJob(state: ControllerState, stored: StoredJob): Job {
     versions: [],
     storedVersions: [],
     instances: new Map(),
-    counts: Object.fromEntries(PHASES.map((phase) => [phase, 0])) as Record<Phase, number>,
+    counts: { ...NO_INSTANCES },
     ready: new Set(),
     queued: new Set(),
     agents: new Map(),

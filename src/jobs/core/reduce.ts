@@ -19,10 +19,12 @@ import { matchOffers } from './launch.js';
 import { forgetJob, stopJob } from './lifecycle.js';
 import { deliver, post, webhookPosted } from './notify.js';
 import { checkPermissions, joinRoles } from './permissions.js';
+import { isBatch } from './policies.js';
 import { hasChangesToStore, jobsStored, storeChanges } from './record.js';
 import { resumeSchedule, runIfDue } from './schedule.js';
 import { amend, type ControllerState, type Instance, isOver, type Job, removeInstance } from './state.js';
 import { awaitRetry, handleStatus, retryTimerFired } from './statuses.js';
+import { announceLimit, sendLimit } from './time-limits.js';
 import { type OwnTimer, TIMERS } from './timers.js';
 import { continueUpdates, continueUpdateSoon } from './update.js';
 import { awaitBegin, checkWaiting, unplacedTimerFired } from './waiting.js';
@@ -105,6 +107,10 @@ function resume(state: ControllerState, job: Job, effects: ControllerEffects): v
   resumeSchedule(state, job, effects);
   awaitBegin(state, job, effects);
   deliver(job, effects);
+
+  // The job has changed since its submission, and nothing records in which fields.
+  const { spec, createdMs, changedMs } = job.stored;
+  if (changedMs > createdMs && isBatch(spec)) announceLimit(state, job, effects);
 }
 
 function inherited(state: ControllerState, names: readonly string[], effects: ControllerEffects): void {
@@ -148,6 +154,7 @@ const OWN_TIMERS: Readonly<Record<OwnTimer, Handler<string>>> = {
   avoid: ofJob(expireAvoided),
   failing: endAvoidance,
   kill: ofTask(killIfDue),
+  limit: ofJob(sendLimit),
   progress: ofJob(continueUpdateSoon),
   unplaced: ofJob(unplacedTimerFired),
   schedule: ofJob(runIfDue),

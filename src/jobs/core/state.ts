@@ -134,6 +134,8 @@ export interface Job {
   followerCount?: number;
   /** Followers that a range has not run, by index. Under `parallelism` they go before the other `queued` ones. */
   released?: Instance[];
+  /** Tasks that were launched before its duration changed (time-limits.ts). */
+  withFormerLimit?: Set<TaskId>;
   /** When a task of it last ended. */
   endedMs: number;
   /** The latest failure of an instance that keeps failing. */

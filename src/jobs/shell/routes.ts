@@ -2,10 +2,12 @@
  * The HTTP API of jobs (docs/reference/jobs.md). `POST /jobs` adds a job, `POST /jobs/NAME` adds or changes it, and
  * `POST /jobs/NAME/VERB` does what the command of the same name does.
  */
+import { MAX_DURATION_MS } from '../../allocator/demand/demand-checks.js';
 import { auditable } from '../../base/audit.js';
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
 import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
+import { msOf } from '../../framework/task/core/template.js';
 import { oneOf } from '../../platform/settings/value-types.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { SIGNAL_TARGETS, SIGNALS, type TaskSignal } from '../../protocol/messages/task-signals.js';
@@ -72,6 +74,16 @@ function countIn({ count }: Body): number {
   throw invalid('count', count, 'it is not a number', 'send {"count": 3}');
 }
 
+function durationIn({ duration }: Body): string | null {
+  if (duration === null) return null;
+  if (duration === undefined)
+    throw invalid('duration', duration, 'it is missing', 'send {"duration": "2hrs"}, or null for none');
+
+  const checked = checkJob({ name: 'any', command: 'true', duration }).duration!;
+  if (msOf(checked) <= MAX_DURATION_MS) return checked;
+  throw invalid('duration', duration, 'it is too long', 'give at most 365 days, or null for none');
+}
+
 function parameterIn({ request }: Exchange, name: string): string | null {
   return new URLSearchParams(request.query).get(name);
 }
@@ -110,8 +122,9 @@ async function creationIn(exchange: Exchange): Promise<JobCall> {
   const body = await readJson(exchange, MAX_BODY_BYTES);
   const spec = isUnnamed(body) ? { ...checkJob({ ...body, name: '0' }), name: UNNAMED } : checkJob(body);
   const key = parameterIn(exchange, 'key');
-  if (key === null) return { type: 'CREATE', spec };
-  if (/^[\w-]{1,64}$/.test(key)) return { type: 'CREATE', spec, key };
+  const singleton = parameterIn(exchange, 'singleton') === null ? {} : { singleton: true };
+  if (key === null) return { type: 'CREATE', spec, ...singleton };
+  if (/^[\w-]{1,64}$/.test(key)) return { type: 'CREATE', spec, key, ...singleton };
   throw invalid('key', key, 'it is not a key', 'use up to 64 random letters, digits, - and _');
 }
 
@@ -171,6 +184,11 @@ const CHANGES: Readonly<Record<string, ReadCall>> = {
   '/apply': async (exchange) => fileIn(await bodyOf(exchange, MAX_FILE_BYTES)),
   '/jobs/:name/scale': async (exchange, name) => ({ type: 'SCALE', name, count: countIn(await bodyOf(exchange)) }),
   '/jobs/:name/stop': (exchange, name) => ({ type: 'STOP', name, ifActive: parameterIn(exchange, 'active') !== null }),
+  '/jobs/:name/duration': async (exchange, name) => ({
+    type: 'DURATION',
+    name,
+    duration: durationIn(await bodyOf(exchange)),
+  }),
   '/jobs/:name/hold': (_exchange, name) => ({ type: 'HOLD', name }),
   '/jobs/:name/release': (_exchange, name) => ({ type: 'RELEASE', name }),
   '/jobs/:name/requeue': (exchange, name) => ({ type: 'REQUEUE', name, ...someIndicesIn(exchange) }),

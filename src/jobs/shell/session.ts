@@ -180,6 +180,7 @@ function startedSpec(call: Change, { job }: FoundJob): JobSpec | null {
       return null;
     case 'SCALE':
       return call.count <= countOf(spec) ? null : spec;
+    case 'DURATION':
     case 'RESTART':
     case 'RETRY':
     case 'RELEASE':

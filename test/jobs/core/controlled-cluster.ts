@@ -29,6 +29,8 @@ export class ControlledCluster {
   response: WebhookResult = { outcome: 'delivered' };
   /** The names of the tasks that executors have got, in order. */
   readonly launched: string[] = [];
+  /** The same tasks, whole. */
+  readonly launchedInfos: TaskInfo[] = [];
   private readonly answers = new Map<number, JobAnswer>();
 
   constructor(agents = 2, attributes: readonly string[] = [], master: ClusterOptions['master'] = {}) {
@@ -46,7 +48,10 @@ export class ControlledCluster {
         return this.response;
       },
       observe: (_owner, { message }: { readonly type: string; readonly message?: Message }) => {
-        if (message?.type === 'LAUNCH') this.launched.push(message.task.name);
+        if (message?.type !== 'LAUNCH') return;
+
+        this.launched.push(message.task.name);
+        this.launchedInfos.push(message.task);
       },
       defect: (name, error) => assert.fail(`${name}: ${String(error)}`),
     });

@@ -706,3 +706,39 @@ test('a role below its fair share is not said to preempt if no other role has ta
   on.advance(3000);
   assert.match(preemptionText(on, 'small'), /^it may preempt nothing/);
 });
+
+test('the duration of a job that waits or runs can change; the promise behind it follows', () => {
+  const on = clusterOf(1);
+  submit(on, 'running', 8, { duration: '1mins' });
+  submit(on, 'next', 8, { duration: '1mins' });
+  on.advance(2000);
+  const before = shown(on, 'next').planned_start;
+  const tasks = on.tasks();
+
+  assert.equal(on.call({ type: 'DURATION', name: 'running', duration: '11mins' }).status, 200);
+  on.apply({ ...on.view('next').spec, duration: '2mins' });
+  on.advance(2000);
+  assert.deepEqual([on.tasks(), Math.round(shown(on, 'next').planned_start - before)], [tasks, 600]);
+
+  on.call({ type: 'STOP', name: 'running' });
+  on.advance(2000);
+  assert.deepEqual(
+    on.infos().map(({ name, maxCompletionTimeMs }) => [name, maxCompletionTimeMs]),
+    [['next.0', 120_000]],
+  );
+  assert.equal(on.call({ type: 'DURATION', name: 'running', duration: null }).status, 400);
+});
+
+test('singletons that are submitted at the same moment run one after the other', () => {
+  const on = clusterOf(1);
+  const spec = { name: '', command: 'x', displayName: 'backup', labels: ends('finish', 2000) };
+  for (const user of ['ann', 'ann', 'bob', 'ann'])
+    on.cluster.callJobs({ type: 'CREATE', spec: { ...spec, user }, singleton: true });
+
+  const running = [];
+  for (let step = 0; step < 3; step++) {
+    on.advance(step === 0 ? 1000 : 2200);
+    running.push([...on.tasks().keys()]);
+  }
+  assert.deepEqual(running, [['1.0', '3.0'], ['2.0'], ['4.0']]);
+});

@@ -1,0 +1,36 @@
+/**
+ * A duration that changes while instances run. Their executors get the new limit as a framework message. Such a message
+ * may be lost, so it is repeated as long as a task runs that was launched before the change.
+ */
+import { call } from '../../framework/driver/core/calls.js';
+import { timeLimitMsOf } from '../../framework/task/core/template.js';
+import { limitText } from '../../protocol/messages/time-limit.js';
+import type { ExecutorId } from '../../protocol/schema/schema.js';
+import type { ControllerEffects } from './events.js';
+import type { ControllerState, Job } from './state.js';
+import { timerOf } from './timers.js';
+
+const REPEAT_MS = 10_000;
+
+/** Call it when the duration of a job has changed, or may have under a former leader. */
+export function announceLimit(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  job.withFormerLimit = new Set([...job.instances.values()].flatMap(({ taskId }) => taskId ?? []));
+  sendLimit(state, job, effects);
+}
+
+export function sendLimit(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  const { spec } = job.stored;
+  const data = new TextEncoder().encode(limitText(timeLimitMsOf(spec)));
+
+  for (const taskId of job.withFormerLimit ?? []) {
+    const { phase, agentId = null } = state.byTask.get(taskId) ?? {};
+    if (agentId === null) job.withFormerLimit!.delete(taskId);
+    if (agentId === null || phase !== 'running') continue;
+
+    // The executor of a command has the id of its task.
+    call(state.scheduler, { type: 'MESSAGE', agentId, executorId: taskId as string as ExecutorId, data }, effects);
+  }
+
+  if (job.withFormerLimit === undefined || job.withFormerLimit.size === 0) return;
+  effects.push({ type: 'SetTimer', timer: timerOf('limit', spec.name), atMs: state.nowMs + REPEAT_MS });
+}
