@@ -81,6 +81,7 @@ export const LONG = [
   'e2e/isolation',
   'e2e/load',
   'e2e/load-balancer',
+  'e2e/load-jobs',
   'e2e/monitoring',
   'e2e/operator-commands',
   'e2e/past-output',

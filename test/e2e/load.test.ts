@@ -9,6 +9,7 @@ import type { LoadResult } from '../../src/sim/load/result.js';
 import { NO_ZOOKEEPER, startZooKeeper } from '../platform/ha/zookeeper-servers.js';
 import { until } from '../wait.js';
 import { type Ground, openGround, waitFor } from './ground.js';
+import { resultOf, startMaster } from './load-runs.js';
 
 let ground: Ground;
 before(async () => {
@@ -18,17 +19,10 @@ after(() => ground.close());
 
 const SMALL = ['--agents', '20', '--tasks', '300', '--rate', '1000', '--task-length', '100ms', '--warm-up', '0'];
 
-async function resultOf(name: string, args: readonly string[]): Promise<LoadResult> {
-  const json = join(ground.directory, `${name}.json`);
-  const printed = await ground.succeed(['load', ...args, '--json', json]);
-  assert.match(printed, /no tasks lost: \d+ tasks completed exactly once/);
-  return JSON.parse(readFileSync(json, 'utf8')) as LoadResult;
-}
-
 for (const api of ['native', 'json', 'protobuf']) {
   test(`a small load (${api}) loses no task, reports latencies, and leaves no process`, async () => {
     const flags = ['--api', api, '--master-flag', 'role-sorter=random', '--master-flag', 'reoffer-interval=10ms'];
-    const { counts, steady, problems, setup, master } = await resultOf(api, ['steady', ...SMALL, ...flags]);
+    const { counts, steady, problems, setup, master } = await resultOf(ground, api, ['steady', ...SMALL, ...flags]);
     assert.deepEqual(problems, []);
     assert.equal(counts.ended, 300);
     assert.equal(setup.parameters.agents, 20);
@@ -38,6 +32,46 @@ for (const api of ['native', 'json', 'protobuf']) {
     await ground.nothingButLives([]);
   });
 }
+
+test('frameworks that await each response lose no task', async () => {
+  const { counts, awaitsResponses } = await resultOf(ground, 'awaiting', [
+    ...SMALL,
+    '--api',
+    'json',
+    '--await-responses',
+  ]);
+  assert.deepEqual([counts.ended, awaitsResponses], [300, true]);
+});
+
+/** One agent that runs ten tasks per second. */
+const TINY = ['--agents', '1*cpus:1;mem:1000', '--job-tasks', '5', '--warm-up', '0'];
+
+test('a rate that is not held fails the test, which still writes its results', async () => {
+  const json = join(ground.directory, 'overload.json');
+  const flags = ['--rate', '200', '--drain', '0secs', '--until', 'masterCpus > 100', '--step', '3secs'];
+  const { code, stdout } = await ground.run(['load', ...TINY, ...flags, '--json', json]);
+  assert.equal(code, 1);
+  assert.match(stdout, /^sustained rate +none$/m);
+  assert.match(stdout, /^verdict +limited by /m);
+  assert.match(stdout, /^task latency p50, p99 +at least /m);
+  assert.ok((JSON.parse(readFileSync(json, 'utf8')) as LoadResult).unfinishedTasks! > 100);
+});
+
+test('a search writes its runs so far, also if it is interrupted', async () => {
+  const json = join(ground.directory, 'search.json');
+  const running = ground.start(['load', 'max', ...TINY, '--rate', '2', '--step', '1secs', '--json', json]);
+  await until(() => /^4 tasks\/s: /m.test(running.output.stderr));
+  running.child.kill('SIGINT');
+  const { code, stdout } = await running.ended;
+  assert.equal(code, 130);
+  assert.match(stdout, /^highest rate +none; limit: taskLatencyMs\.p99 >= 100$/m);
+  const { search } = JSON.parse(readFileSync(json, 'utf8')) as LoadResult;
+  assert.deepEqual(
+    search?.trials.slice(0, 2).map(({ rate }) => rate),
+    [2, 4],
+  );
+  await ground.nothingButLives([]);
+});
 
 test('compares results and writes one report', async () => {
   const page = join(ground.directory, 'page.html');
@@ -52,7 +86,7 @@ test('plays a trace in real time, until its last task has ended', async () => {
   const rows = times.map((at, i) => `${at},${at},${at + 0.1},user${i % 2},t${i},2,10`);
   writeFileSync(file, ['submit,start,finish,user,task,cpu,mem', ...rows].join('\n'));
   const played = ['trace', file, '--agents', '2*cpus:4;mem:100', '--speed-up', '2'];
-  const { counts, makespanMs, setup } = await resultOf('trace', played);
+  const { counts, makespanMs, setup } = await resultOf(ground, 'trace', played);
   assert.equal(counts.ended, 40);
   assert.ok(makespanMs! >= 490, `${makespanMs} ms: the last task comes after 390 ms and takes 100 ms`);
   assert.equal(setup.trace?.speedUp, 2);
@@ -69,7 +103,7 @@ function steps(marks: LoadResult['marks']): string[] {
 test('tasks survive a killed and restarted master, and broken connections', async () => {
   const drops = ['--link-drops', '5', '--restart-at', '1secs', '--duration', '2secs', '--warm-up', '0'];
   const many = ['--agents', '20', '--rate', '100', '--job-tasks', '5', '--task-length', '300ms'];
-  const { marks } = await resultOf('failover', ['failover', ...many, ...drops]);
+  const { marks } = await resultOf(ground, 'failover', ['failover', ...many, ...drops]);
   assert.deepEqual(steps(marks), ['master killed', 'master serves again', ...BACK]);
 });
 
@@ -78,7 +112,7 @@ test('agents and frameworks are replaced, and lost tasks are run again', async (
   const many = [...some, '--rate', '200', '--job-tasks', '5', '--task-length', '1secs'];
   const turnover = ['--agent-turnover', '10', '--framework-turnover', '5', '--duration', '4secs', '--warm-up', '0'];
   for (const api of ['native', 'json']) {
-    const { counts } = await resultOf(`churn-${api}`, ['churn', ...many, ...turnover, '--api', api]);
+    const { counts } = await resultOf(ground, `churn-${api}`, ['churn', ...many, ...turnover, '--api', api]);
     assert.ok(counts.agentsLeft > 0 && counts.frameworksLeft > 0 && counts.lost > 0, JSON.stringify(counts));
   }
 });
@@ -96,7 +130,7 @@ test(
       const some = ['--agents', '20', '--rate', '100', '--job-tasks', '5', '--task-length', '300ms'];
       for (const api of ['native', 'json']) {
         const flags = ['failover', ...elected, ...some, ...kill, '--api', api];
-        const { marks, master } = await resultOf(`elected-${api}`, flags);
+        const { marks, master } = await resultOf(ground, `elected-${api}`, flags);
         assert.deepEqual(steps(marks), ['master killed', 'new leader elected', 'new leader serves', ...BACK]);
         assert.deepEqual(master.elected, { from: 3, sessionTimeoutMs: 8000 });
       }
@@ -120,13 +154,6 @@ test('an interrupted test reports its measurements and stops all its processes',
   await ground.nothingButLives([]);
 });
 
-/** Starts a master with these flags; `ground.close` stops it. */
-async function startMaster(flags: readonly string[]): Promise<string> {
-  const serving = ground.start(['master', '--ip', '127.0.0.1', '--port', '0', '--log-level', 'warn', ...flags]);
-  const address = (): string | undefined => /^mete master on http:\/\/(\S+)$/m.exec(serving.output.stdout)?.[1];
-  return waitFor('the master', address, () => serving.output);
-}
-
 test('without required credentials the test fails early with the reason', async () => {
   const secrets = join(ground.directory, 'others');
   writeFileSync(secrets, JSON.stringify({ credentials: [{ principal: 'other', secret: 'x' }] }), { mode: 0o600 });
@@ -134,7 +161,7 @@ test('without required credentials the test fails early with the reason', async 
     ['agents', 'the agent'],
     ['frameworks', 'Framework at .*'],
   ] as const) {
-    const master = await startMaster([`--authenticate-${flag}`, '--credentials', secrets]);
+    const master = await startMaster(ground, [`--authenticate-${flag}`, '--credentials', secrets]);
     const { code, stderr } = await ground.run(['load', '--master', master, ...SMALL]);
     assert.notEqual(code, 0);
     assert.match(stderr, new RegExp(`${word} is not authenticated.*--principal NAME and --secret-file FILE`));
@@ -151,7 +178,7 @@ test('a master with authentication accepts tests with credentials, one at a time
   const asks = ['readonly', 'readwrite', 'frameworks'].map((realm) => `--authenticate-http-${realm}`);
   const secrets = ['--credentials', write('secrets', { credentials: [load] })];
   const masterFlags = [...asks, '--authenticate-frameworks', '--authenticate-agents', ...secrets];
-  const master = await startMaster(masterFlags);
+  const master = await startMaster(ground, masterFlags);
   const unauthenticated = await ground.run(['load', '--master', master, ...SMALL]);
   assert.notEqual(unauthenticated.code, 0);
   assert.match(unauthenticated.stderr, /authentication with the master .* failed.*--principal and --secret-file/);
@@ -159,9 +186,16 @@ test('a master with authentication accepts tests with credentials, one at a time
   // A master started by the test may require authentication, too.
   const own = masterFlags.map((flag) => flag.replace(/^--/, ''));
   const settings = [...own.slice(0, -2), `credentials=${own.at(-1)!}`].flatMap((flag) => ['--master-flag', flag]);
-  await resultOf('own', [...known.slice(2), ...SMALL, ...settings]);
+  await resultOf(ground, 'own', [...known.slice(2), ...SMALL, ...settings]);
   for (const api of ['native', 'json']) {
-    const { counts } = await resultOf(`known-${api}`, [...known, ...SMALL, '--api', api, '--guaranteed', '0.1']);
+    const { counts } = await resultOf(ground, `known-${api}`, [
+      ...known,
+      ...SMALL,
+      '--api',
+      api,
+      '--guaranteed',
+      '0.1',
+    ]);
     assert.equal(counts.ended, 300);
   }
   // These tasks keep running, soon also on agents of the second test, which must not count them as its own.
@@ -175,7 +209,7 @@ test('a master with authentication accepts tests with credentials, one at a time
   const second = await ground.run(['load', ...known, ...SMALL]);
   assert.notEqual(second.code, 0);
   assert.match(second.stderr, /it is in use: 5 agents and 2 frameworks are active\..*--shared-master/);
-  await resultOf('shared', [...known, ...SMALL, '--shared-master']);
+  await resultOf(ground, 'shared', [...known, ...SMALL, '--shared-master']);
   first.child.kill('SIGINT');
   await first.ended;
 });

@@ -40,7 +40,7 @@ async function play(size: SecuritySize, file: string, more: readonly string[]): 
   const { agents, rate, seconds } = size;
   const warmUp = seconds / 4;
   const load = ['--agents', agents, '--rate', rate, '--duration', `${seconds}s`, '--warm-up', `${warmUp}s`].map(String);
-  const args = [compiled('bin/mete.js'), 'load', 'steady', ...load, '--json', file, ...more];
+  const args = [compiled('bin/mete.js'), 'load', 'steady', ...load, '--allow-overload', '--json', file, ...more];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'pipe'] });
   let output = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => (output = text)); // progress, or why it failed

@@ -112,8 +112,16 @@ const TURNOVER_SETTINGS = {
   masterFlag: optional(MASTER_FLAGS, 'flag for the started master, as role-sorter=hdrf; repeatable'),
 };
 
+/** Parameters that only scenarios of jobs have. */
+export const JOB_LOAD_SETTINGS = {
+  jobCount: optional(COUNT, 'number of jobs that wait; in job-services, number of services'),
+  jobUsers: optional(integer({ min: 1, max: 100_000 }), 'number of users that submit jobs'),
+  jobLimits: optional(SHARE, 'fraction of the waiting jobs that have a time limit'),
+  jobPrincipals: optional(FLAG, 'each user of jobs authenticates as a principal with the started master'),
+};
+
 /** All parameters of scenarios. */
-export const SCENARIO_SETTINGS = { ...WORK_SETTINGS, ...TURNOVER_SETTINGS };
+export const SCENARIO_SETTINGS = { ...WORK_SETTINGS, ...JOB_LOAD_SETTINGS, ...TURNOVER_SETTINGS };
 
 const SEED = setting(
   integer({ min: 0, max: 0xffffffff }),
@@ -141,11 +149,13 @@ const MASTER_UNDER_TEST = {
   ...ELECTION_SETTINGS,
   ...CLIENT_ACCESS,
   api: setting(oneOf(LOAD_APIS), 'native', 'protocol of the frameworks: native, or the v1 API over HTTP'),
+  awaitResponses: setting(FLAG, false, 'with the v1 API: a framework sends one call at a time, without pipelining'),
 };
 
 /** The end of a test, and its results. */
 const MEASUREMENT = {
   drainMs: setting(duration(), 60_000, 'timeout for running tasks at the end of the test'),
+  allowOverload: setting(FLAG, false, 'exit with 0 even if the rate was not held'),
   processes: optional(integer({ min: 1, max: 64 }), 'load generator processes; default: one per 20,000 agents'),
   seed: SEED,
   json: optional(PATH, 'write the result to this file, for mete load compare'),
@@ -158,7 +168,10 @@ const MEASUREMENT = {
 export const LOAD_SETTINGS = {
   ...MASTER_UNDER_TEST,
   ...SCENARIO_SETTINGS,
-  until: optional(TEXT, 'increase the rate step by step until this condition holds, as "offerLatencyMs.p99 > 100"'),
+  until: optional(
+    TEXT,
+    'increase the rate step by step until this condition holds, as "offerLatencyMs.p99 > 100"; with max: the condition that fails a run',
+  ),
   ...MEASUREMENT,
 };
 

@@ -24,7 +24,7 @@ export class Admission {
   /** Tasks that were admitted recently and wait for an offer. */
   private unlaunched = 0;
   /** Tasks that were launched, and have neither run nor ended. */
-  private starting = 0;
+  starting = 0;
   private tickMs = Infinity;
   private batches: TaskBatch[] = [];
   private head = 0;
@@ -62,6 +62,11 @@ export class Admission {
       this.head = 0;
     }
     return batches.slice(head, end);
+  }
+
+  /** The batches that are due, but not admitted. */
+  pending(): readonly TaskBatch[] {
+    return this.batches.slice(this.head);
   }
 
   /** Drops the waiting tasks; returns their number. */

@@ -2,21 +2,23 @@
 import type { ComparedRow, LineChart, Part, Report } from '../report/report.js';
 import { valueText } from '../report/units.js';
 import { FIGURE_NAMES } from './figures.js';
-import { faultOf, machineText, masterText, pointsOf } from './load-report.js';
+import { apiText, faultOf, machineText, masterText, pointsOf } from './load-report.js';
+import { JOB_FIGURES, type JobFigure } from './jobs/job-figures.js';
 import type { LostWork } from './lost-work.js';
 import { heldRate } from './ramp.js';
 import type { LoadResult } from './result.js';
+import { isLimited, OUTCOME_TEXTS } from './verdict.js';
 
 function settingsOf(result: LoadResult): Readonly<Record<string, string>> {
-  const { setup, api, processes, master, objective, program } = result;
+  const { setup, processes, master, objective, search, program } = result;
   const { scenario, parameters, seed } = setup;
   const given = Object.entries(parameters).map(([name, value]) => [name, String(value)] as const);
   return {
     scenario,
     ...Object.fromEntries(given),
     seed: String(seed),
-    until: objective?.text ?? '–',
-    api,
+    until: objective?.text ?? search?.limit ?? '–',
+    api: apiText(result),
     processes: String(processes),
     master: masterText(master),
     engine: master.engine,
@@ -35,11 +37,17 @@ export function differences(results: readonly LoadResult[]): string[][] {
   return rows.filter(([, ...values]) => new Set(values).size > 1);
 }
 
-/** Failures, one per line. */
+/** Failures, and results that must not be taken at face value; one per line. */
 export function faults(names: readonly string[], results: readonly LoadResult[]): string[] {
   return results.flatMap((result, i) => {
-    const fault = faultOf(result);
-    return fault === null ? [] : [`${names[i]}: ${fault}`];
+    const { verdict, unfinishedTasks = 0 } = result;
+    const doubts = [
+      faultOf(result),
+      verdict !== undefined && isLimited(verdict) ? `The test was ${OUTCOME_TEXTS[verdict.outcome]}.` : null,
+      verdict?.outcome === 'inconclusive' ? 'The test has not enough data for a verdict.' : null,
+      unfinishedTasks > 0 ? `${unfinishedTasks} tasks did not end, so the latencies are lower bounds.` : null,
+    ];
+    return doubts.flatMap((text) => (text === null ? [] : [`${names[i]}: ${text}`]));
   });
 }
 
@@ -56,6 +64,10 @@ export function comparedRows(results: readonly LoadResult[]): ComparedRow[] {
     ...[...FIGURE_NAMES].map(([name, { unit, better }]) => {
       const values = results.map(({ steady }) => steady[name] ?? null);
       return { name, unit, values, ...(better === undefined ? {} : { better }) };
+    }),
+    ...Object.entries(JOB_FIGURES).map(([name, { unit }]): ComparedRow => {
+      const values = results.map(({ jobs }) => jobs?.[name as JobFigure] ?? null);
+      return { name, unit, values, ...(unit === 'ms' ? { better: 'less' } : {}) };
     }),
     lost('tasksPreempted', 'tasks'),
     lost('cpuSecondsLost', 'cpuSeconds'),

@@ -2,7 +2,7 @@
 import { nextBackoffMs } from '../../base/backoff.js';
 import type { Link } from '../../base/link.js';
 import { decodeColumns } from '../../protocol/codec/codec.js';
-import { countRows } from '../../protocol/codec/columns.js';
+import { countRows, type WithColumns } from '../../protocol/codec/columns.js';
 import type { AgentEvent } from '../../protocol/messages/messages.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import { eachAgent } from '../workloads/model/agent-groups.js';
@@ -22,9 +22,18 @@ import type { Outbox } from './message-batcher.js';
 import { countReceived, type WorkerContext } from './worker-context.js';
 import { ReconnectBackoff } from './backoff.js';
 
+/** Sees each message of the master after an agent has handled it. `finish` ends a task of that agent now. */
+export type AgentObserver = (
+  message: WithColumns<AgentEvent>,
+  agent: SimulatedAgent,
+  finish: (taskId: TaskId) => void,
+) => void;
+
 export interface DrivenAgents {
   /** Number of agents that are currently registered. */
   readonly registered: number;
+  /** How often an agent has registered again. */
+  readonly reregistered: number;
   /** Tasks of this test's frameworks that are running or whose terminal update is not acknowledged. */
   readonly tasks: () => number;
   /** Retries unacknowledged status updates of some agents; called every few milliseconds. */
@@ -33,8 +42,19 @@ export interface DrivenAgents {
   readonly drop: (unit: number) => void;
   /** Unregisters one agent with all its tasks, and starts a new one like it. */
   readonly replace: (unit: number) => void;
+  /** Starts one more agent. */
+  readonly add: (resources: string) => void;
   /** `leave`: unregister the agents first. */
   readonly close: (leave: boolean) => void;
+}
+
+/** Shared by the agents of a process. */
+interface Fleet {
+  registered: number;
+  reregistered: number;
+  /** Frameworks that are not of this test have launched tasks. */
+  hasOthers: boolean;
+  readonly observe: AgentObserver | undefined;
 }
 
 interface DrivenAgent {
@@ -59,16 +79,20 @@ const REGISTRATION_RETRY_MS = 3000;
 const DISCARD_PORT = 9;
 
 /** Drives agents `worker`, `worker + parts` … of all. */
-export function driveAgents(groups: readonly AgentGroup[], context: WorkerContext): DrivenAgents {
+export function driveAgents(
+  groups: readonly AgentGroup[],
+  context: WorkerContext,
+  observe?: AgentObserver,
+): DrivenAgents {
   const all: DrivenAgent[] = [];
-  const counts = { registered: 0, hasOthers: false };
+  const fleet: Fleet = { registered: 0, reregistered: 0, hasOthers: false, observe };
   const countOwnTasks = ({ tasks }: SimulatedAgent): number => {
     let count = 0;
     for (const { frameworkInfo } of tasks.values()) if (frameworkInfo.name.endsWith(context.nameSuffix)) count++;
     return count;
   };
   for (const options of eachAgent(groups)) {
-    if (options.ordinal % context.workers === context.worker) all.push(driveAgent(options, context, counts));
+    if (options.ordinal % context.workers === context.worker) all.push(driveAgent(options, context, fleet));
   }
   const agentCount = countAgents(groups);
   /** Every agent is visited once per retry interval, a few at each call. */
@@ -84,10 +108,13 @@ export function driveAgents(groups: readonly AgentGroup[], context: WorkerContex
   };
   return {
     get registered() {
-      return counts.registered;
+      return fleet.registered;
+    },
+    get reregistered() {
+      return fleet.reregistered;
     },
     advance: retrySome,
-    tasks: () => all.reduce((sum, { agent }) => sum + (counts.hasOthers ? countOwnTasks(agent) : agent.tasks.size), 0),
+    tasks: () => all.reduce((sum, { agent }) => sum + (fleet.hasOthers ? countOwnTasks(agent) : agent.tasks.size), 0),
     drop: (unit) => all[Math.floor(unit * all.length)]?.drop(),
     replace(unit) {
       const position = Math.floor(unit * all.length);
@@ -95,17 +122,17 @@ export function driveAgents(groups: readonly AgentGroup[], context: WorkerContex
       if (previous?.agent.isRegistered !== true) return;
       previous.leave();
       context.measures.counts.agentsLeft++;
-      all[position] = driveAgent({ ...previous.agent, ordinal: previous.agent.ordinal + agentCount }, context, counts);
+      all[position] = driveAgent({ ...previous.agent, ordinal: previous.agent.ordinal + agentCount }, context, fleet);
+    },
+    add(resources) {
+      for (const options of eachAgent([{ count: 1, resources }], all.length))
+        all.push(driveAgent(options, context, fleet));
     },
     close: (leave) => all.forEach(({ close }) => close(leave)),
   };
 }
 
-function driveAgent(
-  options: SimulatedAgentOptions,
-  context: WorkerContext,
-  counts: { registered: number; hasOthers: boolean },
-): DrivenAgent {
+function driveAgent(options: SimulatedAgentOptions, context: WorkerContext, fleet: Fleet): DrivenAgent {
   const { timers, dialer, batcher, nowMs } = context;
   const agent = createSimulatedAgent({ ...options, nameSuffix: context.nameSuffix, port: DISCARD_PORT });
   const outbox = batcher.open();
@@ -115,6 +142,7 @@ function driveAgent(
   const timerHandler = { due: (atMs: number, key: string) => onTaskTimer(agent, atMs, key as TaskId, outlet) };
   const setTimer = (atMs: number, taskId: TaskId): void => timers.add(atMs, timerHandler, taskId);
   const outlet = { send: outbox.send, sendStatus: outbox.sendStatus, setTimer };
+  const finish = (taskId: TaskId): void => onTaskTimer(agent, nowMs(), taskId, outlet);
   /** Rejection by the master on this connection. */
   let refusal: string | null = null;
   const frame = (link: Link, bytes: Uint8Array): void => {
@@ -123,8 +151,11 @@ function driveAgent(
     const atMs = nowMs();
     const wasRegistered = agent.isRegistered;
     for (const message of messages) {
-      if (message.type === 'RUN_TASK') counts.hasOthers ||= !message.frameworkInfo.name.endsWith(context.nameSuffix);
-      if (agentReceives(agent, atMs, message, outlet)) continue;
+      if (message.type === 'RUN_TASK') fleet.hasOthers ||= !message.frameworkInfo.name.endsWith(context.nameSuffix);
+      if (message.type === 'AGENT_REREGISTERED') fleet.reregistered++;
+      const isKnown = agentReceives(agent, atMs, message, outlet);
+      fleet.observe?.(message, agent, finish);
+      if (isKnown) continue;
       // An agent with an id was removed, which is normal; one without an id was rejected.
       if (agent.id === null && message.type === 'SHUTDOWN_AGENT') {
         context.onFault(new Error(`the master rejected an agent: ${message.message}`));
@@ -133,7 +164,7 @@ function driveAgent(
       resetAgent(agent, link);
     }
     if (!agent.isRegistered || wasRegistered) return;
-    counts.registered++;
+    fleet.registered++;
     backoff.succeeded();
     if (isLeaving) unregister(agent, outbox); // a failed master did not store the removal
   };
@@ -141,7 +172,7 @@ function driveAgent(
     const wasRegistered = agent.isRegistered;
     outbox.link = null;
     agent.isRegistered = false;
-    if (wasRegistered) counts.registered--;
+    if (wasRegistered) fleet.registered--;
     if (isClosed || (isLeaving && UNREGISTERED.test(reason))) return;
     if (wasRegistered) return connect();
     backoff.failed(refusal ?? (REJECTED.test(reason) ? reason : null));

@@ -10,29 +10,18 @@ import {
 import { frameworkReceives, onFrameworkTimer, submit, subscription } from '../workloads/model/simulated-framework.js';
 import type { FrameworkPlan, TaskBatch, Workload } from '../workloads/model/workload.js';
 import { Admission } from './admission.js';
+import type { DrivenWork } from './driven-work.js';
 import type { ConnectionHandlers, FrameworkConnection } from './framework-connection.js';
 import { openHttpConnection } from './http-connection.js';
+import type { Latency } from './histograms.js';
+import type { LatencyRecorder } from './latency-recorder.js';
 import type { Measures } from './measures.js';
 import { openNativeConnection } from './native-connection.js';
 import type { WorkerContext } from './worker-context.js';
 
-export interface DrivenFrameworks {
-  /** Number of framework positions with a subscription. */
-  readonly subscribed: () => number;
-  /** Tasks that wait for offers. */
-  readonly waiting: () => number;
-  /** Starts submitting tasks at the times of the workload, relative to `startMs`. */
-  readonly begin: (startMs: number) => void;
-  /** Submits due tasks, and kills tasks that must end. */
-  readonly advance: (nowMs: number) => void;
-  /** Submits a short task like the last one to the first framework; it is counted separately when it runs. */
-  readonly submitOne: (nowMs: number) => void;
+export interface DrivenFrameworks extends DrivenWork {
   /** One framework gets no more tasks and leaves after its last one; a new framework replaces it at once. */
   readonly replace: (unit: number) => void;
-  /** Stops submitting tasks and kills those that never end. `withdraw`: also drops tasks that wait. */
-  readonly stop: (withdraw: boolean) => void;
-  /** `leave`: send TEARDOWN first. */
-  readonly close: (leave: boolean) => void;
 }
 
 interface Driven {
@@ -80,9 +69,24 @@ export function driveFrameworks(workload: Workload, context: WorkerContext): Dri
     const taken = source?.next();
     next = taken === undefined || taken.done === true ? null : taken.value;
   };
+  const recordWaiting = (recorder: LatencyRecorder, nowMs: number): void => {
+    const record = (batch: TaskBatch, count: number): void => {
+      const submittedMs = clock.startMs + batch.atMs;
+      const isProbe = workload.frameworks[batch.framework]!.isProbe === true;
+      recorder.record('offerLatencyMs', nowMs - (batch.lostMs ?? submittedMs), batch.atMs, count);
+      if (batch.lengthMs < Infinity) recorder.record(endLatency(isProbe), nowMs - submittedMs, batch.atMs, count);
+    };
+    for (const batch of admission.pending()) record(batch, batch.count);
+    for (const { framework } of all) for (const { batch, left } of framework.backlog.waiting) record(batch, left);
+  };
   return {
     subscribed: () => [...driven.values()].filter(({ framework }) => framework.subscribedMs !== null).length,
     waiting: () => [...all].reduce((sum, { framework }) => sum + framework.backlog.count, admission.waiting),
+    starting: () => admission.starting,
+    recordUnfinished(recorder, nowMs) {
+      recordWaiting(recorder, nowMs);
+      for (const { framework } of all) recordLaunched(recorder, framework, clock.startMs, nowMs);
+    },
     begin(startMs) {
       clock.startMs = startMs;
       source = workload.batches()[Symbol.iterator]();
@@ -123,6 +127,7 @@ export function driveFrameworks(workload: Workload, context: WorkerContext): Dri
       next = null;
       for (const one of all) one.kill ??= createKiller(one);
       if (!withdraw) return;
+      recordWaiting(context.measures.withdrawn, context.nowMs());
       counts.withdrawn += admission.withdraw();
       for (const { framework } of all) counts.withdrawn += clearBacklog(framework);
     },
@@ -205,8 +210,28 @@ function driveFramework(
   return driven;
 }
 
+function endLatency(isProbe: boolean): Latency {
+  return isProbe ? 'probeLatencyMs' : 'taskLatencyMs';
+}
+
+/** Records the latencies that launched tasks will have at least. */
+function recordLaunched(
+  recorder: LatencyRecorder,
+  { plan, tasks }: SimulatedFramework,
+  startMs: number,
+  nowMs: number,
+): void {
+  for (const { batch, launchedMs, runningMs } of tasks.values()) {
+    if (runningMs === null) recorder.record('startLatencyMs', nowMs - launchedMs, batch.atMs);
+    if (batch.lengthMs === Infinity) continue;
+
+    const lateMs = Math.max(launchedMs, nowMs - batch.lengthMs) - (startMs + batch.atMs);
+    recorder.record(endLatency(plan.isProbe === true), lateMs, batch.atMs);
+  }
+}
+
 function recordStep(
-  { counts, record }: Measures,
+  { counts, latencies }: Measures,
   startMs: number,
   isProbe: boolean,
   step: TaskStep,
@@ -216,14 +241,14 @@ function recordStep(
   const submittedMs = startMs + batch.atMs;
   counts[step]++;
   if (step === 'lost' && runningMs !== null) counts.lostRunning++;
-  if (step === 'launched') record('offerLatencyMs', atMs - (batch.lostMs ?? submittedMs));
+  if (step === 'launched') latencies.record('offerLatencyMs', atMs - (batch.lostMs ?? submittedMs), batch.atMs);
   else if (step === 'running') {
-    record('startLatencyMs', atMs - launchedMs);
+    latencies.record('startLatencyMs', atMs - launchedMs, batch.atMs);
     if (batch.job === EXTRA.job) counts.runningAfterKill++;
   }
   // A task killed early has no expected end, so it has no latency.
   else if (step === 'ended' && atMs - launchedMs >= batch.lengthMs) {
-    record(isProbe ? 'probeLatencyMs' : 'taskLatencyMs', atMs - submittedMs - batch.lengthMs);
+    latencies.record(endLatency(isProbe), atMs - submittedMs - batch.lengthMs, batch.atMs);
   }
 }
 

@@ -14,6 +14,8 @@ export interface End {
   readonly counts: Counts;
   /** /metrics/snapshot of the master at the end. */
   readonly master: Metrics;
+  /** This test's jobs that the master lists as active. */
+  readonly activeJobs?: number;
   /** Suffix of the names of this test's frameworks; tasks of other frameworks are ignored. '': there are no others. */
   readonly nameSuffix: string;
   /** Connections dropped during the test, so terminal updates may be duplicated. */
@@ -21,7 +23,7 @@ export interface End {
 }
 
 /** The problems found, one per line; empty if there are none. */
-export function checkEnd({ counts, master, nameSuffix, mayRepeat }: End): string[] {
+export function checkEnd({ counts, master, activeJobs = 0, nameSuffix, mayRepeat }: End): string[] {
   const { submitted, withdrawn, ended, endedAgain, toldAgain, waiting, live, agents } = counts;
   const problems: string[] = [];
   const due = submitted - withdrawn;
@@ -30,6 +32,8 @@ export function checkEnd({ counts, master, nameSuffix, mayRepeat }: End): string
   if (live > 0) problems.push(`${live} tasks still run, or their terminal status is not acknowledged`);
   const repeated = endedAgain - toldAgain;
   if (repeated > 0 && !mayRepeat) problems.push(`${repeated} duplicate terminal status updates`);
+  if (counts.startedAgain > 0) problems.push(`${counts.startedAgain} instances of jobs ran twice`);
+  if (activeJobs > 0) problems.push(`the master still lists ${activeJobs} jobs as active`);
   const { held, hasOthers } = activeTasks(master, nameSuffix);
   for (const state of STATES) {
     const count = held.get(state) ?? 0;

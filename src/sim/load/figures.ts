@@ -25,8 +25,11 @@ export interface Figure {
   readonly unit: string;
   /** Which direction is better, if any. */
   readonly better?: 'more' | 'less';
-  /** How a longer period is aggregated from its seconds: mean or maximum. Absent: `of` its start and end. */
-  readonly over?: 'mean' | 'most';
+  /**
+   * How a longer period is aggregated from its seconds: mean, maximum, or mean of the second half. Absent: `of`
+   * its start and end.
+   */
+  readonly over?: 'mean' | 'most' | 'late';
   /** Undefined if unknown, such as while the master does not respond. */
   readonly of: (now: Moment, before: Moment) => number | undefined;
 }
@@ -79,6 +82,20 @@ export const FIGURES = {
   endsPerSecond: { ...perSecond('tasks ended, as seen by their frameworks', 'tasks/s', 'ended'), better: 'more' },
   waitingTasks: current('tasks waiting for an offer', '', 'waiting', { over: 'mean' }),
   liveTasks: current('tasks launched and not yet ended', '', 'live', { over: 'mean' }),
+  jobsPerSecond: {
+    about: 'jobs that the master accepted',
+    unit: 'jobs/s',
+    better: 'more',
+    of: (now, before) =>
+      now.counts.allCpus === 0 ? undefined : rate(increase(now, before, 'jobsAccepted'), now, before),
+  },
+  agentUse: {
+    about: 'share of the cpus that jobs use, counted on the agents',
+    unit: 'share',
+    better: 'more',
+    over: 'late',
+    of: ({ counts }) => (counts.allCpus === 0 ? undefined : counts.busyCpus / counts.allCpus),
+  },
   agents: current('registered agents', '', 'agents'),
   frameworks: current('subscribed frameworks', '', 'frameworks'),
   messagesPerSecond: perSecond('messages to and from the master', 'messages/s', 'messagesIn', 'messagesOut'),
@@ -103,6 +120,16 @@ export const FIGURES = {
     better: 'less',
     of: (now, before) => perTask(masterCpu(now, before)?.cpuMs, now, before),
   },
+  masterJobMs: {
+    about: 'CPU time of the master per accepted job',
+    unit: 'ms',
+    better: 'less',
+    of(now, before) {
+      const cpu = masterCpu(now, before);
+      const jobs = increase(now, before, 'jobsAccepted');
+      return cpu === null || jobs === 0 ? undefined : cpu.cpuMs / jobs;
+    },
+  },
   masterRssBytes: ofMaster('resident memory of the master', 'bytes', 'process/rss_bytes', 'most'),
   masterQueue: ofMaster('events queued in the master', '', 'runner/waiting', 'mean'),
   masterLoopDelayMs: ofMaster(
@@ -111,6 +138,7 @@ export const FIGURES = {
     'process/event_loop_delay_ms/latest',
     'mean',
   ),
+  masterPauseMs: ofMaster('event loop delay of the master', 'ms', 'process/event_loop_delay_ms/latest', 'most'),
   allocationMs: ofMaster(
     'duration of recent allocation cycles, p99',
     'ms',
@@ -121,6 +149,14 @@ export const FIGURES = {
     about: 'CPUs used by the load generator',
     unit: 'cpus',
     of: (now, before) => rate(increase(now, before, 'cpuMs'), now, before) / 1000,
+  },
+  generatorUse: {
+    about: 'share of the time in which the load generator was busy or waited for a CPU',
+    unit: 'share',
+    of(now, before) {
+      const uptimeMs = increase(now, before, 'uptimeMs');
+      return uptimeMs > 0 ? increase(now, before, 'busyMs') / uptimeMs : undefined;
+    },
   },
   generatorTaskMs: {
     about: 'CPU time of the load generator per task, counted the same way',
@@ -173,10 +209,10 @@ function rounded(value: number): number {
 export function overSeconds(whole: Row, seconds: readonly Row[]): Row {
   const row: Record<string, number> = { ...whole };
   for (const [name, { over }] of Object.entries<Figure>(FIGURES)) {
-    const values = seconds.flatMap((second) => second[name] ?? []);
+    const values = seconds.slice(over === 'late' ? seconds.length >> 1 : 0).flatMap((second) => second[name] ?? []);
     if (over === undefined || values.length === 0) continue;
     const sum = values.reduce((all, value) => all + value, 0);
-    row[name] = over === 'mean' ? rounded(sum / values.length) : values.reduce((most, value) => Math.max(most, value));
+    row[name] = over === 'most' ? values.reduce((most, value) => Math.max(most, value)) : rounded(sum / values.length);
   }
   return row;
 }

@@ -12,6 +12,7 @@ export const LATENCIES = {
   startLatencyMs: 'from the launch of a task to its TASK_RUNNING update',
   taskLatencyMs: 'from the scheduled submission of a task to its terminal update, minus its run time',
   probeLatencyMs: 'task latency of the single tasks of probe frameworks',
+  submitLatencyMs: 'from the scheduled submission of a job to the response of the master',
 } as const;
 
 export type Latency = keyof typeof LATENCIES;

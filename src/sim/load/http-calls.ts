@@ -1,6 +1,7 @@
 /**
  * Sends calls over one persistent connection with HTTP pipelining, as Mesos' own library does. All calls of one event
- * loop turn are one write. Only the parts of HTTP that a master's responses use are supported.
+ * loop turn are one write. With `awaitsResponses` it sends one call at a time, as most other clients do. Only the parts
+ * of HTTP that a master's responses use are supported.
  */
 import { hostPort } from '../../base/host-port.js';
 import { connect } from 'node:net';
@@ -15,6 +16,7 @@ export interface CallPipeOptions {
   readonly tls: TlsIdentity | null;
   /** Header lines of every call, each with its line end. */
   readonly headers: string;
+  readonly awaitsResponses: boolean;
   readonly defer: (flush: () => void) => void;
   /** A response with a status other than 2xx. */
   readonly onRejected: (status: number, text: string) => void;
@@ -31,16 +33,26 @@ export interface CallPipe {
 const LINE_END = '\r\n\r\n';
 
 export function openCallPipe(options: CallPipeOptions): CallPipe {
-  const { host, port, localAddress, tls, headers, defer, onRejected, onLost } = options;
+  const { host, port, localAddress, tls, headers, awaitsResponses, defer, onRejected, onLost } = options;
   const address = { host, port, noDelay: true, ...(localAddress === undefined ? {} : { localAddress }) };
   const socket = tls === null ? connect(address) : connectWithTls({ ...address, ...clientOptions(tls, 'master') });
   let isClosed = false;
   let bodies: Uint8Array[] = [];
+  /** The number of `bodies` that were sent. */
+  let sent = 0;
+  let isAwaiting = false;
   const head = `POST /api/v1/scheduler HTTP/1.1\r\nhost: ${hostPort(host, port)}\r\n${headers}content-length: `;
   const flush = (): void => {
-    const waiting = bodies;
-    bodies = [];
-    if (socket.destroyed) return;
+    const end = awaitsResponses && !isClosed ? Math.min(bodies.length, sent + (isAwaiting ? 0 : 1)) : bodies.length;
+    const waiting = bodies.slice(sent, end);
+    sent = end;
+    if (sent * 2 >= bodies.length) {
+      bodies = bodies.slice(sent);
+      sent = 0;
+    }
+    if (socket.destroyed || waiting.length === 0) return;
+
+    isAwaiting = true;
     socket.cork();
     for (const body of waiting) {
       socket.write(`${head}${body.length}${LINE_END}`, 'latin1');
@@ -50,6 +62,8 @@ export function openCallPipe(options: CallPipeOptions): CallPipe {
   };
   const read = createResponseReader((status, text) => {
     if (status < 200 || status > 299) onRejected(status, text);
+    isAwaiting = false;
+    if (awaitsResponses) flush();
   });
   socket.on('data', (chunk: Buffer) => read(chunk.toString('latin1')));
   socket.on('error', () => undefined); // 'close' follows

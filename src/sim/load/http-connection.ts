@@ -82,6 +82,7 @@ export function openHttpConnection(
       ...address,
       tls: context.tls ?? null,
       headers: headerLines({ ...headers, 'mesos-stream-id': id }),
+      awaitsResponses: context.awaitsResponses === true,
       defer: context.batcher.defer,
       onRejected: (status, text) => context.onFault(new Error(`the master rejected a call: ${status} ${text}`)),
       onLost: lost,

@@ -5,8 +5,10 @@ import type { LineChart, Part, Point, Report, Section, Series } from '../report/
 import { valueText } from '../report/units.js';
 import { type Figure, FIGURE_NAMES } from './figures.js';
 import { LATENCIES, type Latency, LATENCY_NAMES } from './histograms.js';
-import { rampFacts, rampSection } from './ramp.js';
+import { jobFacts } from './jobs/job-figures.js';
+import { rampFacts, rampSections } from './ramp.js';
 import type { LoadResult } from './result.js';
+import { OUTCOME_TEXTS, utilizationText } from './verdict.js';
 
 type Lines = readonly (readonly [figure: string, name: string])[];
 
@@ -21,6 +23,7 @@ const LATENCY_TITLES: Readonly<Record<Latency, string>> = {
   startLatencyMs: 'Launch to running',
   taskLatencyMs: 'Task latency',
   probeLatencyMs: 'Probe latency',
+  submitLatencyMs: 'Submission latency',
 };
 
 const WORK: readonly Chart[] = [
@@ -82,7 +85,7 @@ const MASTER: readonly Chart[] = [
 ];
 
 export function pointsOf({ rows }: LoadResult, figures: readonly string[]): Point[] {
-  const shown = rows.filter(({ phase }) => phase !== 'joining');
+  const shown = rows.filter(({ phase }) => phase !== 'joining' && phase !== 'preparing');
   return shown.map(({ atMs, figures: row }) => [atMs, ...figures.map((name) => row[name] ?? null)]);
 }
 
@@ -111,15 +114,23 @@ function latencyCharts(result: LoadResult): LineChart[] {
 
 /** Facts of a result, for pages and terminals. */
 export function factsOf(result: LoadResult): [name: string, value: string][] {
-  const { machine, master, api, processes, memory, steady, startedAt, program } = result;
+  const { machine, master, processes, memory, steady, startedAt, program } = result;
   const figure = (name: string): string => valueText(steady[name] ?? NaN, FIGURE_NAMES.get(name)!.unit);
+  const { unfinishedTasks = 0 } = result;
+  const latency = (name: Latency): string => {
+    const isBound = unfinishedTasks > 0 && steady[`${name}.p50`] !== undefined;
+    return `${isBound ? 'at least ' : ''}${figure(`${name}.p50`)}, ${figure(`${name}.p99`)}`;
+  };
   const facts: [string, string][] = [
     ...rampFacts(result),
+    ...verdictFacts(result),
     ...makespanFacts(result),
+    ...jobFacts(result.jobs, steady),
+    ['tasks submitted', figure('submittedPerSecond')],
     ['tasks ended', figure('endsPerSecond')],
     ['tasks launched', figure('launchesPerSecond')],
-    ['offer latency p50, p99', `${figure('offerLatencyMs.p50')}, ${figure('offerLatencyMs.p99')}`],
-    ['task latency p50, p99', `${figure('taskLatencyMs.p50')}, ${figure('taskLatencyMs.p99')}`],
+    ['offer latency p50, p99', latency('offerLatencyMs')],
+    ['task latency p50, p99', latency('taskLatencyMs')],
     ['CPU time per task', `master ${figure('masterTaskMs')}, generator ${figure('generatorTaskMs')}`],
     ['CPUs used', `master ${figure('masterCpus')}, generator ${figure('generatorCpus')}`],
     ['master memory', figure('masterRssBytes')],
@@ -128,8 +139,11 @@ export function factsOf(result: LoadResult): [name: string, value: string][] {
   if (bytesPerAgent !== null) facts.push(['master memory per agent', valueText(bytesPerAgent, 'bytes')]);
   if (bytesPerTask !== null) facts.push(['master memory per task', valueText(bytesPerTask, 'bytes')]);
   if (steady['probeLatencyMs.p50'] !== undefined) {
-    facts.push(['probe latency p50, p99', `${figure('probeLatencyMs.p50')}, ${figure('probeLatencyMs.p99')}`]);
+    facts.push(['probe latency p50, p99', latency('probeLatencyMs')]);
   }
+  if (steady['submitLatencyMs.p50'] !== undefined) facts.push(['submit latency p50, p99', latency('submitLatencyMs')]);
+  if (unfinishedTasks > 0)
+    facts.push(['unfinished', `${counted(unfinishedTasks, 'task')}; they count with their wait so far`]);
   facts.push(...failoverFacts(result));
   return [
     ...facts,
@@ -137,10 +151,27 @@ export function factsOf(result: LoadResult): [name: string, value: string][] {
     ...preemptionFacts(result),
     ...settingFacts(result),
     ['master', `${masterText(master)}, ${master.engine} engine`],
-    ['generator', `${counted(processes, 'process', 'processes')}, API ${api}`],
+    ['generator', `${counted(processes, 'process', 'processes')}, API ${apiText(result)}`],
     ['machine', `${machineText(result)}, load before ${machine.load.toFixed(1)}`],
     ['when', `${startedAt}, mete ${program}`],
   ];
+}
+
+function verdictFacts({ verdict, steady, processes }: LoadResult): [name: string, value: string][] {
+  if (verdict === undefined) return [];
+
+  const { outcome, backlog } = verdict;
+  if (outcome === 'inconclusive') return [['verdict', OUTCOME_TEXTS[outcome]]];
+  return [
+    ['verdict', OUTCOME_TEXTS[outcome]],
+    ['backlog', `from ${valueText(backlog.first, '')} to ${valueText(backlog.last, 'tasks')}`],
+    ['utilization', utilizationText(steady, processes)],
+  ];
+}
+
+export function apiText({ api, awaitsResponses, jobs }: LoadResult): string {
+  if (jobs !== undefined) return 'of jobs';
+  return awaitsResponses === true ? `${api}, one call at a time` : api;
 }
 
 function makespanFacts({ makespanMs, counts }: LoadResult): [name: string, value: string][] {
@@ -193,7 +224,11 @@ export function masterText({ isOwn, address, elected }: LoadResult['master']): s
   return elected === undefined ? 'started for the test' : `${elected.from} started for the test, with leader election`;
 }
 
-const AGGREGATE_TEXTS: Readonly<Record<NonNullable<Figure['over']>, string>> = { mean: ', mean', most: ', maximum' };
+const AGGREGATE_TEXTS: Readonly<Record<NonNullable<Figure['over']>, string>> = {
+  mean: ', mean',
+  most: ', maximum',
+  late: ', mean of the second half',
+};
 
 function steadyTable({ steady }: LoadResult): Part {
   const known = [...FIGURE_NAMES].filter(([name]) => steady[name] !== undefined);
@@ -205,12 +240,13 @@ function steadyTable({ steady }: LoadResult): Part {
 }
 
 /** The failure of a test as a sentence; null if there is none. */
-export function faultOf({ problems, isCut }: LoadResult): string | null {
+export function faultOf({ problems, isCut, failure }: LoadResult): string | null {
+  if (failure !== undefined) return `The test ended early: ${failure}`;
   if (isCut) return 'The test was interrupted.';
   return problems.length > 0 ? `The check at the end failed: ${problems.join('; ')}.` : null;
 }
 
-function verdict(result: LoadResult): Part {
+function endCheck(result: LoadResult): Part {
   const fault = faultOf(result);
   if (fault !== null) return { kind: 'text', tone: 'bad', text: fault };
   const text = `Nothing lost: ${result.counts.ended} tasks ended exactly once, and the master has none left.`;
@@ -226,8 +262,8 @@ export function loadReport(result: LoadResult): Report {
     rows: [...given, ['seed', String(seed)]],
   };
   const sections: Section[] = [
-    ...(result.objective === undefined ? [] : [rampSection(result.objective)]),
-    { title: 'Throughput', parts: [verdict(result), ...WORK.map((chart) => lineChart(result, chart))] },
+    ...rampSections(result),
+    { title: 'Throughput', parts: [endCheck(result), ...WORK.map((chart) => lineChart(result, chart))] },
     {
       title: 'Latencies',
       about: LATENCY_NAMES.map((name) => `${LATENCY_TITLES[name]}: ${LATENCIES[name]}.`).join(' '),

@@ -7,12 +7,15 @@ import { Tls, type TlsFiles } from '../../platform/tls/tls.js';
 import type { Workload } from '../workloads/model/workload.js';
 import { TimerWheel } from './timer-wheel.js';
 import { createDialer } from './dialer.js';
-import { driveAgents } from './drive-agents.js';
+import { type DrivenAgents, driveAgents } from './drive-agents.js';
 import { driveFrameworks } from './drive-frameworks.js';
+import type { DrivenWork } from './driven-work.js';
+import { driveJobs, type DrivenJobs, type JobOptions } from './jobs/drive-jobs.js';
+import { LatencyRecorder, type PeriodLatencies, type Periods } from './latency-recorder.js';
 import { createMessageBatcher } from './message-batcher.js';
-import { createMeasures, type WorkerSample } from './measures.js';
+import { createMeasures, type SampleDetail, type WorkerSample } from './measures.js';
 import type { WorkerContext, WorkerSettings } from './worker-context.js';
-import type { Turnover } from './scenarios.js';
+import type { Turnover } from './scenario-types.js';
 
 export interface WorkerOptions extends WorkerSettings {
   readonly workload: Workload;
@@ -24,29 +27,60 @@ export interface WorkerOptions extends WorkerSettings {
   readonly sources: readonly string[];
   /** Rates of all workers together. */
   readonly turnover: Turnover;
+  readonly periods: Periods;
+  /** Null: the workload has frameworks. */
+  readonly jobs: JobOptions | null;
 }
 
 export interface LoadWorker {
   /** Switches to a new leading master. */
   readonly follow: (master: string) => void;
+  /** Creates the state in which a scenario of jobs begins. */
+  readonly prepare: () => void;
   /** Starts submitting tasks; `startMs` is the start of the workload in milliseconds since 1970. */
   readonly begin: (startMs: number) => void;
   /** Stops submitting tasks and kills those that never end. `withdraw`: also drops tasks that wait. */
   readonly stop: (withdraw: boolean) => void;
   /** Submits one more task, which is counted when it runs (`runningAfterKill`). */
   readonly submitOne: () => void;
-  /** Current counters; with `latencies` also those since the previous sample. */
-  readonly sample: (latencies: boolean) => WorkerSample;
+  readonly sample: (detail: SampleDetail) => WorkerSample;
   /** `leave`: unregister agents and frameworks first. */
   readonly close: (leave: boolean) => void;
 }
 
 const TICK_MS = 4;
 
+/** What a worker drives. */
+interface Driven {
+  readonly agents: DrivenAgents;
+  readonly work: DrivenWork;
+  /** The same as `work`, if that consists of jobs. */
+  readonly jobs: DrivenJobs | null;
+  /** The turnover. */
+  readonly changes: readonly { readonly perSecond: number; readonly change: (unit: number) => void }[];
+}
+
+function drive({ workload, turnover, jobs: options }: WorkerOptions, context: WorkerContext): Driven {
+  if (options !== null) {
+    const jobs = driveJobs(workload, options, context);
+    const { agents } = jobs;
+    return { agents, work: jobs, jobs, changes: [{ perSecond: turnover.linkDrops, change: agents.drop }] };
+  }
+
+  const agents = driveAgents(workload.agents, context);
+  const work = driveFrameworks(workload, context);
+  const changes = [
+    { perSecond: turnover.linkDrops, change: agents.drop },
+    { perSecond: turnover.agentTurnover, change: agents.replace },
+    { perSecond: turnover.frameworkTurnover, change: work.replace },
+  ];
+  return { agents, work, jobs: null, changes };
+}
+
 export function createWorker(options: WorkerOptions): LoadWorker {
-  const { workload, turnover, seed, worker, workers } = options;
+  const { periods, seed, worker, workers } = options;
   const nowMs = (): number => performance.timeOrigin + performance.now();
-  const measures = createMeasures();
+  const measures = createMeasures(periods);
   const timers = new TimerWheel(nowMs());
   let leader = options.master;
   let refusal: string | null = null;
@@ -62,19 +96,18 @@ export function createWorker(options: WorkerOptions): LoadWorker {
     batcher: createMessageBatcher(measures),
     dialer: createDialer(common),
   };
-  const agents = driveAgents(workload.agents, context);
-  const frameworks = driveFrameworks(workload, context);
+  const { agents, work, jobs, changes } = drive(options, context);
   const random = createRandom(seed).split(`turnover ${worker}`);
-  const changes = [
-    { perSecond: turnover.linkDrops, change: agents.drop },
-    { perSecond: turnover.agentTurnover, change: agents.replace },
-    { perSecond: turnover.frameworkTurnover, change: frameworks.replace },
-  ];
+  const unfinished = (): PeriodLatencies => {
+    const recorder = new LatencyRecorder(periods);
+    work.recordUnfinished(recorder, nowMs());
+    return [...measures.withdrawn.pack(), ...recorder.pack()];
+  };
   let isChanging = false;
   const timer = setInterval(() => {
     const atMs = nowMs();
     timers.advance(atMs);
-    frameworks.advance(atMs);
+    work.advance(atMs);
     agents.advance(atMs);
     if (!isChanging) return;
     for (const { perSecond, change } of changes) {
@@ -84,32 +117,44 @@ export function createWorker(options: WorkerOptions): LoadWorker {
   }, TICK_MS);
   return {
     follow: (master) => void (leader = master),
+    prepare: () => jobs?.prepare(),
     begin(startMs) {
       isChanging = true;
-      frameworks.begin(startMs);
+      work.begin(startMs);
     },
-    submitOne: () => frameworks.submitOne(nowMs()),
+    submitOne: () => work.submitOne(nowMs()),
     stop(withdraw) {
       isChanging = false;
-      frameworks.stop(withdraw);
+      // Tasks that became due since the last tick count, too.
+      work.advance(nowMs());
+      work.stop(withdraw);
     },
-    sample(latencies) {
+    sample(detail) {
       const cpu = process.cpuUsage();
+      const { active, idle } = performance.eventLoopUtilization();
       const now = {
-        waiting: frameworks.waiting(),
-        live: agents.tasks(),
+        waiting: work.waiting(),
+        starting: work.starting(),
+        live: (jobs ?? agents).tasks(),
         agents: agents.registered,
-        frameworks: frameworks.subscribed(),
+        frameworks: work.subscribed(),
         cpuMs: (cpu.user + cpu.system) / 1000,
+        busyMs: active,
+        uptimeMs: active + idle,
         rssBytes: process.memoryUsage.rss(),
       };
-      const sample = { counts: { ...measures.counts, ...now }, latencies: latencies ? measures.take() : {} };
-      return refusal === null ? sample : { ...sample, refusal };
+      return {
+        counts: { ...measures.counts, ...now },
+        latencies: detail === 'counts' ? [] : measures.latencies.take(),
+        ...(detail === 'unfinished' ? { unfinished: unfinished() } : {}),
+        ...(refusal === null ? {} : { refusal }),
+        ...(jobs === null ? {} : { jobs: jobs.progress() }),
+      };
     },
     close(leave) {
       clearInterval(timer);
       context.dialer.close();
-      frameworks.close(leave);
+      work.close(leave);
       agents.close(leave);
     },
   };

@@ -1,6 +1,6 @@
 /** Counters and latencies of one process of a load test; the main process adds them up. */
-import { recordDuration } from '../workloads/model/duration-histogram.js';
-import { createLatencySet, type LatencySet, type PackedLatencies, packLatencies } from './histograms.js';
+import type { JobProgress } from './jobs/job-figures.js';
+import { LatencyRecorder, type PeriodLatencies, type Periods } from './latency-recorder.js';
 
 /** Totals since the start, or current values. */
 export const COUNTERS = {
@@ -13,69 +13,57 @@ export const COUNTERS = {
   lostRunning: 'lost launches whose task had reached TASK_RUNNING',
   runningAfterKill: 'tasks submitted when the master was killed that reached TASK_RUNNING',
   endedAgain: 'duplicate terminal updates',
+  startedAgain: 'instances of jobs that were started a second time without a reason',
   toldAgain: 'status updates that agents retried because the acknowledgement was late',
   waiting: 'tasks waiting for an offer',
+  starting: 'tasks launched and not yet running',
   live: 'tasks launched and not yet ended',
   agents: 'registered agents',
   frameworks: 'subscribed frameworks',
   agentsLeft: 'agents that unregistered and were replaced',
   frameworksLeft: 'frameworks that were torn down after their last task and replaced',
+  jobsAccepted: 'jobs that the master accepted',
+  busyCpus: 'with jobs: cpus that tasks use on the agents',
+  allCpus: 'with jobs: cpus of the agents',
   messagesIn: 'messages from the master',
   messagesOut: 'messages to the master',
   bytesIn: 'bytes from the master',
   bytesOut: 'bytes to the master',
   cpuMs: 'CPU time of the load generator',
+  busyMs: 'time in which the event loop of the load generator was not idle',
+  uptimeMs: 'time since the start of the load generator',
   rssBytes: 'resident memory of the load generator',
 } as const;
 
 export type Counter = keyof typeof COUNTERS;
 export type Counts = Readonly<Record<Counter, number>>;
 
-/** A sample of a process: its counters, and if requested the latencies since the previous sample. */
+/** What a sample includes. Each level adds to the one before. */
+export type SampleDetail = 'counts' | 'latencies' | 'unfinished';
+
 export interface WorkerSample {
   readonly counts: Counts;
-  readonly latencies: PackedLatencies;
+  /** The latencies since the previous sample that had them. */
+  readonly latencies: PeriodLatencies;
+  /** Lower bounds for the latencies of tasks that have not ended, or were withdrawn. */
+  readonly unfinished?: PeriodLatencies;
   /** Why the master persistently rejects agents or frameworks of this process; absent if it does not. */
   readonly refusal?: string;
+  /** Only in scenarios of jobs. */
+  readonly jobs?: JobProgress;
 }
 
 export interface Measures {
   readonly counts: Record<Counter, number>;
-  readonly latencies: LatencySet;
-  readonly record: (name: keyof LatencySet, ms: number) => void;
-  /** Returns the latencies and resets them. */
-  readonly take: () => PackedLatencies;
+  readonly latencies: LatencyRecorder;
+  /** The time that withdrawn tasks had waited. */
+  readonly withdrawn: LatencyRecorder;
 }
 
 export function noCounts(): Record<Counter, number> {
   return Object.fromEntries(Object.keys(COUNTERS).map((name) => [name, 0])) as Record<Counter, number>;
 }
 
-export function createMeasures(): Measures {
-  const latencies = createLatencySet();
-  /** The tasks of a message mostly have the same latency, so it is added to its histogram once. */
-  const run = { name: 'offerLatencyMs' as keyof LatencySet, ms: 0, count: 0 };
-  const flush = (): void => {
-    if (run.count > 0) recordDuration(latencies[run.name], run.ms, run.count);
-    run.count = 0;
-  };
-  return {
-    counts: noCounts(),
-    get latencies() {
-      flush();
-      return latencies;
-    },
-    record(name, ms) {
-      if (name !== run.name || ms !== run.ms) flush();
-      run.name = name;
-      run.ms = ms;
-      run.count++;
-    },
-    take() {
-      flush();
-      const packed = packLatencies(latencies);
-      for (const histogram of Object.values(latencies)) if (histogram.totalCount > 0) histogram.reset();
-      return packed;
-    },
-  };
+export function createMeasures(periods: Periods = { warmUpMs: 0, stepMs: null }): Measures {
+  return { counts: noCounts(), latencies: new LatencyRecorder(periods), withdrawn: new LatencyRecorder(periods) };
 }

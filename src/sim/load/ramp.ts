@@ -1,105 +1,128 @@
-/** The result of a test with a growing rate: its steps, the sustained rate, and the bottleneck. */
+/** The results of tests with several rates: the steps of a growing rate, and the runs of a search. */
 import type { LineChart, Part, Point, Section } from '../report/report.js';
 import { valueText } from '../report/units.js';
 import { parseObjective } from './objective.js';
-import type { LoadResult } from './result.js';
+import type { LoadResult, Step, Trial } from './result.js';
+import { isLimited, OUTCOME_TEXTS, utilizationText } from './verdict.js';
 
 /** Columns after the rate. The unit is in the title where all rows share it. */
 const COLUMNS = [
   ['submitted', 'submittedPerSecond', ''],
   ['launched', 'launchesPerSecond', ''],
-  ['offer p50', 'offerLatencyMs.p50', 'ms'],
   ['offer p99', 'offerLatencyMs.p99', 'ms'],
+  ['task p50', 'taskLatencyMs.p50', 'ms'],
+  ['task p99', 'taskLatencyMs.p99', 'ms'],
   ['master cpus', 'masterCpus', ''],
   ['generator cpus', 'generatorCpus', ''],
   ['machine', 'machineUse', 'share'],
   ['cluster', 'clusterUse', 'share'],
-  ['queue', 'masterQueue', ''],
   ['loop delay', 'masterLoopDelayMs', 'ms'],
 ] as const;
 
-/** Utilization from which a CPU or the cluster counts as saturated. */
-const SATURATED = 0.9;
+type Rates = Pick<LoadResult, 'objective' | 'search'>;
 
-/**
- * Tasks per second in the last step before the objective was reached; null: there is none, or the rate was constant.
- */
-export function heldRate({ objective }: Pick<LoadResult, 'objective'>): number | null {
-  if (objective === undefined) return null;
-  const { isReached, steps } = objective;
-  return steps.at(isReached ? -2 : -1)?.rate ?? null;
+/** Tasks per second that a search has confirmed, or of the last step that was held; null: there is none. */
+export function heldRate({ objective, search }: Rates): number | null {
+  if (objective === undefined) return search?.rate ?? null;
+
+  const passed = objective.isReached ? objective.steps.slice(0, -1) : objective.steps;
+  // Earlier versions did not judge steps.
+  return passed.filter(({ verdict }) => (verdict?.outcome ?? 'held') === 'held').at(-1)?.rate ?? null;
 }
 
-/** One row per step. */
-export function stepTable({ steps }: NonNullable<LoadResult['objective']>): { heads: string[]; rows: string[][] } {
-  const heads = ['tasks/s', ...COLUMNS.map(([title]) => title)];
-  const rows = steps.map(({ rate, figures }) => [
+function outcomeText({ verdict }: Step): string {
+  return verdict === undefined ? '–' : OUTCOME_TEXTS[verdict.outcome];
+}
+
+export function trialText(trial: Trial): string {
+  const isOverLimit = !trial.hasPassed && trial.verdict?.outcome === 'held';
+  const outcome = isOverLimit ? 'held, but not passed' : trial.hasPassed ? 'passed' : outcomeText(trial);
+  return trial.isLong ? `long run: ${outcome}` : outcome;
+}
+
+/** One row per step or run; null if the test had one rate. */
+export function stepTable({ objective, search }: Rates): { heads: string[]; rows: string[][] } | null {
+  const heads = ['tasks/s', ...COLUMNS.map(([title]) => title), 'verdict'];
+  const rowOf = ({ rate, figures }: Step, outcome: string): string[] => [
     valueText(rate, ''),
     ...COLUMNS.map(([, name, unit]) => valueText(figures[name] ?? NaN, unit)),
-  ]);
-  return { heads, rows };
+    outcome,
+  ];
+  const rows =
+    objective?.steps.map((step) => rowOf(step, outcomeText(step))) ??
+    search?.trials.map((trial) => rowOf(trial, trialText(trial)));
+  return rows === undefined ? null : { heads, rows };
 }
 
-/** The outcome of the objective, and the bottleneck. */
+/** The highest rate, and what has ended the way up. */
 export function rampFacts(result: LoadResult): [name: string, value: string][] {
-  const { objective } = result;
+  const { objective, search, processes } = result;
+  const held = heldRate(result);
+  const heldText = held === null ? 'none' : valueText(held, 'tasks/s');
+  const failedAt = (step: Step, limit: string): [string, string][] => {
+    const reason = step.verdict !== undefined && isLimited(step.verdict) ? outcomeText(step) : limit;
+    return [
+      ['first failure', `${valueText(step.rate, 'tasks/s')}: ${reason}; ${utilizationText(step.figures, processes)}`],
+    ];
+  };
+
+  if (search !== undefined) {
+    const above = search.trials.filter(({ rate, hasPassed }) => !hasPassed && rate > (held ?? 0));
+    const [failed] = above.sort((a, b) => a.rate - b.rate);
+    return [
+      ['highest rate', `${heldText}; limit: ${search.limit}`],
+      ...(failed === undefined ? [] : failedAt(failed, search.limit)),
+    ];
+  }
   if (objective === undefined) return [];
+
   const { text, isReached, steps } = objective;
   const last = steps.at(-1);
   if (last === undefined) return [['objective', `${text}: the test ended during the first step`]];
-  const held = heldRate(result);
-  const heldText = held === null ? 'none' : valueText(held, 'tasks/s');
-  const lastText = valueText(last.rate, 'tasks/s');
-  if (!isReached)
-    return [
-      ['sustained rate', heldText],
-      ['objective', `${text}: not reached up to ${lastText}`],
-    ];
+
+  const reach = parseObjective(text).isReached(last.figures) ? 'reached at' : 'not reached up to';
   return [
     ['sustained rate', heldText],
-    ['objective', `${text}: reached at ${lastText}`],
-    ['bottleneck', bottleneckText(last.figures, result.processes)],
+    ['objective', `${text}: ${reach} ${valueText(last.rate, 'tasks/s')}`],
+    ...(isReached
+      ? failedAt(last, parseObjective(text).isReached(last.figures) ? text : 'tasks were not launched')
+      : []),
   ];
 }
 
-function bottleneckText(figures: Readonly<Record<string, number>>, processes: number): string {
-  const { masterCpus, generatorCpus = 0, clusterUse = 0, machineUse = 0 } = figures;
-  if (masterCpus === undefined) return 'unknown: the master did not respond';
-  const uses = [
-    ['master CPU', masterCpus],
-    [processes === 1 ? 'generator CPU' : 'generator CPUs', generatorCpus / processes],
-    ['cluster', clusterUse],
-    ['machine CPU', machineUse],
-  ] as const;
-  const listed = (some: readonly (readonly [name: string, share: number])[]): string =>
-    some.map(([name, share]) => `${name} ${valueText(share, 'share')}`).join(', ');
-  const full = uses.filter(([, share]) => share >= SATURATED);
-  return full.length > 0 ? listed(full) : `none: ${listed(uses)}`;
-}
-
-/** The steps as a table and as charts by rate. */
-export function rampSection(objective: NonNullable<LoadResult['objective']>): Section {
-  const { heads, rows } = stepTable(objective);
+/** The steps or runs as a table and as charts by rate; none if the test had one rate. */
+export function rampSections(result: Rates): Section[] {
+  const { objective, search } = result;
+  const { heads = [], rows = [] } = stepTable(result) ?? {};
   const table: Part = { kind: 'table', columns: heads.map((title) => ({ title })), rows };
+  if (search !== undefined) {
+    const about = 'Short runs bisect the rate, and a long run confirms it. The other sections show the last run.';
+    const byRate = [...search.trials].sort((a, b) => a.rate - b.rate);
+    return [{ title: 'Runs', about, parts: [table, ...rampCharts(search.limit, byRate)] }];
+  }
+  if (objective === undefined) return [];
+
   const about = 'The submission rate grows with each step.';
-  return { title: 'Steps', about, parts: [table, ...rampCharts(objective)] };
+  return [{ title: 'Steps', about, parts: [table, ...rampCharts(objective.text, objective.steps)] }];
 }
 
-function rampCharts({ text, steps }: NonNullable<LoadResult['objective']>): LineChart[] {
+function rampCharts(text: string, steps: readonly Step[]): LineChart[] {
   const { figure, bound } = parseObjective(text);
   const points = (...names: readonly string[]): Point[] =>
     steps.map(({ rate, figures }) => [rate, ...names.map((name) => figures[name] ?? null)]);
-  const levels = ['p50', 'p99'];
-  const latency = { name: 'Offer latency', levels, points: points('offerLatencyMs.p50', 'offerLatencyMs.p99') };
+  const [name, title] = figure.startsWith('taskLatencyMs')
+    ? ['taskLatencyMs', 'Task latency']
+    : ['offerLatencyMs', 'Offer latency'];
+  const latency = { name: title, levels: ['p50', 'p99'], points: points(`${name}.p50`, `${name}.p99`) };
   return [
     {
       kind: 'lines',
-      title: 'Offer latency by rate',
+      title: `${title} by rate`,
       unit: 'ms',
       scale: 'log',
       xUnit: 'tasks/s',
       series: [latency],
-      limits: figure.startsWith('offerLatencyMs') ? [{ value: bound, text }] : [],
+      limits: figure.startsWith(name) ? [{ value: bound, text }] : [],
     },
     {
       kind: 'lines',

@@ -3,10 +3,12 @@ import { rejectValue } from '../../platform/settings/setting.js';
 import { readJsonFile } from '../../platform/settings/text-file.js';
 import type { Row } from './figures.js';
 import type { PackedLatencies } from './histograms.js';
+import type { JobFigures } from './jobs/job-figures.js';
 import type { LostWork } from './lost-work.js';
 import type { Counts } from './measures.js';
 import type { Api } from './worker-context.js';
 import type { Setup } from './scenarios.js';
+import type { Verdict } from './verdict.js';
 import type { TimedRow } from './watch.js';
 
 const FORMAT = 1;
@@ -22,17 +24,41 @@ export interface Step {
   /** Target rate, in tasks per second. */
   readonly rate: number;
   readonly figures: Row;
+  /** Absent in results of earlier versions. */
+  readonly verdict?: Verdict;
+}
+
+/** One run of the search for the highest rate. */
+export interface Trial extends Step {
+  /** It is a long run, which confirms a rate. */
+  readonly isLong: boolean;
+  readonly hasPassed: boolean;
+}
+
+/** The search for the highest rate. */
+export interface Search {
+  /** The condition that fails a run. */
+  readonly limit: string;
+  readonly trials: readonly Trial[];
+  /** The confirmed rate; null: there is none. */
+  readonly rate: number | null;
 }
 
 export interface Measured {
   readonly rows: readonly TimedRow[];
   /** The whole steady state; with an objective the last step before it was reached, or the first step. */
   readonly steady: Row;
+  /** Of the tasks that were planned in the steady state, whenever they ended. */
   readonly latencies: PackedLatencies;
+  /** How many of those have not ended. Their latencies are lower bounds. Absent in results of earlier versions. */
+  readonly unfinishedTasks?: number;
+  /** Of the steady state. Absent in results of earlier versions. */
+  readonly verdict?: Verdict;
+  /** What a scenario of jobs has measured itself. */
+  readonly jobs?: JobFigures;
   readonly marks: readonly Mark[];
   /**
-   * With an objective: the steps until it was reached or the master stopped launching tasks. `isReached` refers to the
-   * last step.
+   * With an objective: the steps until one failed. `isReached`: the last step has failed.
    */
   readonly objective?: { readonly text: string; readonly isReached: boolean; readonly steps: readonly Step[] };
   /** From the first submission to the last end, of a workload that ended with its last task. */
@@ -44,6 +70,8 @@ export interface Measured {
   readonly counts: Counts;
   /** The test was interrupted. */
   readonly isCut: boolean;
+  /** The error that has ended the test early. */
+  readonly failure?: string;
   /** Problems found at the end; empty if every task ended once and none is left. */
   readonly problems: readonly string[];
 }
@@ -64,8 +92,11 @@ export interface LoadResult extends Measured {
     readonly elected?: { readonly from: number; readonly sessionTimeoutMs: number };
   };
   readonly api: Api;
+  readonly awaitsResponses?: boolean;
   readonly processes: number;
   readonly setup: Setup;
+  /** Of `mete load max`; the other fields are those of its last run. */
+  readonly search?: Search;
 }
 
 export function resultOf(measured: Measured, more: Omit<LoadResult, keyof Measured | 'format'>): LoadResult {

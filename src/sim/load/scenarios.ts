@@ -5,7 +5,9 @@ import { PRESETS } from '../workloads/model/presets.js';
 import type { TraceFormatName } from '../workloads/model/trace-formats.js';
 import type { DecimalSign } from '../workloads/model/trace-number.js';
 import { withBehavior, type Workload } from '../workloads/model/workload.js';
+import { type JobCase, type JobParameters, jobScenarios } from './jobs/job-scenarios.js';
 import { agentGroupsOf, type MixParameters, mixedWorkload } from './mixed-workload.js';
+import type { LoadKind } from './verdict.js';
 
 /** Churn rates, per second. */
 export interface Turnover {
@@ -17,7 +19,7 @@ export interface Turnover {
   readonly frameworkTurnover: number;
 }
 
-export interface ScenarioParameters extends MixParameters, JobTraits, Turnover {
+export interface ScenarioParameters extends MixParameters, JobTraits, JobParameters, Turnover {
   /** Frameworks state what their waiting tasks need. */
   readonly demand?: boolean | undefined;
   /** False: frameworks have the capability UNACKNOWLEDGED_STARTS. */
@@ -43,6 +45,8 @@ export interface Scenario {
   readonly parameters: ScenarioParameters;
   /** Variants that `--size` selects: their named workloads, and the parameters that differ. */
   readonly sizes?: Readonly<Record<string, { readonly preset: string } & Partial<ScenarioParameters>>>;
+  /** The scenario submits jobs; absent: it has frameworks. */
+  readonly jobs?: JobCase;
   /** Offer timeout of the master; absent: none. */
   readonly offerTimeoutMs?: number;
 }
@@ -231,7 +235,18 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       warmUpMs: 60_000,
     },
   },
+  ...jobScenarios(STEADY),
 };
+
+/** Null if the test has frameworks. */
+export function jobCaseOf({ scenario, trace }: Setup): JobCase | null {
+  return trace === undefined ? (findScenario(scenario).jobs ?? null) : null;
+}
+
+export function loadKindOf(setup: Setup): LoadKind {
+  const { rate, fill } = setup.parameters;
+  return jobCaseOf(setup)?.kind ?? (rate === 0 && fill > 1 ? 'backlog' : 'rate');
+}
 
 /** Throws MeteError INVALID_ARGUMENT for an unknown name or size. */
 export function findScenario(name: string, size?: string): Scenario {
@@ -253,9 +268,11 @@ function sized(name: string, scenario: Scenario, size: string): Scenario {
 
 /** The workload of a scenario, not of a trace. Throws MeteError INVALID_ARGUMENT for invalid parameters. */
 export function workloadOf({ scenario, parameters, seed }: Setup): Workload {
-  const { preset } = findScenario(scenario, parameters.size);
+  const { preset, jobs } = findScenario(scenario, parameters.size);
   if (preset !== undefined) return played(PRESETS[preset]!(), parameters);
-  return stating(withJobTraits(mixedWorkload(scenario, parameters, seed), parameters, seed), parameters);
+
+  const workload = withJobTraits(mixedWorkload(scenario, parameters, seed), parameters, seed);
+  return jobs === undefined ? stating(workload, parameters) : { ...workload, frameworks: [] };
 }
 
 /** A workload that does not come from the parameters, with their agents and behavior of frameworks. */
@@ -271,8 +288,11 @@ function stating(given: Workload, parameters: ScenarioParameters): Workload {
 }
 
 /** Number of tasks in a workload that ends with its last task; undefined for other scenarios. */
-export function countTasks({ scenario }: Setup, { batches }: Workload): number | undefined {
-  if (findScenario(scenario).preset === undefined) return undefined;
+export function countTasks({ scenario, parameters }: Setup, { batches }: Workload): number | undefined {
+  const { preset, jobs } = findScenario(scenario);
+  if (jobs !== undefined && parameters.tasks > 0) return parameters.tasks;
+  if (preset === undefined) return undefined;
+
   let count = 0;
   for (const batch of batches()) count += batch.count;
   return count;

@@ -1,16 +1,21 @@
 /**
  * Samples all workers of a load test periodically and produces one row of figures per second. A `window` measures any
- * other period, such as the steady state or a step.
+ * other time span, such as the steady state or a step.
  */
+import { MeteError } from '../../base/errors.js';
+import { atMost, sleep } from '../../base/wait.js';
 import { type Moment, overSeconds, type Row, rowOf } from './figures.js';
 import { addLatencies, createLatencySet, type LatencySet } from './histograms.js';
-import { type Counter, type Counts, noCounts, type WorkerSample } from './measures.js';
-import type { RemoteWorker } from './worker-channel.js';
+import type { JobProgress } from './jobs/job-figures.js';
+import type { PeriodLatencies } from './latency-recorder.js';
+import { type Counter, type Counts, noCounts, type SampleDetail, type WorkerSample } from './measures.js';
 import { processorTimes } from './system-limits.js';
-import { WaitingTimes } from './waiting-times.js';
+import type { BacklogSample } from './verdict.js';
+import type { RemoteWorker } from './worker-channel.js';
 
-export type Phase = 'joining' | 'warm-up' | 'steady' | 'draining';
+export type Phase = 'joining' | 'preparing' | 'warm-up' | 'steady' | 'draining';
 
+/** The figures of one second. Its latencies are those that were measured in it. */
 export interface TimedRow {
   /** Milliseconds since the first submission; negative before it. */
   readonly atMs: number;
@@ -27,14 +32,27 @@ export interface WatchOptions {
   readonly isStopped: () => boolean;
 }
 
-export interface Window {
+/** What was sampled between two moments. */
+export interface Span {
+  readonly from: Moment;
+  readonly to: Moment;
+  readonly seconds: readonly Row[];
+  readonly backlog: readonly BacklogSample[];
+}
+
+/** The figures of a span, with the latencies of the tasks that were planned in some periods. */
+export interface SpanFigures {
+  readonly figures: Row;
   readonly latencies: LatencySet;
-  /** Ends the window: its figures until now, including tasks that still wait. */
-  readonly end: () => Promise<Row>;
+  /** Tasks that have not ended. If there are any, the latencies are lower bounds. */
+  readonly unfinished: number;
 }
 
 const ROW_MS = 1000;
 const SAMPLE_INTERVAL_MS = 50;
+
+/** A stopped test waits this long for a sample. */
+const LAST_SAMPLE_MS = 5000;
 
 const NOTHING: Moment = { atMs: 0, counts: noCounts(), master: {}, processors: { busyMs: 0, allMs: 0 } };
 
@@ -44,8 +62,12 @@ export class Watch {
   last = NOTHING;
   /** The master's reason for persistently rejecting agents or frameworks; null if it does not. */
   refusal: string | null = null;
-  private readonly windows = new Set<LatencySet>();
-  private readonly waitingTimes = new WaitingTimes();
+  /** Null without jobs. */
+  jobs: JobProgress | null = null;
+  private readonly backlog: BacklogSample[] = [];
+  private readonly byPeriod = new Map<number, LatencySet>();
+  /** Of the latest sample with latencies. */
+  private unfinished: PeriodLatencies = [];
   private startMs = performance.now();
   private rowStart: Moment | null = null;
   private inRow = createLatencySet();
@@ -64,74 +86,110 @@ export class Watch {
     return performance.now() - this.startMs;
   }
 
-  /** Samples until the condition holds or the test is stopped. A window opened right afterwards has no earlier data. */
+  /** Samples until the condition holds or the test is stopped. */
   async until(phase: Phase, condition: (counts: Counts) => boolean | Promise<boolean>): Promise<void> {
     while (!this.options.isStopped()) {
-      await this.sample(phase);
-      // Latencies until now belong to the period that ends here, not to a following window.
-      if (await condition(this.last.counts)) return this.sample(phase, true);
-      await new Promise((resolve) => setTimeout(resolve, SAMPLE_INTERVAL_MS));
+      await this.sample(phase, 'counts');
+      // A window may begin or end here, which needs the master's CPU time of this moment.
+      if (await condition(this.last.counts)) return this.sample(phase, 'latencies');
+      await sleep(SAMPLE_INTERVAL_MS);
     }
   }
 
-  /** Starts a measurement period. */
-  window(): Window {
+  /** Starts a span; the returned function ends it with the latest sample. */
+  window(): () => Span {
     const from = this.last;
     const firstRow = this.rows.length;
-    const latencies = createLatencySet();
-    this.windows.add(latencies);
-    const end = async (): Promise<Row> => {
-      await this.sample('steady', true);
-      this.windows.delete(latencies);
-      return overSeconds(
-        this.figuresSince(from, latencies),
-        this.rows.slice(firstRow).map(({ figures }) => figures),
-      );
+    const firstSample = Math.max(0, this.backlog.length - 1);
+    return () => {
+      const seconds = this.rows.slice(firstRow).map(({ figures }) => figures);
+      return { from, to: this.last, seconds, backlog: this.backlog.slice(firstSample) };
     };
-    return { latencies, end };
   }
 
-  private figuresSince(from: Moment, latencies: LatencySet): Row {
-    const { atMs, counts } = this.last;
-    for (const name of ['offerLatencyMs', 'taskLatencyMs'] as const) {
-      this.waitingTimes.addWaiting(latencies[name], atMs, counts.waiting);
+  /** Unfinished tasks count if the latest sample had them. */
+  figuresOf({ from, to, seconds }: Span, firstPeriod = 0, lastPeriod = Infinity): SpanFigures {
+    const isMeant = (period: number): boolean => period >= firstPeriod && period <= lastPeriod;
+    const latencies = createLatencySet();
+    for (const one of this.unfinished) if (isMeant(one.period)) addLatencies(latencies, one.latencies);
+    const unfinished = Math.max(...Object.values(latencies).map(({ totalCount }) => totalCount));
+
+    for (const [period, set] of this.byPeriod) {
+      if (!isMeant(period)) continue;
+      for (const name of Object.keys(set) as (keyof LatencySet)[]) latencies[name].add(set[name]);
     }
-    return rowOf(this.last, from, latencies);
+    return { figures: overSeconds(rowOf(to, from, latencies), seconds), latencies, unfinished };
   }
 
-  /** `whole`: fetch latencies even if the second is not over. */
-  private async sample(phase: Phase, whole = false): Promise<void> {
+  /** Takes one sample. At the end of a second it has latencies in any case. */
+  async sample(phase: Phase, least: SampleDetail): Promise<void> {
     const { rowStart } = this;
     const isRow = rowStart === null || performance.now() - rowStart.atMs >= ROW_MS;
-    const { samples, moment } = await readMoment(this.options, isRow || whole ? null : this.last);
+    const detail = isRow && least === 'counts' ? 'latencies' : least;
+    const { samples, moment } = await this.unlessStopped(readMoment(this.options, detail, this.last));
+
+    const { submitted, waiting, starting } = moment.counts;
     this.last = moment;
-    this.waitingTimes.recordSubmitted(moment.atMs, moment.counts.submitted);
+    if (phase === 'steady' || phase === 'warm-up') {
+      this.backlog.push({ atMs: moment.atMs, submitted, tasks: waiting + starting });
+    }
     this.refusal = samples.find((one) => one.refusal !== undefined)?.refusal ?? null;
-    for (const { latencies } of samples) for (const set of [this.inRow, ...this.windows]) addLatencies(set, latencies);
+    this.jobs = samples[0]?.jobs ?? null;
+    if (detail !== 'counts') this.addSamples(samples);
     if (!isRow) return;
+
     if (rowStart !== null) {
-      const figures = this.figuresSince(rowStart, this.inRow);
-      const row = { atMs: Math.round(moment.atMs - this.startMs), phase, figures };
+      const row = { atMs: Math.round(moment.atMs - this.startMs), phase, figures: rowOf(moment, rowStart, this.inRow) };
       this.rows.push(row);
       this.options.onRow(row);
     }
     this.inRow = createLatencySet();
     this.rowStart = moment;
   }
+
+  private addSamples(samples: readonly WorkerSample[]): void {
+    this.unfinished = samples.flatMap(({ unfinished = [] }) => unfinished);
+    for (const { period, latencies } of samples.flatMap((sample) => sample.latencies)) {
+      if (!this.byPeriod.has(period)) this.byPeriod.set(period, createLatencySet());
+      addLatencies(this.byPeriod.get(period)!, latencies);
+      addLatencies(this.inRow, latencies);
+    }
+  }
+
+  /** A worker that hangs must not keep a stopped test from writing its results. */
+  private async unlessStopped<T extends object>(work: Promise<T>): Promise<T> {
+    for (;;) {
+      const result = await atMost(LAST_SAMPLE_MS, work);
+      if (result !== undefined) return result;
+      if (!this.options.isStopped()) continue;
+
+      const reason = 'a process does not respond';
+      throw new MeteError('TIMED_OUT', {
+        field: 'load generator',
+        value: undefined,
+        reason,
+        hint: 'use more --processes',
+      });
+    }
+  }
 }
 
-/** Reads the current state. Values that are only read once per second are taken from `before`, if given. */
+/** Reads the current state. With counts alone, the values of master and machine are those of `before`. */
 async function readMoment(
   { workers, readMaster }: WatchOptions,
-  before: Moment | null,
+  detail: SampleDetail,
+  before: Moment,
 ): Promise<{ samples: WorkerSample[]; moment: Moment }> {
   const counted = async (): Promise<{ samples: WorkerSample[]; atMs: number }> => {
-    const samples = await Promise.all(workers.map((worker) => worker.sample(before === null)));
+    const samples = await Promise.all(workers.map((worker) => worker.sample(detail)));
     return { samples, atMs: performance.now() };
   };
   // The master may respond late or not at all.
-  const [{ samples, atMs }, master] = await Promise.all([counted(), before?.master ?? readMaster()]);
-  const processors = before?.processors ?? processorTimes();
+  const [{ samples, atMs }, master] = await Promise.all([
+    counted(),
+    detail === 'counts' ? before.master : readMaster(),
+  ]);
+  const processors = detail === 'counts' ? before.processors : processorTimes();
   return { samples, moment: { atMs, counts: summed(samples), master, processors } };
 }
 

@@ -1,7 +1,7 @@
 /** IPC between the main process of a load test and its workers, over Node's channel. */
 import type { ChildProcess } from 'node:child_process';
 import { errorMessage, MeteError } from '../../base/errors.js';
-import type { WorkerSample } from './measures.js';
+import type { SampleDetail, WorkerSample } from './measures.js';
 import { createWorker, type LoadWorker, type WorkerOptions } from './load-worker.js';
 import type { Setup } from './scenarios.js';
 import type { Workload } from '../workloads/model/workload.js';
@@ -16,17 +16,18 @@ export interface WorkerTask extends Omit<WorkerOptions, 'workload' | 'seed' | 't
 type Command =
   | { readonly type: 'open'; readonly task: WorkerTask }
   | { readonly type: 'follow'; readonly master: string }
+  | { readonly type: 'prepare' }
   | { readonly type: 'begin'; readonly startMs: number }
   | { readonly type: 'submitOne' }
   | { readonly type: 'stop'; readonly withdraw: boolean }
-  | { readonly type: 'sample'; readonly latencies: boolean };
+  | { readonly type: 'sample'; readonly detail: SampleDetail };
 
 type Reply = { readonly sample: WorkerSample } | { readonly fault: string };
 
 /** A worker in another process. */
-export interface RemoteWorker extends Pick<LoadWorker, 'follow' | 'begin' | 'submitOne' | 'stop'> {
+export interface RemoteWorker extends Pick<LoadWorker, 'follow' | 'prepare' | 'begin' | 'submitOne' | 'stop'> {
   /** As in LoadWorker. Throws MeteError UNAVAILABLE if the process has exited. */
-  readonly sample: (latencies: boolean) => Promise<WorkerSample>;
+  readonly sample: (detail: SampleDetail) => Promise<WorkerSample>;
 }
 
 export function openRemoteWorker(child: ChildProcess, task: WorkerTask, onFault: (text: string) => void): RemoteWorker {
@@ -46,14 +47,15 @@ export function openRemoteWorker(child: ChildProcess, task: WorkerTask, onFault:
   send({ type: 'open', task });
   return {
     follow: (master) => send({ type: 'follow', master }),
+    prepare: () => send({ type: 'prepare' }),
     begin: (startMs) => send({ type: 'begin', startMs }),
     submitOne: () => send({ type: 'submitOne' }),
     stop: (withdraw) => send({ type: 'stop', withdraw }),
-    sample: (latencies) =>
+    sample: (detail) =>
       new Promise((resolve, reject) => {
         if (!child.connected) return reject(workerExited(task.worker));
         waiting.push({ resolve, reject });
-        send({ type: 'sample', latencies });
+        send({ type: 'sample', detail });
       }),
   };
 }
@@ -82,10 +84,11 @@ export function serveParent(open: (setup: Setup) => Promise<Workload>): () => vo
       worker = createWorker({ ...task, workload: await open(setup), seed, turnover, onFault });
       ({ leaves } = task);
     } else if (command.type === 'follow') worker?.follow(command.master);
+    else if (command.type === 'prepare') worker?.prepare();
     else if (command.type === 'begin') worker?.begin(command.startMs);
     else if (command.type === 'submitOne') worker?.submitOne();
     else if (command.type === 'stop') worker?.stop(command.withdraw);
-    else if (worker !== null) reply({ sample: worker.sample(command.latencies) });
+    else if (worker !== null) reply({ sample: worker.sample(command.detail) });
   };
   // In order: a trace is read before the commands that follow.
   let handled = Promise.resolve();

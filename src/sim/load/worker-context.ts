@@ -15,6 +15,8 @@ export interface WorkerSettings {
   readonly workers: number;
   readonly seed: number;
   readonly api: Api;
+  /** Over HTTP, a framework sends a call only when it has the response to the one before. */
+  readonly awaitsResponses?: boolean;
   /** Credentials of agents and frameworks; null: no authentication. */
   readonly credential: PrincipalSecret | null;
   /**

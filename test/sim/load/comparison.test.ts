@@ -6,6 +6,7 @@ import type { Row } from '../../../src/sim/load/figures.js';
 import { noCounts } from '../../../src/sim/load/measures.js';
 import { type LoadResult, resultOf, type Step } from '../../../src/sim/load/result.js';
 import { findScenario } from '../../../src/sim/load/scenarios.js';
+import type { Outcome, Verdict } from '../../../src/sim/load/verdict.js';
 
 const CALM: Row = { masterCpus: 0.4, generatorCpus: 0.2, clusterUse: 0.3, machineUse: 0.5 };
 
@@ -49,13 +50,34 @@ test('a growing rate reports the sustained rate, the rate that reached the objec
   const text = resultWith({ masterCpus: 0.97, 'offerLatencyMs.p99': 250 });
   assert.match(text, /^sustained rate +1,000 tasks\/s$/m);
   assert.match(text, /^objective +offerLatencyMs\.p99 > 100: reached at 2,000 tasks\/s$/m);
-  assert.match(text, /^bottleneck +master CPU 97 %$/m);
+  assert.match(text, /^first failure +2,000 tasks\/s: .*; master CPU 97 %, generator CPU 20 %, cluster 30 %/m);
   assert.match(text, /^ +2,000 .* 250 ms /m, 'each step has a line');
-  assert.match(resultWith({ clusterUse: 1 }), /^bottleneck +cluster 100 %$/m);
-  assert.match(resultWith({}), /^bottleneck +none: master CPU 40 %, /m);
   const { masterCpus: _, ...silent } = CALM;
   const last = { rate: 2000, figures: silent };
-  assert.match(resultText(ramp(true, step(1000, {}), last)), /^bottleneck +unknown: the master did not/m);
+  assert.match(resultText(ramp(true, step(1000, {}), last)), /^first failure .*master CPU unknown/m);
+});
+
+const verdictOf = (outcome: Outcome): Verdict => ({ outcome, backlog: { first: 10, last: 900 } });
+
+test('only a step that was held is a sustained rate', () => {
+  const judged = (rate: number, outcome: Outcome): Step => ({ ...step(rate, {}), verdict: verdictOf(outcome) });
+  const text = resultText(ramp(true, judged(100, 'held'), judged(150, 'inconclusive'), judged(225, 'cluster')));
+  assert.match(text, /^sustained rate +100 tasks\/s$/m);
+  assert.match(text, /^objective .*: not reached up to 225 tasks\/s$/m);
+  assert.match(text, /^first failure +225 tasks\/s: limited by the cluster's size/m);
+});
+
+test('the summary and the comparison name the verdict, and mark lower bounds', () => {
+  const steady = { 'taskLatencyMs.p50': 2000, 'taskLatencyMs.p99': 5000 };
+  const overloaded = result({ steady, verdict: verdictOf('generator'), unfinishedTasks: 7 });
+  const text = resultText(overloaded);
+  assert.match(text, /^verdict +limited by the load generator\nbacklog +from 10 to 900 tasks$/m);
+  assert.match(text, /^task latency p50, p99 +at least 2 s, 5 s$/m);
+  assert.match(resultText(result({ steady })), /^task latency p50, p99 +2 s, 5 s$/m);
+  assert.match(
+    comparisonText(['a', 'b'], [result(), overloaded]),
+    /^b: The test was limited by.*\nb: 7 tasks did not end/,
+  );
 });
 
 test('an objective that is never reached, or at once, has no sustained rate before it', () => {

@@ -3,12 +3,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EXPIRED_PER_SECOND, MAX_PER_TICK, MAX_STARTING } from '../../../src/sim/load/admission.js';
 import { driveFrameworks } from '../../../src/sim/load/drive-frameworks.js';
+import { LatencyRecorder } from '../../../src/sim/load/latency-recorder.js';
 import type { AgentId, FrameworkId, OfferId, TaskId } from '../../../src/protocol/schema/schema.js';
 import type { TaskState } from '../../../src/protocol/messages/task.js';
 import { resourcesToMessages } from '../../../src/resources/message-form.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
 import { DEFAULT_BEHAVIOR, type TaskBatch } from '../../../src/sim/workloads/model/workload.js';
-import { type WrittenLink, writtenMaster } from './written-master.js';
+import { recorded, type WrittenLink, writtenMaster } from './written-master.js';
 
 const agentId = 'S0' as AgentId;
 const frameworkId = 'F0' as FrameworkId;
@@ -48,7 +49,7 @@ test('a task that is killed early has no latency', () => {
   clock.nowMs = 1020;
   sendStatus(link, 'churn-1.2', 'TASK_FINISHED');
   assert.equal(measures.counts.ended, 2);
-  assert.equal(measures.latencies.taskLatencyMs.totalCount, 1);
+  assert.equal(recorded(measures.latencies).taskLatencyMs.totalCount, 1);
 });
 
 test('the latency of a task lost with its agent starts at its loss', () => {
@@ -60,7 +61,7 @@ test('the latency of a task lost with its agent starts at its loss', () => {
   clock.nowMs = 910;
   offer(link, 'O1');
   assert.equal(measures.counts.launched, 2);
-  assert.ok(measures.latencies.offerLatencyMs.maxValue < 11_000, 'microseconds');
+  assert.ok(recorded(measures.latencies).offerLatencyMs.maxValue < 11_000, 'microseconds');
 });
 
 test('tasks lost before and after they ran are counted separately', () => {
@@ -157,7 +158,7 @@ test('new tasks wait while many earlier ones have yet to run, and their latency 
   sendStatus(link, 'churn-1.1', 'TASK_RUNNING');
   tick();
   assert.equal(offerAll(), MAX_STARTING + 100);
-  assert.ok(measures.latencies.offerLatencyMs.maxValue >= 5_000_000);
+  assert.ok(recorded(measures.latencies).offerLatencyMs.maxValue >= 5_000_000);
   driven.stop(true);
   assert.deepEqual([driven.waiting(), measures.counts.withdrawn], [0, MAX_STARTING - 100]);
 });
@@ -167,4 +168,26 @@ test('tasks that get no offers do not keep later ones from their frameworks', ()
   clock.nowMs = 1000;
   tick();
   assert.equal(offerAll(), MAX_STARTING + EXPIRED_PER_SECOND);
+});
+
+test('tasks that have not ended count with the delay that they already have', () => {
+  const { driven, accept, clock, measures } = drive({ ...BATCH, count: 3 });
+  const link = welcome(accept);
+  clock.nowMs = 100;
+  offer(link, 'O0');
+  const unfinishedAt = (nowMs: number): number[] => {
+    const recorder = new LatencyRecorder(measures.latencies.periods);
+    driven.recordUnfinished(recorder, nowMs);
+    const { taskLatencyMs: times } = recorded(recorder);
+    return [
+      times.totalCount,
+      ...[50, 100].map((percent) => Math.round(times.getValueAtPercentile(percent) / 1e5) * 100),
+    ];
+  };
+  assert.deepEqual(unfinishedAt(500), [3, 100, 500], 'two were launched after 100 ms, and one still waits');
+  assert.deepEqual(unfinishedAt(3000), [3, 2000, 3000], 'the two should have ended after a second');
+
+  driven.stop(true);
+  assert.equal(recorded(measures.withdrawn).taskLatencyMs.totalCount, 1);
+  assert.equal(unfinishedAt(3000)[0], 2);
 });

@@ -1,11 +1,13 @@
 /** Frameworks over HTTP: authentication, and rejected subscriptions. */
 import assert from 'node:assert/strict';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { createServer as createTcpServer, type AddressInfo, type Socket } from 'node:net';
 import { test } from 'node:test';
 import type { FrameworkConnection } from '../../../src/sim/load/framework-connection.js';
+import { openCallPipe } from '../../../src/sim/load/http-calls.js';
 import { openHttpConnection } from '../../../src/sim/load/http-connection.js';
 import type { WorkerContext } from '../../../src/sim/load/worker-context.js';
+import { until } from '../../wait.js';
 import { writtenMaster } from './written-master.js';
 
 type Answer = (request: IncomingMessage, response: ServerResponse) => void;
@@ -99,4 +101,36 @@ test('a framework whose stream breaks just before the end of the test does not r
   assert.equal(opened, 1, 'nothing is planned any more');
   subscribe();
   assert.equal(measures.counts.messagesOut, 1, 'nor done');
+});
+
+test('a client that awaits responses sends one call at a time; others send all at once', async (t) => {
+  for (const awaitsResponses of [true, false]) {
+    const callsAtResponse: number[] = [];
+    let received = '';
+    let peer: Socket | undefined;
+    const server = createTcpServer((socket) => {
+      peer = socket.on('data', (chunk) => (received += chunk.toString()));
+    });
+    t.after(() => server.close());
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+    const pipe = openCallPipe({
+      host: '127.0.0.1',
+      port: (server.address() as AddressInfo).port,
+      tls: null,
+      headers: '',
+      awaitsResponses,
+      defer: (flush) => void setImmediate(flush),
+      onRejected: assert.fail,
+      onLost: () => assert.fail(),
+    });
+    for (const name of 'abc') pipe.post(Buffer.from(`<${name}>`));
+
+    for (const name of 'abc') {
+      await until(() => received.includes(`<${name}>`));
+      callsAtResponse.push(received.split('POST').length - 1);
+      peer!.write('HTTP/1.1 202 Accepted\r\ncontent-length: 0\r\n\r\n');
+    }
+    pipe.close();
+    assert.deepEqual(callsAtResponse, awaitsResponses ? [1, 2, 3] : [3, 3, 3]);
+  }
 });

@@ -10,14 +10,10 @@ import {
   MASTER_CPU_READ_MS,
   MASTER_CPU_SECS,
 } from '../../../src/sim/load/master-metrics.js';
-import { type Counts, createMeasures, noCounts } from '../../../src/sim/load/measures.js';
+import { type Counts, noCounts } from '../../../src/sim/load/measures.js';
 import { parseObjective } from '../../../src/sim/load/objective.js';
-import { WaitingTimes } from '../../../src/sim/load/waiting-times.js';
-import {
-  createDurationHistogram,
-  percentileMs,
-  recordDuration,
-} from '../../../src/sim/workloads/model/duration-histogram.js';
+import { LatencyRecorder } from '../../../src/sim/load/latency-recorder.js';
+import { percentileMs, recordDuration } from '../../../src/sim/workloads/model/duration-histogram.js';
 
 test('histograms of several processes add up, with two significant digits', () => {
   const [one, other, sum] = [createLatencySet(), createLatencySet(), createLatencySet()];
@@ -36,14 +32,21 @@ test('histograms of several processes add up, with two significant digits', () =
   assert.equal(sum.offerLatencyMs.totalCount, 0);
 });
 
-test('durations out of range are clamped, and samples are reported only once', () => {
-  const measures = createMeasures();
-  recordDuration(measures.latencies.offerLatencyMs, -5);
-  recordDuration(measures.latencies.offerLatencyMs, 1e12);
-  const sum = createLatencySet();
-  addLatencies(sum, measures.take());
-  addLatencies(sum, measures.take());
-  assert.equal(sum.offerLatencyMs.totalCount, 2);
+test('latencies are kept by the period of their planned submission, clamped, and reported only once', () => {
+  const recorder = new LatencyRecorder({ warmUpMs: 1500, stepMs: 1000 });
+  for (const plannedMs of [0, 1499, 1500, 1999, 2000]) recorder.record('offerLatencyMs', -5, plannedMs);
+  recorder.record('offerLatencyMs', 1e12, 1600, 10);
+  const counts = recorder.take().map(({ period, latencies }) => {
+    const set = createLatencySet();
+    addLatencies(set, latencies);
+    return [period, set.offerLatencyMs.totalCount];
+  });
+  assert.deepEqual(counts, [
+    [-1, 2],
+    [1, 12],
+    [2, 1],
+  ]);
+  assert.deepEqual(recorder.take(), []);
 });
 
 const IDLE = { busyMs: 0, allMs: 0 };
@@ -75,21 +78,6 @@ test('metrics missing from a response are unknown, and do not affect aggregates'
   const seconds = [{ masterQueue: 8, masterRssBytes: 5 }, silent, { masterQueue: 2, masterRssBytes: 3 }];
   const whole = overSeconds({ masterQueue: 2, masterRssBytes: 3, endsPerSecond: 4 }, seconds);
   assert.deepEqual([whole['masterQueue'], whole['masterRssBytes'], whole['endsPerSecond']], [5, 5, 4]);
-});
-
-test('waiting tasks count with their waiting time, unless it is below the median', () => {
-  const submissions = new WaitingTimes();
-  for (let second = 1; second <= 10; second++) submissions.recordSubmitted(second * 1000, second * 100);
-  const times = createDurationHistogram();
-  submissions.addWaiting(times, 10_000, 250); // the newest: 100 waited 0 s, 100 waited 1 s, 50 waited 2 s
-  assert.equal(times.totalCount, 150);
-  assert.ok(Math.abs(percentileMs(times, 100) - 2000) <= 20);
-  const slow = createDurationHistogram();
-  recordDuration(slow, 1500, 1000);
-  submissions.addWaiting(slow, 10_000, 250);
-  assert.equal(slow.totalCount, 1050, 'those that have waited for a second may yet take as long as the others');
-  submissions.addWaiting(times, 60_000, 250);
-  assert.ok(percentileMs(times, 100) > 51_000, 'they were not launched');
 });
 
 test('a stopped master gets one request, which times out', async () => {
@@ -157,6 +145,9 @@ test('the check at the end finds lost tasks, duplicate ends, and tasks left at t
   assert.match(end({ live: 1 })[0]!, /1 tasks still run, or/);
   assert.match(end({ endedAgain: 1 })[0]!, /1 duplicate terminal status updates/);
   assert.deepEqual(end({ endedAgain: 1, toldAgain: 1 }), []);
+  assert.deepEqual(end({ startedAgain: 2 }), ['2 instances of jobs ran twice']);
+  const active = checkEnd({ counts: noCounts(), master: {}, activeJobs: 3, nameSuffix: '', mayRepeat: false });
+  assert.deepEqual(active, ['the master still lists 3 jobs as active']);
   const held = { [`${ID}/task_running`]: 3 };
   assert.deepEqual(end({}, held), ['the master still has 3 tasks in state running']);
   const busy = { ...held, 'master/cpus_used': 3 };

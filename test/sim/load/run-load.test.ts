@@ -1,21 +1,24 @@
 /** The main process of a load test, with workers that only return numbers. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import type { MeteError } from '../../../src/base/errors.js';
-import { createLatencySet, packLatencies } from '../../../src/sim/load/histograms.js';
+import { LatencyRecorder } from '../../../src/sim/load/latency-recorder.js';
 import { type Counts, noCounts } from '../../../src/sim/load/measures.js';
 import { parseObjective } from '../../../src/sim/load/objective.js';
 import type { RemoteWorker } from '../../../src/sim/load/worker-channel.js';
 import type { Measured } from '../../../src/sim/load/result.js';
 import { type LoadOptions, runLoad } from '../../../src/sim/load/run-load.js';
 import { findScenario, workloadOf } from '../../../src/sim/load/scenarios.js';
-import { Watch } from '../../../src/sim/load/watch.js';
-import { recordDuration } from '../../../src/sim/workloads/model/duration-histogram.js';
 
 function worker(counts: Partial<Counts>, more: Partial<RemoteWorker> = {}): RemoteWorker {
   const all = { ...noCounts(), agents: 100, frameworks: 20, ...counts };
-  const sample = (): ReturnType<RemoteWorker['sample']> => Promise.resolve({ counts: all, latencies: {} });
-  const calls = { follow: () => undefined, begin: () => undefined, submitOne: () => undefined };
+  const sample = (): ReturnType<RemoteWorker['sample']> => Promise.resolve({ counts: all, latencies: [] });
+  const calls = {
+    follow: () => undefined,
+    prepare: () => undefined,
+    begin: () => undefined,
+    submitOne: () => undefined,
+  };
   return { ...calls, stop: () => undefined, sample, ...more };
 }
 
@@ -35,6 +38,7 @@ function options(own: RemoteWorker, durationMs: number, more: Partial<LoadOption
     killMaster: null,
     onRow: () => undefined,
     isStopped: () => false,
+    onFailure: (error) => assert.fail(String(error)),
     ...more,
   };
 }
@@ -66,7 +70,7 @@ test('a test with a limited number of tasks ends when all run', { timeout: 30_00
     {},
     {
       stop: () => void (isOver = true),
-      sample: () => Promise.resolve({ counts, latencies: {} }),
+      sample: () => Promise.resolve({ counts, latencies: [] }),
     },
   );
   const given = options(own, Infinity, { isStopped: () => isOver });
@@ -91,7 +95,7 @@ test('a workload does not end before its last task if one was submitted when the
       stop: () => void (endedAtStop = counts.ended),
       sample: () => {
         if (looks > 0) Object.assign(counts, { runningAfterKill: 1, ended: ++looks < 10 ? 50 : 51 });
-        return Promise.resolve({ counts: { ...counts }, latencies: {} });
+        return Promise.resolve({ counts: { ...counts }, latencies: [] });
       },
     },
   );
@@ -115,7 +119,7 @@ test('the time in which workers read a trace is not that of agents to register',
   const sample = (): ReturnType<RemoteWorker['sample']> => {
     nowMs += looks++ === 0 ? 600_000 : 50;
     const counts = { ...noCounts(), agents: looks < 5 ? 0 : 100, frameworks: 20 };
-    return Promise.resolve({ counts, latencies: {} });
+    return Promise.resolve({ counts, latencies: [] });
   };
   const { problems } = await runLoad(options(worker({}, { sample }), 100));
   assert.deepEqual(problems, []);
@@ -123,20 +127,24 @@ test('the time in which workers read a trace is not that of agents to register',
 
 test('agents that the master rejects end the test, with the reason and their principal', async () => {
   const refusal = 'the agent is not authenticated';
-  const sample = { counts: { ...noCounts(), frameworks: 20 }, latencies: {}, refusal };
+  const sample = { counts: { ...noCounts(), frameworks: 20 }, latencies: [], refusal };
   const own = worker({}, { sample: () => Promise.resolve(sample) });
-  await assert.rejects(runLoad(options(own, 100, { principal: 'load' })), (error: MeteError) => {
-    assert.equal(error.code, 'NOT_AUTHENTICATED');
-    assert.match(error.message, /^NOT_AUTHENTICATED: --principal "load": .*: the agent is not authenticated; /);
-    return true;
-  });
+  const errors: MeteError[] = [];
+  const onFailure = (error: unknown): void => void errors.push(error as MeteError);
+  const { failure, verdict } = await runLoad(options(own, 100, { principal: 'load', onFailure }));
+  assert.deepEqual(
+    errors.map(({ code }) => code),
+    ['NOT_AUTHENTICATED'],
+  );
+  assert.match(failure!, /^NOT_AUTHENTICATED: --principal "load": .*: the agent is not authenticated; /);
+  assert.equal(verdict?.outcome, 'inconclusive');
 });
 
 test('agents that do not reconnect after the master was killed are reported', async () => {
   let isKilled = false;
   const counts = { ...noCounts(), agents: 100, frameworks: 20 };
   const sample = (): ReturnType<RemoteWorker['sample']> =>
-    Promise.resolve({ counts: { ...counts, ...(isKilled ? { agents: 99, runningAfterKill: 1 } : {}) }, latencies: {} });
+    Promise.resolve({ counts: { ...counts, ...(isKilled ? { agents: 99, runningAfterKill: 1 } : {}) }, latencies: [] });
   const followed: string[] = [];
   const submitOne = (): void => void followed.push('one more task');
   const own = worker({}, { sample, submitOne, follow: (master) => void followed.push(master) });
@@ -170,72 +178,129 @@ test('a growing rate ends at a million waiting tasks', { timeout: 30_000 }, asyn
     {},
     {
       stop: (withdraw) => void (withdrawn = withdraw),
-      sample: () => Promise.resolve({ counts: withdrawn ? { ...counts, waiting: 0 } : counts, latencies: {} }),
+      sample: () => Promise.resolve({ counts: withdrawn ? { ...counts, waiting: 0 } : counts, latencies: [] }),
     },
   );
   const { objective } = await runLoad(options(own, 600_000, { objective: parseObjective('endsPerSecond < 0') }));
   assert.equal(objective?.isReached, true, 'too many waiting tasks count as reached');
 });
 
-/** A worker that gets a hundred tasks at each sample; the master launches them until it stops. */
-function stoppingPart(lastLook: number): RemoteWorker {
-  const launchedMs = createLatencySet();
-  let looks = 0;
-  let isOver = false;
+interface Queue {
+  /** Tasks that are launched per sample. */
+  readonly capacity: (look: number) => number;
+  readonly stepMs?: number;
+  readonly warmUpMs?: number;
+}
+
+/**
+ * A worker in virtual time, in which each sample takes 100 ms and brings 100 tasks. They are launched in order, and
+ * end at once.
+ */
+function queueingWorker(t: TestContext, { capacity, stepMs, warmUpMs = 0 }: Queue): RemoteWorker {
+  const periods = { warmUpMs, stepMs: stepMs ?? null };
+  const [recorder, withdrawn] = [new LatencyRecorder(periods), new LatencyRecorder(periods)];
+  const counts = { ...noCounts(), agents: 100, frameworks: 20 };
+  let nowMs = 0;
+  let phase: 'joins' | 'submits' | 'drains' = 'joins';
+  let waiting: number[] = [];
+  t.mock.method(performance, 'now', () => nowMs);
+  const record = (to: LatencyRecorder, tasks: readonly number[]): LatencyRecorder => {
+    for (const plannedMs of tasks) to.record('offerLatencyMs', nowMs - plannedMs, plannedMs);
+    return to;
+  };
+  const advance = (): void => {
+    if (phase === 'submits') waiting.push(...Array<number>(100).fill(nowMs + 95));
+    if (phase === 'submits') counts.submitted += 100;
+    nowMs += 100;
+    const launched = waiting.splice(0, capacity(nowMs / 100));
+    record(recorder, launched);
+    counts.launched = counts.ended += launched.length;
+  };
   return worker(
     {},
     {
-      stop: () => void (isOver = true),
-      sample: () => {
-        const submitted = ++looks * 100;
-        const launched = Math.min(looks, lastLook) * 100;
-        launchedMs.offerLatencyMs.reset();
-        if (looks <= lastLook) recordDuration(launchedMs.offerLatencyMs, 5, 100);
-        const waiting = isOver ? 0 : submitted - launched;
-        const counts = { ...noCounts(), agents: 100, frameworks: 20, submitted, launched, ended: submitted, waiting };
-        return Promise.resolve({ counts, latencies: packLatencies(launchedMs) });
+      begin: () => void (phase = 'submits'),
+      stop(withdraw) {
+        phase = 'drains';
+        if (!withdraw) return;
+        record(withdrawn, waiting);
+        counts.withdrawn = waiting.length;
+        waiting = [];
+      },
+      sample(detail) {
+        if (phase !== 'joins') advance();
+        const unfinished = [...withdrawn.pack(), ...record(new LatencyRecorder(periods), waiting).pack()];
+        return Promise.resolve({
+          counts: { ...counts, waiting: waiting.length },
+          latencies: detail === 'counts' ? [] : recorder.take(),
+          ...(detail === 'unfinished' ? { unfinished } : {}),
+        });
       },
     },
   );
 }
 
-async function untilBroken(text: string): Promise<Measured> {
-  const given = options(stoppingPart(30), 50_000, { objective: parseObjective(text) });
-  return runLoad({ ...given, setup: { ...given.setup, parameters: { ...given.setup.parameters, stepMs: 500 } } });
+function runQueue(
+  t: TestContext,
+  queue: Queue,
+  durationMs: number,
+  more: Partial<LoadOptions> = {},
+): Promise<Measured> {
+  const given = options(queueingWorker(t, queue), durationMs, more);
+  const { stepMs = 5000, warmUpMs = 0 } = queue;
+  return runLoad({ ...given, setup: { ...given.setup, parameters: { ...given.setup.parameters, stepMs, warmUpMs } } });
 }
 
-test('a master that stops launching tasks reaches a latency objective, because waiting tasks count', async () => {
-  const { objective, steady } = await untilBroken('offerLatencyMs.p99 > 100');
+test('tasks that are launched while the test drains count with their whole wait', async (t) => {
+  const { steady, verdict, unfinishedTasks, problems } = await runQueue(t, { capacity: () => 25 }, 2000);
+  assert.ok(steady['offerLatencyMs.max']! > 6000, 'the tasks of 2 s take 8 s');
+  assert.deepEqual([verdict?.outcome, unfinishedTasks, problems], ['master', 0, []]);
+});
+
+test('tasks that never end count with their wait until the end', async (t) => {
+  const capacity = (look: number): number => (look <= 10 ? 100 : 0);
+  const { steady, counts, unfinishedTasks } = await runQueue(t, { capacity }, 2000, { drainMs: 1000 });
+  assert.equal(unfinishedTasks, counts.submitted - 1000);
+  assert.ok(steady['offerLatencyMs.p99']! > 2000);
+});
+
+test('tasks of the warm-up do not count, even if they end after it', async (t) => {
+  const capacity = (look: number): number => (look <= 10 ? 0 : 10_000);
+  const { steady, verdict } = await runQueue(t, { capacity, warmUpMs: 1000 }, 3000);
+  assert.ok(steady['offerLatencyMs.max']! < 10);
+  assert.equal(verdict?.outcome, 'held');
+});
+
+const STOPS_AFTER_THREE_STEPS: Queue = { capacity: (look) => (look <= 31 ? 100 : 0), stepMs: 1000 };
+
+test('a master that stops launching tasks reaches a latency objective, because waiting tasks count', async (t) => {
+  const more = { objective: parseObjective('offerLatencyMs.p99 > 100') };
+  const { objective, steady } = await runQueue(t, STOPS_AFTER_THREE_STEPS, 50_000, more);
   assert.equal(objective?.isReached, true);
   assert.ok(objective.steps.at(-1)!.figures['offerLatencyMs.p99']! > 100);
   assert.deepEqual(steady, objective.steps.at(-2)?.figures, 'the result is the last step within the objective');
 });
 
-test('it does so even if the figure of the objective is unknown then', async () => {
-  const { objective } = await untilBroken('startLatencyMs.p99 > 100');
-  assert.equal(objective?.isReached, true);
-  assert.equal(objective.steps.at(-1)?.figures['launchesPerSecond'], 0);
+test('a step whose backlog grows fails, whatever the objective is', async (t) => {
+  const more = { objective: parseObjective('startLatencyMs.p99 > 100') };
+  const { objective } = await runQueue(t, STOPS_AFTER_THREE_STEPS, 50_000, more);
+  assert.deepEqual(
+    objective?.steps.map(({ verdict }) => verdict?.outcome),
+    ['held', 'held', 'held', 'master'],
+  );
 });
 
-test('a window has no latencies from before its start', async () => {
-  const timed = createLatencySet();
-  recordDuration(timed.offerLatencyMs, 10);
-  const own = worker(
-    {},
-    {
-      sample: (latencies) => {
-        const packed = latencies ? packLatencies(timed) : {};
-        if (latencies) timed.offerLatencyMs.reset();
-        return Promise.resolve({ counts: noCounts(), latencies: packed });
-      },
-    },
+test('a test whose master exits has the results until then, and is not held', async (t) => {
+  const isStopped = (): boolean => {
+    if (performance.now() < 2500) return false;
+    throw new Error('the master exited');
+  };
+  const { failure, verdict, steady, rows } = await runQueue(t, { capacity: () => 100 }, 50_000, {
+    isStopped,
+    onFailure: () => undefined,
+  });
+  assert.deepEqual(
+    [failure, verdict?.outcome, steady['endsPerSecond'], rows.length],
+    ['the master exited', 'inconclusive', 1000, 2],
   );
-  const watch = new Watch(options(own, 0));
-  await watch.until('warm-up', () => true); // the first sample produces a row
-  recordDuration(timed.offerLatencyMs, 20);
-  await watch.until('warm-up', () => true);
-  const window = watch.window();
-  recordDuration(timed.offerLatencyMs, 30);
-  await window.end();
-  assert.equal(window.latencies.offerLatencyMs.totalCount, 1);
 });

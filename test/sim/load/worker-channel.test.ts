@@ -12,5 +12,5 @@ test('a killed worker is reported with a hint, even before its parent has notice
   const worker = openRemoteWorker(child, { worker: 0 } as WorkerTask, () => undefined);
   child.kill('SIGKILL');
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200); // it exits, unnoticed so far
-  await assert.rejects(worker.sample(false), /it has exited; use fewer agents/);
+  await assert.rejects(worker.sample('counts'), /it has exited; use fewer agents/);
 });

@@ -1,19 +1,14 @@
 /** The workload of a load test, and its system limits. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { tlsFilesIn } from '../../../src/clients/cli/load/load.js';
+import { tlsFilesIn } from '../../../src/clients/cli/load/one-test.js';
 import { setupOf } from '../../../src/clients/cli/load/setup.js';
 import { loadConfig } from '../../../src/daemon/settings/config.js';
 import { LOAD_SETTINGS, SCENARIO_SETTINGS } from '../../../src/daemon/settings/load-settings.js';
 import { createResponseReader } from '../../../src/sim/load/http-calls.js';
 import { parseMix, PROFILES } from '../../../src/sim/load/profiles.js';
-import {
-  countTasks,
-  findScenario,
-  type ScenarioParameters,
-  SCENARIOS,
-  workloadOf,
-} from '../../../src/sim/load/scenarios.js';
+import type { ScenarioParameters } from '../../../src/sim/load/scenario-types.js';
+import { countTasks, findScenario, SCENARIOS, workloadOf } from '../../../src/sim/load/scenarios.js';
 import { checkOpenFiles, sourceAddresses } from '../../../src/sim/load/system-limits.js';
 import { amountsOf } from '../../../src/sim/workloads/model/amounts.js';
 import type { TaskBatch } from '../../../src/sim/workloads/model/workload.js';
@@ -231,6 +226,16 @@ test('a master started for the test uses TLS only with a certificate of its own'
   assert.equal(read({}), undefined);
   assert.equal(read({ tlsCert: 'c' }), 'ca');
   assert.equal(read({ master: 'm:5050' }), 'ca');
+});
+
+test('a flag that has no effect in a scenario is rejected', () => {
+  assert.throws(
+    () => setupOf('steady', { jobCount: 5, seed: 1 }),
+    /--job-count 5: it has no effect in the scenario steady/,
+  );
+  assert.throws(() => setupOf('job-backlog', { rate: 5, seed: 1 }), /--rate 5: it has no effect/);
+  assert.throws(() => setupOf('jobs', { agentTurnover: 5, seed: 1 }), /--agent-turnover 5: it has no effect/);
+  assert.deepEqual(workloadOf(setupOf('jobs', { rate: 5, seed: 1 })).frameworks, []);
 });
 
 test('a short test has a shorter warm-up, and one that is stated to be all warm-up is refused', () => {

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import type { Link, LinkHandlers } from '../../../src/base/link.js';
 import { TimerWheel } from '../../../src/sim/load/timer-wheel.js';
+import { addLatencies, createLatencySet, type LatencySet } from '../../../src/sim/load/histograms.js';
+import type { LatencyRecorder } from '../../../src/sim/load/latency-recorder.js';
 import type { Outbox } from '../../../src/sim/load/message-batcher.js';
 import { createMeasures } from '../../../src/sim/load/measures.js';
 import type { WorkerContext } from '../../../src/sim/load/worker-context.js';
@@ -23,6 +25,13 @@ export interface WrittenMaster {
   /** Accepts the pending connections. */
   readonly accept: () => WrittenLink[];
   readonly clock: { nowMs: number };
+}
+
+/** The latencies of all periods. */
+export function recorded(recorder: LatencyRecorder): LatencySet {
+  const set = createLatencySet();
+  for (const { latencies } of recorder.pack()) addLatencies(set, latencies);
+  return set;
 }
 
 export function writtenMaster(): WrittenMaster {

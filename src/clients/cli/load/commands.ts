@@ -13,7 +13,8 @@ const EXAMPLES = `Examples:
   mete load                                    1,000 tasks per second on 100 agents for 20 s
   mete load --list                             list scenarios and kinds of frameworks
   mete load c1m --html c1m.html                a million concurrent tasks
-  mete load --agents 1000 --until "offerLatencyMs.p99 > 100"
+  mete load max --agents 1000                  the highest rate with a p99 task latency under 100 ms
+  mete load job-backlog --agents 5000          10,000 jobs wait
   mete load --api json --json a.json
   mete load trace jobs.csv --agents '20*cpus:16;mem:65536'
   mete load compare a.json b.json`;
@@ -41,6 +42,17 @@ export function addLoadCommands(program: Command, context: CommandContext, done:
       }
       const { load: run } = await import('./load.js');
       done(await run(scenario, configOf(LOAD_SETTINGS, flags, context), context, masterSourceOf(flags)));
+    });
+  withSettings(load.command('max'), LOAD_SETTINGS)
+    .summary('find the highest rate that holds')
+    .description(
+      'find the highest rate that holds with a p99 task latency under 100 ms: runs of one --step bisect it, from ' +
+        '--rate on, and a run of --duration (default: a minute after the warm-up) confirms it',
+    )
+    .argument('[scenario]', 'scenario to run; flags override its parameters', 'steady')
+    .action(async (scenario: string, flags: Flags) => {
+      const { findHighestRate } = await import('./load.js');
+      done(await findHighestRate(scenario, configOf(LOAD_SETTINGS, flags, context), context, masterSourceOf(flags)));
     });
   withTraceFiles(withSettings(load.command('trace'), TRACE_LOAD_SETTINGS), context)
     .description('submit the tasks of a trace file to a real master, in real time')

@@ -11,8 +11,8 @@ import type { TestConfiguration } from '../../../daemon/settings/load-settings.j
 import { findMaster } from '../../../platform/ha/master-watch.js';
 import { openElection } from '../../../platform/ha/open-election.js';
 import { removePath } from '../../../platform/ha/remove-path.js';
-import type { Failover } from '../../../sim/load/run-load.js';
-import { findScenario, type Setup } from '../../../sim/load/scenarios.js';
+import type { Failover } from '../../../sim/load/restart.js';
+import { findScenario, jobCaseOf, type Setup } from '../../../sim/load/scenarios.js';
 import { masterHostPort } from '../../../protocol/stored/master-znode.js';
 import { Tls, type TlsFiles } from '../../../platform/tls/tls.js';
 import { clientAt, type MasterClient } from '../master-client.js';
@@ -42,12 +42,13 @@ export interface LoadedMaster {
   readonly check: () => void;
 }
 
-/** Throws MeteError. */
+/** `userSecret`: the users of jobs must authenticate with it. Throws MeteError. */
 export async function openMaster(
   setup: Setup,
   config: TestConfiguration,
   processes: TestProcesses,
   tls: TlsFiles | null,
+  userSecret: string | null,
 ): Promise<LoadedMaster> {
   const { master, zk } = config;
   const { masterFlag = [], restartAtMs } = setup.parameters;
@@ -58,13 +59,15 @@ export async function openMaster(
       const reason = 'a journal records one master and is overwritten when it restarts';
       throw invalid('--master-flag', journal, reason, hint);
     }
-    const flags = flagsOf(setup, config, tls);
+    const users = userSecret === null ? [] : userFlags(setup, userSecret, processes);
+    const flags = [...flagsOf(setup, config, tls), ...users];
     if (zk === undefined) return openAlone(setup, flags, processes);
     return openElected(zk, config, flags, processes, tls);
   }
   const [flag] = masterFlag;
   if (zk !== undefined) throw notForOthers('--zk', printEnsembleUrl(zk));
   if (flag !== undefined) throw notForOthers('--master-flag', flag);
+  if (userSecret !== null) throw notForOthers('--job-principals', 'true');
   if (restartAtMs > 0) {
     const reason = 'only a master that is started for the test can be killed';
     throw invalid('--restart-at', `${restartAtMs}ms`, reason, 'omit --master, or set --restart-at 0secs');
@@ -94,6 +97,14 @@ function flagsOf(
   return ['master', ...common, ...certificates, ...curves, ...offerTimeout, ...preemption, ...own];
 }
 
+/** Writes the credentials of the users of jobs, and returns the flags that make the master require them. */
+function userFlags({ parameters }: Setup, secret: string, { workDir }: TestProcesses): string[] {
+  const file = join(workDir, 'credentials.json');
+  const credentials = Array.from({ length: parameters.jobUsers ?? 1 }, (_, i) => ({ principal: `u${i}`, secret }));
+  writeFileSync(file, JSON.stringify({ credentials }), { mode: 0o600 });
+  return [`--credentials=${file}`, '--authenticate-http-readwrite'];
+}
+
 async function killed({ child }: ChildDaemon): Promise<void> {
   const gone = new Promise((resolve) => child.once('exit', resolve));
   child.kill('SIGKILL');
@@ -109,8 +120,8 @@ function checkAlive({ child, log }: ChildDaemon, hint = REPORT): void {
 }
 
 async function openAlone(setup: Setup, flags: readonly string[], processes: TestProcesses): Promise<LoadedMaster> {
-  // A master that will be restarted needs a persistent registry.
-  const isKept = setup.parameters.restartAtMs > 0;
+  // A master that will be restarted needs a persistent registry. Storing jobs is a part of their cost.
+  const isKept = setup.parameters.restartAtMs > 0 || jobCaseOf(setup) !== null;
   const registry = isKept ? ['--work-dir', join(processes.workDir, 'registry')] : ['--registry', 'memory'];
   const start = (port: string): Promise<ServingMember> =>
     processes.start('master', [...flags, '--port', port, ...registry]);

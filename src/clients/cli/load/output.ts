@@ -1,16 +1,16 @@
 /** Output of `mete load`: live table, log lines without a terminal, results, comparison, list of scenarios. */
-import { PLAYED_SETTINGS } from '../../../daemon/settings/load-settings.js';
 import { comparedRows, differences, faults } from '../../../sim/load/comparison.js';
 import { FIGURE_NAMES, type Row } from '../../../sim/load/figures.js';
 import { LATENCY_NAMES } from '../../../sim/load/histograms.js';
 import { factsOf } from '../../../sim/load/load-report.js';
 import { PROFILES } from '../../../sim/load/profiles.js';
-import { stepTable } from '../../../sim/load/ramp.js';
-import type { LoadResult } from '../../../sim/load/result.js';
+import { stepTable, trialText } from '../../../sim/load/ramp.js';
+import type { LoadResult, Trial } from '../../../sim/load/result.js';
 import { SCENARIOS } from '../../../sim/load/scenarios.js';
 import type { TimedRow } from '../../../sim/load/watch.js';
 import { timesText, valueText } from '../../../sim/report/units.js';
 import { formatTable } from '../table.js';
+import { hasParameter } from './setup.js';
 
 function figureText(figures: Row, name: string): string {
   return valueText(figures[name] ?? NaN, FIGURE_NAMES.get(name)!.unit);
@@ -20,6 +20,7 @@ function figureText(figures: Row, name: string): string {
 export function rowLine({ atMs, phase, figures }: TimedRow): string {
   const text = (name: string): string => figureText(figures, name);
   if (phase === 'joining') return `joining: ${text('agents')} agents, ${text('frameworks')} frameworks`;
+  if (phase === 'preparing') return `preparing: ${text('waitingTasks')} queued, ${text('liveTasks')} running`;
   const parts = [
     `${(atMs / 1000).toFixed(0)} s ${phase}: ${text('submittedPerSecond')} submitted, ${text('endsPerSecond')} ended`,
     `${text('waitingTasks')} queued, ${text('liveTasks')} running`,
@@ -72,9 +73,14 @@ export function resultText(result: LoadResult): string {
   const facts = factsOf(result);
   const width = Math.max(...facts.map(([name]) => name.length));
   const lines = facts.map(([name, value]) => `${name.padEnd(width)}  ${value}`).join('\n');
-  if (result.objective === undefined) return lines;
-  const { heads, rows } = stepTable(result.objective);
-  return `${lines}\n\n${formatTable(heads, rows)}\n`;
+  const steps = stepTable(result);
+  return steps === null ? lines : `${lines}\n\n${formatTable(steps.heads, steps.rows)}\n`;
+}
+
+/** One run of a search in a line. */
+export function trialLine(trial: Trial): string {
+  const latency = figureText(trial.figures, 'taskLatencyMs.p99');
+  return `${valueText(trial.rate, 'tasks/s')}: ${trialText(trial)}; task latency p99 ${latency}`;
 }
 
 /** Problems, different settings, and measurements of several results. */
@@ -100,8 +106,9 @@ export function comparisonText(names: readonly string[], results: readonly LoadR
 
 /** `mete load --list`. */
 export function listText(): string {
-  const scenarios = Object.entries(SCENARIOS).map(([name, { about, parameters, offerTimeoutMs, preset }]) => {
-    const usable = Object.entries(parameters).filter(([key]) => preset === undefined || key in PLAYED_SETTINGS);
+  const scenarios = Object.entries(SCENARIOS).map(([name, scenario]) => {
+    const { about, parameters, offerTimeoutMs } = scenario;
+    const usable = Object.entries(parameters).filter(([key]) => hasParameter(scenario, key));
     const given = usable.map(([key, value]) => `${key}=${value}`);
     if (offerTimeoutMs !== undefined) given.push(`offerTimeoutMs=${offerTimeoutMs}`);
     return `${name}: ${about}\n    ${given.join(' ')}`;

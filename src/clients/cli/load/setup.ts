@@ -2,13 +2,13 @@
 import { resolve } from 'node:path';
 import { printDuration } from '../../../base/duration.js';
 import type { Config } from '../../../daemon/settings/config.js';
-import { PLAYED_SETTINGS, SCENARIO_SETTINGS } from '../../../daemon/settings/load-settings.js';
+import { JOB_LOAD_SETTINGS, PLAYED_SETTINGS, SCENARIO_SETTINGS } from '../../../daemon/settings/load-settings.js';
 import { flagOf, publicName, rejectValue } from '../../../platform/settings/setting.js';
+import type { Scenario, ScenarioParameters } from '../../../sim/load/scenario-types.js';
 import {
   countTasks,
   findScenario,
   played,
-  type ScenarioParameters,
   type Setup,
   TRACE_PARAMETERS,
   type TraceSource,
@@ -21,14 +21,23 @@ import type { Workload } from '../../../sim/workloads/model/workload.js';
 type Given = Partial<Config<typeof SCENARIO_SETTINGS>> & { readonly seed: number };
 type Key = keyof typeof SCENARIO_SETTINGS;
 
+/** Whether a parameter has an effect in a scenario. */
+export function hasParameter({ preset, jobs }: Scenario, key: string): boolean {
+  if (jobs !== undefined) return jobs.parameters.some((name) => name === key);
+  return preset === undefined ? !(key in JOB_LOAD_SETTINGS) : key in PLAYED_SETTINGS;
+}
+
 /** Precedence: `given`, `instead`, parameters of the scenario. Throws MeteError INVALID_ARGUMENT. */
 export function setupOf(scenario: string, given: Given, instead: Partial<ScenarioParameters> = {}): Setup {
-  const { parameters, preset } = findScenario(scenario, given.size);
+  const found = findScenario(scenario, given.size);
+  const { parameters, preset } = found;
   const own = givenParameters(given);
-  const unused = (Object.keys(own) as Key[]).find((key) => key !== 'size' && !(key in PLAYED_SETTINGS));
-  if (preset !== undefined && unused !== undefined) {
+  const unused = (Object.keys(own) as Key[]).find((key) => key !== 'size' && !hasParameter(found, key));
+  if (unused !== undefined) {
     const flag = flagOf(publicName(unused, SCENARIO_SETTINGS[unused]));
-    rejectValue(flag, given[unused], `the tasks of ${scenario} are fixed`, 'remove it, or use another scenario');
+    const isFixed = preset !== undefined;
+    const reason = isFixed ? `the tasks of ${scenario} are fixed` : `it has no effect in the scenario ${scenario}`;
+    rejectValue(flag, given[unused], reason, 'remove it, or use another scenario');
   }
   return { scenario, parameters: withWarmUp({ ...parameters, ...instead, ...own }, given), seed: given.seed };
 }

@@ -136,8 +136,9 @@ export function simulateLoadScenario(
   const { seed, firstOffers, wayMs: latencyMs } = config;
   const setup = setupOf(scenario, config);
   const { durationMs, warmUpMs, restartAtMs } = setup.parameters;
-  if (restartAtMs > 0) {
-    const reason = 'master failover is not simulated in virtual time';
+  const hasJobs = findScenario(scenario).jobs !== undefined;
+  if (restartAtMs > 0 || hasJobs) {
+    const reason = `${hasJobs ? 'the API of jobs' : 'master failover'} is not simulated in virtual time`;
     throw invalid('scenario', scenario, reason, `use mete load ${scenario}, or another scenario`);
   }
   const { about, offerTimeoutMs } = findScenario(scenario);

@@ -1,0 +1,264 @@
+/** One load test: starts its processes, shows its progress, and stops them. */
+import { randomBytes } from 'node:crypto';
+import { rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism, cpus, loadavg } from 'node:os';
+import { join } from 'node:path';
+import { invalid } from '../../../base/errors.js';
+import { makeTemporaryDirectory } from '../../../platform/system/temporary-directory.js';
+import { packageVersion } from '../../../base/package-folder.js';
+import { credentialOfClient, type PrincipalSecret } from '../../../platform/settings/credentials.js';
+import type { TestConfiguration } from '../../../daemon/settings/load-settings.js';
+import { tlsFilesOf, warnIfUnverified } from '../../../daemon/settings/tls-settings.js';
+import { chooseEngine } from '../../../allocator/native/create-engine.js';
+import { checkUnused, createMasterMetrics, setQuotas } from '../../../sim/load/master-metrics.js';
+import type { Objective } from '../../../sim/load/objective.js';
+import { openRemoteWorker, type RemoteWorker } from '../../../sim/load/worker-channel.js';
+import { type LoadResult, type Measured, resultOf } from '../../../sim/load/result.js';
+import { runLoad } from '../../../sim/load/run-load.js';
+import { jobCaseOf, type Setup } from '../../../sim/load/scenarios.js';
+import { checkOpenFiles, type LoadSizes, sourceAddresses } from '../../../sim/load/system-limits.js';
+import { createAuthority, issueCertificate } from '../../../platform/tls/certificates.js';
+import { Tls, type TlsFiles } from '../../../platform/tls/tls.js';
+import { countAgents, quotasOfWorkload } from '../../../sim/workloads/model/amounts.js';
+import { createLiveDisplay, type LiveDisplay } from '../live-display.js';
+import { rowLine, rowTable } from './output.js';
+import type { OpenWorkload } from './setup.js';
+import { type LoadedMaster, openMaster, type TestProcesses } from './master-under-test.js';
+import { type MasterClient, clientAt } from '../master-client.js';
+import { type ChildDaemon, waitUntilReady, startChild, stopChild } from '../../../daemon/child-process.js';
+import type { CommandContext } from '../context.js';
+
+import type { JobRecordsJson } from '../../../protocol/job-records.js';
+import type { Interrupts } from './interrupts.js';
+
+/** Agents per load generator process if --processes is unset. */
+const AGENTS_PER_PROCESS = 20_000;
+
+/** Request timeout for a master under load. */
+const REQUEST_TIMEOUT_MS = 30_000;
+
+export interface TestPlan {
+  readonly setup: Setup;
+  readonly opened: OpenWorkload;
+  readonly config: TestConfiguration;
+  readonly objective: Objective | null;
+  /** The flag or variable that named the master. */
+  readonly masterSource: string;
+  /** Of a search for the highest rate: the number of runs before this one. */
+  readonly trial?: number;
+}
+
+export interface TestEnd {
+  readonly result: LoadResult;
+  /** The error that has ended the test early; null: there was none. */
+  readonly failure: { readonly error: unknown } | null;
+}
+
+/**
+ * Runs a test. `onEnd` gets its results before the processes are stopped, which may take long. Throws MeteError if the
+ * test cannot start.
+ */
+export async function runOneTest<T>(
+  plan: TestPlan,
+  context: CommandContext,
+  interrupts: Interrupts,
+  onEnd: (end: TestEnd) => T,
+): Promise<T> {
+  const { setup, config } = plan;
+  checkFlags(plan);
+  const sizes = sizesOf(plan);
+  // A master started for the test needs no authentication, unless a master flag sets credentials.
+  const authenticates = setup.parameters.masterFlag?.some((flag) => flag.startsWith('credentials=')) === true;
+  const warn = (text: string): void => context.err(`mete: ${text}`);
+  const credential = config.master === undefined && !authenticates ? null : credentialOfClient(config, warn);
+  const userSecret = setup.parameters.jobPrincipals === true ? randomBytes(16).toString('hex') : null;
+  checkOpenFiles(sizes);
+
+  const live = createLiveDisplay();
+  const processes = createProcesses(context, interrupts.start);
+  const startedAt = new Date().toISOString();
+  const [before = 0] = loadavg();
+  try {
+    const { workDir } = processes;
+    const tls = config.tls ? certificatesIn(workDir, config.tlsCurves) : tlsFilesIn(config, context.environment);
+    if (config.master !== undefined) warnIfUnverified(config, tls, warn);
+    const master = await openMaster(setup, config, processes, tls, userSecret);
+    // On an existing master, names need a random suffix, because another test may run at the same time.
+    const nameSuffix = master.isOwn ? '' : `-${randomBytes(4).toString('hex')}`;
+    const access = { credential, userSecret, tls, nameSuffix };
+
+    let failure: TestEnd['failure'] = null;
+    const test = { ...plan, sizes, master, processes, live, ...access };
+    const measured = await measure(test, interrupts, (error) => (failure = { error }));
+    live.close();
+
+    const result = resultOf(measured, {
+      program: packageVersion(),
+      startedAt,
+      setup,
+      api: config.api,
+      ...(config.awaitResponses ? { awaitsResponses: true } : {}),
+      processes: sizes.processes,
+      machine: {
+        cpus: availableParallelism(),
+        model: cpus()[0]?.model ?? 'unknown',
+        node: process.version,
+        load: before,
+      },
+      master: aboutMaster(master, config),
+    });
+    return onEnd({ result, failure });
+  } finally {
+    live.close();
+    await processes.close();
+    interrupts.end();
+  }
+}
+
+/** Rejects flags that would have no effect, or would make the check at the end wrong. */
+function checkFlags({ setup, config }: TestPlan): void {
+  const { api, awaitResponses, sharedMaster, processes = 1 } = config;
+  if (awaitResponses && api === 'native') {
+    throw invalid('--await-responses', true, 'native calls have no responses', 'add --api json or --api protobuf');
+  }
+  if (jobCaseOf(setup) === null) return;
+
+  const hint = 'remove it, or use a scenario with frameworks';
+  if (api !== 'native') throw invalid('--api', api, 'jobs have an API of their own', hint);
+  if (processes > 1) throw invalid('--processes', processes, 'one process must see the starts of all jobs', hint);
+  if (sharedMaster) throw invalid('--shared-master', true, 'the jobs would run on real agents', hint);
+}
+
+function sizesOf({ opened, config, setup }: TestPlan): LoadSizes {
+  const { agents, frameworks } = opened.workload;
+  const count = countAgents(agents);
+  const processes = config.processes ?? (jobCaseOf(setup) === null ? Math.ceil(count / AGENTS_PER_PROCESS) : 1);
+  return { agents: count, frameworks: frameworks.length, processes, hasMaster: config.master === undefined };
+}
+
+/** The configured files. A master started for the test needs a certificate; without one they are for another master. */
+export function tlsFilesIn(config: TestConfiguration, environment: CommandContext['environment']): TlsFiles | null {
+  const files = tlsFilesOf(config, environment);
+  return config.master === undefined && files?.cert === undefined ? null : files;
+}
+
+/** Makes certificates for the master, agents and frameworks of a test. */
+function certificatesIn(directory: string, curves: string | undefined): TlsFiles {
+  const authority = createAuthority({ name: 'mete load', days: 1 });
+  const { cert, key } = issueCertificate(authority, { name: 'load', hosts: ['127.0.0.1'], days: 1 });
+  const files = { ca: join(directory, 'ca.crt'), cert: join(directory, 'tls.crt'), key: join(directory, 'tls.key') };
+  writeFileSync(files.ca, authority.cert);
+  writeFileSync(files.cert, cert);
+  writeFileSync(files.key, key, { mode: 0o600 });
+  return { ...files, curves };
+}
+
+interface Processes extends TestProcesses {
+  readonly close: () => Promise<void>;
+}
+
+/** Removes settings from the environment: masters of a test are configured by flags only. */
+function withoutSettings(environment: CommandContext['environment']): Record<string, string | undefined> {
+  const others = Object.entries(environment).filter(([name]) => !/^(METE_(?!ADDON)|MESOS_)/.test(name));
+  return Object.fromEntries(others);
+}
+
+function createProcesses({ self, environment }: CommandContext, start: AbortSignal): Processes {
+  const inherited = withoutSettings(environment);
+  const workDir = makeTemporaryDirectory('mete-load-');
+  const children: ChildDaemon[] = [];
+  const cleaners: (() => Promise<void>)[] = [];
+  return {
+    workDir,
+    signal: start,
+    atEnd: (clean) => void cleaners.push(clean),
+    async start(name, args) {
+      const child = startChild(name, args, workDir, self, inherited);
+      children.push(child);
+      return { ...child, address: await waitUntilReady(child, start) };
+    },
+    async close() {
+      // Stop the master last: the others still unregister from it.
+      for (const child of children.reverse()) await stopChild(child);
+      for (const clean of cleaners) await clean();
+      rmSync(workDir, { recursive: true, force: true });
+    },
+  };
+}
+
+interface Test extends TestPlan {
+  readonly sizes: LoadSizes;
+  readonly master: LoadedMaster;
+  readonly processes: Processes;
+  readonly live: LiveDisplay;
+  readonly credential: PrincipalSecret | null;
+  readonly userSecret: string | null;
+  readonly tls: TlsFiles | null;
+  readonly nameSuffix: string;
+}
+
+async function measure(test: Test, interrupts: Interrupts, onFailure: (error: unknown) => void): Promise<Measured> {
+  const { setup, opened, config, objective, master, live, credential, nameSuffix } = test;
+  const { workload, tasks: allTasks } = opened;
+  const identity = test.tls === null ? null : new Tls(test.tls);
+  const requestAt = (address: string): MasterClient =>
+    clientAt(address, credential, REQUEST_TIMEOUT_MS, identity, interrupts.start);
+  const request: MasterClient = (path, body) => requestAt(master.address())(path, body);
+  const figures = createMasterMetrics({ leader: master.address, all: master.addresses, requestAt });
+  // The agents of the run before may still be leaving.
+  if (!master.isOwn && !config.sharedMaster && (test.trial ?? 0) === 0) {
+    checkUnused(await figures.readAll(), master.address(), test.masterSource);
+  }
+  await setQuotas(request, quotasOfWorkload(workload));
+  const workers = await openParts(test);
+  const countActiveJobs = async (): Promise<number> => {
+    const { jobs } = (await request('/history/jobs?active')) as JobRecordsJson;
+    return jobs.filter(({ name }) => name.endsWith(nameSuffix)).length;
+  };
+  interrupts.begin();
+  return runLoad({
+    setup,
+    workload,
+    allTasks,
+    objective,
+    isTrial: test.trial !== undefined,
+    ...(jobCaseOf(setup) === null ? {} : { countActiveJobs }),
+    onFailure,
+    drainMs: config.drainMs,
+    killMaster: master.kill,
+    principal: credential?.principal,
+    nameSuffix,
+    workers,
+    readMaster: figures.read,
+    readAll: figures.readAll,
+    onRow: (row) => live.show(live.redraws ? rowTable(row) : [rowLine(row)]),
+    isStopped() {
+      master.check();
+      return interrupts.isStopped();
+    },
+  });
+}
+
+function openParts({ setup, config, sizes, master, processes, live, ...more }: Test): Promise<RemoteWorker[]> {
+  const { processes: workers } = sizes;
+  const { credential, userSecret, tls, nameSuffix, objective } = more;
+  const { parameters } = setup;
+  const jobCase = jobCaseOf(setup);
+  const jobs = jobCase === null ? null : { script: jobCase.script, parameters, userSecret };
+  const periods = { warmUpMs: parameters.warmUpMs, stepMs: objective === null ? null : parameters.stepMs };
+  const common = { setup, master: master.address(), workers, api: config.api, leaves: !master.isOwn };
+  const own = { ...common, awaitsResponses: config.awaitResponses, credential, tls, nameSuffix, periods, jobs };
+  const open = async (worker: number): Promise<RemoteWorker> => {
+    const { child } = await processes.start(`part-${worker}`, ['load-part']);
+    const sources = sourceAddresses(worker, sizes, master.address());
+    return openRemoteWorker(child, { ...own, worker, sources }, (text) => live.say(`mete: ${text}`));
+  };
+  return Promise.all(Array.from({ length: workers }, (_, worker) => open(worker)));
+}
+
+function aboutMaster({ address, addresses, isOwn }: LoadedMaster, config: TestConfiguration): LoadResult['master'] {
+  const { engine, transport, zk, zkSessionTimeoutMs: sessionTimeoutMs } = config;
+  const own = isOwn ? { engine: chooseEngine(engine).name, transport } : { engine: 'its own' };
+  const about = { address: address(), isOwn, ...own };
+  return zk === undefined ? about : { ...about, elected: { from: addresses.length, sessionTimeoutMs } };
+}

@@ -1,0 +1,23 @@
+/** The work that one process submits: tasks of simulated frameworks, or jobs. */
+import type { LatencyRecorder } from './latency-recorder.js';
+
+export interface DrivenWork {
+  /** Number of framework positions with a subscription. */
+  readonly subscribed: () => number;
+  /** Tasks that are due, and not launched. */
+  readonly waiting: () => number;
+  /** Tasks that are launched, and do not run yet. */
+  readonly starting: () => number;
+  /** Starts submitting tasks at the times of the workload, relative to `startMs`. */
+  readonly begin: (startMs: number) => void;
+  /** Submits due tasks, and kills tasks that must end. */
+  readonly advance: (nowMs: number) => void;
+  /** The master was killed. Causes a new task, which is counted separately when it runs (`runningAfterKill`). */
+  readonly submitOne: (nowMs: number) => void;
+  /** Records the latencies that tasks which have not ended will have at least. */
+  readonly recordUnfinished: (recorder: LatencyRecorder, nowMs: number) => void;
+  /** Stops submitting tasks and kills those that never end. `withdraw`: also drops tasks that wait. */
+  readonly stop: (withdraw: boolean) => void;
+  /** `leave`: first remove the work from the master. */
+  readonly close: (leave: boolean) => void;
+}

@@ -1,0 +1,53 @@
+/** The figures that scenarios of jobs measure themselves, and their progress. */
+import { valueText } from '../../report/units.js';
+
+export const JOB_FIGURES = {
+  retriedRequests: { about: 'retried requests', unit: '' },
+  gangsStarted: { about: 'gangs started', unit: '' },
+  servicesUpMs: { about: 'all services run after', unit: 'ms' },
+  servicesUpdateMs: { about: 'rolling update of all', unit: 'ms' },
+  jobsAnswerMs: { about: 'jobs are readable after', unit: 'ms' },
+  joinCpuMs: { about: 'CPU time per new agent', unit: 'ms' },
+  queueCpuMs: { about: 'squeue: CPU time', unit: 'ms' },
+  queueMs: { about: 'squeue: under load', unit: 'ms' },
+  queueOneCpuMs: { about: 'squeue -j: CPU time', unit: 'ms' },
+  queueOneMs: { about: 'squeue -j: under load', unit: 'ms' },
+  listCpuMs: { about: 'mete jobs: CPU time', unit: 'ms' },
+  listMs: { about: 'mete jobs: under load', unit: 'ms' },
+  whyCpuMs: { about: 'mete why: CPU time', unit: 'ms' },
+  whyMs: { about: 'mete why: under load', unit: 'ms' },
+  overviewCpuMs: { about: 'overview: CPU time', unit: 'ms' },
+  overviewMs: { about: 'overview: under load', unit: 'ms' },
+} as const;
+
+export type JobFigure = keyof typeof JOB_FIGURES;
+
+export type JobFigures = Readonly<Partial<Record<JobFigure, number>>>;
+
+export interface JobProgress {
+  /** `running`: the scenario lasts as long as the test. `unfinished`: it has an end, which is `done`. */
+  readonly phase: 'preparing' | 'running' | 'unfinished' | 'done';
+  readonly figures: JobFigures;
+  /** Why the scenario cannot go on. */
+  readonly failure?: string;
+}
+
+/** The facts of a test of jobs; none for other tests. */
+export function jobFacts(
+  figures: JobFigures | undefined,
+  steady: Readonly<Record<string, number>>,
+): [name: string, value: string][] {
+  if (figures === undefined) return [];
+
+  const { jobsPerSecond = 0, masterJobMs = NaN, masterPauseMs = NaN } = steady;
+  const own = Object.entries(JOB_FIGURES).flatMap(([name, { about, unit }]): [string, string][] => {
+    const value = figures[name as JobFigure];
+    return value === undefined ? [] : [[about, valueText(value, unit)]];
+  });
+  const accepted = `${valueText(jobsPerSecond, 'jobs/s')}; CPU time of the master per job ${valueText(masterJobMs, 'ms')}`;
+  return [
+    ...own,
+    ['jobs accepted', jobsPerSecond > 0 ? accepted : 'none'],
+    ['longest pause of master', valueText(masterPauseMs, 'ms')],
+  ];
+}

@@ -1,0 +1,136 @@
+/** Judges a load test, or one of its steps: whether the rate was held, and if not, what limited it. */
+import { valueText } from '../report/units.js';
+import type { Row } from './figures.js';
+
+/** `master`, `cluster` and `generator` name the limit. */
+export type Outcome = 'held' | 'master' | 'cluster' | 'generator' | 'inconclusive';
+
+export interface Verdict {
+  readonly outcome: Outcome;
+  /** The backlog near the start and near the end of the submissions. */
+  readonly backlog: { readonly first: number; readonly last: number };
+}
+
+export interface BacklogSample {
+  readonly atMs: number;
+  /** Since the start of the test. */
+  readonly submitted: number;
+  /** Tasks that are due and do not run yet. */
+  readonly tasks: number;
+}
+
+/**
+ * `rate`: tasks arrive on a schedule, which can be held. `backlog`: tasks always wait, so something is the limit.
+ * `requests`: the scenario waits for responses, so the size of the cluster is no limit.
+ */
+export type LoadKind = 'rate' | 'backlog' | 'requests';
+
+export interface Evidence {
+  readonly kind: LoadKind;
+  readonly backlog: readonly BacklogSample[];
+  readonly figures: Row;
+  /** The figures of each second. */
+  readonly seconds: readonly Row[];
+  readonly processes: number;
+}
+
+/** A 99th percentile needs 100 tasks, and a trend needs some time. */
+const MIN_TASKS = 100;
+const MIN_SUBMITTING_MS = 400;
+
+/** The backlog may grow by this share of the submitted tasks, or by the tasks of this time. */
+const NOISE_SHARE = 0.01;
+const NOISE_MS = 100;
+
+/** A backlog that lasts for this time at the end, with the tasks of this time, is no noise either. */
+const STALL_MS = 1000;
+
+/** Utilization from which something counts as saturated, and below which it counts as idle. */
+const SATURATED = 0.9;
+const IDLE = 0.5;
+
+/** If launched tasks take longer to run, they are queued in the master or the generator. */
+const PROMPT_START_MS = 250;
+
+export function isLimited({ outcome }: Verdict): boolean {
+  return outcome !== 'held' && outcome !== 'inconclusive';
+}
+
+export function judge(evidence: Evidence): Verdict {
+  const { kind } = evidence;
+  const samples = kind === 'rate' ? whileSubmitting(evidence.backlog) : evidence.backlog;
+  const [start, end] = [samples[0], samples.at(-1)];
+  if (start === undefined || end === undefined) return { outcome: 'inconclusive', backlog: { first: 0, last: 0 } };
+
+  const ms = end.atMs - start.atMs;
+  const submitted = end.submitted - start.submitted;
+  const first = median(samples.filter(({ atMs }) => atMs <= start.atMs + ms / 3));
+  const last = median(samples.filter(({ atMs }) => atMs >= end.atMs - ms / 3));
+  const backlog = { first, last };
+  if (kind === 'requests') return { outcome: busiest(evidence), backlog };
+  if (kind === 'backlog') {
+    return { outcome: submitted + start.tasks < MIN_TASKS ? 'inconclusive' : limitOf(evidence), backlog };
+  }
+  if (submitted < MIN_TASKS || ms < MIN_SUBMITTING_MS) return { outcome: 'inconclusive', backlog };
+
+  const perMs = submitted / ms;
+  if (last - first > Math.max(NOISE_SHARE * submitted, perMs * NOISE_MS))
+    return { outcome: limitOf(evidence), backlog };
+
+  // The medians miss a stall that begins shortly before the end.
+  const lasting = Math.min(...samples.filter(({ atMs }) => atMs >= end.atMs - STALL_MS).map(({ tasks }) => tasks));
+  if (lasting - first > perMs * STALL_MS) return { outcome: limitOf(evidence), backlog: { first, last: end.tasks } };
+  return { outcome: 'held', backlog };
+}
+
+/** After the last submission any backlog shrinks, so that time says nothing about the rate. */
+function whileSubmitting(samples: readonly BacklogSample[]): readonly BacklogSample[] {
+  const total = samples.at(-1)?.submitted;
+  return samples.slice(0, samples.findIndex(({ submitted }) => submitted === total) + 1);
+}
+
+function median(samples: readonly BacklogSample[]): number {
+  const sorted = samples.map(({ tasks }) => tasks).sort((a, b) => a - b);
+  return sorted[sorted.length >> 1]!;
+}
+
+/** Tasks that wait beside an idle master fit nowhere, even if fragments or quotas keep the cluster from being full. */
+function limitOf(evidence: Evidence): Outcome {
+  const { figures, seconds } = evidence;
+  const { masterCpus = 1, generatorUse = 0, machineUse = 0, clusterUse = 0, agentUse = clusterUse } = figures;
+  const isFull = agentUse >= SATURATED;
+  const isIdle =
+    masterCpus < IDLE &&
+    generatorUse < IDLE &&
+    machineUse < SATURATED &&
+    seconds.every((second) => second['masterCpus'] !== undefined);
+  const startsPromptly = (figures['startLatencyMs.p50'] ?? 0) <= PROMPT_START_MS;
+  return startsPromptly && (isFull || isIdle) ? 'cluster' : busiest(evidence);
+}
+
+function busiest({ figures, processes }: Evidence): Outcome {
+  const { masterCpus = Infinity, generatorUse = 0, generatorCpus = 0 } = figures;
+  return generatorUse >= SATURATED && generatorCpus / processes > masterCpus ? 'generator' : 'master';
+}
+
+export const OUTCOME_TEXTS: Readonly<Record<Outcome, string>> = {
+  held: 'held',
+  master: 'limited by the master',
+  cluster: "limited by the cluster's size",
+  generator: 'limited by the load generator',
+  inconclusive: 'not enough data',
+};
+
+/** How busy each possible limit was. */
+export function utilizationText(figures: Row, processes: number): string {
+  const { masterCpus, generatorCpus, clusterUse, agentUse = clusterUse, machineUse } = figures;
+  const uses = [
+    ['master CPU', masterCpus],
+    ['generator CPU', generatorCpus === undefined ? undefined : generatorCpus / processes],
+    ['cluster', agentUse],
+    ['machine CPU', machineUse],
+  ] as const;
+  return uses
+    .map(([name, share]) => `${name} ${share === undefined ? 'unknown' : valueText(share, 'share')}`)
+    .join(', ');
+}

@@ -1,0 +1,151 @@
+/** The verdict of a load test, and the search for the highest rate. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Row } from '../../../src/sim/load/figures.js';
+import { noCounts } from '../../../src/sim/load/measures.js';
+import { parseObjective } from '../../../src/sim/load/objective.js';
+import type { Measured } from '../../../src/sim/load/result.js';
+import { DEFAULT_LIMIT, searchRate } from '../../../src/sim/load/search.js';
+import { type Evidence, judge, type Outcome } from '../../../src/sim/load/verdict.js';
+
+const BUSY: Row = { masterCpus: 0.95, generatorCpus: 0.4, generatorUse: 0.5, clusterUse: 0.2, machineUse: 0.7 };
+
+/** Ten seconds at 1,000 tasks per second, with this backlog at each millisecond. */
+function outcomeOf(backlogAt: (ms: number) => number, figures: Row = {}, more: Partial<Evidence> = {}): Outcome {
+  const backlog = Array.from({ length: 201 }, (_, i) => ({
+    atMs: 50 * i,
+    submitted: 50 * i,
+    tasks: backlogAt(50 * i),
+  }));
+  const all = { ...BUSY, ...figures };
+  return judge({ kind: 'rate', backlog, figures: all, seconds: [all], processes: 1, ...more }).outcome;
+}
+
+const growing = (ms: number): number => ms * 0.03;
+
+test('a rate is held if the backlog does not grow', () => {
+  assert.equal(
+    outcomeOf(() => 0),
+    'held',
+  );
+  assert.equal(
+    outcomeOf(() => 5000),
+    'held',
+  );
+  assert.equal(
+    outcomeOf((ms) => (ms % 1000 === 0 ? 3000 : 10)),
+    'held',
+    'bursts',
+  );
+  assert.equal(
+    outcomeOf((ms) => (ms > 4000 && ms < 6000 ? 2000 : 0)),
+    'held',
+    'a pause that it recovers from',
+  );
+  assert.equal(outcomeOf(growing), 'master', '3 % too slow');
+  assert.equal(
+    outcomeOf((ms) => (ms > 8800 ? 1500 : 0)),
+    'master',
+    'a stall at the end',
+  );
+});
+
+test('a backlog that shrinks only after the last submission has grown', () => {
+  const backlog = Array.from({ length: 100 }, (_, i) => {
+    const submitted = 1000 * Math.min(i, 10);
+    return { atMs: 100 * i, submitted, tasks: Math.max(0, submitted - 200 * i) };
+  });
+  assert.equal(
+    outcomeOf(() => 0, {}, { backlog }),
+    'master',
+  );
+});
+
+test('the verdict names the limit', () => {
+  const idle = { masterCpus: 0.1, generatorUse: 0.1 };
+  assert.equal(outcomeOf(growing, { clusterUse: 1 }), 'cluster');
+  assert.equal(outcomeOf(growing, idle), 'cluster', 'the tasks fit nowhere');
+  assert.equal(outcomeOf(growing, { clusterUse: 1, 'startLatencyMs.p50': 900 }), 'master', 'its view is out of date');
+  assert.equal(outcomeOf(growing, { ...idle, 'startLatencyMs.p50': 900 }), 'master', 'its responses are slow');
+  assert.equal(outcomeOf(growing, idle, { seconds: [BUSY, {}] }), 'master', 'it did not respond for a second');
+  assert.equal(outcomeOf(growing, { masterCpus: 0.6, generatorCpus: 0.95, generatorUse: 1 }), 'generator');
+  assert.equal(
+    outcomeOf(() => 5000, { clusterUse: 1 }, { kind: 'backlog' }),
+    'cluster',
+  );
+  assert.equal(
+    outcomeOf(() => 5000, { clusterUse: 1 }, { kind: 'requests' }),
+    'master',
+  );
+});
+
+test('few tasks, or a short time, are not enough data', () => {
+  const samples = (ms: number, submitted: number): Partial<Evidence> => {
+    return {
+      backlog: [
+        { atMs: 0, submitted: 0, tasks: 0 },
+        { atMs: ms, submitted, tasks: 0 },
+      ],
+    };
+  };
+  for (const more of [{ backlog: [] }, samples(10_000, 99), samples(100, 5000)]) {
+    assert.equal(
+      outcomeOf(() => 0, {}, more),
+      'inconclusive',
+    );
+  }
+});
+
+function measured(outcome: Outcome, p99: number, more: Partial<Measured> = {}): Measured {
+  return {
+    rows: [],
+    steady: { 'taskLatencyMs.p99': p99 },
+    latencies: {},
+    verdict: { outcome, backlog: { first: 0, last: 0 } },
+    marks: [],
+    counts: noCounts(),
+    memory: { bytesPerAgent: null, bytesPerTask: null },
+    isCut: false,
+    problems: [],
+    ...more,
+  };
+}
+
+async function search(firstRate: number, runAt: (rate: number, isLong: boolean) => Measured) {
+  const limit = parseObjective(DEFAULT_LIMIT);
+  const found = await searchRate(
+    firstRate,
+    limit,
+    async (...given) => runAt(...given),
+    () => undefined,
+  );
+  return found.search;
+}
+
+test('the search finds the highest rate within 5 %, from below and from above, and confirms it', async () => {
+  for (const firstRate of [1, 1000, 900_000]) {
+    const { rate, trials } = await search(firstRate, (at) =>
+      measured(at < 20 ? 'inconclusive' : 'held', at > 7300 ? 100 : 30),
+    );
+    assert.ok(rate! <= 7300 && rate! >= 7300 / 1.05, `${rate} from ${firstRate}`);
+    assert.deepEqual(
+      trials.filter(({ isLong }) => isLong),
+      trials.slice(-1),
+    );
+  }
+});
+
+test('a rate that only short runs hold is lowered', async () => {
+  const { rate, trials } = await search(1000, (at, isLong) =>
+    measured(at > (isLong ? 3000 : 4000) ? 'master' : 'held', 30),
+  );
+  assert.equal(rate, 2920);
+  assert.equal(trials.filter(({ isLong }) => isLong).length, 4);
+});
+
+test('the search confirms nothing if no rate holds, and ends with a run that loses tasks', async () => {
+  assert.equal((await search(1000, (at) => measured(at < 20 ? 'inconclusive' : 'held', 500))).rate, null);
+  assert.equal((await search(1000, () => measured('master', 500))).rate, null);
+  const { rate, trials } = await search(1000, (at) => measured('held', 30, at > 1000 ? { problems: ['lost'] } : {}));
+  assert.deepEqual([rate, trials.length], [null, 2]);
+});
