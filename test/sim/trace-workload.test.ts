@@ -479,10 +479,100 @@ test('compression is recognized by content; surplus cells are refused, and unkno
       writeFileSync(join(folder, 'jobs'), content);
       return open(join(folder, 'jobs'));
     };
-    const trace = await read(gzipSync('submit,start,finish,user,task,cpu,mem,gpu\n0,0,10,ada,a,1,100,1\n'));
-    assert.equal(trace.summary, '1 task, read as plain; ignored columns: gpu');
+    const trace = await read(gzipSync('submit,start,finish,user,task,cpu,mem,disk\n0,0,10,ada,a,1,100,1\n'));
+    assert.equal(trace.summary, '1 task, read as plain; ignored columns: disk');
     trace.close();
     await assert.rejects(read(Buffer.from('fd377a585a000004', 'hex')), /unpack it with unxz/);
     await assert.rejects(read('0,0,10,ada,a,1,100\n0,0,10,ada,a,0,5,100\n'), /jobs:2 .*8 columns, expected 7/);
   });
+});
+
+/** Reads a file with this name and these lines; returns its summary and its tasks. */
+async function readLines(
+  name: string,
+  lines: readonly string[],
+  more: Partial<TraceOptions> = {},
+): Promise<[string, unknown[][]]> {
+  let result!: [string, unknown[][]];
+  await inFolder(async (folder) => {
+    writeFileSync(join(folder, name), lines.join('\n'));
+    const trace = await open(join(folder, name), more);
+    result = [trace.summary, tasksOf(trace)];
+    trace.close();
+  });
+  return result;
+}
+
+test('the same jobs are read from exports with dates, other column names and units', async () => {
+  const exports: [name: string, ...lines: string[]][] = [
+    [
+      'a.csv',
+      '2026-01-01 00:00:00,2026-01-01 00:00:10,2026-01-01 01:00:10,ann,t,500m,2Gi',
+      '2026-01-01 00:01:00,2026-01-01 00:01:00,2026-01-01 00:01:30,bob,u,4 cores,512Mi',
+    ],
+    [
+      'b.tsv',
+      'Job ID\tOwner\tSubmitted At\tRun Time (min)\tNumCPUs\tMemory (GB)',
+      '1\tann\t1.1.2026 9:00\t60\t0,5\t2',
+      '2\tbob\t1.1.2026 9:01\t0,5\t4\t0,5',
+    ],
+    [
+      'c.csv',
+      'user_name,start_time,elapsed,resources',
+      'ann,1767225600000,1:00:00,cpus:0.5;mem:2048',
+      'bob,1767225660000,30s,"cpu=4,mem=512M"',
+    ],
+    [
+      'd.csv',
+      'user;submit_ms;duration_ms;tres',
+      'ann;0;3600000;ncpus=0,5:mem=2gb',
+      'bob;60000;30000;cpu=4 memory=128Mc',
+    ],
+    [
+      'e.json',
+      '{"owner":"ann","createdAt":"2026-01-01T01:00:00+01:00","duration":"1h","requests":{"cpu":"500m","memory":"2G"}}',
+      '{"owner":"bob","createdAt":"2026-01-01T00:01:00Z","duration":30,"cpus":4,"mem":512}',
+    ],
+  ];
+  const expected = [
+    [0, 3600, 'ann', 1, 0.5, 2048],
+    [60, 30, 'bob', 1, 4, 512],
+  ];
+  for (const [name, ...lines] of exports) assert.deepEqual((await readLines(name, lines))[1], expected, name);
+});
+
+test('an ambiguous date needs an option', async () => {
+  const lines = ['submit,duration,cpu,mem', '01/02/2026,5,1,1', '01/03/2026,5,1,1'];
+  await assert.rejects(readLines('a.csv', lines), /a\.csv:2, column 1 \(submit\) .*ambiguous.*--dates dmy/);
+  assert.equal((await readLines('a.csv', lines, { dates: 'dmy' }))[1][1]![0], 28 * 86_400);
+});
+
+test('times of the Standard Workload Format may have milliseconds', async () => {
+  const [, tasks] = await readLines('log.swf', ['1 0 0 12.345 4 -1 -1 4 60 -1 1 3 1 -1 1 -1 -1 -1']);
+  assert.equal(tasks[0]![1], 12.345);
+});
+
+test('the summary names everything that was left out, renamed or replaced', async () => {
+  const rows = [
+    '0,9,ann,cpus:1;disk:5,x,7',
+    'NULL,NULL,ann,cpus:1,x,7',
+    '0,,ann,cpus:1,x,7',
+    '0,9,bob,cpus:1;mem:5,x,7',
+    '0,9,cy,cpus:1,x,7',
+  ];
+  const lines = ['Jobs of May', 'start,end_time,user,resources,queue,user', ...rows];
+  const [summary] = await readLines('a.csv', lines, { frameworks: 1, limit: 2 });
+  assert.deepEqual(summary.split('; '), [
+    '2 tasks, read as plain',
+    'skipped: 1 that never ran',
+    'skipped: 1 without an end',
+    'columns: end_time as finish',
+    'ignored columns: queue, user',
+    'title lines ignored: 1',
+    'amounts of disk ignored: 1',
+    'rows without memory given 1 MB: 1',
+    'rows of users beyond --frameworks given to other users: 1',
+    'reading stopped at --limit',
+  ]);
+  await assert.rejects(readLines('a.csv', ['0,0,10,ada,a,1,100', '0,0']), /a\.csv:2 .*2 columns, expected 7/);
 });

@@ -4,12 +4,14 @@ import { integer, number, oneOf } from '../../platform/settings/value-types.js';
 import type { ValueType } from '../../platform/settings/setting.js';
 import { TRACE_FORMATS, type TraceFormatName } from '../../sim/workloads/model/trace-formats.js';
 import type { DecimalSign } from '../../sim/workloads/model/trace-number.js';
+import type { DateOrder } from '../../sim/workloads/model/trace-time.js';
 import type { CommandContext } from './context.js';
 import { flagReader } from './settings-flags.js';
 
 export interface TraceFileFlags {
   readonly format?: TraceFormatName;
   readonly decimal?: DecimalSign;
+  readonly dates?: DateOrder;
   readonly frameworks: number;
   readonly limit?: number;
   readonly speedUp: number;
@@ -18,6 +20,7 @@ export interface TraceFileFlags {
 const COUNT = integer({ min: 1, max: 1e9 });
 const ABOVE_ZERO = number({ min: 1e-6 });
 const DECIMAL = oneOf(['.', ',']);
+const DATES = oneOf(['dmy', 'mdy']);
 const FORMAT = oneOf(Object.keys(TRACE_FORMATS) as TraceFormatName[]);
 
 export type AddFlag = <T>(command: Command, name: string, kind: ValueType<T>, doc: string, fallback?: T) => void;
@@ -37,6 +40,7 @@ export function withTraceFiles(trace: Command, context: CommandContext): Command
   trace.argument('<files...>');
   flag(trace, 'format', FORMAT, 'format of the files, see below (default: detected)');
   flag(trace, 'decimal', DECIMAL, 'decimal separator (default: detected)');
+  flag(trace, 'dates', DATES, 'order of day and month in dates such as 03/04/2026 (default: detected)');
   flag(trace, 'frameworks', COUNT, 'maximum number of frameworks; further users of the trace share them', 1000);
   flag(trace, 'limit', COUNT, 'maximum number of tasks to read');
   flag(trace, 'speed-up', ABOVE_ZERO, 'factor by which task arrivals are accelerated', 1);

@@ -1,55 +1,15 @@
 /** The scenarios of `mete load` with their parameters; a flag can override each parameter. */
 import { invalid } from '../../base/errors.js';
-import { type JobTraits, withJobTraits } from '../workloads/model/job-traits.js';
+import { withJobTraits } from '../workloads/model/job-traits.js';
 import { PRESETS } from '../workloads/model/presets.js';
 import type { TraceFormatName } from '../workloads/model/trace-formats.js';
 import type { DecimalSign } from '../workloads/model/trace-number.js';
+import type { DateOrder } from '../workloads/model/trace-time.js';
 import { withBehavior, type Workload } from '../workloads/model/workload.js';
-import { type JobCase, type JobParameters, jobScenarios } from './jobs/job-scenarios.js';
-import { agentGroupsOf, type MixParameters, mixedWorkload } from './mixed-workload.js';
+import { jobScenarios } from './jobs/job-scenarios.js';
+import { agentGroupsOf, mixedWorkload } from './mixed-workload.js';
+import type { JobCase, Scenario, ScenarioParameters } from './scenario-types.js';
 import type { LoadKind } from './verdict.js';
-
-/** Churn rates, per second. */
-export interface Turnover {
-  /** Dropped agent connections; the agents reconnect. */
-  readonly linkDrops: number;
-  /** Agents that unregister and are replaced; their tasks are lost and launched again. */
-  readonly agentTurnover: number;
-  /** Frameworks that finish their tasks, are torn down and replaced. */
-  readonly frameworkTurnover: number;
-}
-
-export interface ScenarioParameters extends MixParameters, JobTraits, JobParameters, Turnover {
-  /** Frameworks state what their waiting tasks need. */
-  readonly demand?: boolean | undefined;
-  /** False: frameworks have the capability UNACKNOWLEDGED_STARTS. */
-  readonly acknowledgeStarts?: boolean | undefined;
-  /** Frameworks state their demand, and the master preempts tasks. */
-  readonly preemption?: boolean | undefined;
-  /** Frameworks state their demand, with the durations of tasks. */
-  readonly durations?: boolean | undefined;
-  /** How long tasks are submitted, including the warm-up; shorter if `tasks` is reached. 0: until all have ended. */
-  readonly durationMs: number;
-  /** When the master is killed and restarted; 0: never. */
-  readonly restartAtMs: number;
-  /** One of the `sizes` of the scenario. */
-  readonly size?: string | undefined;
-  /** Settings of a master that is started for the test, as its flags without dashes: `role-sorter=hdrf`. */
-  readonly masterFlag?: readonly string[] | undefined;
-}
-
-export interface Scenario {
-  readonly about: string;
-  /** The named workload that is played; absent: tasks are generated from the parameters. */
-  readonly preset?: keyof typeof PRESETS;
-  readonly parameters: ScenarioParameters;
-  /** Variants that `--size` selects: their named workloads, and the parameters that differ. */
-  readonly sizes?: Readonly<Record<string, { readonly preset: string } & Partial<ScenarioParameters>>>;
-  /** The scenario submits jobs; absent: it has frameworks. */
-  readonly jobs?: JobCase;
-  /** Offer timeout of the master; absent: none. */
-  readonly offerTimeoutMs?: number;
-}
 
 /** Trace files that are played in real time. */
 export interface TraceSource {
@@ -57,6 +17,7 @@ export interface TraceSource {
   /** Absent: detected. */
   readonly format?: TraceFormatName;
   readonly decimal?: DecimalSign;
+  readonly dates?: DateOrder;
   /** Maximum number of frameworks; further users share them. */
   readonly frameworks: number;
   /** Maximum number of tasks. */

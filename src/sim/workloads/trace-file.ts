@@ -7,9 +7,16 @@ import { errorMessage, invalid, MeteError } from '../../base/errors.js';
 import { createTextReader } from '../../base/text-decoder.js';
 import { tarEntries } from '../../containers/archive/tar-entries.js';
 import type { TraceFormat, TraceShape } from './model/trace-formats.js';
-import { cellsOf, cellsOfObject, hasOpenQuote, publishedHeader, type TraceLine } from './model/trace-line.js';
-import type { DecimalSign } from './model/trace-number.js';
-import { createStartFinder, type TraceStart, widthOf } from './model/trace-start.js';
+import {
+  cellsOf,
+  cellsOfObject,
+  hasOpenQuote,
+  publishedHeader,
+  readHeader,
+  type TraceHeader,
+  type TraceLine,
+} from './model/trace-line.js';
+import { createStartFinder, type Notation, type TraceStart, widthOf } from './model/trace-start.js';
 
 /** Maximum line length. */
 const LINE_LIMIT = 1 << 20;
@@ -157,9 +164,9 @@ export async function detectShape(path: string): Promise<TraceShape> {
   return { name: basename(path), width: 0, row: '' };
 }
 
-export interface ReadOptions {
-  /** The decimal separator; absent: detected. */
-  readonly decimal?: DecimalSign | undefined;
+export interface ReadOptions extends Notation {
+  /** Counts a line or file that is left out. */
+  readonly note: (what: string) => void;
   readonly onRead?: (readBytes: number) => void;
 }
 
@@ -171,15 +178,21 @@ export async function readTrace(
   path: string,
   format: TraceFormat,
   take: (line: TraceLine) => boolean,
-  { decimal, onRead }: ReadOptions = {},
+  options: ReadOptions,
 ): Promise<void> {
+  const { note, onRead } = options;
+  const isWanted = (name: string): boolean => {
+    const matches = format.files.test(name.toLowerCase());
+    if (!matches) note('other files of the archive ignored');
+    return matches;
+  };
   let rows: RowReader | null = null;
   let last: Piece['file'] | null = null;
-  for await (const { file, lines, readBytes } of piecesOf(path, (name) => format.files.test(name.toLowerCase()))) {
+  for await (const { file, lines, readBytes } of piecesOf(path, isWanted)) {
     if (file !== last) {
       rows?.end();
       last = file;
-      rows = createRowReader(file.name, format, decimal);
+      rows = createRowReader(file.name, format, options);
     }
     for (const text of lines) {
       const row = rows!.read(text);
@@ -197,9 +210,37 @@ interface RowReader {
   end(): void;
 }
 
-function createRowReader(file: string, format: TraceFormat, decimal: DecimalSign | undefined): RowReader {
-  const finder = createStartFinder(file, format, decimal);
-  const fields = [...format.columns, ...(format.namedColumns ?? [])];
+/** Maximum number of cached headers of JSON lines. */
+const MAX_HEADERS = 100;
+
+/** Reads lines that are JSON objects. If users choose the names, each set of them is a header. Throws MeteError. */
+function createObjectReader(
+  file: string,
+  format: TraceFormat,
+  { dates }: Notation,
+): (text: string, number: number) => TraceLine {
+  const numbers = { decimal: null, assumed: '.', dates } as const;
+  const published = publishedHeader(file, format.columns, { ...numbers });
+  const headers = new Map<string, TraceHeader>();
+  return (text, number) => {
+    const fields = cellsOfObject(`${file}:${number}`, text);
+    if (format.aliases === undefined) {
+      return { head: published, number, cells: format.columns.map(([name]) => fields.get(name) ?? '') };
+    }
+
+    const names = [...fields.keys()];
+    const key = names.join();
+    if (headers.size > MAX_HEADERS) headers.clear();
+    // An object may omit a field without a value, so nothing is required here.
+    const optional = format.columns.map(([name]) => name);
+    if (!headers.has(key)) headers.set(key, readHeader(file, names, { ...format, optional }, published.numbers));
+    return { head: headers.get(key)!, number, cells: [...fields.values()] };
+  };
+}
+
+function createRowReader(file: string, format: TraceFormat, options: ReadOptions): RowReader {
+  const finder = createStartFinder(file, format, options);
+  const readObject = createObjectReader(file, format, options);
   let start: TraceStart | null = null;
   let lines = 0;
   // A row whose last cell continues on the next line, and the line it began on.
@@ -212,8 +253,9 @@ function createRowReader(file: string, format: TraceFormat, decimal: DecimalSign
       if (open === '') number = lines;
       if (isEmpty(text) || (format.comment !== undefined && text.trimStart().startsWith(format.comment))) return null;
       if (text.startsWith('{')) {
-        start ??= { head: publishedHeader(file, fields), separator: ',', isHeader: false };
-        return { head: start.head, number, cells: cellsOfObject(`${file}:${number}`, text, fields) };
+        const row = readObject(text, number);
+        start ??= { head: row.head, separator: ',', isHeader: false, titles: 0 };
+        return row;
       }
       if (start === null && JSON_ARRAY.test(text)) throw arrayError(file, number, text);
       open = format.separator !== '|' && hasOpenQuote(text) ? `${text}\n` : '';
@@ -221,6 +263,7 @@ function createRowReader(file: string, format: TraceFormat, decimal: DecimalSign
       if (open !== '') return null;
       if (start === null) {
         start = finder.parseLine(text);
+        for (let i = 0; i < (start?.titles ?? 0); i++) options.note('title lines ignored');
         if (start === null || start.isHeader) return null;
       }
       return { head: start.head, number, cells: cellsOf(text, start.separator) };

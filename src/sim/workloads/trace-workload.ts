@@ -11,8 +11,8 @@ import { amountsOf } from './model/amounts.js';
 import { gangRoomOf } from './model/job-traits.js';
 import { formatOf, TRACE_FORMATS, type TraceFormat, type TraceFormatName } from './model/trace-formats.js';
 import { copyText, type TraceLine } from './model/trace-line.js';
-import type { DecimalSign } from './model/trace-number.js';
 import type { TraceTasks } from './model/trace-reader.js';
+import type { Notation } from './model/trace-start.js';
 import {
   type AgentGroup,
   DEFAULT_BEHAVIOR,
@@ -24,13 +24,11 @@ import {
 import { detectShape, fileSize, readTrace } from './trace-file.js';
 import { Spool } from './trace-spool.js';
 
-export interface TraceOptions {
+export interface TraceOptions extends Notation {
   /** Read in order, as one trace. */
   readonly files: readonly string[];
   /** Absent: detected from the first file. */
   readonly format?: TraceFormatName;
-  /** The decimal separator; absent: detected. */
-  readonly decimal?: DecimalSign | undefined;
   readonly agents: readonly AgentGroup[];
   /** Maximum number; further users share them. */
   readonly frameworks: number;
@@ -77,7 +75,16 @@ export async function openTrace(options: TraceOptions): Promise<Trace> {
   const name = options.format ?? formatOf(await detectShape(files[0]!));
   const spool = new Spool(WIDTH);
   const users = new Users(frameworks);
-  const found: Found = { tasks: 0, leftOut: new Map(), gangs: 0, splitGangs: 0, unknownColumns: new Set() };
+  const found: Found = {
+    tasks: 0,
+    leftOut: new Map(),
+    notes: new Map(),
+    gangs: 0,
+    splitGangs: 0,
+    unknownColumns: new Set(),
+    renamedColumns: new Map(),
+    isLimited: false,
+  };
   try {
     await readAll(options, TRACE_FORMATS[name], { spool, users, found });
     if (found.tasks === 0) throw emptyTraceError(files, name, found.leftOut);
@@ -103,22 +110,31 @@ export async function openTrace(options: TraceOptions): Promise<Trace> {
   };
 }
 
-function summaryOf(format: string, { tasks, leftOut, splitGangs, unknownColumns }: Found): string {
+function summaryOf(format: string, found: Found): string {
+  const { tasks, leftOut, notes, splitGangs, unknownColumns, renamedColumns, isLimited } = found;
   const skipped = [...leftOut].map(([reason, count]) => `; skipped: ${count} ${reason}`);
   const split = splitGangs === 0 ? '' : `; gangs that are too large, and start task by task: ${splitGangs}`;
   const names = [...unknownColumns].map((name) => name.replace(NOT_IN_NAMES, '_'));
   const ignored = names.length === 0 ? '' : `; ignored columns: ${names.join(', ')}`;
-  return `${counted(tasks, 'task')}, read as ${format}${skipped.join('')}${split}${ignored}`;
+  const pairs = [...renamedColumns].map(([name, column]) => `${name.replace(NOT_IN_NAMES, '_')} as ${column}`);
+  const renamed = pairs.length === 0 ? '' : `; columns: ${pairs.join(', ')}`;
+  const noted = [...notes].map(([what, count]) => `; ${what}: ${count}`);
+  const limit = isLimited ? '; reading stopped at --limit' : '';
+  return `${counted(tasks, 'task')}, read as ${format}${skipped.join('')}${split}${renamed}${ignored}${noted.join('')}${limit}`;
 }
 
 interface Found {
   tasks: number;
   readonly leftOut: Map<string, number>;
+  /** Counts of other things that were left out or replaced. */
+  readonly notes: Map<string, number>;
+  isLimited: boolean;
   gangs: number;
   /** Gangs that do not fit even on idle agents. */
   splitGangs: number;
   /** Only of formats whose headers users write: these may be misspelt. */
   readonly unknownColumns: Set<string>;
+  readonly renamedColumns: Map<string, string>;
 }
 
 interface TraceOutput {
@@ -132,13 +148,14 @@ async function readAll(
   format: TraceFormat,
   { spool, users, found }: TraceOutput,
 ): Promise<void> {
-  const { files, limit = Infinity, onProgress } = options;
+  const { files, decimal, dates, limit = Infinity, onProgress } = options;
   const agents = options.agents.map(({ resources }) => amountsOf(resources));
   const machine = { cpus: largest(agents, 'cpus'), mem: largest(agents, 'mem') };
   const others: Spool[] = [];
   const skip = (reason: string, count = 1): void => {
     found.leftOut.set(reason, (found.leftOut.get(reason) ?? 0) + count);
   };
+  const note = (what: string): void => void found.notes.set(what, (found.notes.get(what) ?? 0) + 1);
   const roomOf = gangRoomOf(options.agents);
   const gangOf = (given: TraceTasks, count: number, need: Need): number => {
     if (given.isGang !== true || count === 1) return 0;
@@ -161,6 +178,7 @@ async function readAll(
       // Unicode normalization: some systems write ö as one character, others as two.
       const job = given.job.normalize();
       const framework = users.numberOf(user?.normalize() ?? null, job);
+      if (user !== null && !users.has(user.normalize())) note('rows of users beyond --frameworks given to other users');
       const gang = gangOf(given, count, { cpus, mem, gpus });
       spool.add([submitMs, lengthMs, framework, nameSalt(job), count, cpus, mem, gpus, statedMs, gang, priority]);
       found.tasks += count;
@@ -172,10 +190,13 @@ async function readAll(
     return own;
   };
   try {
-    const reader = format.reader({ machine, addTasks, skip, createOrderedRows });
+    const reader = format.reader({ machine, addTasks, skip, note, createOrderedRows });
     const known = (): number => found.tasks + reader.waiting;
     const take = (line: TraceLine): boolean => {
-      if (format.namedColumns !== undefined) for (const name of line.head.unknown ?? []) found.unknownColumns.add(name);
+      if (format.aliases !== undefined) {
+        for (const name of line.head.unknown ?? []) found.unknownColumns.add(name);
+        for (const [name, column] of line.head.renamed ?? []) found.renamedColumns.set(name, column);
+      }
       reader.line(line);
       return known() < limit;
     };
@@ -187,8 +208,9 @@ async function readAll(
         // A pipe has the size 0.
         onProgress?.(lengths[i] === 0 ? 0 : (beforeBytes + readBytes) / wholeBytes, known());
       };
-      await readTrace(file, format, take, { decimal: options.decimal, onRead });
-      if (known() >= limit) break;
+      await readTrace(file, format, take, { decimal, dates, note, onRead });
+      found.isLimited = known() >= limit;
+      if (found.isLimited) break;
       beforeBytes += lengths[i]!;
     }
     reader.end();
@@ -228,6 +250,11 @@ class Users {
   private readonly numbers = new Map<string, number>();
 
   constructor(private readonly most: number) {}
+
+  /** Whether the user has a framework of its own. */
+  has(user: string): boolean {
+    return this.numbers.has(user);
+  }
 
   numberOf(user: string | null, job: string): number {
     const given = user ?? `jobs-${(nameSalt(job) % Math.min(DEFAULT_USERS, this.most)) + 1}`;

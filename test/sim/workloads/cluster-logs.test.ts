@@ -12,6 +12,7 @@ function read(format: TraceFormat, lines: readonly string[]): { tasks: TraceTask
     machine: { cpus: 8, mem: 65_536 },
     addTasks: (tasks) => void found.tasks.push(tasks),
     skip: (reason) => void found.skipped.push(reason),
+    note: () => undefined,
     createOrderedRows: () => assert.fail('the lines are independent'),
   });
   const rows = lines.map((line) => cellsOf(line, format.separator));
@@ -61,6 +62,24 @@ test('sacct: a job is a gang with a task for each node; steps are ignored, and j
   ]);
   assert.deepEqual(skipped, ['that never ran']);
   assert.throws(() => read(TRACE_FORMATS.sacct, ['JobID|Start', '1|Mon 10:00']), /it is not a time/);
+});
+
+test('sacct: gpus and memory in every notation; an unreadable amount is an error', () => {
+  const needs = (columns: string, ...rows: string[]): unknown[] => {
+    const lines = [`JobID|Submit|Elapsed|${columns}`, ...rows.map((row) => `1|10|00:05|${row}`)];
+    return read(TRACE_FORMATS.sacct, lines).tasks.map(({ count, cpus, mem, gpus = 0 }) => [count, cpus, mem, gpus]);
+  };
+  const lists = ['cpu=2,gres/gpu:a100=2,mem=1.50G', 'billing=9,cpu=2,gres/gpu:a100=2,gres/gpu=2,gres/gpumem=8G,node=1'];
+  assert.deepEqual(needs('AllocTRES', ...lists), [
+    [1, 2, 1536, 2],
+    [1, 2, 0, 2],
+  ]);
+  assert.deepEqual(needs('NCPUS|NNodes|ReqMem|ReqGRES', '4|2|1Gn|gpu:v100:3', '1|1|0?|'), [
+    [2, 2, 1024, 3],
+    [1, 1, 0, 0],
+  ]);
+  assert.throws(() => needs('NCPUS|ReqMem', '1|4X'), /\(reqmem\) "4X": X is not a known unit/);
+  assert.throws(() => needs('NCPUS', 'many'), /\(ncpus\) "many"/);
 });
 
 test('sacct: a constraint or a name may contain the separator', () => {

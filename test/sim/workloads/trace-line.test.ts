@@ -31,7 +31,7 @@ test('second 101 of a trace is a time, 101 % of a machine means unknown', () => 
   const { columns, reader } = TRACE_FORMATS['alibaba-2018'];
   const given: TraceTasks[] = [];
   const context = { machine: { cpus: 10, mem: 1000 }, addTasks: (tasks: TraceTasks) => given.push(tasks) };
-  const trace = reader({ ...context, skip: assert.fail, createOrderedRows: () => assert.fail() });
+  const trace = reader({ ...context, skip: assert.fail, note: assert.fail, createOrderedRows: () => assert.fail() });
   const head = publishedHeader('batch_task.csv', columns);
   const lines = ['t,1,j,1,Terminated,101,200,100,101', 't,1,j,1,Terminated,-5,101,100,50'];
   lines.forEach((line, at) => trace.line({ head, number: at + 1, cells: line.split(',') }));

@@ -57,11 +57,11 @@ export function addLoadCommands(program: Command, context: CommandContext, done:
   withTraceFiles(withSettings(load.command('trace'), TRACE_LOAD_SETTINGS), context)
     .description('submit the tasks of a trace file to a real master, in real time')
     .action(async (files: string[], given: Flags & TraceFileFlags) => {
-      const { format, decimal, frameworks, limit, speedUp, ...flags } = given;
+      const { format, decimal, dates, frameworks, limit, speedUp, ...flags } = given;
       const { runTest } = await import('./load.js');
       const { traceSetup } = await import('./setup.js');
       const config = configOf(TRACE_LOAD_SETTINGS, flags, context);
-      const setup = traceSetup({ files, frameworks, speedUp, ...defined({ format, decimal, limit }) }, config);
+      const setup = traceSetup({ files, frameworks, speedUp, ...defined({ format, decimal, dates, limit }) }, config);
       done(await runTest({ setup, objective: null, config, masterSource: masterSourceOf(flags) }, context));
     });
   load

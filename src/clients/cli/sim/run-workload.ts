@@ -3,7 +3,8 @@ import { defined } from '../../../base/defined.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import type { SimulatedLoadConfiguration } from '../../../daemon/settings/load-settings.js';
 import type { ChosenEngine } from '../../../allocator/native/create-engine.js';
-import { findScenario, type Turnover, workloadOf } from '../../../sim/load/scenarios.js';
+import type { Turnover } from '../../../sim/load/scenario-types.js';
+import { findScenario, workloadOf } from '../../../sim/load/scenarios.js';
 import { reportPage } from '../../../sim/report/page.js';
 import { valueText } from '../../../sim/report/units.js';
 import {
@@ -86,7 +87,7 @@ export function simulateSynthetic(flags: SyntheticFlags, context: CommandContext
 }
 
 export async function simulateTrace(files: string[], flags: TraceFlags, context: CommandContext): Promise<number> {
-  const { format, decimal, frameworks, limit, speedUp } = flags;
+  const { format, decimal, dates, frameworks, limit, speedUp } = flags;
   checkOutputs({ '--json': flags.json, '--html': flags.html }, files);
   const live = createSyncLiveDisplay();
   const onProgress = (share: number, tasks: number): void => {
@@ -95,6 +96,7 @@ export async function simulateTrace(files: string[], flags: TraceFlags, context:
   const trace = await openTrace({
     files,
     decimal,
+    dates,
     frameworks,
     speedUp,
     ...(live.redraws ? { onProgress } : {}),

@@ -71,7 +71,9 @@ export function googleReader({ columns, meanings }: EventTable): (context: Trace
         const time = numberIn(line, 'time');
         const meaning = meanings[numberIn(line, columns.event)];
         if (meaning === undefined) throw cellError(line, columns.event, 'unknown event type');
-        if (time > AFTER_THE_END || meaning === null || numberIn(line, 'collection_type', 0) === 1) return;
+        if (meaning === null) return;
+        if (time > AFTER_THE_END) return context.note('events after the end of the trace ignored');
+        if (numberIn(line, 'collection_type', 0) === 1) return context.note('events of alloc sets ignored');
         if (meaning === ENDED) ended++;
         events.add([
           time * MEANING_COUNT + meaning,
@@ -98,7 +100,11 @@ interface OpenTask {
   readonly mem: number;
 }
 
-function giveTasks(events: OrderedRows, users: readonly string[], { addTasks, skip, machine }: TraceContext): void {
+function giveTasks(
+  events: OrderedRows,
+  users: readonly string[],
+  { addTasks, skip, note, machine }: TraceContext,
+): void {
   const open = new Map<string, OpenTask>();
   let atMs = 0;
   const end = ({ startMs, ...rest }: OpenTask): void => {
@@ -124,7 +130,10 @@ function giveTasks(events: OrderedRows, users: readonly string[], { addTasks, sk
     }
     if (meaning === STARTED) task.startMs ??= atMs;
   }
-  for (const task of open.values()) end(task);
+  for (const task of open.values()) {
+    if (task.startMs !== null) note('unfinished tasks ended with the trace');
+    end(task);
+  }
 }
 
 function userOf(line: TraceLine): string {

@@ -2,8 +2,9 @@
  * The accounting of Slurm as `sacct -P` or `-p` prints it: a header, then a line for each job and for each of its
  * steps. Users choose the columns, so most values have several sources.
  */
-import { cellError, type Column, numberIn, textIn, type TraceLine } from './trace-line.js';
+import { type Column, textIn, type TraceLine } from './trace-line.js';
 import type { TraceContext, TraceReader, TraceTasks } from './trace-reader.js';
+import { countIn, durationIn, gpusIn, hasValue, megabytesIn, resourcesIn, timeIn } from './trace-values.js';
 
 const TIME = 'a time such as 2026-03-01T09:00:00, or seconds since 1970';
 const LENGTH = 'a duration such as 1-02:00:00';
@@ -31,6 +32,8 @@ export const SACCT_COLUMNS: readonly Column[] = [
   ['nnodes', 'a number'],
   ['allocnodes', 'a number'],
   ['reqmem', 'a size such as 4G, 2000Mc or 4Gn'],
+  ['allocgres', 'a list such as gpu:2'],
+  ['reqgres', 'a list such as gpu:2'],
   ['alloctres', 'a list such as cpu=4,mem=8G,gres/gpu=1'],
   ['reqtres', 'a list such as cpu=4,mem=8G,gres/gpu=1'],
 ];
@@ -38,64 +41,33 @@ export const SACCT_COLUMNS: readonly Column[] = [
 /** The header, which identifies the format under any file name. */
 export const SACCT_HEADER = /^(?=(.*\|)?jobid(raw)?(\||\s*$))(?=.*\|)/i;
 
-const NO_VALUE = /^(|none|unknown|unlimited|partition_limit|invalid)$/i;
 const SHAPES = { jobid: /^\d/, submit: /^\d/, start: /^\d/, end: /^\d{4}/, elapsed: /:/, timelimit: /:/ };
-const MEGABYTES: Readonly<Record<string, number>> = { K: 1 / 1024, M: 1, G: 1024, T: 1024 ** 2, P: 1024 ** 3 };
 
-/** The time zone is not known; only differences of times are used. */
-function timeIn(line: TraceLine, column: string): number | null {
-  const text = textIn(line, column);
-  if (NO_VALUE.test(text)) return null;
-  if (/^\d{1,11}$/.test(text)) return Number(text) * 1000;
-  const parts = /^(\d{4})-(\d\d)-(\d\d)[T ](\d\d):(\d\d)(?::(\d\d))?$/.exec(text);
-  if (parts === null) throw cellError(line, column, 'it is not a time');
-  const numbers = parts.slice(1).map((one) => Number(one ?? 0));
-  const [year = 0, month = 1, day = 1, hours = 0, minutes = 0, seconds = 0] = numbers;
-  // Days since a fixed date, in years that begin in March.
-  const years = month <= 2 ? year - 1 : year;
-  const leapDays = Math.floor(years / 4) - Math.floor(years / 100) + Math.floor(years / 400);
-  const days = 365 * years + leapDays + Math.floor((153 * ((month + 9) % 12) + 2) / 5) + day - 719_469;
-  return (((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1000;
-}
-
-/** `[D-][HH:]MM:SS`, or else the raw column in its unit. */
+/** The duration of a column, or else of the raw column in its unit. */
 function lengthIn(line: TraceLine, column: string, rawUnitMs: number): number | null {
-  const text = textIn(line, column);
-  if (NO_VALUE.test(text)) {
-    return NO_VALUE.test(textIn(line, `${column}raw`)) ? null : numberIn(line, `${column}raw`) * rawUnitMs;
-  }
-  const parts = /^(?:(\d+)-)?(?:(\d+):)?(\d+):(\d+(?:\.\d+)?)$/.exec(text);
-  if (parts === null) throw cellError(line, column, 'it is not a duration');
-  const [days = 0, hours = 0, minutes = 0, seconds = 0] = parts.slice(1).map((one) => Number(one ?? 0));
-  return (((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1000;
-}
-
-/** Slurm abbreviates large numbers: `2K`. */
-function countOf(text: string | undefined): number {
-  const [, digits = '0', suffix] = /^(\d+(?:\.\d+)?)(K)?$/.exec(text ?? '') ?? [];
-  return Math.round(Number(digits) * (suffix === undefined ? 1 : 1024));
-}
-
-/** In MB. Up to Slurm 20.11, `c` and `n` mean for each cpu and for each node. */
-function memoryOf(text: string | undefined, cpus: number, nodes: number): number {
-  const [, digits = '0', unit = 'M', per] = /^(\d+(?:\.\d+)?)([KMGTP])?([cn])?$/.exec(text ?? '') ?? [];
-  return Number(digits) * MEGABYTES[unit]! * (per === 'c' ? cpus : per === 'n' ? nodes : 1);
+  return durationIn(line, column, rawUnitMs) ?? durationIn(line, `${column}raw`, rawUnitMs);
 }
 
 /** A job is a gang of equal tasks: one for each node, or more if the machines are smaller. Null: it has no cpus. */
 function sizeIn(line: TraceLine, machineCpus: number): Pick<TraceTasks, 'count' | 'cpus' | 'mem' | 'gpus'> | null {
-  const list = textIn(line, 'alloctres') || textIn(line, 'reqtres');
-  const tres = new Map(list.split(',').map((item) => item.split('=') as [string, string]));
-  const first = (name: string, ...columns: string[]): number => {
-    const texts = [...columns.map((column) => textIn(line, column)), tres.get(name)];
-    return texts.map(countOf).find((count) => count > 0) ?? 0;
+  const list = hasValue(line, 'alloctres') ? 'alloctres' : 'reqtres';
+  const tres = resourcesIn(line, list);
+  const first = (...columns: string[]): number | undefined => {
+    const counts = columns.filter((column) => hasValue(line, column)).map((column) => countIn(line, column));
+    return counts.find((count) => count > 0);
   };
-  const cpus = first('cpu', 'alloccpus', 'ncpus', 'reqcpus');
+  const cpus = Math.round(first('alloccpus', 'ncpus', 'reqcpus') ?? tres.cpus ?? 0);
   if (cpus === 0) return null;
-  const nodes = Math.max(1, first('node', 'nnodes', 'allocnodes'));
-  const mem = memoryOf(tres.get('mem') ?? textIn(line, 'reqmem'), cpus, nodes);
+
+  const nodes = Math.max(1, Math.round(first('nnodes', 'allocnodes') ?? tres.nodes ?? 1));
+  const size = { cpus, nodes };
+  const requestedMb = (): number => (hasValue(line, 'reqmem') ? megabytesIn(line, 'reqmem', size) : 0);
+  const mem = tres.mem === undefined ? requestedMb() : megabytesIn(line, list, size, tres.mem);
+  // Up to Slurm 20.02, gpus have columns of their own. The request is for each node.
+  const allGpus = tres.gpus ?? (gpusIn(line, 'allocgres') || nodes * gpusIn(line, 'reqgres'));
+
   const count = Math.max(nodes, Math.ceil(cpus / Math.max(1, machineCpus)));
-  const gpus = Math.ceil(first('gres/gpu') / count);
+  const gpus = Math.ceil(allGpus / count);
   return { count, cpus: Math.floor((1000 * cpus) / count) / 1000, mem: mem / count, ...(gpus === 0 ? {} : { gpus }) };
 }
 
@@ -112,7 +84,7 @@ function aligned(line: TraceLine): TraceLine {
   if (extra <= 0 || extra > MAX_EXTRA_CELLS) return line;
   const isPlausible = (one: TraceLine): boolean =>
     Object.entries(SHAPES).every(([column, shape]) => {
-      return shape.test(textIn(one, column)) || NO_VALUE.test(textIn(one, column));
+      return shape.test(textIn(one, column)) || !hasValue(one, column);
     });
   const texts = FREE_TEXTS.flatMap((name) => positions[name] ?? []);
   for (const first of texts) {
@@ -126,12 +98,14 @@ function aligned(line: TraceLine): TraceLine {
   return line;
 }
 
-export function sacctReader({ addTasks, skip, machine }: TraceContext): TraceReader {
+export function sacctReader({ addTasks, skip, note, machine }: TraceContext): TraceReader {
   const line = (given: TraceLine): void => {
     const row = aligned(given);
     const job = textIn(row, 'jobid') || textIn(row, 'jobidraw');
-    // Steps, such as 101.batch, are parts of their job. Exports of several periods repeat the header.
-    if (job.includes('.') || /^jobid/i.test(job)) return;
+    // Exports of several periods repeat the header.
+    if (/^jobid/i.test(job)) return;
+    // Steps, such as 101.batch, are parts of their job.
+    if (job.includes('.')) return note('job steps ignored');
     if (row.cells.length < (row.head.width ?? 0) - 1) return skip('in an incomplete line');
     const startMs = timeIn(row, 'start');
     const endMs = timeIn(row, 'end');

@@ -78,7 +78,7 @@ export function swfReader(context: TraceContext): TraceReader {
   };
 }
 
-function addJob(line: TraceLine, runTime: number | null, { addTasks, skip, machine }: TraceContext): void {
+function addJob(line: TraceLine, runTime: number | null, { addTasks, skip, note, machine }: TraceContext): void {
   const status = textIn(line, 'status');
   if (knownIn(line, 'submit') === null) return skip('without a time of submission');
   if (status === CANCELLED && (runTime ?? 0) === 0) return skip('that never ran');
@@ -86,6 +86,7 @@ function addJob(line: TraceLine, runTime: number | null, { addTasks, skip, machi
   if (seconds === null) return skip('without a run time');
   const processors = Math.max(knownIn(line, 'processors') ?? 0, knownIn(line, 'requested_processors') ?? 0);
   if (processors === 0) return skip('without processors');
+  if (runTime === null) note('jobs without a run time given their requested time');
   const memory = knownIn(line, 'requested_memory') ?? knownIn(line, 'used_memory') ?? 0;
   const common = {
     submitMs: numberIn(line, 'submit') * 1000,

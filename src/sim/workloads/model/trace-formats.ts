@@ -6,31 +6,21 @@
  */
 import { MIB } from '../../../base/size.js';
 import { googleReader, V2_EVENTS, V3_EVENTS } from './google-events.js';
-import { PLAIN_NAMED_COLUMNS, plainLine } from './plain-format.js';
+import { PLAIN_ALIASES, PLAIN_NAMED_COLUMNS, plainLine } from './plain-format.js';
 import { SACCT_COLUMNS, SACCT_HEADER, sacctReader } from './sacct.js';
 import { SWF_COLUMNS, SWF_ROW, swfReader } from './swf.js';
 import type { TraceContext, TraceReader } from './trace-reader.js';
-import { type Column, isNumber, numberIn, textIn, type TraceLine } from './trace-line.js';
+import { isNumber, numberIn, textIn, type TraceLine } from './trace-line.js';
+import { type Columns, isHeaderOf } from './trace-start.js';
 
-export interface TraceFormat {
+export interface TraceFormat extends Columns {
   readonly about: string;
   /** File names of this format; of an archive only matching files are read. */
   readonly files: RegExp;
-  /** A blank stands for any number of them. */
-  readonly separator: ',' | '\t' | ' ' | '|';
   /** The start of comment lines. */
   readonly comment?: ';';
   /** A row that identifies the format under any file name. */
   readonly row?: RegExp;
-  readonly columns: readonly Column[];
-  /** Whether files have a header line. */
-  readonly hasHeader: 'never' | 'maybe' | 'always';
-  /** Whether lines may have additional columns at the end. */
-  readonly hasExtraColumns?: true;
-  /** Columns that may be missing in a header. */
-  readonly optional?: readonly string[];
-  /** Further columns that a header may name. */
-  readonly namedColumns?: readonly Column[];
   /** The tasks of its gangs may also start one by one, so frameworks need not state their demand. */
   readonly hasLooseGangs?: true;
   readonly reader: (context: TraceContext) => TraceReader;
@@ -52,6 +42,9 @@ export function formatOf({ name, width, row }: TraceShape): TraceFormatName {
   const all = Object.entries(TRACE_FORMATS) as [TraceFormatName, TraceFormat][];
   const byRow = all.find(([, format]) => format.row?.test(row) === true);
   if (byRow !== undefined) return byRow[0];
+  // Any table may be called *.tsv.
+  if (/\.tsv(\.gz)?$/i.test(name) && isHeaderOf(row, TRACE_FORMATS.plain)) return 'plain';
+
   const [first, ...others] = all.filter(([own, { files }]) => own !== 'sacct' && files.test(name.toLowerCase()));
   const fits = ([own, { columns }]: [TraceFormatName, TraceFormat]): boolean =>
     own !== 'plain' && columns.length <= width;
@@ -138,6 +131,7 @@ function alibabaLine({ cpus, mem, wholeMem, count }: AlibabaColumns) {
 }
 
 const BEGIN = 'seconds since the start of the trace';
+const TIME = `${BEGIN}, or a date such as 2026-03-01 09:00:00`;
 
 export const TRACE_FORMATS = {
   'google-2011': {
@@ -281,20 +275,23 @@ export const TRACE_FORMATS = {
   },
   // Last: it accepts all files that no other format matches by name.
   plain: {
-    about: 'submit,start,finish,user,task,cpu,mem; seconds, cpus and MB',
+    about: 'submit,start,finish,user,task,cpu,mem; or other names, with dates and units',
     files: /./,
     separator: ',',
     columns: [
-      ['submit', BEGIN],
-      ['start', BEGIN],
-      ['finish', BEGIN],
+      ['submit', TIME],
+      ['start', TIME],
+      ['finish', TIME],
       ['user', 'any text'],
       ['task', 'any text'],
       ['cpu', 'cpus'],
-      ['mem', 'MB'],
+      ['mem', 'MB, or a size such as 4G'],
     ],
     hasHeader: 'maybe',
     namedColumns: PLAIN_NAMED_COLUMNS,
+    aliases: PLAIN_ALIASES,
+    optional: ['user', 'task', 'mem'],
+    substitutes: { submit: ['start'], start: ['duration'], finish: ['duration'], cpu: ['resources'] },
     reader: byLine(plainLine),
   },
 } as const satisfies Record<string, TraceFormat>;

@@ -1,6 +1,8 @@
 /** One line of a trace: cells by column name, and errors with position, value and hint. */
 import { invalid, MeteError } from '../../../base/errors.js';
-import { type NumberStyle, readNumber } from './trace-number.js';
+import { type Aliases, findColumns, type FoundColumns, normalizeName } from './column-names.js';
+import { type NumberError, type NumberStyle, readNumber } from './trace-number.js';
+import type { DateStyle } from './trace-time.js';
 
 /** A column and its description, with the unit. */
 export type Column = readonly [name: string, about: string];
@@ -11,11 +13,15 @@ export interface TraceHeader {
   /** Position of each column in a line. */
   readonly positions: Readonly<Record<string, number>>;
   readonly columns: readonly Column[];
-  readonly numbers: NumberStyle;
+  readonly numbers: NumberStyle & DateStyle;
+  /** Of columns whose name has a unit: milliseconds or megabytes of that unit. */
+  readonly units?: Readonly<Record<string, number>>;
   /** The number of cells in the header line, if there is one. */
   readonly width?: number;
   /** The names in that line that the format does not have. */
   readonly unknown?: readonly string[];
+  /** The names in that line that stand for a column of another name. */
+  readonly renamed?: readonly (readonly [name: string, column: string])[];
 }
 
 export interface TraceLine {
@@ -45,18 +51,18 @@ export function hasOpenQuote(text: string): boolean {
 }
 
 /**
- * Cells of a line that is a JSON object, in column order; `a_b` also matches field `b` of object `a`. `place` is the
- * position for errors. Throws MeteError.
+ * Cells of a line that is a JSON object, by name; field `b` of object `a` is `a_b`. `place` is the position for errors.
+ * Throws MeteError.
  */
-export function cellsOfObject(place: string, text: string, columns: readonly Column[]): string[] {
+export function cellsOfObject(place: string, text: string): Map<string, string> {
   const cells = new Map<string, string>();
   for (const [name, value] of Object.entries(objectOf(place, text))) {
-    const fields = typeof value === 'object' ? Object.entries(value ?? {}) : [['', value] as const];
+    const fields = typeof value === 'object' && value !== null ? Object.entries(value) : [['', value] as const];
     for (const [inner, own] of fields) {
-      if (own !== null) cells.set(normalizeName(inner === '' ? name : `${name}_${inner}`), String(own));
+      cells.set(normalizeName(inner === '' ? name : `${name}_${inner}`), String(own ?? ''));
     }
   }
-  return columns.map(([name]) => cells.get(name) ?? '');
+  return cells;
 }
 
 type Scalar = string | number | boolean;
@@ -90,15 +96,16 @@ export function numberIn(line: TraceLine, column: string, fallback?: number): nu
   if (text === '' && fallback !== undefined) return fallback;
   const value = readNumber(text, line.head.numbers);
   if (typeof value === 'number') return value;
-  if (value === 'none') throw cellError(line, column, notNumberReason(text));
-  const hint = 'set the decimal separator with --decimal . or --decimal ,';
-  if (value === 'mixed') throw cellError(line, column, 'other numbers in the file use another decimal separator', hint);
-  throw cellError(line, column, 'it is ambiguous: decimal separator or thousands separator', hint);
+  throw numberError(line, column, value);
 }
 
-function notNumberReason(text: string): string {
-  if (text === '') return 'it is empty';
-  return /^\d+([-/.])\d+\1\d+/.test(text) ? 'it is a date, not a number' : 'it is not a non-negative number';
+export function numberError(line: TraceLine, column: string, error: NumberError): MeteError {
+  const hint = 'set the decimal separator with --decimal . or --decimal ,';
+  if (error === 'mixed')
+    return cellError(line, column, 'other numbers in the file use another decimal separator', hint);
+  if (error === 'ambiguous')
+    return cellError(line, column, 'it is ambiguous: decimal separator or thousands separator', hint);
+  return cellError(line, column, textIn(line, column) === '' ? 'it is empty' : 'it is not a non-negative number');
 }
 
 export function cellError(line: TraceLine, column: string, reason: string, hint?: string): MeteError {
@@ -114,51 +121,60 @@ export function cellError(line: TraceLine, column: string, reason: string, hint?
   });
 }
 
-/** Normalizes column names: spreadsheets have `Resource Request CPUs`, BigQuery `resource_request.cpus`. */
-const normalizeName = (name: string): string =>
-  name
-    .trim()
-    .toLowerCase()
-    .replace(/[\s.-]+/g, '_');
-
-/** Whether these cells are column names, including all that are not optional. */
-export function hasColumnNames(
-  cells: readonly string[],
-  columns: readonly Column[],
-  optional: readonly string[],
-): boolean {
-  const names = cells.map(normalizeName);
-  return columns.every(([name]) => optional.includes(name) || names.includes(name));
-}
-
 /** The columns of a format that has a header. */
-interface HeaderColumns {
+export interface HeaderColumns {
   readonly columns: readonly Column[];
+  /** Columns that may be missing in a header. */
   readonly optional?: readonly string[];
+  /** Further columns that a header may name. */
   readonly namedColumns?: readonly Column[];
+  /** Other names of columns. Only formats whose headers users write have them. */
+  readonly aliases?: Readonly<Record<string, Aliases>>;
+  /** For a column, others of which one can replace it. */
+  readonly substitutes?: Readonly<Record<string, readonly string[]>>;
 }
 
-/** Parses a header line. Throws MeteError if a column that is not optional is missing. */
+function columnsIn(names: readonly string[], { columns, namedColumns = [], aliases }: HeaderColumns): FoundColumns {
+  return findColumns(
+    names,
+    [...columns, ...namedColumns].map(([name]) => name),
+    aliases,
+  );
+}
+
+function missingColumn(
+  { positions }: FoundColumns,
+  { columns, optional = [], substitutes }: HeaderColumns,
+): string | undefined {
+  const isGiven = (name: string): boolean => [name, ...(substitutes?.[name] ?? [])].some((one) => one in positions);
+  return columns.find(([name]) => !optional.includes(name) && !isGiven(name))?.[0];
+}
+
+/** Whether these cells are column names, including all that are required. */
+export function hasColumnNames(cells: readonly string[], format: HeaderColumns): boolean {
+  return missingColumn(columnsIn(cells.map(normalizeName), format), format) === undefined;
+}
+
+/** Parses a header line. Throws MeteError if a required column is missing. */
 export function readHeader(
   file: string,
   cells: readonly string[],
-  { columns, optional = [], namedColumns = [] }: HeaderColumns,
-  numbers: NumberStyle,
+  format: HeaderColumns,
+  numbers: TraceHeader['numbers'],
 ): TraceHeader {
+  const { columns, namedColumns = [] } = format;
   const names = cells.map(normalizeName);
-  const positions: Record<string, number> = {};
-  for (const [name] of columns) {
-    const position = names.indexOf(name);
-    if (position >= 0) positions[name] = position;
-    else if (!optional.includes(name)) {
-      const hint = `name the columns in the first line: ${columns.map(([own]) => own).join(',')}`;
-      const reason = `column ${name} is missing`;
-      throw invalid(`${file}:1`, cells.join(','), reason, hint);
-    }
+  const found = columnsIn(names, format);
+  const missing = missingColumn(found, format);
+  if (missing !== undefined) {
+    const hint = `name the columns in the first line: ${columns.map(([own]) => own).join(',')}`;
+    throw invalid(`${file}:1`, cells.join(','), `column ${missing} is missing`, hint);
   }
-  for (const [name] of namedColumns) if (names.includes(name)) positions[name] = names.indexOf(name);
-  const unknown = names.filter((name) => name !== '' && !Object.hasOwn(positions, name));
-  return { file, positions, columns: [...columns, ...namedColumns], numbers, width: cells.length, unknown };
+
+  const used = Object.entries(found.positions);
+  const unknown = names.filter((name, i) => name !== '' && !used.some(([, position]) => position === i));
+  const renamed = used.map(([column, at]) => [names[at]!, column] as const).filter(([name, column]) => name !== column);
+  return { file, ...found, columns: [...columns, ...namedColumns], numbers, width: cells.length, unknown, renamed };
 }
 
 export function isNumber(cell: string): boolean {
@@ -181,7 +197,7 @@ export function checkWidth(
 export function publishedHeader(
   file: string,
   columns: readonly Column[],
-  numbers: NumberStyle = { decimal: null, assumed: '.' },
+  numbers: TraceHeader['numbers'] = { decimal: null, assumed: '.' },
 ): TraceHeader {
   return { file, columns, numbers, positions: Object.fromEntries(columns.map(([name], i) => [name, i])) };
 }

@@ -35,6 +35,8 @@ export interface TraceContext {
   readonly addTasks: (tasks: TraceTasks) => void;
   /** Counts tasks that cannot be used. */
   readonly skip: (reason: string, count?: number) => void;
+  /** Counts something other than a task that is left out or replaced, such as `job steps ignored`. */
+  readonly note: (what: string) => void;
   /** For unordered lines. */
   readonly createOrderedRows: (width: number) => OrderedRows;
 }

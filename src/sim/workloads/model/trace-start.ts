@@ -3,25 +3,42 @@
  * above the header, and empty cells at the end of lines.
  */
 import { MeteError } from '../../../base/errors.js';
-import type { TraceFormat } from './trace-formats.js';
 import {
   cellsOf,
   checkWidth,
   hasColumnNames,
+  type HeaderColumns,
   isNumber,
   publishedHeader,
   readHeader,
   type TraceHeader,
 } from './trace-line.js';
-import type { DecimalSign, NumberStyle } from './trace-number.js';
+import type { DecimalSign } from './trace-number.js';
+import { type DateOrder, readDate } from './trace-time.js';
 
-type Columns = Omit<TraceFormat, 'about' | 'files' | 'reader'>;
+/** How the lines of a format are laid out. */
+export interface Columns extends HeaderColumns {
+  /** A blank stands for any number of them. */
+  readonly separator: ',' | '\t' | ' ' | '|';
+  /** Whether files have a header line. */
+  readonly hasHeader: 'never' | 'maybe' | 'always';
+  /** Whether lines may have additional columns at the end. */
+  readonly hasExtraColumns?: true;
+}
 
 export interface TraceStart {
   readonly head: TraceHeader;
   readonly separator: string;
   /** The line is a header without values. */
   readonly isHeader: boolean;
+  /** The number of lines above it that were taken for titles. */
+  readonly titles: number;
+}
+
+/** What the user has said about a file; the rest is detected. */
+export interface Notation {
+  readonly decimal?: DecimalSign | undefined;
+  readonly dates?: DateOrder | undefined;
 }
 
 /** The separators that are rarest inside cells come first. */
@@ -37,17 +54,21 @@ export interface StartFinder {
   end(): void;
 }
 
-/** `decimal`: the decimal separator, if known. */
-export function createStartFinder(file: string, format: Columns, decimal?: DecimalSign): StartFinder {
+export function createStartFinder(file: string, format: Columns, { decimal, dates }: Notation): StartFinder {
   let titles = 0;
   let refusal: MeteError | null = null;
   return {
     parseLine(text) {
       const separator = separatorOf(text, format);
       const cells = cellsOf(text, separator);
-      const numbers = { decimal: decimal ?? null, assumed: separator === ',' ? '.' : null } as const;
+      // With another separator than that of its format, a file comes from a spreadsheet, which may group thousands.
+      const numbers = {
+        decimal: decimal ?? null,
+        assumed: separator === format.separator ? '.' : null,
+        dates,
+      } as const;
       try {
-        return { separator, ...headerOf(file, format, cells, { ...numbers }) };
+        return { separator, titles, ...headerOf(file, format, cells, { ...numbers }) };
       } catch (error) {
         if (!(error instanceof MeteError)) throw error;
         refusal ??= error;
@@ -64,11 +85,11 @@ export function createStartFinder(file: string, format: Columns, decimal?: Decim
 
 /** The separator for which the line is a row or header of the format. */
 function separatorOf(text: string, format: Columns): string {
-  const { columns, hasExtraColumns = false, optional = [], separator } = format;
+  const { columns, hasExtraColumns = false, separator } = format;
   if (separator === '|') return separator;
   const fits = (own: string): boolean => {
     const cells = cellsOf(text, own);
-    if (hasColumnNames(cells, columns, optional)) return true;
+    if (hasColumnNames(cells, format)) return true;
     return hasExtraColumns ? cells.length >= columns.length : hasAllColumns(cells, columns);
   };
   return SEPARATORS.find(fits) ?? separator;
@@ -84,14 +105,20 @@ function headerOf(
   file: string,
   format: Columns,
   cells: readonly string[],
-  numbers: NumberStyle,
+  numbers: TraceHeader['numbers'],
 ): { head: TraceHeader; isHeader: boolean } {
   const { columns, hasHeader } = format;
-  const isHeader = hasHeader === 'always' || !cells.some(isNumber);
+  const isHeader =
+    hasHeader === 'always' || !cells.some((cell) => isNumber(cell) || readDate(cell.trim(), {}) !== 'none');
   // Files published without a header often get one in copies, with different names.
   if (isHeader && hasHeader !== 'never') return { head: readHeader(file, cells, format, numbers), isHeader };
   if (!hasAllColumns(cells, columns)) checkWidth(file, cells, format);
   return { head: publishedHeader(file, columns, numbers), isHeader };
+}
+
+/** Whether a line is a header of the format, with any separator. */
+export function isHeaderOf(text: string, format: HeaderColumns): boolean {
+  return SEPARATORS.some((separator) => hasColumnNames(cellsOf(text, separator), format));
 }
 
 /** The maximum number of cells over all separators. */
