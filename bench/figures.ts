@@ -12,7 +12,7 @@ import { barChart } from './harness/bar-chart.js';
 import { escaped } from '../src/sim/report/markup.js';
 import { calibrate, describeMachine } from './harness/machine.js';
 import type { BenchRecord } from './harness/record.js';
-import { phaseMs } from './harness/report-overview.js';
+import { phaseEstimate } from './harness/report-overview.js';
 
 const PAGE = 'docs/performance.md';
 const BLOCK = /^```console\n\$ mete (.*)\n[^]*?^```\n(?:\n(?:\|.*\n)+)?(?:\n!\[(.*)\]\((.*)\)\n)?/gm;
@@ -26,7 +26,7 @@ function chartOf(title: string, { runs }: BenchRecord): string {
   const groups = (shown[0]?.measurements ?? []).map(({ metric }) => ({
     label: metric,
     bars: shown.map((run, i) => {
-      return { label: run.contender, value: phaseMs(run, metric, 'warm') ?? 0, color: COLORS[i]! };
+      return { label: run.contender, value: phaseEstimate(run, metric, 'warm')?.median ?? 0, color: COLORS[i]! };
     }),
   }));
   const [, inner = ''] = /<svg (.*)<\/svg>/s.exec(barChart({ title, unit: 'ms', groups })) ?? [];

@@ -36,8 +36,10 @@ const TOP = 22;
 /** Minimum length, so that the smallest bar is visible. */
 const MIN_SHARE = 0.004;
 
-export function barChart(chart: BarChart): string {
-  const positive = chart.groups.flatMap((group) => group.bars.map((bar) => bar.value)).filter((value) => value > 0);
+/** Charts that are compared with this one, and have its unit, share its axis. */
+export function barChart(chart: BarChart, compared: readonly BarChart[] = []): string {
+  const groups = [chart, ...compared].flatMap((one) => (one.unit === chart.unit ? one.groups : []));
+  const positive = groups.flatMap((group) => group.bars.map((bar) => bar.value)).filter((value) => value > 0);
   const scale = logScale(Math.min(...positive, Infinity), Math.max(...positive, 0), chart.unit);
   const x = (value: number): number => LEFT + Math.max(MIN_SHARE, scale.position(value)) * PLOT;
   const parts: string[] = [];
@@ -74,6 +76,6 @@ export function barChart(chart: BarChart): string {
   );
 }
 
-export function barFigure(chart: BarChart): Figure {
-  return { kind: 'figure', html: barChart(chart) };
+export function barFigure(chart: BarChart, compared: readonly BarChart[]): Figure {
+  return { kind: 'figure', html: barChart(chart, compared) };
 }

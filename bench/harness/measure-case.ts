@@ -15,6 +15,8 @@ export interface Measurement extends Summary {
   readonly by: 'hand' | 'tinybench';
   /** All samples in order; or evenly spaced quantiles if there are more than `SAMPLES_KEPT`. */
   readonly samples: readonly number[];
+  /** If several processes have measured the step: the samples of each. */
+  readonly processes?: readonly (readonly number[])[];
 }
 
 /** The result of a child process. */
@@ -47,18 +49,19 @@ export async function measureCase(
   scale: Scale,
   repeats: number,
   warmUps = 0,
+  input?: unknown,
 ): Promise<Outcome> {
   const benchmark = problem.contenders[contender];
   if (benchmark === undefined) throw new Error(`${problem.name} has no contender ${contender}`);
   const startRssMb = process.memoryUsage.rss() / 2 ** 20;
   const warmUp = new Run(REPEAT_LIMITS[scale]);
-  for (let i = 0; i < warmUps; i++) await benchmark(warmUp, size);
+  for (let i = 0; i < warmUps; i++) await benchmark(warmUp, size, input);
   const run = new Run(REPEAT_LIMITS[scale]);
   let first: Result[] | null = null;
   for (let i = 0; i < repeats; i++) {
     await setImmediate(); // lets the process notice that its parent is gone
     run.results = [];
-    await benchmark(run, size);
+    await benchmark(run, size, input);
     first ??= run.results;
     const difference = firstDifference(first, run.results);
     if (difference !== null) throw new Error(`run ${i + 1} has other results than the first: ${difference}`);
@@ -76,6 +79,28 @@ export async function measureCase(
     startRssMb,
     peakRssMb: peakRssMb(),
   };
+}
+
+/** The outcomes of several processes for one contender as one. Their results are equal. */
+export function mergeOutcomes(outcomes: readonly Outcome[]): Outcome {
+  const first = outcomes[0]!;
+  if (outcomes.length === 1) return first;
+
+  const measurements = first.measurements.map(({ metric, by }): Measurement => {
+    const parts = outcomes.flatMap((outcome) => outcome.measurements.filter((one) => one.metric === metric));
+    const processes = parts.map(({ samples }) => samples);
+    const count = parts.reduce((sum, part) => sum + part.count, 0);
+    return {
+      metric,
+      by,
+      ...summarize(processes.flat()),
+      count,
+      samples: thinned(processes.flat(), SAMPLES_KEPT),
+      processes,
+    };
+  });
+  const warnings = [...new Set(outcomes.flatMap((outcome) => outcome.warnings))];
+  return { ...first, measurements, warnings, peakRssMb: Math.max(...outcomes.map((outcome) => outcome.peakRssMb)) };
 }
 
 /** On Linux, `maxRSS` is at least the size that the parent had when it started this process; `VmHWM` is not. */

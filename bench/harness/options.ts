@@ -1,12 +1,15 @@
 /** The command line of the benchmarks. */
 import { parseArgs, type ParseArgsConfig } from 'node:util';
+import { MeteError } from '../../src/base/errors.js';
+import { readCluster } from '../allocator/own-cluster/description.js';
+import { ownCluster } from '../allocator/own-cluster/scenario.js';
 import { readBudgets } from './budgets.js';
 import { CONTENDER_NAMES, CONTENDERS } from './contenders.js';
 import { type ContenderName, type Problem, type Scale, type Size, sizeText } from './problem.js';
 
 export interface BenchOptions {
   readonly problems: readonly Problem[];
-  /** Whether nothing was selected: the first problem is shown as one table, with progress. */
+  /** Whether no problem was selected: the first one is shown as one table, with progress. */
   readonly isOverview: boolean;
   readonly scale: Scale;
   readonly contenders: readonly ContenderName[];
@@ -16,6 +19,9 @@ export interface BenchOptions {
   readonly values: ReadonlyMap<string, readonly string[]>;
   readonly warmUps: number;
   readonly repeats: number | null;
+  readonly processes: number | null;
+  /** The cluster that the user has described; null: none. */
+  readonly cluster: unknown;
   readonly budgets: boolean;
   /** Whether only cases and contenders with budgets run. */
   readonly budgetsOnly: boolean;
@@ -42,6 +48,13 @@ named. Each contender runs in its own process, and their offers are compared bef
 they differ, a run fails or a budget is exceeded; 64 for an invalid command line. After Ctrl-C, the finished cases are
 reported and written.
 
+  --agents GROUP      compare the engines on your cluster (may be repeated): '20*cpus:16;mem:65536', or a number of
+                      machines in the mix of mete sim
+  --frameworks N      with --agents: the number of frameworks, which go to the roles in turn (default 100)
+  --roles N           with --agents: the number of roles (default: those with a quota or weight, or else 10)
+  --quota ROLE=RES    with --agents: a guarantee, as 'ads=cpus:100;mem:4096' (may be repeated)
+  --weight ROLE=N     with --agents: the weight of a role (may be repeated)
+  --snapshot FILE     compare the engines on the JSON of allocator.snapshot()
   --all               run all problems; this takes long
   --list              list the problems with their steps, parameters and sizes
   --quick             small sizes and few rounds, all problems in some minutes
@@ -50,12 +63,14 @@ reported and written.
   --size NAME=V[,V…]  other values of a parameter, as a grid (may be repeated): --size agents=1000,50000
   --warm-ups N        how many times each case is run before it is timed (default 0)
   --repeats N         how many times each case is run and timed
+  --processes N       how many processes each contender gets, in turn (default 1; 3 without a problem)
   --budgets           check the budgets of ratios, never absolute times. Unless other options select what is
                       run, only sizes and contenders with budgets run. Exit code 1 if none can be checked
   --peers             compare calls or command-tasks with other programs, such as Ray, instead. They are installed in
                       a temporary directory, or kept in METE_PEERS_DIR; needs Linux, Python and Debian's apt-get
   --against COMMIT    with npm run bench: build that commit, and run the main benchmarks or the named problems
-                      alternately on both versions. Takes only --quick and --repeats. Exit code 1 for a regression
+                      alternately on both versions; load names the three paths of a master under load.
+                      Takes only --quick and --repeats. Exit code 1 for a regression
   --json FILE         write all measurements
   --html FILE         write the report as one self-contained file
   --help              show this help
@@ -73,6 +88,13 @@ const FLAGS = {
   size: { type: 'string', multiple: true, default: [] as string[] },
   'warm-ups': { type: 'string', default: '0' },
   repeats: { type: 'string' },
+  processes: { type: 'string' },
+  agents: { type: 'string', multiple: true, default: [] as string[] },
+  frameworks: { type: 'string' },
+  roles: { type: 'string' },
+  quota: { type: 'string', multiple: true, default: [] as string[] },
+  weight: { type: 'string', multiple: true, default: [] as string[] },
+  snapshot: { type: 'string' },
   budgets: { type: 'boolean', default: false },
   peers: { type: 'boolean', default: false },
   against: { type: 'string' },
@@ -94,10 +116,28 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
   if (values.against !== undefined) return { wrong: '--against: it needs a clone of mete; use npm run bench there' };
   const unknown = positionals.find((name) => !all.some((problem) => problem.name === name));
   if (unknown !== undefined) return { wrong: `unknown problem ${unknown}; --list shows all` };
+  let cluster;
+  try {
+    cluster = readCluster(values);
+  } catch (error) {
+    if (!(error instanceof MeteError)) throw error;
+    return { wrong: error.message };
+  }
+  if (
+    cluster !== null &&
+    (positionals.length + values.size.length > 0 || values.all || values.budgets || values.peers)
+  ) {
+    return {
+      wrong: '--agents and --snapshot replace the problems: remove their names, --size, --all, --budgets and --peers',
+    };
+  }
   const isChosen = positionals.length + values.contender.length + values.size.length > 0 || values.engine !== undefined;
   const budgetsOnly = values.budgets && !isChosen;
-  const isOverview = tokens.every((token) => token.kind === 'option' && ['json', 'html'].includes(token.name));
-  const problems = all.filter((problem) => {
+  const isOverview =
+    cluster !== null ||
+    tokens.every((token) => token.kind === 'option' && ['json', 'html', 'processes'].includes(token.name));
+  const problems = (cluster === null ? all : [ownCluster(cluster)]).filter((problem) => {
+    if (cluster !== null) return true;
     if (isOverview) return problem.name === 'overview' || (problem.name === 'growth' && values.html !== undefined);
     if (budgetsOnly) return readBudgets(problem).length > 0;
     return positionals.length === 0 || positionals.includes(problem.name);
@@ -119,9 +159,12 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
   }
   const sizes = valuesOf(values.size, problems);
   if (typeof sizes === 'string') return { wrong: sizes };
-  const repeats = values.repeats === undefined ? null : Number(values.repeats);
-  if (repeats !== null && !(Number.isInteger(repeats) && repeats > 0)) {
-    return { wrong: '--repeats: write a whole number above 0' };
+  const [repeats = null, processes = null] = [values.repeats, values.processes].map((text) =>
+    text === undefined ? null : Number(text),
+  );
+  for (const [flag, count] of Object.entries({ repeats, processes })) {
+    if (count !== null && !(Number.isInteger(count) && count > 0))
+      return { wrong: `--${flag}: write a whole number above 0` };
   }
   const warmUps = Number(values['warm-ups']);
   if (values['warm-ups'] === '' || !Number.isInteger(warmUps) || warmUps < 0) {
@@ -132,11 +175,13 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
       problems,
       isOverview,
       scale: values.quick ? 'quick' : 'default',
-      contenders: isOverview ? ['native', 'typescript'] : contenders,
+      contenders: isOverview ? contenders.filter((name) => name === 'native' || name === 'typescript') : contenders,
       requiresAll: (values.engine ?? 'both') !== 'both' || values.contender.length > 0,
       values: sizes,
       warmUps,
       repeats,
+      processes,
+      cluster: cluster?.input ?? null,
       budgets: values.budgets,
       budgetsOnly,
       json: values.json ?? null,

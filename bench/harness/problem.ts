@@ -56,9 +56,13 @@ export interface Case<S extends Size = Size> {
   readonly contenders?: readonly ContenderName[];
   /** Repetitions in one process, each from an empty state; default 1. */
   readonly repeats?: number;
+  /** Processes of each contender, which take turns with those of the others; default 1. */
+  readonly processes?: number;
+  /** JSON values that the benchmark needs besides the size. */
+  readonly input?: unknown;
 }
 
-export type Benchmark<S extends Size = Size> = (run: Run, size: S) => void | Promise<void>;
+export type Benchmark<S extends Size = Size> = (run: Run, size: S, input?: unknown) => void | Promise<void>;
 
 export interface Definition<S extends Size> {
   /** Name of its directory. */
@@ -74,6 +78,8 @@ export interface Definition<S extends Size> {
   readonly metrics: Readonly<Record<string, Metric>>;
   readonly scales: Readonly<Record<Scale, readonly Case<S>[]>>;
   readonly contenders: Partial<Readonly<Record<ContenderName, Benchmark<S>>>>;
+  /** It is shown with cold and warm times apart, and these lines of at most 80 columns below. */
+  readonly phaseNotes?: readonly string[];
   /** Compares with programs of others, which it installs for the time of the run (`--peers`). False if one failed. */
   readonly comparePeers?: () => Promise<boolean>;
 }

@@ -51,6 +51,8 @@ export interface BenchRecord {
   readonly node: string;
   readonly at: string;
   readonly scale: Scale;
+  /** The cluster that the user has described; absent for the built-in problems. */
+  readonly cluster?: unknown;
   readonly machine: Machine;
   readonly calibration: { readonly before: Calibration; readonly after: Calibration };
   readonly runs: readonly RunRecord[];
@@ -75,6 +77,10 @@ const orNull =
   (check: Check): Check =>
   (value) =>
     value === null || check(value);
+const orAbsent =
+  (check: Check): Check =>
+  (value) =>
+    value === undefined || check(value);
 const listOf =
   (check: Check): Check =>
   (value) =>
@@ -113,6 +119,7 @@ const MEASUREMENT = fields({
   median: number,
   p99: number,
   samples: listOf(number),
+  processes: orAbsent(listOf(listOf(number))),
 });
 
 const RUN: Readonly<Record<string, Check>> = {
@@ -135,6 +142,7 @@ const RECORD: Readonly<Record<string, Check>> = {
   node: text,
   at: (value) => text(value) && !Number.isNaN(Date.parse(value as string)),
   scale: oneOf('tiny', 'quick', 'default'),
+  cluster: orAbsent(isObject),
   machine: fields({ cpu: text, cpus: number, memoryMb: number, system: text }),
   calibration: fields({ before: CALIBRATION, after: CALIBRATION }),
   runs: listOf(fields(RUN)),

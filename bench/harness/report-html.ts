@@ -1,15 +1,16 @@
 /** The benchmark report as one HTML file, with a chart and a table of ratios per case. */
 import { reportPage } from '../../src/sim/report/page.js';
-import type { Cell, Figure, Part, Section, Table } from '../../src/sim/report/report.js';
-import { type Bar, barFigure, type BarGroup } from './bar-chart.js';
+import type { Cell, Part, Section, Table } from '../../src/sim/report/report.js';
+import { type Bar, type BarChart, barFigure, type BarGroup } from './bar-chart.js';
 import { CONTENDERS } from './contenders.js';
 import { MESOS_SOURCE, mesosPeakRssMb } from './mesos.js';
 import { digits, shortDuration, times } from './numbers.js';
-import { type ContenderName, type Problem, sizeText, type Unit } from './problem.js';
+import { type ContenderName, ENGINES, type Problem, sizeText, type Unit } from './problem.js';
 import type { BenchRecord, RunRecord } from './record.js';
-import { PHASES, phaseMs } from './report-overview.js';
+import { inPhase, PHASES } from './report-overview.js';
 import { verdictText } from './report-text.js';
 import { type Row, rowsOf, showsMesos } from './rows.js';
+import { type Estimate, estimate, ratioText, samplesByProcess, SPREAD_LEGEND } from './spread.js';
 
 const COLORS: Readonly<Record<ContenderName | 'mesos', string>> = {
   native: '#1f6f8b',
@@ -47,7 +48,8 @@ function keyOf(runs: readonly RunRecord[]): { text: string; color: string }[] {
   });
 }
 
-function chartOf(title: string, runs: readonly RunRecord[], rows: readonly Row[]): Figure {
+/** REQUIRES: the rows are all times, or all memory. */
+function chartOf(title: string, runs: readonly RunRecord[], rows: readonly Row[]): BarChart {
   const groups = rows.map((row): BarGroup => {
     const { unit } = row.metric;
     const bars = row.cells.flatMap((cell, i): Bar[] => {
@@ -64,7 +66,7 @@ function chartOf(title: string, runs: readonly RunRecord[], rows: readonly Row[]
   });
   const key = keyOf(runs);
   if (rows.some((row) => row.mesos !== null)) key.push({ text: 'Mesos, from another run', color: COLORS.mesos });
-  return barFigure({ title, unit: 'ms', groups, key });
+  return { title, unit: rows[0]?.metric.unit === 'MB' ? 'MB' : 'ms', groups, key };
 }
 
 function rowOf(row: Row): Cell[] {
@@ -72,7 +74,9 @@ function rowOf(row: Row): Cell[] {
   const cells = row.cells.map((cell): Cell => {
     if (cell === null) return null;
     const hint = `${cell.count} samples by ${cell.by}; p99 ${valueText(cell.p99Ms, metric.unit)}`;
-    const value = `${valueText(cell.medianMs, metric.unit)} (${times(cell.ratio)})`;
+    const value = [valueText(cell.medianMs, metric.unit), cell.spreadText, `(${cell.ratioText})`]
+      .filter(Boolean)
+      .join(' ');
     return { value, hint, ...(cell.ratio === 1 ? { tone: 'best' } : {}) };
   });
   const theirs =
@@ -86,77 +90,98 @@ function tableOf(problem: Problem, runs: readonly RunRecord[], rows: readonly Ro
   const titles = ['step', ...runs.map((run) => run.contender), 'Mesos (another run)', 'Mesos / best'];
   const theirs = mesosPeakRssMb(problem, runs[0]!.size);
   const memory = runs.map((run) => `${digits(run.peakRssMb)} MB`);
+  return filledTable(titles, [
+    ...rows.map(rowOf),
+    ['peak memory', ...memory, theirs === null ? null : `${digits(theirs)} MB`, null],
+  ]);
+}
+
+/** A table without the columns that have no value. */
+function filledTable(titles: readonly string[], rows: readonly (readonly Cell[])[]): Table {
+  const isFilled = (_: unknown, column: number): boolean => rows.some((row) => row[column] !== null);
   return {
     kind: 'table',
-    columns: titles.map((title) => ({ title })),
-    rows: [...rows.map(rowOf), ['peak memory', ...memory, theirs === null ? null : `${digits(theirs)} MB`, null]],
+    columns: titles.filter(isFilled).map((title) => ({ title })),
+    rows: rows.map((row) => row.filter(isFilled)),
   };
 }
 
-/** The chart and the table of one case. */
-function caseParts(title: string, problem: Problem, runs: readonly RunRecord[]): Part[] {
+/** The charts and the table of one case. */
+function caseParts(title: string, problem: Problem, runs: readonly RunRecord[]): (BarChart | Table)[] {
   const rows = rowsOf(problem, runs);
-  return [chartOf(title, runs, rows), tableOf(problem, runs, rows)];
+  const byUnit = [rows.filter(({ metric }) => metric.unit !== 'MB'), rows.filter(({ metric }) => metric.unit === 'MB')];
+  const charts = byUnit.filter((some) => some.length > 0).map((some) => chartOf(title, runs, some));
+  return [...charts, tableOf(problem, runs, rows)];
 }
 
-/** The overview: the first samples and the later ones apart, as in the terminal. */
-function phaseParts(problem: Problem, runs: readonly RunRecord[]): Part[] {
-  return PHASES.flatMap((phase) => {
-    const ofPhase = runs.map((run) => {
-      const measurements = run.measurements.map((one) => ({ ...one, median: phaseMs(run, one.metric, phase) ?? NaN }));
-      return { ...run, measurements };
-    });
-    return caseParts(`${sizeText(runs[0]!.size)}, ${phase}`, problem, ofPhase);
-  });
+function byCase(runs: readonly RunRecord[]): RunRecord[][] {
+  return [...new Set(runs.map((run) => run.case))].map((name) => runs.filter((run) => run.case === name));
 }
 
 /** The growth: for each step, and for memory, a chart by the number of agents. */
-function growthCharts(problem: Problem, runs: readonly RunRecord[]): Figure[] {
-  const chart = (title: string, unit: 'ms' | 'MB', valueOf: (run: RunRecord) => number | undefined): Figure => {
-    const groups = [...new Set(runs.map((run) => run.case))].map((name): BarGroup => {
-      const own = runs.filter((run) => run.case === name);
+function growthCharts(problem: Problem, runs: readonly RunRecord[]): BarChart[] {
+  const chart = (title: string, unit: 'ms' | 'MB', valueOf: (run: RunRecord) => number | undefined): BarChart => {
+    const groups = byCase(runs).map((own): BarGroup => {
       const bars = own.map((run): Bar => {
         const value = valueOf(run) ?? NaN;
         return { label: run.contender, value, text: valueText(value, unit), color: COLORS[run.contender] };
       });
       return { label: sizeText({ agents: own[0]!.size['agents']! }), bars };
     });
-    return barFigure({ title, unit, groups, key: keyOf(runs) });
+    return { title, unit, groups, key: keyOf(runs) };
   };
-  const steps = Object.keys(problem.metrics).map((name) => chart(name, 'ms', (run) => medianOf(run, name)));
+  const steps = Object.keys(problem.metrics).map((name) => chart(name, 'ms', (run) => estimateOf(run, name)?.median));
   return [...steps, chart('peak memory', 'MB', (run) => run.peakRssMb)];
 }
 
-/** The growth: how many times as long the TypeScript engine takes. */
+/** The growth: how many times as long the TypeScript engine takes; with only one engine, its times. */
 function growthTable(problem: Problem, runs: readonly RunRecord[]): Table {
   const steps = Object.keys(problem.metrics);
-  const rows = [...new Set(runs.map((run) => run.case))].map((name): Cell[] => {
-    const own = runs.filter((run) => run.case === name);
-    const of = (contender: ContenderName, step: string): number => {
-      return (
-        medianOf(
-          own.find((run) => run.contender === contender),
+  const hasBoth = ENGINES.every((engine) => runs.some(({ contender }) => contender === engine));
+  const rows = byCase(runs).map((own): Cell[] => {
+    const cells = steps.map((step) => {
+      const [native = null, typescript = null] = ENGINES.map((engine) =>
+        estimateOf(
+          own.find((run) => run.contender === engine),
           step,
-        ) ?? NaN
+        ),
       );
-    };
-    return [sizeText(own[0]!.size), ...steps.map((step) => times(of('typescript', step) / of('native', step)))];
+      if (hasBoth) return native && typescript && ratioText(typescript, native);
+
+      const only = estimateOf(own[0], step);
+      return only && shortDuration(only.median);
+    });
+    return [sizeText(own[0]!.size), ...cells];
   });
-  return { kind: 'table', columns: ['TypeScript / native', ...steps].map((title) => ({ title })), rows };
+  return filledTable([hasBoth ? 'TypeScript / native' : runs[0]!.contender, ...steps], rows);
 }
 
-function medianOf(run: RunRecord | undefined, step: string): number | undefined {
-  return run?.measurements.find(({ metric }) => metric === step)?.median;
+function estimateOf(run: RunRecord | undefined, step: string): Estimate | null {
+  const found = run?.measurements.find(({ metric }) => metric === step);
+  return found === undefined ? null : estimate(samplesByProcess(found));
+}
+
+function chartsAndTables(problem: Problem, runs: readonly RunRecord[]): (BarChart | Table)[] {
+  if (problem.name === 'growth') return [...growthCharts(problem, runs), growthTable(problem, runs)];
+
+  return byCase(runs).flatMap((own) => {
+    const size = sizeText(own[0]!.size);
+    if (problem.phaseNotes === undefined) return caseParts(`Medians of ${size}`, problem, own);
+    return PHASES.flatMap((phase) =>
+      caseParts(
+        `${size}, ${phase}`,
+        problem,
+        own.map((run) => inPhase(run, phase)),
+      ),
+    );
+  });
 }
 
 /** REQUIRES: there are runs. */
 function figuresOf(problem: Problem, runs: readonly RunRecord[]): Part[] {
-  if (problem.name === 'growth') return [...growthCharts(problem, runs), growthTable(problem, runs)];
-  if (problem.name === 'overview') return phaseParts(problem, runs);
-  return [...new Set(runs.map((run) => run.case))].flatMap((name) => {
-    const own = runs.filter((run) => run.case === name);
-    return caseParts(`Medians of ${sizeText(own[0]!.size)}`, problem, own);
-  });
+  const parts = chartsAndTables(problem, runs);
+  const charts = parts.filter((part) => 'groups' in part);
+  return parts.map((part) => ('groups' in part ? barFigure(part, charts) : part));
 }
 
 function sectionOf(problem: Problem, record: BenchRecord): Section {
@@ -180,7 +205,8 @@ function conditions(record: BenchRecord, problems: readonly Problem[]): Section 
   const absent = record.absent.map(({ contender, reason }) => `Not run: ${contender}: ${reason}`);
   const texts = [
     `Bars and cells are medians on a logarithmic scale; ratios are to the best contender of the row.
-    Results of all contenders were equal before a figure was counted.`,
+    The charts of a problem share their axis. Results of all contenders were equal before a figure was counted.`,
+    SPREAD_LEGEND.join(' '),
     ...(showsMesos(record, problems) ? [MESOS_SOURCE] : []),
     `Calibration before and after: sort 500k ${digits(before.sort500kMs)} and ${digits(after.sort500kMs)} ms;
     2.5M reads ${digits(before.reads2500kMs)} and ${digits(after.reads2500kMs)} ms; 250k dependent reads
@@ -206,7 +232,7 @@ export function reportHtml(record: BenchRecord, problems: readonly Problem[]): s
       ['mete', `${record.version}, commit ${record.commit}`],
       ['Node', record.node],
       ['at', record.at],
-      ['sizes', record.scale],
+      record.cluster === undefined ? ['sizes', record.scale] : ['cluster', JSON.stringify(record.cluster)],
       ['machine', `${machine.cpu} × ${machine.cpus}, ${digits(machine.memoryMb)} MB`],
       ['system', machine.system],
     ],

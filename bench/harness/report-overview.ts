@@ -1,55 +1,70 @@
-/** The table of `mete bench` without arguments, in 80 columns: both engines and their ratio, cold and warm. */
+/** The table of `mete bench` without a problem, in 80 columns: both engines and their ratio, cold and warm. */
 import { mesosFigure } from './mesos.js';
-import { digits, shortDuration, times } from './numbers.js';
+import { digits, shortDuration } from './numbers.js';
 import { type Problem, sizeText } from './problem.js';
 import type { BenchRecord, RunRecord } from './record.js';
+import { type Estimate, estimate, ratioText, samplesByProcess, SPREAD_LEGEND, spreadText } from './spread.js';
 import { summarize } from './statistics.js';
 
 export const PHASES = ['cold', 'warm'] as const;
 
-/** Milliseconds of a step: the first sample of a process, or the median of the later half. Null without a sample. */
-export function phaseMs(run: RunRecord | undefined, metric: string, phase: (typeof PHASES)[number]): number | null {
-  const samples = run?.measurements.find((one) => one.metric === metric)?.samples;
-  if (samples === undefined) return null;
-  return phase === 'cold' ? samples[0]! : summarize(samples.slice(samples.length >> 1)).median;
+type Phase = (typeof PHASES)[number];
+
+/** A run with only the first sample of each process, or with the later half of its samples. */
+export function inPhase(run: RunRecord, phase: Phase): RunRecord {
+  const measurements = run.measurements.map((one) => {
+    const processes = samplesByProcess(one).map((all) =>
+      phase === 'cold' ? all.slice(0, 1) : all.slice(all.length >> 1),
+    );
+    return { ...one, ...summarize(processes.flat()), samples: processes.flat(), processes };
+  });
+  return { ...run, measurements };
 }
 
-function shown(timeMs: number | null): string {
-  return timeMs === null ? '–' : shortDuration(timeMs);
+/** Of a step in a phase, in milliseconds; null without a sample. */
+export function phaseEstimate(run: RunRecord | undefined, metric: string, phase: Phase): Estimate | null {
+  const found = run && inPhase(run, phase).measurements.find((one) => one.metric === metric);
+  return found === undefined ? null : estimate(samplesByProcess(found));
 }
 
-const WIDTHS = [9, 9, 6, 9, 9, 6, 10];
+function shown(timeMs: number | undefined): string {
+  return timeMs === undefined ? '–' : shortDuration(timeMs);
+}
+
+const WIDTHS = [8, 8, 7, 8, 8, 7, 5, 8];
 
 function line(name: string, cells: readonly string[] = []): string {
-  return `${name.padEnd(22)}${cells.map((cell, i) => cell.padStart(WIDTHS[i]!)).join('')}`.trimEnd();
+  return `${name.padEnd(21)}${cells.map((cell, i) => cell.padStart(WIDTHS[i]!)).join('')}`.trimEnd();
 }
 
 export function overviewText(problem: Problem, record: BenchRecord): string {
   const runs = record.runs.filter((run) => run.problem === problem.name);
   const engines = ['native', 'typescript'].map((name) => runs.find(({ contender }) => contender === name));
   const size = runs[0]?.size ?? {};
+  const hasMesos = Object.keys(problem.metrics).some((name) => mesosFigure(problem, size, name) !== null);
   const body = Object.entries(problem.metrics).flatMap(([name, { group }]) => {
     const cells = PHASES.flatMap((phase) => {
-      const [native = null, typescript = null] = engines.map((run) => phaseMs(run, name, phase));
-      const ratio = native === null || typescript === null ? '–' : times(typescript / native);
-      return [shown(native), shown(typescript), ratio];
+      const [native = null, typescript = null] = engines.map((run) => phaseEstimate(run, name, phase));
+      const hasBoth = native !== null && typescript !== null;
+      const own = [shown(native?.median), shown(typescript?.median), hasBoth ? ratioText(typescript, native) : '–'];
+      return phase === 'cold' ? own : [...own, hasBoth ? spreadText(native, typescript) : ''];
     });
-    const mesos = shown(mesosFigure(problem, size, name)?.ms ?? null);
-    return [...(group === undefined ? [] : [group]), line(`  ${name}`, [...cells, mesos])];
+    const mesos = hasMesos ? [shown(mesosFigure(problem, size, name)?.ms)] : [];
+    return [...(group === undefined ? [] : [group]), line(`  ${name}`, [...cells, ...mesos])];
   });
   const memory = engines.map((run) => (run === undefined ? '–' : `${digits(run.peakRssMb)} MB`));
   const table = [
     line(sizeText(size)),
-    `${' '.repeat(25)}cold ----------------   warm ----------------`,
-    line('', ['native', 'TS', 'ratio', 'native', 'TS', 'ratio', 'Mesos *']),
+    `${' '.repeat(23)}cold ${'-'.repeat(16)}  warm ${'-'.repeat(21)}`,
+    line('', ['native', 'TS', 'ratio', 'native', 'TS', 'ratio', '', hasMesos ? 'Mesos *' : '']),
     ...body,
     line('peak memory', ['', '', '', ...memory]),
     '',
     'TS: the TypeScript engine. Ratio: TS / native. Cold: the first time in a new',
-    'process. Warm: the median after V8 has compiled the code. A round declines all',
-    'offers and runs a cycle. Resources.plus is the same code with either engine.',
-    "* From another run on another machine: Mesos' own benchmarks, on 2 vCPUs of an",
-    "  AMD EPYC. Mesos' round is only the cycle.",
+    'process. Warm: the median after V8 has compiled the code.',
+    ...SPREAD_LEGEND,
+    ...(problem.phaseNotes ?? []),
+    ...new Set(runs.flatMap(({ warnings }) => warnings.map((warning) => `warning: ${warning}`))),
   ];
   const { machine, node, version, absent, failures } = record;
   return [

@@ -4,9 +4,11 @@ import { digits, duration, times } from './numbers.js';
 import { type Case, type Problem, sizeText } from './problem.js';
 import type { BenchRecord, RunRecord, Verdict } from './record.js';
 import { type Row, rowsOf, showsMesos } from './rows.js';
+import { SPREAD_LEGEND } from './spread.js';
 
-/** Width of a ratio with its leading blank. */
-const RATIO = 10;
+/** Width of a spread and a ratio with their leading blanks. */
+const RATIO = 14;
+const SPREAD = 5;
 const WIDTH = 110;
 
 /** Aligns columns: the first to the left, the others to the right. */
@@ -56,7 +58,8 @@ function mark(row: Row): string {
 function cellsText(row: Row): string[] {
   return row.cells.map((cell) => {
     if (cell === null) return '';
-    return `${duration(cell.medianMs, row.metric.unit)} ${times(cell.ratio).padStart(RATIO - 1)}`;
+    const marks = `${cell.spreadText.padStart(SPREAD)} ${cell.ratioText.padStart(RATIO - SPREAD - 1)}`;
+    return `${duration(cell.medianMs, row.metric.unit)}${marks}`;
   });
 }
 
@@ -90,6 +93,7 @@ export function closingText(record: BenchRecord, problems: readonly Problem[]): 
   const lines = [
     'Medians, and ratios to the best of the row. Steps with * are timed by tinybench, the others manually around',
     'the public call.',
+    ...SPREAD_LEGEND,
     ...(showsMesos(record, problems) ? wrapped(MESOS_SOURCE) : []),
     `mete ${record.version}, commit ${record.commit}, Node ${record.node}, ${machine.cpu} x ${machine.cpus}, ` +
       `${digits(machine.memoryMb)} MB, ${machine.system}`,

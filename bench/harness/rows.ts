@@ -2,6 +2,7 @@
 import { mesosFigure } from './mesos.js';
 import type { Metric, Problem } from './problem.js';
 import type { BenchRecord, RunRecord } from './record.js';
+import { type Estimate, estimate, ratioText, samplesByProcess, spreadText } from './spread.js';
 
 export interface Cell {
   readonly medianMs: number;
@@ -10,6 +11,9 @@ export interface Cell {
   readonly by: 'hand' | 'tinybench';
   /** Relative to the best median of the row. */
   readonly ratio: number;
+  /** The ratio with the mark for noise, and the spread of the samples, as texts. */
+  readonly ratioText: string;
+  readonly spreadText: string;
 }
 
 export interface Row {
@@ -28,9 +32,22 @@ export function rowsOf(problem: Problem, runs: readonly RunRecord[]): Row[] {
     const medians = found.flatMap((one) => (one === null ? [] : [one.median]));
     if (medians.length === 0) return [];
     const bestMs = Math.min(...medians);
-    const cells = found.map((one) => {
+    const estimates = found.map(
+      (one): Estimate | null => one && { ...estimate(samplesByProcess(one)), median: one.median },
+    );
+    const best = estimates.find((one) => one?.median === bestMs)!;
+    const cells = found.map((one, i) => {
       if (one === null) return null;
-      return { medianMs: one.median, p99Ms: one.p99, count: one.count, by: one.by, ratio: one.median / bestMs };
+
+      const texts = { ratioText: ratioText(estimates[i]!, best), spreadText: spreadText(estimates[i]!) };
+      return {
+        medianMs: one.median,
+        p99Ms: one.p99,
+        count: one.count,
+        by: one.by,
+        ratio: one.median / bestMs,
+        ...texts,
+      };
     });
     return [{ name, metric, cells, bestMs, mesos: mesosFigure(problem, size, name) }];
   });

@@ -6,7 +6,7 @@ import { fork } from 'node:child_process';
 import { hasBudget, readBudgets } from './budgets.js';
 import { CONTENDERS, missingReason } from './contenders.js';
 import { type BenchOptions, gridOf } from './options.js';
-import { firstDifference, type Outcome } from './measure-case.js';
+import { firstDifference, mergeOutcomes, type Outcome } from './measure-case.js';
 import type { Case, ContenderName, Problem, Scale, Size } from './problem.js';
 import { type Absence, type Failure, type RunRecord, runRecord } from './record.js';
 import type { Result } from './run.js';
@@ -19,6 +19,7 @@ export interface Job {
   readonly scale: Scale;
   readonly repeats: number;
   readonly warmUps: number;
+  readonly input?: unknown;
 }
 
 /** The response of a child process. */
@@ -100,30 +101,32 @@ async function runCase(
   found: Findings,
   stop?: AbortSignal,
 ): Promise<void> {
-  const { scale } = options;
-  const runs: RunRecord[] = [];
+  const { scale, warmUps } = options;
+  const { size, input } = one;
+  const repeats = options.repeats ?? one.repeats ?? 1;
+  const contenders = contendersOf(problem, one, options, found.absent);
+  const outcomes = new Map(contenders.map((contender) => [contender, [] as Outcome[]]));
+  const fail = (reason: string): void => void found.failures.push({ problem: problem.name, case: one.name, reason });
+
+  // The contenders take turns, so that a busy time of the machine does not hit only one of them.
+  const turns = Array.from({ length: options.processes ?? one.processes ?? 1 }, () => contenders).flat();
   let first: { contender: ContenderName; results: readonly Result[] } | null = null;
-  for (const contender of contendersOf(problem, one, options, found.absent)) {
-    const repeats = options.repeats ?? one.repeats ?? 1;
-    const { warmUps } = options;
-    const answer = await runner({ problem: problem.name, size: one.size, contender, scale, repeats, warmUps });
+  for (const contender of turns) {
+    const answer = await runner({ problem: problem.name, size, contender, scale, repeats, warmUps, input });
     if (stop?.aborted) return;
-    if ('error' in answer) {
-      found.failures.push({ problem: problem.name, case: one.name, reason: `${contender}: ${answer.error}` });
-      return;
-    }
+    if ('error' in answer) return fail(`${contender}: ${answer.error}`);
+
     const { outcome } = answer;
-    const difference: string | null = first === null ? null : firstDifference(first.results, outcome.results);
-    if (first !== null && difference !== null) {
-      const reason = `${first.contender} and ${contender} have different results: ${difference}`;
-      found.failures.push({ problem: problem.name, case: one.name, reason });
-      return;
-    }
     first ??= { contender, results: outcome.results };
-    const { engine } = CONTENDERS[contender];
-    runs.push(runRecord({ problem: problem.name, case: one.name, size: one.size, contender, engine }, outcome));
+    const difference = firstDifference(first.results, outcome.results);
+    if (difference !== null) return fail(`${first.contender} and ${contender} have different results: ${difference}`);
+    outcomes.get(contender)!.push(outcome);
   }
-  found.runs.push(...runs);
+
+  for (const [contender, own] of outcomes) {
+    const { engine } = CONTENDERS[contender];
+    found.runs.push(runRecord({ problem: problem.name, case: one.name, size, contender, engine }, mergeOutcomes(own)));
+  }
 }
 
 /**

@@ -10,6 +10,7 @@ import { recordFaults } from '../../bench/harness/record.js';
 import { reportHtml } from '../../bench/harness/report-html.js';
 import { caseText, closingText } from '../../bench/harness/report-text.js';
 import { casesOf, type Job, type JobResult, runSession } from '../../bench/harness/session.js';
+import { estimate, ratioText, spreadText } from '../../bench/harness/spread.js';
 import { quantile, thinned } from '../../bench/harness/statistics.js';
 import { PROBLEMS } from '../../bench/problems.js';
 import { outcomeOf, recordOf, runOf, toy } from './fixtures.js';
@@ -43,6 +44,33 @@ test('a session runs all contenders and keeps the figures of those that agree', 
   );
   assert.deepEqual(failures, []);
   assert.deepEqual(shown, ['toy large 2']);
+});
+
+test('with several processes the contenders take turns, and their samples are kept apart', async () => {
+  const turns: string[] = [];
+  const { runs } = await session('--contender typescript --contender objects --processes 2', (job) => {
+    return { outcome: outcomeOf(turns.push(job.contender), '1000') };
+  });
+  assert.deepEqual(turns, ['typescript', 'objects', 'typescript', 'objects']);
+  assert.deepEqual(
+    runs.map(({ measurements: [one] }) => [one!.median, one!.processes]),
+    [
+      [2, [[1], [3]]],
+      [3, [[2], [4]]],
+    ],
+  );
+  assert.deepEqual(recordFaults(recordOf(runs)), []);
+});
+
+test('a ratio is marked if it is within the noise, or if the samples are too few', () => {
+  const steady = estimate([[10, 10, 11, 11, 10, 90]]);
+  assert.equal(ratioText(estimate([[30, 31, 33]]), steady), '3x');
+  assert.equal(ratioText(estimate([[9, 40, 70]]), steady), '~3.8x');
+  assert.equal(ratioText(estimate([[11.3, 11.3, 11.3]]), steady), '~1.1x');
+  assert.equal(ratioText(estimate([[77]]), steady), '?7.3x');
+  const slow = [77, 77, 77];
+  assert.equal(ratioText(estimate([slow, slow, slow, slow, [10, 10, 10]]), steady), '~7.3x', 'one process was as fast');
+  assert.deepEqual([spreadText(steady), spreadText(estimate([[77]]))], ['±5%', '']);
 });
 
 test('a case fails without figures if contenders have different results', async () => {
@@ -171,7 +199,7 @@ test('the report has every problem with chart and table, and is self-contained',
   assert.match(html, /Not run: native: no compiler/);
   const withoutMesos = reportHtml(recordOf([runOf('typescript', 'small', [1])]), [toy]);
   assert.match(withoutMesos, /Toy: counts &lt;things&gt;/);
-  assert.doesNotMatch(withoutMesos, /Apache Mesos/);
+  assert.doesNotMatch(withoutMesos, /Mesos/, 'it has no empty columns either');
 });
 
 test('the report shows the failure of a case instead of its figures', () => {
@@ -185,7 +213,7 @@ test('the table shows medians, ratios to the best of the row, work counters and 
   const runs = [runOf('typescript', 'small', [2, 4, 9]), { ...runOf('objects', 'small', [8]), warnings: ['coarse'] }];
   const text = caseText(toy, toy.scales.quick[0]!, runs);
   assert.match(text, /typescript +objects/);
-  assert.match(text, /count +4 ms +1x +8 ms +2x/);
+  assert.match(text, /count +4 ms +±88% +1x +8 ms +\?2x/);
   assert.match(text, /work of typescript: 1 cycles, 10 visits/);
   assert.match(text, /warning, objects: coarse/);
 });

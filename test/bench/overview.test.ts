@@ -45,11 +45,11 @@ test('without a selection only the overview runs, and with --html the growth', (
 });
 
 test('the table has 80 columns, cold and warm apart, and marks the figures of Mesos', () => {
-  const native = runsOf(overview, 'native', [999.4, 50, 0.002, 0.002]);
-  const runs = [...native, ...runsOf(overview, 'typescript', [12_345, 9, 0.01, 0.01])];
+  const native = runsOf(overview, 'native', [999.4, 50, 50, 0.002, 0.002, 0.002]);
+  const runs = [...native, ...runsOf(overview, 'typescript', [12_345, 9, 9, 0.009, 0.01, 0.011])];
   const text = overviewText(overview, recordOf(runs));
   for (const line of text.split('\n')) assert.ok(line.length <= 80, line);
-  assert.match(text, /\n {2}add agents +999 ms +12\.3 s +12\.4x +2 µs +10 µs +5x +905 ms\n/);
+  assert.match(text, /\n {2}add agents +999 ms +12\.3 s +\?12\.4x +2 µs +10 µs +5x +±10% +905 ms\n/);
   assert.match(text, /Mesos \*\n[^]*\n\* From another run/);
 });
 
@@ -60,13 +60,19 @@ test('without the native engine the table has the other one, and the reason', ()
 });
 
 test('the report draws the cold and the warm steps, and the growth to a million agents', () => {
-  const runs = [...runsOf(overview, 'native', [8, 4]), ...runsOf(growth, 'native', [5])];
+  const runs = [...runsOf(overview, 'native', [80_000, 4]), ...runsOf(growth, 'native', [5])];
   const html = reportHtml(recordOf(runs), [overview, growth]);
   for (const part of [', cold', ', warm', '>1,000,000 agents<']) assert.ok(html.includes(part), part);
   // The tables have the figures of the charts, not medians of both phases.
   const tables = html.split('<section id="growth">')[0]!.match(/<table>.*?<\/table>/gs) ?? [];
   assert.deepEqual(
-    tables.map((table) => /(\d+) ms \(1x\)/.exec(table)?.[1]),
-    ['8', '4'],
+    tables.map((table) => /(\d+) m?s \(1x\)/.exec(table)?.[1]),
+    ['80', '4'],
   );
+  const axes = html
+    .split('<section id="growth">')[0]!
+    .match(/<svg .*?<rect/gs)!
+    .map((svg) => svg.match(/<text [^>]*class="tick">.*?</g));
+  assert.equal(axes.length, 2);
+  assert.deepEqual(axes[0], axes[1], 'cold and warm share an axis');
 });

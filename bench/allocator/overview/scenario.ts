@@ -129,7 +129,13 @@ export default problem<ClusterSize>({
   scales: {
     tiny: [{ name: 'large', size: { agents: 20, frameworks: 9 } }],
     quick: [{ name: 'large', size: { agents: 1000, frameworks: 100 }, repeats: 5 }],
-    default: [{ name: 'large', size: { agents: 10_000, frameworks: 1000 }, repeats: 13 }],
+    default: [{ name: 'large', size: { agents: 10_000, frameworks: 1000 }, repeats: 13, processes: 3 }],
   },
+  phaseNotes: [
+    'A round declines all offers and runs a cycle. Resources.plus is the same code',
+    'with either engine.',
+    "* From another run on another machine: Mesos' own benchmarks, on 2 vCPUs of an",
+    "  AMD EPYC. Mesos' round is only the cycle.",
+  ],
   contenders: { native: on('native'), typescript: on('typescript') },
 });

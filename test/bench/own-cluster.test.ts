@@ -1,0 +1,79 @@
+/** `mete bench` on a described cluster, and on a snapshot. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { measureCase, type Outcome } from '../../bench/harness/measure-case.js';
+import { readOptions } from '../../bench/harness/options.js';
+import { overviewText } from '../../bench/harness/report-overview.js';
+import { recordFaults } from '../../bench/harness/record.js';
+import { runSession } from '../../bench/harness/session.js';
+import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
+import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
+import { parseResources } from '../../src/resources/parse-text.js';
+import { recordOf } from './fixtures.js';
+
+/** Runs all available engines in this process; returns the table, and the number of offers of each step. */
+async function bench(...args: string[]): Promise<{ text: string; offers: string[] }> {
+  const request = readOptions([...args, '--quick', '--repeats', '1'], []);
+  assert.ok('options' in request, JSON.stringify(request));
+  const { options } = request;
+  const problem = options.problems[0]!;
+  let outcome!: Outcome;
+  const found = await runSession(
+    options,
+    async ({ size, contender, input }) => {
+      outcome = await measureCase(problem, size, contender, 'tiny', 1, 0, JSON.parse(JSON.stringify(input)));
+      return { outcome };
+    },
+    () => undefined,
+  );
+  const record = { ...recordOf([]), ...found, cluster: options.cluster };
+  assert.deepEqual([found.failures, recordFaults(record)], [[], []]);
+  return { text: overviewText(problem, record), offers: outcome.results.map(({ label }) => label) };
+}
+
+test('the engines are compared on groups of agents, with roles, quotas and weights', async () => {
+  const agents = ['--agents', '20*cpus:16;mem:65536', '--agents', '5*cpus:8;mem:1000;gpus:2'];
+  const { text, offers } = await bench(...agents, '--roles', '4', '--quota', 'ads=cpus:32', '--weight', 'web=2');
+  assert.match(text, /^25 agents, 100 frameworks, 4 roles\n[^]*\n {2}round +/);
+  assert.doesNotMatch(text, /Mesos/);
+  assert.deepEqual(offers, ['first cycle, of 25', 'idle cycle, of 0', 'everything, of 25', 'rounds, of 25']);
+  for (const line of text.split('\n').filter((one) => !one.startsWith('not run'))) assert.ok(line.length <= 80, line);
+});
+
+test('a snapshot in which everything is offered is measured with its resources released', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'mete-bench-test-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const allocator = new HierarchicalAllocator({ engine: createEngineFactory('typescript') });
+  for (const id of 'abcd') allocator.addFramework({ id, roles: ['web'], capabilities: ['MULTI_ROLE'] });
+  allocator.addAgents({ ids: ['x', 'y', 'z'], total: parseResources('cpus:4;mem:1024') });
+  allocator.run(0);
+  allocator.suppressOffers('a');
+  const file = join(folder, 'snapshot.json');
+  writeFileSync(file, JSON.stringify(allocator.snapshot()));
+
+  const { text, offers } = await bench('--snapshot', file);
+  assert.match(text, /^3 agents, 4 frameworks, 1 roles\n/);
+  assert.deepEqual(offers, ['first cycle, of 0', 'idle cycle, of 0', 'everything, of 3', 'rounds, of 3']);
+
+  writeFileSync(file, '{}');
+  assert.match(JSON.stringify(readOptions(['--snapshot', file], [])), /wrong.*INVALID_SNAPSHOT/);
+});
+
+test('an invalid description is rejected before anything runs', () => {
+  const cases: [string, RegExp][] = [
+    ['--agents 3*cpus:1', /cpus or mem is missing/],
+    ['--roles 3', /the cluster has no agents/],
+    ['--agents 5 --quota ads', /it has no role/],
+    ['--agents 5 --weight ..=2', /not a valid role/],
+    ['--agents 5 --roles 9 --frameworks 2', /each of the 9 roles needs one/],
+    ['--agents 5 --snapshot a.json', /the snapshot has the whole cluster/],
+    ['--agents 5 --all', /replace the problems/],
+  ];
+  for (const [line, message] of cases) {
+    const request = readOptions(line.split(' '), []);
+    assert.match('wrong' in request ? request.wrong : 'accepted', message, line);
+  }
+});
