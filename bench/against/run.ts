@@ -13,6 +13,7 @@ import { timeProgram } from '../agent/command-tasks/peers/programs.js';
 import type { BenchRecord } from '../harness/record.js';
 import { PROBLEMS } from '../problems.js';
 import { compareRounds, comparisonTable, type Figures } from './compare.js';
+import { loadMeasurements } from './load.js';
 
 const COMMANDS = 'command-tasks';
 /** The problems that run by default, with the contender that is mete as users run it. */
@@ -21,6 +22,8 @@ const HEADLINES: Readonly<Record<string, string>> = {
   'decline-offers': 'native',
   cluster: 'cluster',
 };
+/** Not a problem: a master under load, on each path by which work arrives. It also runs by default. */
+const LOAD = 'load';
 const EXIT_USAGE = 64;
 
 /** Runs a problem with the checkout's own benchmarks, at its small sizes. */
@@ -52,12 +55,17 @@ async function compare(argv: readonly string[]): Promise<number> {
   const [otherName = '', other = '', ...named] = positionals;
   const repeats = Number(values.repeats);
   if (!Number.isInteger(repeats) || repeats < 1) throw new RangeError('--repeats: write a whole number above 0');
-  const unknown = named.find((name) => !PROBLEMS.some((problem) => problem.name === name));
+  const unknown = named.find((name) => name !== LOAD && !PROBLEMS.some((problem) => problem.name === name));
   if (unknown !== undefined) throw new RangeError(`unknown problem ${unknown}; --list shows all`);
   const rounds = { own: [] as Figures[], other: [] as Figures[], floors: [] as Figures[] };
-  for (const name of named.length === 0 ? Object.keys(HEADLINES) : named) {
+  const measurements = (named.length === 0 ? [...Object.keys(HEADLINES), LOAD] : named).flatMap((name) => {
+    if (name === LOAD) return loadMeasurements(values.quick).map((measure) => ({ name, measure }));
+
     const measure = (checkout: string): Promise<Figures> =>
       name === COMMANDS ? measureHeadline(checkout, values.quick) : measureProblem(checkout, name);
+    return [{ name, measure }];
+  });
+  for (const { name, measure } of measurements) {
     const sides = [
       async () => rounds.own.push(await measure(packageFolder())),
       // It may not have the problem.
