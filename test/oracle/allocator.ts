@@ -23,7 +23,6 @@ import type {
   InverseOfferStatus,
   NewAgent,
   NewFramework,
-  Offer,
   OracleOptions,
   Quota,
   RunResult,

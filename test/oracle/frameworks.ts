@@ -30,7 +30,7 @@ export function addFramework(state: OracleState, info: NewFramework, limits: Off
 
   const framework = new OracleFramework(info.id, info.active ?? true);
   state.frameworks.set(info.id, framework);
-  describe(state, framework, info, constraints);
+  framework.describe(info, constraints);
   framework.roles = new Set(info.roles);
   framework.suppressedRoles = new Set(info.suppressedRoles ?? []);
   for (const role of framework.roles) state.track(framework, role);
@@ -48,18 +48,6 @@ export function addFramework(state: OracleState, info: NewFramework, limits: Off
   for (const role of framework.roles) refresh(state, framework, role);
   state.refreshActivity(framework);
   if (framework.active) state.trigger(state.agents.keys());
-}
-
-function describe(
-  state: OracleState,
-  framework: OracleFramework,
-  info: FrameworkUpdate,
-  constraints: OfferConstraintsFilter | null,
-): void {
-  const before = framework.demands;
-  framework.describe(info, constraints);
-  for (const role of new Set([...info.roles, ...before.keys()])) {
-  }
 }
 
 interface Extra {
@@ -102,7 +90,7 @@ export function updateFramework(
   const rolesBefore = framework.roles;
   const suppressedBefore = framework.suppressedRoles;
 
-  describe(state, framework, info, constraints);
+  framework.describe(info, constraints);
   for (const role of new Set([...rolesBefore, ...info.roles])) refresh(state, framework, role);
   framework.roles = new Set(info.roles);
   framework.suppressedRoles = new Set(info.suppressedRoles ?? []);

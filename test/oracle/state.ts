@@ -5,7 +5,7 @@
  * sorter of the role (clients are frameworks). A framework is a client of a role while it is subscribed to it or has
  * allocations in it. Allocations of unknown frameworks are stored in the agent only.
  */
-import { Resources } from '../../src/resources/resources.js';
+import type { Resources } from '../../src/resources/resources.js';
 import type { OracleAgent } from './agent.js';
 import { NOTHING, plus, type Amounts } from './amounts.js';
 import type { OracleFramework } from './framework.js';

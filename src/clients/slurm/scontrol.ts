@@ -154,11 +154,11 @@ async function change(action: string, words: readonly string[], context: Command
 function changedDuration(sign: string, text: string, seconds: number | null): string | null {
   if (sign === '') return durationOf('TimeLimit', text);
 
-  const change = readTimeLimit(text);
-  if (seconds === null || change === null)
+  const step = readTimeLimit(text);
+  if (seconds === null || step === null)
     throw refused('TimeLimit', sign + text, 'the job has no limit to change by that');
 
-  const left = seconds + (sign === '+' ? change : -change);
+  const left = seconds + (sign === '+' ? step : -step);
   if (left <= 0) throw refused('TimeLimit', sign + text, 'no time would be left; scancel ends the job');
   return `${left}secs`;
 }
