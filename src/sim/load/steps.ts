@@ -71,7 +71,7 @@ export class Steps {
   }
 
   private judged({ span, firstPeriod, lastPeriod }: EndedStep): JudgedStep {
-    const { rate, growth } = this.parameters;
+    const { rate, growth, warmUpMs, stepMs } = this.parameters;
     const measured = this.watch.figuresOf(span, firstPeriod, lastPeriod);
     const { figures } = measured;
     const verdict = judge({ ...span, kind: 'rate', figures, processes: this.processes });
@@ -79,8 +79,9 @@ export class Steps {
     const isStalled = span.from.counts.waiting > 0 && figures['launchesPerSecond'] === 0;
     const isFlooded = span.to.counts.waiting > MAX_WAITING;
     const hasFailed = this.objective.isReached(figures) || isLimited(verdict) || isStalled || isFlooded;
-    // Unlike the measured rate, the target is not random.
-    const target = rate === 0 ? figures['submittedPerSecond']! : rate * growth ** lastPeriod;
+    // Unlike the measured rate, the target is not random. A step with several rates has only proved its lowest.
+    const growths = Math.max(firstPeriod, Math.floor(warmUpMs / stepMs));
+    const target = rate === 0 ? figures['submittedPerSecond']! : rate * growth ** growths;
     return { ...measured, verdict, rate: target, hasFailed };
   }
 }

@@ -304,3 +304,12 @@ test('a test whose master exits has the results until then, and is not held', as
     ['the master exited', 'inconclusive', 1000, 2],
   );
 });
+
+test('a step that spans a growth of the rate reports the lower rate', async (t) => {
+  const periods = { warmUpMs: 1500, stepMs: 1000 };
+  const own = queueingWorker(t, { capacity: () => 100, ...periods });
+  const given = options(own, 3000, { objective: parseObjective('offerLatencyMs.p99 > 100') });
+  const parameters = { ...given.setup.parameters, ...periods, growth: 2 };
+  const { objective } = await runLoad({ ...given, setup: { ...given.setup, parameters } });
+  assert.equal(objective?.steps[0]?.rate, 2000);
+});
