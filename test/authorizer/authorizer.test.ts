@@ -87,14 +87,15 @@ test('[B91] the first matching rule decides, otherwise `permissive`, as in Mesos
 
 test('[B91] without ACLs for an action `permissive` decides; the default is true', () => {
   for (const action of ALL) {
-    assert.equal(createAuthorizer(readAcls({})).approves('ops', action, 'x'), true);
+    // Only a rule grants the jobs of others.
+    assert.equal(createAuthorizer(readAcls({})).approves('ops', action, 'x'), action !== 'MANAGE_JOBS');
     assert.equal(createAuthorizer(readAcls({ permissive: false })).approves('ops', action, 'x'), false);
   }
 });
 
 test('[B92] every action has its own ACL, whose rules apply only to it', () => {
   assert.equal(new Set(ALL.map((action) => ACTIONS[action].list)).size, ALL.length);
-  assert.equal(ALL.length, 57);
+  assert.equal(ALL.length, 58);
   for (const action of ALL) {
     const { kind } = ACTIONS[action];
     const what = kind === 'path' ? '/metrics/snapshot' : '7';
@@ -128,7 +129,7 @@ test('[B92] every action has its own ACL, whose rules apply only to it', () => {
 
 test('[B92] a/% matches roles at any depth below a, but not a itself', () => {
   const roles = ALL.filter((action) => ACTIONS[action].kind === 'role');
-  assert.equal(roles.length, 15);
+  assert.equal(roles.length, 16);
   for (const action of roles) {
     const rules = [{ principals: some('ops'), objects: some('eng/%') }];
     const { approves } = createAuthorizer(readAcls(aclsOf(action, rules, false)));

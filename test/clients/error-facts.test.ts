@@ -76,7 +76,7 @@ test('a rejected certificate is an error of --tls-cert', async (t) => {
 test('sbatch warns of too few nodes', async () => {
   const warningFor = async (summary: object): Promise<unknown> => {
     const job = { count: 3 } as Parameters<typeof submit>[1];
-    return (await submit(() => Promise.resolve(summary), job)).warning;
+    return (await submit(() => Promise.resolve(summary), job, new Map())).warning;
   };
   const cases = [
     ['it needs 3 tasks at the same time; maxPerAgent allows 2', { limit: 'max_per_agent', room: 2 }, '2'],

@@ -33,7 +33,7 @@ function readsAsSettings(content: string, settings: typeof MASTER_SETTINGS | typ
 
 /** What an example is, by the text that begins it. An example of another kind needs a line here. */
 const KINDS: readonly (readonly [begin: RegExp, check: (json: string) => void])[] = [
-  [/^\{\s*"permissive"/, (json) => void readAcls(JSON.parse(json))],
+  [/^\{\s*"(permissive|manage_jobs)"/, (json) => void readAcls(JSON.parse(json))],
   [/^\{"limits"/, (json) => readsAsSettings(`{"rate_limits": ${json}}`, MASTER_SETTINGS)],
   [/^\{ "ip"/, (json) => readsAsSettings(json, MASTER_SETTINGS)],
   [/^\{ "master"/, (json) => readsAsSettings(json, AGENT_SETTINGS)],

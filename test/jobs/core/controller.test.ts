@@ -295,7 +295,7 @@ test('fields that contradict each other or leave the sandbox are rejected with a
     [{ files: [{ name: 'a', base64: 'a_b' }] }, 'the standard alphabet'],
     [{ files: [{ name: 'a', text: '\ud800' }] }, 'use `base64`'],
     [{ files: [{ ...file, exectuable: true }] }, 'did you mean executable?'],
-    [{ files: [{ name: 'a', text: 'x'.repeat(3e6) }] }, 'compress large files'],
+    [{ files: [{ name: 'a', text: 'x'.repeat(3e6) }] }, 'give large files by their `path` or `url`'],
     [{ files: [file], stdin: 'b' }, 'add it to `files`'],
   ] as const)
     refuses('INVALID_ARGUMENT', () => checkJob({ name: 'web', command: 'x', ...fields }), wanted);
