@@ -185,9 +185,9 @@ test('a framework learns at once, and once, that no agent can meet a request', (
   assert.match(answer(stated(1, { constraints: ofModel }))!, /exclude all 2 agents \(mete agents lists their GPU/);
   assert.match(answer(stated(2, { gang: true, near: 'rakc' }))!, /^needs the attribute rakc, which no agent has$/);
   assert.equal(answer(stated(1, { resources: { cpu: 1 } })), 'needs 1 cpu, which no agent has; did you mean cpus?');
-  const both = 'needs 8 cpus and 8192 mem; no agent has all of it';
+  const both = 'needs 8 cpus and 8192 MB of memory; no agent has all of it';
   assert.equal(answer(stated(1, { resources: { cpus: 8, mem: 8192 } })), both);
-  assert.match(whyOf(world, framework).summary, /^Framework big needs 8 cpus and 8192 mem; no agent has all of it\.$/);
+  assert.match(whyOf(world, framework).summary, /^Framework big needs 8 cpus and 8192 MB of memory; no agent has all of it\.$/);
   assert.deepEqual(framework.offers(), []);
   world.agent('cpus:16;mem:8192');
   world.advance(1_000);

@@ -197,7 +197,7 @@ test('/why has the planned start, what it waits for, and what would make it earl
     promised: true,
     agents: agents.map(({ id }) => id),
     waits_for: ['tasks of first on its 2 agents, which end in 10m at the latest'],
-    earlier: ['now with 1 more agent of 4 cpus, 4096 mem'],
+    earlier: ['now with 1 more agent of 4 cpus, 4096 MB of memory'],
   });
   assert.deepEqual([demand![0]!.planned_start, demand![0]!.duration_secs, forecast], [startMs / 1000, 3600, undefined]);
   assert.deepEqual(cluster.why(long).plan!.earlier.slice(1), ['now with a duration of 9m']);

@@ -183,7 +183,7 @@ test('there is no forecast for a framework that declines every offer, or whose t
     world.advance(10_000);
     declineAll(spark, 5);
   }
-  const declined = 'no estimate: it has declined all 3 offers, also of 4 cpus and 4096 mem';
+  const declined = 'no estimate: it has declined all 3 offers, also of 4 cpus and 4096 MB of memory';
   assert.equal(why(world, { framework: spark.id }).forecast?.text, declined);
   spark.close();
   const [agent, shop] = [world.agent('cpus:4;mem:4096'), world.framework(inRole('shop', 'web'))];

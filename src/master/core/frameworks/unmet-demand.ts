@@ -108,7 +108,7 @@ function modelHint({ constraints, gang }: DemandRequest): string {
   return gang === true ? ' (a gang needs agents with only its GPU model)' : ' (mete agents lists their GPU models)';
 }
 
-/** `8 cpus and 64000 mem` */
+/** `8 cpus and 64000 MB of memory` */
 export function needsText({ resources }: DemandRequest): string {
   return [...resources].map(([name, milli]) => amountText(cutName(name), milli)).join(' and ');
 }

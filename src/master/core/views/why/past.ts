@@ -20,7 +20,7 @@ export function failingText({ completedTasks, counters }: Framework): string | n
   return `its latest ${failures} tasks have failed${message === '' ? '' : `: ${cutName(message)}`}`;
 }
 
-/** `it has declined all 12 offers, also of 4 cpus and 4096 mem`; null if it has accepted one. */
+/** `it has declined all 12 offers, also of 4 cpus and 4096 MB of memory`; null if it has accepted one. */
 export function decliningText({ counters, tasks }: Framework, nearest: readonly NearAgent[]): string | null {
   const { offersAccepted, offersDeclined } = counters;
   if (offersDeclined === 0 || offersAccepted > 0 || tasks.size > 0) return null;

@@ -28,9 +28,14 @@ function timeLeft(nowMs: number, untilMs: number): string {
   return timeBetween(nowMs, untilMs, Math.ceil);
 }
 
-/** `64 cpus`, `4096 mem` */
+const IN_MEGABYTES: ReadonlyMap<string, string> = new Map([
+  ['mem', 'MB of memory'],
+  ['disk', 'MB of disk'],
+]);
+
+/** `64 cpus`, `4096 MB of memory` */
 export function amountText(name: string, milli: number): string {
-  return `${fromMilli(milli)} ${name}`;
+  return `${fromMilli(milli)} ${IN_MEGABYTES.get(name) ?? name}`;
 }
 
 export function agentsText(agents: number, total: number): string {
