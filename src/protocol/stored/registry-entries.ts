@@ -77,9 +77,9 @@ const CHECKS = new Map(KINDS.map((kind, i) => [kind, compiled[i]!]));
 
 const versionOf = versionFinder(KINDS.map((kind) => NODES[kind]));
 
-/** The first format version that can read this value. */
-export function versionOfEntry(kind: Kind, value: unknown): number {
-  return versionOf(KINDS.indexOf(kind), value);
+/** The first format version, from `least` on, that can read this value. */
+export function versionOfEntry(kind: Kind, value: unknown, least?: number): number {
+  return versionOf(KINDS.indexOf(kind), value, least);
 }
 
 const encoder = new TextEncoder();
@@ -102,12 +102,27 @@ function ordered(node: Node, value: unknown): unknown {
     );
   }
   if (node.kind !== 'object') return value;
+
+  // A job has few of its many fields, and looking up a missing one is slow.
+  const record = value as Readonly<Record<string, unknown>>;
+  const places = placesOf(node.fields);
+  const present: number[] = [];
+  for (const name in record) if (record[name] !== undefined && places.has(name)) present.push(places.get(name)!);
+
   const out: Record<string, unknown> = {};
-  for (const { name, node: field } of node.fields) {
-    const inner = (value as Readonly<Record<string, unknown>>)[name];
-    if (inner !== undefined) out[name] = ordered(field, inner);
+  for (const place of present.sort((a, b) => a - b)) {
+    const { name, node: field } = node.fields[place]!;
+    out[name] = ordered(field, record[name]);
   }
   return out;
+}
+
+const PLACES = new Map<object, ReadonlyMap<string, number>>();
+
+/** The position of each field, by its name. */
+function placesOf(fields: readonly { readonly name: string }[]): ReadonlyMap<string, number> {
+  if (!PLACES.has(fields)) PLACES.set(fields, new Map(fields.map(({ name }, place) => [name, place])));
+  return PLACES.get(fields)!;
 }
 
 /** Reads the JSON of an entry, without a check. */

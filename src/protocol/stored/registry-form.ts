@@ -270,7 +270,7 @@ export class RegistryForm {
   }
 
   private encoded(kind: Kind, value: unknown): Uint8Array {
-    this.form = Math.max(this.form, versionOfEntry(kind, value));
+    this.form = versionOfEntry(kind, value, this.form);
     return encodeEntry(kind, value);
   }
 

@@ -7,16 +7,16 @@ import { FIRST_VERSION } from '../schema/schema.js';
 import type { Node } from '../schema/shape.js';
 import { nodesAt, PROTOCOL_VERSION } from '../versions.js';
 
-/** Creates a function that returns the first version that can read a value of the node with this index. */
-export function versionFinder(nodes: readonly Node[]): (index: number, value: unknown) => number {
+/** Creates a function that returns the first version, from `least` on, that can read a value of the node at `index`. */
+export function versionFinder(nodes: readonly Node[]): (index: number, value: unknown, least?: number) => number {
   const checks = new Map<number, readonly Check[]>();
   const checksAt = (version: number): readonly Check[] => {
     const before = checks.get(version) ?? compileChecks(nodes.map(nodesAt(version)));
     checks.set(version, before);
     return before;
   };
-  return (index, value) => {
-    let version = FIRST_VERSION;
+  return (index, value, least = FIRST_VERSION) => {
+    let version = least;
     while (version < PROTOCOL_VERSION && !checksAt(version)[index]!(value)) version++;
     return version;
   };
