@@ -154,7 +154,7 @@ async function change(action: string, words: readonly string[], context: Command
 function changedDuration(sign: string, text: string, seconds: number | null): string | null {
   if (sign === '') return durationOf('TimeLimit', text);
 
-  const step = readTimeLimit(text);
+  const step = readTimeLimit(text, 'TimeLimit');
   if (seconds === null || step === null)
     throw refused('TimeLimit', sign + text, 'the job has no limit to change by that');
 

@@ -63,7 +63,7 @@ function priorityOf(nice: string): number {
 
 /** A time limit as the duration of a job; null: there is none. */
 export function durationOf(option: string, text: string): string | null {
-  const limit = readTimeLimit(text);
+  const limit = readTimeLimit(text, option);
   if ((limit ?? 0) * 1000 > MAX_DURATION_MS) throw refused(option, text, TIME_HINT);
   return limit === null ? null : `${limit}secs`;
 }

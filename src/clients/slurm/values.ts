@@ -32,10 +32,10 @@ export function printSize(megabytes: number): string {
 }
 
 /** In seconds, rounded up to minutes; null: no limit. */
-export function readTimeLimit(text: string): number | null {
+export function readTimeLimit(text: string, option = '--time'): number | null {
   if (/^(?:infinite|unlimited|-1)$/i.test(text)) return null;
   const [, days, clock] = /^(?:(\d{1,9})-)?(\d{1,9}(?::\d{1,9}){0,2})$/.exec(text) ?? [];
-  if (clock === undefined) throw malformed('--time', text, 'write MINUTES, HH:MM:SS or DAYS-HH[:MM:SS]');
+  if (clock === undefined) throw malformed(option, text, 'write MINUTES, HH:MM:SS or DAYS-HH[:MM:SS]');
   const parts = clock.split(':').map(Number);
   const [hours = 0, minutes = 0, seconds = 0] = days === undefined && parts.length < 3 ? [0, ...parts] : parts;
   const total = Number(days ?? 0) * DAY + hours * 3600 + minutes * 60 + seconds;

@@ -192,7 +192,10 @@ function stepFor(
   if (isLasting && isCompatible(before, spec)) return isService(spec) && stopped !== true ? 'roll' : 'redescribe';
   if (!hasTasks(job)) return 'rerun';
   if (isLasting) return conflict(`job ${name} is running, and would become another kind of job; stop it first`);
-  return conflict(`job ${name} is running, and only services can change while they run; stop it first`);
+
+  const fixed = fields.filter((field) => !LIVE_FIELDS.has(field) && field !== 'duration');
+  const what = fixed.length === 0 ? 'duration' : fixed.join(' and ');
+  return conflict(`job ${name} is running, and its ${what} cannot change now; stop it first`);
 }
 
 function describe(state: ControllerState, { step, spec, isStopped }: Plan): AppliedJob {

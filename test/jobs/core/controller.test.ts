@@ -217,7 +217,10 @@ test('calls that conflict with the state of a job are rejected with what to do',
   on.create({ name: 'sweep', restart: 'never' });
   const spec = { name: 'sweep', command: 'y' };
   assert.match(on.call({ type: 'CREATE', spec }).message, /job sweep exists; change it with mete apply/);
-  assert.match(on.call({ type: 'APPLY', spec }).message, /only services can change while they run; stop it first/);
+  assert.match(
+    on.call({ type: 'APPLY', spec }).message,
+    /is running, and its command and restart cannot change now; stop it first/,
+  );
   assert.match(on.call({ type: 'APPLY', spec, version: 7 }).message, /has changed in the meantime/);
   assert.match(on.call({ type: 'RETRY', name: 'sweep' }).message, /no instance of job sweep has failed/);
   assert.match(on.call({ type: 'ROLLBACK', name: 'sweep' }).message, /has no previous version/);
