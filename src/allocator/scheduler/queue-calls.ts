@@ -50,12 +50,6 @@ export class QueueCalls {
     return client === undefined ? null : wantedTasksOf(this.state, client);
   }
 
-  /** Undefined if there is no such request, Infinity if it has no duration. */
-  durationOf(name: ClientName, id: string): number | undefined {
-    const record = this.find(name)?.byId.get(id);
-    return record && (record.durationMs ?? Infinity);
-  }
-
   /** The number that the offers for a request have. */
   serialOf(name: ClientName, id: string): number | undefined {
     return this.find(name)?.byId.get(id)?.identity.serial;

@@ -91,6 +91,7 @@ function requestsOf(job: Job): QueuedRequestMessage[] {
       excluded: [...placement.excluded.keys()],
     };
     if (isLimited) request.limited = true;
+    if (id === name && (job.withFormerLimit?.size ?? 0) > 0) request.movesLimits = true;
     if (maxPerAgent !== undefined) request.maxPerAgent = maxPerAgent;
 
     // A spread would give each request a hidden class of its own in Node 20, which makes reading it ten times slower.

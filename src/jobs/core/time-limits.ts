@@ -15,6 +15,7 @@ const REPEAT_MS = 10_000;
 /** Call it when the duration of a job has changed, or may have under a former leader. */
 export function announceLimit(state: ControllerState, job: Job, effects: ControllerEffects): void {
   job.withFormerLimit = new Set([...job.instances.values()].flatMap(({ taskId }) => taskId ?? []));
+  state.changedDemand.add(job);
   sendLimit(state, job, effects);
 }
 

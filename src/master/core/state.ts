@@ -48,6 +48,8 @@ export interface Framework {
   readonly demandRoles: Set<string>;
   /** Whether it has ever sent changes of a queue. */
   usesQueue: boolean;
+  /** By the name of a job: the time limit that replaces those with which its tasks were launched. */
+  readonly movedLimits: Map<string, number>;
   /** Null: it is disconnected, so it is not active and has no offers. */
   link: LinkId | null;
   /** Whether it has a link, is not silent (offers/silence.ts) and is not being removed. Only frameworks/frameworks.ts changes this. */

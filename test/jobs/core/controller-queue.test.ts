@@ -729,6 +729,29 @@ test('the duration of a job that waits or runs can change; the promise behind it
   assert.equal(on.call({ type: 'DURATION', name: 'running', duration: null }).status, 400);
 });
 
+for (const [launched, changed, startsIn] of [
+  ['10mins', '1mins', 60],
+  ['1mins', '20mins', 1200],
+  [undefined, '5mins', 300],
+] as const) {
+  test(`a new leader plans with a duration that has changed from ${launched ?? 'none'} to ${changed}`, () => {
+    const on = clusterOf(1);
+    submit(on, 'running', 7, launched === undefined ? {} : { duration: launched });
+    on.advance(2000);
+    on.call({ type: 'DURATION', name: 'running', duration: changed });
+    submit(on, 'wide', 8, { duration: '1mins' });
+    on.advance(2000);
+    const before = shown(on, 'wide').planned_start;
+    submit(on, 'filler', 1, { duration: `${startsIn + 60}secs`, priority: -1 });
+
+    on.failOver();
+    on.advance(20_000);
+
+    assert.equal(Math.round(shown(on, 'wide').planned_start - before), 0);
+    assert.deepEqual([...on.tasks().keys()], ['running.0']);
+  });
+}
+
 test('singletons that are submitted at the same moment run one after the other', () => {
   const on = clusterOf(1);
   const spec = { name: '', command: 'x', displayName: 'backup', labels: ends('finish', 2000) };

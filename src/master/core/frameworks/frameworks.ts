@@ -79,6 +79,7 @@ export function newFramework(
     offerConstraints: options.offerConstraints,
     demandRoles: new Set(),
     usesQueue: false,
+    movedLimits: new Map(),
     link,
     active: link !== null,
     recovered: link === null,

@@ -38,6 +38,7 @@ export function changeQueue(
   const remove = (role: string, id: string): void => {
     const offers = offersFor(role, id);
     queue.remove({ frameworkId, role }, id);
+    framework.movedLimits.delete(id);
     for (const offer of offers) rescindOffer(state, offer, effects);
   };
   for (const { role, id } of removed) remove(role, id);
@@ -47,13 +48,12 @@ export function changeQueue(
     if (!framework.roles.has(role)) continue;
 
     const put = (): void => {
-      const { durationMs = Infinity } = request;
-      const formerMs = queue.durationOf({ frameworkId, role }, id) ?? durationMs;
       const offers = offersFor(role, id);
-      if (queue.put({ frameworkId, role }, tasksOf(request), fieldsOf(request, state.nowMs), offers)) return;
+      const hasValidOffers = queue.put({ frameworkId, role }, tasksOf(request), fieldsOf(request, state.nowMs), offers);
+      if (!hasValidOffers) for (const offer of offers) rescindOffer(state, offer, effects);
 
-      for (const offer of offers) rescindOffer(state, offer, effects);
-      if (formerMs !== durationMs && framework.info.runsJobs === true) moveLimits(state, framework, id, durationMs);
+      if (request.movesLimits === true) moveLimits(state, framework, id, request.durationMs ?? Infinity);
+      else framework.movedLimits.delete(id);
     };
     const reason =
       priorityRefusal(state, framework.info.principal ?? null, priority)?.message ?? refusalOf(put, faultText);

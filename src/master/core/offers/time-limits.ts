@@ -74,17 +74,25 @@ export function reportEnds(state: MasterState, { framework, agent, planned, limi
 
 /** The same for tasks that an agent has reported, as after a failover. REQUIRES: the allocator has their resources. */
 export function recoverEnds(state: MasterState, agent: Agent, reported: readonly ReportedTask[]): void {
-  for (const { frameworkId, taskId, limitMs } of reported) {
-    if (limitMs === undefined || !Number.isFinite(limitMs) || limitMs < 0) continue;
+  for (const { frameworkId, taskId, limitMs: launchedMs = Infinity } of reported) {
     const task = state.frameworks.get(frameworkId)?.tasks.get(taskId);
     if (task?.agent !== agent || task.latestEndMs !== undefined || hasReleasedResources(task.state)) continue;
+
+    const { movedLimits } = task.framework;
+    const limitMs = movedLimits.size === 0 ? launchedMs : (movedLimits.get(requestOfTask(task.name)) ?? launchedMs);
+    if (!Number.isFinite(limitMs) || limitMs < 0) continue;
+
     task.latestEndMs = task.startedMs + limitMs;
     state.allocator.moveEnd(heldBy(task), Infinity, task.latestEndMs);
   }
 }
 
-/** The tasks of a job get another limit while they run. Infinity: none. */
-export function moveLimits(state: MasterState, { tasks }: Framework, job: string, limitMs: number): void {
+/** The tasks of a job get another limit while they run, also those that agents report later. Infinity: none. */
+export function moveLimits(state: MasterState, framework: Framework, job: string, limitMs: number): void {
+  const { info, tasks, movedLimits } = framework;
+  if (info.runsJobs !== true || movedLimits.get(job) === limitMs) return;
+
+  movedLimits.set(job, limitMs);
   for (const task of tasks.values()) {
     if (requestOfTask(task.name) !== job || task.agent === null || hasReleasedResources(task.state)) continue;
 
