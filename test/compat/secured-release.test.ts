@@ -35,7 +35,11 @@ test('a master can be downgraded until it has stored a job; after that, with a b
   // The release needs an absolute path, rejects lists that it does not know, and runs jobs as its own user.
   const [path, config] = [join(ground.directory, 'etc', 'acls.json'), join(ground.directory, 'etc', 'master.json')];
   writeFileSync(config, readFileSync(config, 'utf8').replace('"acls.json"', JSON.stringify(path)));
-  const { set_priorities: _new, ...acls } = JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>;
+  const {
+    set_priorities: _priorities,
+    manage_jobs: _teams,
+    ...acls
+  } = JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>;
   const anyUser = [{ principals: { type: 'ANY' }, users: { values: ['mete-task', 'daemon'] } }];
   writeFileSync(path, JSON.stringify({ ...acls, run_tasks: anyUser }));
 
