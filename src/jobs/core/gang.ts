@@ -142,6 +142,8 @@ export function gangVariables({ stored }: Job, ranks: readonly Rank[]): (index: 
     // Each rank sees only its own GPUs, so it is the first on its machine.
     RANK: String(index),
     LOCAL_RANK: '0',
+    // Lightning ignores RANK, and adds LOCAL_RANK to this one.
+    NODE_RANK: String(index),
     WORLD_SIZE: size,
     MASTER_ADDR: host,
     MASTER_PORT: port,

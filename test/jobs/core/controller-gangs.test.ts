@@ -46,6 +46,7 @@ test('each rank knows its number and the addresses of all; near keeps them in on
   for (const [rank, own] of ranks.entries()) {
     assert.deepEqual([own['RANK'], own['WORLD_SIZE'], own['METE_PEERS']], [String(rank), '4', peers.join()]);
     assert.equal(`${own['MASTER_ADDR']}:${own['MASTER_PORT']}`, peers[0]);
+    assert.deepEqual([own['NODE_RANK'], own['LOCAL_RANK']], [String(rank), '0']);
     assert.equal(own['PORT_GANG'], peers[rank]!.split(':')[1]);
     assert.notEqual(own['PORT_GANG'], own['PORT_HTTP']);
   }

@@ -17,7 +17,7 @@ const OWN = new RegExp(
 );
 
 /** Those that the instances of a gang get. A Slurm job gets none, so there they are the user's. */
-const OF_GANG = /^(?:RANK|LOCAL_RANK|WORLD_SIZE|(?:PET_)?MASTER_(?:ADDR|PORT)|PET_NODE_RANK|PET_NNODES)$/;
+const OF_GANG = /^(?:RANK|LOCAL_RANK|WORLD_SIZE|(?:PET_)?MASTER_(?:ADDR|PORT)|(?:PET_)?NODE_RANK|PET_NNODES)$/;
 
 export function callerEnvironment(environment: Readonly<Record<string, string | undefined>>): Record<string, string> {
   const isInGang = environment['METE_PEERS'] !== undefined && environment['SLURM_JOB_ID'] === undefined;
