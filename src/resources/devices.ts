@@ -29,7 +29,7 @@ export interface Device {
   readonly dockerDriver?: string | undefined;
   /** It has failed, and is not offered. */
   readonly isLost?: boolean | undefined;
-  /** The operator does not give it to this agent: no task gets it. */
+  /** The operator does not give it to this agent, or it only drives a display: no task gets it. */
   readonly isWithheld?: boolean | undefined;
 }
 
@@ -100,13 +100,13 @@ export function modelsText(devices: readonly Device[]): string {
 
 /** Masters accept expressions of 100 instructions. These are left for the words: one a character, and some more. */
 const MAX_PATTERN_SIZE = 76;
-const SIZE_PER_WORD = 6;
+const SIZE_PER_WORD = { withGaps: 6, adjacent: 2 };
 
 /**
  * The expression, for RE2 and JavaScript, that matches a whole `modelsText` with a wanted model. `wanted` has words of
- * the model's name in their order and in any case, with `|` between alternatives: `a100 80gb|h100`. A MIG instance
- * matches only if its profile is named. With `every`, all models of the text must match. Throws MeteError
- * INVALID_ARGUMENT.
+ * the model's name in their order and in any case, with `|` between alternatives: `a100 80gb|h100`. In a long name,
+ * such as a whole one, no word may be left out between two others. A MIG instance matches only if its profile is named.
+ * With `every`, all models of the text must match. Throws MeteError INVALID_ARGUMENT.
  */
 export function modelPattern(wanted: string, which: 'some' | 'every' = 'some'): string {
   const refuse = (reason: string, hint: string): never => {
@@ -116,8 +116,13 @@ export function modelPattern(wanted: string, which: 'some' | 'every' = 'some'): 
   if (wanted.length > MAX_PATTERN_SIZE) shorten();
   const models = wanted.split(/[|,]/).map(wordsOf);
   if (models.some((words) => words.length === 0)) refuse('a model is empty', "use a name such as a100, or 'a100|h100'");
-  if (models.flat().reduce((size, word) => size + word.length + SIZE_PER_WORD, 0) > MAX_PATTERN_SIZE) shorten();
-  const alternatives = models.map((words) => words.join('(?:[-/][--z]*)?[-/]').replaceAll('.', '\\.'));
+
+  const fitsWith = (perWord: number): boolean =>
+    models.flat().reduce((size, word) => size + word.length + perWord, 0) <= MAX_PATTERN_SIZE;
+  if (!fitsWith(SIZE_PER_WORD.adjacent)) shorten();
+
+  const between = fitsWith(SIZE_PER_WORD.withGaps) ? '(?:[-/][--z]*)?[-/]' : '[-/]';
+  const alternatives = models.map((words) => words.join(between).replaceAll('.', '\\.'));
   if (which === 'every') return `(?:(?:[--z]*[-/])?(?:${alternatives.join('|')})(?:-[-.0-z]*)?(?:,|$))+`;
   return `(?:[,-z]*[-,/])?(?:${alternatives.join('|')})(?:-[-.0-z]*)?(?:,[,-z]*)?`;
 }

@@ -36,9 +36,19 @@ test('a device without a model keeps a gang off its agent, but not a single task
   assert.equal(textOf('', ''), '');
 });
 
+test('the whole name of a card selects it, as nvidia-smi and as Slurm write it', () => {
+  const name = 'NVIDIA RTX PRO 6000 Blackwell Server Edition';
+  const text = textOf(name);
+
+  assert.ok(hasModel(text, name));
+  assert.ok(hasModel(text, 'nvidia_rtx_pro_6000_blackwell_server_edition'));
+  assert.ok(!hasModel(textOf('NVIDIA RTX PRO 6000 Blackwell Workstation Edition'), name));
+});
+
 test('every accepted model is an expression that masters accept, and that means the same to them', () => {
   const name = fc.stringMatching(/^[ab1 .|(*-]{0,50}$/);
   const longest = ['NVIDIA A100-SXM4-80GB MIG 1g.10gb', 'a '.repeat(10), 'a|'.repeat(9) + 'b', 'a'.repeat(70)];
+  longest.push('a '.repeat(25), 'a|'.repeat(24) + 'b', 'a'.repeat(74));
   fc.assert(
     fc.property(name, name, (wanted, model) => {
       let pattern: string;

@@ -8,6 +8,9 @@ import type { MachineFiles } from './machine-files.js';
 
 const NODES = '/sys/class/kfd/kfd/topology/nodes';
 
+/** The display units of Ryzen processors have so many compute units, and ROCm does not support them. */
+const DISPLAY_COMPUTE_UNITS = 2n;
+
 /** Lines of a name and a number, which may have 64 bits. */
 function propertiesIn(text: string): (name: string) => bigint {
   return (name) => BigInt(new RegExp(`^${name} (\\d+)$`, 'm').exec(text)?.[1] ?? 0);
@@ -45,6 +48,8 @@ export function findAmdGpus(machine: MachineFiles): Device[] {
       memoryMb: bytes === 0n ? undefined : Math.floor(Number(bytes) / MIB),
       variable: 'ROCR_VISIBLE_DEVICES',
       isLost: nodes.length === 0,
+      // It keeps its index, since ROCm counts it.
+      isWithheld: property('simd_count') <= DISPLAY_COMPUTE_UNITS * property('simd_per_cu'),
     };
   });
 }

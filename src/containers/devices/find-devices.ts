@@ -119,7 +119,7 @@ export async function findDevices(
   const ofGpus = isStated ? await described(gpuKind) : [];
   return found.map((one) => {
     const isGpu = one.resource === 'gpus';
-    const isWithheld = !isNamedIn(machine.environment, one, isGpu ? gpuVariable : undefined);
+    const isWithheld = one.isWithheld === true || !isNamedIn(machine.environment, one, isGpu ? gpuVariable : undefined);
     const device = { ...withCdiName(one, ofGpus), isWithheld };
     if (!isGpu) return device;
     const index = gpuUuids && device.uuid !== undefined ? undefined : device.index;
@@ -137,7 +137,9 @@ export function recheckDevices(atStart: readonly Device[], now: readonly Device[
     const current = now.find(({ id }) => id === device.id);
     if (current === undefined) return { ...device, isLost: true };
     const index = isRenumbered && device.uuid !== undefined ? undefined : current.index;
-    return { ...device, index, isLost: current.isLost ?? false };
+
+    // The vendor's tool may write its CDI file after the agent has started.
+    return { ...device, index, isLost: current.isLost ?? false, cdiName: current.cdiName ?? device.cdiName };
   });
 }
 

@@ -12,6 +12,9 @@ const PROC = '/proc/driver/nvidia';
 const DRIVER_NODES = ['/dev/nvidiactl', '/dev/nvidia-uvm', '/dev/nvidia-uvm-tools'];
 const UNREACHABLE = /Unable to determine the device handle for GPU\s*(?:\d+: )?([\dA-F]+:\w\w:\w\w\.\d)/gi;
 
+/** The recovery actions until which a GPU must get no new work. Facts: NVIDIA's "GPU Memory Error Management". */
+const BLOCKING_ACTIONS = ['Reset', 'Reboot', 'Drain and Reset'];
+
 interface Gpu {
   /** `0000:3b:00.0` */
   readonly bus: string;
@@ -58,7 +61,8 @@ function parseReport(xml: string): Gpu[] {
         uuid: uuidIn(element(own, 'uuid')),
         minor: matching(element(own, 'minor_number'), /^\d+$/),
         memoryMb: memoryIn(own),
-        isLost: /GPU is lost|GPU requires reset/.test(own),
+        isLost:
+          /GPU is lost|GPU requires reset/.test(own) || BLOCKING_ACTIONS.includes(element(own, 'gpu_recovery_action')),
         instances: element(own, 'current_mig') === 'Enabled' ? elements(instances, 'mig_device') : undefined,
       };
     });

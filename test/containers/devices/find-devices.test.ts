@@ -111,6 +111,43 @@ test('a GPU that appears after the start of the agent does not lead a task to th
   assert.equal(selectors(recheckDevices(withoutUuids(atStart), withoutUuids(await found('3B', 'B1'))))[0], '1');
 });
 
+test('a GPU that needs a reset or a reboot is lost', async (t) => {
+  const isLostWith = async (action: string): Promise<boolean | undefined> => {
+    const report = gpuXml('3B', '0').replace('<uuid>', `<gpu_recovery_action>${action}</gpu_recovery_action><uuid>`);
+    return (await find(madeUpMachine(t, { ...NODES, report })))[0]!.isLost;
+  };
+
+  for (const action of ['Reset', 'Reboot', 'Drain and Reset']) assert.equal(await isLostWith(action), true, action);
+  for (const action of ['None', 'N/A', 'Drain P2P']) assert.equal(await isLostWith(action), false, action);
+});
+
+test('a CDI file that is written after the start of the agent counts from the next check', async (t) => {
+  const files = { ...NODES, ...procFile('3B', 0) };
+  const device = '{name: "0", containerEdits: {deviceNodes: [{path: /dev/nvidia0}]}}';
+  const yaml = `cdiVersion: 0.5.0\nkind: nvidia.com/gpu\ndevices: [${device}]\n`;
+  const atStart = await find(madeUpMachine(t, files));
+  const now = await find(madeUpMachine(t, { ...files, '/var/run/cdi/nvidia.yaml': yaml }));
+
+  assert.equal(atStart[0]!.cdiName, undefined);
+  assert.equal(recheckDevices(atStart, now)[0]!.cdiName, 'nvidia.com/gpu=0');
+});
+
+test('the display unit of a Ryzen is not offered, and the card after it keeps its number', async (t) => {
+  const nodes = '/sys/class/kfd/kfd/topology/nodes';
+  const found = await find(
+    madeUpMachine(t, {
+      [`${nodes}/1/properties`]: 'simd_count 4\nsimd_per_cu 2\ndrm_render_minor 128\n',
+      [`${nodes}/2/properties`]: 'simd_count 192\nsimd_per_cu 2\ndrm_render_minor 129\n',
+    }),
+  );
+  const offered = fitDevices(found, new Map(), AUTO, {}).filter(({ isWithheld }) => isWithheld !== true);
+
+  assert.deepEqual(
+    offered.map(({ id, index }) => [id, index]),
+    [['renderD129', 1]],
+  );
+});
+
 test('any part of a report, and any other output, gives devices or none', async (t) => {
   const whole = gpuXml('01', 'N/A', { instances: instanceXml(0, 3) }) + gpuXml('02', '0');
   const machine = madeUpMachine(t, {});
