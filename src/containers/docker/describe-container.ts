@@ -12,6 +12,7 @@ import { checkHostPorts } from '../port-mappings.js';
 import type { CommandInfo, Resource } from '../../protocol/messages/common.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
 import type { Device } from '../../resources/devices.js';
+import { amountOf, sharedMemoryMb } from '../amounts.js';
 import type { BindMount, CreateBody, HostConfig } from './create-body.js';
 import { applyParameter } from './parameters.js';
 
@@ -113,10 +114,6 @@ function publishPorts(body: CreateBody, { container, resources }: DockerRequest)
   }
 }
 
-export function amountOf(resources: readonly Resource[], name: string): number {
-  return resources.reduce((sum, resource) => sum + (resource.name === name ? (resource.scalar ?? 0) : 0), 0);
-}
-
 /** The limits of a container; also the body of `POST /containers/…/update`. */
 export function limitsOf(
   resources: readonly Resource[],
@@ -211,6 +208,7 @@ export function describeContainer(request: DockerRequest, rules: DockerRules): C
       PortBindings: {},
       ...(docker.privileged === true ? { Privileged: true } : {}),
       ...limitsOf(resources, rules),
+      ShmSize: sharedMemoryMb(resources) * MIB,
       ...devicesOf(request.devices ?? []),
       ...(rules.cpuset?.cpus === undefined ? {} : { CpusetCpus: rules.cpuset.cpus }),
       ...(rules.cpuset?.mems === undefined ? {} : { CpusetMems: rules.cpuset.mems }),

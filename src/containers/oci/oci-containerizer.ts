@@ -15,6 +15,7 @@ import { LaunchTurns } from '../launch/launch-turns.js';
 import { parseSignal } from '../processes/signals.js';
 import { openVolumes } from '../sandbox/persistent-volumes.js';
 import { checkHostPorts } from '../port-mappings.js';
+import { sharedMemoryMb } from '../amounts.js';
 import type { User } from '../launch/users.js';
 import { createBundle, IMAGE_VOLUMES, readSetup, removeBundle, writeSetup, writeSpec } from './bundle.js';
 import { capabilitiesOf, type CapabilityLimits } from './capabilities.js';
@@ -189,6 +190,7 @@ export class OciContainers {
       container,
       user,
       mayGainPrivileges: isRoot(request.user),
+      shmMb: sharedMemoryMb(request.resources),
       machine: this.machine,
       network: withOwnFiles(network, oci.bundle),
       mounts,

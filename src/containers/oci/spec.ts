@@ -91,6 +91,8 @@ export interface SpecRequest {
   readonly isPrivileged: boolean;
   /** Whether programs such as sudo may run as another user than the one that starts them. */
   readonly mayGainPrivileges: boolean;
+  /** The size of /dev/shm, unless the container states one. */
+  readonly shmMb: number;
   readonly machine: MachineFacts;
   readonly maxProcesses?: number | undefined;
 }
@@ -110,8 +112,6 @@ export const OWN_NETWORK: Readonly<Record<string, string>> = {
   'net.ipv4.ip_unprivileged_port_start': '0',
   'net.ipv4.ping_group_range': '0 2147483647',
 };
-
-const SHM_MB = 64;
 
 /** What programs expect besides the files of their image. */
 function systemMounts(shmMb: number, isPrivileged: boolean): Mount[] {
@@ -212,7 +212,7 @@ export function specOf(request: SpecRequest): OciSpec {
     root: { path: 'rootfs', readonly: false },
     ...(hostname === undefined ? {} : { hostname }),
     mounts: [
-      ...systemMounts(container.linuxInfo?.shmSize ?? SHM_MB, isPrivileged),
+      ...systemMounts(container.linuxInfo?.shmSize ?? request.shmMb, isPrivileged),
       ...networkMounts(network),
       ...request.mounts,
     ],

@@ -30,6 +30,7 @@ import {
   type PersistentVolume,
   removeVolumes,
 } from '../../../src/containers/sandbox/persistent-volumes.js';
+import { sharedMemoryMb } from '../../../src/containers/amounts.js';
 import type { Resource } from '../../../src/protocol/messages/common.js';
 
 const limits = { effective: DEFAULT_CAPABILITIES, bounding: [...DEFAULT_CAPABILITIES, 'NET_ADMIN'] as const };
@@ -46,6 +47,7 @@ const REQUEST: SpecRequest = {
   mayGainPrivileges: false,
   machine: { hasUnifiedCgroups: false, thermalFiles: ['/sys/hot'], sysctls: Object.keys(OWN_NETWORK) },
   maxProcesses: 100,
+  shmMb: 64,
 };
 
 const ground = realpathSync(mkdtempSync(join(tmpdir(), 'mete-spec-')));
@@ -54,6 +56,18 @@ after(() => rmSync(ground, { recursive: true, force: true }));
 function typesOf({ linux }: ReturnType<typeof specOf>): string[] {
   return linux.namespaces.map(({ type }) => type);
 }
+
+test('/dev/shm is as large as the memory of the container, unless that states a size', () => {
+  const sizeOf = (mem: number, container = REQUEST.container): string | undefined => {
+    const shmMb = sharedMemoryMb([{ name: 'mem', type: 'SCALAR', scalar: mem }]);
+    const { mounts } = specOf({ ...REQUEST, container, shmMb });
+    return mounts.find(({ destination }) => destination === '/dev/shm')?.options?.at(-1);
+  };
+
+  assert.equal(sizeOf(2048), `size=${2 ** 31}`);
+  assert.equal(sizeOf(32), `size=${2 ** 26}`);
+  assert.equal(sizeOf(2048, { type: 'MESOS', linuxInfo: { shmSize: 1 } }), `size=${2 ** 20}`);
+});
 
 test('[C81] containers have namespaces of their own, and the network of the agent unless they ask for another', () => {
   assert.deepEqual(typesOf(specOf(REQUEST)), ['mount', 'uts', 'pid', 'ipc']);

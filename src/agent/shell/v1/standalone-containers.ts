@@ -6,7 +6,7 @@ import { rmSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { MIB } from '../../../base/size.js';
-import { amountOf } from '../../../containers/docker/describe-container.js';
+import { amountOf } from '../../../containers/amounts.js';
 import { commandOf, DEFAULT_PATH } from '../../../containers/launch/command.js';
 import { variablesOf } from '../../../containers/launch/command-variables.js';
 import type { Container } from '../../../containers/container.js';
