@@ -1,15 +1,6 @@
 /** Batch jobs with the real program: directories, output files, scripts, signals, and the records of ended jobs. */
 import assert from 'node:assert/strict';
-import {
-  chmodSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -104,8 +95,11 @@ forEachSetup((setup) => {
       const { state, cause, exit_code: code, message } = (await ended(await submit(spec))).instances[0]!;
       return `${state} ${cause} ${code}: ${message.replaceAll(directory, 'DIR').replace(hostname(), 'HOST')}`;
     };
-    const missing = await end({ command: 'true', chdir: directory, stdout: 'logs/out' });
-    assert.match(missing, /^FAILED setup null: Cannot write stdout to logs\/out as user \S+ on HOST: (Dir|No such)/);
+    writeFileSync(join(directory, 'logs'), '');
+    const blocked = await end({ command: 'true', chdir: directory, stdout: 'logs/out' });
+    assert.match(blocked, /^FAILED setup null: Cannot write stdout to logs\/out as user \S+ on HOST: (Dir|Not a dir)/);
+    await end({ command: 'echo ran', chdir: directory, indices: '27', stdout: 'new/%b/out-%r' });
+    assert.equal(textOf(join(directory, 'new/7/out-0')), 'ran\n');
     const absent = await end({ args: ['true'], chdir: join(directory, 'gone') });
     assert.match(absent, /^FAILED setup null: Cannot enter the working directory DIR\/gone .*: No such directory$/);
     const own = await end({ command: 'exit 125', chdir: directory });
@@ -116,8 +110,7 @@ forEachSetup((setup) => {
 
   test('the indices of a range have their own files and numbers, and their own reason to fail', async () => {
     const directory = sharedDirectory(ground);
-    for (let index = 1000; index < 1300; index++) if (index !== 1250) mkdirSync(join(directory, String(index)));
-    for (const name of readdirSync(directory)) chmodSync(join(directory, name), 0o777);
+    writeFileSync(join(directory, '1250'), 'This index can have no directory.');
     const spec = { script: 'echo $ID', envPatterns: { ID: '%j' }, chdir: directory, stdout: '%a/out' };
     const { number, instances } = await ended(await submit({ ...spec, indices: '1000-1299', duration: '1hrs' }));
     const failed = instances.filter(({ state }) => state !== 'SUCCEEDED').map(({ index, cause }) => [index, cause]);

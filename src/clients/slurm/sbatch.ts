@@ -1,7 +1,7 @@
 /** sbatch: submits a script as a job. */
 import { isUtf8 } from 'node:buffer';
 import { existsSync, readFileSync } from 'node:fs';
-import { basename, dirname, resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { defined } from '../../base/defined.js';
 import { printValue } from '../../base/errors.js';
 import type { JobRecord } from '../../protocol/job-records.js';
@@ -16,6 +16,8 @@ import { INERT_JOB_OPTIONS, JOB_OPTIONS, jobOf, type NewJob, submit } from './su
 
 /** What Slurm has for `%a` outside of an array. */
 export const NO_INDEX = 4294967294;
+
+const PATTERN = /%(\d?\d?)(.?)/gs;
 
 function readScript(path: string | undefined): string {
   let bytes: Buffer;
@@ -50,13 +52,19 @@ function mergedOptions(script: string, given: Options, table: OptionTable): Opti
 /** Replaces the patterns that the master does not have, and keeps unknown ones as text. */
 function patternOf(text: string, isArray: boolean): string {
   if (text.includes('\\')) return text.replaceAll('\\', '').replaceAll('%', '%%');
-  return text.replace(/%(\d?\d?)(.?)/gs, (whole, width: string, letter: string) => {
+  return text.replace(PATTERN, (whole, width: string, letter: string) => {
     if (letter === 'a' && !isArray) return String(NO_INDEX);
-    if (/[jJAa]/.test(letter)) return `%${width}${letter === 'J' ? 'j' : letter}`;
+    if (letter === 'b' && !isArray) return String(NO_INDEX % 10);
+    if (/[jJAabr]/.test(letter)) return `%${width}${letter === 'J' ? 'j' : letter}`;
     if (/[xuN%]/.test(letter)) return `%${letter}`;
     if (/[tn]/.test(letter)) return '0'.padStart(Number(width), '0');
     return letter === 's' ? 'batch' : `%${whole}`;
   });
+}
+
+function unknownPatternsIn(text: string): string[] {
+  const patterns = text.includes('\\') ? [] : (text.match(PATTERN) ?? []);
+  return patterns.filter((pattern) => !pattern.endsWith('%') && patternOf(pattern, true) === `%${pattern}`);
 }
 
 /** Whether `--open-mode` says to append. */
@@ -76,9 +84,9 @@ function outputOf(options: Options): Pick<NewJob, 'stdout' | 'stderr' | 'append'
 }
 
 /** These are no errors: the nodes may have directories that this machine lacks, and a partition may lack agents. */
-function warningsOf({ chdir = '/', stdout, stderr, anyOf, env }: NewJob, options: Options): string[] {
-  const parents = [stdout, stderr].flatMap((file) => (file === undefined ? [] : dirname(resolve(chdir, file))));
-  const missing = [...new Set([chdir, ...parents])].filter((path) => !path.includes('%') && !existsSync(path));
+function warningsOf({ chdir = '/', anyOf, env }: NewJob, options: Options): string[] {
+  const missing = existsSync(chdir) ? [] : [chdir];
+  const unknown = ['output', 'error'].flatMap((name) => unknownPatternsIn(options.get(name) ?? ''));
   const used = anyOf?.['partition']?.split(',');
   const unused =
     options
@@ -89,6 +97,7 @@ function warningsOf({ chdir = '/', stdout, stderr, anyOf, env }: NewJob, options
     .map((directory) => `it will fail unless its node has ${directory}`)
     .concat(
       unused.map((name) => `partition ${printValue(name)} has no suitable node`),
+      unknown.map((pattern) => `${printValue(pattern)} has no meaning in a file name, and stays as it is`),
       warningsAbout(env),
     );
 }

@@ -1,9 +1,18 @@
 /** Runs the tasks of a step: on this node as children, on others as `mete exec` does. All output goes through srun. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, closeSync, createReadStream, existsSync, fstatSync, openSync, statSync } from 'node:fs';
+import {
+  appendFileSync,
+  closeSync,
+  createReadStream,
+  existsSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  statSync,
+} from 'node:fs';
 import { constants } from 'node:os';
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { PassThrough, type Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startTimer } from '../../base/long-timer.js';
@@ -132,7 +141,8 @@ function pathOf({ options, id, hosts, job }: Step, task: Task, pattern: string):
     job[`SLURM_${name}`] === undefined ? undefined : Number(job[`SLURM_${name}`]),
   );
   const names = { N: hosts[task.part.node], x: job['SLURM_JOB_NAME'], u: job['SLURM_JOB_USER'], '%': '%' };
-  const values = { j, A, a, J: `${j}.${id}`, s: id, t: task.rank, n: task.at, ...names };
+  const r = Number(job['SLURM_RESTART_COUNT'] ?? 0);
+  const values = { j, A, a, b: a % 10, r, J: `${j}.${id}`, s: id, t: task.rank, n: task.at, ...names };
   // As in sbatch, a backslash turns all patterns off.
   const name = pattern.includes('\\') ? pattern.replaceAll('\\', '') : fillPattern(pattern, values);
   return resolve(options.get('chdir') ?? '.', name);
@@ -142,6 +152,7 @@ function pathOf({ options, id, hosts, job }: Step, task: Task, pattern: string):
 function outputOf(step: Step, task: Task, pattern: string, files: Map<string, number>): Write {
   const path = /^(?:none|\d+)$/.test(pattern) ? '/dev/null' : pathOf(step, task, pattern);
   try {
+    if (!files.has(path)) mkdirSync(dirname(path), { recursive: true });
     const file = files.get(path) ?? openSync(path, isAppending(step.options) ? 'a' : 'w');
     files.set(path, file);
     return (data) => appendFileSync(file, data);

@@ -10,6 +10,7 @@ const NUMBERS: Readonly<Record<string, string>> = {
   j: '$METE_NUMBER',
   A: '$METE_NUMBER',
   a: '$METE_INDEX',
+  b: '$(($METE_INDEX % 10))',
   c: '$METE_CPUS',
   r: '$METE_RESTARTS',
 };
@@ -29,7 +30,7 @@ const NUMBER_OF_INDEX = '$(($METE_NUMBER_BASE + $METE_INDEX))';
 const SPECIFIER = /(%\d{0,2}[^]?)/;
 
 export const PATTERN_HINT =
-  'use %j, %A, %a, %c or %r, also with a width as in %4a; %x, %u, %N, %L, %R, %G, %g; or %% for %';
+  'use %j, %A, %a, %b, %c or %r, also with a width as in %4a; %x, %u, %N, %L, %R, %G, %g; or %% for %';
 
 function expansionOf(specifier: string, spec: JobSpec): string | undefined {
   const [width, letter] = [specifier.slice(1, -1), specifier.slice(-1)];

@@ -23,11 +23,15 @@ function changeDirectory(path: string): string {
   return `mete_path=${shellQuote(path)}; cd -- "$mete_path" 2>/dev/null || mete_fail "${text}"`;
 }
 
-/** Sends a stream to the file that a word of the shell names. Writes append, since others may share the file. */
+/**
+ * Sends a stream to the file that a word of the shell names. Writes append, since others may share the file.
+ * A missing directory is created: its name may have the number of the job, which is not known before the submission.
+ */
 export function redirection(stream: 'stdout' | 'stderr', word: string, truncates: boolean): string {
   const isWritable = `true 2>/dev/null ${truncates ? '>' : '>>'}"$mete_path"`;
   const open = `exec ${stream === 'stdout' ? 1 : 2}>>"$mete_path"`;
-  return `mete_path=${word}; ${isWritable} || mete_unwritable ${stream} "$mete_path"; ${open}`;
+  const inNewDirectory = `{ mkdir -p -- "\${mete_path%/*}" 2>/dev/null; ${isWritable}; }`;
+  return `mete_path=${word}; ${isWritable} || ${inNewDirectory} || mete_unwritable ${stream} "$mete_path"; ${open}`;
 }
 
 /** Empty if the command needs none; else it ends with a separator. */
