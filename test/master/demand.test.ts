@@ -187,7 +187,10 @@ test('a framework learns at once, and once, that no agent can meet a request', (
   assert.equal(answer(stated(1, { resources: { cpu: 1 } })), 'needs 1 cpu, which no agent has; did you mean cpus?');
   const both = 'needs 8 cpus and 8192 MB of memory; no agent has all of it';
   assert.equal(answer(stated(1, { resources: { cpus: 8, mem: 8192 } })), both);
-  assert.match(whyOf(world, framework).summary, /^Framework big needs 8 cpus and 8192 MB of memory; no agent has all of it\.$/);
+  assert.match(
+    whyOf(world, framework).summary,
+    /^Framework big needs 8 cpus and 8192 MB of memory; no agent has all of it\.$/,
+  );
   assert.deepEqual(framework.offers(), []);
   world.agent('cpus:16;mem:8192');
   world.advance(1_000);

@@ -205,7 +205,9 @@ const PACKAGES_MARK = '//# metePackages=';
  */
 function packagesBeside(path: string): Map<string, string> {
   const [last = ''] = statSync(path).isFile() ? readFileSync(path, 'utf8').trimEnd().split('\n').slice(-2) : [];
-  const named = last.startsWith(PACKAGES_MARK) ? (JSON.parse(last.slice(PACKAGES_MARK.length)) as [string, string][]) : [];
+  const named = last.startsWith(PACKAGES_MARK)
+    ? (JSON.parse(last.slice(PACKAGES_MARK.length)) as [string, string][])
+    : [];
 
   return new Map(
     named.map(([name, original]) => {
