@@ -12,7 +12,8 @@ import { fieldsToProtobuf } from '../../../src/protocol/protobuf/operator.js';
 import { electionAt, listen, masterInfo } from './masters.js';
 import { NO_ZOOKEEPER, OUTLIVES_LEADER_MS, startZooKeeper, type ZooKeeperServers } from './zookeeper-servers.js';
 
-const LIMIT = { timeout: 60_000 };
+/** It ends a hang. It is for a whole suite, which starts several Java machines. */
+const LIMIT = { timeout: 300_000 };
 
 describe('election by ZooKeeper', { skip: NO_ZOOKEEPER, ...LIMIT }, () => {
   let servers: ZooKeeperServers;
