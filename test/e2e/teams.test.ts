@@ -227,7 +227,8 @@ describe('two teams', { skip: SECURED.missing }, () => {
     await jobWhen('huge', ({ state }) => state === 'SUCCEEDED');
     const { tasks } = await cluster.ask<HistoryTasksJson>('/history/tasks?job=huge&user=ops');
     assert.equal(tasks.length, 1);
-    assert.doesNotMatch(await read('alice', '/jobs'), /"name":"huge"/);
+    assert.match(await read('alice', '/jobs'), /"name":"huge"/, 'her team manages the jobs of this role');
+    assert.doesNotMatch(await read('bob', '/jobs'), /"name":"huge"/);
   });
 
   test('a job that has lost a permission starts nothing, says why, and can be stopped; others go on', async () => {
