@@ -55,11 +55,9 @@ test('all files of src, bench, scripts and test are used', () => {
     'bench/agent/command-tasks/peers/measure.ts',
     'bench/scheduling/preemption/philly.ts',
   );
-  programs.push(
-    'bench/against/run.ts',
-    'src/framework/modules/worker/module-runner.ts',
-    'test/e2e/popular-packages.ts',
-  );
+  // It is bundled by its name, and sent to agents.
+  const runner = 'src/framework/modules/worker/module-runner.ts';
+  programs.push('bench/against/run.ts', runner, 'test/e2e/popular-packages.ts');
   programs.push('test/daemon/settings/write-page.ts', 'test/agent/shell/v1/executor-script.mjs');
   programs.push('test/agent/shell/agent-child.ts', 'test/faults/suite.ts', 'test/mesos-clients/real/run.ts');
   programs.push('test/mesos-clients/mesos-framework-executor.mjs', 'test/mesos-clients/seed-executor.mjs');
@@ -74,7 +72,7 @@ test('all files of src, bench, scripts and test are used', () => {
     'bench/agent/command-tasks/peers/measure.ts',
   ];
   benchEntryPoints.push('bench/figures.ts', 'bench/scheduling/preemption/philly.ts', 'bench/against/run.ts');
-  const shippedEntryPoints = [...entryPoints, 'src/index.ts', 'src/library/testing/testing.ts', ...benchEntryPoints];
+  const shippedEntryPoints = [...entryPoints, runner, 'src/library/testing/testing.ts', ...benchEntryPoints];
   const shippedReach = checkReach(shipped, shippedEntryPoints, importEdges);
   const helpers = testsReach.filter((violation) => /^(test|scripts)\//.test(violation.path));
   assertTidy([...shippedReach, ...helpers]);
