@@ -94,11 +94,11 @@ export function encodeEntry(kind: Kind, value: unknown): Uint8Array {
 function ordered(node: Node, value: unknown): unknown {
   if (node.kind === 'list') return (value as readonly unknown[]).map((item) => ordered(node.item, item));
   if (node.kind === 'map') {
-    const map = value as Readonly<Record<string, unknown>>;
+    const items = value as Readonly<Record<string, unknown>>;
     return Object.fromEntries(
-      Object.keys(map)
+      Object.keys(items)
         .sort()
-        .map((key) => [key, ordered(node.value, map[key])]),
+        .map((key) => [key, ordered(node.value, items[key])]),
     );
   }
   if (node.kind !== 'object') return value;

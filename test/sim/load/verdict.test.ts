@@ -116,7 +116,7 @@ async function search(firstRate: number, runAt: (rate: number, isLong: boolean) 
   const found = await searchRate(
     firstRate,
     limit,
-    async (...given) => runAt(...given),
+    (...given) => Promise.resolve(runAt(...given)),
     () => undefined,
   );
   return found.search;

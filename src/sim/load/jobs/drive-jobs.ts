@@ -9,12 +9,11 @@ import { sleepCommand } from '../../workloads/model/sleep-task.js';
 import { isGang, type TaskBatch, type Workload } from '../../workloads/model/workload.js';
 import { driveAgents, type DrivenAgents } from '../drive-agents.js';
 import type { DrivenWork } from '../driven-work.js';
-import type { ScenarioParameters } from '../scenario-types.js';
+import type { JobScriptName, ScenarioParameters } from '../scenario-types.js';
 import type { WorkerContext } from '../worker-context.js';
 import { createJobClient } from './job-client.js';
 import type { JobProgress } from './job-figures.js';
 import { JobLedger } from './job-ledger.js';
-import type { JobScriptName } from '../scenario-types.js';
 import { JOB_SCRIPTS, type Stage } from './job-scripts.js';
 import { JobSubmitter } from './job-submitter.js';
 

@@ -6,12 +6,11 @@ import { amountsOf } from '../../workloads/model/amounts.js';
 import { sleepCommand } from '../../workloads/model/sleep-task.js';
 import type { AgentGroup, Need } from '../../workloads/model/workload.js';
 import type { DrivenAgents } from '../drive-agents.js';
-import type { ScenarioParameters } from '../scenario-types.js';
+import type { JobScriptName, ScenarioParameters } from '../scenario-types.js';
 import type { WorkerContext } from '../worker-context.js';
 import type { JobClient } from './job-client.js';
 import type { JobFigure } from './job-figures.js';
 import type { JobLedger } from './job-ledger.js';
-import type { JobScriptName } from '../scenario-types.js';
 import type { JobSubmitter } from './job-submitter.js';
 
 /** What a script works with. */

@@ -229,7 +229,7 @@ export async function detachModule(given: DetachedRequest, context: CommandConte
       context,
     );
     if (typeof submitted === 'number') return submitted;
-    return await detach(
+    return detach(
       {
         ...submitted,
         command: 'run',
