@@ -8,7 +8,7 @@ import type { JobRecord, JobRecordsJson } from '../../src/protocol/job-records.j
 import type { JobSummary, JobView } from '../../src/protocol/job-responses.js';
 import type { JobSpec } from '../../src/protocol/messages/job.js';
 import { type Cluster, PORTABLE, startCluster } from './cluster.js';
-import { endOf, type Ground, openGround, waitFor } from './ground.js';
+import { endOf, type Ground, openGround, PROGRAM, waitFor } from './ground.js';
 import { forEachSetup, sharedDirectory } from './setups.js';
 
 const PREEMPTING = ['--preemption', '--preemption-wait', '1s', '--preemption-notice', '0s'];
@@ -140,6 +140,21 @@ forEachSetup((setup) => {
     const saving = 'trap "exit 3" USR1; while :; do sleep 9 & wait; done';
     const warned = await ended(await submit({ script: saving, timeout: '3603secs', warning }));
     assert.equal(warned.instances[0]!.exit_code, 3);
+  });
+
+  test('sbatch and srun create the directories of their output, and sbatch warns of unknown patterns', async () => {
+    const directory = sharedDirectory(ground);
+    const step = `'${process.execPath}' '${PROGRAM}' slurm srun -o steps/%b-%r echo step`;
+    const options = ['-W', '-D', directory, '-a', '12', '--mem', '64', '-o', 'logs/%b-%r-%q'];
+    const env = { METE_MASTER: cluster.master, METE_ROLE: setup.role };
+
+    const running = ground.start(['slurm', 'sbatch', ...options, '--wrap', `echo job; ${step}`], { env });
+    const { code, stderr } = await endOf(running, 'sbatch');
+
+    assert.equal(code, 0, stderr + textOf(join(directory, 'logs/2-0-%q')));
+    assert.match(stderr, /warning: "%q" has no meaning in a file name/);
+    assert.equal(textOf(join(directory, 'logs/2-0-%q')), 'job\n');
+    assert.equal(textOf(join(directory, 'steps/2-0')), 'step\n');
   });
 
   test('scontrol update changes the time limit of a running job, which does not start again', async () => {
