@@ -92,7 +92,7 @@ export const ACTIONS = {
   USE_SECRET: row('use_secrets', 'secrets', 'role'),
   /** Not in Mesos: priorities above 0 that jobs, demands and tasks may have. */
   SET_PRIORITY: row('set_priorities', 'priorities', 'range'),
-  /** Not in Mesos: roles whose jobs a principal may see, change and take over, whoever has submitted them. */
+  /** Not in Mesos: roles whose jobs a principal may see, change and take over, regardless of their owner. */
   MANAGE_JOBS: row('manage_jobs', 'roles', 'role'),
 } as const;
 

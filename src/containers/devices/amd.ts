@@ -8,7 +8,7 @@ import type { MachineFiles } from './machine-files.js';
 
 const NODES = '/sys/class/kfd/kfd/topology/nodes';
 
-/** The display units of Ryzen processors have so many compute units, and ROCm does not support them. */
+/** The compute units of a Ryzen's integrated display GPU, which ROCm does not support. */
 const DISPLAY_COMPUTE_UNITS = 2n;
 
 /** Lines of a name and a number, which may have 64 bits. */

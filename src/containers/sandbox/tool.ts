@@ -49,7 +49,7 @@ export function runTool(program: string, args: readonly string[], options: ToolO
     const child = spawnChild(what, { stdio: [stdin, 'ignore', 'pipe'], signal });
     if (typeof stdin === 'number') closeSync(stdin);
 
-    // A program may take input that ends early for complete. If it stops reading, its exit status tells why.
+    // A program may accept truncated input as complete. If it closes its input, its exit status has the cause.
     let inputError: MeteError | null = null;
     const feeding =
       typeof input === 'object' && child.stdin !== null

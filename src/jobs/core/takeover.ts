@@ -86,7 +86,7 @@ export function handOver({ state: from, job }: ForeignJob, to: ControllerState, 
   const moved = to.jobs.get(name)!;
 
   forgetJob(from, name);
-  // The job goes on, so it is not archived.
+  // The job keeps running, so it is not archived.
   from.forgotten.pop();
   for (const { taskId, agentId } of tasks) {
     from.handedOver.add(taskId);

@@ -215,7 +215,7 @@ export class LogRegistry implements RegistryBackend {
         this.retryErrors.set(call, error as MeteError);
         if (code === 'LIMIT_EXCEEDED') {
           this.blocked.add(call);
-          // If it fails, the hint of the error tells the operator what to do.
+          // If it fails, the error's hint names the manual fix.
           await this.store.reclaim?.().catch(() => undefined);
         }
         await sleep(code === 'UNREACHABLE' ? PAUSE_MS : FULL_PAUSE_MS);

@@ -55,10 +55,7 @@ const queuedRequest = object(
     running: optional(integer('Number of its tasks that run.')),
     service: optional(flag('Its tasks never end. They come first in their priority, and are spread over the agents.')),
     limited: optional(flag('More tasks wait for running ones to end. A place is held while `running` counts it.')),
-    movesLimits: since(
-      5,
-      optional(flag('Only for jobs: running tasks were told to take `durationMs` as their limit.')),
-    ),
+    movesLimits: since(5, optional(flag('Only for jobs: `durationMs` replaces the time limit of its running tasks.'))),
     maxPerAgent: optional(integer('At most so many of its tasks run on one agent.')),
     runningOn: agents('The agent of each task that runs; for a service, or with `maxPerAgent`.'),
     keptOn: agents('For each entry, the resources of one task are held on that agent.'),

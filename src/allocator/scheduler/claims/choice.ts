@@ -13,7 +13,7 @@ import { LATE_MS, type Search, type Slot, soonestSlots, visitSlots } from './soo
 /** A claim with an unknown start gets a second agent at this age, and another one whenever its age has doubled. */
 const SECOND_AGENT_MS = 15_000;
 
-/** The rows that one pass visits to improve claims and to make promises. The next pass goes on with the rest. */
+/** The most rows that one pass scans to improve claims and make promises. The next pass continues the scan. */
 const ROWS_PER_PASS = 50_000;
 
 type Choice = Pick<Claim, 'fromMs' | 'isPromised' | 'lacksQuota'> & { readonly placements: readonly Placement[] };

@@ -127,7 +127,7 @@ export class Turns {
     node.parent!.children!.push(node);
   }
 
-  /** Ends the current turn, and begins the next one; null if nobody needs one. */
+  /** Ends the current turn, and begins the next one; null if no request is left to examine. */
   next(): Turn | null {
     for (let node = this.current; node !== null && node.parent !== null; node = node.parent) this.enter(node);
 

@@ -41,7 +41,7 @@ export function spaceOfKey(key: string): string | null {
   return OBJECT_KEY.exec(key)?.[1] ?? null;
 }
 
-/** Hashes in another thread, so that the event loop goes on. */
+/** Hashes in another thread, to avoid blocking the event loop. */
 export async function digestOf(content: Uint8Array): Promise<string> {
   return `sha256:${Buffer.from(await webcrypto.subtle.digest('SHA-256', content)).toString('hex')}`;
 }

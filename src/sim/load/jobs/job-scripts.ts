@@ -183,7 +183,7 @@ async function deployServices(stage: Stage): Promise<void> {
     shutdownDelay: '0secs',
     update: { maxSurge: 5 },
   } satisfies Partial<JobSpec>;
-  // The run time tells the versions apart.
+  // The versions differ in their run time.
   const deploy = async (lengthMs: number): Promise<void> => {
     await submitter.apply(names.map((name) => ({ ...common, name, command: sleeping(lengthMs) })));
     await until(() => {

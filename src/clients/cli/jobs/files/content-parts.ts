@@ -38,7 +38,7 @@ class Cutter {
     if (part.length > 0) yield part;
   }
 
-  /** How many of these bytes end the part; null if it goes on. */
+  /** The offset in these bytes at which the part ends; null if it continues after them. */
   private findCut(bytes: Uint8Array): number | null {
     const { gears } = this;
     let { hash } = this;
