@@ -5,6 +5,7 @@ import { readCluster } from '../allocator/own-cluster/description.js';
 import { ownCluster } from '../allocator/own-cluster/scenario.js';
 import { readBudgets } from './budgets.js';
 import { CONTENDER_NAMES, CONTENDERS } from './contenders.js';
+import { benchHelp } from './help.js';
 import { type ContenderName, type Problem, type Scale, type Size, sizeText } from './problem.js';
 
 export interface BenchOptions {
@@ -38,47 +39,6 @@ export type Request =
 
 const ENGINES = ['both', 'native', 'typescript'];
 
-export const USAGE_LINE = 'usage: npm run bench -- [PROBLEM …] [options] (or: mete bench …)';
-
-export const USAGE = `${USAGE_LINE}
-
-Without arguments, compares the native engine with the TypeScript engine in one table, in less than a minute. With
---html, it also measures the growth from 1,000 to 1,000,000 agents. Other options apply to all problems if none is
-named. Each contender runs in its own process, and their offers are compared before any time is shown. Exit code 1 if
-they differ, a run fails or a budget is exceeded; 64 for an invalid command line. After Ctrl-C, the finished cases are
-reported and written.
-
-  --agents GROUP      compare the engines on your cluster (may be repeated): '20*cpus:16;mem:65536', or a number of
-                      machines in the mix of mete sim
-  --frameworks N      with --agents: the number of frameworks, which go to the roles in turn (default 100)
-  --roles N           with --agents: the number of roles (default: those with a quota or weight, or else 10)
-  --quota ROLE=RES    with --agents: a guarantee, as 'ads=cpus:100;mem:4096' (may be repeated)
-  --weight ROLE=N     with --agents: the weight of a role (may be repeated)
-  --snapshot FILE     compare the engines on the JSON of allocator.snapshot()
-  --all               run all problems; this takes long
-  --list              list the problems with their steps, parameters and sizes
-  --quick             small sizes and few rounds, all problems in some minutes
-  --engine NAME       ${ENGINES.join(', ')}: contenders of these engines only (default: both, and the naive objects)
-  --contender NAME    only this contender (may be repeated): ${CONTENDER_NAMES.join(', ')}
-  --size NAME=V[,V…]  other values of a parameter, as a grid (may be repeated): --size agents=1000,50000
-  --warm-ups N        how many times each case is run before it is timed (default 0)
-  --repeats N         how many times each case is run and timed
-  --processes N       how many processes each contender gets, in turn (default 1; 3 without a problem)
-  --budgets           check the budgets of ratios, never absolute times. Unless other options select what is
-                      run, only sizes and contenders with budgets run. Exit code 1 if none can be checked
-  --peers             compare calls or command-tasks with other programs, such as Ray, instead. They are installed in
-                      a temporary directory, or kept in METE_PEERS_DIR; needs Linux, Python and Debian's apt-get
-  --against COMMIT    with npm run bench: build that commit, and run the main benchmarks or the named problems
-                      alternately on both versions; load names the three paths of a master under load.
-                      Takes only --quick and --repeats. Exit code 1 for a regression
-  --json FILE         write all measurements
-  --html FILE         write the report as one self-contained file
-  --help              show this help
-
-Steps that change the state are timed manually around the public call;
-the others by tinybench. A figure is the median; Mesos' figures were recorded in another run, on another
-machine.`;
-
 const FLAGS = {
   all: { type: 'boolean', default: false },
   list: { type: 'boolean', default: false },
@@ -100,7 +60,7 @@ const FLAGS = {
   against: { type: 'string' },
   json: { type: 'string' },
   html: { type: 'string' },
-  help: { type: 'boolean', default: false },
+  help: { type: 'boolean', short: 'h', default: false },
 } satisfies ParseArgsConfig['options'];
 
 /** Parses a command line. */
@@ -112,7 +72,7 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
     return { wrong: error instanceof Error ? error.message : String(error) };
   }
   const { values, positionals, tokens } = parsed;
-  if (values.help) return { text: USAGE };
+  if (values.help) return { text: benchHelp(!args.includes('--help')) };
   if (values.against !== undefined) return { wrong: '--against: it needs a clone of mete; use npm run bench there' };
   const unknown = positionals.find((name) => !all.some((problem) => problem.name === name));
   if (unknown !== undefined) return { wrong: `unknown problem ${unknown}; --list shows all` };

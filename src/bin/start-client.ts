@@ -21,7 +21,7 @@ export function startClient({ path, hash, parameters }: ClientBundle): void {
   const cachedData = directory === null ? undefined : readCache(directory, name);
   const script = new Script(readFileSync(path, 'latin1'), { filename: path, cachedData });
   const isCached = cachedData !== undefined && script.cachedDataRejected !== true;
-  if (directory !== null && !isCached && !rest.includes('--help')) {
+  if (directory !== null && !isCached && !rest.includes('--help') && !rest.includes('-h')) {
     process.once('exit', (code) => {
       // A failed run has compiled little of its command.
       if (code === 0) writeCache(directory, name, () => script.createCachedData());

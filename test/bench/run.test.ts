@@ -65,7 +65,7 @@ test('after Ctrl-C the record has the finished cases, with the memory of the chi
 test('an invalid command line exits with 64 and the usage', () => {
   const { code, err } = bench('no-such-problem');
   assert.equal(code, 64);
-  assert.match(err, /unknown problem no-such-problem[^]*usage: npm run bench/);
+  assert.match(err, /unknown problem no-such-problem[^]*Usage: mete bench/);
 });
 
 test('a result file that cannot be written is reported before anything is measured', () => {

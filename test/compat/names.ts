@@ -42,19 +42,33 @@ export function exportedTypes(path: string): string[] {
 /** Commands that the help leaves out, since agents start them. */
 const HIDDEN_COMMANDS = ['executor'];
 
-/** The names in the help of each command: `mete run --out`, `mete run $METE_MASTER`. */
-export async function commandNames(runCli: RunCli, command: readonly string[] = []): Promise<string[]> {
+async function helpOf(runCli: RunCli, command: readonly string[]): Promise<string> {
   let help = '';
   const write = (text: string): void => void (help += `${text}\n`);
   const terminal = { isTerminal: false, columns: 1000 };
   await runCli([...command, '--help'], { out: write, err: write, write, terminal, environment: {} });
+  return help;
+}
+
+/** A help with the entries of the flags that it only names. */
+async function withConnectionFlags(runCli: RunCli, help: string): Promise<string> {
+  const named = /^Connection and TLS .*\n((?: .*\n)+)/m.exec(help)?.[1]!.match(/--[^\s,]+/g);
+  if (named == null) return help;
+
+  const entries = (await helpOf(runCli, ['connection'])).match(/^ {2}--.*\n(?: {3}.*\n)*/gm) ?? [];
+  return help + entries.filter((entry) => named.includes(/\S+/.exec(entry)![0])).join('');
+}
+
+/** The names in the help of each command: `mete run --out`, `mete run $METE_MASTER`. */
+export async function commandNames(runCli: RunCli, command: readonly string[] = []): Promise<string[]> {
+  const help = await withConnectionFlags(runCli, await helpOf(runCli, command));
   const name = ['mete', ...command].join(' ');
   const given = [...help.matchAll(/^ {2}(?:-\w, )?--(\[no-\])?([a-z][\w-]*)/gm)];
   const flags = given.flatMap(([, negatable, flag]) => {
     return negatable === undefined ? [`${name} --${flag}`] : [`${name} --${flag}`, `${name} --no-${flag}`];
   });
   const variables = [...help.matchAll(/\$(METE_\w+)/g)].map((match) => `${name} $${match[1]}`);
-  const lists = [...help.matchAll(/^(?:\w+ c|C)ommands:\n((?: .*\n)+)/gm)].map((match) => match[1]!);
+  const lists = [...help.matchAll(/^(?:[\w ,]+ c|C)ommands:\n((?: .*\n)+)/gm)].map((match) => match[1]!);
   const inner = [...lists.join('').matchAll(/^ {2}([a-z][\w-]*)/gm)];
   const names = inner.map((match) => match[1]!).filter((word) => word !== 'help');
   if (command.length === 0) names.push(...HIDDEN_COMMANDS);

@@ -194,7 +194,7 @@ function defineTests(hasJobs: boolean): void {
     assert.deepEqual([unknown.code, input.code, local.code], [64, 64, 64]);
     assert.match(unknown.stderr, /--dots .*unknown option of this module/);
     assert.match(input.stderr, /input: it is missing/);
-    assert.match(local.stderr, /--local true: it does not apply to detached jobs/);
+    assert.match(local.stderr, /--local true: it does not apply with --detach/);
   });
 
   testOfDrivers('mete kill of a driver ends the whole job', async () => {

@@ -20,7 +20,7 @@ function isBoolean({ optional, required }: Option): boolean {
   return optional && !required;
 }
 
-/** Boolean flags take the next argument only if it is true or false: in `run --local pi`, `pi` is the job. */
+/** Boolean flags take the next argument only if it is true or false: in `run --local pi`, `pi` is the module. */
 function plainFlags(program: Command, args: readonly string[]): string[] {
   // Another command may have a flag of the same name without a value.
   const used = program.commands.find((command) => [command.name(), ...command.aliases()].includes(args[0] ?? ''));
@@ -44,18 +44,18 @@ function separateCommand(program: Command, args: readonly string[]): readonly st
   return args;
 }
 
-/** The flags of commands that precede the name of a job; null if no name follows. Others are left to the job. */
-function flagsBeforeJob(run: Command, words: readonly string[]): Option[] | null {
+/** The flags of commands that precede the name of a module; null if no name follows. Others are left to the module. */
+function flagsBeforeModule(run: Command, words: readonly string[]): Option[] | null {
   const known = run.options.length;
   addCommandFlags(run);
-  const [job] = run.parseOptions([...words]).operands;
-  if (job === undefined) return null;
-  const names = words.slice(0, words.lastIndexOf(job)).map((word) => word.split('=')[0]);
+  const [module] = run.parseOptions([...words]).operands;
+  if (module === undefined) return null;
+  const names = words.slice(0, words.lastIndexOf(module)).map((word) => word.split('=')[0]);
   return run.options.slice(known).filter(({ long }) => names.includes(long));
 }
 
 /**
- * `run -- COMMAND [ARGUMENT…]` runs a command instead of a job if only flags precede `--`. Jobs have options of their
+ * `run -- COMMAND [ARGUMENT…]` runs a command instead of a module if only flags precede `--`. Modules have options of their
  * own, after their name; before it, and before a command, an unknown option is an error.
  */
 function markCommand(program: Command, scratch: () => Command, args: readonly string[]): readonly string[] {
@@ -70,7 +70,7 @@ function markCommand(program: Command, scratch: () => Command, args: readonly st
   const { operands, unknown } = run.parseOptions(words);
   if (operands.length > 0) return args;
   const used = runOf(program);
-  const leading = unknown.length === 0 ? null : flagsBeforeJob(run, words);
+  const leading = unknown.length === 0 ? null : flagsBeforeModule(run, words);
   if (leading !== null) {
     for (const option of leading) used?.addOption(option);
     return args;

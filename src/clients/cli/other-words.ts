@@ -2,7 +2,7 @@
 const LISTS_TASKS = 'mete tasks lists tasks';
 const LISTS_AGENTS = 'mete agents lists agents with their resources';
 const KILLS = 'mete kill ends tasks and frameworks';
-const RUNS = 'mete run -- COMMAND runs a command, mete run JOB a job';
+const RUNS = 'mete run -- COMMAND runs a command, mete run MODULE a JavaScript module';
 const SHOWS = 'mete status NAME shows a task, framework or agent';
 const RUNS_INSIDE = 'mete exec TASK runs a command in the container of a task';
 

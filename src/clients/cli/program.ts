@@ -1,10 +1,10 @@
 /**
- * Builds the `mete` program from its commands; each command has a file of its own. Exit codes: 0 success, 1 the job
+ * Builds the `mete` program from its commands; each command has a file of its own. Exit codes: 0 success, 1 the work
  * failed, 64 usage error, 70 bug in mete, 75 temporary failure.
  */
 import { Command } from 'commander';
 import { commandLine } from './command-line.js';
-import { HELP_FORMAT } from './help-format.js';
+import { asksForBriefHelp, helpFormat } from './help/format.js';
 import { ExitCode, reportError, type CommandContext } from './context.js';
 import { describeVersion } from './version.js';
 
@@ -18,11 +18,12 @@ interface Group {
   readonly load: () => Promise<AddCommands>;
 }
 
-const JOBS = 'Job commands:';
-const TASKS = 'Task commands:';
-const CLUSTER = 'Cluster commands:';
-const OPERATORS = 'Operator commands:';
-const DEVELOPMENT = 'Development commands:';
+const JOBS = 'Job commands';
+const TASKS = 'Task commands';
+const CLUSTER = 'Cluster commands';
+const OPERATORS = 'Operator commands';
+const MEASURING = 'Benchmark, load test and simulation commands';
+const OTHER = 'Other commands';
 
 /** Prints candidates for the scripts of `mete completion`. */
 const ANSWER = '__complete';
@@ -113,24 +114,34 @@ export const GROUPS: readonly Group[] = [
     load: async () => (await import('./registry/commands.js')).addRegistryCommands,
   },
   {
-    heading: DEVELOPMENT,
-    commands: ['demo', 'version', 'bench'],
+    heading: MEASURING,
+    commands: ['bench', 'demo'],
     load: async () => (await import('./allocator/commands.js')).addAllocatorCommands,
   },
   {
-    heading: DEVELOPMENT,
+    heading: MEASURING,
+    commands: ['load', 'load-part'],
+    load: async () => (await import('./load/commands.js')).addLoadCommands,
+  },
+  {
+    heading: MEASURING,
     commands: ['sim'],
     load: async () => (await import('./sim/commands.js')).addSimulationCommands,
   },
   {
-    heading: DEVELOPMENT,
+    heading: MEASURING,
     commands: ['replay'],
     load: async () => (await import('./replay/commands.js')).addReplayCommand,
   },
   {
-    heading: DEVELOPMENT,
-    commands: ['load', 'load-part'],
-    load: async () => (await import('./load/commands.js')).addLoadCommands,
+    heading: OTHER,
+    commands: ['version'],
+    load: async () => (await import('./allocator/commands.js')).addVersionCommand,
+  },
+  {
+    heading: OTHER,
+    commands: ['connection'],
+    load: async () => (await import('./help/connection.js')).addConnectionHelp,
   },
 ];
 
@@ -145,11 +156,17 @@ function groupsFor([name = '']: readonly string[]): Promise<LoadedGroup[]> {
   return Promise.all(wanted.map(async ({ heading, load }) => ({ heading, add: await load() })));
 }
 
-function buildProgram(groups: readonly LoadedGroup[], context: CommandContext, done: (code: number) => void): Command {
+function buildProgram(
+  groups: readonly LoadedGroup[],
+  context: CommandContext,
+  done: (code: number) => void,
+  isBrief = false,
+): Command {
   const program = new Command('mete')
     .description('A cluster resource manager: Apache Mesos rebuilt in TypeScript with a C++ allocation engine.')
     .version(describeVersion(null), '--version', 'print the version')
-    .configureHelp(HELP_FORMAT)
+    .helpOption('-h, --help', 'print help; where there are many options, -h shows only the common ones')
+    .configureHelp(helpFormat(isBrief))
     .exitOverride()
     .configureOutput({ writeOut: (text) => context.out(text.trimEnd()), writeErr: () => undefined });
   for (const { heading, add } of groups) {
@@ -157,7 +174,10 @@ function buildProgram(groups: readonly LoadedGroup[], context: CommandContext, d
     add(program, context, done);
   }
   // In the last of these groups.
-  program.helpCommand(true);
+  program.helpCommand(
+    'help [command]',
+    'print the help of a command; mete help connection explains the flags for masters and TLS',
+  );
   return program;
 }
 
@@ -174,6 +194,9 @@ function commandNamed(program: Command, args: readonly string[]): Command {
 
 /** Runs `mete` with arguments (without node and script) and returns the exit code. */
 export async function runCli(args: readonly string[], outer: CommandContext): Promise<number> {
+  // Some commands print their own help, or that of a default command.
+  if (args[0] === 'help' && args[1] !== 'help') return runCli([...args.slice(1), '--help'], outer);
+
   let code: number = ExitCode.OK;
   // `--output` changes the terminal of the command.
   const context: CommandContext = { ...outer, run: runCli, terminal: { ...outer.terminal } };
@@ -189,16 +212,23 @@ export async function runCli(args: readonly string[], outer: CommandContext): Pr
   const slurm = args[0] === 'slurm' ? await import('../slurm/commands.js') : null;
   if (slurm?.COMMANDS.has(args[1] ?? '') === true) return slurm.runSlurm(args.slice(1), context);
   const groups = await groupsFor(args);
-  const program = buildProgram(groups, context, (given) => (code = given));
+  const program = buildProgram(groups, context, (given) => (code = given), asksForBriefHelp(args));
   if (args.length === 0) {
     program.outputHelp();
     return ExitCode.OK;
   }
+  // After `mete quota help`, commander reports `process.exitCode`, which is that of a bug until a command has ended.
+  let hasHelped = false as boolean;
+  program.addHelpText('afterAll', ({ error }) => {
+    hasHelped = !error;
+    return '';
+  });
+
   try {
     const scratch = (): Command => buildProgram(groups, context, () => undefined);
     await program.parseAsync(commandLine(program, scratch, args), { from: 'user' });
   } catch (error) {
-    return reportError(error, context, commandNamed(program, args));
+    return hasHelped ? ExitCode.OK : reportError(error, context, commandNamed(program, args));
   }
   return code;
 }

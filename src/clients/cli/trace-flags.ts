@@ -6,6 +6,7 @@ import { TRACE_FORMATS, type TraceFormatName } from '../../sim/workloads/model/t
 import type { DecimalSign } from '../../sim/workloads/model/trace-number.js';
 import type { DateOrder } from '../../sim/workloads/model/trace-time.js';
 import type { CommandContext } from './context.js';
+import { plainBlocks } from './help/format.js';
 import { flagReader } from './settings-flags.js';
 
 export interface TraceFileFlags {
@@ -48,6 +49,6 @@ export function withTraceFiles(trace: Command, context: CommandContext): Command
 }
 
 function formatsText(): string {
-  const lines = Object.entries(TRACE_FORMATS).map(([name, { about }]) => `  ${name.padEnd(24)}${about}`);
-  return `Formats (gzip and tar files are supported):\n${lines.join('\n')}`;
+  const lines = Object.entries(TRACE_FORMATS).map(([name, { about }]) => [name, about] as const);
+  return plainBlocks({ 'Formats (gzip and tar files are supported)': lines }).join('');
 }

@@ -145,5 +145,5 @@ export const AGENT_ACCESS = {
 export const CLIENT_ACCESS = {
   principal: optional(TEXT, 'principal to authenticate as'),
   secretFile: optional(PATH, 'file that contains only the secret of the principal'),
-  credential: optional(FILE, 'file with principal and secret, instead of the two flags above', 'credential'),
+  credential: optional(FILE, 'file with principal and secret, instead of --principal and --secret-file', 'credential'),
 };

@@ -28,7 +28,7 @@ export const EXECUTE_SETTINGS = {
   ),
   name: setting(TEXT, 'execute', 'name and ID of the task', 'name'),
   resources: setting(RESOURCES, parseResources('cpus:1;mem:128'), 'resources of the task', 'resources'),
-  role: setting(TEXT, '*', 'role of the framework', 'role'),
+  role: setting(TEXT, '*', 'role, such as a team, whose share of the cluster the work uses', 'role'),
   priority: optional(PRIORITY, 'priority of the task within the role; the highest first; default: 0'),
   preemptible: optional(FLAG, 'the master may preempt the task; default: true'),
   quiet: setting(FLAG, false, 'print only the output of the command, not the states of its task'),

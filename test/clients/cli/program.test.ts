@@ -143,7 +143,7 @@ test('words of other systems are no commands of mete, and lead to one', () => {
   }
 });
 
-test('run names -- for a program that is not a job', async (t) => {
+test('run names -- for a program that is not a module', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'mete-run-'));
   t.after(() => rmSync(directory, { recursive: true }));
   const [script, plain] = [join(directory, 'job.sh'), join(directory, 'job')];

@@ -48,6 +48,15 @@ async function verboseVersion(flags: VersionFlags, context: CommandContext): Pro
 }
 
 export function addAllocatorCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
+  program
+    .command('bench')
+    .description('benchmark the allocator and other parts; compare the native engine with the TypeScript engine')
+    .helpOption(false)
+    .allowUnknownOption()
+    .argument('[args...]')
+    .action(async (args: string[]) => {
+      done(await context.bench(args));
+    });
   withSettings(program.command('demo'), ENGINE_SETTINGS)
     .summary('demonstrate the allocator')
     .description('demonstrate the allocator: DRF step by step, then large allocation cycles on both engines')
@@ -56,15 +65,9 @@ export function addAllocatorCommands(program: Command, context: CommandContext, 
     .action((flags: DemoFlags) => {
       demonstrate(flags, context);
     });
-  program
-    .command('bench')
-    .description('run the benchmarks')
-    .helpOption(false)
-    .allowUnknownOption()
-    .argument('[args...]')
-    .action(async (args: string[]) => {
-      done(await context.bench(args));
-    });
+}
+
+export function addVersionCommand(program: Command, context: CommandContext): void {
   withClientFlags(withSettings(program.command('version'), VERSION_SETTINGS))
     .summary('print the version')
     .description('print the version, and those of master and agents if flags, METE_MASTER or a context name a cluster')

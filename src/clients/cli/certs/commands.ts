@@ -6,26 +6,17 @@ import type { HashFlags, PasswordFlags } from './passwords.js';
 
 const DIRECTORY = ['--dir <path>', 'directory of the authority', 'mete-certs'] as const;
 
-const EXAMPLE = `
-Example: certificates for two machines and an operator
-  mete certs init
-  mete certs issue m1=10.77.0.1,m1.example.org m2=10.77.0.2 ops    # a master, an agent and a user
-  scp -r mete-certs/m2 root@10.77.0.2:/etc/mete
-  mete master --config mete-certs/m1/master.json --ip 10.77.0.1`;
-
 export function addCertsCommands(program: Command, context: CommandContext): void {
   const group = program
     .command('certs')
     .summary('make certificates for TLS')
-    .description('make a certificate authority for a cluster, and certificates for its machines and users')
-    .addHelpText('after', EXAMPLE);
+    .description('make a certificate authority for a cluster, and certificates for its machines and users');
   group
     .command('init')
     .description('make the certificate authority of a cluster, and a password for the web UI')
     .option(...DIRECTORY)
     .option('--name <text>', 'name of the authority', 'mete')
     .option('--days <n>', 'lifetime in days', '3650')
-    .addHelpText('after', EXAMPLE)
     .action(async (flags: InitFlags) => {
       (await import('./certs.js')).initAuthority(flags, context);
     });
@@ -40,7 +31,6 @@ export function addCertsCommands(program: Command, context: CommandContext): voi
       'what the certificates are good for; default: the first machine for the master, others for agents',
     )
     .option('--renew', 'replace existing certificates; without =HOST they keep their host names')
-    .addHelpText('after', EXAMPLE)
     .action(async (names: string[], flags: IssueFlags) => {
       (await import('./certs.js')).issueCertificates(names, flags, context);
     });
@@ -54,11 +44,6 @@ export function addCertsCommands(program: Command, context: CommandContext): voi
     });
   addPasswordCommands(group, context);
 }
-
-const HASH_EXAMPLE = `
-Example: a file for --credentials without the password itself
-  mete certs hash ops      # asks for the password, and prints {"principal": "ops", "secret_hash": "…"}
-  echo '{"credentials": [{"principal": "ops", "secret_hash": "…"}]}' > credentials.json`;
 
 function addPasswordCommands(group: Command, context: CommandContext): void {
   group
@@ -76,7 +61,6 @@ function addPasswordCommands(group: Command, context: CommandContext): void {
     .description('print an entry for --credentials with the hash of a password, which masters and agents can check')
     .argument('<principal>')
     .option('--secret-file <path>', 'file with the password; default: standard input')
-    .addHelpText('after', HASH_EXAMPLE)
     .action(async (principal: string, flags: HashFlags) => {
       await (await import('./passwords.js')).printHash(principal, flags, context);
     });

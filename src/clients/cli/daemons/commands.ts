@@ -69,11 +69,11 @@ export function addDaemonCommands(program: Command, context: CommandContext, don
     .description('start a master and agents on this machine')
     .action(async (flags: Fields) => done(await runUp(flags, context)));
   withSettings(program.command('master'), MASTER_SETTINGS)
-    .description('run a master, which offers resources to frameworks')
+    .description('run a master, which shares the cluster among jobs and frameworks')
     .action(async (flags: Fields) => done(await reportFailure(runMaster(flags, context))));
   const agent = withSettings(program.command('agent'), AGENT_SETTINGS)
     .summary('run an agent; drain, deactivate or reactivate agents')
-    .description('run an agent, which provides resources and runs tasks; the subcommands change agents of a cluster')
+    .description('run an agent, which provides resources and runs tasks; or drain an agent')
     .option('--explain-isolation', 'print what a task may do on an agent with these settings, and exit')
     .addOption(new Option('--end-tasks', 'end all tasks when the agent stops (set by local clusters)').hideHelp())
     .action(async (flags: Fields) => done(await reportFailure(runAgent(flags, context))));
@@ -81,7 +81,7 @@ export function addDaemonCommands(program: Command, context: CommandContext, don
   program
     .command('executor', { hidden: true })
     .description('run the built-in executor (started by agents)')
-    .option('--jobs', 'start a worker thread in advance, for tasks of jobs')
+    .option('--jobs', 'start a worker thread in advance, for tasks of modules')
     .action(async ({ jobs = false }: { jobs?: boolean }) => {
       const { runExecutor } = await import('../../../agent/executor/run-executor.js');
       done(await runExecutor(process.env, { forJobs: jobs }));

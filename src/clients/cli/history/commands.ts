@@ -26,15 +26,6 @@ interface HistoryFlags extends ShowFlags, PeriodFlags, Partial<Record<(typeof FI
   readonly output?: string;
 }
 
-const EXAMPLES = `
-Examples:
-  mete history backup                          the runs of a job
-  mete history --since yesterday --state failed
-  mete history --by role --since monday        who used what
-  mete history --by user --since march --until april -o csv
-
-Hours are those of allocated resources within the period; GB-H is memory.`;
-
 export function addHistoryCommand(program: Command, context: CommandContext): void {
   const command = program
     .command('history')
@@ -60,7 +51,7 @@ export function addHistoryCommand(program: Command, context: CommandContext): vo
     )
     .option('--all', 'no maximum, unless --limit sets one');
   withOutput(withClientFlags(command), context, 'print as JSON', [...OUTPUT_FORMATS, 'csv'])
-    .addHelpText('after', EXAMPLES)
+    .addHelpText('after', '\nHours are those of allocated resources within the period; GB-H is memory.')
     .action((name: string | undefined, flags: HistoryFlags) => showHistory(name, flags, context));
 }
 

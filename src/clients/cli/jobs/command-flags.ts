@@ -91,23 +91,25 @@ function addFieldFlag(command: Command, { flag, path, node, help }: FieldFlag): 
 
 export function addCommandFlags(command: Command): void {
   command
-    .optionsGroup('Options of commands, and of the tasks of a module:')
     .option('--file <path>', 'copy this file or directory into the sandbox; repeatable', collect)
     .option('--stdin <file>', 'standard input of the command; -: wait for that of mete, however long it takes')
     .option('--gpus <n>', 'number of GPUs');
   for (const field of FIELD_FLAGS) if (!asksForJob(field)) addFieldFlag(command, field);
-  command
-    .optionsGroup('Options that make it a job of the master (docs/run/services.md):')
-    .option('--after <job[=state]>', 'wait until a job has succeeded, failed, ended or started; repeatable', collect);
+  command.option(
+    '--after <job[=state]>',
+    'wait until a job has succeeded, failed, ended or started; repeatable',
+    collect,
+  );
   command.option('--inherit-env', 'give the command the environment variables of this process');
   if (command.name() !== 'run') command.option('--port <names>', 'names of ports; http is in PORT_HTTP');
   else command.option('--script', 'the command is a local script; its text is stored with the job');
   for (const field of FIELD_FLAGS) if (asksForJob(field)) addFieldFlag(command, field);
   command
-    .optionsGroup('Output of an array; by default each index is printed in one piece when it has ended:')
-    .option('-k, --keep-order', 'print the pieces by index')
-    .addOption(new Option('--line-buffer', 'print whole lines as they arrive').conflicts('keepOrder'));
-  command.optionsGroup('Options:');
+    .option(
+      '-k, --keep-order',
+      'print the output of an array by index; default: each index in one piece, when it has ended',
+    )
+    .addOption(new Option('--line-buffer', 'print the lines of an array as they arrive').conflicts('keepOrder'));
 }
 
 const TIME_LIMIT = durationType({ min: 1 });

@@ -29,12 +29,15 @@ export function addStartCommand(program: Command, context: CommandContext, done:
 
 export function addRunCommand(program: Command, context: CommandContext, done: (code: number) => void): void {
   withDetach(withSettings(program.command('run'), RUN_SETTINGS))
-    .usage('[options] <module> [module options...]\n       mete run [options] -- <command> [arguments...]')
-    .summary('run a module or a command on a cluster')
-    .description('run a module or a command on a cluster; print its output, exit with its status')
+    .usage('[options] -- <command> [arguments...]\n       mete run [options] <module> [module options...]')
+    .summary('run a command or a module on a cluster')
+    .description('run a command or a module on a cluster; print its output, exit with its status')
     .addOption(new Option(AS_COMMAND).hideHelp())
-    .argument('<module>', 'pi, wordcount, or the path of a module (docs/run/modules.md)')
-    .argument('[options...]', 'options of the module')
+    .argument(
+      '<module>',
+      'pi (estimates π), wordcount (counts the words of --input), or the path of a JavaScript module',
+    )
+    .argument('[options...]', 'options of the module; mete run MODULE --describe lists them')
     .option(...CONTEXT_FLAG)
     .option('--input <path>', 'input file, directory or glob pattern; repeatable', collect)
     .option('--copies <n>', 'process each input n times, for load tests')
@@ -42,7 +45,6 @@ export function addRunCommand(program: Command, context: CommandContext, done: (
     .option('--agents <n>', 'with --local: number of agents')
     .option('--resources <text>', 'with --local: resources of each agent')
     .allowUnknownOption()
-    .addHelpText('after', () => `\n${HELP}`)
     .action(async (module: string, rest: string[], { asCommand, ...flags }: Fields) => {
       if (asCommand === true) {
         const { runAsCommand } = await import('./execute.js');
@@ -66,7 +68,7 @@ export function addExecuteCommands(program: Command, context: CommandContext, do
   addCommandFlags(execute);
   program
     .command('driver', { hidden: true })
-    .description('run the driver of a detached job (started by --detach)')
+    .description('run the driver of detached work (started by --detach)')
     .argument('[module...]', 'a module with its options')
     .allowUnknownOption()
     .action(async (words: string[]) => {
@@ -74,17 +76,3 @@ export function addExecuteCommands(program: Command, context: CommandContext, do
       done(await (words.length === 0 ? runDriver(context) : runModuleDriver(words, context)));
     });
 }
-
-const HELP = `Modules:
-  pi         --tasks 20 --points 2000000 --seed 1     estimate π by the Monte Carlo method
-  wordcount  --input FILE [--top 20] [--ignore-case]  count words
-  mete run <module> --describe                        print the options of a module
-
-Examples:
-  mete run pi --local
-  mete run -- hostname -f
-  mete run --name web --count 3 --restart always --port http -- node server.js
-  mete run --name backup --schedule '0 2 * * *' -- ./backup.sh
-  mete run wordcount --input book.txt --copies 50 --out counts.tsv
-  mete run wordcount --input book.txt --detach
-  mete run ./my-module.js --input 'logs/*.gz' --master 10.0.0.1:5050`;

@@ -9,16 +9,6 @@ import { ExitCode, type CommandContext } from '../context.js';
 
 type Flags = Readonly<Record<string, unknown>> & { readonly list?: boolean };
 
-const EXAMPLES = `Examples:
-  mete load                                    1,000 tasks per second on 100 agents for 20 s
-  mete load --list                             list scenarios and kinds of frameworks
-  mete load c1m --html c1m.html                a million concurrent tasks
-  mete load max --agents 1000                  the highest rate with a p99 task latency under 100 ms
-  mete load job-backlog --agents 5000          10,000 jobs wait
-  mete load --api json --json a.json
-  mete load trace jobs.csv --agents '20*cpus:16;mem:65536'
-  mete load compare a.json b.json`;
-
 function masterSourceOf(flags: Flags): string {
   return flags['master'] === undefined ? 'METE_MASTER' : '--master';
 }
@@ -28,10 +18,8 @@ export function addLoadCommands(program: Command, context: CommandContext, done:
     .command('load')
     .summary('load-test a master')
     .description('load-test a real master with simulated agents and frameworks');
-  load.addHelpText('after', () => `\n${EXAMPLES}`);
   withSettings(load.command('run', { isDefault: true }), LOAD_SETTINGS)
-    .description('load-test a real master with simulated agents and frameworks (the default command)')
-    .addHelpText('after', () => `\n${EXAMPLES}`)
+    .description('load-test a real master with simulated agents and frameworks')
     .argument('[scenario]', 'scenario to run; flags override its parameters', 'steady')
     .option('--list', 'list the scenarios with their parameters, and the kinds of frameworks')
     .action(async (scenario: string, { list, ...flags }: Flags) => {

@@ -8,16 +8,6 @@ import type { CommandContext } from '../context.js';
 
 const NUMBER = integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
 
-const EXAMPLES = `Examples:
-  mete replay master.journal                         print digests of all effects and the final state
-  mete replay master.journal --step                  step through the events
-  mete replay master.journal --at 90secs             print the state at that time and the next event
-  mete replay master.journal --serve                 show the cluster at any event in the web UI
-  mete replay master.journal --diff native,typescript
-  mete replay master.journal --digests old.txt       then with another version: --against old.txt
-  mete replay master.journal --export story.txt      or jobs.csv, for mete sim trace
-  mete replay master.journal --explain my-framework --at 90secs`;
-
 export function addReplayCommand(program: Command, context: CommandContext, done: (code: number) => void): void {
   const command = program.command('replay');
   const number = (flag: string) => (text: string) => NUMBER.read(text, flag);
@@ -43,7 +33,6 @@ export function addReplayCommand(program: Command, context: CommandContext, done
       'write a scenario for mete sim scenario or, if the file name ends in .csv, a trace for mete sim trace',
     )
     .option('--every <n>', 'number of events per digest (default: 1000)', number('--every'))
-    .addHelpText('after', () => `\n${EXAMPLES}`)
     .action(async (journal: string, flags: ReplayFlags) => {
       const { replayJournal } = await import('./replay.js');
       done(await replayJournal(journal, flags, context));

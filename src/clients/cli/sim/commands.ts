@@ -16,23 +16,14 @@ const SEED = integer({ min: 0, max: 0xffffffff });
 const COUNT = integer({ min: 1, max: 0xffffffff });
 const TIME = duration({ min: 1 });
 
-const EXAMPLES = `Without a command, the first argument selects a scenario, workload or trace;
-without arguments, random faults are injected.
-
-Examples:
-  mete sim                                     100 runs with random faults
-  mete sim mesos-mix --compare                 compare policies under a workload
-  mete sim synthetic --tasks 5000 --agents 50
-  mete sim load mesos-paper --agents 50000     a load test in virtual time
-  mete sim trace jobs.csv --agents '20*cpus:16;mem:65536'
-  mete sim --from 127.0.0.1:5050 --add-agents '2*cpus:8;mem:16384'`;
-
 export function addSimulationCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
   const sim = program
     .command('sim')
     .summary('simulate clusters in virtual time')
-    .description('simulate clusters in virtual time: random faults, scenarios, workloads, traces');
-  sim.addHelpText('after', () => `\n${EXAMPLES}`);
+    .description(
+      'simulate clusters in virtual time: random faults, scenarios, workloads, traces. Without a command, the first ' +
+        'argument selects a scenario, workload or trace; without arguments, random faults are injected',
+    );
   sim
     .command('any', { isDefault: true, hidden: true })
     .helpOption(false)

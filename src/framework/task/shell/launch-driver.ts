@@ -40,7 +40,7 @@ async function reportFailure(options: DriverOptions, status: TaskStatus, placeme
   throw new MeteError('UNAVAILABLE', {
     field: 'driver',
     value: taskId,
-    reason: `it ended before it took over the job: ${why}`,
+    reason: `it ended before it took over the work: ${why}`,
     hint: 'fix this error; agents must be able to connect to this machine (--advertise-ip of mete run)',
   });
 }

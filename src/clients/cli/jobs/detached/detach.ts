@@ -164,6 +164,6 @@ export async function detach(job: DetachedJob, context: CommandContext): Promise
 
 /** Rejects a flag that only makes sense while a job is attached. */
 export function refuseAttached(flag: string, value: unknown): never {
-  const hint = 'remove it, or run the job without --detach';
-  throw new MeteError('INVALID_ARGUMENT', { field: flag, value, reason: 'it does not apply to detached jobs', hint });
+  const hint = 'remove it, or run it without --detach';
+  throw new MeteError('INVALID_ARGUMENT', { field: flag, value, reason: 'it does not apply with --detach', hint });
 }

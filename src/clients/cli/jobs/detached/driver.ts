@@ -70,7 +70,7 @@ async function receiveInputs({ inputs, source }: InputList): Promise<string[]> {
     } catch (cause) {
       const why = cause instanceof MeteError ? cause.reason : String(cause);
       const reason = `it is missing or has changed on this agent, and cannot be copied from mete run: ${why}`;
-      const hint = 'start the job again; inputs on a shared file system are not copied';
+      const hint = 'start it again; inputs on a shared file system are not copied';
       throw new MeteError('UNAVAILABLE', { field: 'input', value: input.path, reason, hint, cause });
     }
   }
@@ -94,7 +94,7 @@ async function receiveCredential(source: string): Promise<SentCredential> {
     field: 'credential',
     value: undefined,
     reason: (await response.text()) || `the client responded with ${response.status}`,
-    hint: 'start the job again',
+    hint: 'start it again',
   });
 }
 

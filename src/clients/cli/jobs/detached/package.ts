@@ -79,7 +79,7 @@ function taken(): MeteError {
     field: 'credential',
     value: undefined,
     reason: 'it was already sent',
-    hint: 'start the job again; if it fails again, another process on the agent may have read its sandbox',
+    hint: 'start it again; if it fails again, another process on the agent may have read its sandbox',
   });
 }
 
