@@ -11,8 +11,10 @@ import { checkUtf8 } from '../cli/raw-arguments.js';
 import { CancelledError, ExitCode } from '../cli/report-error.js';
 import { checkClusters } from './cluster.js';
 import type { SlurmCommand } from './command.js';
-import { SlurmError } from './errors.js';
-import { optionTable, parseOptions, withVariables } from './options.js';
+import type { Environment } from './environment.js';
+import { refused, SlurmError } from './errors.js';
+import { optionTable } from './option-table.js';
+import { parseOptions, withVariables } from './options.js';
 
 /** The release whose behaviour the commands have. Open MPI reads the number. */
 const VERSION = 'slurm 22.05.8';
@@ -27,53 +29,60 @@ export const COMMANDS = new Map<string, readonly [summary: string, load: () => P
   ['scancel', ['cancel or signal jobs', async () => (await import('./scancel.js')).scancel]],
   ['sinfo', ['list partitions and nodes', async () => (await import('./sinfo.js')).sinfo]],
   ['scontrol', ['show, hold, release or requeue jobs', async () => (await import('./scontrol.js')).scontrol]],
-  ['sacctmgr', ['list the accounts of a user', async () => (await import('./sacct.js')).accounts]],
-  ['sshare', ['the same', async () => (await import('./sacct.js')).accounts]],
+  ['sacctmgr', ['list the accounts of a user', async () => (await import('./accounts.js')).accounts]],
+  ['sshare', ['the same', async () => (await import('./accounts.js')).accounts]],
 ]);
 
-async function helpOf(name: string, { usage, options, inert }: SlurmCommand, columns: number): Promise<string> {
-  const { wrapWords } = await import('../cli/table.js');
-  const listed = (text: string): string =>
-    wrapWords(
-      text
-        .trim()
-        .split(/\s+/)
-        .map((word) => {
-          const spellings = word
-            .replace(/[=?]$/, '')
-            .split('|')
-            .map((one) => (one.length === 1 ? `-${one}` : `--${one}`));
-          return spellings.join('|') + (word.endsWith('=') ? '=…' : word.endsWith('?') ? '[=…]' : '');
-        })
-        .join(' '),
-      columns,
-    );
-  const about = "Slurm's command for a mete cluster; docs/run/slurm.md lists the differences.";
-  return `Usage: ${name} ${usage}\n${about}\n\nOptions:\n${listed(options)}\n\nWithout effect:\n${listed(inert)}`;
+/** Applies `SLURM_UMASK` to this process, whose umask a job and the tasks of a step get. Throws SlurmError. */
+function applyUmask({ SLURM_UMASK: mask = '' }: Environment): void {
+  if (mask === '') return;
+  if (!/^0?[0-7]{1,3}$/.test(mask)) throw refused('SLURM_UMASK', mask, 'write an octal number, such as 027');
+  process.umask(parseInt(mask, 8));
+}
+
+function statusAfter(error: SlurmError | MeteError, { hasProgram }: SlurmCommand, environment: Environment): number {
+  if (hasProgram !== true) return ExitCode.FAILED;
+
+  const wanted = Number(environment['SLURM_EXIT_ERROR']);
+  if (Number.isInteger(wanted) && wanted > 0 && wanted <= USAGE_STATUS) return wanted;
+  return error instanceof SlurmError && error.isUsage ? USAGE_STATUS : ExitCode.FAILED;
+}
+
+async function run(name: string, command: SlurmCommand, args: string[], context: CommandContext): Promise<number> {
+  if (command.hasProgram) checkUtf8('argument', args);
+  const table = optionTable(command.options);
+  const line = parseOptions(table, args, command.hasProgram);
+
+  if (line.options.has('version')) {
+    context.out(VERSION);
+    return ExitCode.OK;
+  }
+  if (line.options.has('help')) {
+    const { helpOf } = await import('./help.js');
+    context.out(helpOf(name, command, context.terminal.columns));
+    return ExitCode.OK;
+  }
+
+  const options = withVariables(line.options, command.variables ?? {}, table, context.environment);
+  checkClusters(options);
+  if (command.hasProgram) applyUmask(context.environment);
+  return (await command.run({ ...line, options }, context, table)) ?? ExitCode.OK;
 }
 
 /** Returns the exit status. REQUIRES: `COMMANDS` has the name. */
 export async function runSlurm([name = '', ...args]: readonly string[], context: CommandContext): Promise<number> {
   // Jobs get this signal as a warning. Without a listener, Node opens its debugger to all users of the machine.
   process.on('SIGUSR1', () => undefined);
+
   const command = await COMMANDS.get(name)![1]();
   try {
-    if (command.hasProgram) checkUtf8('argument', args);
-    const table = optionTable(`help|h usage version|V ${command.options} ${command.inert}`);
-    const line = parseOptions(table, args, command.hasProgram);
-    if (line.options.has('version')) context.out(VERSION);
-    else if (line.options.lastOf('help', 'usage')) context.out(await helpOf(name, command, context.terminal.columns));
-    else {
-      const options = withVariables(line.options, command.variables ?? '', table, context.environment);
-      checkClusters(options);
-      return (await command.run({ ...line, options }, context, table)) ?? ExitCode.OK;
-    }
-    return ExitCode.OK;
+    return await run(name, command, args, context);
   } catch (error) {
     if (error instanceof CancelledError) return ExitCode.CANCELLED;
     if (!(error instanceof SlurmError) && !(error instanceof MeteError)) throw error;
+
     context.err(`${name}: error: ${printableCell(error.message.replace(/^[A-Z_]+: /, ''))}`);
-    return error instanceof SlurmError && error.isUsage && command.hasProgram ? USAGE_STATUS : ExitCode.FAILED;
+    return statusAfter(error, command, context.environment);
   }
 }
 

@@ -1,4 +1,5 @@
 /** Lists of hosts such as `n[01-03,7],gpu1`. */
+import { readFileSync } from 'node:fs';
 import { refused } from './errors.js';
 
 const MAX_HOSTS = 100_000;
@@ -28,6 +29,25 @@ export function expandHosts(list: string): string[] {
     names = names.flatMap((name) => endings.map((ending) => name + ending));
   }
   return hosts;
+}
+
+/** The hosts in a file, as a list. Throws SlurmError. */
+export function readHostFile(path: string): string {
+  let text: string;
+  try {
+    text = readFileSync(path, 'utf8');
+  } catch (error) {
+    throw refused('file of hosts', path, (error as Error).message);
+  }
+
+  const hosts = new Set(expandHosts(text.replace(/#.*/g, '')));
+  if (hosts.size === 0) throw refused('file of hosts', path, 'it is empty');
+  return [...hosts].join(',');
+}
+
+/** A value with a slash names a file of hosts. Throws SlurmError. */
+export function hostsOrFile(text: string): string {
+  return text.includes('/') ? readHostFile(text) : text;
 }
 
 /** Keeps the order. Neighbours that differ only in a number at their end share brackets. */

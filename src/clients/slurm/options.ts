@@ -1,35 +1,15 @@
-/** Command lines as getopt_long reads them, and the `#SBATCH` lines of a script. */
+/** Command lines as getopt_long reads them, and the variables that set options. */
 import { closestName } from '../../base/closest-name.js';
 import { printValue } from '../../base/errors.js';
 import { refused, SlurmError } from './errors.js';
-
-interface Option {
-  readonly name: string;
-  /** `=`: it needs a value. `?`: it may have one, in the same word. */
-  readonly value: '' | '=' | '?';
-}
+import type { GivenOption, Option, OptionTable, VariableSpec, VariableSpecs } from './option-table.js';
 
 /** Each of these replaces the others. */
 export const MEMORY_OPTIONS = ['mem', 'mem-per-cpu', 'mem-per-gpu'];
 
-/** By each spelling, such as `-J` and `--job-name`. */
-export type OptionTable = ReadonlyMap<string, Option>;
-
-/** Reads words such as `job-name|J=`: the name, other spellings, and the mark of a value. */
-export function optionTable(text: string): OptionTable {
-  const table = new Map<string, Option>();
-  for (const word of text.trim().split(/\s+/)) {
-    const value = (/[=?]$/.exec(word)?.[0] ?? '') as Option['value'];
-    const spellings = word.slice(0, word.length - value.length).split('|');
-    const option = { name: spellings[0]!, value };
-    for (const spelling of spellings) table.set(spelling.length === 1 ? `-${spelling}` : `--${spelling}`, option);
-  }
-  return table;
-}
-
-/** The options that were given, in order. One without a value has the empty text. */
+/** The options that were given, in order. */
 export class Options {
-  constructor(readonly given: readonly (readonly [name: string, value: string])[]) {}
+  constructor(readonly given: readonly GivenOption[]) {}
 
   has(name: string): boolean {
     return this.get(name) !== undefined;
@@ -55,16 +35,23 @@ export class Options {
 function findOption(table: OptionTable, spelling: string): Option {
   const exact = table.get(spelling);
   if (exact !== undefined) return exact;
+
   const longer = spelling.startsWith('--') ? [...table].filter(([other]) => other.startsWith(spelling)) : [];
   const [first, ...others] = new Set(longer.map(([, option]) => option));
   if (first !== undefined && others.length === 0) return first;
+
   const shown = printValue(spelling);
   if (first !== undefined) {
     throw new SlurmError(`option ${shown} is ambiguous: ${longer.map(([other]) => other).join(', ')}`, true);
   }
+
   const like = spelling.length > 2 ? closestName(spelling, table.keys()) : null;
   const hint = like === null ? '--help lists the options' : `did you mean ${like}?`;
-  throw new SlurmError(`option ${shown} is unknown or not supported; ${hint}`, true);
+  throw new SlurmError(`option ${shown} is unknown; ${hint}`, true);
+}
+
+function meaningOf({ name, read }: Option, value: string): readonly GivenOption[] {
+  return read?.(value) ?? [[name, value]];
 }
 
 export interface CommandLine {
@@ -74,98 +61,91 @@ export interface CommandLine {
 
 /** `endsAtOperand`: the words after the first operand belong to it, as to a script. Throws SlurmError. */
 export function parseOptions(table: OptionTable, words: readonly string[], endsAtOperand = false): CommandLine {
-  const given: [string, string][] = [];
+  const given: GivenOption[] = [];
   const operands: string[] = [];
-  let next = 0;
-  const take = (spelling: string, { name, value }: Option, attached: string | undefined): void => {
-    const text = attached ?? (value === '=' ? words[next++] : '');
-    if (text === undefined) throw new SlurmError(`option ${spelling} needs a value`, true);
-    if (value === '' && attached !== undefined) throw new SlurmError(`option ${spelling} takes no value`, true);
-    given.push([name, text]);
-  };
-  while (next < words.length) {
-    const word = words[next++]!;
-    if (word === '--') break;
-    if (word.startsWith('--')) {
-      const [spelling = '', ...value] = word.split('=');
-      take(spelling, findOption(table, spelling), value.length === 0 ? undefined : value.join('='));
-    } else if (word.startsWith('-') && word !== '-') {
-      for (let at = 1; at < word.length; at++) {
-        const option = findOption(table, `-${word[at]}`);
-        const hasValue = option.value !== '';
-        take(`-${word[at]}`, option, hasValue && at + 1 < word.length ? word.slice(at + 1) : undefined);
-        if (hasValue) break;
-      }
-    } else {
-      operands.push(word);
-      if (endsAtOperand) break;
+  const rest = [...words];
+
+  const take = (spelling: string, option: Option, attached: string | undefined): void => {
+    if ('refused' in option) throw new SlurmError(`option --${option.name} is not supported: ${option.refused}`, true);
+    if (option.value === undefined && attached !== undefined) {
+      throw new SlurmError(`option ${spelling} takes no value`, true);
     }
+
+    const needsValue = option.value !== undefined && option.isOptional !== true;
+    const value = attached ?? (needsValue ? rest.shift() : '');
+    if (value === undefined) throw new SlurmError(`option ${spelling} needs a value`, true);
+    given.push(...meaningOf(option, value));
+  };
+
+  const takeLong = (word: string): void => {
+    const [spelling = '', ...value] = word.split('=');
+    take(spelling, findOption(table, spelling), value.length === 0 ? undefined : value.join('='));
+  };
+
+  // The first letter that takes a value takes the rest of the word.
+  const takeLetters = (word: string): void => {
+    for (let at = 1; at < word.length; at++) {
+      const spelling = `-${word[at]}`;
+      const option = findOption(table, spelling);
+      if (option.value !== undefined) return take(spelling, option, word.slice(at + 1) || undefined);
+      take(spelling, option, undefined);
+    }
+  };
+
+  for (let word = rest.shift(); word !== undefined && word !== '--'; word = rest.shift()) {
+    if (word.startsWith('--')) takeLong(word);
+    else if (word.startsWith('-') && word !== '-') takeLetters(word);
+    else operands.push(word);
+
+    if (endsAtOperand && operands.length > 0) break;
   }
-  return { options: new Options(given), operands: [...operands, ...words.slice(next)] };
+  return { options: new Options(given), operands: [...operands, ...rest] };
 }
 
-/**
- * Puts the options that variables set before the given ones, which replace them. A variable is written as
- * `SBATCH_JOB_NAME` for `--job-name`, or as `NAME:option`. Throws SlurmError if the table lacks its option.
- */
+type Environment = Readonly<Record<string, string | undefined>>;
+
+export function isInJob({ SLURM_JOB_ID: id, MESOS_SANDBOX: sandbox }: Environment): boolean {
+  return id !== undefined && sandbox !== undefined;
+}
+
+/** The name of the option that a variable sets here; null if it sets none. */
+function optionNameOf(spec: VariableSpec, environment: Environment): string | null {
+  if (typeof spec === 'string') return spec;
+  return 'outsideJob' in spec && !isInJob(environment) ? spec.outsideJob : null;
+}
+
+/** The value of the option for the text of its variable; null if the text leaves the option unset. */
+function valueFor(option: Option, text: string): string | null {
+  if (option.value !== undefined && option.isOptional !== true) return text === '' ? null : text;
+  if (/^(?:yes|true|exclusive|[1-9]\d*)?$/i.test(text)) return '';
+  return option.value !== undefined && !/^(?:no|false|0+)$/i.test(text) ? text : null;
+}
+
+/** Puts the options that variables set before the given ones, which replace them. Throws SlurmError. */
 export function withVariables(
   options: Options,
-  variables: string,
+  variables: VariableSpecs,
   table: OptionTable,
-  environment: Readonly<Record<string, string | undefined>>,
+  environment: Environment,
 ): Options {
-  const set = variables
-    .trim()
-    .split(/\s+/)
-    .flatMap((word) => {
-      const [
-        variable = '',
-        name = variable
-          .replace(/^[A-Z]+_/, '')
-          .toLowerCase()
-          .replaceAll('_', '-'),
-      ] = word.split(':');
-      const value = environment[variable];
-      const conflicting = MEMORY_OPTIONS.includes(name) ? MEMORY_OPTIONS : [name];
-      if (value === undefined || conflicting.some((other) => options.has(other))) return [];
-      const option = table.get(`--${name}`);
-      if (option === undefined && value !== '') throw refused(variable, value, `--${name} is not supported; unset it`);
-      if (option === undefined || option.value === '=') return value === '' ? [] : [[name, value] as const];
-      if (/^(?:yes|true|exclusive|[1-9]\d*)?$/i.test(value)) return [[name, ''] as const];
-      return option.value === '?' && !/^(?:no|false|0+)$/i.test(value) ? [[name, value] as const] : [];
-    });
-  return new Options([...set, ...options.given]);
-}
+  const set: GivenOption[] = [];
+  for (const [variable, spec] of Object.entries(variables)) {
+    const text = environment[variable];
+    if (text === undefined) continue;
 
-/** Quotes keep blanks and `#` in a word. A backslash protects the next character, unless that is a blank. */
-function wordsOfLine(line: string, number: number): string[] {
-  const words: string[] = [];
-  let word: string | null = null;
-  let quote = '';
-  for (let at = 0; at < line.length; at++) {
-    const character = line[at]!;
-    if (character === '\\') word = (word ?? '') + (/\S/.test(line[at + 1] ?? '') ? line[++at]! : '');
-    else if (character === quote) quote = '';
-    else if (quote !== '') word = (word ?? '') + character;
-    else if (character === '"' || character === "'") [quote, word] = [character, word ?? ''];
-    else if (character === '#') break;
-    else if (character !== ' ' && character !== '\t') word = (word ?? '') + character;
-    else if (word !== null) {
-      words.push(word);
-      word = null;
-    }
+    const refusal = (reason: string): SlurmError => refused(variable, text, `${reason}; unset the variable`);
+    if (typeof spec === 'object' && 'refused' in spec && text !== '') throw refusal(spec.refused);
+
+    const name = optionNameOf(spec, environment);
+    if (name === null) continue;
+
+    const conflicting = MEMORY_OPTIONS.includes(name) ? MEMORY_OPTIONS : [name];
+    const option = table.get(`--${name}`)!;
+    const value = valueFor(option, text);
+    if (value === null || conflicting.some((other) => options.has(other))) continue;
+
+    if ('refused' in option) throw refusal(`--${name} is not supported: ${option.refused}`);
+    set.push(...meaningOf(option, value));
   }
-  if (quote !== '') throw new SlurmError(`line ${number} of the script has an unmatched ${quote}`);
-  return word === null ? words : [...words, word];
-}
-
-const DIRECTIVE = '#SBATCH';
-
-/** The words of the `#SBATCH` lines before the first command. Throws SlurmError. */
-export function directivesOf(script: string): string[] {
-  const lines = script.split('\n');
-  const end = lines.findIndex((line) => !/^\s*(?:#|$)/.test(line));
-  return lines
-    .slice(0, end < 0 ? undefined : end)
-    .flatMap((line, i) => (line.startsWith(DIRECTIVE) ? wordsOfLine(line.slice(DIRECTIVE.length), i + 1) : []));
+  return new Options([...set, ...options.given]);
 }

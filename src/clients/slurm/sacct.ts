@@ -21,6 +21,7 @@ import {
   usersOf,
 } from './job-rows.js';
 import type { Options } from './options.js';
+import { SACCT_OPTIONS, SACCT_VARIABLES } from './sacct-options.js';
 import { printMoment, printSize, printSpan, readMoment, readSize } from './values.js';
 
 type Value = (row: JobRow) => string | number | undefined;
@@ -181,10 +182,8 @@ function wasIn(row: JobRow, state: State, since: number, until: number): boolean
 
 export const sacct: SlurmCommand = {
   usage: '[OPTION…]',
-  options: `accounts|account|A= allocations|X allusers|a array brief|b clusters|cluster|M= delimiter= endtime|E=
-    format|fields|o= helpformat|e jobs|j= long|l name= nodelist|N= noheader|n parsable|p parsable2|P partition|r= qos|q=
-    starttime|S= state|s= noconvert units= user|uid|u=`,
-  inert: 'allclusters|L duplicates|D local verbose|v',
+  options: SACCT_OPTIONS,
+  variables: SACCT_VARIABLES,
   async run({ options, operands: [stray] }, context) {
     if (stray !== undefined) throw refused('argument', stray, 'select jobs with --jobs');
     if (options.has('helpformat')) return void context.out(FIELDS.map(([title]) => title).join('\n'));
@@ -222,19 +221,5 @@ export const sacct: SlurmCommand = {
     const texts = cells.map((values) => values.map((value, i) => formats[i]!(String(value ?? ''))));
     context.write(printTable(fields, texts, options));
     return 0;
-  },
-};
-
-/** sacctmgr and sshare list the accounts of a user. mete has no such list, since ACLs decide who may use a role. */
-export const accounts: SlurmCommand = {
-  usage: '[OPTION…] [list user|account|association …]',
-  options: 'noheader|n',
-  inert: 'all|a associations|s format|o= parsable|p parsable2|P users|u= Users|U',
-  run({ options, operands: [verb = 'list', entity = 'user'] }, { out }) {
-    if (!/^(?:list|show) (?:user|acc|assoc)/i.test(`${verb} ${entity}`)) {
-      throw refused('request', `${verb} ${entity}`, 'accounts are roles; see mete roles, mete quota and mete weight');
-    }
-    if (!options.has('noheader')) out('Account');
-    return Promise.resolve(0);
   },
 };

@@ -8,11 +8,15 @@ import type { JobRecord } from '../../protocol/job-records.js';
 import type { CommandContext } from '../cli/context.js';
 import { awaitJob, connect } from './cluster.js';
 import type { SlurmCommand } from './command.js';
+import { directivesOf, foreignDirectiveIn } from './directives.js';
 import { warningsAbout } from './environment.js';
 import { malformed, refused, SlurmError } from './errors.js';
 import { rowsOf } from './job-rows.js';
-import { directivesOf, MEMORY_OPTIONS, Options, type OptionTable, parseOptions } from './options.js';
-import { INERT_JOB_OPTIONS, JOB_OPTIONS, jobOf, type NewJob, submit } from './submit.js';
+import { loginEnvironment } from './login-environment.js';
+import type { OptionTable } from './option-table.js';
+import { MEMORY_OPTIONS, Options, parseOptions } from './options.js';
+import { SBATCH_OPTIONS, SBATCH_VARIABLES } from './sbatch-options.js';
+import { jobOf, type NewJob, submit } from './submit.js';
 
 /** What Slurm has for `%a` outside of an array. */
 export const NO_INDEX = 4294967294;
@@ -37,16 +41,20 @@ function readScript(path: string | undefined): string {
 
 /** The command line and variables override the script. */
 function mergedOptions(script: string, given: Options, table: OptionTable): Options {
-  const {
-    options,
-    operands: [stray],
-  } = parseOptions(table, directivesOf(script));
+  const { options, operands } = parseOptions(table, directivesOf(script));
+  const [stray] = operands;
+  if (/^(?:hetjob|packjob)$/i.test(stray ?? '')) throw refused('#SBATCH', stray!, 'mete has no heterogeneous jobs');
+
   const hint = 'start an option with - or -- in ASCII, write no blank after =, and put a value with blanks in quotes';
   if (stray !== undefined) throw malformed('word in #SBATCH', stray, hint);
   if ([options, given].some((layer) => MEMORY_OPTIONS.filter((name) => layer.has(name)).length > 1)) {
     throw new SlurmError('give only one of --mem, --mem-per-cpu and --mem-per-gpu');
   }
-  return new Options([...options.given, ...given.given]);
+
+  const merged = new Options([...options.given, ...given.given]);
+  const foreign = merged.has('ignore-pbs') ? undefined : foreignDirectiveIn(script);
+  if (foreign !== undefined) throw refused('directive', foreign, 'write it as #SBATCH, or skip it with --ignore-pbs');
+  return merged;
 }
 
 /** Replaces the patterns that the master does not have, and keeps unknown ones as text. */
@@ -112,33 +120,38 @@ function statusOf(job: JobRecord, { err }: CommandContext): number {
 
 export const sbatch: SlurmCommand = {
   usage: '[OPTION…] [SCRIPT [ARGUMENT…]]',
-  options: `${JOB_OPTIONS} array|a= no-requeue parsable requeue test-only wait|W wrap=`,
-  inert: `${INERT_JOB_OPTIONS} get-user-env? ignore-pbs kill-on-invalid-dep= wait-all-nodes=`,
-  variables: `SBATCH_ACCOUNT SBATCH_ARRAY_INX:array SBATCH_CLUSTERS SBATCH_CONSTRAINT SBATCH_CPUS_PER_GPU
-    SBATCH_DISTRIBUTION SBATCH_ERROR SBATCH_EXCLUSIVE SBATCH_EXPORT SBATCH_GPU_BIND SBATCH_GPUS SBATCH_GPUS_PER_NODE
-    SBATCH_GPUS_PER_TASK SBATCH_GRES SBATCH_INPUT SBATCH_JOB_NAME SBATCH_MEM_PER_CPU SBATCH_MEM_PER_GPU
-    SBATCH_MEM_PER_NODE:mem SBATCH_NO_REQUEUE SBATCH_OPEN_MODE SBATCH_OUTPUT SBATCH_OVERCOMMIT SBATCH_PARTITION
-    SBATCH_QOS SBATCH_REQUEUE SBATCH_RESERVATION SBATCH_SIGNAL SBATCH_TIMELIMIT:time SBATCH_WAIT SBATCH_WCKEY`,
+  options: SBATCH_OPTIONS,
+  variables: SBATCH_VARIABLES,
   hasProgram: true,
   async run(line, context, table) {
     const [path, ...args] = line.operands;
     const wrapped = line.options.get('wrap');
     if (wrapped !== undefined && path !== undefined) throw refused('argument', path, '--wrap takes the whole command');
+
     const script = wrapped === undefined ? readScript(path) : `#!/bin/sh\n${wrapped}\n`;
     const options = mergedOptions(wrapped === undefined ? script : '', line.options, table);
     const output = outputOf(options);
+    const { environment } = context;
+    const login = options.has('get-user-env') ? loginEnvironment(environment) : {};
+
     const defaultName = wrapped === undefined ? basename(path ?? 'sbatch') : 'wrap';
     const command = path === undefined ? undefined : resolve(path);
     const request = connect(context);
-    const translated = await jobOf({ options, defaultName, command, environment: context.environment }, request);
-    const job = { ...translated, ...output, script, ...(args.length === 0 ? {} : { args }) };
-    if (options.has('test-only')) return void context.err('sbatch: the options are valid; nothing was submitted');
+    const translated = await jobOf({ options, defaultName, command, environment }, request);
+    const program = { script, ...(args.length === 0 ? {} : { args }) };
+    const job = { ...translated, ...output, ...program, env: { ...login, ...translated.env } };
+    if (options.has('test-only')) {
+      context.err('sbatch: the options are valid; nothing was submitted');
+      return 0;
+    }
+
     const { number, warning } = await submit(request, job, options);
     if (options.has('parsable')) context.out(String(number));
     else if (!options.has('quiet')) context.out(`Submitted batch job ${number}`);
     // Some clients read the id from the first line of both streams.
     for (const text of warningsOf(job, options).concat(warning || [])) context.err(`sbatch: warning: ${text}`);
     if (!options.has('wait')) return 0;
+
     const ended = await awaitJob(connect(context, Infinity), number, (now) => (now.ended === null ? undefined : now));
     return statusOf(ended, context);
   },

@@ -1,13 +1,17 @@
 /** scancel: stops jobs and members of arrays, or sends them a signal. */
+import { constants } from 'node:os';
 import { MeteError } from '../../base/errors.js';
 import { groupBy } from '../../base/group-by.js';
 import type { JobRecord } from '../../protocol/job-records.js';
+import type { TaskSignal } from '../../protocol/messages/task-signals.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { connect, NUMBERS_PER_REQUEST, readJobs } from './cluster.js';
 import type { SlurmCommand } from './command.js';
+import type { Environment } from './environment.js';
 import { refused, SlurmError, UNKNOWN_JOB } from './errors.js';
 import {
   isActive,
+  type JobId,
   type JobRow,
   labelOf,
   readJobIds,
@@ -17,6 +21,8 @@ import {
   rowsWithIds,
   usersOf,
 } from './job-rows.js';
+import type { Options } from './options.js';
+import { SCANCEL_OPTIONS, SCANCEL_VARIABLES } from './scancel-options.js';
 import { readSignal } from './values.js';
 
 const FILTERS = ['me', 'user', 'name', 'account', 'partition', 'qos', 'nodelist', 'state'];
@@ -42,46 +48,105 @@ export function isWhole(job: JobRecord, rows: readonly JobRow[]): boolean {
     .every(({ id }) => ids.has(id));
 }
 
+/** Whether sbatch or srun has submitted it. */
+function isOfSlurm(row: JobRow): boolean {
+  return labelOf(row, 'tasks') !== undefined;
+}
+
+/** The active rows that the ids and filters select. */
+async function selectRows(
+  request: MasterClient,
+  ids: readonly JobId[] | undefined,
+  options: Options,
+  environment: Environment,
+): Promise<{ jobs: JobRecord[]; rows: JobRow[] }> {
+  const states = readStates(options.list('state') ?? ['ALL']);
+  const jobs = await readJobs(request, {
+    number: ids?.map(({ number }) => number),
+    // Unlike squeue, it takes one name, which may have commas.
+    name: options.has('name') ? [options.get('name')!] : undefined,
+    user: usersOf(options, environment),
+    role: options.list('account'),
+    active: true,
+  });
+
+  const rows = rowsWithIds(jobs, ids)
+    .filter(rowFilterOf(options))
+    .filter((row) => isActive(row) && states.includes(row.state));
+  return { jobs, rows };
+}
+
+/** The lines of `--verbose`, which clients read: one for each job, and an error for each id that selects nothing. */
+async function verboseLines(
+  request: MasterClient,
+  ids: readonly JobId[],
+  { jobs, rows }: { jobs: readonly JobRecord[]; rows: readonly JobRow[] },
+  signal: TaskSignal['signal'] | undefined,
+): Promise<string[]> {
+  const action = signal === undefined ? 'Terminating job' : `Signal ${constants.signals[`SIG${signal}`]} to job`;
+  const named = ids.length > 0 ? ids.map(({ text }) => text) : rows.filter(isOfSlurm).map(({ id }) => id);
+
+  const inactive = ids.filter((id) => !rowsWithIds(jobs, [id]).some(isActive));
+  const known = await readJobs(request, { number: inactive.map(({ number }) => number) });
+  const errors = inactive.flatMap((id) => {
+    const found = rowsWithIds(known, [id]);
+    // A filter has excluded it.
+    if (found.some(isActive)) return [];
+    const reason = found.length === 0 ? UNKNOWN_JOB : 'Job/step already completing or completed';
+    return `error: Kill job error on job id ${id.text}: ${reason}`;
+  });
+  return [...named.map((text) => `${action} ${text}`), ...errors];
+}
+
+async function cancelOrSignal(request: MasterClient, rows: readonly JobRow[], options: Options): Promise<void> {
+  const { job } = rows[0]!;
+  const signal = readSignal(options.get('signal') ?? 'KILL');
+  const target = options.has('full') ? 'all' : options.has('batch') ? 'command' : 'steps';
+
+  if (signal !== 'KILL') await actOn(request, rows, `signal?signal=${signal}&target=${target}`);
+  else if (isWhole(job, rows)) await request(`/jobs/${job.number}/stop?active`, {});
+  else await actOn(request, rows, 'cancel');
+}
+
 export const scancel: SlurmCommand = {
   usage: '[OPTION…] [JOB[_INDEX]…]',
-  options: `account|A= batch|b clusters|cluster|M= full|f me name|jobname|n= nodelist|w= partition|p= qos|q= quiet|Q
-    signal|s= state|t= user|u=`,
-  inert: 'ctld hurry|H verbose|v',
-  variables: `SCANCEL_ACCOUNT SCANCEL_BATCH SCANCEL_FULL SCANCEL_INTERACTIVE SCANCEL_NAME SCANCEL_PARTITION SCANCEL_QOS
-    SCANCEL_STATE SCANCEL_USER SCANCEL_WCKEY`,
+  options: SCANCEL_OPTIONS,
+  variables: SCANCEL_VARIABLES,
   async run({ options, operands }, context) {
     const ids = operands.length === 0 ? undefined : readJobIds(operands);
     if (ids === undefined && options.lastOf(...FILTERS) === undefined) throw new SlurmError('name a job or a filter');
     const ofStep = ids?.find(({ step }) => step !== null);
     if (ofStep !== undefined) throw refused('job id', ofStep.text, 'to end a step, send a signal to its srun');
-    const signal = readSignal(options.get('signal') ?? 'KILL');
-    const states = readStates(options.list('state') ?? ['ALL']);
+
+    const signal = options.has('signal') ? readSignal(options.get('signal')!) : undefined;
     const request = connect(context);
-    // Unlike squeue, it takes one name, which may have commas.
-    const name = options.has('name') ? [options.get('name')!] : undefined;
-    const filters = { name, user: usersOf(options, context.environment), role: options.list('account') };
-    const jobs = await readJobs(request, { number: ids?.map(({ number }) => number), ...filters, active: true });
-    const selected = rowsWithIds(jobs, ids)
-      .filter(rowFilterOf(options))
-      .filter((row) => isActive(row) && states.includes(row.state));
-    const target = options.has('full') ? 'all' : options.has('batch') ? 'command' : 'steps';
+    const selected = await selectRows(request, ids, options, context.environment);
+    if (options.has('verbose')) {
+      for (const line of await verboseLines(request, ids ?? [], selected, signal)) context.err(`scancel: ${line}`);
+    }
+
     let status = 0;
     const fail = (number: number, reason: string): void => {
       context.err(`scancel: error: job ${number}: ${reason}`);
       status = 1;
     };
-    if (signal !== 'KILL' && selected.length === 0 && ids?.[0] !== undefined && !options.has('quiet')) {
-      fail(ids[0].number, jobs.length === 0 ? UNKNOWN_JOB : 'nothing of it that is active matches the request');
+
+    const isCancel = signal === undefined || signal === 'KILL';
+    if (!isCancel && selected.rows.length === 0 && ids?.[0] !== undefined && !options.has('quiet')) {
+      const reason = selected.jobs.length === 0 ? UNKNOWN_JOB : 'nothing of it that is active matches the request';
+      fail(ids[0].number, reason);
     }
+
     // Later jobs first: one that waits for an earlier job would start when that is stopped.
-    for (const [job, rows] of [...groupBy(selected, (row) => row.job)].reverse()) {
+    for (const [job, rows] of [...groupBy(selected.rows, (row) => row.job)].reverse()) {
+      // `scancel --me` must not stop the user's services.
+      if (ids === undefined && !isOfSlurm(rows[0]!)) {
+        context.err(`scancel: job ${job.number} was not submitted by sbatch or srun; name its id to cancel it`);
+        continue;
+      }
+
       try {
-        // `scancel --me` must not stop the user's services.
-        if (ids === undefined && labelOf(rows[0]!, 'tasks') === undefined) {
-          context.err(`scancel: job ${job.number} was not submitted by sbatch or srun; name its id to cancel it`);
-        } else if (signal !== 'KILL') await actOn(request, rows, `signal?signal=${signal}&target=${target}`);
-        else if (isWhole(job, rows)) await request(`/jobs/${job.number}/stop?active`, {});
-        else await actOn(request, rows, 'cancel');
+        await cancelOrSignal(request, rows, options);
       } catch (error) {
         if (!(error instanceof MeteError) || !REFUSALS.includes(error.code)) throw error;
         fail(job.number, error.reason);

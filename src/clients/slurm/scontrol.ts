@@ -14,6 +14,7 @@ import { allPartitions, DEFAULT_PARTITION, type Node, partitionsOf, printGres, r
 import { actOn, isWhole } from './scancel.js';
 import { printFeatures, totalOf, usedOf } from './sinfo.js';
 import { endOf, fieldOfJob, MIN_JOB_AGE_SECONDS, NONE, startOf } from './squeue.js';
+import { SCONTROL_OPTIONS, SCONTROL_VARIABLES } from './scontrol-options.js';
 import { durationOf, KILL_WAIT_SECONDS } from './submit.js';
 import { printMoment, printSpan, readTimeLimit } from './values.js';
 
@@ -183,8 +184,8 @@ async function update(words: readonly string[], context: CommandContext): Promis
 
 export const scontrol: SlurmCommand = {
   usage: `[OPTION…] ${REQUESTS}`,
-  options: 'clusters|cluster|M= oneliner|o',
-  inert: 'all|a details|d hide local quiet|Q verbose|v',
+  options: SCONTROL_OPTIONS,
+  variables: SCONTROL_VARIABLES,
   async run({ options, operands: [given = '', ...words] }, context) {
     const verb = given.toLowerCase().replace('uhold', 'hold');
     if (verb === 'show') {

@@ -15,6 +15,7 @@ import {
   readNodes,
 } from './nodes.js';
 import type { Options } from './options.js';
+import { SINFO_OPTIONS, SINFO_VARIABLES } from './sinfo-options.js';
 
 interface Row {
   readonly partition: string;
@@ -137,10 +138,8 @@ function nodeFilterOf(options: Options): (node: Node) => boolean {
 
 export const sinfo: SlurmCommand = {
   usage: '[OPTION…]',
-  options: `clusters|cluster|M= format|o= Format|O= list-reasons|R long|l Node|N nodes|n= noheader|h partition|p=
-    responding|r sort|S= states|t= summarize|s`,
-  inert: 'all|a exact|e hide local noconvert verbose|v',
-  variables: 'SINFO_FORMAT SINFO_PARTITION SINFO_SORT',
+  options: SINFO_OPTIONS,
+  variables: SINFO_VARIABLES,
   async run({ options, operands: [stray] }, context) {
     if (stray !== undefined) throw refused('argument', stray, 'select with --partition or --nodes');
     const columns = columnsOf(FIELDS, options, standardFormat(options));

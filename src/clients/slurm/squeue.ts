@@ -24,6 +24,7 @@ import {
 } from './job-rows.js';
 import { printGres } from './nodes.js';
 import type { Options } from './options.js';
+import { SQUEUE_OPTIONS, SQUEUE_VARIABLES } from './squeue-options.js';
 import { printMoment, printSize, printSpan } from './values.js';
 
 /** How long jobs are listed after their end. */
@@ -114,11 +115,8 @@ function standardFormat(options: Options): string {
 
 export const squeue: SlurmCommand = {
   usage: '[OPTION…]',
-  options: `account|A= array|r clusters|cluster|M= format|o= Format|O= jobs|j? long|l me name|n= nodelist|nodes|w=
-    noheader|h only-job-state partition|p= qos|q= sort|S= start states|t= user|users|u=`,
-  inert: 'all|a hide local noconvert verbose|v',
-  variables: `SQUEUE_ACCOUNT SQUEUE_ARRAY SQUEUE_FORMAT2:Format SQUEUE_FORMAT SQUEUE_LICENSES SQUEUE_NAMES:name
-    SQUEUE_PARTITION SQUEUE_QOS SQUEUE_SORT SQUEUE_STATES SQUEUE_USERS:user`,
+  options: SQUEUE_OPTIONS,
+  variables: SQUEUE_VARIABLES,
   async run({ options, operands }, context) {
     const columns = columnsOf(FIELDS, options, standardFormat(options));
     const named = readJobIds([...(options.list('jobs') ?? []), ...operands]);

@@ -11,9 +11,10 @@ import type { SlurmCommand } from './command.js';
 import { refused, SlurmError } from './errors.js';
 import { rowsOf } from './job-rows.js';
 import { Options } from './options.js';
+import { checkStep, SRUN_OPTIONS, SRUN_VARIABLES } from './srun-options.js';
 import { layoutOf, type Part, StepMarks, takeAny } from './step-layout.js';
 import { runStep, type Step } from './step.js';
-import { INERT_JOB_OPTIONS, JOB_OPTIONS, jobOf, submit } from './submit.js';
+import { jobOf, submit } from './submit.js';
 import { readTimeLimit } from './values.js';
 
 /** Delay before `srun` prints that it waits. */
@@ -141,15 +142,12 @@ async function runAsJob(options: Options, command: readonly string[], context: C
 
 export const srun: SlurmCommand = {
   usage: '[OPTION…] COMMAND [ARGUMENT…]',
-  options: `${JOB_OPTIONS} exact input|i= jobid= kill-on-bad-exit|K? label|l mpi= overlap preserve-env|E pty
-    relative|r= unbuffered|u wait|W= whole`,
-  inert: `${INERT_JOB_OPTIONS} cpu-bind|cpu_bind= external-launcher`,
-  variables: `SLURM_ACCOUNT SLURM_CONSTRAINT SRUN_CPUS_PER_TASK SLURM_DISTRIBUTION SLURM_EXACT SLURM_GPU_BIND
-    SLURM_KILL_BAD_EXIT:kill-on-bad-exit SLURM_LABELIO:label SLURM_OVERCOMMIT SLURM_OVERLAP SLURM_PARTITION SLURM_QOS
-    SLURM_RESERVATION SLURM_TIMELIMIT:time SLURM_UNBUFFEREDIO:unbuffered SLURM_WAIT`,
+  options: SRUN_OPTIONS,
+  variables: SRUN_VARIABLES,
   hasProgram: true,
   run({ options, operands }, context) {
     if (operands.length === 0) throw new SlurmError('a command is missing');
+    checkStep({ options, operands }, context.environment);
     const mpi = options.get('mpi') ?? 'none';
     if (mpi !== 'none') throw refused('--mpi', mpi, 'there is no PMI server; start MPI programs with mpirun');
     const { SLURM_JOB_ID: id, MESOS_SANDBOX: sandbox } = context.environment;

@@ -11,22 +11,11 @@ import { allocationOf } from './allocation.js';
 import { checkClusters } from './cluster.js';
 import { dependenciesOf, isSingleton } from './dependencies.js';
 import { asText, type Environment, jobEnvironment, jobRole, jobUser } from './environment.js';
-import { malformed, refused } from './errors.js';
+import { malformed, refused, SlurmError } from './errors.js';
+import { PROCESSOR_OPTIONS } from './job-options.js';
 import { readNodes } from './nodes.js';
-import type { Options } from './options.js';
-import { DAY, readMoment, readSignal, readTimeLimit } from './values.js';
-
-/** The options of sbatch and srun, in the notation of `optionTable`. */
-export const JOB_OPTIONS = `account|A= begin|b= chdir|D= clusters|cluster|M= comment= constraint|C= cpus-per-gpu=
-  cpus-per-task|c= dependency|d= error|e= exclude|x= exclusive? export= gpus|G= gpus-per-node= gpus-per-task= gres=
-  distribution|m= gpu-bind= overcommit|O hold|H job-name|J= mem= mem-per-cpu= mem-per-gpu= mincpus= nice?
-  nodelist|w= nodes|N= ntasks|n= ntasks-per-gpu= ntasks-per-node|tasks-per-node= open-mode= output|o=
-  partition|p= quiet|Q signal= time|t= tmp=`;
-
-/** mete has no mail, QOS or topology of processors, neither pins nor samples tasks, and takes the fewest nodes. */
-export const INERT_JOB_OPTIONS = `cores-per-socket= gres-flags= hint= mail-type= mail-user= mem-bind=
-  no-kill|k? ntasks-per-core= ntasks-per-socket= oversubscribe|s propagate? qos|q= sockets-per-node= switches=
-  threads-per-core= time-min= verbose|v wckey= acctg-freq= cpu-freq= use-min-nodes`;
+import { Options } from './options.js';
+import { countOf, DAY, readMoment, readSignal, readTimeLimit } from './values.js';
 
 /** The master names it by its number. */
 export type NewJob = Omit<JobSpec, 'name'>;
@@ -94,6 +83,24 @@ function plainFieldsOf(options: Options, environment: Environment): NewJob {
   });
 }
 
+/** With a fixed number of nodes and no number of tasks, Slurm starts a task for each requested thread. */
+function withImpliedTasks(options: Options): Options {
+  const [, nodes] = /^(\d+)(?:-\1)?$/.exec(options.get('nodes') ?? '') ?? [];
+  const factors = PROCESSOR_OPTIONS.flatMap((name) => countOf(options, name) ?? []);
+  if (nodes === undefined || factors.length === 0 || options.lastOf('ntasks', 'ntasks-per-node')) return options;
+
+  const tasks = factors.reduce((product, factor) => product * factor, Number(nodes));
+  return new Options([...options.given, ['ntasks', String(tasks)]]);
+}
+
+/** Refuses the options that only a job on one node can meet. */
+function checkOneNode(options: Options): void {
+  if (options.has('array')) throw refused('--array', options.get('array')!, 'its members must fit on one node');
+  if (!/^(?:off|no)$/i.test(options.get('no-kill') ?? 'off')) {
+    throw new SlurmError('option --no-kill is not supported: a job cannot go on without one of its nodes');
+  }
+}
+
 export interface Submission {
   readonly options: Options;
   /** The name without `--job-name`. */
@@ -105,14 +112,16 @@ export interface Submission {
 
 /** The job without its program and output. Throws SlurmError. */
 export async function jobOf(submission: Submission, request: MasterClient): Promise<NewJob> {
-  const { options, defaultName, command, environment } = submission;
+  const { defaultName, command, environment } = submission;
+  const options = withImpliedTasks(submission.options);
   checkClusters(options);
   const plain = plainFieldsOf(options, environment);
   const displayName = options.get('job-name') || defaultName;
   const array = options.has('array') ? arrayOf(options.get('array')!) : null;
   const allocation = allocationOf(options, await readNodes(request));
   const { nodes, tasks = nodes, partition } = allocation;
-  if (array !== null && nodes > 1) throw refused('--array', options.get('array')!, 'its members must fit on one node');
+  if (nodes > 1) checkOneNode(options);
+
   const dependency = options.get('dependency') ?? '';
   const namesakes = { name: [displayName], user: [jobUser(environment)] };
   const given = Object.fromEntries(LABELLED.map((name) => [name, options.get(name) || undefined]));

@@ -1,5 +1,6 @@
 /** Generates docs/reference/cli.md from the help of each command. */
 import { benchHelp } from '../../../bench/harness/help.js';
+import { COMMANDS as SLURM_COMMANDS } from '../../../src/clients/slurm/commands.js';
 import { mete } from './run-mete.js';
 
 interface Entry {
@@ -65,7 +66,9 @@ const wordOf = ({ term }: Entry): string => /^[\w-]+/.exec(term)![0];
 
 async function helpsBelow(words: readonly string[]): Promise<Help[]> {
   const helps = [await helpOf(words)];
-  for (const command of helps[0]!.commands) helps.push(...(await helpsBelow([...words, wordOf(command)])));
+  // Slurm's commands have a page of their own.
+  const commands = helps[0]!.commands.filter((entry) => words[0] !== 'slurm' || !SLURM_COMMANDS.has(wordOf(entry)));
+  for (const command of commands) helps.push(...(await helpsBelow([...words, wordOf(command)])));
   return helps;
 }
 
@@ -95,7 +98,8 @@ export async function commandsPage(): Promise<string> {
   return `${[
     '# Commands',
     'Generated from `mete COMMAND --help` by `npm run configuration`.\n' +
-      '[The command line](../start/command-line.md) explains contexts, output formats and exit codes.',
+      '[The command line](../start/command-line.md) explains contexts, output formats and exit codes.\n' +
+      "[Slurm's commands](slurm.md) have a page of their own.",
     ...tableOf('command', index),
     ...[connection, ...helps].flatMap(sectionOf),
   ].join('\n\n')}\n`;

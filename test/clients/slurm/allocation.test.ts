@@ -7,7 +7,8 @@ import { test } from 'node:test';
 import { type Allocation, allocationOf } from '../../../src/clients/slurm/allocation.js';
 import { jobEnvironment } from '../../../src/clients/slurm/environment.js';
 import type { Node } from '../../../src/clients/slurm/nodes.js';
-import { type Options, optionTable, parseOptions } from '../../../src/clients/slurm/options.js';
+import { optionTable } from '../../../src/clients/slurm/option-table.js';
+import { type Options, parseOptions } from '../../../src/clients/slurm/options.js';
 import { srun } from '../../../src/clients/slurm/srun.js';
 import { layoutOf, StepMarks, takeAny } from '../../../src/clients/slurm/step-layout.js';
 

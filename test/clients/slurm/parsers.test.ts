@@ -4,19 +4,21 @@ import { test } from 'node:test';
 import type { MasterClient } from '../../../src/clients/cli/master-client.js';
 import { allocationOf } from '../../../src/clients/slurm/allocation.js';
 import { dependenciesOf } from '../../../src/clients/slurm/dependencies.js';
+import { directivesOf } from '../../../src/clients/slurm/directives.js';
 import { exportedBy } from '../../../src/clients/slurm/environment.js';
 import { SlurmError } from '../../../src/clients/slurm/errors.js';
 import { columnsOf, printRows } from '../../../src/clients/slurm/formats.js';
 import { compressHosts, expandHosts } from '../../../src/clients/slurm/hostlist.js';
 import { readJobIds } from '../../../src/clients/slurm/job-rows.js';
 import { printGres, readNodes } from '../../../src/clients/slurm/nodes.js';
-import { directivesOf, Options, optionTable, parseOptions } from '../../../src/clients/slurm/options.js';
+import { optionTable } from '../../../src/clients/slurm/option-table.js';
+import { Options, parseOptions } from '../../../src/clients/slurm/options.js';
 import { sbatch } from '../../../src/clients/slurm/sbatch.js';
 import { jobOf } from '../../../src/clients/slurm/submit.js';
 import { printSize, printSpan, readMoment, readTimeLimit, sizeOf } from '../../../src/clients/slurm/values.js';
 import fc from '../../property.js';
 
-const TABLE = optionTable('job-name|J= hold|H nice? quiet|Q');
+const TABLE = optionTable(sbatch.options);
 
 test('options mean the same in every spelling', () => {
   const spelled = fc.string({ minLength: 1 }).chain((value) =>
@@ -141,7 +143,7 @@ test('a random value of any option gives a job or an error with a message', asyn
 });
 
 test('random text gives a result or an error with a message', () => {
-  const table = optionTable(`${sbatch.options} ${sbatch.inert}`);
+  const table = optionTable(sbatch.options);
   const total = { cpus: 2 };
   const nodes = [{ name: 'a', attributes: { J: 'true' }, state: 'idle', reason: '', total, used: {} }] as const;
   const flags = fc.constantFrom(...table.keys());
