@@ -40,6 +40,8 @@ export interface InstanceRecord {
   readonly message: string;
   /** The index of the instance whose failure has stopped this one with its gang. Absent from older masters. */
   readonly failed_with?: number | null;
+  /** Only if they depend on its agent, as with `exclusive`; otherwise it has those of the job. */
+  readonly resources?: Readonly<Record<string, number>>;
 }
 
 /** A job without its command, files and variables. */
@@ -54,7 +56,7 @@ export interface JobRecord {
   readonly principal: string | null;
   readonly role: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** Of one instance. */
+  /** Of one instance, at least. */
   readonly resources: Readonly<Record<string, number>>;
   readonly constraints: Readonly<Record<string, string>>;
   readonly priority: number;
@@ -64,6 +66,8 @@ export interface JobRecord {
   readonly parallelism: number | null;
   readonly gang: boolean;
   readonly exclusive: boolean;
+  /** Only with `tasks`: their number, and what each needs. */
+  readonly tasks?: { readonly count: number; readonly resources: Readonly<Record<string, number>> };
   readonly requeue: boolean;
   readonly after: NonNullable<JobSpec['after']>;
   /** In seconds. */

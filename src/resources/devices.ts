@@ -93,7 +93,7 @@ function normalModel(model: string): string {
 const UNKNOWN_MODEL = '_';
 
 /** The text of the attribute `modelKey` for these devices; '' if no model is known. */
-export function modelsText(devices: readonly Device[]): string {
+export function modelsText(devices: readonly Pick<Device, 'model'>[]): string {
   const text = [...new Set(devices.map(({ model }) => normalModel(model) || UNKNOWN_MODEL))].join(',');
   return text === UNKNOWN_MODEL ? '' : text;
 }
@@ -106,9 +106,9 @@ const SIZE_PER_WORD = { withGaps: 6, adjacent: 2 };
  * The expression, for RE2 and JavaScript, that matches a whole `modelsText` with a wanted model. `wanted` has words of
  * the model's name in their order and in any case, with `|` between alternatives: `a100 80gb|h100`. In a long name,
  * such as a whole one, no word may be left out between two others. A MIG instance matches only if its profile is named.
- * With `every`, all models of the text must match. Throws MeteError INVALID_ARGUMENT.
+ * Throws MeteError INVALID_ARGUMENT.
  */
-export function modelPattern(wanted: string, which: 'some' | 'every' = 'some'): string {
+export function modelPattern(wanted: string): string {
   const refuse = (reason: string, hint: string): never => {
     throw new MeteError('INVALID_ARGUMENT', { field: 'model', value: wanted, reason, hint });
   };
@@ -123,7 +123,6 @@ export function modelPattern(wanted: string, which: 'some' | 'every' = 'some'): 
 
   const between = fitsWith(SIZE_PER_WORD.withGaps) ? '(?:[-/][--z]*)?[-/]' : '[-/]';
   const alternatives = models.map((words) => words.join(between).replaceAll('.', '\\.'));
-  if (which === 'every') return `(?:(?:[--z]*[-/])?(?:${alternatives.join('|')})(?:-[-.0-z]*)?(?:,|$))+`;
   return `(?:[,-z]*[-,/])?(?:${alternatives.join('|')})(?:-[-.0-z]*)?(?:,[,-z]*)?`;
 }
 

@@ -300,7 +300,7 @@ class World {
   }
 }
 
-const SEEDS = Number(process.env['METE_PLAN_SEEDS'] ?? 5);
+const SEEDS = Number(process.env['METE_PLAN_SEEDS'] ?? 6);
 
 function play(firstSeed: number, isCalm: boolean): Seen {
   const seen = { gaps: 0, gangs: 0, kept: 0, others: 0, reserved: 0, ports: 0 };

@@ -72,6 +72,7 @@ class Play {
       durationMs: random.chance(this.timedPart) ? random.pick([10_000, 30_000, 100_000]) : Infinity,
       left,
       isGang,
+      isWhole: random.chance(0.15),
       together: isGang ? left : 1,
       maxPerAgent: left > 1 && random.chance(0.2) ? 1 : Infinity,
       agentId: random.chance(0.1) ? random.pick(reference.agents).id : undefined,
@@ -83,7 +84,13 @@ class Play {
   /** As the controller of jobs does after each change. Jobs stay in the queue, so that their users are remembered. */
   state(job) {
     const { serial, role, user, priority, sinceMs, need, durationMs, left, isGang, maxPerAgent, agentId } = job;
-    const runningOn = this.reference.tasks.filter((task) => task.job === job).map(({ agent }) => agent.id);
+    const agents = this.reference.tasks.filter((task) => task.job === job).map(({ agent }) => agent);
+    const runningOn = agents.map(({ id }) => id);
+    const surplusOf = (name) => agents.reduce((sum, { total }) => sum + total[name] - need[name], 0);
+    const whole = {
+      layout: { whole: ['cpus', 'gpus'] },
+      surplus: { cpus: surplusOf('cpus'), gpus: surplusOf('gpus') },
+    };
     const request = {
       id: `j${serial}`,
       count: left,
@@ -98,14 +105,16 @@ class Play {
     this.allocator.queue.put(
       { frameworkId: role, role },
       request,
-      { ...fields, isService: false, isLimited: false },
+      { ...fields, ...(job.isWhole ? whole : {}), isService: false, isLimited: false },
       [],
     );
   }
 
   end(task) {
     const { job, agent, endMs } = task;
-    const resources = Resources.fromScalars(withoutZeros(job.need));
+    const resources = Resources.fromScalars(
+      withoutZeros(job.isWhole ? { ...agent.total, mem: job.need.mem } : job.need),
+    );
     const held = { frameworkId: job.role, role: job.role, agentId: agent.id, resources };
     this.allocator.queue.taskEnded(held, `j${job.serial}.0`, agent.id);
     this.allocator.moveEnd(held, endMs, Infinity);
@@ -127,8 +136,9 @@ class Play {
     const { offers } = allocator.allocate(this.nowMs);
     const started = reference.pass(this.nowMs);
     const offered = offers.flatMap(({ planned, agentId, resources }) => {
-      const { need } = reference.jobs[planned.serial - 1];
-      return Array(resources.amount('cpus') / need.cpus).fill(`${planned.request} on ${agentId}`);
+      const { need, isWhole } = reference.jobs[planned.serial - 1];
+      const each = isWhole ? reference.agents.find(({ id }) => id === agentId).total.cpus : need.cpus;
+      return Array(resources.amount('cpus') / each).fill(`${planned.request} on ${agentId}`);
     });
     const expected = started.map(({ job, agent }) => `j${job.serial} on ${agent.id}`);
     assert.deepEqual(offered.sort(), expected.sort(), place);
@@ -140,6 +150,7 @@ class Play {
 
     this.seen.starts += started.length;
     this.seen.gangs += started.filter(({ job }) => job.isGang).length;
+    this.seen.whole += started.filter(({ job }) => job.isWhole).length;
   }
 
   checkClaims(place) {
@@ -162,7 +173,7 @@ class Play {
 }
 
 test(`the scheduler and its reference agree after every step of ${RUNS} random plays`, (t) => {
-  const seen = { starts: 0, gangs: 0, promises: 0, quotaClaims: 0, otherClaims: 0 };
+  const seen = { starts: 0, gangs: 0, whole: 0, promises: 0, quotaClaims: 0, otherClaims: 0 };
   for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
     const play = new Play(seed, seen);
     for (let step = 0; step < STEPS; step++) play.step(`seed ${seed}, step ${step}`);

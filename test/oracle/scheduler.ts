@@ -2,8 +2,8 @@
  * A slow reference of the scheduler, written from docs/run/queue.md and docs/internals/scheduler.md. It imports nothing
  * of mete, and has no rows, lanes or caches: each turn looks at every job on every agent.
  *
- * It covers roles, priorities, users, durations, gangs, `maxPerAgent`, constraints to one agent and quota limits.
- * Steps must be an allocation interval apart, and no task may be late.
+ * It covers roles, priorities, users, durations, gangs, whole agents, `maxPerAgent`, constraints to one agent and quota
+ * limits. Steps must be an allocation interval apart, and no task may be late.
  */
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -12,7 +12,7 @@ const KINDS = ['cpus', 'mem', 'gpus'];
 export class ReferenceScheduler {
   /** `{ id, total }`, in the order of their addition. */
   agents = [];
-  /** `{ serial, role, user, priority, sinceMs, need, durationMs, left, together, maxPerAgent, agentId }` */
+  /** `{ serial, role, user, priority, sinceMs, need, durationMs, left, together, maxPerAgent, agentId, isWhole }` */
   jobs = [];
   /** `{ job, agent, endMs }` */
   tasks = [];
@@ -66,7 +66,9 @@ export class ReferenceScheduler {
   shareOf(tasks) {
     return Math.max(
       ...KINDS.map(
-        (kind) => sum(tasks, ({ job }) => job.need[kind]) / (sum(this.agents, ({ total }) => total[kind]) || 1),
+        (kind) =>
+          sum(tasks, ({ job, agent }) => needOn(job, agent, kind)) /
+          (sum(this.agents, ({ total }) => total[kind]) || 1),
       ),
     );
   }
@@ -133,7 +135,7 @@ export class ReferenceScheduler {
     const isOvertaken = (other) => {
       if (this.claimOf(job) === undefined ? !this.isProtected(other, job) : !outranks(other, job)) return false;
 
-      const lacksGpu = (agent) => job.need.gpus === 0 && this.freeOn(agent, 'gpus') < other.need.gpus;
+      const lacksGpu = (agent) => job.need.gpus === 0 && !job.isWhole && this.freeOn(agent, 'gpus') < other.need.gpus;
       return (
         (other.role === job.role && this.lacksQuota(other)) ||
         [...placed.keys()].some((agent) => this.roomOn(other, agent) > 0 && !lacksGpu(agent))
@@ -141,16 +143,15 @@ export class ReferenceScheduler {
     };
     if (this.claimFor(state, isOvertaken)) return;
 
-    for (const [agent, count] of placed) {
-      for (let n = 0; n < count; n++) this.tasks.push({ job, agent, endMs: this.nowMs + job.durationMs });
-    }
+    const endMs = this.nowMs + job.durationMs;
+    const tasks = [...placed].flatMap(([agent, count]) => Array.from({ length: count }, () => ({ job, agent, endMs })));
+    this.tasks.push(...tasks);
     state.isReopened ||= this.claims.some(
       (other) => outranks(job, other.job) && [...placed.keys()].some((agent) => other.parts.has(agent)),
     );
     job.left -= job.together;
     state.started.push(job);
-    for (const key of [job.role, userOf(job)])
-      state.shares.set(key, state.shares.get(key) + job.together * this.shareOf([{ job }]));
+    for (const key of [job.role, userOf(job)]) state.shares.set(key, state.shares.get(key) + this.shareOf(tasks));
 
     const claim = this.claimOf(job);
     if (claim === undefined) return;
@@ -217,14 +218,14 @@ export class ReferenceScheduler {
   /** What is free by a time, if the tasks that end by then have. */
   freeOn(agent, kind, byMs = -1) {
     const running = this.tasks.filter((task) => task.agent === agent && task.endMs > byMs);
-    return agent.total[kind] - sum(running, ({ job }) => job.need[kind]);
+    return agent.total[kind] - sum(running, ({ job }) => needOn(job, agent, kind));
   }
 
   roomOn(job, agent) {
-    if ((job.agentId ?? agent.id) !== agent.id) return 0;
+    if ((job.agentId ?? agent.id) !== agent.id || (job.isWhole && agent.total.cpus > this.limitOf(job))) return 0;
 
     const own = this.tasks.filter((task) => task.agent === agent && task.job === job).length;
-    return Math.min(job.maxPerAgent - own, Math.floor(tasksIn(job, (kind) => agent.total[kind])));
+    return Math.min(job.maxPerAgent - own, Math.floor(tasksIn(job, agent, (kind) => agent.total[kind])));
   }
 
   /** What the claim on an agent keeps from a job. */
@@ -234,7 +235,7 @@ export class ReferenceScheduler {
 
     const { fromMs, parts, job: owner } = claim;
     const free = this.freeOn(agent, kind);
-    const needed = parts.get(agent) * owner.need[kind];
+    const needed = parts.get(agent) * needOn(owner, agent, kind);
     if (fromMs < Infinity)
       return this.nowMs + job.durationMs <= fromMs
         ? 0
@@ -248,10 +249,19 @@ export class ReferenceScheduler {
   place(job) {
     if (this.lacksQuota(job)) return null;
 
+    const room = this.quotaRoom(job);
+    const open = this.rankedAgents.filter((one) => !this.closed.has(one) && needOn(job, one, 'cpus') <= room);
+    const attempts = [open, bySize(open)].map((agents) => this.placeOn(job, agents));
+    return attempts.find((placed) => placed !== null && cpusOn(job, placed) <= room) ?? null;
+  }
+
+  placeOn(job, agents) {
     const placed = new Map();
     let left = job.together;
-    for (const agent of this.rankedAgents.filter((one) => !this.closed.has(one))) {
-      const fitting = Math.floor(tasksIn(job, (kind) => this.freeOn(agent, kind) - this.keptFrom(job, agent, kind)));
+    for (const agent of agents) {
+      const fitting = Math.floor(
+        tasksIn(job, agent, (kind) => this.freeOn(agent, kind) - this.keptFrom(job, agent, kind)),
+      );
       const count = Math.min(left, fitting, this.roomOn(job, agent));
       if (count > 0) placed.set(agent, count);
       left -= Math.max(0, count);
@@ -261,9 +271,29 @@ export class ReferenceScheduler {
 
   // Quota
 
-  lacksQuota(job) {
+  limitOf({ role }) {
+    return this.limits.get(role) ?? Infinity;
+  }
+
+  /** The cpus of a start; of one with whole agents on the smallest. */
+  leastCpus(job) {
+    const agents = bySize(this.rankedAgents.filter((agent) => this.roomOn({ ...job, maxPerAgent: 1 }, agent) > 0));
+    if (!job.isWhole || agents.length < job.together) return job.together * job.need.cpus;
+
+    return sum(agents.slice(0, job.together), ({ total }) => total.cpus);
+  }
+
+  claimedCpus({ job, parts }) {
+    return job.isWhole && parts.size > 0 ? cpusOn(job, [...parts].slice(0, job.together)) : this.leastCpus(job);
+  }
+
+  quotaRoom(job) {
     const claims = this.claimOf(job)?.fromMs <= this.nowMs ? [] : this.claimsOnQuota(job, this.nowMs + job.durationMs);
-    return this.belowLimit(job, claims) < job.together * job.need.cpus;
+    return this.belowLimit(job, claims);
+  }
+
+  lacksQuota(job) {
+    return this.quotaRoom(job) < this.leastCpus(job);
   }
 
   claimsOnQuota(job, endMs) {
@@ -276,14 +306,14 @@ export class ReferenceScheduler {
     });
   }
 
-  belowLimit({ role }, claims, byMs = -1) {
-    const used = sum(this.tasks, (task) => (task.job.role === role && task.endMs > byMs ? task.job.need.cpus : 0));
-    return (this.limits.get(role) ?? Infinity) - used - sum(claims, ({ job }) => job.together * job.need.cpus);
+  belowLimit(job, claims, byMs = -1) {
+    const running = this.tasks.filter((task) => task.job.role === job.role && task.endMs > byMs);
+    const used = sum(running, (task) => needOn(task.job, task.agent, 'cpus'));
+    return this.limitOf(job) - used - sum(claims, (claim) => this.claimedCpus(claim));
   }
 
-  quotaStartMs({ job, fromMs }) {
-    const beside = (claims) =>
-      this.moments.find((ms) => this.belowLimit(job, claims, ms) >= job.together * job.need.cpus) ?? Infinity;
+  quotaStartMs({ job, fromMs }, cpus) {
+    const beside = (claims) => this.moments.find((ms) => this.belowLimit(job, claims, ms) >= cpus) ?? Infinity;
     const startMs = beside(this.claimsOnQuota(job, Infinity));
     return startMs <= fromMs ? startMs : Math.max(fromMs, beside([]));
   }
@@ -300,7 +330,7 @@ export class ReferenceScheduler {
   }
 
   mayClaim(job) {
-    const fitsLimit = job.together * job.need.cpus <= (this.limits.get(job.role) ?? Infinity);
+    const fitsLimit = this.leastCpus(job) <= this.limitOf(job);
     return fitsLimit && sum(this.agents, (agent) => this.roomOn(job, agent)) >= job.together;
   }
 
@@ -322,7 +352,7 @@ export class ReferenceScheduler {
   /** Whether a start of a higher tier has taken what a claim needs. */
   isBroken({ job, parts, fromMs }) {
     const roomBy = (agent) =>
-      fromMs === Infinity ? Infinity : tasksIn(job, (kind) => this.freeOn(agent, kind, fromMs));
+      fromMs === Infinity ? Infinity : tasksIn(job, agent, (kind) => this.freeOn(agent, kind, fromMs));
     return [...parts].some(([agent, count]) => Math.min(roomBy(agent), this.roomOn(job, agent)) < count);
   }
 
@@ -364,35 +394,39 @@ export class ReferenceScheduler {
 
   choose(claim) {
     const { job } = claim;
-    const quotaMs = this.quotaStartMs(claim);
-    const unknown = { parts: new Map(), fromMs: Infinity, lacksQuota: quotaMs > 0 };
+    const leastMs = this.quotaStartMs(claim, this.leastCpus(job));
+    const unknown = { parts: new Map(), fromMs: Infinity, lacksQuota: leastMs > 0 };
     const agents = this.allowedFor(claim);
 
     // One slot for each task that an agent could run, with the time from which it fits.
     const slots = agents.flatMap((agent, rank) => {
       const most = Math.min(job.together, this.roomOn(job, agent));
-      const tasksBy = (ms) => tasksIn(job, (kind) => this.freeOn(agent, kind, ms));
+      const tasksBy = (ms) => tasksIn(job, agent, (kind) => this.freeOn(agent, kind, ms));
       return Array.from({ length: most }, (_, before) => {
         const startMs = this.moments.find((ms) => tasksBy(ms) >= before + 1) ?? Infinity;
         const missing = startMs === Infinity ? 1 - Math.min(1, tasksBy(0) / most) : 0;
         return { agent, rank, startMs, missing, isOwn: Number(claim.parts.has(agent)) };
       });
     });
-    if (quotaMs === Infinity || slots.length < job.together) return unknown;
+    if (leastMs === Infinity || slots.length < job.together) return unknown;
 
     const soonest = slots.toSorted(
       (a, b) => compare(a.startMs, b.startMs) || a.missing - b.missing || b.isOwn - a.isOwn || a.rank - b.rank,
     );
     const last = soonest[job.together - 1];
+    const parts = countByAgent(soonest.slice(0, job.together));
+    if (cpusOn(job, parts) > this.limitOf(job)) return { ...unknown, lacksQuota: true };
+
+    const quotaMs = this.quotaStartMs(claim, cpusOn(job, parts));
+    unknown.lacksQuota = quotaMs > 0;
     const fromMs = Math.max(last.startMs, quotaMs) || Math.min(claim.fromMs, this.nowMs);
-    if (fromMs < Infinity && job.together > 1) {
+    if (fromMs < Infinity && job.together > 1 && !job.isWhole) {
       const latest = slots
         .filter(({ startMs }) => startMs <= fromMs)
         .sort((a, b) => b.startMs - a.startMs || b.isOwn - a.isOwn);
       return { ...unknown, fromMs, parts: countByAgent(latest.slice(0, job.together)) };
     }
 
-    const parts = countByAgent(soonest.slice(0, job.together));
     const doublings = Math.floor(Math.log2((this.nowMs - claim.sinceMs) / 15_000));
     const others = agents.filter((agent) => agent !== last.agent);
     const hasSecond = fromMs === Infinity && job.together === 1 && doublings >= 0 && others.length > 0;
@@ -415,9 +449,24 @@ function countByAgent(slots) {
   return counts;
 }
 
+/** What one task takes. */
+function needOn({ need, isWhole }, { total }, kind) {
+  return isWhole && kind !== 'mem' ? Math.max(need[kind], total[kind]) : need[kind];
+}
+
+/** `placed` has pairs of an agent and a number of tasks. */
+function cpusOn(job, placed) {
+  return sum([...placed], ([agent, count]) => count * needOn(job, agent, 'cpus'));
+}
+
+function bySize(agents) {
+  return agents.toSorted((a, b) => a.total.cpus - b.total.cpus || a.total.gpus - b.total.gpus);
+}
+
 /** How many tasks fit into these amounts; not rounded. */
-function tasksIn({ need }, amountOf) {
-  return Math.min(...KINDS.filter((kind) => need[kind] > 0).map((kind) => amountOf(kind) / need[kind]));
+function tasksIn(job, agent, amountOf) {
+  const needed = KINDS.filter((kind) => needOn(job, agent, kind) > 0);
+  return Math.min(job.isWhole ? 1 : Infinity, ...needed.map((kind) => amountOf(kind) / needOn(job, agent, kind)));
 }
 
 function userOf({ role, user }) {
@@ -433,7 +482,7 @@ function lineOf(job) {
 }
 
 function areEqual(a, b) {
-  const shapeOf = (job) => JSON.stringify([lineOf(job), job.need, job.durationMs, job.together]);
+  const shapeOf = (job) => JSON.stringify([lineOf(job), job.need, job.durationMs, job.together, job.isWhole]);
   return a === b || (a.maxPerAgent === Infinity && b.maxPerAgent === Infinity && shapeOf(a) === shapeOf(b));
 }
 

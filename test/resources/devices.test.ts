@@ -28,11 +28,8 @@ test('a model is selected by whole words of its name, in any case', () => {
   }
 });
 
-test('a device without a model keeps a gang off its agent, but not a single task', () => {
-  for (const text of [textOf('L4', ''), textOf('', 'L4')]) {
-    assert.ok(hasModel(text, 'l4'));
-    assert.ok(!RE2JS.compile(modelPattern('l4', 'every')).matches(text));
-  }
+test('a device without a model does not hide the others of its agent', () => {
+  for (const text of [textOf('L4', ''), textOf('', 'L4')]) assert.ok(hasModel(text, 'l4'));
   assert.equal(textOf('', ''), '');
 });
 
@@ -58,15 +55,6 @@ test('every accepted model is an expression that masters accept, and that means 
         return assert.match((error as Error).message, /^INVALID_ARGUMENT/);
       }
       const compiled = RE2JS.compile(pattern);
-      const ofAll = RE2JS.compile(modelPattern(wanted, 'every'));
-      assert.ok(programSize(ofAll) <= 100, `${programSize(ofAll)}`);
-      for (const text of [textOf(model, wanted), textOf(wanted, model), textOf(wanted, `x ${wanted}`)]) {
-        assert.equal(
-          ofAll.matches(text),
-          text.split(',').every((one) => hasModel(one, wanted)),
-          text,
-        );
-      }
       assert.ok(programSize(compiled) <= 100, `${programSize(compiled)}`);
       for (const text of [textOf(model), textOf(wanted)]) assert.equal(compiled.matches(text), hasModel(text, wanted));
     }),

@@ -22,6 +22,7 @@ import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
 import { viewWaitingClient } from '../explain/waiting-client.js';
 import { consumedByRoles, heldByRoles } from './loads.js';
+import { averageOf, type Sizes, sizesOf } from './sizes.js';
 import { runTrial, type Trial, type TrialResult } from './trial.js';
 
 export interface ClientName {
@@ -40,6 +41,7 @@ export interface WaitingRequest extends DemandState {
 
 /** The agents as one request sees them. */
 export interface RequestView {
+  readonly sizes: Sizes;
   /** The value of the attribute `near`, '' without one; null: the agent does not suit the request. */
   placeOf(agentId: string): string | null;
   /** How many more of its tasks may run on the agent; Infinity without `maxPerAgent`. */
@@ -49,12 +51,13 @@ export interface RequestView {
   available(agentId: string): Resources;
 }
 
-function waitingRequestOf(record: QueuedRecord): WaitingRequest {
+function waitingRequestOf(state: AllocatorState, record: QueuedRecord): WaitingRequest {
   const {
     identity: { serial, sinceMs },
     queued: { maxPerAgent },
   } = record;
-  return { ...stateOf(record), index: serial, sinceMs, ...(maxPerAgent === null ? {} : { maxPerAgent }) };
+  const resources = averageOf(state, record);
+  return { ...stateOf(record), resources, index: serial, sinceMs, ...(maxPerAgent === null ? {} : { maxPerAgent }) };
 }
 
 function allowedByAgent(record: QueuedRecord): (agentId: string) => number {
@@ -88,7 +91,7 @@ export class PreemptionCalls {
     const queue = client && this.state.plan.queues.byClient.get(client);
     if (queue === undefined) return undefined;
     const record = queue.bySerial.get(serial);
-    return record === undefined || record.wanted === 0 || !queue.isActive ? null : waitingRequestOf(record);
+    return record === undefined || record.wanted === 0 || !queue.isActive ? null : waitingRequestOf(this.state, record);
   }
 
   /** The waiting requests of a queue in higher tiers than this one, the highest first; none without a queue. */
@@ -105,7 +108,9 @@ export class PreemptionCalls {
     const lanes = ofRole.flatMap((one) => (one.client === client && one.tier > aboveTier ? one.lanes : []));
     const entries = lanes.flatMap((lane) => (isFeasible(board!, lane) ? lane.entries : []));
     entries.sort((a, b) => b.tier - a.tier || (isBefore(a, b) ? -1 : 1));
-    return entries.flatMap(({ record }) => (isQueued(record) && record.wanted > 0 ? [waitingRequestOf(record)] : []));
+    return entries.flatMap(({ record }) =>
+      isQueued(record) && record.wanted > 0 ? [waitingRequestOf(this.state, record)] : [],
+    );
   }
 
   /** Clients with another priority than 0: the next run offers them tasks with this priority. */
@@ -147,8 +152,10 @@ export class PreemptionCalls {
       if (countTasks(request, amountsFor(resources), 1) > 0) declined.add(agent.index);
     }
     const allowedOn = isQueued(request) ? allowedByAgent(request) : (): number => Infinity;
+    const sizes = sizesOf(state, request);
     return {
-      allowedOn,
+      sizes,
+      allowedOn: (agentId) => Math.min(sizes.mostPerAgent, allowedOn(agentId)),
       placeOf(agentId) {
         if (!waiting.suits(agentId) || allowedOn(agentId) <= 0) return null;
         const agent = state.agents.get(agentId)!;
@@ -168,7 +175,9 @@ export class PreemptionCalls {
 
   /** What the client would be offered; this allocator stays unchanged. */
   trial(name: ClientName, trial: Trial): TrialResult {
-    return runTrial(this.state, this.clientOf(name), trial);
+    const { state } = this;
+    const client = this.clientOf(name);
+    return runTrial(state, client, trial, sizesOf(state, requestAt(state, client, trial.request)).needOn);
   }
 
   /** What a gang has gathered on the agent and holds back. */
@@ -203,7 +212,7 @@ export class PreemptionCalls {
     const named = id === undefined ? {} : { request: id };
     const planned = identity && { serial: identity.serial, durationMs, endMs, ...named };
     const offers = result.offers.map(({ tasks, ...offer }): Offer => {
-      if (isQueued(request)) noteServed(state, request, offer.agentId, Math.min(tasks, request.wanted));
+      if (isQueued(request)) noteServed(state, request, offer, Math.min(tasks, request.wanted));
       this.hold(name, offer.agentId, offer.resources);
       if (planned === undefined) return offer;
       const amounts = plannedAmounts(offer.resources);

@@ -2,6 +2,7 @@
  * The trial of a preemption: an allocation cycle on a fork in which the victims have ended. Freed resources are held
  * for the claimant, so the fork needs only this client and the agents concerned.
  */
+import type { Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 import { topLevelRole } from '../../resources/role-name.js';
 import { amountsFor } from '../../resources/task-resources.js';
@@ -22,6 +23,8 @@ export interface Trial {
   readonly tasks: number;
   /** By agent: the resources that the client may get. They are free or among those released. */
   readonly usable: ReadonlyMap<string, Resources>;
+  /** By agent: how many of the tasks are meant for it. */
+  readonly placed: ReadonlyMap<string, number>;
   /** What would be released, on any agent. */
   readonly released: readonly { readonly role: string; readonly resources: Resources }[];
 }
@@ -32,10 +35,41 @@ export interface TrialResult {
   readonly offers: readonly (Offer & { readonly tasks: number })[];
 }
 
-export function runTrial(state: AllocatorState, client: Client, trial: Trial): TrialResult {
+/** `needOn`: what tasks with a layout take on an agent; null for other tasks. */
+export function runTrial(
+  state: AllocatorState,
+  client: Client,
+  trial: Trial,
+  needOn: ((agentId: string, tasks: number) => Quantities) | null,
+): TrialResult {
   const request = requestAt(state, client, trial.request);
   const agents = agentsOf(state, request, trial);
-  const waiting = { clients: [client], agents, atMs: state.clockMs, load: loadAfter(state, trial) };
+  const load = loadAfter(state, trial);
+
+  // The engine knows only equal tasks. So the tasks with a layout on one agent are tried as one.
+  const tryAsOne = (agent: AgentRecord): TrialResult['offers'] => {
+    const tasks = trial.placed.get(agent.id)!;
+    const one = { ...request, gang: false, resources: needOn!(agent.id, tasks) };
+    const offered = offersOnFork(state, client, one, { ...trial, tasks: 1 }, [agent], load);
+    for (const { resources } of offered) consume(load, client.role.name, resources, 1);
+    return offered.map((offer) => ({ ...offer, tasks }));
+  };
+  const found = needOn === null ? offersOnFork(state, client, request, trial, agents, load) : agents.flatMap(tryAsOne);
+
+  const offers = request.gang === true ? found.map((offer) => ({ ...offer, gang: 1 })) : found;
+  const tasks = offers.reduce((sum, offer) => sum + offer.tasks, 0);
+  return request.gang === true && tasks < trial.tasks ? { tasks: 0, offers: [] } : { tasks, offers };
+}
+
+function offersOnFork(
+  state: AllocatorState,
+  client: Client,
+  request: RequestRecord,
+  trial: Trial,
+  agents: readonly AgentRecord[],
+  load: QuotaLoad | null,
+): TrialResult['offers'] {
+  const waiting = { clients: [client], agents, atMs: state.clockMs, load };
   const freeOf = ({ id }: AgentRecord): Resources => trial.usable.get(id)!;
   // The turns of the agents depend on the trial alone, so that the same trial has the same result later.
   const fork = forkFor(state, waiting, { engine: state.settings.engine, freeOf, ordinalOf: (_, at) => at + 1 });
@@ -55,17 +89,14 @@ export function runTrial(state: AllocatorState, client: Client, trial: Trial): T
   } finally {
     program.engine.close();
   }
-  const offers = [...granted].map(([{ id, maintenance }, resources]) => ({
+  return [...granted].map(([{ id, maintenance }, resources]) => ({
     frameworkId: client.framework.id,
     role: client.role.name,
     agentId: id,
     resources,
     unavailability: maintenance?.unavailability ?? null,
-    ...(request.gang === true ? { gang: 1 } : {}),
     tasks: countTasks(request, amountsFor(resources), trial.tasks),
   }));
-  const tasks = offers.reduce((sum, offer) => sum + offer.tasks, 0);
-  return request.gang === true && tasks < trial.tasks ? { tasks: 0, offers: [] } : { tasks, offers };
 }
 
 /** The usable agents that may be offered; with `near`, those with the same value as the first. */
@@ -81,12 +112,17 @@ function agentsOf(state: AllocatorState, { near }: RequestRecord, { usable }: Tr
 function loadAfter(state: AllocatorState, { released }: Trial): QuotaLoad | null {
   const load = countQuotaLoad(state);
   if (load === null) return null;
-  const { encoding, consumed, headroom } = load;
-  for (const { role, resources } of released) {
-    const own = consumed.get(topLevelRole(role));
-    if (own !== undefined) addGoverned(encoding, resources, -1, own);
-    addGoverned(encoding, resources, 1, headroom);
-  }
-  for (const own of consumed.values()) own.set(own.map((amount) => Math.max(0, amount)));
+
+  for (const { role, resources } of released) consume(load, role, resources, -1);
+  for (const own of load.consumed.values()) own.set(own.map((amount) => Math.max(0, amount)));
   return load;
+}
+
+/** A role gets resources, or with -1 releases them. */
+function consume(load: QuotaLoad | null, role: string, resources: Resources, sign: 1 | -1): void {
+  if (load === null) return;
+
+  const own = load.consumed.get(topLevelRole(role));
+  if (own !== undefined) addGoverned(load.encoding, resources, sign, own);
+  addGoverned(load.encoding, resources, sign === 1 ? -1 : 1, load.headroom);
 }

@@ -22,6 +22,12 @@ export interface RowEnd {
   readonly quota: QuotaUse | null;
 }
 
+/** A GPU as its agent has reported it. `model` is as in the attribute `gpus.model`. */
+export interface Gpu {
+  readonly model: string;
+  readonly isFree: boolean;
+}
+
 /** An agent. Its row lasts as long as it is registered. */
 export interface Row {
   readonly agent: AgentRecord;
@@ -39,6 +45,8 @@ export interface Row {
   total: readonly number[];
   /** What services use, by kind. */
   services: readonly number[];
+  /** Null unless it has GPUs of several models. */
+  gpus: readonly Gpu[] | null;
   free: number[];
   /** The earliest first. */
   ends: RowEnd[];
@@ -56,6 +64,22 @@ export interface QuotaUse {
   readonly used: number[];
 }
 
+/** How tasks take agents if their amounts do not say it all (cluster/needs.ts). */
+export interface Layout {
+  /** By the kinds of the shape: they take all of it that services leave. */
+  readonly isWhole: readonly boolean[];
+  /** The number of agents that the tasks of a gang share. Null: each task has an agent to itself. */
+  readonly agents: { readonly min: number; readonly max: number } | null;
+  /** What a start takes at least, as computed in a round (cluster/quotas.ts). */
+  start: { readonly round: number; readonly amounts: readonly number[] } | null;
+}
+
+/** So many tasks on an agent. */
+export interface Placement {
+  readonly row: Row;
+  readonly tasks: number;
+}
+
 /** What each of some equal tasks needs. */
 export interface Shape {
   readonly client: Client;
@@ -64,6 +88,11 @@ export interface Shape {
   /** The kinds that a task needs, and its amount of each. Null if no agent has ever had one of its resources. */
   readonly kinds: readonly number[] | null;
   readonly amounts: readonly number[];
+  /** The least that its tasks take on an agent. Without a layout these are the `amounts`; with one, either may be 0. */
+  readonly least: readonly number[];
+  readonly layout: Layout | null;
+  /** Only GPUs of this model count. */
+  readonly gpuModel: string | null;
   /** Infinity: a task may run for ever. */
   readonly durationMs: number;
   /** The tasks that must start together; 1 unless it is a gang. */
@@ -160,10 +189,8 @@ export interface Claim {
   revisedMs: number;
 }
 
-export interface ClaimPart {
+export interface ClaimPart extends Placement {
   readonly claim: Claim;
-  readonly row: Row;
-  readonly tasks: number;
   /** The part of the row's free amounts that it keeps. */
   kept: readonly number[];
 }

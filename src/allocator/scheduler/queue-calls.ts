@@ -8,9 +8,11 @@ import type { ClientName } from '../preemption/preemption-calls.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
 import { checkSchedulerInvariants } from './invariants.js';
+import type { Gpu } from './model.js';
 import { noteTaskEnd, type OpenOffer, putRequest, queueOf, removeRecord } from './requests/changes.js';
-import { type Queue, type QueueFields, requestOfTask } from './requests/records.js';
+import { type LayoutFields, type Queue, type QueueFields, requestOfTask } from './requests/records.js';
 import { explainQueued, type QueueExplanation } from './views/explain.js';
+import { type LayoutRoom, roomForLayout } from './views/layout-room.js';
 import { type PlannedStartView, viewOf } from './views/view.js';
 
 export class QueueCalls {
@@ -80,9 +82,17 @@ export class QueueCalls {
     return null;
   }
 
-  /** What the services on an agent use of a resource, in thousandths. */
-  usedByServices(agentId: string, name: string): number {
-    return this.state.plan.queues.services.get(agentId)?.get(name) ?? 0;
+  /** Sets the GPUs of an agent as it has reported them. They matter only if they are of several models. */
+  setGpus(agentId: string, gpus: readonly Gpu[]): void {
+    const { plan, agents } = this.state;
+    const index = agents.indexOf(agentId);
+    const isMixed = gpus.some(({ model }) => model !== gpus[0]!.model);
+    if (!isMixed && !plan.gpus.has(index)) return;
+
+    if (isMixed) plan.gpus.set(index, gpus);
+    else plan.gpus.delete(index);
+    plan.touchAgent(index);
+    if (plan.queues.waiting.size > 0) triggerAll(this.state);
   }
 
   taskEnded(name: ClientName, taskName: string, agentId: string): void {
@@ -116,6 +126,12 @@ export class QueueCalls {
     const excludes: typeof record.excludes = (agent) =>
       among?.has(agent.id) === false || record.excludes?.(agent) === true;
     return compareRequest(this.state, role, { ...record, excludes }, maxPerAgent);
+  }
+
+  /** What the empty cluster has for a request with a layout. Throws MeteError if the request is invalid. */
+  compareLayout(role: string, request: DemandRequest, layout: LayoutFields): LayoutRoom {
+    const record = checkRequest('request', request, constraintCompiler(this.state.settings.offerConstraintLimits));
+    return roomForLayout(this.state, role, record, layout);
   }
 
   /** Throws MeteError (INTERNAL) if the records of the scheduler contradict each other. For tests and simulations. */

@@ -10,8 +10,8 @@ import { restoreQueue, takeQueues } from './requests/queue-snapshot.js';
 
 /** Undefined if there was no request with a duration yet, and no end is known. */
 export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
-  const { nextSerial, passedMs, promisedMs, isStale, cooldowns, ends, queues } = state.plan;
-  if (nextSerial === 1 && ends.size === 0) return undefined;
+  const { nextSerial, passedMs, promisedMs, isStale, cooldowns, ends, queues, gpus } = state.plan;
+  if (nextSerial === 1 && ends.size + gpus.size === 0) return undefined;
 
   return {
     nextSerial,
@@ -26,6 +26,7 @@ export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
       });
     }),
     ...(queues.byClient.size === 0 ? {} : { queues: takeQueues(state) }),
+    ...(gpus.size === 0 ? {} : { gpus: [...gpus].map(([at, own]) => ({ agentId: state.agents.ids[at]!, gpus: own })) }),
     starts: [],
     claims: [...saveClaims(state)],
   };
@@ -64,6 +65,7 @@ export function restorePlan(state: AllocatorState, snapshot: PlanSnapshot): void
     restoreQueue(state, frameworks.get(frameworkId)?.clients.get(role) ?? unknown(frameworkId), queue);
   }
 
+  for (const { agentId, gpus } of snapshot.gpus ?? []) plan.gpus.set(agentOf(agentId).index, gpus);
   for (const { role, untilMs } of snapshot.rests) plan.cooldowns.set(role, untilMs);
   plan.savedClaims = snapshot.claims ?? claimsOfRelease(snapshot, state.clockMs);
   plan.nextSerial = snapshot.nextSerial;

@@ -6,7 +6,7 @@ import type { Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 import type { Client } from '../model.js';
 import type { ClaimSnapshot } from '../snapshot/snapshot-format.js';
-import type { Board } from './model.js';
+import type { Board, Gpu } from './model.js';
 import { QueueTable } from './requests/records.js';
 
 /** A part of a client's holding on an agent that ends at a known time. */
@@ -32,6 +32,8 @@ export class SchedulerTable {
   readonly ends = new Map<number, KnownEnd[]>();
   /** Free resources that the engine does not see because claims keep them, by the index of the agent; never empty. */
   readonly withheld = new Map<number, Resources>();
+  /** The GPUs of the agents that have several models, by the index of the agent. */
+  readonly gpus = new Map<number, readonly Gpu[]>();
   /** Roles that get no new promise before a time, by name. */
   readonly cooldowns = new Map<string, number>();
   readonly queues = new QueueTable();
@@ -74,6 +76,7 @@ export class SchedulerTable {
   forget(index: number): void {
     this.touchAgent(index);
     this.ends.delete(index);
+    this.gpus.delete(index);
     this.withheld.delete(index);
   }
 

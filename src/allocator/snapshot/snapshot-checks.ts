@@ -195,7 +195,10 @@ const checkClaim = objectOf({
   revisedMs: orNull(checkMoment),
 });
 
+const checkGpus = objectOf({ agentId: checkIdOf, gpus: listOf(objectOf({ model: checkText, isFree: checkFlag })) });
+
 const checkPlan = objectOf({
+  gpus: (field, value) => listOf(checkGpus)(field, value ?? []),
   claims: (field, value) => listOf(checkClaim)(field, value ?? []),
   passedMs: (field, value) => orNull(checkMoment)(field, value ?? null),
   nextSerial: checkPositive,

@@ -132,6 +132,8 @@ export interface PlanSnapshot {
   passedMs?: number | null;
   /** Absent if no framework has a queue. */
   queues?: QueueSnapshot[];
+  /** Of the agents with several models. */
+  gpus?: { agentId: string; gpus: readonly { model: string; isFree: boolean }[] }[];
   nextSerial: number;
   plannedMs: number | null;
   isStale: boolean;

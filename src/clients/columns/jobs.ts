@@ -110,6 +110,7 @@ export function specFacts(spec: JobSpec): (readonly [name: string, value: string
     ['Ports', portsText(spec)],
     ['Volume', spec.volume === undefined ? '' : `${spec.volume.size} at ${spec.volume.path}`],
     ['Agents', spec.everyAgent === true ? 'one instance on each' : spec.exclusive === true ? 'exclusive' : ''],
+    ['Tasks', spec.tasks === undefined ? '' : `${spec.tasks.count} on any agents`],
     ['Parallelism', String(spec.parallelism ?? '')],
     ['Constraints', pairsText({ ...spec.anyOf, ...spec.constraints })],
     ['Not on', pairsText(spec.noneOf)],

@@ -1,27 +1,41 @@
 /**
  * Translates the options for nodes, tasks, memory and GPUs into the resources and constraints of a job. It has one
- * instance on each node, and all are equal, so each is as large as the node with the most tasks needs.
+ * instance on each node. If the options leave it open how many tasks a node has, the scheduler decides that.
  */
 import { defined } from '../../base/defined.js';
+import { MAX_GANG_COUNT } from '../../protocol/job-limits.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { malformed, refused, SlurmError } from './errors.js';
 import { expandHosts } from './hostlist.js';
+import { PROCESSOR_OPTIONS } from './job-options.js';
 import { allPartitions, type Amounts, DEFAULT_PARTITION, featuresOf, type Node, partitionsOf } from './nodes.js';
-import { MEMORY_OPTIONS, type Options } from './options.js';
+import { MEMORY_OPTIONS, Options } from './options.js';
 import { countOf, sizeOf } from './values.js';
 
-/** Of a node's memory, for a job that takes the whole node. The rest is for services, which may run there. */
-const EXCLUSIVE_SHARE = 0.9;
+/** With one of these, all nodes of a job are equal, and each is as large as the one with the most tasks needs. */
+const EQUAL_NODES = [
+  'array',
+  'no-kill',
+  'overcommit',
+  'ntasks-per-node',
+  'ntasks-per-gpu',
+  'gpus',
+  ...PROCESSOR_OPTIONS,
+];
+
+/** What a job needs once on each node, however many tasks it has there. */
+const PER_NODE = ['gres', 'gpus-per-node', 'mincpus', 'tmp'];
 
 type Placement = Pick<JobSpec, 'anyOf' | 'noneOf'>;
 
 export interface Allocation {
+  /** With `fields.tasks`: the least number. */
   readonly nodes: number;
   /** Undefined unless the options imply a number. */
   readonly tasks: number | undefined;
   /** The partitions where it may run, with commas. */
   readonly partition: string;
-  readonly fields: Placement & Pick<JobSpec, 'resources' | 'gpuModel'>;
+  readonly fields: Placement & Pick<JobSpec, 'resources' | 'gpuModel' | 'allMemory' | 'tasks'>;
 }
 
 /** The nodes that the options allow, and the fields that say so. */
@@ -131,8 +145,8 @@ export function sizeFor(options: Options, nodes: number): { tasks?: number; reso
   return { ...defined({ tasks }), resources: Object.fromEntries(all.filter(([, amount]) => amount > 0)) };
 }
 
-/** The fewest nodes that are allowed and large enough. */
-function nodeCountOf(options: Options, suitable: readonly Node[]): number {
+/** How many nodes the options allow. */
+function nodeLimitsOf(options: Options): readonly [min: number, max: number] {
   const tasks = countOf(options, 'ntasks');
   const listed = new Set(expandHosts(options.get('nodelist') ?? '')).size;
   const [given, max] = nodeRangeOf(options) ?? [listed || 1, listed || (tasks ?? gpusOf(options, 'gpus')?.count ?? 1)];
@@ -140,6 +154,13 @@ function nodeCountOf(options: Options, suitable: readonly Node[]): number {
   const perNode = countOf(options, 'ntasks-per-node') ?? Infinity;
   const min = Math.max(Math.min(given, tasks ?? given), Math.ceil((tasks ?? 1) / perNode));
   if (min > Math.max(max, 1)) throw new SlurmError(`${tasks} tasks do not fit on ${max} nodes with ${perNode} each`);
+  return [min, max];
+}
+
+/** The fewest equal nodes that are allowed and large enough. */
+function nodeCountOf(options: Options, suitable: readonly Node[]): number {
+  const tasks = countOf(options, 'ntasks');
+  const [min, max] = nodeLimitsOf(options);
   for (let nodes = min; nodes <= Math.min(max, tasks ?? max, suitable.length); nodes++) {
     if (largeEnough(suitable, sizeFor(options, nodes).resources).length >= nodes) return nodes;
   }
@@ -150,39 +171,73 @@ function nodeCountOf(options: Options, suitable: readonly Node[]): number {
 }
 
 /**
- * Memory that depends on the node is that of the node where it is least: `--mem 0` is all, the amount per cpu or GPU of
- * an exclusive job counts for all of these, and without an option a job gets the same share of memory as of cpus.
+ * The memory of a job that takes it by the node: a number, or all. Undefined for other jobs. The amount per cpu or GPU of
+ * an exclusive job counts for all of these; if nodes have different numbers of them, it gets all memory of its own.
  */
-function memoryOf(options: Options, suitable: readonly Node[], resources: Amounts): number | undefined {
+function memoryOfNode(options: Options, suitable: readonly Node[]): number | 'all' | undefined {
   const option = options.lastOf(...MEMORY_OPTIONS) ?? 'mem';
   const stated = sizeOf(options, option);
-  const isExclusive = options.has('exclusive');
-  const { cpus = 1, mem } = resources;
-  if (mem !== undefined && (option === 'mem' || !isExclusive)) return mem;
+  if (stated === 0) return 'all';
+  if (!options.has('exclusive')) return undefined;
+  if (option === 'mem') return stated ?? 'all';
+
+  const units = option === 'mem-per-cpu' ? 'cpus' : 'gpus';
+  const amounts = suitable.map((node) => Math.min(amountOn(node, 'mem'), stated! * amountOn(node, units)));
+  const [amount = Infinity, other] = new Set(amounts.filter((one) => one > 0));
+  return amount === Infinity || other !== undefined ? 'all' : Math.floor(amount);
+}
+
+/** Without an option, a job gets the same share of memory as of cpus, on the node where that is least. */
+function withMemory(options: Options, suitable: readonly Node[], resources: Amounts): Record<string, number> {
+  if (options.lastOf(...MEMORY_OPTIONS, 'exclusive') !== undefined) return resources;
+
+  const { cpus = 1 } = resources;
   const known = suitable.filter(({ total }) => (total?.['cpus'] ?? 0) > 0);
   const large = largeEnough(known, resources);
-  const amounts = (large.length > 0 ? large : known).map((node) => {
-    const all = amountOn(node, 'mem');
-    if (stated === 0) return all;
-    if (mem !== undefined) return Math.min(all, stated! * amountOn(node, option === 'mem-per-cpu' ? 'cpus' : 'gpus'));
-    return all * (isExclusive ? EXCLUSIVE_SHARE : Math.min(1, cpus / amountOn(node, 'cpus')));
-  });
-  return amounts.length === 0 ? mem : Math.floor(amounts.reduce((least, amount) => Math.min(least, amount)));
+  const shareOn = (node: Node): number => amountOn(node, 'mem') * Math.min(1, cpus / amountOn(node, 'cpus'));
+  const mem = (large.length > 0 ? large : known).reduce((least, node) => Math.min(least, shareOn(node)), Infinity);
+  return mem === Infinity ? resources : { ...resources, mem: Math.floor(mem) };
+}
+
+/** The tasks of a job whose nodes may have different numbers of them; undefined if the options rule that out. */
+function openTasksOf(options: Options, suitable: readonly Node[]): JobSpec['tasks'] {
+  const count = countOf(options, 'ntasks') ?? 1;
+  const [minAgents, max] = nodeLimitsOf(options);
+  if (max === 1 || minAgents >= count || options.lastOf(...EQUAL_NODES) !== undefined) return undefined;
+
+  const ofOne = new Options([...options.given.filter(([name]) => !PER_NODE.includes(name)), ['ntasks', '1']]);
+  const { mem, ...others } = withMemory(options, suitable, sizeFor(ofOne, 1).resources);
+  const resources = { ...others, ...defined({ mem: options.lastOf(...MEMORY_OPTIONS) === 'mem' ? undefined : mem }) };
+  return { count, resources, minAgents, ...(max < Math.min(count, MAX_GANG_COUNT) ? { maxAgents: max } : {}) };
 }
 
 /** Throws SlurmError. Like Slurm, it accepts more cpus or nodes than the cluster has, but not more of anything else. */
 export function allocationOf(options: Options, all: readonly Node[]): Allocation {
   const { suitable, ...placement } = placementOf(options, all);
-  const nodes = nodeCountOf(options, suitable);
-  const { tasks, resources } = sizeFor(options, nodes);
+  const open = openTasksOf(options, suitable);
+  const nodes = open?.minAgents ?? nodeCountOf(options, suitable);
+  const size =
+    open === undefined ? sizeFor(options, nodes) : sizeFor(new Options([...options.given, ['ntasks', '1']]), 1);
+  const { resources } = size;
   for (const [name, amount] of Object.entries(resources)) {
     const most = suitable.reduce((largest, node) => Math.max(largest, amountOn(node, name)), 0);
     if (name === 'cpus' || suitable.length === 0 || amount <= most) continue;
     throw new SlurmError(`the job needs ${name}:${amount} on a node, and the largest has ${most}; see mete agents`);
   }
-  const mem = memoryOf(options, suitable, resources);
+
   const models = ['gpus', 'gpus-per-node', 'gpus-per-task'].map((name) => gpusOf(options, name)?.model);
   const model = resources['gpus'] === undefined ? undefined : [gresOf(options).model, ...models].find(Boolean);
-  const fields = { ...placement, resources: { ...resources, ...defined({ mem }) }, ...defined({ gpuModel: model }) };
-  return { nodes, tasks, partition: placement.anyOf?.['partition'] ?? DEFAULT_PARTITION, fields };
+  const least = open === undefined ? withMemory(options, suitable, resources) : { ...open.resources, ...resources };
+  const memory = memoryOfNode(options, suitable);
+  const fields = {
+    ...placement,
+    resources: typeof memory === 'number' ? { ...least, mem: memory } : least,
+    ...defined({ gpuModel: model, allMemory: memory === 'all' || undefined, tasks: open }),
+  };
+  return {
+    nodes,
+    tasks: open?.count ?? size.tasks,
+    partition: placement.anyOf?.['partition'] ?? DEFAULT_PARTITION,
+    fields,
+  };
 }

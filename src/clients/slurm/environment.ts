@@ -1,5 +1,6 @@
 /** The environment of a job or step: that of the caller as far as `--export` says, and Slurm's variables. */
 import { hostname } from 'node:os';
+import { printCounts } from '../../base/run-lengths.js';
 import { defined } from '../../base/defined.js';
 import { REPLACEMENT } from '../../base/file-names.js';
 import { ownUser } from '../../base/own-user.js';
@@ -8,7 +9,7 @@ import { callerEnvironment } from '../cli/jobs/caller-environment.js';
 import type { Allocation } from './allocation.js';
 import { CLUSTER_NAME } from './cluster.js';
 import { MEMORY_OPTIONS, type Options } from './options.js';
-import { printCounts, sizeOf, spread } from './values.js';
+import { sizeOf, spread } from './values.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -93,13 +94,17 @@ export function asText(variables: Readonly<Record<string, string | number | unde
 /** `indices`: those of an array. */
 export function jobEnvironment(
   options: Options,
-  { nodes, tasks, partition, fields: { resources = {} } }: Allocation,
+  { nodes, tasks, partition, fields }: Allocation,
   indices: readonly number[] | null,
   environment: Environment,
 ): Required<Pick<JobSpec, 'env' | 'envPatterns'>> {
   const inherited = Object.entries(environment).filter(([name]) => !OF_OTHER_JOB.test(name));
   const memory = options.lastOf(...MEMORY_OPTIONS) ?? 'mem';
-  const cpus = printCounts(Array<string>(nodes).fill('%c'));
+  const { resources = {} } = fields;
+  const isOpen = fields.tasks !== undefined;
+  const mayDiffer = isOpen || (nodes > 1 && options.has('exclusive'));
+  const cpus = mayDiffer ? '%C' : printCounts(Array<string>(nodes).fill('%c'));
+  const hasOwnMemory = memory === 'mem' && !sizeOf(options, memory) && (isOpen || fields.allMemory === true);
   const hasTaskPerCpu = tasks === undefined && options.has('exclusive') && !options.has('cpus-per-task');
   const constant = {
     ...(Object.fromEntries(WITH_VARIABLE.map((name) => [variableOf(name), options.get(name)])) as Environment),
@@ -128,6 +133,8 @@ export function jobEnvironment(
   const envPatterns = asText({
     ...(indices === null ? {} : arrayVariables(indices)),
     ...('gpus' in resources || options.has('exclusive') ? { SLURM_JOB_GPUS: '%G', SLURM_GPUS_ON_NODE: '%g' } : {}),
+    ...(isOpen ? { SLURM_JOB_NUM_NODES: '%D', SLURM_NNODES: '%D' } : {}),
+    ...(hasOwnMemory ? { SLURM_MEM_PER_NODE: '%m' } : {}),
     SLURM_JOB_ID: '%j',
     SLURM_JOBID: '%j',
     SLURM_JOB_NAME: '%x',
@@ -136,7 +143,7 @@ export function jobEnvironment(
     SLURMD_NODENAME: '%N',
     SLURM_CPUS_ON_NODE: '%c',
     SLURM_JOB_CPUS_PER_NODE: cpus,
-    SLURM_TASKS_PER_NODE: hasTaskPerCpu ? cpus : printCounts(spread(tasks ?? nodes, nodes)),
+    SLURM_TASKS_PER_NODE: isOpen ? '%T' : hasTaskPerCpu ? cpus : printCounts(spread(tasks ?? nodes, nodes)),
     SLURM_RESTART_COUNT: '%R',
   });
   const exported = exportedBy(options.get('export'), Object.fromEntries(inherited));

@@ -1,8 +1,9 @@
 /** The formats of squeue and sinfo: `--format '%.9P %j'` and `--Format partition:.9,name`, and their `--sort`. */
+import { naturalKey } from '../../base/natural-order.js';
 import { printableCell } from '../../base/printable.js';
 import { refused } from './errors.js';
 import type { Options } from './options.js';
-import { naturalKey, readSize } from './values.js';
+import { readSize } from './values.js';
 
 /** `letter` is empty if only `--Format` has the field. */
 export type Field<Row> = readonly [letter: string, name: string, title: string, valueOf: (row: Row) => string | number];

@@ -6,7 +6,7 @@ import type { EndCause, InstanceRecord, JobRecord, WaitReason } from '../../prot
 import { type Environment, jobUser } from './environment.js';
 import { refused } from './errors.js';
 import { expandHosts } from './hostlist.js';
-import { DEFAULT_PARTITION } from './nodes.js';
+import { type Amounts, DEFAULT_PARTITION } from './nodes.js';
 import type { Options } from './options.js';
 import { fillPattern, printSize } from './values.js';
 
@@ -70,6 +70,8 @@ export interface JobRow {
   readonly hosts: readonly string[];
   readonly nodes: number;
   readonly cpus: number;
+  /** What it has or had on each node, if that depends on the node. Otherwise one entry for all nodes together. */
+  readonly sizes: readonly Amounts[];
   readonly started: number | null;
   readonly ended: number | null;
   /** In seconds. */
@@ -110,6 +112,19 @@ function stateOf(job: JobRecord, instance: InstanceRecord | undefined): State {
   }
 }
 
+/** The least that a job needs on so many nodes together. */
+export function requestedBy({ resources, tasks }: JobRecord, nodes: number): Amounts {
+  const amounts = Object.entries({ cpus: 1, ...resources }).map(([name, amount]) => {
+    const ofNodes = nodes * (name === 'cpus' ? Math.ceil(amount) : amount);
+    return [name, Math.max(ofNodes, (tasks?.count ?? 0) * (tasks?.resources[name] ?? 0))] as const;
+  });
+  return Object.fromEntries(amounts);
+}
+
+function totalOf(sizes: readonly Amounts[], name: string): number {
+  return sizes.reduce((sum, size) => sum + Math.ceil(size[name] ?? 0), 0);
+}
+
 /** `instances`: those on its nodes; the first runs the script. */
 function rowOf(job: JobRecord, index: string | null, instances: readonly InstanceRecord[]): JobRow {
   const [first] = instances;
@@ -123,6 +138,7 @@ function rowOf(job: JobRecord, index: string | null, instances: readonly Instanc
   const failure = signal === 0 ? 'NonZeroExitCode' : 'JobLaunchFailure';
   const waiting = job.waits_for === null ? 'None' : WAIT_REASONS[job.waits_for];
   const nodes = job.gang ? job.count : 1;
+  const sizes = run?.resources === undefined ? [requestedBy(job, nodes)] : instances.map((one) => one.resources ?? {});
   return {
     job,
     id: index === null ? String(job.number) : `${job.number}_${/^\d+$/.test(index) ? index : `[${index}]`}`,
@@ -132,7 +148,8 @@ function rowOf(job: JobRecord, index: string | null, instances: readonly Instanc
     reason: state === 'PENDING' ? waiting : state === 'FAILED' ? failure : (END_REASONS[state] ?? 'None'),
     hosts: run === undefined ? [] : instances.flatMap(({ host }) => host ?? []),
     nodes,
-    cpus: Math.ceil(job.resources['cpus'] ?? 1) * nodes,
+    cpus: totalOf(sizes, 'cpus'),
+    sizes,
     started,
     ended,
     elapsed: started === null ? 0 : Math.floor(ended ?? Date.now() / 1000) - Math.floor(started),
@@ -202,14 +219,9 @@ export function accountOf({ job: { role } }: JobRow): string | undefined {
 }
 
 /** Such as `cpu=4,mem=2G,node=2`. */
-export function printTres({
-  job: {
-    resources: { mem = 0, gpus = 0 },
-  },
-  cpus,
-  nodes,
-}: JobRow): string {
-  return `cpu=${cpus},mem=${printSize(mem * nodes)},node=${nodes}${gpus === 0 ? '' : `,gres/gpu=${gpus * nodes}`}`;
+export function printTres({ sizes, nodes }: Pick<JobRow, 'sizes' | 'nodes'>): string {
+  const [cpus, mem, gpus] = [totalOf(sizes, 'cpus'), totalOf(sizes, 'mem'), totalOf(sizes, 'gpus')];
+  return `cpu=${cpus},mem=${printSize(mem)},node=${nodes}${gpus === 0 ? '' : `,gres/gpu=${gpus}`}`;
 }
 
 export function outputPathOf({ job, number, index, hosts }: JobRow, stream: 'stdout' | 'stderr'): string | undefined {

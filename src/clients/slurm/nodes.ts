@@ -1,7 +1,7 @@
 /** Agents as nodes. The attribute `partition` names the partitions of an agent; its other attributes are features. */
+import { naturalKey } from '../../base/natural-order.js';
 import type { AgentJson, AgentListJson, AwaitedAgentJson } from '../../protocol/master-responses.js';
 import type { MasterClient } from '../cli/master-client.js';
-import { naturalKey } from './values.js';
 
 /** It has all nodes. */
 export const DEFAULT_PARTITION = 'main';

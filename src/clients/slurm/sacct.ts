@@ -13,6 +13,7 @@ import {
   labelOf,
   partitionOf,
   printTres,
+  requestedBy,
   readJobIds,
   readStates,
   rowFilterOf,
@@ -23,6 +24,7 @@ import {
 import type { Options } from './options.js';
 import { SACCT_OPTIONS, SACCT_VARIABLES } from './sacct-options.js';
 import { printMoment, printSize, printSpan, readMoment, readSize } from './values.js';
+import type { Amounts } from './nodes.js';
 
 type Value = (row: JobRow) => string | number | undefined;
 
@@ -38,12 +40,11 @@ const allocated =
   (valueOf: Value): Value =>
   (row) =>
     row.hosts.length === 0 ? 0 : valueOf(row);
-const onFirstNode = (row: JobRow): JobRow => ({
-  ...row,
-  nodes: 1,
-  cpus: row.cpus / row.nodes,
-  hosts: row.hosts.slice(0, 1),
-});
+const onFirstNode = (row: JobRow): JobRow => {
+  const size = row.sizes.length === row.nodes ? row.sizes[0]! : requestedBy(row.job, 1);
+  return { ...row, nodes: 1, cpus: Math.ceil(size['cpus'] ?? 0), sizes: [size], hosts: row.hosts.slice(0, 1) };
+};
+const requested = ({ job, nodes }: JobRow): Amounts => requestedBy(job, nodes);
 const exitCode: Value = (row) => `${row.exitCode}:${row.signal}`;
 const stateOf = ({ state }: JobRow): State => (state === 'COMPLETING' ? 'RUNNING' : state);
 const isKilled = ({ state }: JobRow): boolean => ['CANCELLED', 'TIMEOUT', 'PREEMPTED', 'NODE_FAIL'].includes(state);
@@ -102,10 +103,10 @@ const FIELDS: readonly Field[] = [
   ['Priority', 10, ({ job }) => job.priority, empty],
   ['QOS', 10, (row) => labelOf(row, 'qos') ?? 'normal', empty],
   ['Reason', 22, ({ launchFailure, state, reason }) => launchFailure || (state === 'PENDING' ? reason : 'None'), empty],
-  ['ReqCPUS', 8, ({ cpus }) => cpus],
-  ['ReqMem', 10, ({ job, nodes }) => printSize((job.resources['mem'] ?? 0) * nodes), empty],
+  ['ReqCPUS', 8, (row) => requested(row)['cpus'], ({ cpus }) => cpus],
+  ['ReqMem', 10, (row) => printSize(requested(row)['mem'] ?? 0), empty],
   ['ReqNodes', 8, ({ nodes }) => nodes],
-  ['ReqTRES', 10, printTres, empty],
+  ['ReqTRES', 10, (row) => printTres({ ...row, sizes: [requested(row)] }), empty],
   ['Reserved', 10, waited, empty],
   ['Restarts', 8, ({ restarts }) => restarts, empty],
   ['Start', 19, ({ started }) => printMoment(started, 'Unknown')],

@@ -4,7 +4,10 @@
  */
 import { readdirSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { insertionPoint } from '../../base/insertion-point.js';
 import { orElse } from '../../base/or-else.js';
+import { readCounts } from '../../base/run-lengths.js';
+import { spreadOver } from '../../base/spread-over.js';
 import { processExists } from '../../platform/system/processes.js';
 import { gpusOf, nodeRangeOf, sizeFor } from './allocation.js';
 import { type Environment, variableOf } from './environment.js';
@@ -51,10 +54,37 @@ type Take = (node: number, kind: 'cpu' | 'gpu', wanted: number, total: number) =
 
 const firstPositions = (length: number): number[] => Array.from({ length }, (_, i) => i);
 
+/** The nodes that a step may use, and the number of tasks for each one that it takes. */
+interface Division {
+  readonly nodes: readonly number[];
+  readonly counts: readonly number[];
+}
+
+/** Evenly among any nodes with room for that, or else among the largest; null if these have too little room. */
+function divide(tasks: number, [least, most]: readonly [number, number], rooms: Map<number, number>): Division | null {
+  const even = spread(tasks, most);
+  const roomy = [...rooms.keys()].filter((node) => rooms.get(node)! >= even[0]!);
+  if (roomy.length >= most) return { nodes: roomy, counts: even };
+
+  const largest = [...rooms].filter(([, room]) => room > 0).sort(([, a], [, b]) => b - a);
+  const chosen = largest.slice(0, most).sort(([a], [b]) => a - b);
+  const limits = chosen.map(([, room]) => room);
+  if (chosen.length < least || limits.reduce((sum, room) => sum + room, 0) < tasks) return null;
+
+  return { nodes: chosen.map(([node]) => node), counts: spreadOver(tasks, limits) };
+}
+
+/** What the job has on each of its nodes. A single number stands for all. */
+function sizesOf(job: Environment): (node: number) => { cpus: number; gpus: number } {
+  const cpus = readCounts(job['SLURM_JOB_CPUS_PER_NODE'] ?? '') ?? [1];
+  const gpus = readCounts(job['METE_HOST_GPUS'] ?? job['SLURM_GPUS_ON_NODE'] ?? '') ?? [0];
+  return (node) => ({ cpus: cpus[node] ?? cpus[0]!, gpus: gpus[node] ?? gpus[0]! });
+}
+
 /** Returns a function that places the step, or returns null. `job`: the job's variables. Throws SlurmError. */
 export function layoutOf(options: Options, hosts: readonly string[], job: Environment): (take: Take) => Part[] | null {
   const inherited = (name: string): number | undefined => parseInt(job[name] ?? '', 10) || undefined;
-  const [cpus, gpus] = [inherited('SLURM_JOB_CPUS_PER_NODE') ?? 1, inherited('SLURM_GPUS_ON_NODE') ?? 0];
+  const sizeOn = sizesOf(job);
   const wanted = expandHosts(options.get('nodelist') ?? '');
   const excluded = expandHosts(options.get('exclude') ?? '');
   const foreign = wanted.find((host) => !hosts.includes(host));
@@ -71,10 +101,6 @@ export function layoutOf(options: Options, hosts: readonly string[], job: Enviro
   const tasks = countOf(options, 'ntasks') ?? (implied ? implied * usable : (inherited('SLURM_NTASKS') ?? usable));
   const nodes = Math.min(usable, tasks, Math.max(least, Math.ceil(tasks / (perNode ?? 1))));
   const stated = new Options([...options.given, ['ntasks', String(tasks)]]);
-  const needsOf = (step: Options): Record<string, number> => sizeFor(step, nodes).resources;
-  if (needsOf(stated)['cpus']! > cpus || (needsOf(stated)['gpus'] ?? 0) > gpus) {
-    throw new SlurmError(`the step needs more than the ${cpus} cpus and ${gpus} GPUs that the job has on a node`);
-  }
   const hasNoGpus = GPU_OPTIONS.some((name) => /^(?:none|(?:gpu:)?0)$/i.test(options.get(name) ?? ''));
   const ofJob = ['cpus-per-task', ...(hasNoGpus ? [] : ['gpus-per-task', 'ntasks-per-gpu'])].flatMap((name) =>
     job[variableOf(name)] ? [[name, job[variableOf(name)]!] as const] : [],
@@ -82,12 +108,37 @@ export function layoutOf(options: Options, hosts: readonly string[], job: Enviro
   const step = new Options([...ofJob, ...stated.given]);
   const isExact = step.lastOf(...EXACT_OPTIONS) !== undefined && !options.has('whole');
   const binding = bindingOf(step);
+
+  const needsOf = (of: Options, here: number): Record<string, number> =>
+    sizeFor(new Options([...of.given, ['ntasks', String(here * nodes)]]), nodes).resources;
+  const counts = firstPositions(Math.max(perNode ?? tasks, Math.ceil(tasks / nodes)));
+  const roomOn = (of: Options, node: number): number => {
+    const { cpus, gpus } = sizeOn(node);
+    return insertionPoint(counts, (at) => {
+      const needs = needsOf(of, at + 1);
+      return needs['cpus']! <= cpus && (needs['gpus'] ?? 0) <= gpus;
+    });
+  };
+  const divideBy = (of: Options): Division | null =>
+    divide(tasks, [least, nodes], new Map(candidates.map((node) => [node, roomOn(of, node)])));
+
+  // What the step inherits from its job gives way to its own options.
+  const division = divideBy(step) ?? divideBy(stated);
+  if (division === null) {
+    const [cpus, gpus] = (['cpus', 'gpus'] as const).map((name) =>
+      Math.max(...candidates.map((one) => sizeOn(one)[name])),
+    );
+    throw new SlurmError(`the step needs more than the ${cpus} cpus and ${gpus} GPUs that the job has on a node`);
+  }
+
   return (take) => {
     const parts: Part[] = [];
-    for (const node of candidates) {
-      const here = spread(tasks, nodes)[parts.length];
+    for (const node of division.nodes) {
+      const here = division.counts[parts.length];
       if (here === undefined) break;
-      const needs = needsOf(new Options([...step.given, ['ntasks', String(here * nodes)]]));
+
+      const { cpus, gpus } = sizeOn(node);
+      const needs = needsOf(step, here);
       const taken = take(node, 'cpu', isExact ? Math.min(needs['cpus']!, cpus) : cpus, cpus);
       const own = taken && take(node, 'gpu', Math.min(needs['gpus'] ?? 0, gpus), gpus);
       if (taken === null || own === null) continue;
@@ -96,7 +147,7 @@ export function layoutOf(options: Options, hosts: readonly string[], job: Enviro
       const ofTasks = Array.from({ length: here }, (_, task) => binding?.(visible, task) ?? (isAll ? null : own));
       parts.push({ node, tasks: here, size: { cpus: taken.length, gpus: visible }, gpus: ofTasks });
     }
-    return parts.length === nodes ? parts : null;
+    return parts.length === division.counts.length ? parts : null;
   };
 }
 

@@ -15,6 +15,7 @@ import { constants } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { PassThrough, type Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { printCounts } from '../../base/run-lengths.js';
 import { startTimer } from '../../base/long-timer.js';
 import { openChildPipes } from '../../containers/launch/named-pipes.js';
 import { localAddressTowards } from '../../framework/driver/shell/addresses.js';
@@ -33,7 +34,7 @@ import { FORWARDED, onOwnSignals } from './own-signals.js';
 import { isAppending, NO_INDEX } from './sbatch.js';
 import type { Part } from './step-layout.js';
 import { KILL_WAIT_SECONDS } from './submit.js';
-import { countOf, fillPattern, printCounts } from './values.js';
+import { countOf, fillPattern } from './values.js';
 
 /** Unlike dash, bash passes exported functions on, such as `module`; with -p it ignores BASH_ENV. */
 export const SHELL = existsSync('/bin/bash') ? ['/bin/bash', '-p'] : ['/bin/sh'];

@@ -7,7 +7,7 @@ import type { JobSummary } from '../../protocol/job-responses.js';
 import { withShortage } from '../../protocol/legacy-text.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { MasterClient } from '../cli/master-client.js';
-import { allocationOf } from './allocation.js';
+import { type Allocation, allocationOf } from './allocation.js';
 import { checkClusters } from './cluster.js';
 import { dependenciesOf, isSingleton } from './dependencies.js';
 import { asText, type Environment, jobEnvironment, jobRole, jobUser } from './environment.js';
@@ -101,6 +101,13 @@ function checkOneNode(options: Options): void {
   }
 }
 
+/** A job that may have several nodes holds them with a gang, whose first instance runs the script. */
+function gangOf({ nodes, fields }: Allocation): NewJob {
+  if (fields.tasks !== undefined) return { gang: true, firstOnly: true };
+
+  return nodes === 1 ? {} : { count: nodes, gang: true, maxPerAgent: 1, firstOnly: true };
+}
+
 export interface Submission {
   readonly options: Options;
   /** The name without `--job-name`. */
@@ -131,7 +138,7 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
     ...plain,
     ...allocation.fields,
     ...array?.fields,
-    ...(nodes === 1 ? {} : { count: nodes, gang: true, maxPerAgent: 1, firstOnly: true }),
+    ...gangOf(allocation),
     ...(dependency === '' ? {} : { after: await dependenciesOf(dependency, namesakes, request), afterOnce: true }),
     ...jobEnvironment(options, allocation, array?.indices ?? null, environment),
     labels: Object.fromEntries(Object.entries(labels).map(([name, value]) => [`slurm.${name}`, value])),
@@ -151,5 +158,8 @@ export async function submit(
   const { shortage = null } = withShortage(summary);
   if (shortage === null) return summary;
   const suitable = `${shortage.limit === 'max_per_agent' ? shortage.room : 'fewer'} that are suitable`;
-  return { ...summary, warning: `it needs ${job.count} nodes, and the cluster has ${suitable}` };
+  return {
+    ...summary,
+    warning: `it needs ${job.count ?? job.tasks?.minAgents} nodes, and the cluster has ${suitable}`,
+  };
 }

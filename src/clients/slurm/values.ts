@@ -93,22 +93,6 @@ export function readSignal(text: string): TaskSignal['signal'] {
   return found;
 }
 
-/** A text by which `n9` sorts before `n10`. */
-export function naturalKey(text: string): string {
-  return text.replace(/\d+/g, (digits) => digits.padStart(15, '0'));
-}
-
-/** `2(x3),1` for 2, 2, 2, 1. */
-export function printCounts(counts: readonly (number | string)[]): string {
-  const runs: { count: number | string; times: number }[] = [];
-  for (const count of counts) {
-    const last = runs.at(-1);
-    if (last?.count === count) last.times++;
-    else runs.push({ count, times: 1 });
-  }
-  return runs.map(({ count, times }) => (times === 1 ? count : `${count}(x${times})`)).join(',');
-}
-
 /** Divides tasks evenly; the first nodes get the remainder. */
 export function spread(tasks: number, nodes: number): number[] {
   return Array.from({ length: nodes }, (_, node) => Math.floor(tasks / nodes) + (node < tasks % nodes ? 1 : 0));

@@ -16,11 +16,6 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
   relistReturned(state, list, effects);
   if (list.areAbsentOverdue === true) unlistAbsent(state, list);
   for (const job of state.jobs.values()) {
-    if (job.stored.spec.exclusive === true && job.ready.size > 0) {
-      // It could not use the offers of agents whose size it did not know.
-      job.placement.excluded.clear();
-      state.changedDemand.add(job);
-    }
     if (job.stored.volumes !== undefined) checkVolumes(state, job, list);
     const {
       spec: { everyAgent },

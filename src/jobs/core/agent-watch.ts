@@ -6,7 +6,6 @@ import type { Agent, MasterState } from '../../master/core/state.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';
 import { isTerminal } from '../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
-import { Resources } from '../../resources/resources.js';
 
 export const AGENT_POLL_MS = 1000;
 
@@ -15,9 +14,6 @@ export interface AgentFacts extends Pick<OfferMessage, 'hostname' | 'attributes'
   readonly status: 'active' | 'inactive' | 'draining' | 'absent';
   /** The ids of its persistent volumes. */
   readonly volumes: readonly string[];
-  readonly total: Resources;
-  /** What services use of it, in thousandths. */
-  readonly services: Readonly<Record<'cpus' | 'gpus', number>>;
 }
 
 export interface ReportedTask {
@@ -40,10 +36,8 @@ interface Seen extends Pick<Agent, 'link' | 'checkpointed'> {
   readonly facts: AgentFacts;
 }
 
-const NOTHING = { total: Resources.EMPTY, services: { cpus: 0, gpus: 0 } };
-
 function factsOf(info: Agent['info'], status: AgentFacts['status'], volumes: string[]): AgentFacts {
-  return { hostname: info.hostname, attributes: info.attributes ?? [], status, volumes, ...NOTHING };
+  return { hostname: info.hostname, attributes: info.attributes ?? [], status, volumes };
 }
 
 /**
@@ -65,18 +59,14 @@ export function watchAgents(master: MasterState): (isForced?: boolean) => AgentL
     let isChanged = isForced || sizes !== before;
     const tasks: ReportedTask[] = [];
     for (const agent of agents.values()) {
-      const { id, link, checkpointed, total } = agent;
+      const { id, link, checkpointed } = agent;
       const status = draining.has(id) ? 'draining' : agent.active ? 'active' : 'inactive';
       const last = seen.get(id);
-      const cpus = master.allocator.queue.usedByServices(id, 'cpus');
-      const gpus = master.allocator.queue.usedByServices(id, 'gpus');
-      const isSame = last?.link === link && last.checkpointed === checkpointed && last.facts.status === status;
-      const isSameSize = last?.facts.total === total && last.facts.services.cpus === cpus;
-      if (isSame && isSameSize && last.facts.services.gpus === gpus) continue;
+      if (last?.link === link && last.checkpointed === checkpointed && last.facts.status === status) continue;
+
       isChanged = true;
       const volumes = checkpointed.lots.flatMap(({ descriptor }) => descriptor.disk?.persistence?.id ?? []);
-      const facts = { ...factsOf(agent.info, status, volumes), total, services: { cpus, gpus } };
-      seen.set(id, { link, checkpointed, facts });
+      seen.set(id, { link, checkpointed, facts: factsOf(agent.info, status, volumes) });
       if (last?.link === link) continue;
       for (const { id: taskId, framework, state } of agent.tasks) {
         if (framework.info.runsJobs !== true || isTerminal(state)) continue;

@@ -88,6 +88,7 @@ function scale(state: ControllerState, job: Job, count: number, effects: Control
     return badRequest(`job ${spec.name} runs on every agent; change its constraints instead`);
   }
   if (spec.indices !== undefined) return badRequest(`job ${spec.name} has a set of indices; change that instead`);
+  if (spec.tasks !== undefined) return badRequest(`job ${spec.name} has \`tasks\`; change those instead`);
   const fault = countFault(spec);
   if (fault !== null) return badRequest(`count ${count}: ${fault.reason}; ${fault.hint}`);
   adjust(state, job, spec, effects);

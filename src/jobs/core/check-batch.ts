@@ -14,11 +14,17 @@ type Field = keyof JobSpec;
 
 /** Fields, the jobs that cannot have them, and why. */
 const CONFLICTS: readonly (readonly [fields: readonly Field[], excludes: (spec: JobSpec) => boolean, why: string])[] = [
-  [['indices', 'exclusive', 'hold', 'notBefore', 'requeue', 'firstOnly'], isService, 'the job is a service'],
+  [
+    ['indices', 'exclusive', 'allMemory', 'hold', 'notBefore', 'requeue', 'firstOnly'],
+    isService,
+    'the job is a service',
+  ],
   [['afterOnce'], (spec) => spec.after === undefined || isService(spec), 'the job has no `after`, or is a service'],
   [['indices'], ({ count }) => count !== undefined, 'the job has `count`'],
   [['indices'], ({ gang, volume }) => gang === true || volume !== undefined, 'the job is a gang, or has a volume'],
   [['firstOnly'], ({ gang }) => gang !== true, 'the job is not a gang'],
+  [['tasks'], ({ firstOnly }) => firstOnly !== true, 'the job has no `firstOnly`'],
+  [['count', 'maxPerAgent'], ({ tasks }) => tasks !== undefined, 'the job has `tasks`'],
   [['script'], ({ command }) => command !== undefined, 'the job has `command`'],
   [['append'], ({ stdout, stderr }) => (stdout ?? stderr) === undefined, 'the job has no `stdout` or `stderr`'],
   [

@@ -3,19 +3,18 @@ import { checkZoneName, parseCron } from '../../base/cron.js';
 import { type ErrorDetail, MeteError } from '../../base/errors.js';
 import { utf8Length } from '../../base/utf8.js';
 import { durationFault, fault, NAME, rangeFault, shapeFault, taskFault } from '../../framework/task/core/check-task.js';
+import { MAX_GANG_COUNT } from '../../protocol/job-limits.js';
 import { type JobSpec, jobSpec } from '../../protocol/messages/job.js';
 import { nodeOf } from '../../protocol/schema/shape.js';
 import { parseResources } from '../../resources/parse-text.js';
 import { isPlain } from '../../resources/task-resources.js';
 import { batchFault } from './check-batch.js';
-import { isBound, isService, maxSurgeOf, volumeMbOf, volumeNameOf } from './policies.js';
+import { agentRangeOf, isBound, isService, maxSurgeOf, volumeMbOf, volumeNameOf } from './policies.js';
 import { templateOf } from './task.js';
 
 export const MAX_COUNT = 100_000;
 /** The entry of a job in the registry lists its volumes. */
 export const MAX_VOLUMES = 500;
-/** All tasks of a gang are in one message, and each has the addresses of all. */
-export const MAX_GANG_COUNT = 256;
 const MAX_GANG_BYTES = 2 ** 22;
 /** Bounds an entry of the registry. */
 const MAX_BYTES = 262_144;
@@ -40,6 +39,7 @@ const CHECKS: readonly Check[] = [
   checkSpecificResources,
   checkVolume,
   checkPlacement,
+  checkTasks,
   checkGang,
   (spec) => taskFault(templateOf(spec)),
   checkDurations,
@@ -125,6 +125,23 @@ function checkPlacement(spec: JobSpec): ErrorDetail | null {
   return fault('unreachable', unreachable, 'an instance cannot leave its volume', 'remove it');
 }
 
+function checkTasks({ tasks }: JobSpec): ErrorDetail | null {
+  if (tasks === undefined) return null;
+
+  const { count, resources = {} } = tasks;
+  const [minAgents, maxAgents] = agentRangeOf(tasks);
+  const inRange = rangeFault([
+    ['tasks.count', count, 1, MAX_COUNT],
+    ['tasks.minAgents', minAgents, 1, Math.min(count, MAX_GANG_COUNT)],
+    ['tasks.maxAgents', maxAgents, minAgents, MAX_GANG_COUNT],
+  ]);
+  if (inRange !== null) return inRange;
+  if (resources['cpus'] === 0) return fault('tasks.resources.cpus', 0, 'a task needs cpus', 'give a positive amount');
+
+  const found = taskFault({ command: 'true', resources });
+  return found === null ? null : { ...found, field: `tasks.${found.field}` };
+}
+
 function checkGang(spec: JobSpec): ErrorDetail | null {
   const { gang = false, near, count = 1 } = spec;
   if (!gang) return near === undefined ? null : fault('near', near, 'the job is not a gang', 'add `gang`');
@@ -168,7 +185,7 @@ function checkSpecificResources(spec: JobSpec): ErrorDetail | null {
   if (text === undefined) return null;
 
   const refuse = (reason: string, hint: string): ErrorDetail => fault('specificResources', text, reason, hint);
-  const other = (['module', 'exclusive', 'gang'] as const).find((name) => spec[name] !== undefined);
+  const other = (['module', 'exclusive', 'allMemory', 'gang'] as const).find((name) => spec[name] !== undefined);
   if (other !== undefined) return refuse(`the job has \`${other}\`, too`, 'remove one of them');
 
   try {

@@ -7,8 +7,8 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
-import { bySize } from './exclusive.js';
 import { recentlyFailedOn } from './failing-agents.js';
+import { addLayout } from './layout.js';
 import { requestOf } from './needs.js';
 import { joinRoles } from './permissions.js';
 import { isService, maxPerAgentOf, volumeMbOf } from './policies.js';
@@ -93,9 +93,12 @@ function requestsOf(job: Job): QueuedRequestMessage[] {
     if (isLimited) request.limited = true;
     if (id === name && (job.withFormerLimit?.size ?? 0) > 0) request.movesLimits = true;
     if (maxPerAgent !== undefined) request.maxPerAgent = maxPerAgent;
+    if (spec.gpuModel !== undefined) request.gpuModel = spec.gpuModel;
 
     // A spread would give each request a hidden class of its own in Node 20, which makes reading it ten times slower.
-    return Object.assign(request, tasks);
+    Object.assign(request, tasks);
+    addLayout(job, request);
+    return request;
   });
 }
 
@@ -125,8 +128,7 @@ export function stateDemand(state: ControllerState, effects: ControllerEffects):
   const waiting = jobs.filter((job) => job.ready.size > 0 && isStartable(job));
   joinRoles(state, waiting, effects);
   for (const job of jobs) {
-    const plain = state.jobs.get(job.stored.spec.name) === job ? requestsOf(job) : [];
-    const own = job.stored.spec.exclusive === true ? plain.flatMap((request) => bySize(state, job, request)) : plain;
+    const own = state.jobs.get(job.stored.spec.name) === job ? requestsOf(job) : [];
     const keys = new Set(own.map(({ role, id }) => `${role} ${id}`));
     for (const before of job.placement.stated) if (!keys.has(`${before.role} ${before.id}`)) removed.push(before);
     job.placement.stated = own.map(({ role, id }) => ({ role, id }));

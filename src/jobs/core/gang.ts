@@ -8,9 +8,12 @@
  * instances wait for an offer again, or all have ended.
  */
 import { hostPort } from '../../base/host-port.js';
-import { compareUtf8 } from '../../base/utf8.js';
+import { sortedNaturally } from '../../base/natural-order.js';
+import { printCounts } from '../../base/run-lengths.js';
+import { spreadOver } from '../../base/spread-over.js';
 import { call } from '../../framework/driver/core/calls.js';
 import { mayRunOn, type Share } from '../../framework/task/core/template.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { AgentId, OfferId } from '../../protocol/schema/schema.js';
@@ -18,8 +21,11 @@ import { resourcesFromMessages } from '../../resources/message-form.js';
 import type { Resources } from '../../resources/resources.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
-import { countOf, maxPerAgentOf } from './policies.js';
+import { layoutOf, tasksIn } from './layout.js';
+import { maxPerAgentOf } from './policies.js';
 import {
+  addInstance,
+  amend,
   type ControllerState,
   describeEnd,
   forgetTask,
@@ -27,7 +33,9 @@ import {
   type Job,
   mayRun,
   type Phase,
+  removeInstance,
   setPhase,
+  wantedCount,
 } from './state.js';
 import { templateOf } from './task.js';
 
@@ -99,21 +107,41 @@ interface Placing {
   readonly unusable: (agentId: AgentId) => void;
 }
 
-/** Ranks follow the names of their hosts, with `n2` before `n10`, since programs sort lists of hosts so. */
-function byHostname(offers: readonly OfferMessage[]): OfferMessage[] {
-  const keyOf = ({ hostname }: OfferMessage): string => hostname.replace(/\d+/g, (digits) => digits.padStart(20, '0'));
-  return offers.toSorted((a, b) => compareUtf8(keyOf(a), keyOf(b)));
+/** With `tasks`, a job has an instance on each agent that it is offered. New ones share the attempts of the first. */
+function fitInstances(state: ControllerState, job: Job, agentCount: number): void {
+  if (agentCount === wantedCount(job)) return;
+
+  const { retries, backoffs } = job.instances.get(0)!;
+  amend(state, job, { agentCount });
+  for (const instance of [...job.instances.values()]) if (instance.index >= agentCount) removeInstance(state, instance);
+  while (job.instances.size < agentCount)
+    Object.assign(addInstance(state, job, job.instances.size), { retries, backoffs });
 }
 
 /** Places all instances on the offers of a gang, neighbours on the same agent. Null if they do not all wait, or fit. */
-export function placeGang(job: Job, offers: readonly OfferMessage[], { shareOf, unusable }: Placing): Rank[] | null {
+export function placeGang(
+  state: ControllerState,
+  job: Job,
+  offers: readonly OfferMessage[],
+  { shareOf, unusable }: Placing,
+): Rank[] | null {
   const { spec } = job.stored;
+  if (job.ready.size !== wantedCount(job) || job.ready.size !== job.instances.size) return null;
+
+  if (spec.tasks !== undefined) {
+    const rooms = offers.map(({ resources }) => tasksIn(spec.tasks!, resourcesFromMessages(resources)));
+    if (rooms.reduce((sum, room) => sum + room, 0) < spec.tasks.count) return null;
+
+    fitInstances(state, job, offers.length);
+  }
+
+  // Ranks follow the names of their hosts, with `n2` before `n10`, since programs sort lists of hosts so.
   const waiting = [...job.ready].sort((a, b) => a.index - b.index);
-  if (waiting.length !== countOf(spec) || waiting.length !== job.instances.size) return null;
+  const most = layoutOf(spec) === null ? (maxPerAgentOf(spec) ?? Infinity) : 1;
   const ranks: Rank[] = [];
-  for (const offer of byHostname(offers)) {
+  for (const offer of sortedNaturally(offers, ({ hostname }) => hostname)) {
     let left = resourcesFromMessages(offer.resources);
-    const room = mayRunOn(templateOf(spec), offer) ? (maxPerAgentOf(spec) ?? Infinity) : 0;
+    const room = mayRunOn(templateOf(spec), offer) ? most : 0;
     const before = ranks.length;
     for (const instance of waiting.slice(before, before + room)) {
       const share = shareOf({ instance, offer }, left);
@@ -126,13 +154,33 @@ export function placeGang(job: Job, offers: readonly OfferMessage[], { shareOf, 
   return ranks.length === waiting.length ? ranks : null;
 }
 
+/** What a job with a layout has on each of its agents, in the order of `METE_HOSTS`. */
+function sizeVariables({ tasks }: JobSpec, ranks: readonly Rank[]): Record<string, string> {
+  const listOf = (name: string): string =>
+    printCounts(ranks.map(({ share }) => Math.ceil(share.resources.amount(name))));
+  const sizes = { METE_HOST_CPUS: listOf('cpus'), METE_HOST_GPUS: listOf('gpus') };
+  if (tasks === undefined) return sizes;
+
+  const limits = ranks.map(({ share }) => tasksIn(tasks, share.resources));
+  return { ...sizes, METE_HOST_TASKS: printCounts(spreadOver(tasks.count, limits)) };
+}
+
 /** The environment of a rank: mete's variables, and those of PyTorch and its `torchrun`. */
 export function gangVariables({ stored }: Job, ranks: readonly Rank[]): (index: number) => Record<string, string> {
   const portOf = ({ share }: Rank): number => share.ports.at(-1)!;
   const peers = ranks.map((rank) => hostPort(rank.offer.hostname, portOf(rank))).join(',');
   const hosts = [...new Set(ranks.map(({ offer }) => offer.hostname))].join(',');
   // The command starts the processes itself, so their ranks are not those of the instances.
-  if (stored.spec.firstOnly === true) return () => ({ METE_PEERS: peers, METE_HOSTS: hosts });
+  if (stored.spec.firstOnly === true) {
+    const sizes = layoutOf(stored.spec) === null ? {} : sizeVariables(stored.spec, ranks);
+    const variables = {
+      ...(stored.spec.tasks === undefined ? { METE_PEERS: peers } : {}),
+      METE_HOSTS: hosts,
+      ...sizes,
+    };
+    return () => variables;
+  }
+
   const size = String(ranks.length);
   const host = ranks[0]!.offer.hostname;
   const port = String(portOf(ranks[0]!));

@@ -16,10 +16,12 @@ import {
   type Instance,
   isIdle,
   isOver,
+  isRegular,
   type Job,
   mayRun,
   setCancelled,
   setPhase,
+  wantedCount,
 } from './state.js';
 import { isHolder } from './task.js';
 import { matchCount } from './update.js';
@@ -28,12 +30,13 @@ import { changeSpec } from './versions.js';
 type Indices = readonly number[];
 
 /** A range such as 1-10 may span the gaps of `indices`. */
-function indexRefusal({ stored: { spec } }: Job, indices: Indices | undefined): Refusal | null {
+function indexRefusal(job: Job, indices: Indices | undefined): Refusal | null {
+  const { spec } = job.stored;
   if (indices === undefined || spec.everyAgent === true) return null;
-  const isOwn = (index: number): boolean => hasIndex(spec, index);
+  const isOwn = (index: number): boolean => isRegular(job, index);
   if (spec.indices === undefined ? indices.every(isOwn) : indices.some(isOwn)) return null;
   if (countOf(spec) === 0) return badRequest(`job ${spec.name} has no instances`);
-  return badRequest(`job ${spec.name} has only the indices ${spec.indices ?? `below ${countOf(spec)}`}`);
+  return badRequest(`job ${spec.name} has only the indices ${spec.indices ?? `below ${wantedCount(job)}`}`);
 }
 
 /** Without indices: all. */

@@ -3,13 +3,14 @@ import type { OfferMessage } from '../../protocol/messages/offer.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { OfferId, TaskId } from '../../protocol/schema/schema.js';
 import { resourcesFromMessages } from '../../resources/message-form.js';
+import { quantitiesToRecord } from '../../resources/quantities.js';
 import { call } from '../../framework/driver/core/calls.js';
 import { mayRunOn, type Share } from '../../framework/task/core/template.js';
 import { stateDemand } from './demand.js';
 import type { ControllerEffects } from './events.js';
-import { withoutSize } from './exclusive.js';
 import { exclude } from './failing-agents.js';
 import { gangVariables, placeGang } from './gang.js';
+import { layoutOf } from './layout.js';
 import type { Launch } from './placement.js';
 import { hasHealth } from './policies.js';
 import { withRange } from './ranges.js';
@@ -61,11 +62,11 @@ export function matchOffers(state: ControllerState, offers: readonly OfferMessag
 /** Launches all instances of a job on the offers of a gang. Returns false if it launches none. */
 function launchGang(state: ControllerState, offers: readonly OfferMessage[], effects: ControllerEffects): boolean {
   const [{ request = '', allocationInfo }] = offers as [OfferMessage];
-  const job = state.jobs.get(withoutSize(request));
+  const job = state.jobs.get(request);
   if (job?.stored.spec.gang !== true) return false;
   state.changedDemand.add(job);
   if (!isStartable(job) || roleOf(job) !== (allocationInfo?.role ?? '*')) return false;
-  const ranks = placeGang(job, offers, {
+  const ranks = placeGang(state, job, offers, {
     shareOf: ({ instance, offer }, left) => shareWithVolume(state, instance, offer.agentId, left),
     unusable: (agentId) => exclude(state, job, agentId, effects),
   });
@@ -105,7 +106,7 @@ class WaitingInstances {
 
   /** The first instance of a request that is `ready`. */
   first(job: Job, request: string): Instance | undefined {
-    const instances = job.placement.waiting.get(withoutSize(request));
+    const instances = job.placement.waiting.get(request);
     if (instances === undefined) return undefined;
 
     let cursor = this.cursors.get(instances);
@@ -174,6 +175,7 @@ function newTask(
   setTask(state, instance, `${spec.name}.${index}.${state.lastNumber.toString(36)}` as TaskId, offer.agentId);
   state.hostnames.set(offer.agentId, offer.hostname);
   instance.revision = revision;
+  instance.size = layoutOf(spec) === null ? null : quantitiesToRecord(share.resources.scalarQuantities());
   instance.isChecked = spec.health !== undefined;
   if (hasHealth(spec)) {
     const ports = Object.fromEntries((spec.ports ?? []).map((name, i) => [name, share.ports[i]!]));

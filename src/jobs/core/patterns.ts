@@ -18,6 +18,10 @@ const GPUS = '${CUDA_VISIBLE_DEVICES:-${ROCR_VISIBLE_DEVICES:-$HIP_VISIBLE_DEVIC
 const TEXTS: Readonly<Record<string, string>> = {
   N: '$METE_HOST',
   L: '${METE_HOSTS:-$METE_HOST}',
+  D: '$METE_COUNT',
+  C: '${METE_HOST_CPUS:-$METE_CPUS}',
+  T: '$METE_HOST_TASKS',
+  m: '$METE_MEM',
   u: '$(id -un)',
   R: '${METE_RESTARTS#0}',
   G: GPUS,
@@ -30,7 +34,7 @@ const NUMBER_OF_INDEX = '$(($METE_NUMBER_BASE + $METE_INDEX))';
 const SPECIFIER = /(%\d{0,2}[^]?)/;
 
 export const PATTERN_HINT =
-  'use %j, %A, %a, %b, %c or %r, also with a width as in %4a; %x, %u, %N, %L, %R, %G, %g; or %% for %';
+  'use %j, %A, %a, %b, %c or %r, also with a width as in %4a; %x, %u, %N, %L, %D, %C, %T, %m, %R, %G, %g; or %% for %';
 
 function expansionOf(specifier: string, spec: JobSpec): string | undefined {
   const [width, letter] = [specifier.slice(1, -1), specifier.slice(-1)];

@@ -3,6 +3,7 @@ import { parseIndices } from '../../base/index-set.js';
 import { parseIsoTime } from '../../base/iso-time.js';
 import { MIB, parseSize } from '../../base/size.js';
 import { cached, msOf } from '../../framework/task/core/template.js';
+import { MAX_GANG_COUNT } from '../../protocol/job-limits.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 
 /** The position of each of `indices` in their ascending order. */
@@ -11,8 +12,14 @@ const positionsOf = cached(
     new Map((parseIndices(indices) ?? []).map((index, position) => [index, position])),
 );
 
+/** How many agents the tasks of a job may use. */
+export function agentRangeOf({ minAgents = 1, maxAgents }: NonNullable<JobSpec['tasks']>): [min: number, max: number] {
+  return [minAgents, maxAgents ?? MAX_GANG_COUNT];
+}
+
+/** With `tasks`: the least number. */
 export function countOf(spec: JobSpec): number {
-  return spec.indices === undefined ? (spec.count ?? 1) : positionsOf(spec).size;
+  return spec.indices === undefined ? (spec.count ?? spec.tasks?.minAgents ?? 1) : positionsOf(spec).size;
 }
 
 /** In ascending order. */
@@ -64,14 +71,14 @@ export function waitsForAgents(spec: JobSpec): boolean {
 /** The port at which the other instances of a gang reach one. */
 const GANG_PORT = 'gang';
 
-/** The names of the ports of an instance. */
-export function portsOf({ ports = [], gang = false }: JobSpec): string[] {
-  return gang ? [...ports, GANG_PORT] : ports;
+/** The names of the ports of an instance. With `tasks`, the command starts the processes, which choose their ports. */
+export function portsOf({ ports = [], gang = false, tasks }: JobSpec): string[] {
+  return gang && tasks === undefined ? [...ports, GANG_PORT] : ports;
 }
 
 /** Ranks with a fixed port need an agent each. The master, which chooses their agents, only counts ports. */
-export function maxPerAgentOf({ gang, hostPorts = {}, maxPerAgent }: JobSpec): number | undefined {
-  return gang === true && Object.keys(hostPorts).length > 0 ? 1 : maxPerAgent;
+export function maxPerAgentOf({ gang, tasks, hostPorts = {}, maxPerAgent }: JobSpec): number | undefined {
+  return gang === true && tasks === undefined && Object.keys(hostPorts).length > 0 ? 1 : maxPerAgent;
 }
 
 /** Whether each index belongs to an agent, so that no other instance can stand in for it. */

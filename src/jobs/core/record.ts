@@ -34,6 +34,7 @@ export function recordOf(instance: Instance): StoredInstance {
     ...(instance.followers === undefined ? {} : { followers: instance.followers.length }),
     ...(exitCode === 0 ? {} : { exitCode }),
     ...(signal === undefined ? {} : { signal }),
+    ...(instance.size === null ? {} : { size: instance.size }),
     ...(instance.failedWith === null ? {} : { failedWith: instance.failedWith }),
   });
 }

@@ -19,7 +19,7 @@ import type { AgentList } from './agent-watch.js';
 import type { Continuation } from './continuation.js';
 import type { Numbering } from './numbers.js';
 import type { FailingAgents, Placement } from './placement.js';
-import { countOf, hasIndex } from './policies.js';
+import { countOf, hasIndex, indicesOf } from './policies.js';
 
 /**
  * `queued`, `ready` and `delayed` wait for their turn under `parallelism` or in a gang, for an offer, or for the end of
@@ -52,6 +52,8 @@ export interface Instance {
   agentId: AgentId | null;
   /** Null unless its job has health. */
   address: Address | null;
+  /** The resources of its present or last task, if its job has a layout (layout.ts). */
+  size: Readonly<Record<string, number>> | null;
   runningMs: number | null;
   /** When its task began to run; if that was under a former leader, when it was launched. */
   startedMs: number | null;
@@ -232,13 +234,26 @@ export function roleOf({ stored }: Job): string {
 }
 
 /** The number of instances that a job should have. */
-export function wantedCount({ stored: { spec }, agents }: Job): number {
-  return spec.everyAgent === true ? agents.size : countOf(spec);
+export function wantedCount({ stored: { spec, agentCount }, agents }: Job): number {
+  if (spec.everyAgent === true) return agents.size;
+
+  return (spec.tasks === undefined ? undefined : agentCount) ?? countOf(spec);
 }
 
 /** Whether a job has this index apart from updates. */
-export function isRegular({ stored: { spec }, agents }: Job, index: number): boolean {
-  return spec.everyAgent === true ? agents.has(index) : hasIndex(spec, index);
+export function isRegular(job: Job, index: number): boolean {
+  const { spec } = job.stored;
+  if (spec.everyAgent === true) return job.agents.has(index);
+
+  return spec.tasks === undefined ? hasIndex(spec, index) : index < wantedCount(job);
+}
+
+/** The indices for which `isRegular` holds. They ascend, except with `everyAgent`. */
+export function regularIndices(job: Job): Iterable<number> {
+  const { spec } = job.stored;
+  if (spec.everyAgent === true) return job.agents.keys();
+
+  return spec.tasks === undefined ? indicesOf(spec) : Array(wantedCount(job)).keys();
 }
 
 export function isWanted(job: Job, index: number): boolean {
@@ -412,6 +427,7 @@ export function addInstance(state: ControllerState, job: Job, at: number, phase:
     taskId: null,
     agentId: null,
     address: null,
+    size: null,
     runningMs: null,
     startedMs: null,
     ended: null,

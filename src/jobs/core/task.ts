@@ -48,7 +48,15 @@ export const templateOf = cached((spec: JobSpec): TaskTemplate => {
   return { ...labelled, meteArguments, resources: { ...DRIVER_RESOURCES, ...resources } };
 });
 
-const holderTemplateOf = cached((spec: JobSpec): TaskTemplate => holderOf(spec, templateOf(spec)));
+/** An exclusive instance has all GPUs of its agent, also those of other models. */
+const launchTemplateOf = cached((spec: JobSpec): TaskTemplate => {
+  if (spec.exclusive !== true) return templateOf(spec);
+
+  const { gpuModel: _, ...template } = templateOf(spec);
+  return template;
+});
+
+const holderTemplateOf = cached((spec: JobSpec): TaskTemplate => holderOf(spec, launchTemplateOf(spec)));
 
 /** Whether an instance runs no command, and only holds resources for that of the first. */
 export function isHolder({ job, index }: Instance): boolean {
@@ -75,6 +83,7 @@ function environmentOf(instance: Instance, share: Share, master: string, hostnam
     METE_COUNT: String(wantedCount(job)),
   };
   if (spec.indices !== undefined) env['METE_NUMBER_BASE'] = String(number + numberOffsetOf(spec, index) - index);
+  if (instance.size !== null) env['METE_MEM'] = String(Math.floor(instance.size['mem'] ?? 0));
   if (runMs !== undefined) env['METE_SCHEDULED'] = String(Math.floor(runMs / 1000));
   if (spec.module !== undefined) Object.assign(env, { METE_MASTER: master, METE_ROLE: roleOf(spec) });
   return env;
@@ -103,7 +112,7 @@ export function taskOf(
     return { hostPort, containerPort: isMapped ? containerPorts[names[i]!]! : hostPort };
   });
 
-  const task = commandTaskOf(isHolder(instance) ? holderTemplateOf(spec) : templateOf(spec), {
+  const task = commandTaskOf(isHolder(instance) ? holderTemplateOf(spec) : launchTemplateOf(spec), {
     name: `${spec.name}.${instance.index}`,
     taskId: instance.taskId!,
     agentId: instance.agentId!,

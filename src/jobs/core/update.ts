@@ -11,7 +11,7 @@ import { chooseAgents } from './agents.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
 import { notify, notifyFailing } from './notify.js';
-import { indicesOf, isBatch, isService, maxSurgeOf, maxUnavailableOf, progressDeadlineOf } from './policies.js';
+import { isBatch, isService, maxSurgeOf, maxUnavailableOf, progressDeadlineOf } from './policies.js';
 import {
   addInstance,
   amend,
@@ -26,6 +26,7 @@ import {
   isWanted,
   type Job,
   mayRun,
+  regularIndices,
   removeInstance,
   setHeld,
   setPhase,
@@ -57,8 +58,8 @@ export function matchCount(state: ControllerState, job: Job): void {
 
 export function addMissing(state: ControllerState, job: Job): void {
   const { spec } = job.stored;
-  const counted = job.surge === 0 ? indicesOf(spec) : Array(wantedCount(job) + job.surge).keys();
-  const indices = spec.everyAgent === true ? job.agents.keys() : counted;
+  const isSurging = job.surge > 0 && spec.everyAgent !== true;
+  const indices = isSurging ? Array(wantedCount(job) + job.surge).keys() : regularIndices(job);
   const before = job.instances.size;
   for (const index of indices) if (!job.instances.has(index)) addInstance(state, job, index);
   if (job.instances.size > before && !state.updating.has(job)) job.progressMs = state.nowMs;

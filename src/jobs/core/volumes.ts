@@ -13,7 +13,7 @@ import { resourcesToMessages } from '../../resources/message-form.js';
 import { Resources } from '../../resources/resources.js';
 import { isPlain } from '../../resources/task-resources.js';
 import type { AgentList } from './agent-watch.js';
-import { templateOn } from './exclusive.js';
+import { templateOn } from './layout.js';
 import { notify } from './notify.js';
 import type { Launch } from './placement.js';
 import { volumeMbOf, volumeNameOf } from './policies.js';
@@ -34,8 +34,7 @@ export function shareWithVolume(
   offered: Resources,
 ): (Share & { readonly disk: Resources }) | null {
   const { spec } = instance.job.stored;
-  const template = templateOn(state, instance.job, agentId);
-  if (template === null || (homeOf(instance) ?? agentId) !== agentId || !isVolumeReady(state, instance)) return null;
+  if ((homeOf(instance) ?? agentId) !== agentId || !isVolumeReady(state, instance)) return null;
   let disk = Resources.EMPTY;
   if (spec.volume !== undefined && volumeOf(instance) === undefined) {
     const sizeMilli = 1000 * volumeMbOf(spec.volume.size);
@@ -45,7 +44,7 @@ export function shareWithVolume(
     disk = Resources.of([scalarLot(lot.descriptor, sizeMilli)]);
   }
   const above = instance.failedPort || (instance.job.placement.takenPorts.get(agentId) ?? 0);
-  const share = shareOf(template, offered.minus(disk), { fixed: spec.hostPorts, above });
+  const share = shareOf(templateOn(spec, offered), offered.minus(disk), { fixed: spec.hostPorts, above });
   return share === null ? null : { resources: share.resources, ports: share.ports, disk };
 }
 

@@ -7,8 +7,9 @@ import { durationPattern } from '../../base/duration.js';
 import { MAX_HEALTH_FAILURES, MAX_PORTS, NAME } from '../../framework/task/core/check-task.js';
 import { SHELL_NAME } from '../../framework/task/core/prelude.js';
 import { DIGEST } from '../../protocol/file-store.js';
+import { MAX_GANG_COUNT } from '../../protocol/job-limits.js';
 import { SECRET_NAME } from '../../protocol/messages/hidden-secrets.js';
-import { MAX_COUNT, MAX_GANG_COUNT, MAX_VOLUMES } from '../core/check-job.js';
+import { MAX_COUNT, MAX_VOLUMES } from '../core/check-job.js';
 
 export type Rule = Readonly<Record<string, unknown>>;
 
@@ -71,6 +72,8 @@ const HEALTH_RULES: readonly Rule[] = [
   when(is('type', 'command'), hasAny('command'), lacks('port', 'path')),
 ];
 
+const RESOURCES = { ...values({ minimum: 0 }), ...fields({ ports: false, gpus: { type: 'integer', minimum: 0 } }) };
+
 const VALUES = fields({
   name: word(NAME),
   command: NOT_BLANK,
@@ -86,7 +89,13 @@ const VALUES = fields({
   maxPerAgent: range(1, MAX_COUNT),
   retries: range(0, MAX_COUNT),
   priority: range(-MAX_PRIORITY, MAX_PRIORITY),
-  resources: { ...values({ minimum: 0 }), ...fields({ ports: false, gpus: { type: 'integer', minimum: 0 } }) },
+  resources: RESOURCES,
+  tasks: fields({
+    count: range(1, MAX_COUNT),
+    resources: { allOf: [RESOURCES, fields({ cpus: { exclusiveMinimum: 0 } })] },
+    minAgents: range(1, MAX_GANG_COUNT),
+    maxAgents: range(1, MAX_GANG_COUNT),
+  }),
   ports: { maxItems: MAX_PORTS, uniqueItems: true, items: word(NAME) },
   hostPorts: PORT_NUMBERS,
   containerPorts: PORT_NUMBERS,
@@ -146,7 +155,8 @@ export const JOB_RULES: readonly Rule[] = [
   // Services, schedules and retries.
   when(
     IS_SERVICE,
-    lacks('indices', 'exclusive', 'hold', 'notBefore', 'requeue', 'firstOnly', 'afterOnce', 'parallelism', 'schedule'),
+    lacks('indices', 'exclusive', 'allMemory', 'hold', 'notBefore', 'requeue', 'firstOnly', 'afterOnce'),
+    lacks('parallelism', 'schedule'),
   ),
   when(hasAny('update'), IS_SERVICE),
   when(hasAny('retries'), fields({ restart: { const: 'on-failure' } })),
@@ -163,6 +173,7 @@ export const JOB_RULES: readonly Rule[] = [
     fields({ update: when(lacks('maxSurge'), not(is('maxUnavailable', 0))) }),
   ),
   when(hasAny('near', 'firstOnly'), IS_GANG),
+  when(hasAny('tasks'), is('firstOnly', true), lacks('count', 'maxPerAgent')),
   when(
     IS_GANG,
     lacks('module', 'parallelism', 'everyAgent', 'volume', 'containerPorts', 'update'),
@@ -179,9 +190,11 @@ export const JOB_RULES: readonly Rule[] = [
   when(hasAny('gpuModel'), inner('resources', inner('gpus', { minimum: 1 }))),
 
   when(hasAny('networks'), hasAny('image'), lacks('containerPorts')),
-  when(hasAny('specificResources'), lacks('module', 'exclusive', 'gang')),
+  when(hasAny('specificResources'), lacks('module', 'exclusive', 'allMemory', 'gang')),
 
   // Ports. A gang has one of its own.
   when({ anyOf: [hasEntries('hostPorts'), hasEntries('containerPorts')] }, hasItems('ports')),
-  when(inner('health', not(is('type', 'command'))), { anyOf: [hasItems('ports'), IS_GANG] }),
+  when(inner('health', not(is('type', 'command'))), {
+    anyOf: [hasItems('ports'), { allOf: [IS_GANG, lacks('tasks')] }],
+  }),
 ];

@@ -7,9 +7,19 @@ import { viewExit } from '../../protocol/messages/command-exit.js';
 import { quantitiesToRecord } from '../../resources/quantities.js';
 import { blockerOf } from '../core/after.js';
 import { isRequeued, restartsOf } from '../core/ended-task.js';
-import { beginMsOf, indicesOf, numberOffsetOf, numbersOf } from '../core/policies.js';
+import { needsOfTask } from '../core/layout.js';
+import { beginMsOf, numberOffsetOf, numbersOf } from '../core/policies.js';
 import { listedTaskId } from '../core/ranges.js';
-import { type ControllerState, type Instance, isOver, type Job, mayRun, type Phase, roleOf } from '../core/state.js';
+import {
+  type ControllerState,
+  type Instance,
+  isOver,
+  type Job,
+  mayRun,
+  type Phase,
+  regularIndices,
+  roleOf,
+} from '../core/state.js';
 import { templateOf } from '../core/task.js';
 import { endOf, messageOf } from '../core/view.js';
 import type { FoundJob } from './found-job.js';
@@ -35,6 +45,7 @@ function recordOfInstance({ hostnames }: ControllerState, { stored }: Job, insta
   const { index, phase, agentId, ended, message, isCancelled } = instance;
   const number = (stored.number ?? 0) + numberOffsetOf(stored.spec, index);
   const state = phase === 'failed' && isCancelled ? 'CANCELLED' : STATES[phase];
+  const sized = instance.size === null ? {} : { resources: instance.size };
   if (mayRun(instance) || phase === 'storing') {
     return {
       index,
@@ -51,6 +62,7 @@ function recordOfInstance({ hostnames }: ControllerState, { stored }: Job, insta
       ended: null,
       message: '',
       failed_with: null,
+      ...sized,
     };
   }
   return {
@@ -67,6 +79,7 @@ function recordOfInstance({ hostnames }: ControllerState, { stored }: Job, insta
     ended: secondsOf(ended?.endedMs),
     message,
     failed_with: instance.failedWith,
+    ...sized,
   };
 }
 
@@ -90,7 +103,9 @@ export function recordOf(found: FoundJob, summary: JobSummary, isActiveOnly = fa
   const { spec, number = 0 } = job.stored;
   const instances: InstanceRecord[] = [];
   const unstarted: number[] = [];
-  for (const index of spec.everyAgent === true ? [...job.instances.keys()].sort((a, b) => a - b) : indicesOf(spec)) {
+  for (const index of spec.everyAgent === true
+    ? [...job.instances.keys()].sort((a, b) => a - b)
+    : regularIndices(job)) {
     const instance = job.instances.get(index);
     const isWaiting = instance === undefined || STATES[instance.phase] === 'WAITING';
     if (instance === undefined || (isWaiting && instance.ended === null)) unstarted.push(index);
@@ -115,6 +130,7 @@ export function recordOf(found: FoundJob, summary: JobSummary, isActiveOnly = fa
     parallelism: spec.parallelism ?? null,
     gang: spec.gang ?? false,
     exclusive: spec.exclusive ?? false,
+    ...(spec.tasks === undefined ? {} : { tasks: { count: spec.tasks.count, resources: needsOfTask(spec.tasks) } }),
     requeue: spec.requeue ?? true,
     after: spec.after ?? {},
     time_limit: secondsOf(timeLimitMsOf(spec)),

@@ -1,17 +1,19 @@
 /** What only the master knows of a job: its planned start, and whether the agents can run it at all. */
 import { requestFromMessage } from '../../allocator/demand/demand-message.js';
 import type { PlannedStartView } from '../../allocator/scheduler/views/view.js';
+import type { LayoutFields } from '../../allocator/scheduler/requests/records.js';
+import { counted } from '../../base/counted.js';
 import { unmetText } from '../../master/core/frameworks/unmet-demand.js';
 import type { MasterState } from '../../master/core/state.js';
 import { amountText } from '../../master/core/views/why/text.js';
 import type { JobSummary, Shortage } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-import { type Quantities, quantitiesFromRecord } from '../../resources/quantities.js';
+import type { Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 import { topLevelRole } from '../../resources/role-name.js';
-import { type AgentList, watchAgents } from '../core/agent-watch.js';
-import { sizesOf } from '../core/exclusive.js';
+import { layoutOf, needsOfTask } from '../core/layout.js';
 import { requestOf } from '../core/needs.js';
+import { countOf } from '../core/policies.js';
 import { isOver, roleOf } from '../core/state.js';
 import { awaitsAgent } from '../core/update.js';
 import type { FoundJob } from './found-job.js';
@@ -32,7 +34,6 @@ interface Warning {
 /** For one response: it keeps what it has looked up. */
 export class QueueView {
   private readonly warnings = new Map<string, Warning | null>();
-  private agents: AgentList | null = null;
 
   constructor(private readonly master: MasterState) {}
 
@@ -43,15 +44,15 @@ export class QueueView {
 
   private lookUp(spec: JobSpec): Warning | null {
     const { role = '*' } = spec;
-    const gang = spec.gang === true && [spec.count, spec.maxPerAgent];
-    const key = JSON.stringify([role, requestOf(spec), spec.hostPorts, gang, spec.exclusive]);
+    const gang = spec.gang === true && [spec.count, spec.maxPerAgent, spec.tasks];
+    const key = JSON.stringify([role, requestOf(spec), spec.hostPorts, gang, layoutOf(spec)]);
     if (!this.warnings.has(key)) this.warnings.set(key, this.compare(role, spec));
     return this.warnings.get(key) ?? null;
   }
 
   private compare(role: string, spec: JobSpec): Warning | null {
     const { allocator, agents, recoveredAgents } = this.master;
-    const count = spec.gang === true ? Math.max(1, spec.count ?? 1) : 1;
+    const count = spec.gang === true ? Math.max(1, countOf(spec)) : 1;
     const request = requestFromMessage({ ...requestOf(spec), count });
     const unmet = allocator.queue.compare(role, request);
     if (agents.size === 0 || recoveredAgents.size > 0) return null;
@@ -74,6 +75,10 @@ export class QueueView {
         return { text: `it needs ${count} tasks at the same time; its fixed port allows ${room}` };
       }
     }
+
+    const layout = layoutOf(spec);
+    if (layout !== null) return this.compareLayout(role, spec, layout, count);
+
     const { maxPerAgent = count } = spec;
     const capped = maxPerAgent < count ? allocator.queue.compare(role, request, maxPerAgent) : null;
     if (capped !== null) {
@@ -81,16 +86,25 @@ export class QueueView {
       const text = `it needs ${count} tasks at the same time; maxPerAgent allows ${room}`;
       return { text, shortage: { limit: 'max_per_agent', room } };
     }
-    if (spec.exclusive !== true) return this.compareLimit(role, request.resources, count);
-    const sizes = sizesOf((this.agents ??= watchAgents(this.master)(true))?.agents ?? null, spec);
-    const most = Math.max(0, ...sizes.map(({ ids }) => ids.length));
-    if (count > 1 && most < count) return { text: `it needs ${count} agents of one size; there are at most ${most}` };
-    const excesses = sizes
-      .filter(({ ids }) => ids.length >= count)
-      .map(({ size }) =>
-        this.compareLimit(role, new Map([...request.resources, ...quantitiesFromRecord(size)]), count),
-      );
-    return excesses.includes(null) ? null : (excesses[0] ?? null);
+    return this.compareLimit(role, request.resources, count);
+  }
+
+  /** `count`: the least number of its instances, each of which needs an agent. */
+  private compareLayout(role: string, spec: JobSpec, layout: LayoutFields, count: number): Warning | null {
+    const { tasks } = spec;
+    const own = tasks === undefined ? { count } : { count: tasks.count, resources: needsOfTask(tasks) };
+    const request = requestFromMessage({ ...requestOf(spec), ...own });
+    const { agents, room, least } = this.master.allocator.queue.compareLayout(role, request, layout);
+
+    if (agents < count) {
+      const text = `it needs ${counted(count, 'agent')} at the same time; the cluster has ${agents} that are suitable`;
+      return { text, shortage: { limit: 'max_per_agent', room: agents } };
+    }
+    if (least !== null) return this.compareLimit(role, least, 1);
+
+    const isCapped = agents > layout.maxAgents!;
+    const limit = isCapped ? `with at most ${counted(layout.maxAgents!, 'agent')}, ` : '';
+    return { text: `it needs room for ${own.count} tasks at the same time; ${limit}the cluster has room for ${room}` };
   }
 
   /** Null if the quota limit of the role allows so many tasks at the same time. */

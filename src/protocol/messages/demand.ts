@@ -44,6 +44,16 @@ function agents(description: string): Type.TOptional<Type.TArray<typeof agentId>
   return optional(list(agentId, description));
 }
 
+const layout = object(
+  {
+    perAgent: optional(quantities),
+    whole: optional(list(text('Name.'), 'The resources of which they take all that services leave.')),
+    minAgents: optional(integer('The tasks of the gang share at least so many agents. Absent: each has its own.')),
+    maxAgents: optional(integer('With `minAgents`: at most so many.')),
+  },
+  'How tasks take agents if their amounts do not say it all. They take at least `perAgent` of each agent.',
+);
+
 const queuedRequest = object(
   {
     ...demandRequest.properties,
@@ -62,6 +72,9 @@ const queuedRequest = object(
     avoided: agents('Not used if another agent could run a task.'),
     failedOn: agents('Like `avoided`, oldest first. If no other agent could run a task, the older ones are used.'),
     excluded: agents('Not used.'),
+    layout: since(5, optional(layout)),
+    surplus: since(5, optional(map(number('Amount.'), 'What its running tasks hold together beyond `resources`.'))),
+    gpuModel: since(5, optional(text('Of the GPUs of an agent, only those of this model count.'))),
   },
   'A request in a queue.',
 );

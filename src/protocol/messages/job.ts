@@ -4,7 +4,7 @@
  * in task-spec.ts.
  */
 import type { Type } from 'typebox';
-import { flag, integer, list, map, object, oneOf, optional, since, text } from '../schema/schema.js';
+import { flag, integer, list, map, number, object, oneOf, optional, since, text } from '../schema/schema.js';
 import { SIGNAL_TARGETS, SIGNALS } from './task-signals.js';
 import { TASK_FIELDS } from './task-spec.js';
 
@@ -72,6 +72,16 @@ const network = object(
   'A network.',
 );
 
+const tasks = object(
+  {
+    count: integer('Number of the tasks.'),
+    resources: optional(map(number('Amount.'), 'What each task needs; default: 1 cpu.')),
+    minAgents: optional(integer('The tasks are on at least so many agents; default: 1.')),
+    maxAgents: optional(integer('They are on at most so many; default: 256.')),
+  },
+  'With `firstOnly`, instead of `count`: room for so many tasks on any agents, with an instance on each of these.',
+);
+
 /** Fields for commands that work on shared files (docs/run/batch-jobs.md). */
 const BATCH_FIELDS = {
   displayName: since(4, optional(text('Any text by which users find the job; other jobs may have the same.'))),
@@ -83,6 +93,8 @@ const BATCH_FIELDS = {
   envPatterns: since(4, optional(map(text('Pattern.'), 'Environment variables with patterns as in `stdout`.'))),
   indices: since(4, optional(text('Instead of `count`: the indices of the instances, such as `1,3,10-20:2`.'))),
   exclusive: since(4, optional(flag('An instance gets all cpus and GPUs of its agent that services leave.'))),
+  allMemory: since(5, optional(flag('An instance gets all memory of its agent that services leave.'))),
+  tasks: since(5, optional(tasks)),
   warning: since(4, optional(warning)),
   hold: since(4, optional(flag('No instance starts until the job is released. A file without it keeps a hold.'))),
   notBefore: since(4, optional(text('No instance starts before this time, such as `2030-01-31T22:00:00Z`.'))),

@@ -16,6 +16,7 @@ import {
   list,
   longList,
   map,
+  number,
   object,
   oneOf,
   optional,
@@ -129,6 +130,7 @@ export const storedJob = object(
     scaled: since(4, optional(flag('Its count is that of `mete scale`.'))),
     volumes: since(4, optional(list(storedVolume, 'Its volumes, also those of indices that are not wanted now.'))),
     notificationLost: since(5, optional(flag('`message` reports a notification that was not delivered.'))),
+    agentCount: since(5, optional(integer('With `tasks`: the number of agents of its last launch.'))),
     inherited: since(
       5,
       optional(map(text('Principal.'), 'By task id: whose framework has a task from before a takeover.')),
@@ -162,6 +164,7 @@ export const storedInstance = object(
     cancelled: since(4, optional(flag('A user has stopped this index.'))),
     exitCode: since(5, optional(integer('Exit code of the end in `message`, unless it is 0.'))),
     signal: since(5, optional(integer('Signal of the end in `message`.'))),
+    size: since(5, optional(map(number('Amount.'), 'The resources of its last task, if its agent decides them.'))),
     failedWith: since(5, optional(integer('Index of the instance whose failure has stopped its gang.'))),
   },
   'The latest run of an instance.',

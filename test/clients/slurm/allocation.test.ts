@@ -28,19 +28,14 @@ test('every option for resources reaches the job', () => {
   const cases = [
     ['-c 2', 1, { cpus: 2, mem: 2000 }],
     ['-p gpu -c 2', 1, { cpus: 2, mem: 8000 }],
-    ['-p gpu --mem 0', 1, { cpus: 1, mem: 64_000 }],
-    ['-n 20 --mem-per-cpu 1G', 2, { cpus: 10, mem: 10_240 }],
-    ['-n 20', 2, { cpus: 10, mem: 40_000 }],
     ['--gres gpu:a100:2 --cpus-per-gpu 3 --mem-per-gpu 1G', 1, { cpus: 6, gpus: 2, mem: 2048 }],
     ['--gpus 8 --mem 1', 2, { cpus: 1, gpus: 4, mem: 1 }],
     ['-N 2 --ntasks-per-node 2 --gpus-per-task 2 --mem 1', 2, { cpus: 2, gpus: 4, mem: 1 }],
     ['--gpus 2 --ntasks-per-gpu 3 --mem 1', 1, { cpus: 6, gpus: 2, mem: 1 }],
-    ['--gres gpu:1 --mem 0', 1, { cpus: 1, gpus: 1, mem: 64_000 }],
     ['-p gpu --exclusive --mem-per-cpu 1000', 1, { cpus: 1, mem: 16_000 }],
     ['--exclusive -G 1 --mem-per-gpu 1000', 1, { cpus: 1, gpus: 1, mem: 4000 }],
     ['-N 1 -n 40 -c 2 --overcommit --mem 1', 1, { cpus: 2, mem: 1 }],
     ['-w g[1-2] --mem 1', 2, { cpus: 1, mem: 1 }],
-    ['-n 40 -c 2 --mem 1', 5, { cpus: 16, mem: 1 }],
   ] as const;
   for (const [line, nodes, resources] of cases) {
     const found = allocated(line);
@@ -49,6 +44,50 @@ test('every option for resources reaches the job', () => {
   assert.equal(allocated('--gres gpu:a100:2').fields.gpuModel, 'a100');
   assert.throws(() => allocated('--gres fpga:1'), /needs fpga:1 on a node, and the largest has 0/);
   assert.throws(() => allocated('--tmp 1G'), /needs disk:1024/);
+});
+
+test('the scheduler decides how many tasks a node has, unless an option does', () => {
+  const cases = [
+    ['-n 20 --mem-per-cpu 1G', { cpus: 1, mem: 1024 }, { count: 20, resources: { cpus: 1, mem: 1024 }, minAgents: 1 }],
+    ['-n 20', { cpus: 1, mem: 1000 }, { count: 20, resources: { cpus: 1, mem: 1000 }, minAgents: 1 }],
+    ['-n 40 -c 2 --mem 1', { cpus: 2, mem: 1 }, { count: 40, resources: { cpus: 2 }, minAgents: 1 }],
+    [
+      '-N 2-3 -n 5 --gres gpu:2 --mem 1',
+      { cpus: 1, gpus: 2, mem: 1 },
+      { count: 5, resources: { cpus: 1 }, minAgents: 2, maxAgents: 3 },
+    ],
+    ['-N 1 -n 4 --mem 1', { cpus: 4, mem: 1 }, undefined],
+    ['-N 2 -n 2 --mem 1', { cpus: 1, mem: 1 }, undefined],
+    ['-n 4 --ntasks-per-node 2 --mem 1', { cpus: 2, mem: 1 }, undefined],
+  ] as const;
+  for (const [line, resources, tasks] of cases) {
+    const { fields } = allocated(line);
+    assert.deepEqual([fields.resources, fields.tasks], [resources, tasks], line);
+  }
+});
+
+test('the scheduler decides how much all memory of a node is', () => {
+  for (const line of ['--mem 0', '--exclusive', '--exclusive --mem-per-cpu 1000']) {
+    assert.equal(allocated(line).fields.allMemory, true, line);
+  }
+  for (const line of ['-c 1', '--exclusive --mem 100']) assert.equal(allocated(line).fields.allMemory, undefined, line);
+});
+
+test('a step divides its tasks by what the job has on each node', () => {
+  const job = { SLURM_JOB_CPUS_PER_NODE: '4,8,2', SLURM_NTASKS: '7', SLURM_CPUS_PER_TASK: '2' };
+  const tasksOf = (line: string): string | undefined =>
+    layoutOf(
+      optionsOf(line),
+      ['a', 'b', 'c'],
+      job,
+    )(takeAny)
+      ?.map((part) => `${part.node}:${part.tasks}`)
+      .join(' ');
+  assert.equal(tasksOf('-l'), '0:2 1:4 2:1');
+  assert.equal(tasksOf('-n 14 -c 1'), '0:4 1:8 2:2');
+  assert.equal(tasksOf('-n 1 -c 6'), '1:1');
+  assert.equal(tasksOf('-N 2 -n 10 -c 1'), '0:4 1:6');
+  assert.throws(() => tasksOf('-n 15 -c 1'), /needs more than/);
 });
 
 test('a job with a list of partitions is never told only one that it does not run in', () => {

@@ -108,23 +108,6 @@ test('a gang is requeued only as a whole', () => {
   assert.equal(new Set([...before, ...ids(on)]).size, 4);
 });
 
-test('a gang with a GPU model waits for an agent that has no other model', () => {
-  const on = new ControlledCluster(0);
-  const add = (name: string, models: string): void => {
-    on.cluster.addAgent(name, 'cpus:8;mem:4096;gpus:4;ports:[31000-31009]', `gpus.model:${models}`);
-    on.advance(10_000);
-  };
-  add('mixed', 'nvidia-a100,tesla-t4');
-  on.create({ ...GANG, resources: { gpus: 1 }, gpuModel: 't4' });
-  on.advance(10_000);
-  assert.equal(names(on), '');
-  add('uniform', 'tesla-t4');
-  assert.deepEqual(
-    on.infos().map((info) => variablesOf(info)['METE_HOST']),
-    ['uniform', 'uniform'],
-  );
-});
-
 test('a job says that a starting instance may be waiting for its GPU model', () => {
   const on = new ControlledCluster(0);
   on.create({ restart: 'never', resources: { gpus: 1 }, gpuModel: 't4' });

@@ -1,15 +1,14 @@
 /** The laws of docs/run/queue.md in single cases, with what users are told. Random plays: test/sim/random-queues. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { viewJob } from '../../../src/jobs/core/view.js';
 import { QueueView } from '../../../src/jobs/shell/queue-view.js';
 import { PREEMPTION_DEFAULTS } from '../../../src/master/core/preemption/settings.js';
 import { viewAgent } from '../../../src/master/core/views/agents.js';
 import { printWhy } from '../../../src/master/core/views/why/index.js';
-import type { JobView } from '../../../src/protocol/job-responses.js';
 import type { ExplanationJson } from '../../../src/protocol/master-responses.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import { ControlledCluster, ends } from './controlled-cluster.js';
+import { shown, why } from './queue-views.js';
 
 /** Agents have 8 cpus. */
 function clusterOf(agents: number): ControlledCluster {
@@ -34,18 +33,6 @@ function submit(on: ControlledCluster, name: string, cpus: number, more: Partial
   on.create({ name, restart: 'never', resources: { cpus, mem: 1 }, ...more });
   on.advance(200);
   on.cluster.master.state.allocator.queue.checkInvariants();
-}
-
-function why(on: ControlledCluster, name: string): ExplanationJson {
-  const { framework_id: framework, request_id: request } = shown(on, name);
-  const context = { state: on.cluster.master.state, nowMs: on.world.nowMs, visibility: null, request };
-  return JSON.parse([...printWhy({ framework, task: null, role: null }, context)].join('')) as ExplanationJson;
-}
-
-function shown(on: ControlledCluster, name: string): JobView {
-  const { state } = on.cluster.jobs!;
-  const job = state.jobs.get(name)!;
-  return new QueueView(on.cluster.master.state).complete(viewJob(state, job, 0), { state, job });
 }
 
 test('a job that fits nowhere gets a warning and blocks nothing; one that no queue can take is refused', () => {
@@ -496,7 +483,7 @@ test('mete why shows the planned start that mete jobs has for a job without a du
   assert.equal(why(on, 'untimed').plan?.start, start);
 });
 
-test('an exclusive job gets a warning if no size of agent suits its gang and its quota limit', () => {
+test('an exclusive job gets a warning if its agents are more than its quota limit', () => {
   const on = clusterOf(1);
   on.cluster.addAgent('large', 'cpus:20;mem:8192;ports:[31000-31009]');
   const configs = [
@@ -512,7 +499,8 @@ test('an exclusive job gets a warning if no size of agent suits its gang and its
   assert.equal(warning({ role: 'tiny', exclusive: false }), null);
   assert.equal(warning({ role: 'lab' }), null);
   assert.equal(warning({ role: 'lab', resources: { mem: 5000 } }), 'it needs 20 cpus; the limit of role lab is 10');
-  assert.equal(warning({ gang: true, count: 2 }), 'it needs 2 agents of one size; there are at most 1');
+  assert.equal(warning({ gang: true, count: 2 }), null);
+  assert.equal(warning({ gang: true, count: 2, role: 'lab' }), 'it needs 28 cpus; the limit of role lab is 10');
 });
 
 test('a running exclusive job counts as a whole agent for the share of its user', () => {
@@ -547,7 +535,8 @@ test('mete why does not blame a failed launch if an exclusive job waits for a la
   on.advance(3000);
   submit(on, 'spread', 1, { count: 2, maxPerAgent: 1 });
   submit(on, 'whole', 1, { exclusive: true });
-  assert.equal(why(on, 'whole').summary, 'Job whole waits: it is exclusive, and cannot have all of large now.');
+  const expected = 'Job whole waits: it is exclusive, and cannot have all of a1 and 1 other agent now.';
+  assert.equal(why(on, 'whole').summary, expected);
 });
 
 test('mete why names the agents on which a job has maxPerAgent instances, or whose offers it could not use', () => {

@@ -28,6 +28,14 @@ const VALUES: Record<string, readonly unknown[]> = {
   module: ['pi', '', '-x'],
   resources: [{ cpus: 0.5 }, { gpus: 1 }, { gpus: 0.5 }, { cpus: -1 }, { ports: 1 }, { mem: '1G' }],
   gpuModel: ['a100'],
+  tasks: [
+    { count: 4, minAgents: 2, maxAgents: 3, resources: { mem: 10 } },
+    { count: 0 },
+    { count: 4, maxAgents: 300 },
+    { count: 4, resources: { cpus: 0 } },
+    { count: 4, resources: { gpus: 0.5 } },
+    {},
+  ],
   ports: [['http'], [], ['http', 'http'], ['a b'], ['http', 80]],
   hostPorts: [{}, { http: 80 }, { http: 0 }],
   containerPorts: [{}, { http: 80 }, { http: 70_000 }],
@@ -99,14 +107,20 @@ const VALUES: Record<string, readonly unknown[]> = {
     ]),
   ),
   ...Object.fromEntries(
-    'preemptible gang everyAgent suspend append exclusive hold requeue afterOnce firstOnly imageHealthCheck'
+    'preemptible gang everyAgent suspend append exclusive allMemory hold requeue afterOnce firstOnly imageHealthCheck'
       .split(' ')
       .map((name) => [name, FLAGS]),
   ),
 };
 
 const SETTINGS = Object.entries(VALUES).flatMap(([name, values]) => values.map((value) => ({ [name]: value })));
-const BASES = [{ command: 'x' }, { args: ['x'], restart: 'always', ports: ['http'] }, { image: 'a', gang: true }, {}];
+const BASES = [
+  { command: 'x' },
+  { args: ['x'], restart: 'always', ports: ['http'] },
+  { image: 'a', gang: true },
+  { command: 'x', gang: true, firstOnly: true },
+  {},
+];
 
 function refusalOf(job: object, file: string): string | null {
   try {

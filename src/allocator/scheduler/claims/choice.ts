@@ -3,12 +3,13 @@
  * finds too few agents keeps later ones from taking any that it could use. So every claim gets its agents in the end.
  */
 import type { AllocatorState } from '../../state.js';
-import { groupOf, hasRoom, poolsFor, roomOn, sumOf } from '../cluster/filters.js';
-import { claimsOnQuota, fitsQuotaBesideServices, quotaStartMs } from '../cluster/quotas.js';
-import type { Board, Claim, Lane, Row } from '../model.js';
+import { groupOf, hasRoom, roomOn } from '../cluster/filters.js';
+import { poolsFor, sumOf } from '../cluster/pools.js';
+import { amountsOn, claimsOnQuota, exceedsLimit, fitsQuotaBesideServices, quotaStartMs } from '../cluster/quotas.js';
+import type { Board, Claim, Lane, Placement, Row, Shape } from '../model.js';
 import { outranks } from '../order.js';
-import { addClaim, endClaim, hasParts, newClaim, type Placement, setParts } from './claims.js';
-import { LATE_MS, type Search, type Slot, soonestSlots, visitSlots } from './soonest.js';
+import { addClaim, endClaim, hasParts, newClaim, setParts } from './claims.js';
+import { LATE_MS, placementsOf, type Search, type Slot, soonestSlots, visitSlots } from './soonest.js';
 
 /** A claim with an unknown start gets a second agent at this age, and another one whenever its age has doubled. */
 const SECOND_AGENT_MS = 15_000;
@@ -57,19 +58,6 @@ function searchFor({ clockMs }: AllocatorState, board: Board, claim: Claim, rows
   return { lane, nowMs: clockMs, rows, count: lane.together, usesEstimates: !claim.isPromised, isAllowed, isPreferred };
 }
 
-/** The first tasks of these slots, by agent. */
-export function placementsOf(slots: readonly Slot[], count: number): Placement[] {
-  const byRow = new Map<Row, number>();
-  let left = count;
-  for (const { row, tasks } of slots) {
-    if (left === 0) break;
-
-    byRow.set(row, (byRow.get(row) ?? 0) + Math.min(tasks, left));
-    left -= Math.min(tasks, left);
-  }
-  return [...byRow].map(([row, tasks]) => ({ row, tasks }));
-}
-
 /** Of the slots that are free by the start of a gang, the latest. That leaves the agents that are idle now to others. */
 function latestSlots(board: Board, search: Search, last: Slot, fromMs: number): Slot[] {
   const group = groupOf(search.lane, last.row);
@@ -96,27 +84,38 @@ function secondAgent(board: Board, search: Search, { sinceMs }: Claim, first: Ro
 }
 
 /** When the quota has room for a claim. Claims that were made after its promise have left room for it by then. */
-function quotaStartOf(board: Board, { owner, fromMs }: Claim, nowMs: number): number {
+function quotaStartOf(board: Board, { owner, fromMs }: Claim, shape: Shape, nowMs: number): number {
   if (board.quotas.size === 0) return 0;
 
-  const startBeside = (claims: readonly Claim[]): number => quotaStartMs(board, owner.shape, claims, nowMs - LATE_MS);
+  const startBeside = (claims: readonly Claim[]): number => quotaStartMs(board, shape, claims, nowMs - LATE_MS);
   const startMs = startBeside(claimsOnQuota(board, owner, Infinity));
   return startMs <= fromMs ? startMs : Math.max(fromMs, startBeside([]));
+}
+
+/** The shape of one task that needs as much as the lane on these agents. */
+function shapeOn(board: Board, lane: Lane, placements: readonly Placement[]): Shape {
+  const amounts = amountsOn(board, lane, placements);
+  return { ...lane, amounts, least: amounts, layout: null, together: 1 };
 }
 
 function choose(state: AllocatorState, board: Board, claim: Claim, rows: readonly Row[]): Choice {
   const search = searchFor(state, board, claim, rows);
   const { lane, nowMs, count } = search;
-  const earliestMs = quotaStartOf(board, claim, nowMs);
+  const leastMs = quotaStartOf(board, claim, lane, nowMs);
 
   // Reservations may make up for what the quota lacks. Whether they do is not known before the start.
-  const isUncertain = earliestMs === Infinity && hasReservations(board, lane);
-  const quotaMs = isUncertain ? 0 : earliestMs;
-  const lacksQuota = quotaMs > 0;
-
-  const soonest = quotaMs === Infinity ? [] : soonestSlots(board, search);
+  const isUncertain = leastMs === Infinity && hasReservations(board, lane);
+  const soonest = leastMs === Infinity && !isUncertain ? [] : soonestSlots(board, search);
   const last = soonest.at(-1);
-  if (last === undefined) return { placements: [], fromMs: Infinity, isPromised: false, lacksQuota };
+  const unplaced = { placements: [], fromMs: Infinity, isPromised: false };
+  if (last === undefined) return { ...unplaced, lacksQuota: leastMs > 0 && !isUncertain };
+
+  // With a layout, it may need more of the quota on these agents than on others.
+  const sized = lane.layout === null || isUncertain ? null : shapeOn(board, lane, placementsOf(soonest, count));
+  if (sized !== null && exceedsLimit(board, sized)) return { ...unplaced, lacksQuota: true };
+
+  const quotaMs = isUncertain ? 0 : sized === null ? leastMs : quotaStartOf(board, claim, sized, nowMs);
+  const lacksQuota = quotaMs > 0;
 
   // A request that fits now is due: it starts in its turn of this pass.
   const fromMs = Math.max(last.startMs, quotaMs) || Math.min(claim.fromMs, nowMs);
@@ -126,7 +125,8 @@ function choose(state: AllocatorState, board: Board, claim: Claim, rows: readonl
   }
 
   const isPromised = soonest.every(({ isEstimate }) => !isEstimate);
-  const slots = count === 1 ? soonest : latestSlots(board, { ...search, usesEstimates: !isPromised }, last, fromMs);
+  const isChosen = count === 1 || lane.layout !== null;
+  const slots = isChosen ? soonest : latestSlots(board, { ...search, usesEstimates: !isPromised }, last, fromMs);
   return { placements: placementsOf(slots, count), fromMs, isPromised, lacksQuota };
 }
 
@@ -153,7 +153,8 @@ function displace(board: Board, claim: Claim): void {
 
 /** The rows that have something free of each resource that the lane needs. */
 function rowsWithSomething(board: Board, lane: Lane, rows: readonly Row[]): Row[] {
-  return rows.filter((row) => lane.kinds!.every((kind) => sumOf(row.free, poolsFor(board, lane, row), kind) > 0));
+  const needed = lane.kinds!.filter((_, at) => lane.least[at]! > 0);
+  return rows.filter((row) => needed.every((kind) => sumOf(row.free, poolsFor(board, lane, row), kind) > 0));
 }
 
 /**

@@ -1,17 +1,14 @@
 /** Claims on rows: what they keep free, and how they begin and end. choice.ts decides on their agents. */
 import { groupBy } from '../../../base/group-by.js';
 import type { AllocatorState } from '../../state.js';
-import { lacksSpecial, poolsFor, suits, tasksOnEmpty } from '../cluster/filters.js';
-import type { Board, Claim, ClaimPart, Entry, Row } from '../model.js';
+import { lacksSpecial, suits, tasksOnEmpty } from '../cluster/filters.js';
+import { freeGpusOfModel, usesSomeGpus } from '../cluster/gpus.js';
+import { needOn } from '../cluster/needs.js';
+import { poolsFor } from '../cluster/pools.js';
+import type { Board, Claim, ClaimPart, Entry, Placement, Row } from '../model.js';
 import { outranks } from '../order.js';
 import { reorder } from '../requests/lanes.js';
 import type { QueueFields } from '../requests/records.js';
-
-/** So many tasks on an agent. */
-export interface Placement {
-  readonly row: Row;
-  readonly tasks: number;
-}
 
 /** The claim for the next start of a request. */
 export function claimOf(entry: Entry): Claim | null {
@@ -134,8 +131,10 @@ function keptBy(board: Board, { claim, row, tasks }: ClaimPart, left: readonly n
   shape.kinds!.forEach((kind, i) => {
     if (isOnlySpecial && !board.isSpecial[kind]!) return;
 
-    let missing = tasks * shape.amounts[i]!;
-    for (const { amounts } of ends) for (const pool of pools) missing -= amounts[pool + kind]!;
+    let missing = needOn(board, shape, row, i, tasks);
+    const isOfModel = board.names[kind] === 'gpus' && usesSomeGpus(shape, row) && shape.layout?.isWhole[i] !== true;
+    if (isOfModel) missing = Math.min(missing, freeGpusOfModel(board, shape, row));
+    else for (const { amounts } of ends) for (const pool of pools) missing -= amounts[pool + kind]!;
 
     for (const pool of pools) {
       kept[pool + kind] = Math.max(0, Math.min(missing, left[pool + kind]!));

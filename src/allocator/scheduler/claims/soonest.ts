@@ -1,7 +1,12 @@
 /** Finds the agents on which tasks that do not fit now will fit first. Claims and estimates use it. */
+import { groupBy } from '../../../base/group-by.js';
 import { insertionPoint } from '../../../base/insertion-point.js';
-import { afterMaintenance, groupOf, poolsFor, roomOn, sumOf } from '../cluster/filters.js';
-import type { Board, Lane, Row } from '../model.js';
+import { afterMaintenance, groupOf, roomOn } from '../cluster/filters.js';
+import { freeGpusOfModel, tasksWithGpus, usesSomeGpus } from '../cluster/gpus.js';
+import { tasksWith } from '../cluster/needs.js';
+import { countsAgents, pack } from '../cluster/packing.js';
+import { poolsFor, sumOf } from '../cluster/pools.js';
+import type { Board, Lane, Placement, Row } from '../model.js';
 import { outranks } from '../order.js';
 
 /** A task that has outlived its end by this time counts as one without a known end. */
@@ -72,19 +77,21 @@ function freeFor(lane: Lane, row: Row, pools: readonly number[]): number[] {
   return free;
 }
 
-function tasksIn({ amounts }: Lane, free: readonly number[]): number {
-  let tasks = Infinity;
-  for (let i = 0; i < amounts.length; i++) tasks = Math.min(tasks, free[i]! / amounts[i]!);
+/** It is not known which GPUs an end frees. So of a model only those count that are free now. */
+function tasksIn(board: Board, lane: Lane, row: Row, free: readonly number[]): number {
+  const isOfModel = usesSomeGpus(lane, row) && lane.layout?.isWhole.includes(true) !== true;
+  let tasks = isOfModel ? tasksWithGpus(board, lane, freeGpusOfModel(board, lane, row)) : Infinity;
+  for (let i = 0; i < free.length; i++) tasks = Math.min(tasks, tasksWith(board, lane, row, i, free[i]!));
   return tasks;
 }
 
 /** A quick test that rules out most rows of a large cluster: whether one task fits if all ends come in time. */
-function mayFitBy({ kinds, amounts }: Lane, { free, ends }: Row, pools: readonly number[], boundMs: number): boolean {
-  for (let i = 0; i < amounts.length; i++) {
+function mayFitBy({ kinds, least }: Lane, { free, ends }: Row, pools: readonly number[], boundMs: number): boolean {
+  for (let i = 0; i < least.length; i++) {
     let sum = sumOf(free, pools, kinds![i]!);
     for (let at = 0; at < ends.length && ends[at]!.endMs <= boundMs; at++)
       sum += sumOf(ends[at]!.amounts, pools, kinds![i]!);
-    if (sum < amounts[i]!) return false;
+    if (sum < least[i]!) return false;
   }
   return true;
 }
@@ -99,7 +106,7 @@ export function visitSlots(board: Board, search: Search, row: Row, boundMs: numb
   if (most === 0 || !search.isAllowed(row)) return;
 
   const free = freeFor(lane, row, pools);
-  const freeNow = tasksIn(lane, free);
+  const freeNow = tasksIn(board, lane, row, free);
   let found = 0;
   let isEstimate = false;
 
@@ -121,18 +128,61 @@ export function visitSlots(board: Board, search: Search, row: Row, boundMs: numb
 
     isEstimate ||= end.isEstimate;
     lane.kinds!.forEach((kind, i) => (free[i]! += sumOf(end.amounts, pools, kind)));
-    addFitting(end.endMs, Math.min(most, Math.floor(tasksIn(lane, free))), 0);
+    addFitting(end.endMs, Math.min(most, Math.floor(tasksIn(board, lane, row, free))), 0);
   }
 
   if (found < most && boundMs === Infinity) addFitting(Infinity, most, 1 - Math.min(1, freeNow / most));
 }
 
+/** The tasks of these slots by agent, at most `count` in all. */
+export function placementsOf(slots: readonly Slot[], count: number): Placement[] {
+  const byRow = new Map<Row, number>();
+  let left = count;
+  for (const { row, tasks } of slots) {
+    if (left === 0) break;
+
+    byRow.set(row, (byRow.get(row) ?? 0) + Math.min(tasks, left));
+    left -= Math.min(tasks, left);
+  }
+  return [...byRow].map(([row, tasks]) => ({ row, tasks }));
+}
+
+/** The soonest slots on as many agents as the lane may use; empty if there are none. REQUIRES: they are in order. */
+function soonestPacked(lane: Lane, slots: readonly Slot[]): Slot[] {
+  const packFirst = (count: number): Placement[] | null => pack(lane, placementsOf(slots.slice(0, count), Infinity));
+  const enough = 1 + insertionPoint([...slots.keys()], (at) => packFirst(at + 1) === null);
+  const left = new Map(packFirst(enough)?.map(({ row, tasks }) => [row, tasks]));
+
+  return slots.slice(0, enough).flatMap((slot) => {
+    const tasks = Math.min(slot.tasks, left.get(slot.row) ?? 0);
+    left.set(slot.row, (left.get(slot.row) ?? 0) - tasks);
+    return tasks === 0 ? [] : [{ ...slot, tasks }];
+  });
+}
+
+/** As `soonestSlots` for a lane that counts agents. Its soonest slots may be on too few or too many of them. */
+function soonestOnCountedAgents(board: Board, search: Search): readonly Slot[] {
+  const { lane, rows } = search;
+  const slots: Slot[] = [];
+  for (const row of rows) visitSlots(board, search, row, Infinity, (slot) => slots.push(slot));
+  slots.sort((a, b) => Number(isSooner(b, a)) - Number(isSooner(a, b)));
+
+  let best: readonly Slot[] = [];
+  for (const ofGroup of groupBy(slots, ({ row }) => groupOf(lane, row)).values()) {
+    const packed = soonestPacked(lane, ofGroup);
+    if (packed.length > 0 && (best.length === 0 || isSooner(packed.at(-1)!, best.at(-1)!))) best = packed;
+  }
+  return best;
+}
+
 /** The slots of the soonest start, the last one last; they may have more tasks than needed. Empty if there is none. */
 export function soonestSlots(board: Board, search: Search): readonly Slot[] {
   const { lane, count } = search;
-  const groups = new Map<string, Selection>();
+  if (lane.kinds === null) return [];
+  if (countsAgents(lane)) return soonestOnCountedAgents(board, search);
 
-  for (const row of lane.kinds === null ? [] : search.rows) {
+  const groups = new Map<string, Selection>();
+  for (const row of search.rows) {
     // A row without the attribute `near` has no group, and no slots.
     const group = groupOf(lane, row);
     let selection = groups.get(group);

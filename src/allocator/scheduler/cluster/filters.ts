@@ -1,10 +1,11 @@
 /** The placement rules: which agents a lane may use, how many of its tasks fit there, and which agent it prefers. */
 import { attributeValue, isExcluded } from '../../filters/constraint-rows.js';
-import type { Board, Claim, Entry, Lane, Row, Shape } from '../model.js';
+import type { Board, Claim, Entry, Lane, Placement, Row, Shape } from '../model.js';
 import { outranks } from '../order.js';
-import { mayUse } from './pools.js';
-
-const ONLY_UNRESERVED: readonly number[] = [0];
+import { freeGpusOfModel, gpusOfModel, shareGpus, tasksWithGpus, usesSomeGpus } from './gpus.js';
+import { needOn, tasksWith } from './needs.js';
+import { countsAgents, pack } from './packing.js';
+import { poolsFor, sumOf } from './pools.js';
 
 /** Whether the agent is one for these tasks, whatever runs there. */
 export function suits({ lacks, sample, client }: Shape, row: Row): boolean {
@@ -39,14 +40,6 @@ export function groupOf({ sample: { near } }: Shape, row: Row): string {
   return near === undefined ? '' : (attributeValue(row.agent, near) ?? '');
 }
 
-/** Where the pools that a shape may use begin in the vectors of a row. Reserved ones are used first. */
-export function poolsFor({ names }: Board, { client }: Shape, { pools }: Row): readonly number[] {
-  if (pools.length === 1) return ONLY_UNRESERVED;
-
-  const reserved = pools.flatMap((pool, at) => (at > 0 && mayUse(client, pool) ? [at * names.length] : []));
-  return [...reserved, 0];
-}
-
 /** Whether a claim keeps a task of this request off its resources. */
 export function binds(claim: Claim, entry: Entry, endMs: number): boolean {
   if (claim.owner === entry) return claim.kind === 'turn';
@@ -70,42 +63,60 @@ export function tasksNow(
   nowMs: number,
   quotaRoom: readonly number[] | null,
 ): number {
-  const { kinds, amounts, entries, durationMs } = lane;
+  const { kinds, least, entries, durationMs } = lane;
   const pools = poolsFor(board, lane, row);
 
   let tasks = Infinity;
-  for (let i = 0; i < amounts.length; i++) {
+  for (let i = 0; i < least.length; i++) {
     let sum = 0;
     for (const pool of pools) {
       const usable = usableAt(row, pool + kinds![i]!, entries[0]!, nowMs + durationMs);
       sum += pool === 0 && quotaRoom !== null ? Math.min(usable, quotaRoom[i]!) : usable;
     }
-    if (sum < amounts[i]!) return 0;
+    if (sum < least[i]!) return 0;
 
-    tasks = Math.min(tasks, Math.floor(sum / amounts[i]!));
+    tasks = Math.min(tasks, Math.floor(tasksWith(board, lane, row, i, sum)));
+  }
+
+  if (usesSomeGpus(lane, row)) {
+    tasks = Math.min(tasks, tasksWithGpus(board, lane, usableGpus(board, lane, row, nowMs + durationMs)));
   }
 
   if (row.closedIn === board.round || afterMaintenance(lane, row, nowMs) > nowMs) return 0;
   return Math.max(0, Math.min(tasks, allowedOn(lane, row)));
 }
 
-/** The sum of a kind over the pools that a shape may use. */
-export function sumOf(vector: readonly number[], pools: readonly number[], kind: number): number {
-  let sum = 0;
-  for (const pool of pools) sum += vector[pool + kind]!;
-  return sum;
+/** The free GPUs of the lane's model that no claim keeps from its head. REQUIRES: `usesSomeGpus`. */
+function usableGpus(board: Board, lane: Lane, row: Row, endMs: number): number {
+  const pools = poolsFor(board, lane, row);
+  let gpus = freeGpusOfModel(board, lane, row);
+  for (const { claim, kept } of row.parts) {
+    const isKept = binds(claim, lane.entries[0]!, endMs) && shareGpus(lane, claim.owner.shape, row);
+    if (isKept) gpus -= sumOf(kept, pools, board.names.indexOf('gpus'));
+  }
+  return gpus;
+}
+
+/** Whether the tasks would take more of an agent than the limit of their role, whatever else runs. */
+function isAboveLimit(board: Board, shape: Shape, row: Row): boolean {
+  const limits = board.quotas.get(shape.quotaRole)?.limits;
+  if (limits === undefined || poolsFor(board, shape, row).length > 1) return false;
+
+  return shape.kinds!.some(
+    (kind, at) => shape.layout!.isWhole[at]! && needOn(board, shape, row, at, 1) > limits[kind]!,
+  );
 }
 
 /** How many tasks fit into the whole agent; with `besideServices`, into what its services leave. */
 export function tasksOnEmpty(board: Board, shape: Shape, row: Row, besideServices: boolean): number {
-  const { kinds, amounts } = shape;
-  if (kinds === null) return 0;
+  const { kinds, layout } = shape;
+  if (kinds === null || (layout !== null && isAboveLimit(board, shape, row))) return 0;
 
   const pools = poolsFor(board, shape, row);
-  let tasks = Infinity;
+  let tasks = usesSomeGpus(shape, row) ? tasksWithGpus(board, shape, gpusOfModel(shape, row)) : Infinity;
   for (let i = 0; i < kinds.length; i++) {
     const amount = sumOf(row.total, pools, kinds[i]!) - (besideServices ? row.services[kinds[i]!]! : 0);
-    tasks = Math.min(tasks, Math.floor(amount / amounts[i]!));
+    tasks = Math.min(tasks, Math.floor(tasksWith(board, shape, row, i, amount)));
   }
   return Math.max(0, tasks);
 }
@@ -116,8 +127,24 @@ export function roomOn(board: Board, lane: Lane, row: Row): number {
   return tasks === 0 ? 0 : Math.max(0, Math.min(tasks, allowedOn(lane, row)));
 }
 
+/** The rows with room for some tasks, by their group. */
+export function roomsOf(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) => number): Placement[][] {
+  const groups = new Map<string, Placement[]>();
+  for (const row of rows) {
+    const tasks = tasksOn(row);
+    if (tasks === 0) continue;
+
+    const group = groupOf(shape, row);
+    if (!groups.has(group)) groups.set(group, []);
+    groups.get(group)!.push({ row, tasks });
+  }
+  return [...groups.values()];
+}
+
 /** Whether the rows together have room for one start of the shape. */
 export function isEnough(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) => number): boolean {
+  if (countsAgents(shape)) return roomsOf(shape, rows, tasksOn).some((rooms) => pack(shape, rooms) !== null);
+
   const sums = new Map<string, number>();
   for (const row of rows) {
     const tasks = tasksOn(row);
@@ -142,7 +169,12 @@ export function lacksSpecial(board: Board, shape: Shape, row: Row, tasks: number
   const pools = poolsFor(board, shape, row);
   return shape.kinds!.some((kind, at) => {
     if (!board.isSpecial[kind]! || except?.kinds?.includes(kind) === true) return false;
-    return sumOf(row.free, pools, kind) < tasks * shape.amounts[at]!;
+
+    const isOfModel = board.names[kind] === 'gpus' && usesSomeGpus(shape, row);
+    const free = isOfModel ? freeGpusOfModel(board, shape, row) : sumOf(row.free, pools, kind);
+
+    // A job that takes whole agents waits for their cpus as much as for their GPUs.
+    return free < Math.max(shape.least[at]!, tasks * shape.amounts[at]!);
   });
 }
 

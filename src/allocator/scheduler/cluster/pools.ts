@@ -9,6 +9,7 @@ import { Resources } from '../../../resources/resources.js';
 import { isSelfOrAncestor } from '../../../resources/role-name.js';
 import { amountOf, isPlain } from '../../../resources/task-resources.js';
 import type { Client } from '../../model.js';
+import type { Board, Row, Shape } from '../model.js';
 
 /** The name of a pool is its role; with this end, which no role has, that of refined reservations. */
 const REFINED = '/.';
@@ -34,9 +35,26 @@ export function poolsIn(total: Resources): readonly string[] {
 }
 
 /** Whether a client may use a pool of reserved resources. */
-export function mayUse({ role, framework }: Client, pool: string): boolean {
+function mayUse({ role, framework }: Client, pool: string): boolean {
   if (pool.endsWith(REFINED) && !framework.capabilities.has('RESERVATION_REFINEMENT')) return false;
   return isSelfOrAncestor(roleOf(pool), role.name);
+}
+
+const FIRST_POOL: readonly number[] = [0];
+
+/** Where the pools that a shape may use begin in the vectors of a row. Reserved ones are used first. */
+export function poolsFor({ names }: Board, { client }: Shape, { pools }: Row): readonly number[] {
+  if (pools.length === 1) return FIRST_POOL;
+
+  const reserved = pools.flatMap((pool, at) => (at > 0 && mayUse(client, pool) ? [at * names.length] : []));
+  return [...reserved, 0];
+}
+
+/** The sum of a kind over the pools that a shape may use. */
+export function sumOf(vector: readonly number[], pools: readonly number[], kind: number): number {
+  let sum = 0;
+  for (const pool of pools) sum += vector[pool + kind]!;
+  return sum;
 }
 
 /** The key of a resource in `plannedAmounts`: `cpus` or `(ads) cpus`. Roles have no spaces, so keys are unique. */

@@ -3,9 +3,12 @@ import type { Quantities } from '../../../resources/quantities.js';
 import { topLevelRole } from '../../../resources/role-name.js';
 import { isDefaultQuota } from '../../roles/role-tree.js';
 import type { AllocatorState } from '../../state.js';
-import type { Board, Claim, Entry, Lane, Shape } from '../model.js';
+import type { Board, Claim, Entry, Lane, Placement, Row, Shape } from '../model.js';
 import { outranks } from '../order.js';
-import { poolsFor, suits, sumOf } from './filters.js';
+import { roomsOf, suits, tasksOnEmpty } from './filters.js';
+import { needOn } from './needs.js';
+import { pack, packFirst } from './packing.js';
+import { poolsFor, sumOf } from './pools.js';
 
 /** Reads the quotas. Returns whether other roles have one than before. */
 export function readQuotas({ roleTree }: AllocatorState, { quotas, names }: Board): boolean {
@@ -41,10 +44,48 @@ export function headroomOf({ quotas }: Board, kind: number, except?: string): nu
   return headroom;
 }
 
+/** What tasks take on these agents together, by the kinds of their shape. */
+export function amountsOn(board: Board, shape: Shape, placements: readonly Placement[]): number[] {
+  return shape.amounts.map((_, at) => {
+    return placements.reduce((sum, { row, tasks }) => sum + needOn(board, shape, row, at, tasks), 0);
+  });
+}
+
+/** The smallest agents first. Tasks that take whole agents then need the least of a quota. */
+export function smallestFirst(board: Board, shape: Shape, rooms: readonly Placement[]): Placement[] {
+  const sized = rooms.map((room) => ({ room, sizes: amountsOn(board, shape, [{ row: room.row, tasks: 1 }]) }));
+  sized.sort((a, b) => a.sizes.reduce((order, size, at) => order || size - b.sizes[at]!, 0));
+  return sized.map(({ room }) => room);
+}
+
+/** What one start needs, by the kinds of its shape. With a layout, that is on the smallest agents that could run it. */
+export function startAmounts(board: Board, shape: Shape): readonly number[] {
+  const { layout, amounts, least, together } = shape;
+  if (layout === null) return together === 1 ? amounts : amounts.map((amount) => amount * together);
+  if (layout.start?.round === board.round) return layout.start.amounts;
+
+  const tasksOn = (row: Row): number => (suits(shape, row) ? tasksOnEmpty(board, shape, row, true) : 0);
+  const packed = roomsOf(shape, board.rows, tasksOn).map((rooms) => {
+    const smallest = layout.isWhole.includes(true) ? packFirst(shape, smallestFirst(board, shape, rooms)) : null;
+    return smallest ?? pack(shape, rooms);
+  });
+
+  const placements = packed.find((some) => some !== null);
+  const fallback = amounts.map((amount, at) => Math.max(amount * together, least[at]!));
+  layout.start = { round: board.round, amounts: placements ? amountsOn(board, shape, placements) : fallback };
+  return layout.start.amounts;
+}
+
 /** What the tasks of a claim need of a kind. */
-function claimedOf({ owner: { shape } }: Claim, kind: number): number {
+function claimedOf(board: Board, { owner, parts }: Claim, kind: number): number {
+  const shape = owner.lane ?? owner.shape;
   const at = shape.kinds?.indexOf(kind) ?? -1;
-  return at < 0 ? 0 : shape.together * shape.amounts[at]!;
+  if (at < 0) return 0;
+  if (shape.layout === null) return shape.together * shape.amounts[at]!;
+
+  // A single task may have a second agent to choose from.
+  const onParts = amountsOn(board, shape, parts.slice(0, shape.together))[at]!;
+  return parts.length === 0 ? startAmounts(board, shape)[at]! : onParts;
 }
 
 /**
@@ -73,8 +114,9 @@ export function quotaRoomOf(board: Board, shape: Shape, claims: readonly Claim[]
     let belowLimit = quota === undefined ? Infinity : quota.limits[kind]! - quota.used[kind]!;
     let surplus = headroom === 0 ? Infinity : board.free[kind]! - headroom;
     for (const claim of claims) {
-      surplus -= claimedOf(claim, kind);
-      if (claim.owner.shape.quotaRole === quotaRole) belowLimit -= claimedOf(claim, kind);
+      const claimed = claimedOf(board, claim, kind);
+      surplus -= claimed;
+      if (claim.owner.shape.quotaRole === quotaRole) belowLimit -= claimed;
     }
 
     const guaranteed = quota === undefined ? 0 : quota.guarantees[kind]! - quota.used[kind]!;
@@ -94,8 +136,8 @@ export function quotaRoomNow(board: Board, entry: Entry, shape: Shape, nowMs: nu
 }
 
 /** Whether the room is too small for the next start of a shape, if it uses no reservations. */
-export function isShortOf(room: readonly number[] | null, { amounts, together }: Shape): boolean {
-  return room !== null && amounts.some((amount, at) => amount * together > room[at]!);
+export function isShortOf(board: Board, room: readonly number[] | null, shape: Shape): boolean {
+  return room !== null && startAmounts(board, shape).some((amount, at) => amount > room[at]!);
 }
 
 /** Whether a task of `second` would use limit or headroom that the head of `first` lacks. */
@@ -103,8 +145,9 @@ export function competesForQuota(board: Board, first: Lane, second: Shape, nowMs
   const room = quotaRoomNow(board, first.entries[0]!, first, nowMs);
   if (room === null) return false;
 
+  const needs = startAmounts(board, first);
   return first.kinds!.some((kind, at) => {
-    const isLacking = first.amounts[at]! * first.together > room[at]! && second.kinds!.includes(kind);
+    const isLacking = needs[at]! > room[at]! && second.kinds!.includes(kind);
     return isLacking && (first.quotaRole === second.quotaRole || headroomOf(board, kind, first.quotaRole) > 0);
   });
 }
@@ -114,7 +157,7 @@ export function competesForQuota(board: Board, first: Lane, second: Shape, nowMs
  * now. Infinity: unknown, as if guarantees of other roles are in its way.
  */
 export function quotaStartMs(board: Board, shape: Shape, claims: readonly Claim[], firstMs: number): number {
-  if (board.quotas.size === 0 || !isShortOf(quotaRoomOf(board, shape, claims), shape)) return 0;
+  if (board.quotas.size === 0 || !isShortOf(board, quotaRoomOf(board, shape, claims), shape)) return 0;
 
   const quota = board.quotas.get(shape.quotaRole);
   if (quota === undefined) return Infinity;
@@ -127,15 +170,18 @@ export function quotaStartMs(board: Board, shape: Shape, claims: readonly Claim[
       later.used[kind]! -= amounts[kind]!;
       future.free[kind]! += amounts[kind]!;
     }
-    if (!isShortOf(quotaRoomOf(future, shape, claims), shape)) return endMs;
+    if (!isShortOf(board, quotaRoomOf(future, shape, claims), shape)) return endMs;
   }
   return Infinity;
 }
 
 /** Whether a start needs more than the limit of its role, whatever else runs. */
-export function exceedsLimit({ quotas }: Board, { quotaRole, kinds, amounts, together }: Shape): boolean {
-  const limits = quotas.get(quotaRole)?.limits;
-  return limits !== undefined && kinds !== null && kinds.some((kind, at) => amounts[at]! * together > limits[kind]!);
+export function exceedsLimit(board: Board, shape: Shape): boolean {
+  const limits = board.quotas.get(shape.quotaRole)?.limits;
+  if (limits === undefined || shape.kinds === null) return false;
+
+  const needs = startAmounts(board, shape);
+  return shape.kinds.some((kind, at) => needs[at]! > limits[kind]!);
 }
 
 /** The reservations that a shape may use. */
@@ -152,9 +198,10 @@ function reservedFor(board: Board, shape: Shape, kind: number): number {
 
 /** Whether limit and guarantees leave enough for a start when all work has ended, except services. */
 export function fitsQuotaBesideServices({ plan }: AllocatorState, board: Board, shape: Shape): boolean {
-  const { quotaRole, kinds, amounts, together } = shape;
+  const { quotaRole, kinds } = shape;
   if (board.quotas.size === 0 || kinds === null) return true;
 
+  const needs = startAmounts(board, shape);
   const queues = [...plan.queues.byClient].filter(([{ role }]) => topLevelRole(role.name) === quotaRole);
   return kinds.every((kind, at) => {
     const services = queues.reduce((sum, [, queue]) => sum + (queue.services.get(board.names[kind]!) ?? 0), 0);
@@ -164,6 +211,6 @@ export function fitsQuotaBesideServices({ plan }: AllocatorState, board: Board, 
     for (const [role, { guarantees }] of board.quotas) if (role !== quotaRole) guaranteed += guarantees[kind]!;
 
     const most = Math.min(limit, guaranteed === 0 ? Infinity : board.total[kind]! - guaranteed);
-    return amounts[at]! * together <= most - services + reservedFor(board, shape, kind);
+    return needs[at]! <= most - services + reservedFor(board, shape, kind);
   });
 }

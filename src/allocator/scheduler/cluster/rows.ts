@@ -27,6 +27,7 @@ export function addRow(board: Board, agent: AgentRecord): Row {
     pools: [],
     total: none,
     services: none,
+    gpus: null,
     free: none,
     ends: [],
     uses: [],
@@ -50,7 +51,7 @@ export function removeRow(board: Board, row: Row): void {
 export type RowChange = 'amounts' | 'services' | 'agent';
 
 export function readRow(state: AllocatorState, board: Board, row: Row): RowChange {
-  const { agent, free: before } = row;
+  const { agent, free: before, gpus: gpusBefore } = row;
   addToSums(board, row, -1);
 
   const change = readShape(state, board, row);
@@ -59,7 +60,9 @@ export function readRow(state: AllocatorState, board: Board, row: Row): RowChang
   if (board.quotas.size > 0 || row.uses.length > 0) row.uses = usesOf(board, agent);
   addToSums(board, row, 1);
 
-  if (change === 'agent' || row.free.some((amount, at) => amount > before[at]!)) board.opened.add(row);
+  // A whole agent is smaller beside a new service, so it may be free now.
+  const isOpened = change !== 'amounts' || row.free.some((amount, at) => amount > before[at]!);
+  if (isOpened || row.gpus !== gpusBefore) board.opened.add(row);
   return change;
 }
 
@@ -72,8 +75,11 @@ function readShape(state: AllocatorState, board: Board, row: Row): RowChange {
 
   const isSameAgent = profile === row.profile && agent.hostname === row.hostname && mayBeOffered === row.isOfferable;
   const hasSameServices = board.names.every((name, kind) => (services?.get(name) ?? 0) === row.services[kind]);
+  const gpus = state.plan.gpus.get(agent.index) ?? null;
+  const hasSameModels = gpus === row.gpus || gpus?.length === row.gpus?.length;
+  row.gpus = gpus;
   if (!hasSameServices) row.services = board.names.map((name) => services?.get(name) ?? 0);
-  if (isSameAgent && maintenance === row.maintenance) return hasSameServices ? 'amounts' : 'services';
+  if (isSameAgent && hasSameModels && maintenance === row.maintenance) return hasSameServices ? 'amounts' : 'services';
 
   row.profile = profile;
   row.hostname = agent.hostname;

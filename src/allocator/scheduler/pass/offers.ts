@@ -6,10 +6,9 @@ import { updatePriority } from '../../demand/priorities.js';
 import type { Client, Offer, PlannedOffer } from '../../model.js';
 import { addHeld, countHeld, setAvailable } from '../../offers/holdings.js';
 import type { AllocatorState } from '../../state.js';
-import type { Placement } from '../claims/claims.js';
 import { addEnd } from '../cluster/ends.js';
 import { amountAt, keyOf, keyOfLot, lastOf, plannedAmounts } from '../cluster/pools.js';
-import { type Board, type Claim, type Entry, type Row, START_MARGIN_MS } from '../model.js';
+import { type Board, type Claim, type Entry, type Placement, type Row, START_MARGIN_MS } from '../model.js';
 import { noteServed } from '../requests/changes.js';
 import { isQueued } from '../requests/records.js';
 
@@ -90,7 +89,7 @@ export class Starts {
 
       const offer = offerOf(entry, row, resources, endMs);
       this.offers.push(gang === undefined ? offer : { ...offer, gang });
-      if (isQueued(record)) noteServed(state, record, agent.id, tasks);
+      if (isQueued(record)) noteServed(state, record, offer, tasks);
       else record.wanted -= tasks;
       record.identity!.servedUntilMs = Math.min(endMs, Number.MAX_SAFE_INTEGER);
     });

@@ -13,11 +13,11 @@
 import type { Offer } from '../../model.js';
 import type { AllocatorState } from '../../state.js';
 import { beginClaim, beginPromise, mayClaim, reviseClaims, searchesPerPass } from '../claims/choice.js';
-import { addClaim, claimOf, endClaim, newClaim, type Placement, setParts, updateKept } from '../claims/claims.js';
+import { addClaim, claimOf, endClaim, newClaim, setParts, updateKept } from '../claims/claims.js';
 import { competes } from '../cluster/filters.js';
-import { competesForQuota } from '../cluster/quotas.js';
+import { amountsOn, competesForQuota } from '../cluster/quotas.js';
 import { takeFrom } from '../cluster/rows.js';
-import type { Board, Entry, Lane, Line, Row } from '../model.js';
+import type { Board, Entry, Lane, Line, Placement, Row } from '../model.js';
 import { isOldEnough, isOverdue, outranks } from '../order.js';
 import { leaveLane } from '../requests/lanes.js';
 import { updateBoard } from '../update.js';
@@ -249,7 +249,7 @@ class Pass {
 
     entry.left -= lane.together;
     this.search.starts++;
-    this.turns.charge(entry, lane.together);
+    this.turns.charge(entry, amountsOn(board, lane, placements));
     this.tasks += lane.together;
     this.isCut = this.tasks >= this.state.settings.offersPerRun;
     if (lane.maxPerAgent < Infinity) lane.hasRoom = null;

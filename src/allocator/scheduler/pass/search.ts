@@ -1,8 +1,10 @@
 /** Finds agents on which the head of a lane can start now. It looks only where something may have changed. */
-import type { Placement } from '../claims/claims.js';
-import { groupOf, poolsFor, spreadScore, tasksNow, usableAt } from '../cluster/filters.js';
-import { isShortOf, quotaRoomNow } from '../cluster/quotas.js';
-import type { Board, Lane, Row } from '../model.js';
+import { groupOf, roomsOf, spreadScore, tasksNow, usableAt } from '../cluster/filters.js';
+import { needOn } from '../cluster/needs.js';
+import { pack, packFirst } from '../cluster/packing.js';
+import { poolsFor } from '../cluster/pools.js';
+import { isShortOf, quotaRoomNow, smallestFirst } from '../cluster/quotas.js';
+import type { Board, Lane, Placement, Row } from '../model.js';
 
 const NOWHERE: readonly Placement[] = [];
 
@@ -30,8 +32,8 @@ class Candidates {
     }
   }
 
-  mayFit({ kinds, amounts }: Lane): boolean {
-    for (let i = 0; i < amounts.length; i++) if (amounts[i]! > this.most[kinds![i]!]!) return false;
+  mayFit({ kinds, least }: Lane): boolean {
+    for (let i = 0; i < least.length; i++) if (least[i]! > this.most[kinds![i]!]!) return false;
     return true;
   }
 }
@@ -66,11 +68,11 @@ export class AgentSearch {
     return this.allFor(lane).rows;
   }
 
-  private allFor({ kinds, amounts }: Lane): Candidates {
+  private allFor({ kinds, least }: Lane): Candidates {
     const { rows, names, free } = this.board;
-    const tasksOf = (i: number): number => free[kinds![i]!]! / amounts[i]!;
+    const tasksOf = (i: number): number => (least[i] === 0 ? Infinity : free[kinds![i]!]! / least[i]!);
     let scarcest = 0;
-    for (let i = 1; i < amounts.length; i++) if (tasksOf(i) < tasksOf(scarcest)) scarcest = i;
+    for (let i = 1; i < least.length; i++) if (tasksOf(i) < tasksOf(scarcest)) scarcest = i;
 
     const kind = kinds![scarcest]!;
     if (!this.withFree.has(kind)) {
@@ -87,15 +89,20 @@ export class AgentSearch {
 
     const quotaRoom = quotaRoomNow(board, lane.entries[0]!, lane, nowMs);
     // Quota can become free anywhere, so a lane that it limits is examined on all agents again.
-    const isShort = isShortOf(quotaRoom, lane);
-    if (isShort) this.limited.add(lane);
+    const isShort = isShortOf(board, quotaRoom, lane);
+    if (isShort || (quotaRoom !== null && lane.layout !== null)) this.limited.add(lane);
     if (isShort && board.reservedRows === 0) return NOWHERE;
 
     const first = this.firstFit(lane, quotaRoom);
     if (first === null) return NOWHERE;
-    if (lane.together > 1) return this.placeGang(lane, quotaRoom);
+    if (lane.together === 1)
+      return [{ row: lane.isService ? this.bestSpread(lane, first, quotaRoom) : first, tasks: 1 }];
 
-    return [{ row: lane.isService ? this.bestSpread(lane, first, quotaRoom) : first, tasks: 1 }];
+    const placements = lane.layout === null ? this.placeGang(lane, quotaRoom) : this.packGang(lane, quotaRoom);
+
+    // Nothing becomes free in this round, so a gang that does not fit is not tried again.
+    if (placements.length === 0) lane.search!.at = lane.search!.rows.length;
+    return placements;
   }
 
   private firstFit(lane: Lane, quotaRoom: readonly number[] | null): Row | null {
@@ -168,9 +175,26 @@ export class AgentSearch {
       const taken = group.quotaRoom === null ? [] : amountsFor(board, lane, { row, tasks }, nowMs);
       group.quotaRoom = group.quotaRoom?.map((room, i) => room - taken[lane.kinds![i]!]!) ?? null;
     }
+    return NOWHERE;
+  }
 
-    // Nothing becomes free in this round, so the gang is not tried again.
-    lane.search!.at = lane.search!.rows.length;
+  /** A gang with a layout takes few agents; smaller ones if its quota has no room for these. */
+  private packGang(lane: Lane, quotaRoom: readonly number[] | null): readonly Placement[] {
+    const { board, nowMs } = this;
+    const tasksOn = (row: Row): number => tasksNow(board, lane, row, nowMs, quotaRoom);
+    const fitsQuota = (placements: readonly Placement[]): boolean => {
+      const taken = placements.map((placement) => amountsFor(board, lane, placement, nowMs));
+      return lane.kinds!.every((kind, at) => taken.reduce((sum, one) => sum + one[kind]!, 0) <= quotaRoom![at]!);
+    };
+
+    for (const rooms of roomsOf(lane, this.inOrder(lane, this.allFor(lane)), tasksOn)) {
+      const packed = pack(lane, rooms);
+      if (packed === null) continue;
+      if (quotaRoom === null || fitsQuota(packed)) return packed;
+
+      const smallest = packFirst(lane, smallestFirst(board, lane, rooms));
+      if (smallest !== null && fitsQuota(smallest)) return smallest;
+    }
     return NOWHERE;
   }
 }
@@ -181,7 +205,7 @@ export function amountsFor(board: Board, lane: Lane, { row, tasks }: Placement, 
   const pools = poolsFor(board, lane, row);
 
   lane.kinds!.forEach((kind, i) => {
-    let missing = tasks * lane.amounts[i]!;
+    let missing = needOn(board, lane, row, i, tasks);
     for (const pool of pools) {
       taken[pool + kind] = Math.min(missing, usableAt(row, pool + kind, lane.entries[0]!, nowMs + lane.durationMs));
       missing -= taken[pool + kind]!;

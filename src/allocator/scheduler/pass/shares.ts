@@ -26,7 +26,10 @@ export function weightOf({ roleTree }: AllocatorState, node: TreeNode): number {
 }
 
 /** The largest part of the cluster that these amounts are. */
-export function dominantShare({ totals, settings }: AllocatorState, amounts: ReadonlyMap<string, number>): number {
+export function dominantShare(
+  { totals, settings }: AllocatorState,
+  amounts: Iterable<readonly [string, number]>,
+): number {
   const cluster = totals.amounts();
   let share = 0;
   for (const [name, amount] of amounts) {

@@ -76,7 +76,7 @@ export class Turns {
   /** `advance` moves a cursor to the user's next request that needs a turn, and returns it; null if there is none. */
   constructor(
     private readonly state: AllocatorState,
-    board: Board,
+    private readonly board: Board,
     private readonly advance: (cursor: Cursor) => Entry | null,
   ) {
     const roles = new Map<TreeNode, TurnNode>();
@@ -138,9 +138,13 @@ export class Turns {
     return node === undefined ? null : { cursor: node.cursor!, entry: this.heads.get(node)! };
   }
 
-  /** Tasks of the current turn start, so its user and roles have larger shares. Services do not count for a user. */
-  charge({ record, shape }: Entry, tasks: number): void {
-    const share = tasks * dominantShare(this.state, record.resources);
+  /**
+   * Tasks of the current turn start with these amounts, by the kinds of their shape. So its user and roles have larger
+   * shares. Services do not count for a user.
+   */
+  charge({ shape }: Entry, amounts: readonly number[]): void {
+    const named = amounts.map((amount, at) => [this.board.names[shape.kinds![at]!]!, amount] as const);
+    const share = dominantShare(this.state, named);
     const current = this.current!;
     for (let node = current.parent; node !== null; node = node.parent) node.share += share * node.growth;
     if (shape.isService) return;

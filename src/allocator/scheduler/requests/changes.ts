@@ -1,4 +1,13 @@
 /** Changes of a queue: requests that are stated or removed, and tasks that are offered, come back or end. */
+import { invalid } from '../../../base/errors.js';
+import { modelPattern } from '../../../resources/devices.js';
+import {
+  addQuantities,
+  NO_QUANTITIES,
+  quantitiesFromRecord,
+  quantitiesToRecord,
+  subtractQuantities,
+} from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
 import { amountsFor } from '../../../resources/task-resources.js';
 import { checkRequest } from '../../demand/demand-checks.js';
@@ -34,6 +43,22 @@ export function queueOf({ plan }: AllocatorState, client: Client): Queue {
   return queue;
 }
 
+/** Throws MeteError. */
+function checkFields({ gang }: RequestRecord, { layout, surplus, gpuModel, isService }: QueueFields): void {
+  if (gpuModel !== undefined) modelPattern(gpuModel);
+  if (surplus !== undefined) quantitiesFromRecord(surplus, 'surplus');
+  if (layout === undefined) return;
+
+  const { perAgent = {}, minAgents, maxAgents } = layout;
+  quantitiesFromRecord(perAgent, 'layout.perAgent');
+  if (isService) throw invalid('layout', layout, 'a service has none', 'remove it');
+  if (minAgents === undefined && maxAgents === undefined) return;
+
+  if (gang !== true || minAgents === undefined || minAgents < 1 || (maxAgents ?? minAgents) < minAgents) {
+    throw invalid('layout', layout, 'it is no range of agents for a gang', 'give 1 <= minAgents <= maxAgents');
+  }
+}
+
 /**
  * Adds or replaces a request. Returns whether its tasks are as before; if not, its open offers must be withdrawn.
  * Throws MeteError before anything changes.
@@ -48,6 +73,8 @@ export function putRequest(
   const { id, count } = request;
   const compile = constraintCompiler(state.settings.offerConstraintLimits);
   const checked = checkRequest('request', count === 0 ? { ...request, count: 1 } : request, compile);
+  checkFields(checked, queued);
+
   const queue = queueOf(state, client);
   let record = queue.byId.get(id);
   const { user, isService, sinceMs } = queued;
@@ -56,7 +83,9 @@ export function putRequest(
     hasEqualTasks(record, checked) &&
     record.queued.user === user &&
     record.queued.isService === isService &&
-    record.queued.sinceMs === sinceMs;
+    record.queued.sinceMs === sinceMs &&
+    record.queued.gpuModel === queued.gpuModel &&
+    JSON.stringify(record.queued.layout) === JSON.stringify(queued.layout);
   if (record === undefined || !isSame) {
     if (record !== undefined) removeRecord(state, record);
     const identity = { serial: state.plan.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
@@ -72,12 +101,14 @@ export function putRequest(
   record.offered.clear();
   // The framework counts tasks as waiting until it has answered their offers.
   for (const { agentId, resources } of isSame ? open : []) {
-    countOffer(state, record, agentId, countTasks(record, amountsFor(resources), record.wanted));
+    const hasOwnAgent = queued.layout !== undefined && queued.layout.minAgents === undefined;
+    const most = hasOwnAgent ? Math.min(1, record.wanted) : record.wanted;
+    countOffer(state, record, agentId, countTasks(record, amountsFor(resources), most));
   }
   // The framework has not yet learned of the latest ends if it counts more tasks than there are.
   const unknown = Math.min(endedOn.length, queued.running, queued.running + count - record.wanted - charged);
   if (queued.isLimited && unknown > 0) {
-    record.queued = { ...queued, running: queued.running - unknown, endedOn: endedOn.slice(-unknown) };
+    record.queued = { ...withoutRunning(queued, unknown), endedOn: endedOn.slice(-unknown) };
   }
   recount(state, record);
   return isSame;
@@ -101,6 +132,7 @@ export function addRecord(
     queued,
     offered: new Map<string, number>(),
     charged: 0,
+    chargedSurplus: null,
   });
   byId.set(record.id, record);
   bySerial.set(identity.serial, record);
@@ -113,7 +145,7 @@ export function addRecord(
 
 export function removeRecord(state: AllocatorState, record: QueuedRecord): void {
   const { byId, bySerial, users } = queueOf(state, record.client);
-  setFields(state, record, { ...record.queued, running: 0, runningOn: [], keptOn: [], endedOn: [] });
+  setFields(state, record, { ...withoutRunning(record.queued, Infinity), runningOn: [], keptOn: [], endedOn: [] });
   record.count = 0;
   record.wanted = 0;
   recount(state, record);
@@ -160,7 +192,17 @@ export function countOffer(state: AllocatorState, record: QueuedRecord, agentId:
 }
 
 /** Tasks of the request have got an offer. */
-export function noteServed(state: AllocatorState, record: QueuedRecord, agentId: string, tasks: number): void {
+export function noteServed(state: AllocatorState, record: QueuedRecord, offer: OpenOffer, tasks: number): void {
+  const { agentId } = offer;
+  if (record.queued.layout !== undefined) {
+    const nominal = new Map<string, number>();
+    addTimes(nominal, record.resources, tasks);
+
+    const more = subtractQuantities(offer.resources.scalarQuantities(), nominal);
+    const surplus = addQuantities(record.chargedSurplus ?? NO_QUANTITIES, more);
+    record.queued = { ...record.queued, surplus: quantitiesToRecord(surplus) };
+  }
+
   countOffer(state, record, agentId, tasks);
   queueOf(state, record.client).users.get(record.queued.user)!.servedMs = state.clockMs;
   const at = record.queued.keptOn.indexOf(agentId);
@@ -173,20 +215,36 @@ export function noteServed(state: AllocatorState, record: QueuedRecord, agentId:
  * start, the place is held until the framework has learned it.
  */
 export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId: string): void {
-  const { running, isService, isLimited, keptOn, endedOn } = record.queued;
+  const { isService, isLimited, keptOn, endedOn } = record.queued;
   if (!isService) queueOf(state, record.client).users.get(record.queued.user)!.servedMs = state.clockMs;
   const kept = isService ? [...keptOn, agentId] : keptOn;
   const ended = isLimited ? [...endedOn, agentId] : endedOn;
-  record.queued = { ...record.queued, running: Math.max(0, running - 1), keptOn: kept, endedOn: ended };
+  record.queued = { ...withoutRunning(record.queued, 1), keptOn: kept, endedOn: ended };
   recount(state, record);
+}
+
+/** The fields after the end of some tasks. It is not known which ones, so they take an equal part of the surplus. */
+function withoutRunning(queued: QueueFields, ended: number): QueueFields {
+  const running = Math.max(0, queued.running - ended);
+  if (queued.surplus === undefined) return { ...queued, running };
+
+  const part = running / Math.max(1, queued.running);
+  const surplus = Object.entries(queued.surplus).map(([name, amount]) => [name, part * amount] as const);
+  return { ...queued, running, surplus: Object.fromEntries(surplus) };
 }
 
 /** Call it after every change of a record. */
 export function recount(state: AllocatorState, record: QueuedRecord): void {
   const { queued, count, wanted, client, resources } = record;
   const charged = queued.isService ? 0 : queued.running + count - wanted;
-  addTimes(queueOf(state, client).users.get(queued.user)!.held, resources, charged - record.charged);
+  const { held } = queueOf(state, client).users.get(queued.user)!;
+  addTimes(held, resources, charged - record.charged);
   record.charged = charged;
+
+  if (record.chargedSurplus !== null) addTimes(held, record.chargedSurplus, -1);
+  record.chargedSurplus = queued.surplus === undefined ? null : quantitiesFromRecord(queued.surplus);
+  if (record.chargedSurplus !== null) addTimes(held, record.chargedSurplus, 1);
+
   state.plan.queues.changed.add(record);
   state.plan.isStale = true;
 }

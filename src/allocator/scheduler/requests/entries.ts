@@ -3,11 +3,9 @@
  * entries; the scheduler knows no other difference between them.
  */
 import { containsQuantities } from '../../../resources/quantities.js';
-import { topLevelRole } from '../../../resources/role-name.js';
 import { amountsFor } from '../../../resources/task-resources.js';
 import { isPlanned } from '../../demand/demand.js';
 import type { Client, RequestRecord } from '../../model.js';
-import { lacksOf } from '../../program/send.js';
 import type { AllocatorState } from '../../state.js';
 import { claimOf, endClaim, setPlaces } from '../claims/claims.js';
 import { isEnough, roomOn } from '../cluster/filters.js';
@@ -15,30 +13,12 @@ import type { Board, Entry, Lane, Shape } from '../model.js';
 import { delayOf } from '../order.js';
 import { joinLane, type LaneKeys, leaveLane } from './lanes.js';
 import { isQueued, tasksByAgent, tierOf } from './records.js';
+import { shapeOf } from './shapes.js';
 
 /** The stated requests of a client that wait for the scheduler. */
 export function statedRequests({ demand, role, framework }: Client): RequestRecord[] {
   const waiting = demand?.filter((request) => isPlanned(request) && request.wanted > 0) ?? [];
   return waiting.length > 0 && role.frameworks.isActive(framework.id) ? waiting : [];
-}
-
-function shapeOf({ names }: Board, client: Client, record: RequestRecord): Shape {
-  const needs = [...record.resources].map(([name, amount]) => ({ kind: names.indexOf(name), amount }));
-  needs.sort((a, b) => a.kind - b.kind);
-
-  const queued = isQueued(record) ? record.queued : null;
-  return {
-    client,
-    sample: record,
-    kinds: needs.some(({ kind }) => kind < 0) ? null : needs.map(({ kind }) => kind),
-    amounts: needs.map(({ amount }) => amount),
-    durationMs: record.durationMs ?? Infinity,
-    together: record.gang === true ? record.wanted : 1,
-    maxPerAgent: queued?.maxPerAgent ?? Infinity,
-    isService: queued?.isService ?? false,
-    lacks: lacksOf(client.framework, client.role.name),
-    quotaRole: topLevelRole(client.role.name),
-  };
 }
 
 /** Whether the request has rules for single agents, which no other request shares. */
@@ -53,13 +33,14 @@ function isUnique(record: RequestRecord): boolean {
 function keysOf(board: Board, { record, shape, client, tier, serial }: Entry): LaneKeys {
   const { constraints, agentId, near } = record;
   const user = isQueued(record) ? record.queued.user : null;
-  const special = shape.kinds?.filter((kind) => board.isSpecial[kind]);
+  const special = shape.kinds?.filter((kind, at) => board.isSpecial[kind]! && shape.least[at]! > 0);
 
   const queue = JSON.stringify([client.index, tier, user]);
   const line = queue + JSON.stringify([constraints, agentId, special]);
   const own = isUnique(record) ? serial : null;
-  const lane =
-    line + JSON.stringify([shape.kinds, shape.amounts, record.durationMs, shape.together, near, shape.lacks, own]);
+  const { kinds, amounts, together, lacks, gpuModel } = shape;
+  const layout = isQueued(record) ? record.queued.layout : null;
+  const lane = line + JSON.stringify([kinds, amounts, record.durationMs, together, near, lacks, own, layout, gpuModel]);
   return { user, queue, line, lane };
 }
 

@@ -4,6 +4,17 @@
  */
 import type { Client, RequestRecord, RequestIdentity } from '../../model.js';
 
+/** How tasks take agents if their amounts do not say it all. */
+export interface LayoutFields {
+  /** They take at least this of each of their agents. */
+  readonly perAgent?: Readonly<Record<string, number>>;
+  /** The resources of which they take all that services leave. */
+  readonly whole?: readonly string[];
+  /** With `minAgents`, the tasks of a gang share so many agents. Otherwise each has one to itself. */
+  readonly minAgents?: number;
+  readonly maxAgents?: number;
+}
+
 /** What a queued request has in addition to its tasks. Agents are given by id. */
 export interface QueueFields {
   /** The users of a role share it fairly. */
@@ -27,6 +38,11 @@ export interface QueueFields {
   /** Like `avoided`, oldest first. If no other agent could run a task, the older ones are used. */
   readonly failedOn: readonly string[];
   readonly excluded: readonly string[];
+  readonly layout?: LayoutFields;
+  /** With a layout: what its tasks that run or are offered hold together beyond their amounts. */
+  readonly surplus?: Readonly<Record<string, number>>;
+  /** Only GPUs of this model count. */
+  readonly gpuModel?: string;
 }
 
 export interface QueuedRecord extends RequestRecord {
@@ -40,6 +56,8 @@ export interface QueuedRecord extends RequestRecord {
   readonly offered: Map<string, number>;
   /** The number of its tasks in `QueueUser.held`: those that run or are offered; 0 for a service. */
   charged: number;
+  /** Its `surplus` as that is counted in `QueueUser.held`. */
+  chargedSurplus: ReadonlyMap<string, number> | null;
 }
 
 export interface QueueUser {

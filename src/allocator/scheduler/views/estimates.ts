@@ -4,12 +4,12 @@
  */
 import { insertionPoint } from '../../../base/insertion-point.js';
 import type { AllocatorState } from '../../state.js';
-import { placementsOf } from '../claims/choice.js';
-import { claimOf, type Placement } from '../claims/claims.js';
-import { LATE_MS, soonestSlots } from '../claims/soonest.js';
+import { claimOf } from '../claims/claims.js';
+import { LATE_MS, placementsOf, soonestSlots } from '../claims/soonest.js';
 import { hasRoom } from '../cluster/filters.js';
-import { claimsOnQuota, quotaStartMs } from '../cluster/quotas.js';
-import type { Board, Entry, Estimate, Lane, Row, UserQueue } from '../model.js';
+import { needOn } from '../cluster/needs.js';
+import { amountsOn, claimsOnQuota, quotaStartMs } from '../cluster/quotas.js';
+import type { Board, Entry, Estimate, Lane, Placement, Row, UserQueue } from '../model.js';
 import { isBefore } from '../order.js';
 import { Turns } from '../pass/turns.js';
 
@@ -37,7 +37,7 @@ export class Forecast {
   }
 
   /** Books the first tasks of a request; null if no time is known at which they fit. */
-  place(entry: Entry, lane: Lane, count: number): (Estimate & { readonly booked: number }) | null {
+  place(entry: Entry, lane: Lane, count: number): (Estimate & { readonly booked: readonly Placement[] }) | null {
     const { board, nowMs, rows } = this;
     const any = (): boolean => true;
     const search = { lane, nowMs, rows, count, usesEstimates: true, isAllowed: any, isPreferred: any };
@@ -56,11 +56,15 @@ export class Forecast {
     const isAfterOthers = first.some(({ row }) => this.booked.has(row));
     const tasks = first.reduce((sum, one) => sum + one.tasks, 0);
 
-    let booked = 0;
-    for (const slot of slots) {
-      const placement = { row: slot.row, tasks: Math.min(slot.tasks, count - booked) };
-      this.book(lane, placement, Math.max(startMs, slot.startMs));
-      booked += placement.tasks;
+    // The tasks of a gang start together, so each agent is booked once.
+    const booked = lane.together > 1 ? first : [];
+    for (const placement of booked) this.book(lane, placement, startMs);
+
+    let left = lane.together > 1 ? 0 : count;
+    for (const { row, tasks: room, startMs: freeMs } of left === 0 ? [] : slots) {
+      booked.push({ row, tasks: Math.min(room, left) });
+      this.book(lane, booked.at(-1)!, Math.max(startMs, freeMs));
+      left -= Math.min(room, left);
     }
     return { startMs, tasks, rows: first.map(({ row }) => row), isAfterOthers, booked };
   }
@@ -70,7 +74,7 @@ export class Forecast {
     const position = this.positions.get(row) ?? insertionPoint(this.board.rows, ({ rank }) => rank < row.rank);
     const before = this.rows[position]!;
     const amounts = before.free.map(() => 0);
-    lane.kinds!.forEach((kind, at) => (amounts[kind] = tasks * lane.amounts[at]!));
+    lane.kinds!.forEach((kind, at) => (amounts[kind] = needOn(this.board, lane, row, at, tasks)));
 
     const endMs = startMs + lane.durationMs;
     const ends = endMs === Infinity ? before.ends : [...before.ends, { endMs, isEstimate: true, amounts, quota: null }];
@@ -129,8 +133,8 @@ export function bookInOrder(
     const estimate = tasks > 0 && hasRoom(board, lane) ? forecast.place(entry, lane, tasks) : null;
     if (estimate !== null && !isClaimed && !starts.has(entry.serial)) starts.set(entry.serial, estimate);
 
-    turns.charge(entry, estimate?.booked ?? 0);
-    left.set(entry, estimate === null ? 0 : wanted - estimate.booked);
+    if (estimate !== null) turns.charge(entry, amountsOn(board, lane, estimate.booked));
+    left.set(entry, estimate?.booked.reduce((rest, one) => rest - one.tasks, wanted) ?? 0);
     if (left.get(entry) === 0) cursor.at++;
   }
   return { starts, isReached: false };

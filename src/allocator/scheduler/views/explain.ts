@@ -3,7 +3,10 @@ import { compareRequest } from '../../demand/stated-demand.js';
 import type { AllocatorState } from '../../state.js';
 import { hasReservations } from '../claims/choice.js';
 import { claimOf } from '../claims/claims.js';
-import { afterMaintenance, binds, competes, hasRoom, poolsFor, roomOn, suits, sumOf } from '../cluster/filters.js';
+import { afterMaintenance, binds, competes, hasRoom, roomOn, suits } from '../cluster/filters.js';
+import { freeGpusOfModel, tasksWithGpus, usesSomeGpus } from '../cluster/gpus.js';
+import { needOn } from '../cluster/needs.js';
+import { poolsFor, sumOf } from '../cluster/pools.js';
 import { claimsOnQuota, exceedsLimit, isShortOf, quotaRoomNow, quotaRoomOf } from '../cluster/quotas.js';
 import type { Board, Entry, Lane, Row } from '../model.js';
 import { isBefore } from '../order.js';
@@ -41,8 +44,10 @@ export interface QueueExplanation {
   readonly atMaximum: readonly string[];
   /** Agents with enough free resources on which it would run into a maintenance window. */
   readonly inMaintenance: readonly string[];
-  /** Of an exclusive job: agents with enough for this request, for which it has a request with more resources. */
-  readonly larger: readonly string[];
+  /** Agents with enough free resources for a task that are not free as a whole, as it needs them. */
+  readonly partlyUsed: readonly string[];
+  /** Agents with enough free GPUs, but not of its model. */
+  readonly otherGpus: readonly string[];
   /** Agents with enough free resources that are held for other requests. */
   readonly heldForOthers: readonly { readonly agentId: string; readonly by: RequestName }[];
   /** Agents that are held for it. */
@@ -61,15 +66,17 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   const { maxPerAgent } = lane;
 
   // Each agent with enough free resources has the first of these causes that applies.
-  let rest = board.rows.filter((row) => hasEnoughFree(board, lane, row) && suits(lane, row));
+  let rest = board.rows.filter((row) => hasFree(board, lane, row, (at) => lane.least[at]!) && suits(lane, row));
   const take = (applies: (id: string, row: Row) => boolean): string[] => {
     const taken = new Set(rest.filter((row) => applies(row.agent.id, row)));
     rest = rest.filter((row) => !taken.has(row));
     return [...taken].map(({ agent }) => agent.id);
   };
   const avoided = take((id) => !lane.isService && lane.avoided.has(id));
-  const sizes = lane.excluded.size === 0 ? [] : largerSizesOf(state, record);
-  const larger = take((id) => lane.excluded.has(id) && sizes.some(({ queued }) => !queued.excluded.includes(id)));
+  const partlyUsed = take((_, row) => !hasFree(board, lane, row, (at) => needOn(board, lane, row, at, 1)));
+  const otherGpus = take((_, row) => {
+    return usesSomeGpus(lane, row) && tasksWithGpus(board, lane, freeGpusOfModel(board, lane, row)) === 0;
+  });
   const unusable = take((id) => lane.excluded.has(id));
   const atMaximum = take((id) => (lane.running?.get(id) ?? 0) >= maxPerAgent);
   const inMaintenance = take((_, row) => afterMaintenance(lane, row, clockMs) > clockMs);
@@ -77,8 +84,8 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   const isCapped = [...(lane.running?.values() ?? [])].some((tasks) => tasks >= maxPerAgent);
   const fitsWith = (most: number): boolean => compareRequest(state, record.client.role.name, record, most) === null;
   const hasQuota = board.quotas.has(lane.quotaRole) && !hasReservations(board, lane);
-  const lacksQuota = hasQuota && isShortOf(quotaRoomOf(board, lane, []), lane);
-  const isQuotaHeld = hasQuota && !lacksQuota && isShortOf(quotaRoomNow(board, entry, lane, clockMs), lane);
+  const lacksQuota = hasQuota && isShortOf(board, quotaRoomOf(board, lane, []), lane);
+  const isQuotaHeld = hasQuota && !lacksQuota && isShortOf(board, quotaRoomNow(board, entry, lane, clockMs), lane);
   const [quotaClaim] = isQuotaHeld ? claimsOnQuota(board, entry, clockMs + lane.durationMs) : [];
   const ownClaims = [...entry.places, claimOf(entry) ?? []].flat();
 
@@ -93,7 +100,8 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
     unusable,
     atMaximum,
     inMaintenance,
-    larger,
+    partlyUsed,
+    otherGpus,
     heldForOthers: rest.flatMap(({ agent, parts }) => {
       const part = parts.find(({ claim }) => claim.owner !== entry && binds(claim, entry, clockMs + lane.durationMs));
       return part === undefined ? [] : [{ agentId: agent.id, by: nameOf(part.claim.owner) }];
@@ -103,14 +111,9 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   };
 }
 
-function hasEnoughFree(board: Board, lane: Lane, row: Row): boolean {
+function hasFree(board: Board, lane: Lane, row: Row, needAt: (at: number) => number): boolean {
   const pools = poolsFor(board, lane, row);
-  return lane.kinds?.every((kind, at) => sumOf(row.free, pools, kind) >= lane.amounts[at]!) ?? false;
-}
-
-/** The other requests of an exclusive job. */
-function largerSizesOf({ plan }: AllocatorState, { client, id }: QueuedRecord): QueuedRecord[] {
-  return [...plan.queues.waiting].filter((other) => other.client === client && other.id.startsWith(`${id}/size/`));
+  return lane.kinds?.every((kind, at) => sumOf(row.free, pools, kind) >= needAt(at)) ?? false;
 }
 
 function nameOf({ client, record }: Entry): RequestName {

@@ -164,7 +164,8 @@ function startAsFirst(_priority: number, { state, board, entry, lane }: Trial): 
 function startWithAgents({ state, board, entry, lane }: Trial, model: Row, count: number): number {
   const free = model.total.map((amount, at) => (at < board.names.length ? amount : 0));
   const services = board.names.map(() => 0);
-  const empty = { ...model, free, services, ends: [], parts: [], maintenance: null };
+  const gpus = model.gpus?.map((gpu) => ({ ...gpu, isFree: true })) ?? null;
+  const empty = { ...model, free, services, gpus, ends: [], parts: [], maintenance: null };
   const more = Array.from({ length: count }, () => ({ ...empty }));
 
   const forecast = new Forecast(board, state.clockMs, more);
@@ -221,6 +222,6 @@ function explainStart(state: AllocatorState, board: Board, entry: Entry): Explai
     agentIds: rows.map(({ agent }) => agent.id),
     waitsFor: [...last.values()].sort((a, b) => b.endMs - a.endMs),
     isAfterOthers,
-    isOverQuota: isShortOf(quotaRoomNow(board, entry, entry.shape, state.clockMs), entry.shape),
+    isOverQuota: isShortOf(board, quotaRoomNow(board, entry, entry.shape, state.clockMs), entry.shape),
   };
 }

@@ -8,7 +8,7 @@ const ADDRESS = 'ip port hostname hostname-lookup advertise-* allowed-hosts max-
 
 const RUN: Topics = {
   'What runs': 'command name display-name script image healthcheck networks user detach',
-  Resources: 'cpus mem gpus gpu-model exclusive port publish host-port container-port volume-*',
+  Resources: 'cpus mem gpus gpu-model exclusive all-memory tasks-* port publish host-port container-port volume-*',
   'Files and environment': 'file stdin env env-pattern inherit-env secret chdir umask label',
   Output: 'keep-order line-buffer quiet stdout stderr append notify notify-on',
   'Arrays and gangs': 'count indices parallelism gang near first-only',

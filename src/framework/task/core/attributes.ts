@@ -6,13 +6,7 @@ import { hasModel, modelKey, modelPattern } from '../../../resources/devices.js'
 
 export type AgentFacts = Pick<OfferMessage, 'hostname' | 'attributes'>;
 
-interface Wishes extends Pick<TaskSpec, 'constraints' | 'anyOf' | 'noneOf' | 'gpuModel'> {
-  /**
-   * A gang needs agents whose GPUs all match `gpuModel`. The master does not count the GPUs of each model, so on
-   * another agent a rank could wait for its GPU while its peers run.
-   */
-  readonly gang?: boolean;
-}
+type Wishes = Pick<TaskSpec, 'constraints' | 'anyOf' | 'noneOf' | 'gpuModel'>;
 
 export const GPU_MODEL = modelKey('gpus');
 
@@ -31,10 +25,10 @@ function constraintOf(attributeName: string, predicate: Constraint['predicate'])
 
 /** The fields of a request that state them. An agent must meet all constraints of one group. */
 export function requiring(wishes: Wishes): Pick<DemandRequestMessage, 'constraints'> {
-  const { constraints = {}, anyOf = {}, noneOf = {}, gpuModel, gang } = wishes;
+  const { constraints = {}, anyOf = {}, noneOf = {}, gpuModel } = wishes;
   const common = Object.entries(constraints).map(([name, value]) => constraintOf(name, { textEquals: { value } }));
   if (gpuModel !== undefined) {
-    const regex = modelPattern(gpuModel, gang === true ? 'every' : 'some');
+    const regex = modelPattern(gpuModel);
     common.push(constraintOf(GPU_MODEL, { textMatches: { regex } }));
   }
   for (const [name, text] of Object.entries(noneOf)) {
@@ -51,12 +45,10 @@ export function requiring(wishes: Wishes): Pick<DemandRequestMessage, 'constrain
 
 /** Numbers are compared as text, because the master's constraints ignore them. */
 export function hasAttributes({ hostname, attributes = [] }: AgentFacts, wishes: Wishes): boolean {
-  const { constraints = {}, anyOf = {}, noneOf = {}, gpuModel, gang } = wishes;
-  if (gpuModel !== undefined) {
-    const models = (attributes.find(({ name }) => name === GPU_MODEL)?.text ?? '').split(',');
-    const matching = models.filter((model) => hasModel(model, gpuModel));
-    if (matching.length < (gang === true ? models.length : 1)) return false;
-  }
+  const { constraints = {}, anyOf = {}, noneOf = {}, gpuModel } = wishes;
+  const models = attributes.find(({ name }) => name === GPU_MODEL)?.text ?? '';
+  if (gpuModel !== undefined && !hasModel(models, gpuModel)) return false;
+
   const has = (wanted: string, value: string): boolean => {
     if (wanted === 'hostname') return hostname === value;
     return attributes.some(({ name, text, scalar }) => name === wanted && (text ?? String(scalar)) === value);

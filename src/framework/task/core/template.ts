@@ -25,8 +25,6 @@ export interface TaskTemplate extends TaskSpec {
   readonly uris?: NonNullable<CommandInfo['uris']>;
   /** The networks of its container; absent: that of the agent. */
   readonly networkInfos?: NetworkInfos;
-  /** It is a rank of a gang. */
-  readonly gang?: boolean;
   /** HEALTHCHECK of the image does not apply. */
   readonly ignoresImageHealthCheck?: boolean;
 }

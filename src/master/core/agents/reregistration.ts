@@ -59,6 +59,7 @@ import {
   type Reconciliations,
   startSentOnce,
 } from './reported-tasks.js';
+import { setDevices } from './update.js';
 
 type Call = MessageOf<'REREGISTER_AGENT'>;
 
@@ -263,7 +264,7 @@ function updateDescription(state: MasterState, agent: Agent, call: Call): void {
   indexAddress(state, agent);
   agent.version = call.version;
   agent.release = call.release;
-  agent.devices = undefined;
+  setDevices(state, agent, undefined);
   agent.capabilities = new Set(call.capabilities ?? []);
   agent.resourceVersion = call.resourceVersion;
   agent.defaultUsers = call.defaultUsers ?? [];

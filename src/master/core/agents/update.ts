@@ -4,11 +4,24 @@
  */
 import { MeteError } from '../../../base/errors.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
+import { modelsText } from '../../../resources/devices.js';
 import { resourcesFromMessages } from '../../../resources/message-form.js';
 import { changeTotal, totalWith, rescindAgentOffers } from './agents.js';
 import type { MasterEffect } from '../events.js';
 import { warn } from '../send.js';
 import type { Agent, MasterState } from '../state.js';
+
+/** The scheduler counts GPUs by their model. */
+export function setDevices({ allocator }: MasterState, agent: Agent, devices: Agent['devices']): void {
+  agent.devices = devices;
+
+  const usable = (devices ?? []).filter(({ resource, isLost }) => resource === 'gpus' && !isLost);
+  const gpus = usable.map((gpu) => ({
+    model: modelsText([gpu]),
+    isFree: (gpu.taskId ?? gpu.executorId) === undefined,
+  }));
+  allocator.queue.setGpus(agent.id, gpus);
+}
 
 export function updateAgent(
   state: MasterState,
@@ -22,7 +35,7 @@ export function updateAgent(
     return;
   }
   if (call.resourceVersion !== undefined) agent.resourceVersion = call.resourceVersion;
-  agent.devices = call.devices ?? agent.devices;
+  if (call.devices !== undefined) setDevices(state, agent, call.devices);
   try {
     const nonRevocable = call.totalResources === undefined ? agent.total.nonRevocable() : withCheckpointed(agent, call);
     const revocable =

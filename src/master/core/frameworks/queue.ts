@@ -2,6 +2,7 @@
 import { requestFromMessage } from '../../../allocator/demand/demand-message.js';
 import type { DemandRequest } from '../../../allocator/model.js';
 import type { QueueFields } from '../../../allocator/scheduler/requests/records.js';
+import { defined } from '../../../base/defined.js';
 import type { DemandRequestMessage, QueueChanges, QueuedRequestMessage } from '../../../protocol/messages/demand.js';
 import { faultText } from '../../../protocol/messages/invalid-call.js';
 import { priorityRefusal } from '../authorization.js';
@@ -78,7 +79,8 @@ function tasksOf(message: QueuedRequestMessage): DemandRequest & { readonly id: 
 }
 
 function fieldsOf(message: QueuedRequestMessage, nowMs: number): QueueFields {
-  return {
+  const { layout, surplus, gpuModel } = message;
+  const fields = {
     user: message.user ?? '',
     sinceMs: Number.isFinite(message.sinceMs) ? message.sinceMs : nowMs,
     running: Math.max(0, message.running ?? 0),
@@ -92,4 +94,5 @@ function fieldsOf(message: QueuedRequestMessage, nowMs: number): QueueFields {
     failedOn: message.failedOn ?? NO_AGENTS,
     excluded: message.excluded ?? NO_AGENTS,
   };
+  return Object.assign(fields, defined({ layout, surplus, gpuModel }));
 }

@@ -1,9 +1,10 @@
 /** The tasks that a claim may preempt, agent by agent, and what their end would cost and free. */
 import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
 import { groupBy } from '../../../base/group-by.js';
+import { hasModel, modelsText } from '../../../resources/devices.js';
 import { Resources } from '../../../resources/resources.js';
 import { isSelfOrAncestor } from '../../../resources/role-name.js';
-import { amountOf, isPlain } from '../../../resources/task-resources.js';
+import { amountOf, isPlain, takeForTask } from '../../../resources/task-resources.js';
 import type { Agent, Framework, MasterState, Offer, Task } from '../state.js';
 import { hasReleasedResources, ResourceSum } from '../usage.js';
 import type { Entitlement } from './claims.js';
@@ -42,6 +43,10 @@ export interface Site {
   /** What the claimant may use without victims, including `offers`. */
   readonly spare: Resources;
   readonly free: Vector;
+  /** What so many of the claimant's tasks take there. */
+  readonly needOf: (tasks: number) => Vector;
+  /** `spare` is less than what is free: the claimant may hold only that, and what victims free. */
+  readonly isRestricted: boolean;
   /** How many more tasks the request allows on it; Infinity without `maxPerAgent`. */
   readonly allowed: number;
   /** Offers to frameworks that state no demand; they are rescinded. */
@@ -94,7 +99,6 @@ export function hasGrownGang(victims: readonly Victim[]): boolean {
 }
 
 export class Candidates {
-  readonly need: Vector;
   /** Why tasks on the examined agents were left out. */
   readonly protections = new Set<Protection>();
   private readonly names: readonly string[];
@@ -109,15 +113,17 @@ export class Candidates {
     private readonly view: RequestView,
     private readonly restricted: ReadonlySet<string>,
   ) {
-    const { resources } = claim.request;
-    this.names = [...resources.keys()];
-    this.need = [...resources.values()];
+    this.names = view.sizes.names;
     this.label = claimantLabel(claim);
   }
 
   /** Null if the agent has no room for a task, even without all candidates. */
   siteOf(agent: Agent): Site | null {
-    const { need, claim, view, restricted } = this;
+    const { claim, view, restricted } = this;
+    const needOf = (tasks: number): Vector => this.needOn(agent, tasks);
+
+    // Agents with room for less than an equal part may be too many for a gang.
+    const need = needOf(Math.max(1, Math.ceil(claim.tasks / view.sizes.agents.max)));
     this.search.work++;
     if (this.vectorOf(agent.total).some((amount, k) => amount < need[k]!)) return null;
     this.search.work += agent.tasks.size;
@@ -132,17 +138,43 @@ export class Candidates {
     if (restricted.size > 0) {
       spare = spare.filter(({ descriptor }) => descriptor.reservedRole !== null || !restricted.has(descriptor.name));
     }
+
+    const gpus = view.sizes.gpusOn(agent.id);
+    const otherGpus = gpus === null ? 0 : spare.amount('gpus') - gpus.free / 1000;
+    if (otherGpus > 0) spare = spare.minus(takeForTask(spare, Resources.fromScalars({ gpus: otherGpus })) ?? spare);
+
     const free = this.vectorOf(spare);
     // The allocator withholds free room from a single task for a reason, such as a planned start of another request.
     const isWithheld = claim.request.gang !== true && offers.length === 0 && need.every((one, k) => one <= free[k]!);
     const candidates = [...found].sort((a, b) => a.cost - b.cost);
     const most = (k: number): number => candidates.reduce((sum, { frees }) => sum + frees.get(agent)![k]!, free[k]!);
     if (isWithheld || need.some((one, k) => one > most(k))) return null;
-    return { agent, spare, free, allowed: view.allowedOn(agent.id), offers, candidates };
+
+    const isRestricted = restricted.size > 0 || gpus !== null;
+    return { agent, spare, free, needOf, isRestricted, allowed: view.allowedOn(agent.id), offers, candidates };
+  }
+
+  private needOn({ id }: Agent, tasks: number): Vector {
+    const { needOn } = this.view.sizes;
+    if (needOn === null) return this.names.map((name) => tasks * this.claim.request.resources.get(name)!);
+
+    const needs = needOn(id, tasks);
+    return this.names.map((name) => (tasks === 0 ? 0 : (needs.get(name) ?? 0)));
+  }
+
+  /** What the end of a task frees for the claimant. GPUs of other models are of no use to it. */
+  private freedBy({ id, framework, agent, resources }: Task): Vector {
+    const vector = this.vectorOf(resources);
+    const wanted = this.view.sizes.gpusOn(agent!.id)?.model;
+    if (wanted === undefined) return vector;
+
+    const own = (agent!.devices ?? []).filter((one) => one.taskId === id && one.frameworkId === framework.id);
+    const useful = own.filter((device) => device.resource === 'gpus' && hasModel(modelsText([device]), wanted));
+    return vector.with(this.names.indexOf('gpus'), 1000 * useful.length);
   }
 
   private vectorOf({ lots }: Resources): Vector {
-    const vector = this.need.map(() => 0);
+    const vector = this.names.map(() => 0);
     for (const lot of lots) {
       const { name, reservedRole } = lot.descriptor;
       const k = this.names.indexOf(name);
@@ -212,7 +244,7 @@ export class Candidates {
     let tier = 0;
     for (const task of tasks) {
       const before = frees.get(task.agent!);
-      const vector = this.vectorOf(task.resources);
+      const vector = this.freedBy(task);
       frees.set(task.agent!, before === undefined ? vector : vector.map((amount, k) => amount + before[k]!));
       // With one more millisecond, the smaller of two tasks that have just started is cheaper.
       const ms = lostMs(preemption, task, state.nowMs) + inheritedMs(task) + 1;

@@ -76,12 +76,12 @@ function decideWith(
   let { tasks } = claim;
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     let best: Selection | null = null;
-    const selections = groups.map((sites) => select(ledger, claim, sites, candidates.need, tasks));
+    const selections = groups.map((sites) => select(ledger, claim, sites, view.sizes.agents, tasks));
     for (const selection of selections) {
       if (selection.tasks >= (isGang ? tasks : 1) && (best === null || isCheaper(selection, best))) best = selection;
     }
     if (best === null) return selections.some(({ isLimited }) => isLimited) ? 'too costly' : lackOf(candidates);
-    const tried = trySelection(search, claim, view, best, restricted.size > 0);
+    const tried = trySelection(search, claim, view, best);
     if (typeof tried !== 'number') return tried.victims.length + tried.offers.length > 0 ? tried : 'no victims';
     if (tried === 0) break;
     tasks = tried;
@@ -144,7 +144,6 @@ function trySelection(
   claim: Entitlement,
   view: RequestView,
   { victims, placed, tasks }: Selection,
-  isRestricted: boolean,
 ): Decision | number {
   const sites = [...placed.keys()];
   const ended = victims.flatMap((victim) => victim.tasks);
@@ -155,15 +154,18 @@ function trySelection(
     [...placed].map(([{ agent, spare, allowed }, count]) => {
       const all = spare.plus(sumOf(endedOn.get(agent) ?? []).nonShared());
       // The fork does not know `maxPerAgent`.
-      return [agent.id, allowed === Infinity ? all : roomFor(count, claim.request.resources, all)];
+      const isCapped = allowed < Infinity && view.sizes.needOn === null;
+      return [agent.id, isCapped ? roomFor(count, claim.request.resources, all) : all];
     }),
   );
-  const trial = { request: claim.request.index, tasks, usable, released: [...ended, ...offers, ...gathered] };
+  const counts = new Map([...placed].map(([{ agent }, count]) => [agent.id, count]));
+  const released = [...ended, ...offers, ...gathered];
+  const trial = { request: claim.request.index, tasks, usable, placed: counts, released };
   const result = state.allocator.preemption.trial(claim, trial);
   if (result.tasks < tasks) return result.tasks;
   const siteOf = new Map<string, Site>(sites.map((site) => [site.agent.id, site]));
   const places = result.offers.map(({ agentId, resources, tasks: count }): Place => {
-    const { agent, spare } = siteOf.get(agentId)!;
+    const { agent, spare, isRestricted } = siteOf.get(agentId)!;
     return { agent, tasks: count, room: resources, held: Resources.EMPTY, allowed: isRestricted ? spare : null };
   });
   return { victims, places, offers };

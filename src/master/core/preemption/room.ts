@@ -144,7 +144,9 @@ function passOn(
     const view = calls.view(claim, higher.index);
     left = left.filter((place) => {
       const { agent, held } = place;
-      if (wanted <= 0 || view.placeOf(agent.id) === null) return true;
+
+      // The GPUs of the place are of the claimant's model.
+      if (wanted <= 0 || view.placeOf(agent.id) === null || view.sizes.gpusOn(agent.id) !== null) return true;
       const tasks = countTasks(higher, amountsFor(held), Math.min(wanted, view.allowedOn(agent.id)));
       const result = tasks === 0 ? null : tryIn(state, claim, [place], higher, tasks);
       if (result === null || result.tasks === 0) return true;
@@ -165,8 +167,9 @@ function tryIn(
   tasks: number,
 ): TrialResult {
   const usable = new Map(places.map(({ agent, held }) => [agent.id, held]));
+  const placed = new Map(places.map((place) => [place.agent.id, Math.min(place.tasks, tasks)]));
   const released = places.map(({ held }) => ({ role: claim.role, resources: held }));
-  return allocator.preemption.trial(claim, { request: index, tasks, usable, released });
+  return allocator.preemption.trial(claim, { request: index, tasks, usable, placed, released });
 }
 
 /** Makes the offers of a trial. REQUIRES: its places are released. */

@@ -85,20 +85,31 @@ function earlierCostOf({ victims }: Cover): number {
   return victims.reduce((sum, { earlierCost }) => sum + earlierCost, 0);
 }
 
-/** Places at most `tasks` tasks that each have this need. The ledger is unchanged afterwards. */
+/** Places at most `tasks` tasks on so many agents. The ledger is unchanged afterwards. */
 export function select(
   ledger: Ledger,
   claim: Entitlement,
   sites: readonly Site[],
-  need: Vector,
+  agents: { readonly min: number; readonly max: number },
   tasks: number,
 ): Selection {
   const free = new Map(sites.map(({ agent, free: vector }) => [agent, vector]));
   const siteOf = new Map(sites.map((site) => [site.agent, site]));
   const victims = new Set<Candidate>();
   const placed = new Map<Site, number>();
-  const coverOn = ({ agent, candidates }: Site): Cover | null => {
-    const missing = plus(need, free.get(agent)!, -1);
+  let count = 0;
+
+  const nextNeedOn = (site: Site): Vector => {
+    const before = placed.get(site) ?? 0;
+    return plus(site.needOf(before + 1), site.needOf(before), -1);
+  };
+  const isOpen = (site: Site): boolean => {
+    if (!placed.has(site)) return site.allowed > 0 && placed.size < agents.max;
+    return placed.get(site)! < site.allowed && tasks - count > agents.min - placed.size;
+  };
+  const coverOn = (site: Site): Cover | null => {
+    const { agent, candidates } = site;
+    const missing = plus(nextNeedOn(site), free.get(agent)!, -1);
     for (const tier of TIERS) {
       const open = candidates.filter((candidate) => candidate.tier <= tier && !victims.has(candidate));
       const cover = cheapest(ledger, claim, agent, open, missing);
@@ -113,14 +124,13 @@ export function select(
   };
   // Prices in the queue are lower bounds: most sites are never searched.
   const queue = new Heap<Price & { readonly site: Site }>(isCheaper);
-  queue.reset(sites.map((site) => ({ site, ...lowerBound(site, need) })));
+  queue.reset(sites.map((site) => ({ site, ...lowerBound(site, site.needOf(1)) })));
   // The budget of a gang is for all its tasks together.
   const maxCost = (claim.maxCost ?? Infinity) * (claim.request.gang === true ? tasks : 1);
   let isLimited = false;
-  let count = 0;
   while (count < tasks && queue.size > 0) {
     const { site } = queue.pop()!;
-    const cover = (placed.get(site) ?? 0) < site.allowed ? coverOn(site) : null;
+    const cover = isOpen(site) ? coverOn(site) : null;
     if (cover === null) continue;
     if (queue.size > 0 && isCheaper(queue.first()!, cover)) {
       queue.push({ site, tier: cover.tier, cost: cover.cost });
@@ -137,7 +147,7 @@ export function select(
       release(victim, 1);
       for (const agent of victim.frees.keys()) changed.add(agent);
     }
-    free.set(site.agent, plus(free.get(site.agent)!, need, -1));
+    free.set(site.agent, plus(free.get(site.agent)!, nextNeedOn(site), -1));
     placed.set(site, (placed.get(site) ?? 0) + 1);
     count++;
     for (const agent of changed) if (siteOf.has(agent)) queue.push({ site: siteOf.get(agent)!, tier: 0, cost: 0 });

@@ -74,8 +74,11 @@ function causesOf(context: Context, role: string, found: QueueExplanation): Reas
     const why = 'where it could not be launched, or a port or volume that it needs is not free';
     add('avoided', `it avoids ${hostsText(state, unusable)}, ${why}`);
   }
-  if (found.larger.length > 0) {
-    add('exclusive', `it is exclusive, and cannot have all of ${hostsText(state, found.larger)} now`);
+  if (found.partlyUsed.length > 0) {
+    add('exclusive', `it is exclusive, and cannot have all of ${hostsText(state, found.partlyUsed)} now`);
+  }
+  if (found.otherGpus.length > 0) {
+    add('gpu-model', `the free GPUs of ${hostsText(state, found.otherGpus)} are of another model`);
   }
   return causes;
 }
@@ -86,7 +89,8 @@ function causesByAgent(found: QueueExplanation): Map<string, ReasonJson> {
     [found.heldForOthers.map(({ agentId }) => agentId), 'held', 'held for work that comes first'],
     [found.atMaximum, 'max-per-agent', 'has maxPerAgent instances'],
     [found.inMaintenance, 'maintenance', 'its maintenance begins too soon'],
-    [found.larger, 'exclusive', 'not available as a whole'],
+    [found.partlyUsed, 'exclusive', 'not available as a whole'],
+    [found.otherGpus, 'gpu-model', 'its free GPUs are of another model'],
     [found.avoided, 'avoided', 'avoided after failures'],
     [found.unusable, 'avoided', 'avoided: it could not be launched there'],
   ] as const) {

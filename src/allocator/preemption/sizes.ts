@@ -1,0 +1,82 @@
+/** What preemption must know of the requests whose needs the scheduler resolves on an agent. */
+import type { Quantities } from '../../resources/quantities.js';
+import type { RequestRecord } from '../model.js';
+import { freeGpusOfModel, usesSomeGpus } from '../scheduler/cluster/gpus.js';
+import { needOn } from '../scheduler/cluster/needs.js';
+import { startAmounts } from '../scheduler/cluster/quotas.js';
+import type { Board, Row, Shape } from '../scheduler/model.js';
+import { isQueued } from '../scheduler/requests/records.js';
+import { shapeOf } from '../scheduler/requests/shapes.js';
+import { entryOf } from '../scheduler/views/view.js';
+import type { AllocatorState } from '../state.js';
+
+export interface Sizes {
+  /** The names of the resources that its tasks may take. */
+  readonly names: readonly string[];
+  /** What so many tasks take on an agent; null without a layout. */
+  readonly needOn: ((agentId: string, tasks: number) => Quantities) | null;
+  /** How many agents its tasks may use. */
+  readonly agents: { readonly min: number; readonly max: number };
+  /** The most tasks on one agent. */
+  readonly mostPerAgent: number;
+  /** If it may use only some GPUs of the agent: their model, and how many are free, in thousandths. Else null. */
+  gpusOn(agentId: string): { readonly model: string; readonly free: number } | null;
+}
+
+const ANY_AGENTS = { min: 1, max: Infinity };
+
+/** Null unless the request has a layout or a model of GPUs, and agents have all its resources. */
+function resolvedShapeOf(state: AllocatorState, record: RequestRecord): Shape | null {
+  const { board } = state.plan;
+  if (board === null || !isQueued(record) || (record.queued.layout ?? record.queued.gpuModel) === undefined)
+    return null;
+
+  const shape = entryOf(state, record)?.lane ?? shapeOf(board, record.client, record);
+  return shape.kinds === null ? null : shape;
+}
+
+function named({ names }: Board, { kinds }: Shape, amounts: readonly number[]): Quantities {
+  return new Map(amounts.flatMap((amount, at) => (amount > 0 ? [[names[kinds![at]!]!, amount] as const] : [])));
+}
+
+/** What one task takes on average, for the shares and guarantees that entitle it to preempt. */
+export function averageOf(state: AllocatorState, record: RequestRecord): Quantities {
+  const shape = resolvedShapeOf(state, record);
+  if (shape === null || shape.layout === null) return record.resources;
+
+  const board = state.plan.board!;
+  const amounts = startAmounts(board, shape).map((amount) => Math.ceil(amount / shape.together));
+  return named(board, shape, amounts);
+}
+
+export function sizesOf(state: AllocatorState, record: RequestRecord): Sizes {
+  const shape = resolvedShapeOf(state, record);
+  const plain = { names: [...record.resources.keys()], needOn: null, agents: ANY_AGENTS, mostPerAgent: Infinity };
+  if (shape === null) return { ...plain, gpusOn: () => null };
+
+  // An agent that has joined since the last pass has no row yet.
+  const board = state.plan.board!;
+  const rowOf = (agentId: string): Row | undefined => board.rowOf.get(state.agents.indexOf(agentId));
+  const { layout, gpuModel, amounts, least } = shape;
+
+  const gpusOn: Sizes['gpusOn'] = (agentId) => {
+    const row = rowOf(agentId);
+    if (row === undefined || !usesSomeGpus(shape, row) || layout?.isWhole.includes(true) === true) return null;
+    return { model: gpuModel!, free: freeGpusOfModel(board, shape, row) };
+  };
+  if (layout === null) return { ...plain, gpusOn };
+
+  return {
+    names: shape.kinds!.map((kind) => board.names[kind]!),
+    needOn(agentId, tasks) {
+      const row = rowOf(agentId);
+      const needs = amounts.map((amount, at) => {
+        return row === undefined ? Math.max(least[at]!, tasks * amount) : needOn(board, shape, row, at, tasks);
+      });
+      return named(board, shape, needs);
+    },
+    agents: layout.agents ?? ANY_AGENTS,
+    mostPerAgent: layout.agents === null ? 1 : Infinity,
+    gpusOn,
+  };
+}

@@ -1,0 +1,51 @@
+/**
+ * GPUs by model, on agents that have several models. The agent chooses the GPUs of a task, and reports them later. Until
+ * then, and for ends in the future, the scheduler assumes the worst: that GPUs of the wanted model are the busy ones.
+ */
+import { hasModel } from '../../../resources/devices.js';
+import type { Board, Gpu, Row, Shape } from '../model.js';
+
+const MATCHES = new WeakMap<readonly Gpu[], Map<string, readonly Gpu[]>>();
+
+function matching(gpus: readonly Gpu[], wanted: string): readonly Gpu[] {
+  const byModel = MATCHES.get(gpus) ?? new Map<string, readonly Gpu[]>();
+  const found = byModel.get(wanted) ?? gpus.filter(({ model }) => hasModel(model, wanted));
+  MATCHES.set(gpus, byModel.set(wanted, found));
+  return found;
+}
+
+/** Whether the shape may use only some GPUs of the agent. */
+export function usesSomeGpus({ gpuModel }: Shape, { gpus }: Row): boolean {
+  return gpuModel !== null && gpus !== null && matching(gpus, gpuModel).length < gpus.length;
+}
+
+/** All GPUs of the shape's model, in thousandths. REQUIRES: `usesSomeGpus`. */
+export function gpusOfModel({ gpuModel }: Shape, { gpus }: Row): number {
+  return 1000 * matching(gpus!, gpuModel!).length;
+}
+
+/** Those that are free for certain. REQUIRES: `usesSomeGpus`. */
+export function freeGpusOfModel({ names }: Board, { gpuModel }: Shape, { gpus, total, free }: Row): number {
+  let allocated = 0;
+  for (let at = names.indexOf('gpus'); at < total.length; at += names.length) allocated += total[at]! - free[at]!;
+
+  const unreported = allocated - 1000 * gpus!.filter(({ isFree }) => !isFree).length;
+  const reported = 1000 * matching(gpus!, gpuModel!).filter(({ isFree }) => isFree).length;
+  return Math.max(0, reported - Math.max(0, unreported));
+}
+
+/** Whether both shapes name a model, and a GPU of the agent has both. REQUIRES: `usesSomeGpus` for the first. */
+export function shareGpus(first: Shape, second: Shape, { gpus }: Row): boolean {
+  if (second.gpuModel === null) return false;
+
+  const own = matching(gpus!, first.gpuModel!);
+  return matching(gpus!, second.gpuModel).some((gpu) => own.includes(gpu));
+}
+
+/** For how many tasks on one agent so many GPUs of their model are enough. */
+export function tasksWithGpus({ names }: Board, { kinds, amounts, least }: Shape, gpus: number): number {
+  const at = kinds!.indexOf(names.indexOf('gpus'));
+  if (gpus < least[at]!) return 0;
+
+  return amounts[at] === 0 ? Infinity : Math.floor(gpus / amounts[at]!);
+}

@@ -1,0 +1,71 @@
+/** What the empty cluster has for tasks with a layout. It needs no board, so a job can be told before it waits. */
+import { groupBy } from '../../../base/group-by.js';
+import { containsQuantities, type Quantities, quantitiesFromRecord } from '../../../resources/quantities.js';
+import { amountsFor } from '../../../resources/task-resources.js';
+import { countTasks } from '../../demand/demand.js';
+import { attributeValue } from '../../filters/constraint-rows.js';
+import type { RequestRecord } from '../../model.js';
+import type { AllocatorState } from '../../state.js';
+import type { LayoutFields } from '../requests/records.js';
+
+export interface LayoutRoom {
+  /** The number of agents that could run a task. With `near`, these and the room are of one group. */
+  readonly agents: number;
+  /** How many tasks fit on as many of them as the layout allows. */
+  readonly room: number;
+  /** A lower bound of what all tasks take together; null if they do not fit. */
+  readonly least: Quantities | null;
+}
+
+interface Room {
+  readonly place: string;
+  readonly amounts: Quantities;
+  readonly tasks: number;
+}
+
+export function roomForLayout(
+  { agents }: AllocatorState,
+  role: string,
+  request: RequestRecord,
+  layout: LayoutFields,
+): LayoutRoom {
+  const { count, near } = request;
+  const { minAgents = count, maxAgents = Infinity } = layout;
+  const perAgent = quantitiesFromRecord(layout.perAgent ?? {});
+
+  const rooms = [...agents.values()].flatMap((agent): Room[] => {
+    const place = near === undefined ? '' : attributeValue(agent, near);
+    if (place === null || request.excludes?.(agent) === true) return [];
+
+    const amounts = amountsFor(agent.total.allocatableTo(role));
+    const tasks = countTasks(request, amounts, layout.minAgents === undefined ? 1 : count);
+    return tasks > 0 && containsQuantities(amounts, perAgent) ? [{ place, amounts, tasks }] : [];
+  });
+
+  let best: LayoutRoom = { agents: 0, room: 0, least: null };
+  for (const group of groupBy(rooms, ({ place }) => place).values()) {
+    const largest = group.toSorted((a, b) => b.tasks - a.tasks).slice(0, maxAgents);
+    const room = largest.reduce((sum, { tasks }) => sum + tasks, 0);
+    if (room >= count && group.length >= minAgents) {
+      return { agents: group.length, room, least: leastOn(group, request, layout) };
+    }
+    if (room > best.room) best = { agents: group.length, room, least: null };
+  }
+  return best;
+}
+
+function leastOn(rooms: readonly Room[], { resources, count }: RequestRecord, layout: LayoutFields): Quantities {
+  const { whole = [], minAgents = count } = layout;
+  const least = new Map([...resources].map(([name, amount]) => [name, count * amount]));
+  const raise = (name: string, amount: number): void => void least.set(name, Math.max(least.get(name) ?? 0, amount));
+
+  for (const [name, amount] of quantitiesFromRecord(layout.perAgent ?? {})) raise(name, minAgents * amount);
+  for (const name of whole) {
+    const smallest = rooms.map(({ amounts }) => amounts.get(name) ?? 0).sort((a, b) => a - b);
+    raise(
+      name,
+      smallest.slice(0, minAgents).reduce((sum, amount) => sum + amount, 0),
+    );
+  }
+  return least;
+}
