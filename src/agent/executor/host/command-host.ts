@@ -4,6 +4,7 @@
  * the host; the next host in the directory adopts them.
  */
 import { mkdirSync, rmSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { once } from 'node:events';
@@ -205,6 +206,8 @@ export async function runCommandHost(directory: string, idleMs = IDLE_MS): Promi
   ignoreSignals();
   server.close();
   launcher.close();
-  rmSync(directory, { recursive: true, force: true });
+
+  // The launcher removes its own files meanwhile. In Node 24, `rmSync` stops without an error at a file that is gone.
+  await rm(directory, { recursive: true, force: true });
   return 0;
 }
