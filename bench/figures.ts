@@ -1,15 +1,16 @@
 /**
  * `npm run figures [-- WORD]`: measures the figures of docs/performance.md on this machine. It runs each command of the
  * page's console blocks, or those that contain WORD (`=WORD`: that are WORD), and replaces the output below it. A
- * Markdown table follows the block. An image after the block of a benchmark is drawn again.
+ * Markdown table follows the block. An image after the block of a benchmark is drawn again; the README shows
+ * the same file.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { splitLine } from '../src/clients/cli/completion/shell-words.js';
-import { barChart } from './harness/bar-chart.js';
-import { escaped } from '../src/sim/report/markup.js';
+import { barChartFile } from '../src/sim/report/bar-chart.js';
+import type { BarChart } from '../src/sim/report/report.js';
 import { calibrate, describeMachine } from './harness/machine.js';
 import type { BenchRecord } from './harness/record.js';
 import { phaseEstimate } from './harness/report-overview.js';
@@ -18,10 +19,9 @@ const PAGE = 'docs/performance.md';
 const BLOCK = /^```console\n\$ mete (.*)\n[^]*?^```\n(?:\n(?:\|.*\n)+)?(?:\n!\[(.*)\]\((.*)\)\n)?/gm;
 const MACHINE = /^Machine: .*$/m;
 const COLORS = ['#0067b0', '#d1570b', '#00875f', '#a23b8f', '#8a6d00'];
-const STYLE = 'svg { font: 11px sans-serif; background: #fff } .grid { stroke: #d9dee5 } .tick { fill: #5b6675 }';
 
-/** The warm times of a benchmark's first case, as a picture that needs no page around it. */
-function chartOf(title: string, { runs }: BenchRecord): string {
+/** The warm times of a benchmark's first case. */
+function chartOf(title: string, { runs }: BenchRecord): BarChart {
   const shown = runs.filter((run) => run.case === runs[0]?.case).slice(0, COLORS.length);
   const groups = (shown[0]?.measurements ?? []).map(({ metric }) => ({
     label: metric,
@@ -29,12 +29,8 @@ function chartOf(title: string, { runs }: BenchRecord): string {
       return { label: run.contender, value: phaseEstimate(run, metric, 'warm')?.median ?? 0, color: COLORS[i]! };
     }),
   }));
-  const [, inner = ''] = /<svg (.*)<\/svg>/s.exec(barChart({ title, unit: 'ms', groups })) ?? [];
-  const key = shown.map(
-    ({ contender }, i) =>
-      `<text x="735" y="${34 + 14 * i}" text-anchor="end" fill="${COLORS[i]}">■ ${escaped(contender)}</text>`,
-  );
-  return `<svg xmlns="http://www.w3.org/2000/svg" ${inner}<style>${STYLE}</style>${key.join('')}</svg>\n`;
+  const key = shown.map(({ contender }, i) => ({ text: contender, color: COLORS[i]! }));
+  return { kind: 'bars', title, unit: 'ms', groups, key };
 }
 
 function mete(args: readonly string[]): string {
@@ -55,7 +51,8 @@ function measure(line: string, title: string | undefined, image: string | undefi
   try {
     const file = join(directory, 'record.json');
     const output = mete([...words, '--json', file]);
-    writeFileSync(join('docs', image), chartOf(title, JSON.parse(readFileSync(file, 'utf8')) as BenchRecord));
+    const record = JSON.parse(readFileSync(file, 'utf8')) as BenchRecord;
+    writeFileSync(join('docs', image), barChartFile(chartOf(title, record)));
     return `${block(output)}\n![${title}](${image})\n`;
   } finally {
     rmSync(directory, { recursive: true, force: true });

@@ -1,5 +1,5 @@
 /** Formats durations and ratios for tables and reports. */
-import { digits } from '../../src/sim/report/units.js';
+import { digits } from '../../src/charts/units.js';
 import { PER_MS, type Unit } from './problem.js';
 
 export { digits };

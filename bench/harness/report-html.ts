@@ -1,7 +1,6 @@
 /** The benchmark report as one HTML file, with a chart and a table of ratios per case. */
 import { reportPage } from '../../src/sim/report/page.js';
-import type { Cell, Part, Section, Table } from '../../src/sim/report/report.js';
-import { type Bar, type BarChart, barFigure, type BarGroup } from './bar-chart.js';
+import type { Bar, BarChart, BarGroup, Cell, Part, Section, Table } from '../../src/sim/report/report.js';
 import { CONTENDERS } from './contenders.js';
 import { MESOS_SOURCE, mesosPeakRssMb } from './mesos.js';
 import { digits, shortDuration, times } from './numbers.js';
@@ -66,7 +65,7 @@ function chartOf(title: string, runs: readonly RunRecord[], rows: readonly Row[]
   });
   const key = keyOf(runs);
   if (rows.some((row) => row.mesos !== null)) key.push({ text: 'Mesos, from another run', color: COLORS.mesos });
-  return { title, unit: rows[0]?.metric.unit === 'MB' ? 'MB' : 'ms', groups, key };
+  return { kind: 'bars', title, unit: rows[0]?.metric.unit === 'MB' ? 'MB' : 'ms', groups, key };
 }
 
 function rowOf(row: Row): Cell[] {
@@ -128,7 +127,7 @@ function growthCharts(problem: Problem, runs: readonly RunRecord[]): BarChart[] 
       });
       return { label: sizeText({ agents: own[0]!.size['agents']! }), bars };
     });
-    return { title, unit, groups, key: keyOf(runs) };
+    return { kind: 'bars', title, unit, groups, key: keyOf(runs) };
   };
   const steps = Object.keys(problem.metrics).map((name) => chart(name, 'ms', (run) => estimateOf(run, name)?.median));
   return [...steps, chart('peak memory', 'MB', (run) => run.peakRssMb)];
@@ -161,6 +160,7 @@ function estimateOf(run: RunRecord | undefined, step: string): Estimate | null {
   return found === undefined ? null : estimate(samplesByProcess(found));
 }
 
+/** REQUIRES: there are runs. */
 function chartsAndTables(problem: Problem, runs: readonly RunRecord[]): (BarChart | Table)[] {
   if (problem.name === 'growth') return [...growthCharts(problem, runs), growthTable(problem, runs)];
 
@@ -177,13 +177,6 @@ function chartsAndTables(problem: Problem, runs: readonly RunRecord[]): (BarChar
   });
 }
 
-/** REQUIRES: there are runs. */
-function figuresOf(problem: Problem, runs: readonly RunRecord[]): Part[] {
-  const parts = chartsAndTables(problem, runs);
-  const charts = parts.filter((part) => 'groups' in part);
-  return parts.map((part) => ('groups' in part ? barFigure(part, charts) : part));
-}
-
 function sectionOf(problem: Problem, record: BenchRecord): Section {
   const runs = record.runs.filter((run) => run.problem === problem.name);
   const failed = record.failures.filter((failure) => failure.problem === problem.name);
@@ -195,7 +188,7 @@ function sectionOf(problem: Problem, record: BenchRecord): Section {
       return { kind: 'text', text: `Warning, ${run.contender}, ${run.case}: ${warning}`, tone: 'note' };
     }),
   );
-  const parts = [...faults, ...(runs.length === 0 ? [] : figuresOf(problem, runs)), ...warnings];
+  const parts = [...faults, ...(runs.length === 0 ? [] : chartsAndTables(problem, runs)), ...warnings];
   return { id: problem.name, title: problem.title, about: problem.shape, parts };
 }
 

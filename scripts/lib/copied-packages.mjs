@@ -11,6 +11,9 @@ import { ROOT } from './process.mjs';
 
 /** The module that stands for each package. */
 export const COPYING_MODULES = {
+  'd3-array': 'src/charts/d3-package.ts',
+  'd3-scale': 'src/charts/d3-package.ts',
+  'd3-shape': 'src/charts/d3-package.ts',
   'hdr-histogram-js': 'src/sim/workloads/model/histogram-package.ts',
   'node-zookeeper-client': 'src/platform/ha/zookeeper-package.ts',
   'prom-client': 'src/platform/telemetry/prom-client-package.ts',
@@ -30,7 +33,7 @@ export async function copyPackages(tree) {
   const { metafile } = await build({
     ...COPY,
     format: 'esm',
-    entryPoints: Object.values(COPYING_MODULES),
+    entryPoints: [...new Set(Object.values(COPYING_MODULES))],
     outbase: ROOT,
     outdir: tree,
     banner: { js: REQUIRE },

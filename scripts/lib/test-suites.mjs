@@ -131,7 +131,6 @@ export const LONG = [
   'sim/random-jobs',
   'sim/registry-invariants',
   'sim/replay',
-  'sim/report/scale',
   'sim/script-parse',
   'sim/simulate-workload',
   'sim/trace-workload',

@@ -6,7 +6,7 @@
 /** The top-level folders of src, from the bottom. Those of one layer do not import each other. */
 export const LAYERS: readonly (readonly string[])[] = [
   ['base'],
-  ['protocol'],
+  ['protocol', 'charts'],
   ['resources', 'modules', 'authorizer'],
   ['allocator'],
   ['platform'],
@@ -76,6 +76,7 @@ export const MODULES: readonly SourceModule[] = [
   impure('base/long-timer.ts', 1, {}, { also: ['base/wait.ts'] }),
 
   pure('protocol', 0, { typebox: '', msgpackr: '', protobufjs: 'protobuf-package' }),
+  pure('charts', 0, { 'd3-array': 'd3-package', 'd3-scale': 'd3-package', 'd3-shape': 'd3-package' }),
   pure('resources', 0),
   pure('modules', 0),
   pure('authorizer', 0),
@@ -141,7 +142,7 @@ export const MODULES: readonly SourceModule[] = [
     { commander: '', 'cli-table3': 'table', 'string-width': 'table', 'log-update': 'live', ignore: 'ignore-rules' },
     { also: ['clients/slurm'] },
   ),
-  impure('clients/ui', 1, { preact: '' }, { typesOnlyFrom: ['protocol'], valuesFrom: ['clients/columns'] }),
+  impure('clients/ui', 1, { preact: '' }, { typesOnlyFrom: ['protocol'], valuesFrom: ['clients/columns', 'charts'] }),
   impure('library', 0),
 
   impure('bin', 0, {}, { otherFolders: ['bench/'] }),

@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import { parseDuration } from '../../../src/base/duration.js';
 import { createEngineFactory } from '../../../src/allocator/native/create-engine.js';
 import { PREEMPTION_DEFAULTS } from '../../../src/master/core/preemption/settings.js';
-import { valueText } from '../../../src/sim/report/units.js';
+import { valueText } from '../../../src/charts/units.js';
 import { armadaCluster, armadaWorkload } from './armada.js';
 import { RULES, simulateRule } from './comparison.js';
 import { measure, type Outcome, type RoleOutcome } from './measure.js';

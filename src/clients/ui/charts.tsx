@@ -2,6 +2,9 @@
  * Charts of the last hour: use by role, waiting frameworks, offers and ended tasks. Pointer and arrow keys select a
  * time in all charts at once; without one, the latest values are shown.
  */
+import type { PlotPoint } from '../../charts/downsample.js';
+import type { Mark } from '../../charts/plot.js';
+import { linearScale, plainScale } from '../../charts/scale.js';
 import type { HistoryJson } from '../../protocol/master-responses.js';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -9,10 +12,10 @@ import { usePageContext } from './context.js';
 import { amount, clock, count, duration, rate } from './format.js';
 import { requestJson } from './http-client.js';
 import { usePoll } from './poll.js';
+import { Svg } from './svg.jsx';
 
 const POLL_MS = 10_000;
-const WIDTH = 300;
-const HEIGHT = 64;
+const LAYOUT = { width: 300, height: 64, margin: { left: 0, right: 0, top: 2, bottom: 0 } };
 
 /** Samples to move by key. */
 const STEPS: Readonly<Record<string, number>> = { ArrowLeft: -1, ArrowRight: 1 };
@@ -65,13 +68,6 @@ function edgesOf(areas: readonly Series[]): number[][] {
   });
 }
 
-/** The end of a scale for values up to this one: few digits and zeros. */
-function scaleTop(most: number): number {
-  if (most <= 0) return 1;
-  const unit = 10 ** Math.floor(Math.log10(most));
-  return unit * ([1, 1.5, 2, 3, 5].find((factor) => most <= factor * unit) ?? 10);
-}
-
 interface PlotProps {
   readonly chart: Chart;
   readonly times: readonly number[];
@@ -84,10 +80,8 @@ function Plot({ chart: { title, areas, line = [], text }, times, at, onSelect }:
   const start = times[0]!;
   const end = times[last]!;
   const edges = edgesOf(areas);
-  const top = scaleTop(Math.max(0, ...(edges.at(-1) ?? []), ...line));
-  const x = (i: number): string => ((WIDTH * (times[i]! - start)) / (end - start)).toFixed(1);
-  const y = (value: number): string => (HEIGHT - ((HEIGHT - 2) * value) / top).toFixed(1);
-  const path = (values: readonly number[]): string => values.map((value, i) => `${x(i)},${y(value)}`).join('L');
+  const peak = Math.max(0, ...(edges.at(-1) ?? []));
+  const y = linearScale(0, Math.max(peak, ...line), '', 4, true);
   const now = at ?? last;
   const sum = edges.at(-1)?.[now] ?? 0;
   const of = line.length === 0 ? '' : ` of ${text(line[now]!)}`;
@@ -101,6 +95,20 @@ function Plot({ chart: { title, areas, line = [], text }, times, at, onSelect }:
     const step = STEPS[event.key];
     if (step !== undefined) onSelect(Math.min(last, Math.max(0, now + step)));
   };
+
+  const pointsOf = (values: readonly number[]): PlotPoint[] => values.map((value, i) => ({ x: times[i]!, y: value }));
+  const stacked = edges.map((edge, i): Mark => ({
+    kind: 'area',
+    class: `area c${areas[i]!.color}`,
+    points: pointsOf(edge),
+  }));
+  const marks: Mark[] = [
+    ...[y.high, y.high / 2].map((value): Mark => ({ kind: 'rule', class: 'grid', axis: 'y', at: value })),
+    ...stacked.toReversed(),
+  ];
+  if (line.length > 0) marks.push({ kind: 'line', class: 'limit', points: pointsOf(line) });
+  if (at !== null) marks.push({ kind: 'rule', class: 'cursor', axis: 'x', at: times[at]! });
+
   const named = areas.filter(({ name }) => name !== '');
   return (
     <figure>
@@ -109,28 +117,22 @@ function Plot({ chart: { title, areas, line = [], text }, times, at, onSelect }:
         {of}
       </figcaption>
       <div class="plot">
-        <svg
-          viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
-          preserveAspectRatio="none"
-          role="img"
-          aria-label={`${title}: ${text(sum)}${of}; at most ${text(Math.max(0, ...(edges.at(-1) ?? [])))}`}
+        <Svg
+          of={{
+            ...LAYOUT,
+            label: `${title}: ${text(sum)}${of}; at most ${text(peak)}`,
+            x: plainScale(start, end),
+            y,
+            marks,
+          }}
           tabIndex={0}
           onPointerMove={pointed}
           onPointerLeave={() => onSelect(null)}
           onKeyDown={pressed}
           onBlur={() => onSelect(null)}
-        >
-          <path class="grid" d={`M0,${y(top)}H${WIDTH}M0,${y(top / 2)}H${WIDTH}`} />
-          {edges
-            .map((edge, i) => (
-              <path key={i} class={`area c${areas[i]!.color}`} d={`M0,${HEIGHT}L${path(edge)}L${WIDTH},${HEIGHT}Z`} />
-            ))
-            .reverse()}
-          {line.length === 0 ? null : <path class="limit" d={`M${path(line)}`} />}
-          {at === null ? null : <path class="cursor" d={`M${x(at)},0V${HEIGHT}`} />}
-        </svg>
+        />
         <span class="scale" aria-hidden="true">
-          {text(top)}
+          {text(y.high)}
         </span>
       </div>
       <p class="times" aria-hidden="true">

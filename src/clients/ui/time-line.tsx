@@ -1,7 +1,10 @@
 /** Time lines of the history: the cpus of a group over a period, and when a task ran. */
 import type { JSX } from 'preact';
+import type { Mark } from '../../charts/plot.js';
+import { plainScale } from '../../charts/scale.js';
 import type { HistoryTaskJson } from '../../protocol/history-responses.js';
 import { amount, exact } from './format.js';
+import { Svg } from './svg.jsx';
 import { TONES } from './task-states.js';
 
 /** In seconds. */
@@ -10,23 +13,21 @@ export interface Span {
   readonly to: number;
 }
 
-const HEIGHT = 100;
+const LAYOUT = { width: 1000, height: 100, label: 'CPUs over time' };
 
-/** Any use is visible. */
-const LEAST_HEIGHT = 6;
+/** The least height as a share of the peak, so that any use is visible. */
+const MIN_SHARE = 0.06;
 
 /** Steps from zero to the peak, which is written beside them. */
 export function UsageLine({ values }: { readonly values: readonly number[] }): JSX.Element {
   const peak = Math.max(0, ...values);
-  const heightOf = (value: number): number => (value === 0 ? 0 : Math.max(LEAST_HEIGHT, (HEIGHT * value) / peak));
-  const steps = values.map((value) => `V${(HEIGHT - heightOf(value)).toFixed(1)}h1`).join('');
-  const text = amount(peak, 'cpus');
+  const points = [...values, 0].map((value, x) => ({ x, y: value === 0 ? 0 : Math.max(MIN_SHARE, value / peak) }));
+  const steps: Mark = { kind: 'area', class: 'area c0', points, isStepped: true };
+
   return (
     <span class="time-line">
-      <svg viewBox={`0 0 ${values.length} ${HEIGHT}`} preserveAspectRatio="none" role="img" aria-label="CPUs over time">
-        <path class="area c0" d={`M0,${HEIGHT}${steps}V${HEIGHT}Z`} />
-      </svg>
-      <span class="soft">peak {text}</span>
+      <Svg of={{ ...LAYOUT, x: plainScale(0, values.length), y: plainScale(0, 1), marks: [steps] }} />
+      <span class="soft">peak {amount(peak, 'cpus')}</span>
     </span>
   );
 }
@@ -41,7 +42,7 @@ export function Axis({ span: { from, to } }: { readonly span: Span }): JSX.Eleme
 
 export function TaskBar({ task, span }: { readonly task: HistoryTaskJson; readonly span: Span }): JSX.Element {
   const { start, end, state } = task;
-  const percent = (at: number): number => 100 * Math.min(1, Math.max(0, (at - span.from) / (span.to - span.from) || 0));
+  const percent = (at: number): number => 100 * plainScale(span.from, span.to).position(at);
   const left = Math.min(99, percent(start));
   const text = `${exact(start)} to ${end === undefined ? 'now' : exact(end)}`;
   return (

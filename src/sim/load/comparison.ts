@@ -1,6 +1,6 @@
 /** Compares load test results: first failures and different settings, then the figures. */
 import type { ComparedRow, LineChart, Part, Report } from '../report/report.js';
-import { valueText } from '../report/units.js';
+import { valueText } from '../../charts/units.js';
 import { FIGURE_NAMES } from './figures.js';
 import { apiText, faultOf, machineText, masterText, pointsOf } from './load-report.js';
 import { JOB_FIGURES, type JobFigure } from './jobs/job-figures.js';

@@ -2,7 +2,7 @@
 import { counted } from '../../base/counted.js';
 import { workText } from '../../master/core/preemption/text.js';
 import type { LineChart, Part, Point, Report, Section, Series } from '../report/report.js';
-import { valueText } from '../report/units.js';
+import { valueText } from '../../charts/units.js';
 import { type Figure, FIGURE_NAMES } from './figures.js';
 import { LATENCIES, type Latency, LATENCY_NAMES } from './histograms.js';
 import { jobFacts } from './jobs/job-figures.js';

@@ -1,6 +1,6 @@
 /** The results of tests with several rates: the steps of a growing rate, and the runs of a search. */
 import type { LineChart, Part, Point, Section } from '../report/report.js';
-import { valueText } from '../report/units.js';
+import { valueText } from '../../charts/units.js';
 import { parseObjective } from './objective.js';
 import type { LoadResult, Step, Trial } from './result.js';
 import { isLimited, OUTCOME_TEXTS, utilizationText } from './verdict.js';

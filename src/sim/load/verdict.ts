@@ -1,5 +1,5 @@
 /** Judges a load test, or one of its steps: whether the rate was held, and if not, what limited it. */
-import { valueText } from '../report/units.js';
+import { valueText } from '../../charts/units.js';
 import type { Row } from './figures.js';
 
 /** `master`, `cluster` and `generator` name the limit. */

@@ -1,6 +1,7 @@
 /** Renders a report as one self-contained HTML file that works offline, in print and without script. */
+import { barChart } from './bar-chart.js';
 import { lineChart } from './line-chart.js';
-import { attribute, escaped } from './markup.js';
+import { attribute, escaped } from '../../charts/markup.js';
 import type { Part, Report, Section } from './report.js';
 import { SCRIPT, STYLE } from './style.js';
 import { comparison, table } from './table.js';
@@ -8,12 +9,15 @@ import { comparison, table } from './table.js';
 /** Minimum number of sections for a navigation bar. */
 const MIN_SECTIONS_FOR_NAVIGATION = 4;
 
-function partOf(part: Part): string {
+function partOf(part: Part, section: Section): string {
   switch (part.kind) {
     case 'lines':
       return lineChart(part);
-    case 'figure':
-      return part.html;
+    case 'bars':
+      return barChart(
+        part,
+        section.parts.filter((other) => other.kind === 'bars'),
+      );
     case 'table':
       return table(part);
     case 'comparison':
@@ -31,7 +35,7 @@ function sectionOf(section: Section): string {
   const about = section.about === undefined ? '' : `<p class="note">${escaped(section.about)}</p>`;
   return (
     `<section id="${escaped(idOf(section))}"><h2>${escaped(section.title)}</h2>${about}` +
-    `<div class="parts">${section.parts.map(partOf).join('\n')}</div></section>`
+    `<div class="parts">${section.parts.map((part) => partOf(part, section)).join('\n')}</div></section>`
   );
 }
 

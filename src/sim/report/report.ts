@@ -5,9 +5,9 @@
  * readable unit (1,200 ms: 1.2 s), `share` is shown in percent (0.25: 25 %), any other text is appended to the number
  * (`tasks/s`), and an empty unit shows only the number. All texts are plain text; HTML in them is escaped.
  */
+import type { Unit } from '../../charts/units.js';
 
-/** `ms`, `bytes`, `share`, '' or the text after the number. */
-export type Unit = string;
+export type { Unit };
 
 export interface Report {
   readonly title: string;
@@ -26,7 +26,7 @@ export interface Section {
   readonly parts: readonly Part[];
 }
 
-export type Part = LineChart | Figure | Table | Comparison | Paragraph;
+export type Part = LineChart | BarChart | Table | Comparison | Paragraph;
 
 /** Lines over time. Consecutive charts are shown side by side if the page is wide enough. */
 export interface LineChart {
@@ -62,10 +62,28 @@ export interface Series {
 /** x, then one value, or one per level; null (or NaN) is a gap. */
 export type Point = readonly [x: number, ...values: (number | null)[]];
 
-/** A figure that the caller has rendered. It must escape its texts. */
-export interface Figure {
-  readonly kind: 'figure';
-  readonly html: string;
+/** Groups of horizontal bars on a logarithmic scale. The bar charts of a section share an axis for each unit. */
+export interface BarChart {
+  readonly kind: 'bars';
+  readonly title: string;
+  readonly unit: Unit;
+  readonly groups: readonly BarGroup[];
+  /** The legend of the colors. */
+  readonly key: readonly { readonly text: string; readonly color: string }[];
+}
+
+export interface BarGroup {
+  readonly label: string;
+  readonly bars: readonly Bar[];
+}
+
+export interface Bar {
+  readonly label: string;
+  readonly value: number;
+  /** Text at the end of the bar; absent: the value. */
+  readonly text?: string;
+  /** A CSS color. */
+  readonly color: string;
 }
 
 export interface Table {

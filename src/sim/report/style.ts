@@ -38,7 +38,7 @@ svg text { fill: var(--ink); paint-order: stroke; stroke: var(--paper); stroke-w
 .mark { stroke: var(--soft); stroke-dasharray: 4 3; }
 .line, .edge { fill: none; stroke: var(--c); stroke-linejoin: round; stroke-linecap: round; }
 .line { stroke-width: 1.7; } .edge { stroke-width: 0.7; opacity: 0.7; } .band { fill: var(--c); }
-.readings rect { fill: transparent; } .readings rect:hover, .readings .now { fill: var(--ink); fill-opacity: 0.1; }
+.reading { fill: transparent; } .reading:hover { fill: var(--ink); fill-opacity: 0.1; }
 ${LIGHT.map((_, i) => `.c${i} { --c: var(--c${i}); }`).join(' ')}
 .tip { position: absolute; pointer-events: none; white-space: pre-wrap; font-size: 0.85em; line-height: 1.4; z-index: 1;
   background: var(--paper); border: 1px solid var(--rule); border-radius: 4px; padding: 0.3rem 0.6rem;
@@ -63,7 +63,7 @@ th.text, td.text, tbody th { text-align: left; } td.text { white-space: normal; 
 export const SCRIPT = `
 for (const chart of document.querySelectorAll('.lines')) {
   const texts = new Map();
-  for (const title of chart.querySelectorAll('.readings title')) {
+  for (const title of chart.querySelectorAll('.reading title')) {
     texts.set(title.parentNode, title.textContent);
     title.remove();
   }

@@ -1,7 +1,7 @@
 /** Tables, and the comparison of runs as a table. */
-import { attribute, escaped } from './markup.js';
+import { attribute, escaped } from '../../charts/markup.js';
 import type { Cell, Column, ComparedRow, Comparison, MarkedCell, Table } from './report.js';
-import { digits, timesText, valueText } from './units.js';
+import { digits, timesText, valueText } from '../../charts/units.js';
 
 function cellText(value: string | number | null, column: Column): string {
   if (value === null) return '';

@@ -3,8 +3,8 @@
  * script and without embedding the data. A column with several points shows their range.
  */
 import type { Series, Unit } from './report.js';
-import { extent } from './scale.js';
-import { digits, displayUnit, valueText } from './units.js';
+import { extent } from '../../charts/scale.js';
+import { digits, displayUnit, valueText } from '../../charts/units.js';
 
 const MAX_COLUMNS = 120;
 

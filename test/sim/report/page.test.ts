@@ -1,7 +1,6 @@
 /** Reports: escaping, self-contained pages, the structure of a small chart, tables and comparisons. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { barFigure } from '../../../bench/harness/bar-chart.js';
 import { reportPage } from '../../../src/sim/report/page.js';
 import type { Part, Report } from '../../../src/sim/report/report.js';
 
@@ -27,7 +26,7 @@ test('all texts of a report are escaped', () => {
   const parts: Part[] = [
     { kind: 'lines', title: EVIL, unit: EVIL, xUnit: EVIL, series, marks: [{ at: 1, text: EVIL }] },
     { kind: 'lines', title: EVIL, unit: EVIL, series, limits: [{ value: 1, text: EVIL }], scale: 'log' },
-    barFigure({ title: EVIL, unit: EVIL, groups: [{ label: EVIL, bars: [bars] }], key: [bars] }),
+    { kind: 'bars', title: EVIL, unit: EVIL, groups: [{ label: EVIL, bars: [bars] }], key: [bars] },
     { kind: 'table', title: EVIL, columns: [{ title: EVIL }, { title: EVIL, unit: EVIL }], rows: [[cell, 1], [EVIL]] },
     { kind: 'comparison', title: EVIL, runs: [EVIL, EVIL], rows: [{ name: EVIL, unit: EVIL, values: [1, 2] }] },
     { kind: 'text', text: EVIL },

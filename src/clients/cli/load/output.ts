@@ -8,7 +8,7 @@ import { stepTable, trialText } from '../../../sim/load/ramp.js';
 import type { LoadResult, Trial } from '../../../sim/load/result.js';
 import { SCENARIOS } from '../../../sim/load/scenarios.js';
 import type { TimedRow } from '../../../sim/load/watch.js';
-import { timesText, valueText } from '../../../sim/report/units.js';
+import { timesText, valueText } from '../../../charts/units.js';
 import { formatTable } from '../table.js';
 import { hasParameter } from './setup.js';
 

@@ -1,6 +1,6 @@
 /** `mete sim … --forecasts`: how many real waits are in the intervals that `mete why` forecasts. */
 import { invalid } from '../../../base/errors.js';
-import { valueText } from '../../../sim/report/units.js';
+import { valueText } from '../../../charts/units.js';
 import { type CheckedForecast, checkForecasts } from '../../../sim/workloads/forecast-check.js';
 import { writeOutput } from '../../../platform/storage/output-file.js';
 import type { Workload } from '../../../sim/workloads/model/workload.js';

@@ -1,7 +1,7 @@
 /** Metrics of simulation results, shown on the terminal and in reports. */
 import type { ByKind } from '../../../sim/workloads/measure.js';
 import type { SimulationResult } from '../../../sim/workloads/simulate-workload.js';
-import { valueText } from '../../../sim/report/units.js';
+import { valueText } from '../../../charts/units.js';
 
 export interface Metric {
   /** Column title; it may depend on the column before. */

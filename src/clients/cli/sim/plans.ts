@@ -3,7 +3,7 @@ import { PLAN_ORDERS, type PlanOrder } from '../../../allocator/scheduler/model.
 import { printDuration } from '../../../base/duration.js';
 import { invalid } from '../../../base/errors.js';
 import { flagOf } from '../../../platform/settings/setting.js';
-import { valueText } from '../../../sim/report/units.js';
+import { valueText } from '../../../charts/units.js';
 import {
   combined,
   overstated,

@@ -6,7 +6,7 @@ import type { ChosenEngine } from '../../../allocator/native/create-engine.js';
 import type { Turnover } from '../../../sim/load/scenario-types.js';
 import { findScenario, workloadOf } from '../../../sim/load/scenarios.js';
 import { reportPage } from '../../../sim/report/page.js';
-import { valueText } from '../../../sim/report/units.js';
+import { valueText } from '../../../charts/units.js';
 import {
   type SimulateOptions,
   simulateWorkload,

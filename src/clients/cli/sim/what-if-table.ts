@@ -1,5 +1,5 @@
 /** What frameworks hold and are offered in a simulated cluster, with and without changes. */
-import { valueText } from '../../../sim/report/units.js';
+import { valueText } from '../../../charts/units.js';
 import type { Forecast } from '../../../sim/workloads/what-if.js';
 import { fitsTerminal, formatTable, printableCell, type TerminalSize } from '../table.js';
 

@@ -5,7 +5,7 @@ import type { QuotaConfig } from '../../../master/core/events.js';
 import type { DemandJson, FrameworkFields } from '../../../protocol/master-responses.js';
 import { OPERATOR_RESPONSES, type OperatorCallType } from '../../../protocol/messages/operator.js';
 import { fromV1Json } from '../../../protocol/v1/read.js';
-import { valueText } from '../../../sim/report/units.js';
+import { valueText } from '../../../charts/units.js';
 import type { ClusterSnapshot } from '../../../sim/workloads/cluster-snapshot.js';
 import type { PolicyName } from '../../../sim/workloads/policies.js';
 import type { Preempted } from '../../../sim/workloads/preemption-preview.js';

@@ -1,5 +1,5 @@
 /** The figures that scenarios of jobs measure themselves, and their progress. */
-import { valueText } from '../../report/units.js';
+import { valueText } from '../../../charts/units.js';
 
 export const JOB_FIGURES = {
   retriedRequests: { about: 'retried requests', unit: '' },

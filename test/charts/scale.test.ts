@@ -1,9 +1,9 @@
 /** Axes, units and downsampling: readable ticks, and no lost peaks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { linearScale, logScale } from '../../../src/sim/report/scale.js';
-import { downsample } from '../../../src/sim/report/downsample.js';
-import { valueText } from '../../../src/sim/report/units.js';
+import { linearScale, logScale } from '../../src/charts/scale.js';
+import { downsample } from '../../src/charts/downsample.js';
+import { valueText } from '../../src/charts/units.js';
 
 const texts = (scale: { ticks: readonly { text: string }[] }): string[] => scale.ticks.map((tick) => tick.text);
 

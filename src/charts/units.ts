@@ -1,5 +1,7 @@
 /** Number formats of units, and tick steps of their axes. */
-import type { Unit } from './report.js';
+
+/** `ms`, `bytes`, `share`, '' or the text after the number. */
+export type Unit = string;
 
 /** A displayed unit: its size in the given unit, its suffix, and the usual tick steps. */
 export interface DisplayUnit {
