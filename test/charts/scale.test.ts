@@ -28,7 +28,8 @@ test('an axis spans its range, also if all values are equal', () => {
 test('logarithmic axes span whole decades; values not above zero are at the bottom', () => {
   const wide = logScale(0.5, 900, 'ms');
   assert.deepEqual(texts(wide), ['100 µs', '1 ms', '10 ms', '100 ms', '1 s']);
-  assert.deepEqual([0.1, 10, 1000, 0, -3].map(wide.position), [0, 0.5, 1, 0, 0]);
+  const positions = [0.1, 10, 1000, 0, -3].map((value) => Number(wide.position(value).toFixed(12)));
+  assert.deepEqual(positions, [0, 0.5, 1, 0, 0]);
   assert.deepEqual(texts(logScale(3, 8, '')), ['1', '2', '5', '10']);
   assert.deepEqual(texts(logScale(10, 10, '')), ['10', '20', '50', '100']);
 });

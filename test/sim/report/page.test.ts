@@ -1,6 +1,7 @@
 /** Reports: escaping, self-contained pages, the structure of a small chart, tables and comparisons. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { barChartFile } from '../../../src/sim/report/bar-chart.js';
 import { reportPage } from '../../../src/sim/report/page.js';
 import type { Part, Report } from '../../../src/sim/report/report.js';
 
@@ -56,16 +57,15 @@ test('the structure of a small chart', () => {
   const figure = html.slice(html.indexOf('<figure'), html.indexOf('</figure>'));
   assert.match(figure, /<figcaption>Latency<\/figcaption>.*<i class="c0"><\/i>offers \(p50, p99\)/s);
   assert.match(figure, /aria-label="Latency\. offers: 1 ms to 8 ms"/);
-  const drawn = figure.slice(figure.indexOf('<g class="c0">'), figure.indexOf('<g class="readings">'));
   assert.deepEqual(
-    [...drawn.matchAll(/<path class="(\w+)".*? d="([^"]+)"/g)].map((match) => match.slice(1)),
+    [...figure.matchAll(/<path class="(\w+) c0".*? d="([^"]+)"/g)].map((match) => match.slice(1)),
     [
-      ['band', 'M52.0 126.0L218.7 26.0L218.7 176.0L52.0 201.0z'],
-      ['edge', 'M52.0 126.0L218.7 26.0'],
-      ['line', 'M52.0 201.0L218.7 176.0'],
-      ['band', 'M552.0 176.0L552.0 201.0z'],
-      ['edge', 'M552.0 176.0h0.1'],
-      ['line', 'M552.0 201.0h0.1'],
+      ['band', 'M52,126L218.7,26L218.7,176L52,201'],
+      ['edge', 'M52,126L218.7,26'],
+      ['line', 'M52,201L218.7,176'],
+      ['band', 'M552,176L552,201'],
+      ['edge', 'M552,176Z'],
+      ['line', 'M552,201Z'],
     ],
   );
   const titles = [...figure.matchAll(/<title>([^<]+)<\/title>/g)].map((match) => match[1]);
@@ -74,6 +74,16 @@ test('the structure of a small chart', () => {
     '1 s\noffers: p50 2 ms, p99 8 ms',
     '3 s\noffers: p50 1 ms, p99 2 ms',
   ]);
+});
+
+test('a bar chart as a file has its namespace, style and legend; bars grow by decades', () => {
+  const bars = [1, 10, 100].map((value) => ({ label: 'native', value, color: 'blue' }));
+  const key = [{ text: 'native', color: 'blue' }];
+  const file = barChartFile({ kind: 'bars', title: 'Rounds', unit: 'ms', groups: [{ label: 'round', bars }], key });
+
+  assert.match(file, /^<svg xmlns="http:\/\/www.w3.org\/2000\/svg".*<style>.*>■ native<\/text><\/svg>\n$/);
+  const widths = [...file.matchAll(/<rect [^>]*width="([\d.]+)"/g)].map(([, width]) => Number(width));
+  assert.deepEqual(widths, [1.5, 235, 470]);
 });
 
 test('runs are compared with the first one, and colored by which is better', () => {
