@@ -83,7 +83,7 @@ for (const kind of KINDS) {
       await cluster.isIdle();
     });
 
-    test('a killed framework is removed after its failover timeout; the next run of the job is correct', async () => {
+    test('a killed framework is removed after its failover timeout; the next run of the module is correct', async () => {
       const { job } = startCount('--failover-timeout', '1secs');
       await freezeInTask(() => job.pid);
       const [framework] = (await cluster.state()).frameworks;

@@ -159,7 +159,7 @@ test('[F3] one command: states, environment, exit code, and a timeout', async ()
   assert.equal((await ground.run([...execute.slice(0, 3)])).code, 64);
 });
 
-test('Ctrl-C on a job: exit code 130, the framework is removed and its executors exit', async () => {
+test('Ctrl-C on a module: exit code 130, the framework is removed and its executors exit', async () => {
   const job = await startEndless();
   const { id } = (await cluster.state()).frameworks[0]!;
   job.child.kill('SIGINT');
@@ -176,7 +176,7 @@ test('Ctrl-C on a job: exit code 130, the framework is removed and its executors
   );
 });
 
-test('the resources of a killed job are released at once, and its executors exit', async () => {
+test('the resources of a killed module are released at once, and its executors exit', async () => {
   const job = await startEndless();
   const { id } = (await cluster.state()).frameworks[0]!;
   job.child.kill('SIGKILL');
@@ -231,7 +231,7 @@ test('exit codes: 64 usage error, 70 internal error, 75 temporary failure', asyn
   busy.close();
 });
 
-test('a cluster for one job exits with the status of the job and leaves nothing', async () => {
+test('a cluster for one module exits with the status of the module and leaves nothing', async () => {
   const ownGround = await openGround();
   try {
     const local = ['run', '--agents', '2', '--transport', KIND.transport, '--local', 'wordcount'];

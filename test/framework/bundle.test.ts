@@ -23,7 +23,7 @@ export const split = () => ({ units: 1, unit: 'items', piece: () => 0 });
 export const run = () => helper();
 export const merge = (a, b) => a + b;`;
 
-test('the built-in jobs have small, reproducible bundles named by their hash', async () => {
+test('the built-in modules have small, reproducible bundles named by their hash', async () => {
   for (const name of builtInModules()) {
     const bundle = await bundleModule(name, root);
     assert.equal(bundle.module.name, name);
@@ -43,7 +43,7 @@ test('a module with named exports gets a default export; its imports are bundled
   assert.equal(loaded.default.run(), 'imported');
 });
 
-test('TypeScript modules work, and the import of mete adds only the API for jobs', async () => {
+test('TypeScript modules work, and the import of mete adds only the API for modules', async () => {
   const job = module(
     'typed.ts',
     `import { defineJob, byteWork } from 'mete';

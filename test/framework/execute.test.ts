@@ -57,7 +57,7 @@ test('a task whose offer was rescinded before its launch is launched on another 
   await master.close();
 });
 
-test('the driver of a detached job is launched on another offer if the first one was rescinded', async (t) => {
+test('the driver of a detached module is launched on another offer if the first one was rescinded', async (t) => {
   // The driver takes over its framework.
   const master = await rescinding(TAKEN_OVER);
   t.after(() => master.close());

@@ -66,7 +66,7 @@ test('results that wait to be merged do not make the next pieces smaller', () =>
   assert.ok(late < 1.5 * prompt, `${late} tasks instead of ${prompt}`);
 });
 
-test('the measured speed corrects a wrong estimate of the job', () => {
+test('the measured speed corrects a wrong estimate of the module', () => {
   for (const unitsPerSecond of [1e3, 1e9]) {
     const units = 60_000_000;
     const cluster = new FakeCluster({ task: TASK, work: { units, unit: 'bytes', unitsPerSecond } }, agents(2));
@@ -98,7 +98,7 @@ test('pieces respect stepUnits, exact and maxUnits', () => {
   }
 });
 
-test('a job without work ends at once, without a master', () => {
+test('a module without work ends at once, without a master', () => {
   const cluster = new FakeCluster({ task: TASK, work: { units: 0, unit: 'bytes' } }, agents(1));
   assert.deepEqual(cluster.run(), { type: 'finished' });
   assert.equal(cluster.tally.calls.size, 0);
@@ -120,7 +120,7 @@ test('offers are suppressed when nothing is left to launch, and revived after a 
   assert.ok(failed);
 });
 
-test('a piece that fails three times on different agents fails the job with the reasons', () => {
+test('a piece that fails three times on different agents fails the module with the reasons', () => {
   const work = { units: 10, unit: 'items', stepUnits: 10, exact: true };
   const cluster = new FakeCluster({ task: TASK, work }, agents(3), { taskFails: 1 });
   const end = cluster.run();
@@ -142,7 +142,7 @@ test('with a single agent a failed piece is retried there', () => {
   assert.equal(cluster.tally.launched, 3);
 });
 
-test('a slowly terminating executor does not use up the retries of a job', () => {
+test('a slowly terminating executor does not use up the retries of a module', () => {
   const work = { units: 1000, unit: 'items', stepUnits: 100, exact: true };
   const cluster = new FakeCluster({ task: TASK, work }, agents(1), { executorsEndMs: 1_006_000 });
   assert.deepEqual(cluster.run(), { type: 'finished' });
@@ -220,7 +220,7 @@ test('the memory of the executor counts only on agents where it does not run yet
   assert.equal(cluster.tally.most, 3);
 });
 
-test('a cancelled job tears the framework down and merges nothing more', () => {
+test('a cancelled module tears the framework down and merges nothing more', () => {
   const cluster = new FakeCluster({ task: TASK, work: { units: 1e9, unit: 'bytes' } }, agents(2));
   cluster.run(2000);
   cluster.give({ type: 'ModuleStopped', at: cluster.nowMs, reason: 'cancelled', byUser: true });
@@ -231,7 +231,7 @@ test('a cancelled job tears the framework down and merges nothing more', () => {
   assert.equal(cluster.tally.merged, merged);
 });
 
-test('the scheduler of a detached job subscribes, and keeps its framework until the result is delivered', () => {
+test('the scheduler of a detached module subscribes, and keeps its framework until the result is delivered', () => {
   for (const units of [0, 1000]) {
     const job = { task: TASK, work: { units, unit: 'items' }, ownTaskId: 'own' as never };
     const cluster = new FakeCluster(job, agents(1));
@@ -248,7 +248,7 @@ test('the scheduler of a detached job subscribes, and keeps its framework until 
   }
 });
 
-test('a job without a master fails as unavailable after the timeout', () => {
+test('a module without a master fails as unavailable after the timeout', () => {
   const work = { units: 10, unit: 'items' };
   const cluster = new FakeCluster({ task: TASK, work, masterTimeoutMs: 5000 }, agents(1));
   const perform = cluster as unknown as { later: (ms: number, act: () => void) => void };
@@ -258,7 +258,7 @@ test('a job without a master fails as unavailable after the timeout', () => {
   assert.ok(end.type === 'failed' && end.unavailable);
 });
 
-test('with random faults each unit is merged once and the job ends', () => {
+test('with random faults each unit is merged once and the module ends', () => {
   const share = fc.constantFrom(0, 0, 0.02, 0.1);
   const faults: fc.Arbitrary<Faults> = fc.record({
     taskFails: fc.constantFrom(0, 0.02, 0.05),

@@ -8,7 +8,7 @@ import { resourcesToMessages } from '../../src/resources/message-form.js';
 import { parseResources } from '../../src/resources/parse-text.js';
 import { fakeJob } from './fake-setup.js';
 
-test('a job states tasks with and without an executor, with its priority and duration', () => {
+test('a module states tasks with and without an executor, with its priority and duration', () => {
   const demand = moduleDemand({
     config: {
       scheduler: { frameworkInfo: { user: 'u', name: 'n', roles: ['r'] } },
@@ -27,7 +27,7 @@ test('a job states tasks with and without an executor, with its priority and dur
   });
 });
 
-test('a job states its GPUs and constraints, and launches only on offers that have them', () => {
+test('a module states its GPUs and constraints, and launches only on offers that have them', () => {
   const task = { resources: { cpus: 1, mem: 64, gpus: 1 }, constraints: { rack: 'r1' } };
   const state = fakeJob({ task, work: { units: 100, unit: 'bytes', stepUnits: 1 } }, 1);
   const attributeConstraints = [{ selector: { attributeName: 'rack' }, predicate: { textEquals: { value: 'r1' } } }];

@@ -18,7 +18,7 @@ test('docs/run/modules.md shows the current longest-line.js', () => {
   assert.equal(page.slice(start, page.indexOf('```', start)), source.slice(source.indexOf('\nimport ') + 1));
 });
 
-test('a job in JavaScript runs: the longest line of the novel, twice', async () => {
+test('a module in JavaScript runs: the longest line of the novel, twice', async () => {
   const cluster = await startInProcessCluster();
   const module = `${ROOT}docs/examples/longest-line.js`;
   const outcome = await runModule({ module, inputs: [NOVEL], copies: 2, masters: [cluster.address] });
@@ -37,7 +37,7 @@ test('the longest line of empty inputs is empty', async () => {
   assert.equal(outcome.status === 'finished' && [...outcome.print()].join(''), '0 characters: \n');
 });
 
-test('a job in TypeScript runs, with an option from a command line; its result is shown as JSON', async () => {
+test('a module in TypeScript runs, with an option from a command line; its result is shown as JSON', async () => {
   const cluster = await startInProcessCluster();
   const module = `${ROOT}docs/examples/primes.ts`;
   const outcome = await runModule({ module, options: { below: '100_000' }, masters: [cluster.address] });

@@ -38,7 +38,7 @@ function reasonsOf(outcome: ModuleOutcome): string {
   return outcome.status === 'failed' ? outcome.reasons.join('\n') : '';
 }
 
-test('an error in the piece of a job fails it, and names the source file and line', async () => {
+test('an error in the piece of a module fails it, and names the source file and line', async () => {
   const split = `export const name = 'count', needs = { cpus: 0.5, memMb: 64 }, run = () => 1, merge = () => 1;
     export const split = () => ({ units: 6, unit: 'pieces', piece: (from) => from.nothing.more });`;
   const job = join(directory, 'piece.mjs');
@@ -56,7 +56,7 @@ test('an error in the piece of a job fails it, and names the source file and lin
 const RUN = 'export const run = () => ({ count: 1 });';
 const ADD = 'sum.count += part.count;';
 
-test('a merge that returns undefined fails the job with a hint', async () => {
+test('a merge that returns undefined fails the module with a hint', async () => {
   const forgetful = `${RUN} export const merge = (sum, part) => { ${ADD} };`;
   for (const start of ['', 'export const start = () => ({ count: 0 });']) {
     const expected = /merge of the module .*returned undefined.*`return sum;`/;
@@ -71,7 +71,7 @@ test('start, merge and finish that are async are awaited', async () => {
   assert.equal(textOf(await outcomeOf(asynchronous)), '6\n');
 });
 
-test('a result that JSON cannot represent fails the job with its path', async () => {
+test('a result that JSON cannot represent fails the module with its path', async () => {
   const merge = `${RUN} export const merge = (sum, part) => { ${ADD} return sum; };`;
   const lazy = `${merge} export const finish = (sum) => ({ counts: [() => sum.count] });`;
   assert.match(reasonsOf(await outcomeOf(lazy)), /result\.counts\[0\] .*it cannot be printed/);
@@ -112,7 +112,7 @@ test('errors name the source file and line, not those of the bundle, once with a
   assert.match(reasonsOf(await outcomeOf(merging)), expected);
 });
 
-test('an error in start fails the job before it launches tasks', async () => {
+test('an error in start fails the module before it launches tasks', async () => {
   const merge = `${RUN} export const merge = (sum) => sum;`;
   for (const start of ['() =>', 'async () =>']) {
     const outcome = await outcomeOf(`${merge}\nexport const start = ${start} null.count;`);

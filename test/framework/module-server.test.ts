@@ -37,7 +37,7 @@ test('serves code by hash, and inputs whole and in ranges', async () => {
   assert.equal(await range.text(), '345');
 });
 
-test('does not mix versions of an input that is changed while the job runs', async () => {
+test('does not mix versions of an input that is changed while the module runs', async () => {
   const headers = { range: 'bytes=0-9' };
   const answer = async (): Promise<string> => (await fetch(server.inputUrl(0), { headers })).text();
   appendFileSync(path, 'more');

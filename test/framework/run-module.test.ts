@@ -91,7 +91,7 @@ const hasIPv6 = Object.values(networkInterfaces())
   .flat()
   .some((own) => own?.address === '::1');
 
-test('agents reach the job over IPv6', { skip: !hasIPv6 && 'this machine has no ::1' }, async () => {
+test('agents reach the module over IPv6', { skip: !hasIPv6 && 'this machine has no ::1' }, async () => {
   // ::1, written as an address that is not recognized as that of this machine.
   const advertisedHost = '0:0:0:0:0:0:0:1';
   const { outcome } = await onCluster({ module: 'pi', options: { tasks: 2, points: 10 }, advertisedHost });
@@ -106,7 +106,7 @@ test('failed tasks and corrupted results are retried; the counts are correct', a
   assert.ok(finished(outcome).stats.failed >= 1);
 });
 
-test('a job survives a disconnect', async () => {
+test('a module survives a disconnect', async () => {
   const pocket = await startInProcessCluster({ cpus: 1 });
   try {
     const timer = setInterval(() => {
@@ -126,7 +126,7 @@ test('a job survives a disconnect', async () => {
   }
 });
 
-test('a failed job has reasons; an aborted one is cancelled and torn down', async () => {
+test('a failed module has reasons; an aborted one is cancelled and torn down', async () => {
   const failed = await onCluster({ module: 'pi', options: { tasks: 1, points: 10 } }, { fails: () => true });
   assert.equal(failed.outcome.status, 'failed');
   assert.match(failed.outcome.status === 'failed' ? failed.outcome.reasons[0]! : '', /TASK_FAILED, bad luck/);
@@ -136,13 +136,13 @@ test('a failed job has reasons; an aborted one is cancelled and torn down', asyn
   assert.ok(cancelled.calls.includes('TEARDOWN'));
 });
 
-test('without a master the job fails as unavailable', async () => {
+test('without a master the module fails as unavailable', async () => {
   const outcome = await runModule({ module: 'pi', masters: ['127.0.0.1:9'], masterTimeoutMs: 300 });
   assert.ok(outcome.status === 'failed' && outcome.unavailable);
   assert.match(outcome.status === 'failed' ? outcome.reasons[0]! : '', /no master at 127\.0\.0\.1:9/);
 });
 
-test('a job that ends before the election servers respond leaves no connection', async () => {
+test('a module that ends before the election servers respond leaves no connection', async () => {
   const program = programArguments(new URL('./idle-module.ts', import.meta.url));
   // An open connection would keep the process alive.
   const { stdout } = await promisify(execFile)(process.execPath, program, { timeout: 60_000 });
@@ -191,7 +191,7 @@ test('the name of the framework and the attempts of a piece are options', async 
   }
 });
 
-test('a job does not run if its result would overwrite its input or its code', async () => {
+test('a module does not run if its result would overwrite its input or its code', async () => {
   const job = join(directory, 'own.mjs');
   const input = join(directory, 'own.txt');
   writeFileSync(

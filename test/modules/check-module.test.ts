@@ -13,7 +13,7 @@ const GOOD = {
   merge: (a: number, b: number) => a + b,
 };
 
-test('a job is the default export of a module, or its named exports', () => {
+test('a module is the default export of its file, or its named exports', () => {
   assert.equal(definitionOf({ default: GOOD }, 'job.js').name, 'sum');
   assert.equal(definitionOf(GOOD, 'job.js').name, 'sum');
   for (const job of [pi, wordcount]) assert.equal(definitionOf({ default: job }, 'x').name, job.name);

@@ -14,7 +14,7 @@ export interface ExecutorEnvironment {
   readonly directory: string;
   /** Soft limit of open files for commands; null: that of the executor. */
   readonly openFiles: number | null;
-  /** Cache of job code, shared by all executors of the agent. */
+  /** Cache of the code of modules, shared by all executors of the agent. */
   readonly cacheDirectory: string;
   /** Whether to wait for a disconnected agent, and for how long. */
   readonly checkpoint: boolean;

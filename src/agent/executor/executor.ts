@@ -34,7 +34,7 @@ import { noticeMs } from './warning.js';
 export interface ExecutorOptions {
   readonly environment: ExecutorEnvironment;
   readonly send: (call: ExecutorCall) => void;
-  /** Starts a command task or a job task. `alone`: the executor was launched for this task only. */
+  /** Starts the task of a command or of a module. `alone`: the executor was launched for this task only. */
   readonly startTask: (info: TaskInfo, alone: boolean, events: TaskEvents) => TaskHandle;
   /** Milliseconds since 1970. */
   readonly now: () => number;

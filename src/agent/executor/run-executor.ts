@@ -21,7 +21,7 @@ import type { TaskEvents, TaskHandle } from './task-handle.js';
 type OpenPool = Pick<ModulePool, 'start' | 'warm' | 'close'>;
 
 export interface ExecutorRunOptions {
-  /** Expect job tasks: starts a worker thread at once, in parallel to the connection to the agent. */
+  /** Expect module tasks: starts a worker thread at once, in parallel to the connection to the agent. */
   readonly forJobs?: boolean;
 }
 
@@ -32,7 +32,7 @@ function log(text: string): void {
   process.stderr.write(`mete executor: ${text}\n`);
 }
 
-/** Piscina and its threads are loaded with the first job task; executors of commands do not need them. */
+/** Piscina and its threads are loaded with the first module task; executors of commands do not need them. */
 async function openPool(cacheDirectory: string, link: () => AgentLink): Promise<OpenPool> {
   const [pools, { createHttpClient }] = await Promise.all([
     import('./modules/module-pool.js'),
@@ -52,7 +52,7 @@ async function openPool(cacheDirectory: string, link: () => AgentLink): Promise<
   return { start: pool.start, warm: pool.warm, close };
 }
 
-/** Starts job tasks in a pool that is created with the first one. */
+/** Starts module tasks in a pool that is created with the first one. */
 function createModuleStarter(open: () => Promise<OpenPool>): {
   start: (info: TaskInfo, events: TaskEvents) => TaskHandle;
   /** Creates the pool and its first thread ahead of the first task. */

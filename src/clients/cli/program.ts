@@ -18,7 +18,7 @@ interface Group {
   readonly load: () => Promise<AddCommands>;
 }
 
-const JOBS = 'Job commands';
+const JOBS = 'Commands that run work';
 const TASKS = 'Task commands';
 const CLUSTER = 'Cluster commands';
 const OPERATORS = 'Operator commands';

@@ -25,7 +25,7 @@ test('the files load piscina, msgpackr and ws from node_modules', () => {
   for (const name of ['piscina', 'msgpackr', 'ws']) assert.ok(text.includes(`require("${name}")`), name);
 });
 
-test('the bundled executor runs a job in its thread and exits with its agent', async () => {
+test('the bundled executor runs a module in its thread and exits with its agent', async () => {
   const [agent, framework] = await Promise.all([startFakeAgent(), startFramework(CODE)]);
   const environment = {
     PATH: process.env['PATH'] ?? '',

@@ -89,7 +89,7 @@ test('[C35] a command task runs in a sandbox with its environment and reports it
   assert.deepEqual(await read.json(), { data: 'hello', offset: 0 });
 });
 
-test('[C46] job tasks run in the given executor, with data in both directions; the executor is reused', async () => {
+test('[C46] module tasks run in the given executor, with data in both directions; the executor is reused', async () => {
   const executor = executorOf('jobs');
   const first = jobTask(framework, { kind: 'echo', value: 'a' }, { cpus: 0.1 });
   const second = jobTask(framework, { kind: 'echo', value: 'b' }, { cpus: 0.1 });

@@ -101,7 +101,7 @@ test('a directory replaced by a link during the removal is not followed', async 
   }
 });
 
-test('job code unused for the delay is removed; disk usage does not shorten its delay', async () => {
+test('module code unused for the delay is removed; disk usage does not shorten its delay', async () => {
   const ages = [
     ['0', 'used', 9],
     ['65534', 'unused', 11],

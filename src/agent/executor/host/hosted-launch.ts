@@ -13,7 +13,7 @@ import type { TaskInfo } from '../../../protocol/messages/task.js';
 import { environmentOfTask } from '../command-task.js';
 
 /**
- * The command `mete`, as of the driver of a detached job, is started directly: the script of that name cannot be
+ * The command `mete`, as of the driver of a detached module, is started directly: the script of that name cannot be
  * executed on disks that are mounted noexec, or below directories that the user cannot enter.
  */
 function ownCommand(info: CommandInfo = {}, program: readonly string[] | undefined): Command {

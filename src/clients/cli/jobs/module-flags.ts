@@ -7,8 +7,8 @@ import type { SplitFlags } from './command-flags.js';
 export const END_OF_FLAGS = '--';
 
 /**
- * What the flags say about the tasks of a module. `timeout` is that of the whole job, from the start of its first task.
- * `hasDriver`: the job is detached, and `--env` is for its driver. Throws MeteError INVALID_ARGUMENT.
+ * What the flags say about the tasks of a module. `timeout` is that of the whole run, from the start of its first task.
+ * `hasDriver`: the module is detached, and `--env` is for its driver. Throws MeteError INVALID_ARGUMENT.
  */
 export function moduleFlagsOf({ files, stdin, task: { env, ...task } }: SplitFlags, hasDriver: boolean): TaskSpec {
   const refuse = (flag: string, value: string | undefined, hint: string): void => {

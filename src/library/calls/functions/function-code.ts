@@ -1,6 +1,6 @@
 /**
  * The code of a function that runs on agents. A function that a module exports is bundled with that module and its
- * imports, as jobs are. Any other function is sent as text.
+ * imports, as modules are. Any other function is sent as text.
  */
 import { findSourceMap } from 'node:module';
 import { dirname, join, sep } from 'node:path';

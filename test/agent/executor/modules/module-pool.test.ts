@@ -16,7 +16,7 @@ import { startTestPool, testMemoryLimit } from './test-pool.js';
 
 const { root, inputPath, progress, http, framework, pool, start } = await startTestPool();
 
-test('a job returns its part', async () => {
+test('a module returns its part', async () => {
   const value = { list: [1, 2.5, 'ü'], map: new Map([['k', 1]]), bytes: new Uint8Array(3) };
   const { ended } = start({ kind: 'echo', value });
   const report = await ended;
@@ -120,7 +120,7 @@ const failures: [string, string, RegExp][] = [
   ['has no such function', 'none', /not a function/],
 ];
 for (const [what, kind, pattern] of failures) {
-  test(`a job that ${what} fails only its own task`, async () => {
+  test(`a module that ${what} fails only its own task`, async () => {
     const other = start({ kind: 'cooperate' });
     const report = await start({ kind }).ended;
     assert.equal(report.state, 'TASK_FAILED');
@@ -142,7 +142,7 @@ test('an error with a message of many lines names the place in the code, too', a
 
 testMemoryLimit(start, 'buffers');
 
-test('a job that exceeds its timeout fails with the reason', async () => {
+test('a module that exceeds its timeout fails with the reason', async () => {
   for (const kind of ['loop', 'wait']) {
     const report = await start({ kind }, { timeoutMs: 50 }).ended;
     assert.equal(report.state, 'TASK_FAILED');
@@ -151,7 +151,7 @@ test('a job that exceeds its timeout fails with the reason', async () => {
   }
 });
 
-test('a running job is cancelled, then killed; a queued one is killed at once', async () => {
+test('a running module is cancelled, then killed; a queued one is killed at once', async () => {
   const loop = start({ kind: 'loop' });
   const wait = start({ kind: 'wait' });
   const queued = start({ kind: 'noop' });

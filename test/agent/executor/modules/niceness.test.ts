@@ -14,7 +14,7 @@ function nicenessOf(thread: string): number {
   return Number(fields[16]);
 }
 
-test('the threads of jobs keep a priority that is lower than their own', { skip }, async () => {
+test('the threads of modules keep a priority that is lower than their own', { skip }, async () => {
   const before = new Set(readdirSync('/proc/self/task'));
   setPriority(NICENESS);
   const { start } = await startTestPool();

@@ -67,7 +67,7 @@ export async function startTestPool(): Promise<TestPool> {
 
 /** Tests a job that fills its memory with a kind of data. */
 export function testMemoryLimit(start: StartJob, kind: string): void {
-  test(`a job that exceeds its memory limit (${kind}) fails with the reason, others continue`, async () => {
+  test(`a module that exceeds its memory limit (${kind}) fails with the reason, others continue`, async () => {
     const other = start({ kind: 'cooperate' });
     await other.running;
     const report = await start({ kind }, { memoryMb: 100 }).ended;
