@@ -13,11 +13,17 @@ function drawn(mark: Mark): string {
 }
 
 test('an area without a base reaches down to zero', () => {
-  assert.equal(drawn({ kind: 'area', class: 'a', points: POINTS }), '<path class="a" d="M0,30L10,0L20,0L30,20L30,40L0,40"/>');
+  assert.equal(
+    drawn({ kind: 'area', class: 'a', points: POINTS }),
+    '<path class="a" d="M0,30L10,0L20,0L30,20L30,40L0,40"/>',
+  );
 });
 
 test('in a stepped area each value lasts until the next one', () => {
-  assert.match(drawn({ kind: 'area', class: 'a', points: POINTS, isStepped: true }), /"M0,30L10,30L10,0L20,0L20,0L30,0L30,20/);
+  assert.match(
+    drawn({ kind: 'area', class: 'a', points: POINTS, isStepped: true }),
+    /"M0,30L10,30L10,0L20,0L20,0L30,0L30,20/,
+  );
 });
 
 test('a rule crosses the plot, and its text stays inside', () => {

@@ -18,7 +18,7 @@ interface Group {
   readonly load: () => Promise<AddCommands>;
 }
 
-const JOBS = 'Commands that run work';
+const JOBS = 'Job and module commands';
 const TASKS = 'Task commands';
 const CLUSTER = 'Cluster commands';
 const OPERATORS = 'Operator commands';
