@@ -231,6 +231,8 @@ export interface Board {
   readonly claims: Set<Claim>;
   /** Rows on which a lane that is not fresh may fit. */
   opened: Set<Row>;
+  /** Rows whose free amounts must be divided among their claims again. It is empty after an update. */
+  readonly undivided: Set<Row>;
   /** Rows of which the withheld resources must be computed again. */
   readonly unsettled: Set<Row>;
   round: number;

@@ -35,6 +35,9 @@ export function updateBoard(state: AllocatorState): Board | null {
   } else if (plan.board !== null) applyChanges(state, plan.board, clients, records);
   else if (isWaiting) plan.board = newBoard(state);
 
+  for (const row of plan.board?.undivided ?? []) updateKept(plan.board!, row);
+  plan.board?.undivided.clear();
+
   plan.savedClaims = [];
   plan.changedAgents.clear();
   plan.isOutdated = false;
@@ -102,6 +105,7 @@ function newBoard(state: AllocatorState): Board {
     queuesOf: new Map(),
     claims: new Set(),
     opened: new Set(),
+    undivided: new Set(),
     unsettled: new Set(),
     round: 1,
     estimates: null,
@@ -167,7 +171,7 @@ function updateRows(state: AllocatorState, board: Board): { reshaped: Row[]; cha
     if (row.parts.length === 0) continue;
 
     board.opened.add(row);
-    updateKept(board, row);
+    board.undivided.add(row);
   }
   return { reshaped, changedIds };
 }

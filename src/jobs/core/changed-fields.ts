@@ -4,7 +4,14 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 /** The names of the fields that differ. */
 export function changedFields(before: JobSpec, after: JobSpec): string[] {
   const names = new Set([...Object.keys(before), ...Object.keys(after)]) as ReadonlySet<keyof JobSpec>;
-  return [...names].filter((name) => canonical(before[name]) !== canonical(after[name]));
+  return [...names].filter((name) => !isSame(before[name], after[name]));
+}
+
+/** A file of a thousand jobs is compared in one turn, and most values are equal without sorting. */
+function isSame(a: unknown, b: unknown): boolean {
+  if (a === b || typeof a !== 'object' || typeof b !== 'object') return a === b;
+
+  return JSON.stringify(a) === JSON.stringify(b) || canonical(a) === canonical(b);
 }
 
 /** JSON with sorted names: the order of variables or resources does not matter. */

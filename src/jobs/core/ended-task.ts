@@ -1,9 +1,9 @@
 /** What an instance remembers of its last task. */
-import { defined } from '../../base/defined.js';
 import { hasFailedToStart, outcomeOf } from '../../framework/task/core/outcome.js';
 import type { EndCause } from '../../protocol/job-records.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
+import type { EndedTask } from '../../protocol/stored/jobs.js';
 import { type ControllerState, type Instance, isWanted } from './state.js';
 
 /** Undefined if the task has ended by itself, or was killed. */
@@ -41,7 +41,14 @@ export function noteEndedTask(state: ControllerState, instance: Instance, agentI
   const endedMs = Math.max(startedMs ?? 0, Math.min(state.nowMs, Math.round(timestamp * 1000)));
   const cause = isRequeued(instance) ? 'requeued' : causeOf(status);
   const hostname = state.hostnames.get(agentId);
-  const restarts = restartsOf(instance) || undefined;
-  instance.ended = { taskId, agentId, endedMs, ...defined({ startedMs, cause, hostname, restarts }) };
+  const restarts = restartsOf(instance);
+
+  // The fields are in the order of their schema, so that the registry need not sort them.
+  const ended: EndedTask =
+    startedMs === undefined ? { taskId, agentId, endedMs } : { taskId, agentId, startedMs, endedMs };
+  if (hostname !== undefined) ended.hostname = hostname;
+  if (cause !== undefined) ended.cause = cause;
+  if (restarts > 0) ended.restarts = restarts;
+  instance.ended = ended;
   instance.job.endedMs = Math.max(instance.job.endedMs, endedMs);
 }

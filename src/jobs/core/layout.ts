@@ -2,7 +2,8 @@
  * Jobs whose instances get their size when they are placed: with `exclusive`, `allMemory` or `tasks`. The request states
  * what the job needs, the scheduler resolves that on the agents that it chooses, and an instance takes its whole offer.
  */
-import { cached, needsOf, type TaskTemplate } from '../../framework/task/core/template.js';
+import { cached } from '../../base/cached.js';
+import { needsOf, type TaskTemplate } from '../../framework/task/core/template.js';
 import type { QueuedRequestMessage } from '../../protocol/messages/demand.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { toMilli } from '../../resources/amount.js';

@@ -1,8 +1,9 @@
 /** What the description of a job means, with the defaults of its fields. REQUIRES: `checkJob` has accepted it. */
+import { cached } from '../../base/cached.js';
 import { parseIndices } from '../../base/index-set.js';
 import { parseIsoTime } from '../../base/iso-time.js';
 import { MIB, parseSize } from '../../base/size.js';
-import { cached, msOf } from '../../framework/task/core/template.js';
+import { msOf } from '../../framework/task/core/template.js';
 import { MAX_GANG_COUNT } from '../../protocol/job-limits.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 

@@ -14,29 +14,28 @@ export function recordOf(instance: Instance): StoredInstance {
   const isOver = phase === 'succeeded' || phase === 'failed';
   const state = phase === 'succeeded' ? 'SUCCEEDED' : phase === 'failed' ? 'FAILED' : 'WAITING';
   const { exitCode = 0, signal } = instance.exit;
-  return storableInstance({
-    index,
-    state: !isOver && taskId !== null ? 'LAUNCHED' : state,
-    revision,
-    ...(taskId === null ? {} : { taskId }),
-    ...(agentId === null ? {} : { agentId }),
-    ...(backoffs === 0 ? {} : { failures: backoffs }),
-    ...(failures === backoffs ? {} : { totalFailures: failures }),
-    ...(instance.ended === null ? {} : { ended: instance.ended }),
-    ...(instance.isCancelled ? { cancelled: true } : {}),
-    ...(retryMs === 0 ? {} : { retryMs }),
-    ...(message === '' ? {} : { message }),
-    ...(retries === 0 ? {} : { retries }),
-    ...(address === null ? {} : { address }),
-    ...(taskId !== null && instance.isChecked ? { checked: true } : {}),
-    ...(instance.isHealthy ? { healthy: true } : {}),
-    ...(phase === 'stopping' ? { stopping: true } : {}),
-    ...(instance.followers === undefined ? {} : { followers: instance.followers.length }),
-    ...(exitCode === 0 ? {} : { exitCode }),
-    ...(signal === undefined ? {} : { signal }),
-    ...(instance.size === null ? {} : { size: instance.size }),
-    ...(instance.failedWith === null ? {} : { failedWith: instance.failedWith }),
-  });
+
+  // This runs twice for each instance of an array. Spreads are slow in Node 20, and so is sorting for the registry.
+  const stored: StoredInstance = { index, state: !isOver && taskId !== null ? 'LAUNCHED' : state, revision };
+  if (taskId !== null) stored.taskId = taskId;
+  if (agentId !== null) stored.agentId = agentId;
+  if (backoffs !== 0) stored.failures = backoffs;
+  if (retryMs !== 0) stored.retryMs = retryMs;
+  if (message !== '') stored.message = message;
+  if (retries !== 0) stored.retries = retries;
+  if (address !== null) stored.address = address;
+  if (taskId !== null && instance.isChecked) stored.checked = true;
+  if (instance.isHealthy) stored.healthy = true;
+  if (phase === 'stopping') stored.stopping = true;
+  if (instance.followers !== undefined) stored.followers = instance.followers.length;
+  if (failures !== backoffs) stored.totalFailures = failures;
+  if (instance.ended !== null) stored.ended = instance.ended;
+  if (instance.isCancelled) stored.cancelled = true;
+  if (exitCode !== 0) stored.exitCode = exitCode;
+  if (signal !== undefined) stored.signal = signal;
+  if (instance.size !== null) stored.size = instance.size;
+  if (instance.failedWith !== null) stored.failedWith = instance.failedWith;
+  return storableInstance(stored);
 }
 
 /** Collects the changes since the last write. */

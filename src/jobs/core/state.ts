@@ -293,8 +293,12 @@ export function amend(
 ): void {
   // The flag describes the message, so it ends with it.
   const outdated = 'message' in changes ? { notificationLost: undefined } : {};
-  const fields = Object.entries({ ...job.stored, ...outdated, ...changes }).filter(([, value]) => value !== undefined);
-  job.stored = Object.fromEntries(fields) as StoredJob;
+  const fields: Record<string, unknown> = Object.assign({}, job.stored, outdated, changes);
+
+  // This runs several times for each job, and lists of entries take far longer.
+  const stored: Record<string, unknown> = {};
+  for (const name in fields) if (fields[name] !== undefined) stored[name] = fields[name];
+  job.stored = stored as StoredJob;
   state.changedJobs.add(job);
   state.amended.add(job);
   state.changedDemand.add(job);

@@ -1,7 +1,8 @@
 /** The template of a job, and the task of one of its instances. */
+import { cached } from '../../base/cached.js';
 import { utf8Length } from '../../base/utf8.js';
 import { commandTaskOf } from '../../framework/task/core/task-info.js';
-import { cached, needsOf, roleOf, type Share, type TaskTemplate } from '../../framework/task/core/template.js';
+import { needsOf, roleOf, type Share, type TaskTemplate } from '../../framework/task/core/template.js';
 import { MOVES_LABEL } from '../../protocol/messages/drain-label.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { PORTS_LABEL } from '../../protocol/messages/ports-label.js';

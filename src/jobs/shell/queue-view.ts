@@ -35,7 +35,11 @@ interface Warning {
 export class QueueView {
   private readonly warnings = new Map<string, Warning | null>();
 
-  constructor(private readonly master: MasterState) {}
+  /** Without `hasEstimates`, only promised starts are shown. An estimate books the whole queue, and is for reads. */
+  constructor(
+    private readonly master: MasterState,
+    private readonly hasEstimates = true,
+  ) {}
 
   /** Why the empty cluster could not run an instance; else null. Throws MeteError if no queue can take the job. */
   warningFor(spec: JobSpec): string | null {
@@ -144,7 +148,7 @@ export class QueueView {
   private startOf({ state, job }: FoundJob): readonly [id?: string, start?: PlannedStartView] {
     const client = { frameworkId: state.scheduler.frameworkId ?? '', role: roleOf(job) };
     const own = job.placement.stated.flatMap(({ id }) => {
-      const start = this.master.allocator.queue.plannedStart(client, id);
+      const start = this.master.allocator.queue.plannedStart(client, id, !this.hasEstimates);
       return start === null ? [] : [[id, start] as const];
     });
     return own.sort(([, a], [, b]) => a.startMs - b.startMs)[0] ?? [];

@@ -18,6 +18,7 @@ import { type Access, authenticatePrincipal, REFUSED } from '../../platform/http
 import { readJson } from '../../platform/http/body.js';
 import { respondJson, respondRejection, respondText } from '../../platform/http/responses.js';
 import type { Route } from '../../platform/http/router.js';
+import { gather } from '../../platform/http/time-slices.js';
 import type { JobSummary, ListedService } from '../../protocol/job-responses.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { BY_PASSWORD } from '../../protocol/stored/jobs.js';
@@ -140,8 +141,22 @@ function withNames(call: JobCall, session: JobSession): JobCall {
   return 'spec' in call ? { ...call, spec: resolve(call.spec) } : call;
 }
 
-/** Reads the body of `POST /apply`. */
-function fileIn({ jobs, versions = {}, dry_run: dryRun = false, user, ...rest }: Body): JobCall {
+/** The jobs of a file, each with `user` unless it names one. */
+function* checkedJobs(jobs: readonly unknown[], user: unknown): Generator<JobSpec> {
+  for (const [at, job] of jobs.entries()) {
+    let spec: JobSpec;
+    try {
+      spec = checkJob(job);
+    } catch (error) {
+      if (!(error instanceof MeteError)) throw error;
+      throw invalid(`jobs[${at}].${error.field}`, error.value, error.reason, error.hint);
+    }
+    yield user === undefined || spec.user !== undefined ? spec : checkJob({ user, ...spec });
+  }
+}
+
+/** Reads the body of `POST /apply`. It may have thousands of jobs, so they are checked in slices. */
+async function fileIn({ jobs, versions = {}, dry_run: dryRun = false, user, ...rest }: Body): Promise<JobCall> {
   const hint = 'send {"jobs": [JOB], "dry_run": false, "versions": {"NAME": 3}, "user": "NAME"}; only jobs is required';
   const areVersions = versions instanceof Object && Object.values(versions).every(Number.isInteger);
   const [unknown] = Object.keys(rest);
@@ -149,16 +164,9 @@ function fileIn({ jobs, versions = {}, dry_run: dryRun = false, user, ...rest }:
   if (!Array.isArray(jobs)) throw invalid('jobs', jobs, 'it is not a list', hint);
   if (typeof dryRun !== 'boolean') throw invalid('dry_run', dryRun, 'it is not true or false', hint);
   if (!areVersions) throw invalid('versions', versions, 'it is not a map of versions', hint);
-  const given = jobs.map((job, i) => {
-    try {
-      return checkJob(job);
-    } catch (error) {
-      if (!(error instanceof MeteError)) throw error;
-      throw invalid(`jobs[${i}].${error.field}`, error.value, error.reason, error.hint);
-    }
-  });
-  const specs = user === undefined ? given : given.map((spec) => checkJob({ user, ...spec }));
-  const withoutUser = given.filter((spec) => spec.user === undefined && user !== undefined).map(({ name }) => name);
+
+  const specs = await gather(checkedJobs(jobs, user));
+  const withoutUser = specs.filter((_, at) => user !== undefined && !('user' in jobs[at])).map(({ name }) => name);
   return { type: 'APPLY_ALL', specs, versions: versions as Record<string, number>, dryRun, withoutUser };
 }
 
@@ -278,7 +286,7 @@ function routeOf(options: JobRouteOptions, method: 'GET' | 'POST', path: string,
       const used = certificate?.name === principal ? certificate.id : BY_PASSWORD;
       const credential = principal !== null && jobs.policy.hasCertificates ? used : undefined;
       const session = new JobSession(jobs, access.authorizer, { principal, credential });
-      await handle(exchange, session, name, new QueueView(options.state));
+      await handle(exchange, session, name, new QueueView(options.state, method === 'GET'));
     },
   };
 }

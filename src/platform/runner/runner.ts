@@ -96,7 +96,7 @@ export interface RunnerCounters {
 const DEFAULT_QUEUE_LIMIT = 100_000;
 const DEFAULT_TURN_LIMIT = 512;
 
-/** Time after which a turn accepts no more events: one event may launch a thousand tasks. */
+/** Time after which a turn accepts no more events, and again no more timers: each may launch a thousand tasks. */
 const TURN_MS = 30;
 
 /**
@@ -243,6 +243,7 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
       if (timer === undefined) return;
       const event: DriverEvent<M> = { type: 'TimerFired', at, timer };
       this.reduce(event as unknown as Event);
+      if (this.now() >= at + TURN_MS) return;
     }
   }
 

@@ -8,6 +8,7 @@
  * process; the next one reads the stored state. Only a full storage is no failure: the write waits for space, because
  * the next master could not write either.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { errorMessage, MeteError } from '../../base/errors.js';
 import type { RegistryBackend, RegistryWrite } from '../../base/registry-backend.js';
 import { timerMetrics } from '../../base/timer-metrics.js';
@@ -171,8 +172,10 @@ class StoringRegistrar implements Registrar {
     if (this.ended) return;
     this.queue.push({ operations, done });
     this.queuedOperations += operations.length;
-    // Deferred, so that further operations of this turn join the same write.
-    this.pendingWrite ??= Promise.resolve().then(() => this.run());
+
+    // Deferred, so that further operations of this turn join the same write. A large one lets the sockets go first.
+    const deferred = (): Promise<void> => (operations.length > MAX_OPERATIONS ? nextTurn() : Promise.resolve());
+    this.pendingWrite ??= deferred().then(() => this.run());
   }
 
   metrics(): Readonly<Record<string, number>> {

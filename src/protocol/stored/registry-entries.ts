@@ -7,7 +7,7 @@ import { compileChecks } from '../schema/check-compiler.js';
 import { findFault } from '../schema/refusal.js';
 import { jobFrameworks, jobNumbers, storedInstance, storedJob, storedVersion } from './jobs.js';
 import { flag, integer, list, map, number, object, optional, since, text, timeMs } from '../schema/schema.js';
-import { type Node, nodeOf } from '../schema/shape.js';
+import { type Field, type Node, nodeOf } from '../schema/shape.js';
 import { revocations, roleUsages } from './registry.js';
 import { versionFinder } from './stored-version.js';
 
@@ -90,21 +90,20 @@ export function encodeEntry(kind: Kind, value: unknown): Uint8Array {
   return encoder.encode(JSON.stringify(ordered(NODES[kind], value)));
 }
 
-/** Orders the fields of all objects as in the schema. */
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Orders the fields of all objects as in the schema. An object that is in order is not copied. */
 function ordered(node: Node, value: unknown): unknown {
   if (node.kind === 'list') return (value as readonly unknown[]).map((item) => ordered(node.item, item));
   if (node.kind === 'map') {
-    const items = value as Readonly<Record<string, unknown>>;
-    return Object.fromEntries(
-      Object.keys(items)
-        .sort()
-        .map((key) => [key, ordered(node.value, items[key])]),
-    );
+    const items = value as Fields;
+    const keys = Object.keys(items).sort();
+    return Object.fromEntries(keys.map((key) => [key, ordered(node.value, items[key])]));
   }
-  if (node.kind !== 'object') return value;
+  if (node.kind !== 'object' || isInOrder(node.fields, value as Fields)) return value;
 
   // A job has few of its many fields, and looking up a missing one is slow.
-  const record = value as Readonly<Record<string, unknown>>;
+  const record = value as Fields;
   const places = placesOf(node.fields);
   const present: number[] = [];
   for (const name in record) if (record[name] !== undefined && places.has(name)) present.push(places.get(name)!);
@@ -117,10 +116,24 @@ function ordered(node: Node, value: unknown): unknown {
   return out;
 }
 
+/** Most entries are instances, which have no lists or maps. */
+function isInOrder(fields: readonly Field[], record: Fields): boolean {
+  let at = 0;
+  for (const name in record) {
+    while (at < fields.length && fields[at]!.name !== name) at++;
+    if (at === fields.length) return false;
+
+    const { node } = fields[at]!;
+    if (node.kind === 'list' || node.kind === 'map') return false;
+    if (node.kind === 'object' && !isInOrder(node.fields, (record[name] ?? {}) as Fields)) return false;
+  }
+  return true;
+}
+
 const PLACES = new Map<object, ReadonlyMap<string, number>>();
 
 /** The position of each field, by its name. */
-function placesOf(fields: readonly { readonly name: string }[]): ReadonlyMap<string, number> {
+function placesOf(fields: readonly Field[]): ReadonlyMap<string, number> {
   if (!PLACES.has(fields)) PLACES.set(fields, new Map(fields.map(({ name }, place) => [name, place])));
   return PLACES.get(fields)!;
 }

@@ -64,21 +64,33 @@ export function hasParts({ parts }: Claim, placements: readonly Placement[]): bo
 
 /** Gives a claim these agents. REQUIRES: its `fromMs` is set. */
 export function setParts(board: Board, claim: Claim, placements: readonly Placement[]): void {
-  const before = claim.parts;
-  for (const part of before) part.row.parts = part.row.parts.filter((other) => other !== part);
-
-  claim.parts = placements.map(({ row, tasks }) => ({ claim, row, tasks, kept: [] }));
-  for (const part of claim.parts) part.row.parts.push(part);
-
-  for (const row of new Set([...before, ...claim.parts].map((part) => part.row))) {
-    if (board.rowOf.get(row.agent.index) !== row) continue;
-
-    board.opened.add(row);
-    updateKept(board, row);
-  }
+  for (const row of replaceParts(board, claim, placements)) updateKept(board, row);
 }
 
-/** The places of a request follow from its fields. It has none on agents that are away, or could not run it. */
+/** Returns the rows whose parts have changed. */
+function replaceParts(board: Board, claim: Claim, placements: readonly Placement[]): Row[] {
+  // A place has no time, so its parts that stay keep what they have. An agent may have the places of many services.
+  const before = claim.parts;
+  const staying = ({ row, tasks }: Placement): ClaimPart | undefined =>
+    claim.kind === 'start' ? undefined : before.find((part) => part.row === row && part.tasks === tasks);
+  claim.parts = placements.map((one) => staying(one) ?? { claim, row: one.row, tasks: one.tasks, kept: [] });
+
+  const [old, present] = [new Set(before), new Set(claim.parts)];
+  const removed = before.filter((part) => !present.has(part));
+  const added = claim.parts.filter((part) => !old.has(part));
+  for (const part of removed) part.row.parts = part.row.parts.filter((other) => other !== part);
+  for (const part of added) part.row.parts.push(part);
+
+  const changed = new Set([...removed, ...added].map((part) => part.row));
+  const rows = [...changed].filter((row) => board.rowOf.get(row.agent.index) === row);
+  for (const row of rows) board.opened.add(row);
+  return rows;
+}
+
+/**
+ * The places of a request follow from its fields. It has none on agents that are away, or could not run it. What they
+ * keep is computed later, once for each row of `Board.undivided`.
+ */
 export function setPlaces(state: AllocatorState, board: Board, entry: Entry, { keptOn, endedOn }: QueueFields): void {
   if (entry.places.length + keptOn.length + endedOn.length === 0) return;
 
@@ -88,7 +100,8 @@ export function setPlaces(state: AllocatorState, board: Board, entry: Entry, { k
     const placements = [...groupBy(usable, (row) => row)].map(([row, { length }]) => ({ row, tasks: length }));
 
     const claim = entry.places.find((place) => place.kind === kind) ?? newClaim(kind, entry, entry.sinceMs);
-    if (!hasParts(claim, placements)) setParts(board, claim, placements);
+    for (const row of hasParts(claim, placements) ? [] : replaceParts(board, claim, placements))
+      board.undivided.add(row);
     return claim;
   };
   const places = [claimOn('place', keptOn), claimOn('turn', endedOn)];

@@ -2,6 +2,7 @@
  * Pools: the resources of an agent that the same clients may use. One has the unreserved resources. Each role with
  * reservations has another, and a further one for refined reservations, which need a capability.
  */
+import { cached } from '../../../base/cached.js';
 import type { Descriptor } from '../../../resources/descriptor.js';
 import { type Lot, makeLot, scalarLot } from '../../../resources/lot.js';
 import type { Quantities } from '../../../resources/quantities.js';
@@ -74,20 +75,15 @@ export function amountAt({ lots }: Resources, key: string): number {
   return sum;
 }
 
-const AMOUNTS = new WeakMap<Resources, Quantities>();
-
 /** The amounts that tasks can use, by pool and name. */
-export function plannedAmounts(resources: Resources): Quantities {
-  const known = AMOUNTS.get(resources);
-  if (known !== undefined) return known;
+export const plannedAmounts = cached(({ lots }: Resources): Quantities => {
   const amounts = new Map<string, number>();
-  for (const lot of resources.lots) {
+  for (const lot of lots) {
     const key = keyOfLot(lot);
     if (key !== null) amounts.set(key, (amounts.get(key) ?? 0) + amountOf(lot));
   }
-  AMOUNTS.set(resources, amounts);
   return amounts;
-}
+});
 
 /** The last parts of the lots that have these amounts, by pool and name. */
 export function lastOf(lots: readonly Lot[], amounts: Quantities): Resources {

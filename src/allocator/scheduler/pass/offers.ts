@@ -12,6 +12,10 @@ import { type Board, type Claim, type Entry, type Placement, type Row, START_MAR
 import { noteServed } from '../requests/changes.js';
 import { isQueued } from '../requests/records.js';
 
+/** An offer takes the master about as long as so many further tasks in it, and so does a job that starts. */
+const TASKS_PER_OFFER = 4;
+const TASKS_PER_REQUEST = 6;
+
 /** The time that users are told for a start that is possible at `fromMs`. */
 export function withMargin({ fromMs }: Pick<Claim, 'fromMs'>): number {
   return fromMs + START_MARGIN_MS;
@@ -29,6 +33,8 @@ interface Start {
 export class Starts {
   /** Some tasks got no offer: an earlier offer has all ports of their agent until its framework responds. */
   isAnyLeft = false;
+  /** What all starts will cost the master, counted in tasks. */
+  work = 0;
   private readonly byEntry = new Map<Entry, Start[]>();
   private readonly byRow = new Map<Row, Start[]>();
   private readonly clients = new Set<Client>();
@@ -40,6 +46,8 @@ export class Starts {
   ) {}
 
   add(entry: Entry, { row, tasks }: Placement, amounts: readonly number[]): void {
+    this.work += tasks;
+
     const onRow = this.byRow.get(row) ?? [];
     const known = onRow.find((start) => start.entry === entry);
     if (known !== undefined) {
@@ -49,6 +57,7 @@ export class Starts {
     }
 
     const start = { entry, row, tasks, amounts: [...amounts] };
+    this.work += TASKS_PER_OFFER + (this.byEntry.has(entry) ? 0 : TASKS_PER_REQUEST);
     onRow.push(start);
     this.byRow.set(row, onRow);
     if (!this.byEntry.has(entry)) this.byEntry.set(entry, []);

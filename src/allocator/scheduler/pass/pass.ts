@@ -66,7 +66,7 @@ export function runPass(state: AllocatorState, offers: Offer[], isFirst: boolean
 
 class Pass {
   readonly starts: Starts;
-  /** It has started as many tasks as a run may make offers. */
+  /** It has done as much work as a run may. */
   isCut = false;
   /** A role has left its turn to frameworks with a smaller share. */
   isDeferred = false;
@@ -251,7 +251,7 @@ class Pass {
     this.search.starts++;
     this.turns.charge(entry, amountsOn(board, lane, placements));
     this.tasks += lane.together;
-    this.isCut = this.tasks >= this.state.settings.offersPerRun;
+    this.isCut = this.starts.work >= this.state.settings.offersPerRun;
     if (lane.maxPerAgent < Infinity) lane.hasRoom = null;
 
     const hadClaim = this.fulfil(entry);

@@ -108,7 +108,7 @@ export function putRequest(
   // The framework has not yet learned of the latest ends if it counts more tasks than there are.
   const unknown = Math.min(endedOn.length, queued.running, queued.running + count - record.wanted - charged);
   if (queued.isLimited && unknown > 0) {
-    record.queued = { ...withoutRunning(queued, unknown), endedOn: endedOn.slice(-unknown) };
+    record.queued = afterEnds(queued, unknown, { endedOn: endedOn.slice(-unknown) });
   }
   recount(state, record);
   return isSame;
@@ -145,7 +145,7 @@ export function addRecord(
 
 export function removeRecord(state: AllocatorState, record: QueuedRecord): void {
   const { byId, bySerial, users } = queueOf(state, record.client);
-  setFields(state, record, { ...withoutRunning(record.queued, Infinity), runningOn: [], keptOn: [], endedOn: [] });
+  setFields(state, record, afterEnds(record.queued, Infinity, { runningOn: [], keptOn: [], endedOn: [] }));
   record.count = 0;
   record.wanted = 0;
   recount(state, record);
@@ -219,18 +219,22 @@ export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId
   if (!isService) queueOf(state, record.client).users.get(record.queued.user)!.servedMs = state.clockMs;
   const kept = isService ? [...keptOn, agentId] : keptOn;
   const ended = isLimited ? [...endedOn, agentId] : endedOn;
-  record.queued = { ...withoutRunning(record.queued, 1), keptOn: kept, endedOn: ended };
+  record.queued = afterEnds(record.queued, 1, { keptOn: kept, endedOn: ended });
   recount(state, record);
 }
 
-/** The fields after the end of some tasks. It is not known which ones, so they take an equal part of the surplus. */
-function withoutRunning(queued: QueueFields, ended: number): QueueFields {
+/**
+ * The fields after the end of some tasks, with these changes. It is not known which ones have ended, so they take an
+ * equal part of the surplus. This runs for each task, and spreads are slow in Node 20.
+ */
+function afterEnds(queued: QueueFields, ended: number, changes: Partial<QueueFields>): QueueFields {
   const running = Math.max(0, queued.running - ended);
-  if (queued.surplus === undefined) return { ...queued, running };
+  const fields = Object.assign({}, queued, changes, { running });
+  if (queued.surplus === undefined) return fields;
 
   const part = running / Math.max(1, queued.running);
   const surplus = Object.entries(queued.surplus).map(([name, amount]) => [name, part * amount] as const);
-  return { ...queued, running, surplus: Object.fromEntries(surplus) };
+  return Object.assign(fields, { surplus: Object.fromEntries(surplus) });
 }
 
 /** Call it after every change of a record. */

@@ -1,4 +1,5 @@
 /** The TaskInfo of a template: a command with its environment, files and health check, or a task of an executor. */
+import { cached } from '../../../base/cached.js';
 import { defined } from '../../../base/defined.js';
 import { printStoreUri } from '../../../protocol/file-store.js';
 import type { CommandInfo } from '../../../protocol/messages/common.js';
@@ -9,7 +10,7 @@ import type { ExecutorInfo, TaskInfo } from '../../../protocol/messages/task.js'
 import { resourcesToMessages } from '../../../resources/message-form.js';
 import { GPU_MODEL } from './attributes.js';
 import { carriedVariables, preludeOf, wrapperOf } from './prelude.js';
-import { cached, msOf, type Share, type TaskTemplate, timeLimitMsOf } from './template.js';
+import { msOf, type Share, type TaskTemplate, timeLimitMsOf } from './template.js';
 
 type Variables = NonNullable<NonNullable<CommandInfo['environment']>['variables']>;
 type Uri = NonNullable<CommandInfo['uris']>[number];

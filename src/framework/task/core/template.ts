@@ -2,6 +2,7 @@
  * The description of a task, and what it needs of a cluster: its request in a stated demand, and its share of an offer.
  * Every scheduler of mete uses these functions, task-info.ts and outcome.ts, and adds only its policy.
  */
+import { cached } from '../../../base/cached.js';
 import { parseDuration } from '../../../base/duration.js';
 import type { CommandInfo } from '../../../protocol/messages/common.js';
 import type { NetworkInfos } from '../../../protocol/messages/container.js';
@@ -37,19 +38,6 @@ export interface Share {
 }
 
 export const DEFAULT_RESOURCES = { cpus: 1, mem: 128 } as const;
-
-/** Computes a function of a template once. */
-export function cached<K extends object, V>(compute: (key: K) => V): (key: K) => V {
-  const values = new WeakMap<K, V>();
-  return (key) => {
-    const known = values.get(key);
-    if (known !== undefined) return known;
-
-    const value = compute(key);
-    values.set(key, value);
-    return value;
-  };
-}
 
 /** REQUIRES: the text is a duration. */
 export function msOf(duration: string): number {

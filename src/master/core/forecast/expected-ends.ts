@@ -23,13 +23,11 @@ const LONGEST_MS = 3_600_000;
 export function renewExpectedEnds(state: MasterState): void {
   const { allocator, nowMs } = state;
   if (state.plan.expectEndsAtMs > nowMs || !allocator.isPlanning) return;
+
+  // Requests behind the tasks of a queue get claims, which need no estimate.
   const running = [...state.frameworks.values()]
-    .flatMap(({ tasks }) => [...tasks.values()])
-    .filter((task) => {
-      // Requests behind the tasks of a queue get holds, which need no estimate.
-      const isQueued = allocator.queue.has({ frameworkId: task.framework.id, role: task.role });
-      return task.latestEndMs === undefined && !hasReleasedResources(task.state) && !isQueued;
-    });
+    .flatMap(({ tasks, usesQueue }) => (usesQueue ? [] : [...tasks.values()]))
+    .filter((task) => task.latestEndMs === undefined && !hasReleasedResources(task.state));
   state.plan.expectEndsAtMs = nowMs + RENEW_MS + running.length;
   allocator.expectEnds(running.length === 0 ? [] : expectedEnds(state, running));
 }
