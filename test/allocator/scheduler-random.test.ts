@@ -33,7 +33,7 @@ class Play {
     const { random } = this;
     const planOrder = random.pick(['fair', 'fifo']);
     this.allocator = new HierarchicalAllocator({ engine: random.pick(ENGINES).factory, planOrder });
-    this.reference = new ReferenceScheduler(planOrder === 'fair' ? 12 * 3_600_000 : 0);
+    this.reference = new ReferenceScheduler(planOrder === 'fair' ? 10 * 3_600_000 : 0);
     this.timedPart = random.pick([0, 0.7, 1]);
 
     for (const role of ROLES) {

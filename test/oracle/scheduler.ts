@@ -53,7 +53,7 @@ export class ReferenceScheduler {
     const turnMs = ({ sinceMs, durationMs, need, together }) => {
       const cpus = durationMs === Infinity ? 1 : together * need.cpus;
       const seconds = (durationMs === Infinity ? DAY_MS : durationMs) / 1000;
-      return sinceMs + Math.round(this.doublingMs * (Math.log2(1 + seconds) + Math.log2(cpus) / 5));
+      return sinceMs + Math.round(this.doublingMs * (Math.log2(1 + seconds) + 0.75 * Math.log2(cpus)));
     };
     const own = this.jobs.filter((other) => other.left > 0 && tierOf(other) === tierOf(job));
     own.sort((a, b) => turnMs(a) - turnMs(b) || a.serial - b.serial);

@@ -8,14 +8,14 @@ const DAY_MS = 24 * HOUR_MS;
 const OVERDUE_MS = 2 * DAY_MS;
 
 interface Policy {
-  /** A request counts as this much younger for each doubling of its duration; for one of its cpus, a fifth of it. */
+  /** A request counts as this much younger for each doubling of its duration; for one of its cpus, 3/4 of it. */
   readonly doublingMs: number;
   /** How long a request with a duration waits before it gets a claim against its own tier. */
   readonly claimAfterMs: number;
 }
 
 const POLICIES: Readonly<Record<PlanOrder, Policy>> = {
-  fair: { doublingMs: 12 * HOUR_MS, claimAfterMs: 0 },
+  fair: { doublingMs: 10 * HOUR_MS, claimAfterMs: 0 },
   'short-first': { doublingMs: 10 * DAY_MS, claimAfterMs: 30 * DAY_MS },
   fifo: { doublingMs: 0, claimAfterMs: 0 },
 };
@@ -23,7 +23,7 @@ const POLICIES: Readonly<Record<PlanOrder, Policy>> = {
 /** How much later than its arrival a request counts. All without a duration count as a task of one cpu for a day. */
 export function delayOf(order: PlanOrder, { durationMs, resources }: DemandState, tasks: number): number {
   const cpus = durationMs === undefined ? 1 : Math.max(1, (tasks * (resources.get('cpus') ?? 0)) / 1000);
-  const doublings = Math.log2(1 + (durationMs ?? DAY_MS) / 1000) + Math.log2(cpus) / 5;
+  const doublings = Math.log2(1 + (durationMs ?? DAY_MS) / 1000) + 0.75 * Math.log2(cpus);
 
   // Whole milliseconds, so that the last bits of a logarithm decide nothing.
   return Math.round(POLICIES[order].doublingMs * doublings);
