@@ -59,3 +59,11 @@ function takeReserved(offered: Resources, needed: Lot): Lot[] {
   if (missing !== null) taken.push(missing);
   return taken;
 }
+
+/** Whether the resource `ports` has this number. */
+export function hasPort({ lots }: Resources, port: number): boolean {
+  return lots.some(
+    ({ descriptor, ranges }) =>
+      descriptor.name === 'ports' && ranges.some((first, i) => i % 2 === 0 && first <= port && port <= ranges[i + 1]!),
+  );
+}

@@ -93,6 +93,8 @@ export interface Shape {
   readonly layout: Layout | null;
   /** Only GPUs of this model count. */
   readonly gpuModel: string | null;
+  /** The numbers that some of its ports must have. */
+  readonly ports: readonly number[];
   /** Infinity: a task may run for ever. */
   readonly durationMs: number;
   /** The tasks that must start together; 1 unless it is a gang. */

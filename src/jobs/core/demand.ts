@@ -94,6 +94,7 @@ function requestsOf(job: Job): QueuedRequestMessage[] {
     if (id === name && (job.withFormerLimit?.size ?? 0) > 0) request.movesLimits = true;
     if (maxPerAgent !== undefined) request.maxPerAgent = maxPerAgent;
     if (spec.gpuModel !== undefined) request.gpuModel = spec.gpuModel;
+    if (spec.hostPorts !== undefined) request.ports = Object.values(spec.hostPorts);
 
     // A spread would give each request a hidden class of its own in Node 20, which makes reading it ten times slower.
     Object.assign(request, tasks);

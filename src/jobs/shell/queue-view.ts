@@ -9,21 +9,14 @@ import { amountText } from '../../master/core/views/why/text.js';
 import type { JobSummary, Shortage } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { Quantities } from '../../resources/quantities.js';
-import type { Resources } from '../../resources/resources.js';
 import { topLevelRole } from '../../resources/role-name.js';
+import { hasPort } from '../../resources/task-resources.js';
 import { layoutOf, needsOfTask } from '../core/layout.js';
 import { requestOf } from '../core/needs.js';
 import { countOf } from '../core/policies.js';
 import { isOver, roleOf } from '../core/state.js';
 import { awaitsAgent } from '../core/update.js';
 import type { FoundJob } from './found-job.js';
-
-function hasPort({ lots }: Resources, port: number): boolean {
-  return lots.some(
-    ({ descriptor, ranges }) =>
-      descriptor.name === 'ports' && ranges.some((first, i) => i % 2 === 0 && first <= port && port <= ranges[i + 1]!),
-  );
-}
 
 /** Why the empty cluster could not run a job. */
 interface Warning {

@@ -74,6 +74,7 @@ const queuedRequest = object(
     excluded: agents('Not used.'),
     layout: since(5, optional(layout)),
     surplus: since(5, optional(map(number('Amount.'), 'What its running tasks hold together beyond `resources`.'))),
+    ports: since(5, optional(list(integer('Port.'), 'The numbers that some ports of each task must have.'))),
     gpuModel: since(5, optional(text('Of the GPUs of an agent, only those of this model count.'))),
   },
   'A request in a queue.',

@@ -167,6 +167,19 @@ test('jobs with a layout preempt what they need on each agent', () => {
   }
 });
 
+test('a job with a fixed port goes straight to an agent on which that is free, and starts as soon as it is', () => {
+  const on = clusterOf([4, 4]);
+  const fixed = { ports: ['http'], hostPorts: { http: 31_005 } };
+  submit(on, 'first', { ...fixed, labels: ends('finish', 3000) });
+  submit(on, 'second', fixed);
+  submit(on, 'third', fixed);
+  assert.deepEqual([held(on, 'first'), held(on, 'second'), held(on, 'third')], ['n1:1', 'n2:1', '']);
+  assert.equal(why(on, 'third').summary, 'Job third waits: its fixed port is not free on n1 and 1 other agent.');
+
+  on.advance(3000);
+  assert.equal(held(on, 'third'), 'n1:1');
+});
+
 const withGpu = (gpuModel, more = {}) => ({ resources: { gpus: 1 }, gpuModel, ...more });
 
 test('a job that waits for one model of GPUs does not block another one', () => {

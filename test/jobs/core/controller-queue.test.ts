@@ -539,7 +539,7 @@ test('mete why does not blame a failed launch if an exclusive job waits for a la
   assert.equal(why(on, 'whole').summary, expected);
 });
 
-test('mete why names the agents on which a job has maxPerAgent instances, or whose offers it could not use', () => {
+test('mete why names the agents on which a job has maxPerAgent instances, or on which its port is taken', () => {
   const on = clusterOf(1);
   const texts = (name: string): unknown[] => [why(on, name).summary, why(on, name).agents[0]?.text];
   submit(on, 'spread', 1, { count: 2, maxPerAgent: 1 });
@@ -549,8 +549,8 @@ test('mete why names the agents on which a job has maxPerAgent instances, or who
   ]);
   for (const name of ['first', 'second']) submit(on, name, 1, { ports: ['http'], hostPorts: { http: 31005 } });
   assert.deepEqual(texts('second'), [
-    'Job second waits: it avoids a1, where it could not be launched, or a port or volume that it needs is not free.',
-    'avoided: it could not be launched there',
+    'Job second waits: its fixed port is not free on a1.',
+    'its fixed port is not free',
   ]);
 });
 

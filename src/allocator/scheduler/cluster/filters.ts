@@ -1,4 +1,5 @@
 /** The placement rules: which agents a lane may use, how many of its tasks fit there, and which agent it prefers. */
+import { hasPort } from '../../../resources/task-resources.js';
 import { attributeValue, isExcluded } from '../../filters/constraint-rows.js';
 import type { Board, Claim, Entry, Lane, Placement, Row, Shape } from '../model.js';
 import { outranks } from '../order.js';
@@ -15,11 +16,17 @@ export function suits({ lacks, sample, client }: Shape, row: Row): boolean {
   return client.framework.constraints?.roles.includes(client.role.name) !== true || !isExcluded(client, row.agent);
 }
 
+/** Whether the fixed ports of a shape are free. It is not known when a port will be, so nothing waits for one. */
+export function hasFreePorts({ ports }: Shape, { agent }: Row): boolean {
+  return ports.every((port) => hasPort(agent.available, port));
+}
+
 /** How many more tasks the lane may have on an agent; 0 if it does not use the agent. */
 export function allowedOn(lane: Lane, row: Row): number {
   const { id } = row.agent;
   if (lane.excluded.size > 0 && lane.excluded.has(id)) return 0;
   if (lane.avoided.size > 0 && !lane.isService && lane.avoided.has(id)) return 0;
+  if (lane.ports.length > 0 && !hasFreePorts(lane, row)) return 0;
 
   return suits(lane, row) ? lane.maxPerAgent - (lane.running?.get(id) ?? 0) : 0;
 }
@@ -161,6 +168,9 @@ export function isEnough(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) 
 
 /** Whether the lane can start once the batch work of the cluster has ended. */
 export function hasRoom(board: Board, lane: Lane): boolean {
+  // Ports become free without a change of their agent's services.
+  if (lane.ports.length > 0) lane.hasRoom = null;
+
   return (lane.hasRoom ??= isEnough(lane, board.rows, (row) => roomOn(board, lane, row)));
 }
 

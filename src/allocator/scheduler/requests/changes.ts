@@ -85,6 +85,7 @@ export function putRequest(
     record.queued.isService === isService &&
     record.queued.sinceMs === sinceMs &&
     record.queued.gpuModel === queued.gpuModel &&
+    record.queued.ports?.join() === queued.ports?.join() &&
     JSON.stringify(record.queued.layout) === JSON.stringify(queued.layout);
   if (record === undefined || !isSame) {
     if (record !== undefined) removeRecord(state, record);

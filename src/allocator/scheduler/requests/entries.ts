@@ -27,7 +27,7 @@ function isUnique(record: RequestRecord): boolean {
 
   const { isService, maxPerAgent, avoided, failedOn, excluded, keptOn, endedOn } = record.queued;
   const listed = avoided.length + failedOn.length + excluded.length + keptOn.length + endedOn.length;
-  return isService || maxPerAgent !== null || listed > 0;
+  return isService || maxPerAgent !== null || listed > 0 || record.queued.ports !== undefined;
 }
 
 function keysOf(board: Board, { record, shape, client, tier, serial }: Entry): LaneKeys {

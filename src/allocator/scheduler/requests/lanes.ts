@@ -80,6 +80,7 @@ function newLane(key: string, line: Line, shape: Shape): Lane {
     least: shape.least,
     layout: shape.layout,
     gpuModel: shape.gpuModel,
+    ports: shape.ports,
     durationMs: shape.durationMs,
     together: shape.together,
     maxPerAgent: shape.maxPerAgent,

@@ -43,6 +43,8 @@ export interface QueueFields {
   readonly surplus?: Readonly<Record<string, number>>;
   /** Only GPUs of this model count. */
   readonly gpuModel?: string;
+  /** The numbers that some ports of each task must have. */
+  readonly ports?: readonly number[];
 }
 
 export interface QueuedRecord extends RequestRecord {

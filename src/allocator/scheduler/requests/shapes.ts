@@ -8,6 +8,8 @@ import { isQueued, type LayoutFields } from './records.js';
 
 type Needs = Pick<Shape, 'kinds' | 'amounts' | 'least' | 'layout'>;
 
+const NO_PORTS: readonly number[] = [];
+
 function plainNeeds({ names }: Board, { resources }: RequestRecord): Needs {
   const needs = [...resources].map(([name, amount]) => ({ kind: names.indexOf(name), amount }));
   needs.sort((a, b) => a.kind - b.kind);
@@ -49,6 +51,7 @@ export function shapeOf(board: Board, client: Client, record: RequestRecord): Sh
     least: needs.least,
     layout: needs.layout,
     gpuModel: hasGpus ? (queued?.gpuModel ?? null) : null,
+    ports: queued?.ports ?? NO_PORTS,
     durationMs: record.durationMs ?? Infinity,
     together: record.gang === true ? record.wanted : 1,
     maxPerAgent: queued?.maxPerAgent ?? Infinity,

@@ -3,7 +3,7 @@ import { compareRequest } from '../../demand/stated-demand.js';
 import type { AllocatorState } from '../../state.js';
 import { hasReservations } from '../claims/choice.js';
 import { claimOf } from '../claims/claims.js';
-import { afterMaintenance, binds, competes, hasRoom, roomOn, suits } from '../cluster/filters.js';
+import { afterMaintenance, binds, competes, hasFreePorts, hasRoom, roomOn, suits } from '../cluster/filters.js';
 import { freeGpusOfModel, tasksWithGpus, usesSomeGpus } from '../cluster/gpus.js';
 import { needOn } from '../cluster/needs.js';
 import { poolsFor, sumOf } from '../cluster/pools.js';
@@ -46,6 +46,8 @@ export interface QueueExplanation {
   readonly inMaintenance: readonly string[];
   /** Agents with enough free resources for a task that are not free as a whole, as it needs them. */
   readonly partlyUsed: readonly string[];
+  /** Agents with enough free resources on which one of its fixed ports is not. */
+  readonly takenPorts: readonly string[];
   /** Agents with enough free GPUs, but not of its model. */
   readonly otherGpus: readonly string[];
   /** Agents with enough free resources that are held for other requests. */
@@ -77,6 +79,7 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   const otherGpus = take((_, row) => {
     return usesSomeGpus(lane, row) && tasksWithGpus(board, lane, freeGpusOfModel(board, lane, row)) === 0;
   });
+  const takenPorts = take((_, row) => !hasFreePorts(lane, row));
   const unusable = take((id) => lane.excluded.has(id));
   const atMaximum = take((id) => (lane.running?.get(id) ?? 0) >= maxPerAgent);
   const inMaintenance = take((_, row) => afterMaintenance(lane, row, clockMs) > clockMs);
@@ -95,13 +98,15 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
     quotaHeldFor: quotaClaim === undefined ? null : nameOf(quotaClaim.owner),
     lacksAgents: record.gang === true && maxPerAgent < Infinity && fitsWith(Infinity) && !fitsWith(maxPerAgent),
     isCapped,
-    isBlockedByServices: !isCapped && lane.excluded.size === 0 && !hasRoom(board, lane) && isFeasible(board, lane),
+    isBlockedByServices:
+      !isCapped && lane.excluded.size + lane.ports.length === 0 && !hasRoom(board, lane) && isFeasible(board, lane),
     avoided,
     unusable,
     atMaximum,
     inMaintenance,
     partlyUsed,
     otherGpus,
+    takenPorts,
     heldForOthers: rest.flatMap(({ agent, parts }) => {
       const part = parts.find(({ claim }) => claim.owner !== entry && binds(claim, entry, clockMs + lane.durationMs));
       return part === undefined ? [] : [{ agentId: agent.id, by: nameOf(part.claim.owner) }];

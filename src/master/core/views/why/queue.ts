@@ -77,6 +77,7 @@ function causesOf(context: Context, role: string, found: QueueExplanation): Reas
   if (found.partlyUsed.length > 0) {
     add('exclusive', `it is exclusive, and cannot have all of ${hostsText(state, found.partlyUsed)} now`);
   }
+  if (found.takenPorts.length > 0) add('ports', `its fixed port is not free on ${hostsText(state, found.takenPorts)}`);
   if (found.otherGpus.length > 0) {
     add('gpu-model', `the free GPUs of ${hostsText(state, found.otherGpus)} are of another model`);
   }
@@ -90,6 +91,7 @@ function causesByAgent(found: QueueExplanation): Map<string, ReasonJson> {
     [found.atMaximum, 'max-per-agent', 'has maxPerAgent instances'],
     [found.inMaintenance, 'maintenance', 'its maintenance begins too soon'],
     [found.partlyUsed, 'exclusive', 'not available as a whole'],
+    [found.takenPorts, 'ports', 'its fixed port is not free'],
     [found.otherGpus, 'gpu-model', 'its free GPUs are of another model'],
     [found.avoided, 'avoided', 'avoided after failures'],
     [found.unusable, 'avoided', 'avoided: it could not be launched there'],

@@ -142,7 +142,7 @@ export function shortText({ reason, verdict }: NearAgent, hasNeed: boolean, nowM
     minimum: hasNeed ? 'less than it needs' : 'less than the minimum of an offer',
     gang: 'room for a part of its gang',
     planned: 'held for work that comes first',
-    demand: 'too small for its tasks',
+    demand: 'too little free for its tasks',
     met: 'its demand is met',
     limit: `quota limit of role ${cutName(topLevelRole(role))}`,
     guarantees: 'held back for guarantees of other roles',
