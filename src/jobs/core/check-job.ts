@@ -15,7 +15,6 @@ import { templateOf } from './task.js';
 export const MAX_COUNT = 100_000;
 /** The entry of a job in the registry lists its volumes. */
 export const MAX_VOLUMES = 500;
-const MAX_GANG_BYTES = 2 ** 22;
 /** Bounds an entry of the registry. */
 const MAX_BYTES = 262_144;
 
@@ -143,15 +142,12 @@ function checkTasks({ tasks }: JobSpec): ErrorDetail | null {
 }
 
 function checkGang(spec: JobSpec): ErrorDetail | null {
-  const { gang = false, near, count = 1 } = spec;
+  const { gang = false, near } = spec;
   if (!gang) return near === undefined ? null : fault('near', near, 'the job is not a gang', 'add `gang`');
   if (near === '') return fault('near', near, 'it is empty', 'name an attribute of agents, such as rack');
   const foreign = ['module', 'parallelism', 'everyAgent', 'volume', 'containerPorts', 'update'] as const;
   const field = foreign.find((name) => spec[name] !== undefined);
-  if (field !== undefined) return fault(field, spec[field], 'the job is a gang', 'remove it, or `gang`');
-  const bytes = count * JSON.stringify(spec).length;
-  const reason = `its instances together have more than ${MAX_GANG_BYTES} characters`;
-  return bytes <= MAX_GANG_BYTES ? null : fault('gang', bytes, reason, 'give the `url` of large files');
+  return field === undefined ? null : fault(field, spec[field], 'the job is a gang', 'remove it, or `gang`');
 }
 
 function checkPortNumbers({ ports = [], hostPorts, containerPorts, image }: JobSpec): ErrorDetail | null {

@@ -144,13 +144,22 @@ test('retries count the attempts of the whole gang', () => {
   assert.deepEqual([started.size, on.job().state], [6, 'FAILED']);
 });
 
+test('a gang may have both the most instances and the largest environment', () => {
+  const on = new ControlledCluster(26);
+  const env = { A: 'a'.repeat(130_000), B: 'b'.repeat(130_000) };
+  on.create({ ...GANG, count: 256, resources: { cpus: 0.5, mem: 32 }, env });
+  on.advance(3000);
+
+  assert.equal(on.job().running, 256);
+  assert.ok(on.infos().every((info) => variablesOf(info)['B'] === env.B));
+});
+
 test('a gang with a mistake is rejected', () => {
   const mistakes = [
     [{ gang: false, near: 'rack' }, /near.*not a gang/],
     [{ count: 257 }, /count.*256/],
     [{ parallelism: 1 }, /parall/],
     [{ ports: ['gang'] }, /PORT_GANG/],
-    [{ count: 200, env: { A: 'a'.repeat(30_000) } }, /together/],
   ] as const;
   for (const [more, message] of mistakes) {
     assert.throws(() => checkJob({ name: 'a', command: 'x', ...GANG, ...more }), { message });
