@@ -137,10 +137,10 @@ stage_long() {
   npm run --silent test:long
 }
 
-# Nextflow, Snakemake, Dask and others; Open MPI and PyTorch run on several nodes.
+# Nextflow, Snakemake, Dask and others; MPICH, Open MPI, PyTorch and Lightning run on several nodes.
 stage_slurm_clients() {
   need_java
-  need python3-venv openmpi-bin python3-mpi4py python3-torch
+  need python3-venv openmpi-bin libopenmpi-dev mpich libmpich-dev python3-mpi4py python3-torch
   npm run --silent test:clients -- --of slurm
 }
 

@@ -1,7 +1,7 @@
 /**
  * `npm run test:clients [-- --of mesos|slurm] [--only TEXT] [--write]`: runs third-party clients of Mesos and of Slurm,
  * installed unmodified from their registries, against real masters and agents. Needs python3 with venv, go, Maven, a
- * JDK, ZooKeeper, Open MPI and PyTorch; some minutes.
+ * JDK, ZooKeeper, MPICH, Open MPI and PyTorch; some minutes.
  */
 import { ensureDist } from './lib/dist.mjs';
 import { ensureModules } from './lib/modules.mjs';

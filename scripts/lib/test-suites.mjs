@@ -14,6 +14,7 @@ export const SERVERS = [
   'agent/shell/recovery',
   'agent/shell/restart',
   'clients/slurm/cases',
+  'clients/slurm/steps',
   'clients/ui/jobs',
   'clients/ui/pages',
   'compat/credentials',

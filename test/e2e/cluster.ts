@@ -73,7 +73,7 @@ export interface Cluster {
   /** Kills the master and starts it again with the same address; `program`: that of another version. */
   restartMaster(program?: string): Promise<void>;
   /** Restarts an agent with the same address and directory. */
-  restart(agent: AgentProcess): Promise<AgentProcess>;
+  restart(agent: AgentProcess, flags?: readonly string[]): Promise<AgentProcess>;
   /** A request of a person to the master, or to this agent; with a body, a POST of a form or JSON. */
   request(person: Person, path: string, body?: unknown, agent?: AgentProcess): Promise<HttpResponse>;
   /** The JSON response of the master to an operator. */
@@ -169,8 +169,8 @@ export async function startCluster(ground: Ground, kind: Kind, options: ClusterO
     agents.push(agent);
     return agent;
   };
-  const restart: Cluster['restart'] = async (agent) => {
-    const again = await startAgent(agent.workDir, []);
+  const restart: Cluster['restart'] = async (agent, flags = []) => {
+    const again = await startAgent(agent.workDir, flags);
     agents[agents.indexOf(agent)] = again;
     return again;
   };

@@ -9,7 +9,7 @@ import { exitOfError } from '../../base/start-error.js';
 import { atMost } from '../../base/wait.js';
 import { describeExcess, type Excess } from '../../containers/cgroups/cgroup-files.js';
 import { readListening } from '../../containers/processes/listening-ports.js';
-import { signal as signalProcess, TASK_VARIABLE } from '../../containers/processes/members.js';
+import { killAll, signal as signalProcess, TASK_VARIABLE } from '../../containers/processes/members.js';
 import { variablesOf } from '../../containers/launch/command-variables.js';
 import {
   describeWaitStatus,
@@ -21,7 +21,12 @@ import type { Launch, LaunchedProcess, Launcher } from '../../containers/launch/
 import { readProcessTable } from '../../containers/processes/proc.js';
 import { exclusivePortsOf } from '../../protocol/messages/ports-label.js';
 import { labelValue } from '../../protocol/messages/preemption-labels.js';
-import { HOLDER_LABEL, STEP_VARIABLE, type TaskSignal } from '../../protocol/messages/task-signals.js';
+import {
+  HOLDER_LABEL,
+  STEP_VARIABLE,
+  SUPERVISOR_VARIABLE,
+  type TaskSignal,
+} from '../../protocol/messages/task-signals.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import { setupFailureOf } from './setup-failure.js';
 import type { TaskEvents, TaskHandle } from './task-handle.js';
@@ -86,16 +91,35 @@ function checkPortsAreFree(info: TaskInfo): void {
   if (taken !== undefined) throw new TakenPortError(taken);
 }
 
+function markOf({ environment }: Launch): string {
+  return `${TASK_VARIABLE}=${environment[TASK_VARIABLE]}`;
+}
+
 /** Steps may have been started beside the command, by `mete exec`. They inherit the variable of its task. */
-function stepsOf({ environment }: Launch): number[] {
+function stepsOf(launch: Launch, variable = STEP_VARIABLE): number[] {
   const { processes, wasStartedWith, variableOf } = readProcessTable();
-  const mark = `${TASK_VARIABLE}=${environment[TASK_VARIABLE]}`;
-  const isStep = (pid: number): boolean => wasStartedWith(pid, mark) && variableOf(pid, STEP_VARIABLE) !== null;
+  const mark = markOf(launch);
+  const isStep = (pid: number): boolean => wasStartedWith(pid, mark) && variableOf(pid, variable) !== null;
   return processes.map(({ pid }) => pid).filter(isStep);
 }
 
 /** Steps are not children of the launcher, so their end is polled. */
 const STEP_POLL_MS = 200;
+/** How long the supervisor of a step may pass on the last output and the exit statuses of its tasks. */
+const SUPERVISOR_MS = 1_000;
+
+/** The supervisor of a step has left its session and outlives the agent, so nothing else may end it. */
+async function endSteps(launch: Launch): Promise<void> {
+  const isSupervised = (): boolean => stepsOf(launch, SUPERVISOR_VARIABLE).length > 0;
+  if (!isSupervised()) return;
+
+  const endMs = performance.now() + SUPERVISOR_MS;
+  for (const pid of stepsOf(launch)) signalProcess(pid, 'SIGKILL');
+  do await sleep(STEP_POLL_MS);
+  while (performance.now() < endMs && isSupervised());
+
+  await killAll({ variable: markOf(launch), sessions: new Set() });
+}
 
 class CommandTask implements TaskHandle {
   private launch: Launch | null = null;
@@ -139,6 +163,8 @@ class CommandTask implements TaskHandle {
     const status = await process.ended;
     await this.leaveTime(process, launch);
     await process.destroy();
+    // Other tasks have no steps from other nodes, and are spared the scan of all processes.
+    if (this.isHolder || 'METE_HOSTS' in launch.environment) await endSteps(launch);
     this.process = null;
     if (this.timer !== null) clearTimeout(this.timer);
     this.context.ended(process);

@@ -115,6 +115,11 @@ export function addSlurmCommands(program: Command, context: CommandContext): voi
         throw invalid('directory', directory, error.message, 'use one that you can write');
       }),
     );
+  slurm
+    .command('supervise', { hidden: true })
+    .description('run the tasks of a step for srun')
+    .argument('<protocol>', 'the version of its messages')
+    .action(async (protocol: string) => (await import('./step-supervisor.js')).supervise(protocol, context));
   // For help and completion; `runSlurm` runs them.
   for (const [name, [summary]] of COMMANDS) slurm.command(name).description(summary);
 }

@@ -27,12 +27,15 @@ export function jobRole(options: Options, environment: Environment): string | un
 /** These are passed on even with `--export=NONE`: those of a login, and those by which commands find the master. */
 const ALWAYS = /^(?:HOME|USER|LOGNAME|SHELL|PATH|XDG_CONFIG_HOME|METE_\w+|SLURM_\w+)$/;
 
+/** These connect a task to the PMI server of its own step. */
+const OF_PMI = /^(?:PMI_(?:FD|RANK|SIZE|JOBID)|PMIX_(?:NAMESPACE|RANK|SERVER_URI\d*))$/;
+
 /** Reads `--export [ALL|NONE,]NAME[=VALUE],…`; a value in quotes may have commas. */
 export function exportedBy(text = 'ALL', environment: Environment = {}): Record<string, string> {
   const items: string[] = text.match(/(?:"[^"]*"|'[^']*'|[^,])+/g) ?? [];
   const isAll = items.some((item) => item.toUpperCase() === 'ALL');
   const kept = Object.entries(callerEnvironment(environment)).filter(
-    ([name]) => isAll || ALWAYS.test(name) || items.includes(name),
+    ([name]) => (isAll && !OF_PMI.test(name)) || ALWAYS.test(name) || items.includes(name),
   );
   const assigned = items.flatMap((item) => {
     const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(item) ?? [];

@@ -11,6 +11,13 @@ const NO_BROADCAST = 'all nodes must share the files of the program';
 const NO_FANOUT = 'srun contacts each node directly';
 const NO_HOOKS = 'call it in the script or the command';
 
+export const MPI_TYPES = ['none', 'pmi2'];
+
+function readMpi(value: string): GivenOption[] {
+  if (value === 'list' || MPI_TYPES.includes(value)) return [['mpi', value]];
+  throw refused('--mpi', value, 'use pmi2, as for MPICH, or none; start programs that need PMIx with mpirun');
+}
+
 function readPropagate(value: string): GivenOption[] {
   if (/^none$/i.test(value)) throw refused('--propagate', value, 'tasks always get the limits of srun');
   return [['propagate', value]];
@@ -29,7 +36,7 @@ export const SRUN_OPTIONS = {
   jobid: { value: 'JOB', help: 'only the job that srun runs in' },
   'kill-on-bad-exit': { short: 'K', value: '0|1', isOptional: true, help: 'end all tasks when one fails' },
   label: { short: 'l', help: 'put the rank before each line of output' },
-  mpi: { value: 'KIND', help: 'only none' },
+  mpi: { value: 'KIND', help: 'pmi2 (default with several tasks), none, or list; pmix is refused', read: readMpi },
   overlap: { help: 'share cpus and GPUs with other steps' },
   'preserve-env': { short: 'E', help: "keep the job's SLURM_NTASKS and SLURM_NNODES" },
   propagate: {
@@ -38,7 +45,7 @@ export const SRUN_OPTIONS = {
     help: 'tasks always get all ulimits of srun; NONE is refused',
     read: readPropagate,
   },
-  pty: { help: 'give task 0 a terminal' },
+  pty: { help: 'give task 0 a terminal, and discard the output of the other tasks' },
   relative: { short: 'r', value: 'N', help: 'begin at node N of the job' },
   unbuffered: { short: 'u', help: 'pass output on at once, not in whole lines' },
   wait: { short: 'W', value: 'SECONDS', help: 'end the other tasks so long after the first has ended' },

@@ -1,19 +1,26 @@
 /** srun: starts tasks on the nodes of the job that it runs in. Outside of a job it first submits one for them. */
 import { basename } from 'node:path';
+import { Readable } from 'node:stream';
+import { printCounts } from '../../base/run-lengths.js';
+import { localAddressTowards } from '../../framework/driver/shell/addresses.js';
 import type { JobRecord } from '../../protocol/job-records.js';
 import { HOLDER_LABEL } from '../../protocol/messages/task-signals.js';
 import type { CommandContext } from '../cli/context.js';
 import { cancellable } from '../cli/interrupts.js';
 import type { MasterClient } from '../cli/master-client.js';
-import { findContainer, runInContainer } from '../cli/tasks/exec.js';
+import { findContainer } from '../cli/tasks/exec.js';
 import { attempts, awaitJob, connect } from './cluster.js';
 import type { SlurmCommand } from './command.js';
+import type { Environment } from './environment.js';
 import { refused, SlurmError } from './errors.js';
 import { rowsOf } from './job-rows.js';
 import { Options } from './options.js';
-import { checkStep, SRUN_OPTIONS, SRUN_VARIABLES } from './srun-options.js';
+import { RemoteLink, type RemoteNode } from './remote-link.js';
+import { checkStep, MPI_TYPES, SRUN_OPTIONS, SRUN_VARIABLES } from './srun-options.js';
 import { layoutOf, type Part, StepMarks, takeAny } from './step-layout.js';
-import { runStep, type Step } from './step.js';
+import { localLink, StepNode } from './step-node.js';
+import type { Step } from './step-tasks.js';
+import { runStep } from './step.js';
 import { jobOf, submit } from './submit.js';
 import { readTimeLimit } from './values.js';
 
@@ -29,12 +36,9 @@ cd "$MESOS_SANDBOX" && mkfifo .status || exit
 trap '' TERM
 (trap - TERM; sleep 60; [ -e .connected ] || echo > .status) &
 read -r status < .status
-[ ! -s .connected ] || kill -s KILL "$(cat .connected)"
 exit "\${status:-1}"`;
-/** Keeps the pipe open. The script kills it, or a cancelled job would wait for it until its kill timeout. */
-const CONNECT = `trap '' TERM; cd "$MESOS_SANDBOX"; until [ -p .status ]; do sleep 0.1; done; echo $$ > .connected
-exec sleep 2147483647 3> .status`;
-const REPORT = 'echo "$0" > "$MESOS_SANDBOX/.status"';
+/** Runs beside the tasks of the first node. It keeps the pipe open, and copies its input into it. */
+const REPORTER = `cd "$MESOS_SANDBOX"; until [ -p .status ]; do sleep 0.1; done; : > .connected; exec cat > .status`;
 
 /** Waits until the job runs on all its nodes. Throws SlurmError if it has ended. */
 function awaitStart(
@@ -57,13 +61,53 @@ function awaitStart(
   );
 }
 
-async function containersOf(request: MasterClient, job: JobRecord, nodes: number[]): Promise<Step['containers']> {
-  const instances = job.instances.filter(({ index }) => nodes.includes(index));
-  return new Map(
-    await Promise.all(
-      instances.map(async ({ index, task_id: task }) => [index, await findContainer(request, task ?? '')] as const),
-    ),
-  );
+/** By their positions in the job. */
+async function remoteNodesOf(
+  request: MasterClient,
+  job: JobRecord,
+  hosts: ReadonlyMap<number, string>,
+): Promise<Map<number, RemoteNode>> {
+  const instances = job.instances.filter(({ index }) => hosts.has(index));
+  const found = instances.map(async ({ index, task_id: task }) => {
+    const container = await findContainer(request, task ?? '');
+    return [index, { host: hosts.get(index)!, job: job.number, container }] as const;
+  });
+  return new Map(await Promise.all(found));
+}
+
+/** Connects to the nodes. */
+async function reach(
+  remote: ReadonlyMap<number, RemoteNode>,
+  context: CommandContext,
+): Promise<{ nodes: Map<number, StepNode>; address: string }> {
+  const [first] = remote.values();
+  const [, host = '127.0.0.1'] = /@\[?(.+?)\]?:\d+$/.exec(first?.container.agent.pid ?? '') ?? [];
+  const address = await localAddressTowards(host);
+
+  const open = (node: RemoteNode): StepNode =>
+    new StepNode(node.host, (receive, fail) => new RemoteLink(node, context, receive, fail));
+  return { nodes: new Map([...remote].map(([position, node]) => [position, open(node)])), address };
+}
+
+async function closeAll(nodes: Step['nodes']): Promise<void> {
+  await Promise.all([...nodes.values()].map((node) => node.close()));
+}
+
+/** Returns a function that ends a job of srun with a status. */
+function startReporter(first: StepNode): (status: number) => void {
+  const launch = { words: ['/bin/sh', '-c', REPORTER], env: {}, inherits: 'all', input: 'pipe' } as const;
+  const reporter = first.start(launch, { output: () => Promise.resolve() });
+
+  // It ends with the job, whose state srun reports.
+  reporter.ended.catch(() => undefined);
+  return (status) => reporter.feed(Readable.from([Buffer.from(`${status}\n`)]));
+}
+
+/** The variables that say what a running job has on each node. The scheduler may have decided that. */
+function sizesOf({ instances, resources: requested }: JobRecord): Environment {
+  const listOf = (name: string): string =>
+    printCounts(instances.map(({ resources = requested }) => Math.ceil(resources[name] ?? 0)));
+  return { SLURM_JOB_CPUS_PER_NODE: listOf('cpus'), METE_HOST_GPUS: listOf('gpus') };
 }
 
 async function runInJob(options: Options, command: readonly string[], context: CommandContext): Promise<number> {
@@ -87,15 +131,19 @@ async function runInJob(options: Options, command: readonly string[], context: C
     context.err('srun: waiting for other steps to end; --exact divides the cpus of a node, and --overlap shares them');
   }
   try {
-    const remote = parts.map(({ node }) => node).filter((node) => all !== undefined && node !== Number(index));
-    let containers: Step['containers'] = new Map();
-    if (remote.length > 0) {
+    const localNode = all === undefined ? 0 : Number(index);
+    const others = new Map(parts.filter(({ node }) => node !== localNode).map(({ node }) => [node, hosts[node]!]));
+    let remote = new Map<number, RemoteNode>();
+    if (others.size > 0) {
       const request = connect(context, Infinity);
       const started = await awaitStart(request, Number(job['SLURM_JOB_ID']), () => null);
-      containers = await containersOf(request, started, remote);
+      remote = await remoteNodesOf(request, started, others);
     }
-    const step = { options, command, id: marks.nextStep(), limit, isInJob: true, hosts, parts, job, containers };
-    return await runStep(step, context);
+
+    const { nodes, address } = await reach(remote, context);
+    nodes.set(localNode, new StepNode(host, localLink(job)));
+    const step = { options, command, id: marks.nextStep(), limit, isInJob: true, hosts, parts, job };
+    return await runStep({ ...step, nodes, localNode, address }, context).finally(() => closeAll(nodes));
   } finally {
     marks.release();
   }
@@ -114,29 +162,28 @@ async function runAsJob(options: Options, command: readonly string[], context: C
     isQuiet = true;
     context.err(`srun: job ${number} queued and waiting for resources; ${warning ?? `mete why ${number} says why`}`);
   };
+  let opened: Step['nodes'] = new Map();
   try {
     const started = await cancellable(({ signal }) =>
       awaitStart(connect(context, Infinity, signal), number, tell, signal),
     );
     const hosts = rowsOf(started)[0]!.hosts;
-    const containers = await containersOf(request, started, [...hosts.keys()]);
-    const inFirst = (...words: string[]): Promise<number> =>
-      runInContainer(containers.get(0)!, ['sh', '-c', ...words], {}, context);
-    // It ends with the job, whose state is reported below.
-    inFirst(CONNECT).catch(() => undefined);
-    const cpus = String(spec.resources?.['cpus']);
-    const own = { SLURM_JOB_ID: `${number}`, SLURM_JOB_NAME: spec.displayName, SLURM_JOB_CPUS_PER_NODE: cpus };
-    const job = { ...spec.env, ...own };
+    const { nodes, address } = await reach(await remoteNodesOf(request, started, new Map(hosts.entries())), context);
+    opened = nodes;
+    const report = startReporter(nodes.get(0)!);
+    const job = { ...spec.env, ...sizesOf(started), SLURM_JOB_ID: `${number}`, SLURM_JOB_NAME: spec.displayName };
     // The job may have only some of the listed nodes.
     const parts = layoutOf(new Options([...options.given, ['nodelist', '']]), hosts, job)(takeAny) ?? [];
-    const status = await runStep({ options, command, id: 0, hosts, parts, job, containers }, context);
-    await inFirst(REPORT, String(status)).catch(() => undefined);
+    const status = await runStep({ options, command, id: 0, hosts, parts, job, nodes, address }, context);
+    report(status);
     const { state } = await awaitJob(request, number, (now) => (now.ended === null ? undefined : rowsOf(now)[0]));
     if (state !== 'COMPLETED' && state !== 'FAILED') context.err(`srun: error: job ${number} has ended: ${state}`);
     return status || Number(state !== 'COMPLETED');
   } catch (error) {
     await request(`/jobs/${number}/stop?active`, {});
     throw error;
+  } finally {
+    await closeAll(opened);
   }
 }
 
@@ -145,11 +192,10 @@ export const srun: SlurmCommand = {
   options: SRUN_OPTIONS,
   variables: SRUN_VARIABLES,
   hasProgram: true,
-  run({ options, operands }, context) {
+  async run({ options, operands }, context) {
+    if (options.get('mpi') === 'list') return void context.out(['MPI plugin types are...', ...MPI_TYPES].join('\n\t'));
     if (operands.length === 0) throw new SlurmError('a command is missing');
     checkStep({ options, operands }, context.environment);
-    const mpi = options.get('mpi') ?? 'none';
-    if (mpi !== 'none') throw refused('--mpi', mpi, 'there is no PMI server; start MPI programs with mpirun');
     const { SLURM_JOB_ID: id, MESOS_SANDBOX: sandbox } = context.environment;
     const isInJob = id !== undefined && sandbox !== undefined;
     const named = options.get('jobid');

@@ -55,27 +55,40 @@ function frameOf(type: number, data: Uint8Array): Buffer {
   return frame;
 }
 
-function sizeFrame({ rows, columns }: WindowSize): Buffer {
+/** Input for the program on a terminal. */
+export function inputFrames(data: Uint8Array): Buffer {
+  const frames: Buffer[] = [];
+  for (let at = 0; at < data.length; at += MAX_FRAME_BYTES) {
+    frames.push(frameOf(0, data.subarray(at, at + MAX_FRAME_BYTES)));
+  }
+  return Buffer.concat(frames);
+}
+
+export function sizeFrame({ rows, columns }: WindowSize): Buffer {
   const data = Buffer.allocUnsafe(4);
   data.writeUInt16LE(rows & 0xffff);
   data.writeUInt16LE(columns & 0xffff, 2);
   return frameOf(1, data);
 }
 
-/** The command that runs another one on a terminal. Throws MeteError NOT_AVAILABLE without a native launcher. */
-function onTerminal(command: Command, { rows, columns }: WindowSize): Command {
+/** The words that run a program on a terminal. Throws MeteError NOT_AVAILABLE without a native launcher. */
+export function terminalWords(program: string, argv: readonly string[], { rows, columns }: WindowSize): string[] {
   const launcher = findLauncher();
   if (launcher === null) {
     throw new MeteError('NOT_AVAILABLE', {
       field: 'tty',
       value: `${columns}x${rows}`,
-      reason: 'this agent cannot open terminals: its native launcher is not built',
+      reason: 'mete cannot open terminals on this machine: its native launcher is not built',
       hint: 'build it with npm run build, or run the command without a terminal',
     });
   }
+  return [launcher, '--terminal', String(rows), String(columns), program, ...argv];
+}
+
+function onTerminal(command: Command, size: WindowSize): Command {
   const { program, argv } = programOf(command);
-  const args = [launcher, '--terminal', String(rows), String(columns), program, ...argv];
-  return { shell: false, value: launcher, arguments: args };
+  const words = terminalWords(program, argv, size);
+  return { shell: false, value: words[0]!, arguments: words };
 }
 
 /**
@@ -106,12 +119,7 @@ export async function attachChild(child: Child, variable: string, size: WindowSi
     stdout,
     stderr,
     ended,
-    write: async (data) => {
-      if (size === null) return writeTo(stdin, data);
-      for (let at = 0; at < data.length; at += MAX_FRAME_BYTES) {
-        await writeTo(stdin, frameOf(0, data.subarray(at, at + MAX_FRAME_BYTES)));
-      }
-    },
+    write: (data) => writeTo(stdin, size === null ? data : inputFrames(data)),
     endInput: () => stdin.end(),
     resize: (now) => void (size !== null && writeTo(stdin, sizeFrame(now))),
     kill: () => void killAll(marks),

@@ -13,6 +13,8 @@ import type { Signal } from './signals.js';
 /** Environment variables that identify the processes of a container, and of one task in it. */
 export const CONTAINER_VARIABLE = 'METE_CONTAINER_ID';
 export const TASK_VARIABLE = 'METE_TASK_ID';
+/** Marks the processes of a command that runs beside a task, so that all of them can be killed. */
+export const SESSION_VARIABLE = 'METE_SESSION_ID';
 
 /** How the processes of a container or task are identified. */
 export interface Marks {

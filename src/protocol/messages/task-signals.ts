@@ -27,6 +27,8 @@ export const SIGNALS = [
 export const SIGNAL_TARGETS = ['command', 'steps', 'all'] as const;
 
 export const STEP_VARIABLE = 'METE_STEP';
+/** Marks the process that runs the tasks of a step on a node, and these tasks. They end with the job's task there. */
+export const SUPERVISOR_VARIABLE = 'METE_STEP_SUPERVISOR';
 export const WARNING_LABEL = 'mete.warning';
 /** With any value: the command only holds resources for steps, so they get the SIGTERM and grace period of a kill. */
 export const HOLDER_LABEL = 'mete.holder';

@@ -9,19 +9,23 @@ export interface SlurmCluster extends Cluster {
   readonly env: Readonly<Record<string, string>>;
 }
 
-export async function startForSlurm(ground: Ground, flags: readonly string[] = []): Promise<SlurmCluster> {
+export function flagsOfNode(host: string): string[] {
+  return ['--ip', host, '--hostname', host, ...(host === HOSTS[0] ? ['--attributes', 'fast:true'] : [])];
+}
+
+export async function startForSlurm(
+  ground: Ground,
+  flags: readonly string[] = [],
+  hosts: readonly string[] = HOSTS,
+): Promise<SlurmCluster> {
   const { directory } = ground;
   const cluster = await startCluster(ground, FAST.missing === false ? FAST : PORTABLE, {
     agents: 0,
     resources: `cpus:${NODE.cpus};mem:${NODE.mem};disk:0;ports:[31000-31099]`,
     masterFlags: ['--work-dir', join(directory, 'master'), ...flags],
   });
-  await Promise.all(
-    HOSTS.map((host, i) =>
-      cluster.addAgent(['--ip', host, '--hostname', host, ...(i === 0 ? ['--attributes', 'fast:true'] : [])]),
-    ),
-  );
-  await waitFor('agents to register', async () => (await cluster.state()).activated_slaves === HOSTS.length);
+  await Promise.all(hosts.map((host) => cluster.addAgent(flagsOfNode(host))));
+  await waitFor('agents to register', async () => (await cluster.state()).activated_slaves === hosts.length);
   const bin = join(directory, 'bin');
   await ground.succeed(['slurm', 'link', bin]);
   const PATH = `${bin}:${process.env['PATH']}`;

@@ -9,7 +9,7 @@ import { commandOf, programOf } from '../../../containers/launch/command.js';
 import { variablesOf } from '../../../containers/launch/command-variables.js';
 import { isNested } from '../../../containers/container-names.js';
 import type { ContainerSetup } from '../../../containers/containerizer.js';
-import { TASK_VARIABLE } from '../../../containers/processes/members.js';
+import { SESSION_VARIABLE, TASK_VARIABLE } from '../../../containers/processes/members.js';
 import { environmentOf, parseVariables, readProcessTable, realUserOf } from '../../../containers/processes/proc.js';
 import { readSpec } from '../../../containers/oci/bundle.js';
 import { type ContainerUser, containerUserOf } from '../../../containers/oci/image-user.js';
@@ -35,9 +35,6 @@ export interface ParentContainer extends Pick<
 }
 
 export type OperatorLaunch = AgentOperatorCallBody<'LAUNCH_NESTED_CONTAINER_SESSION'>;
-
-/** Marks the processes of a command, so that all of them can be killed. */
-export const SESSION_VARIABLE = 'METE_SESSION_ID';
 
 /** Variables of executors that commands of operators do not inherit. */
 const PRIVATE = ['MESOS_EXECUTOR_AUTHENTICATION_TOKEN', 'METE_CACHE_DIR', 'METE_OPEN_FILES', SESSION_VARIABLE];

@@ -43,6 +43,8 @@ export interface SessionOptions {
   readonly size: WindowSize | null;
   /** A promise delays further output. */
   readonly onOutput: (type: 'STDOUT' | 'STDERR', data: Uint8Array) => void | Promise<void>;
+  /** The agent takes no more input: the command has ended, or that connection has broken. */
+  readonly onInputClosed?: () => void;
 }
 
 export interface Session {
@@ -51,6 +53,8 @@ export interface Session {
   onDrain(callback: () => void): void;
   endInput(): void;
   resize(size: WindowSize): void;
+  /** Disconnects, so that the agent kills the command. */
+  close(): void;
   /** Resolves to the wait status when all output was received; null if it is unknown. */
   readonly ended: Promise<number | null>;
 }
@@ -188,12 +192,15 @@ export async function openSession(options: SessionOptions): Promise<Session> {
     if (hasInput && refusal !== null) output.destroy(refusal);
   };
   input.on('response', (response) => {
-    if (response.statusCode === 200) return void response.resume();
+    if (response.statusCode === 200) {
+      response.resume();
+      return options.onInputClosed?.();
+    }
     const failure = client.failureOf(response, 'attach_containers_input');
     failure.then((error) => (refusal = error)).then(endIfRefused, () => undefined);
   });
   // The agent closes the connection after the end of the command.
-  input.on('error', () => undefined);
+  input.on('error', () => options.onInputClosed?.());
   input.write(encode({ type: 'CONTAINER_ID', container_id: containerId }));
   const ended = readOutput(output, options).then(async () => {
     const response = await client.call('WAIT_NESTED_CONTAINER', { container_id: containerId });
@@ -209,6 +216,10 @@ export async function openSession(options: SessionOptions): Promise<Session> {
       hasInput = true;
       endIfRefused();
       return input.write(dataRecord(data));
+    },
+    close() {
+      input.destroy();
+      output.destroy(new Error('it was closed'));
     },
     onDrain: (callback) => void input.once('drain', callback),
     endInput: () => input.end(dataRecord(new Uint8Array())),

@@ -1,5 +1,4 @@
 /** `mete exec TASK -- COMMAND`: runs a command beside a running task, in its container, with its user and variables. */
-import type { Readable } from 'node:stream';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { exitOfError } from '../../../base/start-error.js';
 import { isNested } from '../../../containers/container-names.js';
@@ -67,9 +66,10 @@ function commandOf(
 }
 
 /** Sends the input of this process. Returns a function that restores the terminal. */
-function connectInput(session: Session, stdin: Readable, hasTerminal: boolean): () => void {
-  const isRaw = hasTerminal && process.stdin.isTTY;
-  if (isRaw) process.stdin.setRawMode(true);
+function connectInput(session: Session, hasTerminal: boolean): () => void {
+  const { stdin } = process;
+  const isRaw = hasTerminal && stdin.isTTY;
+  if (isRaw) stdin.setRawMode(true);
   stdin.on('data', (data: Buffer) => {
     if (session.write(data)) return;
     stdin.pause();
@@ -77,7 +77,7 @@ function connectInput(session: Session, stdin: Readable, hasTerminal: boolean): 
   });
   stdin.once('end', () => session.endInput());
   return () => {
-    if (isRaw) process.stdin.setRawMode(false);
+    if (isRaw) stdin.setRawMode(false);
     stdin.pause();
   };
 }
@@ -133,13 +133,11 @@ export async function runInTask(
   return untilClosedOutput(() => runInContainer(container, words, flags, context));
 }
 
-/** As `runInTask`. `input` replaces standard input. */
-export async function runInContainer(
+async function runInContainer(
   { task, parent, agent }: TaskContainer,
   words: readonly string[],
   flags: ExecFlags,
   context: CommandContext,
-  input?: Readable,
 ): Promise<number> {
   const { interactive = false, tty = false } = flags;
   const { stdout } = process;
@@ -159,7 +157,7 @@ export async function runInContainer(
   if (typeof session === 'number') return session;
   const resize = (): void => session.resize(sizeOf(stdout));
   if (tty) stdout.on('resize', resize);
-  const restore = interactive ? connectInput(session, input ?? process.stdin, tty) : () => undefined;
+  const restore = interactive ? connectInput(session, tty) : () => undefined;
   if (!interactive) session.endInput();
   try {
     const status = await session.ended;

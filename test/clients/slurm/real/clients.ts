@@ -7,6 +7,7 @@ import { isolated } from '../../../../bench/harness/peers.js';
 import { waitFor } from '../../../e2e/ground.js';
 import { type Client, type Context, lastLines, MissingTool, runTool } from '../../../mesos-clients/real/client.js';
 import { CASES_FILE } from '../cases.js';
+import { IN_NAMESPACES } from './parallel.js';
 import { installNextflow, installPython, VERSIONS, Workplace } from './workplace.js';
 
 const ORACLE = fileURLToPath(new URL('../oracle.ts', import.meta.url));
@@ -192,6 +193,7 @@ export const SLURM_CLIENTS: readonly Client[] = [
   DASK,
   PARSL,
   PARALLEL,
+  IN_NAMESPACES,
   client('PSI-J', VERSIONS['psij-python'], smallProgram('psij', 'COMPLETED FAILED')),
   client('executorlib', VERSIONS['executorlib[cluster]'], smallProgram('executorlib', '1025')),
   client('Toil', VERSIONS.toil, smallProgram('toil', 'in a job')),

@@ -59,7 +59,8 @@ export async function installNextflow({ directory }: Context): Promise<string> {
 export class Workplace {
   readonly cwd: string;
 
-  private constructor(
+  /** `programs`: a directory for PATH. */
+  constructor(
     readonly cluster: SlurmCluster,
     private readonly programs: string,
   ) {
@@ -67,7 +68,6 @@ export class Workplace {
     cpSync(HERE, this.cwd, { recursive: true });
   }
 
-  /** `programs`: a directory for PATH. */
   static async open({ ground }: Context, programs: string, masterFlags: readonly string[] = []): Promise<Workplace> {
     return new Workplace(await startForSlurm(ground, masterFlags), programs);
   }
