@@ -37,6 +37,7 @@ export const SERVERS = [
   'e2e/takeover',
   'e2e/teams',
   'e2e/tls',
+  'e2e/worked-cases',
   'platform/ha/',
   'platform/storage/backends',
 ];
@@ -83,6 +84,7 @@ export const LONG = [
   'e2e/load',
   'e2e/load-balancer',
   'e2e/load-jobs',
+  'e2e/measuring-tutorials',
   'e2e/monitoring',
   'e2e/operator-commands',
   'e2e/past-output',

@@ -36,6 +36,8 @@ export interface SpawnOptions {
   /** The program of another version; default: the current sources. */
   readonly program?: string;
   readonly env?: Readonly<Record<string, string>>;
+  /** Default: the directory of the test. */
+  readonly cwd?: string;
   /** A program, with its first arguments, that starts ours: `unshare -m …`. */
   readonly through?: readonly string[];
 }
@@ -107,7 +109,7 @@ function launch(directory: string, args: readonly string[], options: SpawnOption
   // Process managers such as pm2 give a service a channel.
   const channel = args[0] === 'agent' ? (['ipc'] as const) : [];
   const child = spawn(program!, rest, {
-    cwd: directory,
+    cwd: options.cwd ?? directory,
     env: environmentOf(directory, options.env ?? {}),
     stdio: ['ignore', 'pipe', 'pipe', ...channel],
     detached: true,

@@ -85,7 +85,7 @@ describe('docs/operate/high-availability.md', { skip }, () => {
   });
 
   test('[B17] the registry is shown, checked, saved and restored, with ZooKeeper and in a directory', async () => {
-    const commands = linesOf(blocksOf('operate/backup.md', 'Registry and backup')[0]);
+    const commands = linesOf(blocksOf('operate/backup.md', 'Commands')[0]);
     assert.deepEqual(
       commands.map((line) => line.split(/\s+/)[2]),
       ['show', 'check', 'backup', 'restore'],

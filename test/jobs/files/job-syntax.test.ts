@@ -106,7 +106,7 @@ test('the example of the manual sends its local files, and matches the schema', 
   writeFileSync(join(directory, 'public/index.html'), page);
   writeFileSync(join(directory, 'server.js'), 'serve()');
   writeFileSync(join(directory, 'tools/backup.sh'), 'tar', { mode: 0o755 });
-  const [example = ''] = blocksOf('run/job-files.md', 'Job files');
+  const [example = ''] = blocksOf('run/job-files.md', 'Jobs with files');
   const [web, backup] = await read(example);
   const [server, compressed] = web!.files!;
   assert.deepEqual(server, { name: 'server.js', text: 'serve()' });
