@@ -26,7 +26,7 @@ function tableOf(titles: ReadonlyMap<string, string>, samples: ReadonlyMap<strin
   return [head, rule, ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 }
 
-/** One run takes about an hour, so there is no second. */
+/** One run takes several minutes, so there is no second. */
 export function comparePeers(): Promise<boolean> {
   return compareWithPeers({ peers: PEERS, program: new URL('./measure.js', import.meta.url), runs: 1, tableOf });
 }

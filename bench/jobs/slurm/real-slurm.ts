@@ -33,7 +33,10 @@ function linesOf(settings: Readonly<Record<string, string>>): string {
     .join('');
 }
 
-/** As Slurm's guide for high throughput recommends. */
+/**
+ * As Slurm's guide for high throughput recommends. The delays of its example are for thousands of nodes. On a few, they
+ * would leave the cpus idle, so the two parameters that it names for them are 0.
+ */
 function configuration(directory: string, { nodes, accounting = false, settings }: SlurmSetup): string {
   const storage = {
     AccountingStorageType: 'accounting_storage/slurmdbd',
@@ -56,7 +59,8 @@ function configuration(directory: string, { nodes, accounting = false, settings 
     JobCompType: 'jobcomp/none',
     PriorityType: 'priority/basic',
     SchedulerType: 'sched/builtin',
-    SchedulerParameters: 'default_queue_depth=1000',
+    SchedulerParameters: 'default_queue_depth=1000,batch_sched_delay=0,sched_min_interval=0',
+    MinJobAge: '10',
     SelectType: 'select/cons_tres',
     SelectTypeParameters: 'CR_CPU',
     ...(accounting ? storage : {}),
@@ -96,6 +100,7 @@ async function startDatabase(debian: string, directory: string, env: NodeJS.Proc
     StorageType: 'accounting_storage/mysql',
     StorageHost: '127.0.0.1',
     StorageUser: 'root',
+    CommitDelay: '1',
   });
   writeFileSync(join(directory, 'slurmdbd.conf'), shared + own, { mode: 0o600 });
   startDaemon('slurmdbd', ['-D'], env, directory);

@@ -7,10 +7,10 @@ import { outputOf, timeProgram } from '../../agent/command-tasks/peers/programs.
 import { duration } from '../../harness/numbers.js';
 import { summarize } from '../../harness/statistics.js';
 
-const JOBS = Number(process.env['METE_SLURM_JOBS'] ?? 500);
+const JOBS = Number(process.env['METE_SLURM_JOBS'] ?? 40);
 const ARRAY = 10 * JOBS;
 /** 0 leaves the workflows out. */
-const WORKFLOW_JOBS = Number(process.env['METE_WORKFLOW_JOBS'] ?? JOBS);
+const WORKFLOW_JOBS = Number(process.env['METE_WORKFLOW_JOBS'] ?? 16);
 /** Of each of the two nodes. */
 export const CPUS = 4;
 const STARTS = 15;
@@ -19,7 +19,8 @@ const SNAKEMAKE_VERSION = '8.30.0';
 export const ROWS = {
   array: `an array of ${ARRAY}`,
   singles: `${JOBS} calls of \`sbatch\`, until all jobs have ended`,
-  snakemake: `Snakemake ${SNAKEMAKE_VERSION}, ${WORKFLOW_JOBS} jobs`,
+  snakemake: `Snakemake ${SNAKEMAKE_VERSION}, ${WORKFLOW_JOBS} jobs of one cpu`,
+  snakemakeNodes: 'the same with a whole node for each job',
   nextflow: `Nextflow, ${WORKFLOW_JOBS} jobs`,
   sbatch: '`sbatch`',
   squeue: '`squeue`',
@@ -31,14 +32,14 @@ export type Sample = Partial<Record<keyof typeof ROWS, number>>;
 
 type Files = Readonly<Record<string, string>>;
 
-/** A job starts Snakemake twice, which keeps a core busy. It takes a whole node, so that each has a core of its own. */
-const SNAKEFILE = `
+/** A job starts Snakemake twice, which keeps a core busy. With a whole node, each has a core of its own. */
+const snakefileOf = (cpus: number): string => `
 rule all:
     input: expand("done/{n}", n=range(${WORKFLOW_JOBS}))
 
 rule job:
     output: "done/{n}"
-    resources: runtime=10, mem_mb=500, cpus_per_task=${CPUS}
+    resources: runtime=10, mem_mb=500, cpus_per_task=${cpus}
     shell: "touch {output}"
 `;
 
@@ -102,16 +103,20 @@ export async function measureAll(installed: string, directory: string, env: Node
     return ms;
   };
   const sbatch = 'sbatch --mem=100 -o /dev/null';
-  const array = `${sbatch} --wait --array=1-${ARRAY} --wrap ': >done/$SLURM_ARRAY_TASK_ID'`;
-  const submit = `for n in $(seq ${JOBS}); do ${sbatch} --wrap ": >done/$n"; done`;
-  const singles = `${submit}; while [ -n "$(squeue -h)" ]; do sleep 0.2; done`;
+
+  // Slurm's `sbatch --wait` pauses for up to 32 s between its checks.
+  const wait = 'while [ -n "$(squeue -h)" ]; do sleep 0.2; done';
+  const array = `${sbatch} --array=1-${ARRAY} --wrap ': >done/$SLURM_ARRAY_TASK_ID'; ${wait}`;
+  const singles = `for n in $(seq ${JOBS}); do ${sbatch} --wrap ": >done/$n"; done; ${wait}`;
   const sample: Sample = {
     array: await checked(ARRAY, 'array', {}, ['sh', '-ec', array]),
     singles: await checked(JOBS, 'singles', {}, ['sh', '-ec', singles]),
   };
   if (WORKFLOW_JOBS > 0) {
     const snakemake = ['snakemake', ...SNAKEMAKE_FLAGS];
-    sample.snakemake = await checked(WORKFLOW_JOBS, 'snakemake', { Snakefile: SNAKEFILE }, snakemake);
+    sample.snakemake = await checked(WORKFLOW_JOBS, 'snakemake', { Snakefile: snakefileOf(1) }, snakemake);
+    sample.snakemakeNodes = await checked(WORKFLOW_JOBS, 'nodes', { Snakefile: snakefileOf(CPUS) }, snakemake);
+
     const java = ['java', ...JAVA_FLAGS, '-cp', `${installed}/nextflow/*`];
     const nextflow = [...java, 'nextflow.cli.Launcher', 'run', 'main.nf'];
     const files = { 'main.nf': PIPELINE, 'nextflow.config': NEXTFLOW_CONFIG };
