@@ -85,6 +85,7 @@ export function createController(options: ControllerOptions): ControllerState {
     rejection: '',
     jobs: new Map(),
     byKey: new Map(),
+    byNumber: new Map(),
     numbering: options.numbering ?? { last: registry.lastNumber, isNameTaken: (name) => state.jobs.has(name) },
     usedNumber: 0,
     forgotten: [],

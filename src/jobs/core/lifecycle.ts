@@ -52,6 +52,7 @@ export function addJob(state: ControllerState, stored: StoredJob): Job {
   };
   state.jobs.set(stored.spec.name, job);
   if (stored.key !== undefined) state.byKey.set(stored.key, job);
+  if (stored.number !== undefined) state.byNumber.set(stored.number, job);
   addFollower(state, job);
   return job;
 }
@@ -103,6 +104,7 @@ function replace(state: ControllerState, spec: JobSpec, keepsUsed: boolean, { nu
     runs: spec.schedule === undefined ? undefined : runs,
     inputs: inputsFor(state, spec, inputs, keepsUsed),
   });
+  state.byNumber.set(job.stored.number!, job);
   job.isNotifying = former?.isNotifying ?? false;
   setHeld(state, job, predecessorsOf(spec).length > 0);
   return job;
@@ -156,8 +158,9 @@ export function removeJob(state: ControllerState, job: Job): void {
 }
 
 function dropJob(state: ControllerState, job: Job): void {
-  const { spec, key } = job.stored;
+  const { spec, key, number } = job.stored;
   if (key !== undefined) state.byKey.delete(key);
+  if (number !== undefined) state.byNumber.delete(number);
   for (const instance of [...job.instances.values()]) removeInstance(state, instance);
   removeFollower(state, job);
   state.jobs.delete(spec.name);

@@ -169,6 +169,8 @@ export interface ControllerState {
   rejection: string;
   readonly jobs: Map<string, Job>;
   readonly byKey: Map<string, Job>;
+  /** By the first of their numbers. */
+  readonly byNumber: Map<number, Job>;
   readonly numbering: Numbering;
   /** The highest number that it has taken since its last write; 0: none. */
   usedNumber: number;

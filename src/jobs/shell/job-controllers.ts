@@ -70,6 +70,8 @@ export interface JobControllers {
   /** Starts the jobs of the registry; this master leads. */
   recover(registrar: MasterRegistrar): void;
   find(name: string): FoundJob | undefined;
+  /** The job whose first number this is. */
+  findByNumber(number: number): FoundJob | undefined;
   /** The job that has an instance with this task. */
   findByTask(taskId: TaskId): FoundJob | undefined;
   list(): FoundJob[];
@@ -151,6 +153,14 @@ class Controllers implements JobControllers {
   find(name: string): FoundJob | undefined {
     for (const { state } of this.controllers.values()) {
       const job = state.jobs.get(name);
+      if (job !== undefined) return { state, job };
+    }
+    return undefined;
+  }
+
+  findByNumber(number: number): FoundJob | undefined {
+    for (const { state } of this.controllers.values()) {
+      const job = state.byNumber.get(number);
       if (job !== undefined) return { state, job };
     }
     return undefined;

@@ -123,19 +123,19 @@ export class QueueView {
     const isToStart = job.ready.size > 0 || (!isOver(job) && job.instances.size === job.counts.succeeded);
     const warning = isToStart && spec.everyAgent !== true ? this.lookUp(spec) : null;
     const [id, start] = job.ready.size > 0 ? this.startOf(found) : [];
-    return {
-      ...summary,
-      // `mete why` explains the request that starts first.
-      ...('request_id' in summary && id !== undefined ? { request_id: id } : {}),
+    const texts = [summary.message, warning?.text ?? '', this.unreachableText(found)];
+    const added = {
       priority: spec.priority ?? 0,
       planned_start: start === undefined ? null : start.startMs / 1000,
       promised: start?.isPromised ?? false,
       warning: warning?.text ?? null,
       shortage: warning?.shortage ?? null,
-      message: [summary.message, warning?.text ?? '', this.unreachableText(found)]
-        .filter((text) => text !== '')
-        .join('; '),
+      message: texts.filter((text) => text !== '').join('; '),
     };
+
+    // `mete why` explains the request that starts first. A list may have 100,000 jobs, and spreads are slow in Node 20.
+    const request = 'request_id' in summary && id !== undefined ? { request_id: id } : null;
+    return Object.assign({}, summary, request, added);
   }
 
   private startOf({ state, job }: FoundJob): readonly [id?: string, start?: PlannedStartView] {

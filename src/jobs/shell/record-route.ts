@@ -2,26 +2,35 @@
 import type { Exchange } from '../../base/exchange.js';
 import { printItems, printWithLists } from '../../master/core/views/print.js';
 import { respondPieces } from '../../platform/http/json-stream.js';
+import { gather } from '../../platform/http/time-slices.js';
 import { summarizeJob } from '../core/view.js';
 import type { ListedJob } from './archive.js';
-import { filterIn, type JobFacts, matches } from './job-filter.js';
-import { factsOf, recordOf } from './job-record.js';
+import { filterIn, type JobFacts, type JobFilter } from './job-filter.js';
+import { recordOf } from './job-record.js';
 import type { QueueView } from './queue-view.js';
 import type { JobSession } from './session.js';
 
 /** Jobs that an older master has accepted have no number. */
 const keyOf = ({ first, name, created }: JobFacts): string => (first === 0 ? `${name} ${created}` : String(first));
 
+/** Null for jobs that do not match, so that a long search has pauses, too. */
+function* presentJobs(session: JobSession, filter: JobFilter, queue: QueueView): Generator<ListedJob | null> {
+  for (const match of session.matching(filter)) {
+    if (match === null) {
+      yield null;
+      continue;
+    }
+
+    const [found, facts] = match;
+    const summary = queue.complete(summarizeJob(found.state, found.job), found);
+    yield { facts, json: JSON.stringify(recordOf(found, summary, filter.isActiveOnly)) };
+  }
+}
+
 /** The registry is read first: a job that leaves it later is listed already, one that left before is archived. */
 export async function listRecords(exchange: Exchange, session: JobSession, queue: QueueView): Promise<void> {
   const filter = filterIn(exchange.request.query, session.client.principal);
-  const present: ListedJob[] = [];
-  for (const found of session.list()) {
-    const facts = factsOf(found);
-    if (!matches(filter, facts)) continue;
-    const summary = queue.complete(summarizeJob(found.state, found.job), found);
-    present.push({ facts, json: JSON.stringify(recordOf(found, summary, filter.isActiveOnly)) });
-  }
+  const present = (await gather(presentJobs(session, filter, queue))).filter((job) => job !== null);
   const numbers = new Set(present.map(({ facts }) => facts.first));
   const missing = filter.numbers.filter((number) => !numbers.has(number));
   const isComplete = filter.isActiveOnly || (filter.numbers.length > 0 && missing.length === 0);

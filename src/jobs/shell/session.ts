@@ -14,7 +14,7 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import type { ListedJob } from './archive.js';
 import type { FoundJob } from './found-job.js';
 import type { JobCallback, JobControllers } from './job-controllers.js';
-import type { JobFacts, JobFilter } from './job-filter.js';
+import { type JobFacts, type JobFilter, matches } from './job-filter.js';
 import { factsOf } from './job-record.js';
 import type { JobPolicy, Submitter } from './policy.js';
 
@@ -36,6 +36,19 @@ export class JobSession {
   /** The jobs that the client may view. */
   list(): FoundJob[] {
     return this.jobs.list().filter((found) => this.mayView(factsOf(found)));
+  }
+
+  /** Each job that matches a filter, and null for each other. The caller may pause: removed jobs then do not match. */
+  *matching(filter: JobFilter): Generator<readonly [FoundJob, JobFacts] | null> {
+    const numbered = [...new Set(filter.numbers)].map((number) => this.jobs.findByNumber(number));
+    const isIndexed = numbered.length > 0 && !numbered.includes(undefined);
+
+    for (const found of isIndexed ? (numbered as FoundJob[]) : this.jobs.list()) {
+      const { state, job } = found;
+      const facts = factsOf(found);
+      const isListed = state.jobs.get(job.stored.spec.name) === job && matches(filter, facts) && this.mayView(facts);
+      yield isListed ? [found, facts] : null;
+    }
   }
 
   /** Those of the archive that match a filter. */
@@ -124,7 +137,7 @@ export class JobSession {
   private lookUp(text: string): FoundJob | undefined {
     const named = this.jobs.find(text);
     if (named !== undefined || !/^[1-9]\d{0,14}$/.test(text)) return named;
-    return this.jobs.list().find(({ job }) => job.stored.number === Number(text));
+    return this.jobs.findByNumber(Number(text));
   }
 
   private isOfOther(name: string): boolean {
