@@ -8,14 +8,17 @@ import { NO_LIMITS } from '../../resources/limits.js';
 import { NO_QUANTITIES } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 import { isSelfOrAncestor, topLevelRole } from '../../resources/role-name.js';
+import { isPlain } from '../../resources/task-resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import type { Reason, Verdict } from '../engine/explaining-visit.js';
 import { AgentBar } from '../engine/opcodes.js';
 import { queuedOf, quotaLoadOf, tryFramework, type Waiting } from './framework-fork.js';
+import { countTasks } from '../demand/demand.js';
 import { findPlaces } from '../demand/gang-places.js';
 import type { Client, FrameworkRecord, RequestRecord } from '../model.js';
 import { attributeValue } from '../filters/constraint-rows.js';
 import type { FilterRecord } from '../filters/offer-filters.js';
+import { plannedAmounts } from '../scheduler/cluster/pools.js';
 import { heldForPlans } from '../scheduler/views/view.js';
 import type { Quota } from '../roles/role-tree.js';
 import { AGENTS_PER_STEP, barsOf, isOfferable, lacksOf } from '../program/send.js';
@@ -100,18 +103,24 @@ export function* withPauses<T, P>(steps: Generator<undefined, T>, pause: P): Gen
 }
 
 export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict[] {
-  const agents = waiting.agents.filter((agent) => !agent.available.isEmpty);
-  const found = reasonsOf(state, { ...waiting, agents });
-  const byAgent = new Map(agents.map((agent, at) => [agent, found[at]]));
-  const filters = filtersOf(state, waiting);
-  const gangs = new Map(waiting.clients.map((client) => [client, unplacedGang(state, client, waiting.requestId)]));
-  const isHeld = heldForPlans(state);
   const queued = new Map(
     waiting.clients.flatMap((client) => {
       const requests = queuedOf(state, client, waiting.requestId) ?? [];
       return requests.length === 0 ? [] : [[client, requests]];
     }),
   );
+
+  // While a job waits, most agents have too little for it. That needs no engine.
+  const [only] = waiting.requestId !== undefined && queued.size === 1 ? queued : [];
+  const lacking = new Set(only && waiting.agents.filter((agent) => hasTooLittle(state, ...only, agent)));
+  const agents = waiting.agents.filter((agent) => !agent.available.isEmpty && !lacking.has(agent));
+  const found = agents.length === 0 ? [] : reasonsOf(state, { ...waiting, agents });
+  const byAgent = new Map(agents.map((agent, at) => [agent, found[at]]));
+  for (const agent of lacking) byAgent.set(agent, { client: only![0], reason: 'demand' });
+
+  const filters = filtersOf(state, waiting);
+  const gangs = new Map(waiting.clients.map((client) => [client, unplacedGang(state, client, waiting.requestId)]));
+  const isHeld = heldForPlans(state);
   return waiting.agents.map((agent) => {
     // Agents with free resources are not considered at all when no client waits for anything.
     const unseen = agent.available.isEmpty ? 'used' : 'met';
@@ -124,6 +133,21 @@ export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict
     const suited = isExcluded || lacksNear ? 'constraints' : shown;
     return verdictOf(state, agent, client, isOfferable(state, agent) ? suited : 'inactive', filters);
   });
+}
+
+/** Whether the client could use all that is free on the agent, and that is too little for each of the requests. */
+function hasTooLittle(
+  state: AllocatorState,
+  client: Client,
+  requests: readonly RequestRecord[],
+  agent: AgentRecord,
+): boolean {
+  const { available } = agent;
+  const isBarred = (barsOf(state, agent) & lacksOf(client.framework, client.role.name)) !== 0;
+  if (available.isEmpty || isBarred || client.framework.constraints !== null) return false;
+  if (!available.lots.every((lot) => isPlain(lot) && lot.descriptor.reservedRole === null)) return false;
+
+  return requests.every((request) => countTasks(request, plannedAmounts(available), 1) === 0);
 }
 
 /** The gang that the client waits for first, if it does not fit now. */
