@@ -12,7 +12,6 @@ import { jobLine } from '../jobs/managed/describe.js';
 import { type JobView, readJob } from '../jobs/managed/requests.js';
 import { findObject } from '../lookup/find-object.js';
 import { jobCalled, jobInsteadOfTask } from '../lookup/job-tasks.js';
-import type { ClusterObject } from '../lookup/records.js';
 import { type MasterClient, unlessNotFound } from '../master-client.js';
 import { shortId } from '../object-text.js';
 import { printableCell, printTable, wrapWords } from '../table.js';
@@ -25,7 +24,16 @@ const MAX_INSTANCES = 50;
 /** Text lines are not wider, so that they stay readable. */
 const MAX_WIDTH = 80;
 
-function queryOf(object: ClusterObject<'framework' | 'task' | 'role'>): URLSearchParams {
+/** The query for the framework, task or role that a text names. Throws MeteError. */
+async function queryFor(request: MasterClient, text: string): Promise<URLSearchParams> {
+  const object = await findObject(request, ['framework', 'task', 'role'], text).catch((error: unknown) => {
+    if (!(error instanceof MeteError) || error.code !== 'NOT_FOUND') throw error;
+
+    const { field, value, reason, hint } = error;
+    const withJobs = hint.replace(/^see /, 'see mete jobs, ');
+    throw new MeteError('NOT_FOUND', { field: `job, ${field}`, value, reason, hint: withJobs });
+  });
+
   if (object.kind !== 'task') return new URLSearchParams({ [object.kind]: object.id });
   return new URLSearchParams({ task: object.id, framework: object.record.framework_id });
 }
@@ -171,22 +179,15 @@ export async function explainWaiting(text: string, flags: ShowFlags, context: Co
     if (job.waiting === 0 || job.framework_id === null) return;
     context.out('');
   }
-  const found = findObject(request, ['framework', 'task', 'role'], job?.framework_id ?? text);
-  const object = await found.catch((error: unknown) => {
-    if (!(error instanceof MeteError) || error.code !== 'NOT_FOUND') throw error;
-    const { field, value, reason, hint } = error;
-    const withJobs = hint.replace(/^see /, 'see mete jobs, ');
-    throw new MeteError('NOT_FOUND', { field: `job, ${field}`, value, reason, hint: withJobs });
-  });
-  const query = queryOf(object);
+
   // Jobs share a framework: what another job waits for is of no interest.
-  if (job !== null) {
-    query.set('request', job.request_id);
-    query.set('request_role', job.role);
-  }
+  const query =
+    job === null || job.framework_id === null
+      ? await queryFor(request, text)
+      : new URLSearchParams({ framework: job.framework_id, request: job.request_id, request_role: job.role });
   let explanation = (await request(`/why?${query.toString()}`)) as ExplanationJson;
   // The framework of jobs leaves the roles that are forbidden to it. That is a result of the wait, not its cause.
-  if (job !== null && object.kind === 'framework' && object.record.roles?.length === 0 && job.message !== '') {
+  if (job !== null && explanation.reasons[0]?.reason === 'not-subscribed' && job.message !== '') {
     explanation = { ...explanation, ...causeOf(job, 'not-subscribed', job.message) };
   }
   if (job !== null && explanation.reasons[0]?.reason === 'demand-met') {
