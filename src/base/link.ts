@@ -9,6 +9,8 @@ export interface Link {
   readonly remote: string;
   /** The peer's verified certificate. */
   readonly certificate?: PeerCertificate | undefined;
+  /** A token stood in for the peer's certificate, so the peer may authenticate only with a token. */
+  readonly needsToken?: boolean | undefined;
   /** Protocol version that the peer announced; absent: the same as ours. */
   readonly protocolVersion?: number | undefined;
   /** Bytes in the send buffer. */

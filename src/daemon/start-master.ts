@@ -174,6 +174,7 @@ interface Handlers {
   driver?: MasterDriver;
   routes?: ExchangeHandler;
   leadership?: Leadership;
+  tokens?: DriverTokens;
 }
 
 function acceptLink({ driver, leadership }: Handlers, link: Link): LinkHandlers {
@@ -196,6 +197,7 @@ function listen(options: MasterOptions, handlers: Handlers, onFault: (error: unk
     ...(limits === undefined ? {} : { limits }),
     onLink: (link) => acceptLink(handlers, link),
     admission: admissionOf(options),
+    isOwnToken: (token) => handlers.tokens!.isSigned(token),
     onExchange: (exchange) => handlers.routes!(exchange),
     onRefused(remote, reason) {
       options.log('warn', 'connection refused', { remote, reason });
@@ -364,7 +366,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     isRecovered: () => state.electedMs !== null,
     leave: (reason) => leave(reason, 1),
   });
-  Object.assign(handlers, { driver, leadership });
+  Object.assign(handlers, { driver, leadership, tokens });
   const metrics = watchProcess();
   const recentUse = watchRecentUse(state, nowMs);
   const close = async (): Promise<void> => {

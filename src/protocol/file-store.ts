@@ -80,6 +80,4 @@ export interface StoreStatus {
   readonly older_agents: number;
   /** For each principal. */
   readonly quota_bytes: number;
-  /** The master has `--tls-verify mutual`, so the token of a job's driver is not enough to connect. */
-  readonly requires_certificates: boolean;
 }

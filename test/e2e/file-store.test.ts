@@ -197,7 +197,7 @@ forEachSetup((setup) => {
   });
 });
 
-test('with mutual TLS, agents read the store and a detached module runs', { skip: SECURED.missing }, async (t) => {
+test('with mutual TLS, agents read the store and a detached module is a job', { skip: SECURED.missing }, async (t) => {
   const ground = await openGround();
   t.after(() => ground.close());
   const options = { setup: SECURED, agents: 1, resources: 'cpus:2;mem:1024', masterFlags: ['--tls-verify', 'mutual'] };
@@ -208,8 +208,10 @@ test('with mutual TLS, agents read the store and a detached module runs', { skip
     await ground.succeed(['run', '--count', '1', '--file', 'text', '--', 'wc', '-w', 'text']),
     '100000 text\n',
   );
-  const id = await ground.succeed(['run', '--detach', 'wordcount', '--input', 'text']);
-  assert.equal(await ground.succeed(['logs', '-f', id.trim()]), 'word\t100000\n');
+  const id = (await ground.succeed(['run', '--detach', 'wordcount', '--input', 'text'])).trim();
+  await ground.succeed(['wait', id]);
+  assert.equal(await ground.succeed(['logs', id]), 'word\t100000\n');
+  assert.match(await ground.succeed(['job', id]), /^Principal\W+alice$/m);
 });
 
 describe('a store on a small disk', { skip: NO_MOUNTS }, () => {

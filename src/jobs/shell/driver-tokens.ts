@@ -45,14 +45,23 @@ export class DriverTokens {
     return { ...call, operations };
   }
 
+  /** Whether a master has signed a token. A standby knows that, too, although it has no tasks. */
+  isSigned(token: string): boolean {
+    return typeof this.claimsOf(token) !== 'string';
+  }
+
   /** The claims of a valid token; `sub` is the principal. */
   readonly read = (token: string): Claims | { readonly fault: string } => {
-    const claims = readToken(token, (this.key ??= keyOf(this.trust)), Date.now());
+    const claims = this.claimsOf(token);
     if (typeof claims === 'string') return { fault: `invalid token: ${claims}` };
     const job = this.jobOf(claims['tid'] as TaskId);
     if (job === undefined || job.stored.principal !== claims['sub']) return { fault: "the token's task has ended" };
     return job.refusal === '' ? { claims } : { fault: job.refusal };
   };
+
+  private claimsOf(token: string): ReturnType<typeof readToken> {
+    return readToken(token, (this.key ??= keyOf(this.trust)), Date.now());
+  }
 
   private jobOf(taskId: TaskId): Job | undefined {
     return this.jobs()?.findByTask(taskId)?.job;

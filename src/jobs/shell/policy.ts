@@ -58,10 +58,6 @@ export class JobPolicy {
     return this.state.authorizer !== null || this.hasCertificates || (this.trust.credentials?.size ?? 0) > 0;
   }
 
-  get requiresCertificates(): boolean {
-    return this.trust.tls?.verify === 'mutual';
-  }
-
   get hasCertificates(): boolean {
     return usesCertificates(this.trust.tls ?? null);
   }

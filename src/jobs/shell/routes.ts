@@ -337,8 +337,7 @@ function drainRoute({ access, leadershipStatus, state, jobs }: JobRouteOptions):
 
 /** A master without jobs has no store. */
 function routesOfStore({ jobs, store = null, ...options }: JobRouteOptions): Route[] {
-  if (jobs === null) return [];
-  return storeRoutes({ ...options, store, requiresCertificates: jobs.policy.requiresCertificates });
+  return jobs === null ? [] : storeRoutes({ ...options, store });
 }
 
 export function jobRoutes(options: JobRouteOptions): Route[] {

@@ -98,7 +98,7 @@ async function open(
   timeoutMs: number,
 ): Promise<Link> {
   const attempt = new Attempt(options, credential, keys);
-  const link = await connect({ ...options, ...ticketProof(credential), handlers: attempt });
+  const link = await connect({ ...options, ...admissionOf(credential), handlers: attempt });
   const timer = setTimeout(() => attempt.fail('the authentication timed out'), timeoutMs);
   attempt.begin(link);
   try {
@@ -112,9 +112,9 @@ async function open(
   }
 }
 
-/** With a token, a client uses the HTTP port. */
-function ticketProof(credential: Credential): Pick<ConnectOptions, 'proofFor'> {
-  if ('token' in credential) return {};
+/** What a client presents before its connection is open. With a token, it uses the HTTP port. */
+function admissionOf(credential: Credential): Pick<ConnectOptions, 'proofFor' | 'token'> {
+  if ('token' in credential) return { token: credential.token };
   const { principal, secret } = credential;
   return { proofFor: (ticket) => printProof(principal, admissionProof(secret, ticket, principal)) };
 }

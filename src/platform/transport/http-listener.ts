@@ -11,7 +11,6 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse, S
 import type { AddressInfo, Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { type WebSocket, WebSocketServer } from 'ws';
-import type { PeerCertificate } from '../../base/peer-certificate.js';
 import { errorHeader } from '../../protocol/error-header.js';
 import { PROTOCOL_VERSION } from '../../protocol/versions.js';
 import { Connections } from './connections.js';
@@ -32,7 +31,7 @@ import {
   type TransportLimits,
   VERSION_HEADER,
 } from './transport.js';
-import { limitUnauthenticated, versionIn, wireUp, wsOptions, wsWire } from './ws-wire.js';
+import { limitUnauthenticated, versionIn, wireUp, wsOptions, type WsPeer, wsWire } from './ws-wire.js';
 
 /** How long a closing listener waits for close handshakes and pending responses. */
 const CLOSING_MS = 1000;
@@ -222,7 +221,8 @@ function acceptor(options: HttpListenerOptions, security: TlsPort | null): Accep
   upgrader.on('headers', (headers) => void headers.push(`${VERSION_HEADER}: ${PROTOCOL_VERSION}`));
   return (message, socket, head, onAdmitted) => {
     socket.on('error', () => undefined);
-    const rejection = security?.refusalOf(message) ?? null;
+    const needsToken = security?.hasTokenInstead(message) ?? false;
+    const rejection = needsToken ? null : (security?.refusalOf(message) ?? null);
     if (rejection !== null) return answerRaw(socket, rejection.status, rejection.text, errorHeader(rejection.facts));
     const certificate = security?.certificateOf(socket);
     if (onLink === undefined || message.url !== LINK_PATH) {
@@ -235,9 +235,10 @@ function acceptor(options: HttpListenerOptions, security: TlsPort | null): Accep
       const headers = { [NATIVE_HEADER]: String(nativePort), ...ticket };
       return answerRaw(socket, 421, 'connect to the native port', headers);
     }
-    const isUnauthenticated = admission !== undefined && certificate === undefined;
+    const isUnauthenticated = needsToken || (admission !== undefined && certificate === undefined);
     const admitsLater = isUnauthenticated ? onAdmitted : undefined;
-    const open = linkOpener(options, socket, versionIn(message), certificate, admitsLater);
+    const peer = { protocolVersion: versionIn(message), certificate, needsToken, isClient: false };
+    const open = linkOpener(options, socket, peer, admitsLater);
     upgrader.handleUpgrade(message, socket, head, (ws) => {
       if (!isUnauthenticated) onAdmitted();
       open(ws, onLink);
@@ -249,12 +250,11 @@ function acceptor(options: HttpListenerOptions, security: TlsPort | null): Accep
 function linkOpener(
   { limits, watch, onFault }: HttpListenerOptions,
   socket: Socket,
-  protocolVersion: number,
-  certificate: PeerCertificate | undefined,
+  peer: WsPeer,
   onAdmitted: (() => void) | undefined,
 ): (ws: WebSocket, onLink: NonNullable<ListenOptions['onLink']>) => void {
   return (ws, onLink) => {
-    const wire = wsWire(ws, socket, { protocolVersion, certificate, isClient: false });
+    const wire = wsWire(ws, socket, peer);
     const link = new LinkEnd({ wire, limits, onFault, onEnd: (end) => watch.delete(end), onAdmitted });
     if (onAdmitted !== undefined) limitUnauthenticated(socket, link, limits.maxUnauthenticatedBytes);
     wireUp(ws, socket, link, limits);

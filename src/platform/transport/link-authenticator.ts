@@ -51,6 +51,8 @@ const PRINCIPAL_LENGTH = 1000;
 /** Used for unknown principals, so that they are rejected as slowly as wrong secrets. */
 const NO_SECRET = '';
 
+const TOKEN_ONLY = 'a client without a certificate must authenticate with its token';
+
 function isRightProof(proof: Uint8Array, secret: KnownSecret, exchanged: Exchanged): boolean {
   if (typeof secret !== 'string') return isProofOfKey(proof, secret, exchanged);
   return isProof(proof, proofOf('client', secret, exchanged));
@@ -72,6 +74,7 @@ class AuthenticatedLink implements LinkHandlers {
   frame(link: Link, bytes: Uint8Array): void {
     if (this.isOpen) this.inner.frame(link, bytes);
     else if (this.pending !== null || firstOpcode(bytes) === OPCODES.AUTHENTICATE) this.step(link, bytes);
+    else if (link.needsToken === true) this.refuse(link, TOKEN_ONLY);
     else {
       this.isOpen = true;
       const { certificate } = link;
@@ -115,6 +118,7 @@ class AuthenticatedLink implements LinkHandlers {
       if (found !== null && typeof found === 'object' && 'fault' in found) return this.refuse(link, found.fault);
       return this.open(link, found, undefined);
     }
+    if (link.needsToken === true) return this.refuse(link, TOKEN_ONLY);
     if (principal === undefined || nonce?.length !== NONCE_BYTES) {
       return this.refuse(link, `a principal and a nonce of ${NONCE_BYTES} bytes, or a token, are required`);
     }

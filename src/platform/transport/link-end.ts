@@ -14,6 +14,7 @@ import type { TransportLimits } from './transport.js';
 export interface Wire {
   readonly remote: string;
   readonly certificate?: PeerCertificate | undefined;
+  readonly needsToken?: boolean | undefined;
   readonly protocolVersion?: number;
   /** Bytes in the buffers of the transport, in this process. */
   bufferedBytes(): number;
@@ -97,6 +98,10 @@ export class LinkEnd implements Link {
 
   get certificate(): PeerCertificate | undefined {
     return this.wire.certificate;
+  }
+
+  get needsToken(): boolean | undefined {
+    return this.wire.needsToken;
   }
 
   get protocolVersion(): number | undefined {

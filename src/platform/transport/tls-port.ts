@@ -28,7 +28,10 @@ const HANDSHAKE = 0x16;
 const PORT_QUERY = `GET ${LINK_PATH} HTTP/1.1\r\n${NATIVE_HEADER}: with`;
 
 const NEEDS_TLS = 'This port uses TLS: write https://, or use a client with TLS';
-const NEEDS_CERTIFICATE = 'This server requires a client certificate: use --tls-cert and --tls-key';
+const NO_CERTIFICATE: Refusal = {
+  status: 403,
+  text: 'This server requires a client certificate: use --tls-cert and --tls-key',
+};
 
 /** Node's clients send no TLS alert to a server whose certificate they reject. */
 const SILENT = 'the client disconnected without a request: it may not trust the certificate of this server';
@@ -70,7 +73,7 @@ function clientOf(socket: TLSSocket, tls: TlsIdentity): Peer {
   const { verify, requiresPurpose = false } = tls;
   const certificate = verify === 'none' ? undefined : socket.getPeerX509Certificate();
   if (certificate === undefined) {
-    const refusal = verify === 'mutual' ? { status: 403, text: NEEDS_CERTIFICATE } : null;
+    const refusal = verify === 'mutual' ? NO_CERTIFICATE : null;
     return { refusal, isLocal: isLocal(socket) };
   }
   // A resumed TLS session may be older than the end of the certificate.
@@ -92,7 +95,7 @@ function clientOf(socket: TLSSocket, tls: TlsIdentity): Peer {
   return { refusal: certificateRefusal(named, hint), isLocal: false };
 }
 
-export interface TlsPortOptions extends Pick<ListenOptions, 'localPaths' | 'onRefused'> {
+export interface TlsPortOptions extends Pick<ListenOptions, 'localPaths' | 'isOwnToken' | 'onRefused'> {
   readonly tls: TlsIdentity;
   readonly sockets: Connections;
   readonly handshakeTimeoutMs: number;
@@ -152,6 +155,14 @@ export class TlsPort {
     if (refusal === null || (mayUseLocal && this.options.localPaths?.has(splitTarget(url).path) === true)) return null;
     this.report(socket, refusal.text);
     return refusal;
+  }
+
+  /** Whether a request lacks only a certificate, and has a token of this server in its place. */
+  hasTokenInstead({ socket, headers: { authorization = '' } }: IncomingMessage): boolean {
+    if (this.peers.get(socket)!.refusal !== NO_CERTIFICATE) return false;
+
+    const token = /^Bearer (\S+)$/.exec(authorization)?.[1];
+    return token !== undefined && this.options.isOwnToken?.(token) === true;
   }
 
   certificateOf(socket: Socket): PeerCertificate | undefined {

@@ -117,6 +117,11 @@ export interface ListenOptions {
    * executors, whose libraries often know neither.
    */
   readonly localPaths?: ReadonlySet<string>;
+  /**
+   * With mutual TLS: whether this server has issued a token. A WebSocket client may present such a token in place of a
+   * certificate; see `Link.needsToken`.
+   */
+  readonly isOwnToken?: (token: string) => boolean;
   /** A TLS handshake failed or a certificate was rejected. */
   readonly onRefused?: (remote: string, reason: string) => void;
 }
@@ -140,6 +145,8 @@ export interface ConnectOptions {
   readonly tls?: TlsIdentity;
   /** With TLS: what the certificate of the server must be for. Absent: anything. */
   readonly server?: Purpose;
+  /** With TLS: presented in place of a certificate (`ListenOptions.isOwnToken`). */
+  readonly token?: string;
   readonly handlers: LinkHandlers;
   /** The proof for a ticket of the server (`LinkAdmission`); absent: the connection uses the HTTP port. */
   readonly proofFor?: (ticket: string) => string;

@@ -57,7 +57,8 @@ export async function connect(options: ConnectOptions): Promise<Link> {
   const url = checkedUrl(options.url);
   if (options.tls !== undefined) {
     url.protocol = 'wss:';
-    return (await attempt(url, options, limits, {})) as Link;
+    const headers = options.token === undefined ? {} : { authorization: `Bearer ${options.token}` };
+    return (await attempt(url, options, limits, headers)) as Link;
   }
   const first = await attempt(url, options, limits, { [NATIVE_HEADER]: '1' });
   if (!('port' in first)) return first;

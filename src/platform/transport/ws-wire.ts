@@ -77,14 +77,17 @@ export function versionIn({ headers }: IncomingMessage): number {
 export interface WsPeer {
   readonly protocolVersion: number;
   readonly certificate?: PeerCertificate | undefined;
+  readonly needsToken?: boolean | undefined;
   /** This end opened the connection. */
   readonly isClient: boolean;
 }
 
-export function wsWire(ws: WebSocket, socket: Socket, { protocolVersion, certificate, isClient }: WsPeer): Wire {
+export function wsWire(ws: WebSocket, socket: Socket, peer: WsPeer): Wire {
+  const { protocolVersion, certificate, needsToken, isClient } = peer;
   return {
     remote: remoteOf(socket),
     certificate,
+    needsToken,
     protocolVersion,
     // Less than that is written soon, and no 'drain' follows. With TLS every write takes some time.
     bufferedBytes: () => (socket.writableNeedDrain ? socket.writableLength : 0),

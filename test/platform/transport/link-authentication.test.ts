@@ -5,6 +5,8 @@ import type { Subject } from '../../../src/authorizer/authorizer.js';
 import type { Link, LinkHandlers } from '../../../src/base/link.js';
 import { MeteError } from '../../../src/base/errors.js';
 import { FailureLimit } from '../../../src/base/failure-limit.js';
+import { sendRequest } from '../../../src/platform/tls/fetch.js';
+import { Tls } from '../../../src/platform/tls/tls.js';
 import { decodeFrame, encodeFrame, firstOpcode } from '../../../src/protocol/codec/codec.js';
 import { type Message, OPCODES } from '../../../src/protocol/messages/messages.js';
 import {
@@ -16,9 +18,11 @@ import {
   createLinkAuthenticator,
   type LinkAuthenticatorOptions,
 } from '../../../src/platform/transport/link-authenticator.js';
-import { linkUrl, type Transport } from '../../../src/platform/transport/transport.js';
+import { linkUrl, type ListenOptions, type Transport, withTls } from '../../../src/platform/transport/transport.js';
 import { wsTransport } from '../../../src/platform/transport/ws-transport.js';
 import { quickHash } from '../../builders.js';
+import { until } from '../../wait.js';
+import { testAuthority } from '../tls/certs.js';
 
 const SECRETS = new Map([
   ['ops', 'a secret'],
@@ -27,7 +31,7 @@ const SECRETS = new Map([
 const FAST: AuthenticationTimes = { backoffFactorMs: 1, timeoutMinMs: 2000, timeoutMaxMs: 4000 };
 
 /** A server with authentication; records subjects and messages. */
-async function serve(t: TestContext, more: Partial<LinkAuthenticatorOptions> = {}) {
+async function serve(t: TestContext, more: Partial<LinkAuthenticatorOptions> = {}, listen: Partial<ListenOptions> = {}) {
   const seen: { subjects: Subject[]; types: string[]; refused: string[]; closed: string[] } = {
     subjects: [],
     types: [],
@@ -43,6 +47,7 @@ async function serve(t: TestContext, more: Partial<LinkAuthenticatorOptions> = {
   const listener = await wsTransport.listen({
     host: '127.0.0.1',
     port: 0,
+    ...listen,
     onLink: () => {
       const inner: LinkHandlers = {
         frame(link, bytes) {
@@ -333,4 +338,30 @@ test('finds the opcode of a frame without decoding it', () => {
   for (const bytes of [[], [0x90], [0x92, 0xcd], [0x92, 0xcd, 1], [0x81, 1], [0xdc, 0, 2], [0x92, 0xa1, 0x61]]) {
     assert.equal(firstOpcode(new Uint8Array(bytes)), null);
   }
+});
+
+test('with mutual TLS, a token of the server stands in for a certificate, and permits nothing else', async (t) => {
+  const authority = testAuthority(t);
+  const tls = authority.tls('master', 'mutual');
+  const isOwnToken = (token: string): boolean => token === 'own';
+  const { seen, url } = await serve(t, { readToken: () => ({ claims: { sub: 'ann' } }) }, { tls, isOwnToken });
+  const trust = new Tls({ ca: tls.files.ca });
+  const client = withTls(wsTransport, trust);
+  const handlers = { frame: () => undefined, closed: () => undefined };
+
+  const link = await withCredential(client, { token: 'own' }, FAST).connect({ url, handlers });
+  link.close('done');
+  assert.deepEqual(seen.subjects, [{ claims: { sub: 'ann' } }]);
+
+  const needsCertificate = /requires a client certificate/;
+  await assert.rejects(withCredential(client, { token: 'other' }, FAST).connect({ url, handlers }), needsCertificate);
+  const page = await sendRequest(trust, url.replace('ws:', 'https:'), { headers: { authorization: 'Bearer own' } });
+  assert.match(await page.text(), needsCertificate);
+
+  const byPassword = withCredential(client, { principal: 'ops', secret: 'a secret' }, FAST);
+  await assert.rejects(byPassword.connect({ url, handlers, token: 'own' }), /must authenticate with its token/);
+  const unauthenticated = await client.connect({ url, handlers, token: 'own' });
+  unauthenticated.send(encodeFrame([{ type: 'PONG' }]));
+  await until(() => seen.refused.length === 2);
+  assert.deepEqual([seen.subjects.length, seen.types], [1, []]);
 });

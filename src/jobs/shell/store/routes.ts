@@ -36,7 +36,6 @@ export interface StoreRouteOptions {
   readonly leadershipStatus: () => LeadershipStatus;
   /** Null: the master has none. */
   readonly store: FileStore | null;
-  readonly requiresCertificates: boolean;
 }
 
 /** Throws MeteError INVALID_ARGUMENT for a master without a store. */
@@ -56,14 +55,13 @@ async function partsIn(exchange: Exchange): Promise<Part[]> {
   throw invalid('parts', parts, 'it is not a list of parts', 'send {"parts": [[DIGEST, BYTES]]}');
 }
 
-function statusOf({ state, store, requiresCertificates }: StoreRouteOptions): StoreStatus {
+function statusOf({ state, store }: StoreRouteOptions): StoreStatus {
   const agents = [...state.agents.values()];
   const older = agents.filter(({ release = '' }) => isOlder(parseVersion(release) ?? [], FIRST_RELEASE));
   return {
     unavailable: store === null ? NO_STORE : null,
     older_agents: older.length,
     quota_bytes: store?.quotaBytes ?? 0,
-    requires_certificates: requiresCertificates,
   };
 }
 

@@ -182,9 +182,6 @@ async function submitModule(
     return submitJob(await describe(), client, isDetached, context, { onSuccess });
   }
 
-  if (await client.store.requiresCertificates()) {
-    return { refusal: 'the master has --tls-verify mutual, and a job does not store your certificate' };
-  }
   if (!(await hasOlderPeers(client))) return startDetached({ givenName: config.name, describe }, client, context);
 
   // A driver of this process can copy inputs of any size.

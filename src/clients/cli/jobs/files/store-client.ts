@@ -121,11 +121,6 @@ export class StoreClient {
     return (await this.readStatus())?.quota_bytes ?? 0;
   }
 
-  /** Whether the master rejects every client without a certificate. */
-  async requiresCertificates(): Promise<boolean> {
-    return (await this.readStatus())?.requires_certificates === true;
-  }
-
   /** Resolves when the content is durable. Throws MeteError. REQUIRES: there is no obstacle. */
   async upload(entries: readonly TreeEntry[]): Promise<StoredContent> {
     const totalBytes = bytesOfEntries(entries);
