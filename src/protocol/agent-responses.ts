@@ -66,3 +66,13 @@ export interface ContainerUseJson {
     readonly processes: number;
   };
 }
+
+/** The limits of `POST /files/outputs`: directories in a request, and bytes of a stream. */
+export const MAX_OUTPUT_DIRECTORIES = 128;
+export const MAX_SHORT_OUTPUT_BYTES = 32 * 1024;
+
+/** The whole output of a task, in base64. */
+export interface ShortOutputJson {
+  readonly stdout: string;
+  readonly stderr: string;
+}

@@ -18,7 +18,7 @@ import { userOf } from './visible-state.js';
 const LOG = /^\/(slave|agent)\/log$/;
 const EXECUTOR = /^(?:\/slaves\/[^/]+)?\/frameworks\/([^/]+)\/executors\/([^/]+)\//;
 
-interface Place {
+export interface Place {
   readonly state: AgentState;
   readonly workDir: string;
 }

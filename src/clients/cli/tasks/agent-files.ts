@@ -6,6 +6,7 @@ import type { PrincipalSecret } from '../../../platform/settings/credentials.js'
 import type { AgentReader } from '../../../framework/task/shell/agent-reader.js';
 import type { LogSource } from '../../../platform/http/log-reader.js';
 import { readRemoteFile, readRemoteLog, StatusError, type TakeData } from '../../../platform/http/read-remote-file.js';
+import type { ShortOutputJson } from '../../../protocol/agent-responses.js';
 import type { AgentJson, FileJson } from '../../../protocol/master-responses.js';
 import { sendRequest } from '../../../platform/tls/fetch.js';
 import { explainTls } from '../../../platform/tls/tls-errors.js';
@@ -28,6 +29,11 @@ export interface AgentFiles extends LogSource {
   read(path: string, part: FilePart, onData: TakeData): Promise<void>;
 }
 
+export interface AgentOutputs {
+  /** The outputs in the directories of tasks; null for each that must be read as files, as on an older agent. */
+  readShort(directories: readonly string[]): Promise<readonly (ShortOutputJson | null)[]>;
+}
+
 const TIMEOUT_MS = 10_000;
 
 async function requestJson(
@@ -35,12 +41,14 @@ async function requestJson(
   authorization: string | undefined,
   tls: TlsIdentity | null,
   pool?: Agent,
+  body?: object,
 ): Promise<unknown> {
   const headers = authorization === undefined ? {} : { authorization };
+  const post = body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) };
   const deadline = deadlineAfter(TIMEOUT_MS);
   deadline.start();
   try {
-    const response = await sendRequest(tls, url, { headers, signal: deadline.signal, server: 'agent', pool });
+    const response = await sendRequest(tls, url, { ...post, headers, signal: deadline.signal, server: 'agent', pool });
     const text = await textOf(response, deadline);
     if (!response.ok) throw new StatusError(response.status, text);
     return JSON.parse(text);
@@ -87,7 +95,7 @@ export interface AgentAccess {
 }
 
 /** `pool`: connections to reuse. */
-export function filesOfAgent(agent: AgentJson, tls: TlsIdentity | null, reader: AgentReader, pool?: Agent): AgentFiles {
+export function filesOfAgent(agent: AgentJson, tls: TlsIdentity | null, reader: AgentReader, pool?: Agent): AgentFiles & AgentOutputs {
   const { hostname, port, pid } = agent;
   const scheme = tls === null ? 'http' : 'https';
   let servers = [...new Set([hostPort(hostname, port), pid.replace(/^.*@/, '')])];
@@ -107,9 +115,9 @@ export function filesOfAgent(agent: AgentJson, tls: TlsIdentity | null, reader: 
     throw last!;
   };
   /** Null if the agent responds with one of the statuses `missing`. */
-  const json = async <T>(path: string, missing: readonly number[]): Promise<T | null> => {
+  const json = async <T>(path: string, missing: readonly number[], body?: object): Promise<T | null> => {
     try {
-      return (await send((server, auth) => requestJson(`${scheme}://${server}${path}`, auth, tls, pool))) as T;
+      return (await send((server, auth) => requestJson(`${scheme}://${server}${path}`, auth, tls, pool, body))) as T;
     } catch (error) {
       if (error instanceof MeteError && error.cause instanceof StatusError && missing.includes(error.cause.status)) {
         return null;
@@ -123,6 +131,10 @@ export function filesOfAgent(agent: AgentJson, tls: TlsIdentity | null, reader: 
       // 400: a directory.
       const found = await json<{ offset: number }>(`/files/read?${queryOf(path)}&offset=-1`, [400, 404]);
       return found === null ? null : found.offset;
+    },
+    async readShort(directories) {
+      const found = await json<{ outputs: (ShortOutputJson | null)[] }>('/files/outputs', [404], { directories });
+      return found?.outputs ?? directories.map(() => null);
     },
     read: (path, part, onData) =>
       send((server, authorization) => readRemoteFile({ server, path, ...part, authorization, tls, pool, onData })),

@@ -6,7 +6,7 @@ import type { AgentJson, TaskJson } from '../../../protocol/master-responses.js'
 import { directoriesOf } from '../../columns/tasks.js';
 import { readAgents } from '../lookup/list-objects.js';
 import type { MasterClient } from '../master-client.js';
-import { type AgentAccess, type AgentFiles, filesOfAgent } from './agent-files.js';
+import { type AgentAccess, type AgentFiles, type AgentOutputs, filesOfAgent } from './agent-files.js';
 
 const IDLE_MS = 4000;
 
@@ -28,7 +28,7 @@ async function filesOfTask(
   { credential, tls }: AgentAccess,
   task: TaskJson,
   pool?: Agent,
-): Promise<AgentFiles> {
+): Promise<AgentFiles & AgentOutputs> {
   const agent = await agentOf(request, task);
   if (agent === undefined) {
     const hint = 'its files can be read when it has registered again';
@@ -45,7 +45,7 @@ async function filesOfTask(
 
 /** The agents of many tasks. Each is looked up once, and its connections are reused. */
 export class TaskAgents {
-  private readonly known = new Map<string, Promise<AgentFiles>>();
+  private readonly known = new Map<string, Promise<AgentFiles & AgentOutputs>>();
 
   constructor(
     private readonly request: MasterClient,
@@ -53,7 +53,7 @@ export class TaskAgents {
   ) {}
 
   /** Throws as `openSandbox`. */
-  filesOf(task: TaskJson): Promise<AgentFiles> {
+  filesOf(task: TaskJson): Promise<AgentFiles & AgentOutputs> {
     const files = this.known.get(task.slave_id) ?? this.connect(task);
     this.known.set(task.slave_id, files);
     return files;
@@ -64,7 +64,7 @@ export class TaskAgents {
     this.known.delete(slave_id);
   }
 
-  private async connect(task: TaskJson): Promise<AgentFiles> {
+  private async connect(task: TaskJson): Promise<AgentFiles & AgentOutputs> {
     const Pool = this.access.tls === null ? Agent : (await import('node:https')).Agent;
     // With a timeout, Node closes idle connections before the time that the server announces.
     return filesOfTask(this.request, this.access, task, new Pool({ keepAlive: true, timeout: IDLE_MS }));

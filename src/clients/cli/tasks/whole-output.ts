@@ -4,8 +4,10 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MeteError } from '../../../base/errors.js';
+import { groupBy } from '../../../base/group-by.js';
 import { LogReader } from '../../../platform/http/log-reader.js';
 import type { LineSource } from '../../../platform/system/line-merger.js';
+import { MAX_OUTPUT_DIRECTORIES } from '../../../protocol/agent-responses.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
 import { directoriesOf } from '../../columns/tasks.js';
 import type { CommandContext } from '../context.js';
@@ -18,6 +20,8 @@ import { noSandbox, type TaskAgents } from './sandbox.js';
 const READ_AHEAD_TASKS = 16;
 const READ_AHEAD_BYTES = 256 * 1024;
 const RETRY_MS = 500;
+
+const STREAMS = ['stdout', 'stderr'] as const;
 
 export interface WholeOutputOptions {
   readonly agents: TaskAgents;
@@ -57,12 +61,21 @@ export class WholeOutput {
 
   /** Reports missing output on standard error. Throws only if the signal is aborted. */
   async print(tasks: readonly TaskJson[]): Promise<void> {
+    for (let at = 0; at < tasks.length; at += MAX_OUTPUT_DIRECTORIES) {
+      await this.printBatch(tasks.slice(at, at + MAX_OUTPUT_DIRECTORIES));
+    }
+  }
+
+  private async printBatch(tasks: readonly TaskJson[]): Promise<void> {
+    const byAgent = [...groupBy(tasks, ({ slave_id }) => slave_id)];
+    const short = new Map(byAgent.map(([agentId, own]) => [agentId, this.readShort(own)]));
     const reads: Promise<Stream[]>[] = [];
     let started = 0;
 
     for (const task of tasks) {
       while (reads.length < READ_AHEAD_TASKS && started < tasks.length) {
-        const read = this.readAhead(tasks[started++]!);
+        const next = tasks[started++]!;
+        const read = short.get(next.slave_id)!.then((found) => found.get(next) ?? this.readAhead(next));
         // Its error is handled at its turn.
         read.catch(() => undefined);
         reads.push(read);
@@ -83,6 +96,39 @@ export class WholeOutput {
     this.isComplete = false;
   }
 
+  /** The streams of those tasks of one agent that it can send in one response. Never rejects. */
+  private async readShort(tasks: readonly TaskJson[]): Promise<Map<TaskJson, Stream[]>> {
+    const found = new Map<TaskJson, Stream[]>();
+    if (this.failingMs.has(tasks[0]!.slave_id)) return found;
+
+    const directories = tasks.map((task) => directoriesOf(task)[0]!);
+    // The reads of single tasks retry, and report what fails.
+    const outputs = await this.options.agents
+      .filesOf(tasks[0]!)
+      .then((files) => files.readShort(directories))
+      .catch(() => []);
+
+    for (const [i, output] of outputs.entries()) {
+      if (output === null) continue;
+
+      const names = STREAMS.filter((name) => output[name] !== '' && this.isWanted(name));
+      const streams = names.map((name): Stream => {
+        const bytes = Buffer.from(output[name], 'base64');
+        const end = bytes.length;
+        return { name, path: `${directories[i]}/${name}`, end, position: end, ahead: [bytes], missing: 0 };
+      });
+      found.set(tasks[i]!, streams);
+    }
+    return found;
+  }
+
+  /** Call it for a stream that is not empty. */
+  private isWanted(name: Output['name']): boolean {
+    const isWanted = this.options.streams.includes(name);
+    this.hasOtherOutput ||= !isWanted;
+    return isWanted;
+  }
+
   private async readAhead(task: TaskJson): Promise<Stream[]> {
     const streams = await this.withAgent(task, (files) => this.list(files, task));
 
@@ -99,15 +145,11 @@ export class WholeOutput {
 
       const sizes = new Map(entries.map(({ path, size }) => [path.slice(path.lastIndexOf('/') + 1), size]));
       const streams: Stream[] = [];
-      for (const name of ['stdout', 'stderr'] as const) {
+      for (const name of STREAMS) {
         const path = `${directory}/${name}`;
         const isRotated = sizes.has(`${name}.1`);
         const size = sizes.get(name) ?? 0;
-        if (size === 0 && !isRotated) continue;
-        if (!this.options.streams.includes(name)) {
-          this.hasOtherOutput = true;
-          continue;
-        }
+        if ((size === 0 && !isRotated) || !this.isWanted(name)) continue;
 
         const end = (isRotated ? await files.readLog?.(path, { position: -1 }, () => undefined) : null) ?? size;
         streams.push({ name, path, end, position: 0, ahead: [], missing: 0 });
