@@ -158,6 +158,7 @@ export type RangeObstacle = Extract<
   | 'duration'
   | 'env'
   | 'secrets'
+  | 'files'
   | 'count'
 >;
 

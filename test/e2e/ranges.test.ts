@@ -121,4 +121,9 @@ test('mete job says why an array has no ranges', async () => {
   await mete('run', '-d', '--name', 'held', '--count', '200', '--hold', '--no-requeue', '--', 'true');
   assert.match(await mete('job', 'held'), /^Ranges\W+not used: requeue is false$/m);
   await mete('stop', 'held');
+
+  writeFileSync(join(ground.directory, 'large'), Buffer.alloc(300_000));
+  await mete('run', '-d', '--name', 'heavy', '--count', '200', '--hold', '--file', 'large', '--', 'true');
+  assert.match(await mete('job', 'heavy'), /^Ranges\W+not used: its files exceed 256 KiB/m);
+  await mete('stop', 'heavy');
 });

@@ -126,6 +126,10 @@ describe('two teams', { skip: SECURED.missing }, () => {
     const path = `/files/read?offset=0&path=${encodeURIComponent(sandbox)}`;
     assert.match(await (await cluster.request('alice', path, undefined, agent)).text(), /"data":"up/);
     assert.equal(await (await cluster.request('bob', path, undefined, agent)).text(), '403 Forbidden.');
+    const outputsFor = async (person: Person): Promise<unknown> =>
+      (await cluster.request(person, '/files/outputs', { directories: [dirname(sandbox)] }, agent)).json();
+    assert.deepEqual(await outputsFor('alice'), { outputs: [{ stdout: btoa('up\n'), stderr: '' }] });
+    assert.deepEqual(await outputsFor('bob'), { outputs: [null] });
   });
 
   test('a submission is refused with the reason if the ACLs forbid its role, user, secret or priority', async () => {

@@ -4,8 +4,10 @@
  * changed; their results stay.
  */
 import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sleep } from '../../base/wait.js';
+import { LARGE_CONTENT_BYTES } from '../../protocol/file-store.js';
 import { Semaphore } from '../images/store/concurrency.js';
 import type { User } from '../launch/users.js';
 import { runTool, type ToolOptions } from './tool.js';
@@ -15,8 +17,8 @@ const LIST_FILE = '.mete-fetched';
 const LIST = `rm -f ${LIST_FILE}; find . -type f ! -name ${LIST_FILE} -print0 > ${LIST_FILE}`;
 const REMOVE = `xargs -0 sh -c 'find "$@" -maxdepth 0 -type f ! -cnewer ${LIST_FILE} -delete' sh < ${LIST_FILE}`;
 
-/** A description can hold as much, so smaller copies are not worth a list. */
-const LARGE_BYTES = 256 * 1024;
+/** The least disk space of a file on common file systems. */
+const BLOCK_BYTES = 4096;
 /** The times of files advance in ticks of up to 10 ms. */
 const TICK_MS = 20;
 const REMOVALS_AT_ONCE = 4;
@@ -44,14 +46,16 @@ export class ContentCopies {
 
   /** A sandbox has got contents of this size, and its task has not started. Throws the errors of `runTool`. */
   async add(bytes: number, tool: ToolOptions): Promise<void> {
-    if (bytes < LARGE_BYTES) return;
+    if (bytes < LARGE_CONTENT_BYTES) return;
 
     await runTool('sh', ['-c', LIST], tool);
+    const names = await readFile(join(tool.directory, LIST_FILE), 'latin1');
+    const diskBytes = Math.max(bytes, (names.split('\0').length - 1) * BLOCK_BYTES);
     await sleep(TICK_MS);
 
     // Backpressure: new copies must not appear faster than old ones are removed.
     await this.removals.run(() => Promise.resolve());
-    this.running.set(tool.directory, { directory: tool.directory, user: tool.user, bytes });
+    this.running.set(tool.directory, { directory: tool.directory, user: tool.user, bytes: diskBytes });
   }
 
   /** The task of a sandbox has ended. Resolves when the copies that it displaces are removed. */

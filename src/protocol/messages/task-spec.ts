@@ -29,6 +29,7 @@ const file = object(
     base64: optional(text('The content, in base64.')),
     url: optional(text('Where it comes from: an HTTP or HTTPS URL, or an absolute path on the agent.')),
     digest: since(5, optional(text('Its content in the [store](../run/files.md), which `mete` uploads and sets.'))),
+    bytes: since(5, optional(integer('With `digest`: the size of that content, which `mete` sets.'))),
     executable: optional(flag('Make it executable.')),
     extract: optional(flag('Unpack it, if its name is that of an archive, such as `.tar.gz`, `.zip` or `.gz`.')),
   },

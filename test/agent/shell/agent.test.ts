@@ -29,8 +29,8 @@ after(async () => {
   await framework.close();
 });
 
-function get(path: string): Promise<Response> {
-  return fetch(`http://${agent.address}${path}`);
+function get(path: string, init?: RequestInit): Promise<Response> {
+  return fetch(`http://${agent.address}${path}`, init);
 }
 
 /** The output lines of a command task; `group`: the id of its default executor. */
@@ -87,6 +87,24 @@ test('[C35] a command task runs in a sandbox with its environment and reports it
   const path = encodeURIComponent(join(directory, 'stdout'));
   const read = await get(`/files/read?path=${path}&offset=0&length=5`);
   assert.deepEqual(await read.json(), { data: 'hello', offset: 0 });
+});
+
+test('one request has the short outputs of many tasks, and nothing behind a link or of a rotated log', async () => {
+  const value = [
+    'echo out; echo err >&2',
+    'for name in long rotated linked; do mkdir $name; touch $name/stdout $name/stderr; done',
+    'head -c 40000 /dev/zero > long/stdout; touch rotated/stdout.1; ln -sf ../stdout linked/stdout; ln -s . alias',
+  ].join('; ');
+  await scheduler.launch([command('short', value)]);
+  await scheduler.ended('short');
+
+  const sandbox = `/frameworks/${scheduler.frameworkId}/executors/short/runs/latest`;
+  const others = ['long', 'rotated', 'linked', 'alias', 'missing', '../latest'];
+  const body = JSON.stringify({ directories: [sandbox, ...others.map((name) => `${sandbox}/${name}`)] });
+  assert.deepEqual(await (await get('/files/outputs', { method: 'POST', body })).json(), {
+    outputs: [{ stdout: btoa('out\n'), stderr: btoa('err\n') }, ...others.map(() => null)],
+  });
+  assert.equal((await get('/files/outputs', { method: 'POST', body: '{"directories": [1]}' })).status, 400);
 });
 
 test('[C46] module tasks run in the given executor, with data in both directions; the executor is reused', async () => {

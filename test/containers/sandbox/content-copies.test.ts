@@ -35,3 +35,16 @@ test('the oldest ended task loses its unchanged files, and keeps its results', a
   assert.deepEqual(filesIn(oldest!), ['pages/changed', 'pages/done', 'pages/new', 'results/same']);
   for (const directory of [small!, running!, ...later]) assert.deepEqual(filesIn(directory), FETCHED);
 });
+
+test('a small file counts as the block that it takes on the disk', async (t) => {
+  const copies = new ContentCopies(MIB);
+  const directories = [temporaryFolder(t), temporaryFolder(t)];
+  for (const directory of directories) {
+    mkdirSync(join(directory, 'pages'));
+    for (let i = 0; i < 200; i++) writeFileSync(join(directory, `pages/${i}`), 'input');
+    await copies.add(MIB / 4, { directory, user: null, signal: t.signal });
+    await copies.end(directory);
+  }
+
+  assert.deepEqual(directories.map((directory) => filesIn(directory).length), [0, 200]);
+});

@@ -55,6 +55,8 @@ const VALUES: Record<string, readonly unknown[]> = {
     [{ name: 'in', url: 'https://example.org/a' }],
     [{ name: 'in', url: 'https://example.org/a', digest: DIGEST }],
     [{ name: '.', digest: DIGEST }],
+    [{ name: '.', digest: DIGEST, bytes: 2 ** 34 }],
+    [{ name: '.', digest: DIGEST, bytes: 0.5 }],
     [{ name: '.', text: '' }],
     [{ name: 'in', text: '', digest: DIGEST }],
     [{ name: 'in', digest: 'sha256:1' }],

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { partsOf } from '../../../../src/clients/cli/jobs/files/content-parts.js';
 import { readTree } from '../../../../src/clients/cli/jobs/files/local-tree.js';
-import { digestOfTree } from '../../../../src/clients/cli/jobs/files/store-client.js';
+import { contentIdOf } from '../../../../src/clients/cli/jobs/files/store-client.js';
 import { MAX_OBJECT_BYTES } from '../../../../src/protocol/file-store.js';
 import { temporaryFolder } from '../../../jobs/shell/store/stores.js';
 
@@ -101,11 +101,11 @@ test('the digest depends on names, modes and bytes, not on the place or time', a
   const [one, other] = [temporaryFolder(t), temporaryFolder(t)];
   for (const folder of [one, other]) write(folder, { a: '1' });
   fs.utimesSync(join(other, 'a'), 5, 5);
-  const digest = await digestOfTree(treeOf(one, '.'));
-  assert.equal(await digestOfTree(treeOf(other, '.')), digest);
+  const id = await contentIdOf(treeOf(one, '.'));
+  assert.deepEqual(await contentIdOf(treeOf(other, '.')), id);
 
   fs.chmodSync(join(other, 'a'), 0o700);
-  assert.notEqual(await digestOfTree(treeOf(other, '.')), digest);
+  assert.notEqual((await contentIdOf(treeOf(other, '.'))).digest, id.digest);
 });
 
 test('an insertion changes only the parts near it, in a large file and among repetitive ones', (t) => {

@@ -19,7 +19,7 @@ import {
   tooLarge,
 } from './local-files.js';
 import { modeOf, type TreeEntry } from './local-tree.js';
-import { digestOfTree, type StoreClient, type StoreObstacle } from './store-client.js';
+import { type ContentId, contentIdOf, type StoreClient, type StoreObstacle } from './store-client.js';
 
 /** A URL that only agents can reach must not hold the command up for long. */
 const STALL_TIMEOUT_MS = 15_000;
@@ -90,7 +90,7 @@ export async function withOwnFiles(spec: JobSpec): Promise<JobSpec> {
   const files: JobFile[] = [];
   for (const item of spec.files ?? []) {
     const local = pending.get(item);
-    files.push(local === undefined ? item : { ...item, digest: await digestOfTree(local.entries) });
+    files.push(local === undefined ? item : { ...item, ...(await contentIdOf(local.entries)) });
   }
   return { ...spec, files };
 }
@@ -108,8 +108,9 @@ function isRemote({ url = '', digest }: JobFile): boolean {
   return digest === undefined && /^https?:/.test(url) && URL.canParse(url);
 }
 
-async function digestFor(entries: readonly TreeEntry[], { store, isDryRun }: SendOptions): Promise<string> {
-  return isDryRun ? digestOfTree(entries) : (await store.upload(entries)).digest;
+async function send(entries: readonly TreeEntry[], { store, isDryRun }: SendOptions): Promise<ContentId> {
+  const { digest, bytes } = await (isDryRun ? contentIdOf(entries) : store.upload(entries));
+  return { digest, bytes };
 }
 
 /** Stores the bytes that a URL has now. The client downloads them: the master must not request what users name. */
@@ -125,7 +126,7 @@ async function pinned(item: JobFile, current: JobSpec | null, options: SendOptio
     if (typeof bytes === 'number') {
       return {
         ...item,
-        digest: await digestFor([{ kind: 'file', name, path, bytes, mode: modeOf(executable) }], options),
+        ...(await send([{ kind: 'file', name, path, bytes, mode: modeOf(executable) }], options)),
       };
     }
 
@@ -178,7 +179,7 @@ export async function withSentFiles(spec: JobSpec, options: SendOptions): Promis
   const files: JobFile[] = [];
   for (const item of items) {
     const local = pending.get(item);
-    if (local !== undefined) files.push({ ...item, digest: await digestFor(local.entries, options) });
+    if (local !== undefined) files.push({ ...item, ...(await send(local.entries, options)) });
     else files.push(isRemote(item) ? await pinned(item, current, options) : item);
   }
   return { ...spec, files };

@@ -107,7 +107,10 @@ export async function sendFiles(
   if (areSmall(local)) return embedded(local)!;
 
   const obstacle = await store.obstacle();
-  if (obstacle === null) return [{ name: nameOfContent(local), digest: (await store.upload(local.entries)).digest }];
+  if (obstacle === null) {
+    const { digest, bytes } = await store.upload(local.entries);
+    return [{ name: nameOfContent(local), digest, bytes }];
+  }
 
   const files = embedded(local);
   if (files === null) throw tooLarge(local, obstacle);

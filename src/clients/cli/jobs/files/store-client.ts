@@ -41,8 +41,14 @@ export interface StoreObstacle {
   readonly isOfOlderPeer: boolean;
 }
 
-export interface StoredContent {
+/** How a job names a content. */
+export interface ContentId {
   readonly digest: string;
+  /** Of its archive. */
+  readonly bytes: number;
+}
+
+export interface StoredContent extends ContentId {
   /** With a ticket, for the command of a task. */
   readonly uri: string;
 }
@@ -87,11 +93,11 @@ async function manifestOf(parts: readonly Part[]): Promise<HashedPart> {
   throw invalid('files', size, 'they are too large for one job', 'keep large data on a shared file system');
 }
 
-/** The digest that an upload would return. */
-export async function digestOfTree(entries: readonly TreeEntry[]): Promise<string> {
+/** What an upload would return. */
+export async function contentIdOf(entries: readonly TreeEntry[]): Promise<ContentId> {
   const parts: Part[] = [];
   for await (const batch of batchesOf(entries)) parts.push(...batch.map(describe));
-  return (await manifestOf(parts)).digest;
+  return { digest: (await manifestOf(parts)).digest, bytes: bytesOfParts(parts) };
 }
 
 export class StoreClient {
@@ -158,7 +164,7 @@ export class StoreClient {
     const files = counted(entries.filter(({ kind }) => kind === 'file').length, 'file');
     if (totalBytes >= REPORTED_BYTES)
       this.options.report(`mete: sent ${printRoundBytes(sentBytes)} for ${files} of ${total}`);
-    return { digest: manifest.digest, uri };
+    return { digest: manifest.digest, bytes: bytesOfParts(parts), uri };
   }
 
   /** Keeps a content that no job names from being collected, until the result is called. */
