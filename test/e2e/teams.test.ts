@@ -1,7 +1,7 @@
 /** Two teams in the secured setup of the docs: what each may see and do with the jobs of the other. */
 import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { connect } from '../../src/library/calls/connect.js';
 import type { HistoryTasksJson } from '../../src/protocol/history-responses.js';

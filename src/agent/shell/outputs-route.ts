@@ -16,7 +16,11 @@ import { gather } from '../../platform/http/time-slices.js';
 import { cleanPath, type Roots } from '../../platform/http/virtual-files.js';
 import { readUntrusted } from '../../platform/system/files.js';
 import { pathOfOpenFile } from '../../platform/system/system.js';
-import { MAX_OUTPUT_DIRECTORIES, MAX_SHORT_OUTPUT_BYTES, type ShortOutputJson } from '../../protocol/agent-responses.js';
+import {
+  MAX_OUTPUT_DIRECTORIES,
+  MAX_SHORT_OUTPUT_BYTES,
+  type ShortOutputJson,
+} from '../../protocol/agent-responses.js';
 import { mayReadPath, type Place } from './file-access.js';
 
 async function directoriesIn(exchange: Exchange): Promise<string[]> {

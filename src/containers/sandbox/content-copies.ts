@@ -2,20 +2,27 @@
  * Limits the disk space of the copies that tasks get of large contents. An array would otherwise leave thousands of
  * them until its sandboxes are removed. Beyond the limit, the oldest ended tasks lose the files that they have not
  * changed; their results stay.
+ *
+ * Writing and removing thousands of files takes far longer than most indices run. So a copy that an ended task has not
+ * changed at all moves on to a later task that needs the same files.
  */
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { nameOf } from '../../base/file-names.js';
 import { sleep } from '../../base/wait.js';
 import { LARGE_CONTENT_BYTES } from '../../protocol/file-store.js';
 import { Semaphore } from '../images/store/concurrency.js';
 import type { User } from '../launch/users.js';
 import { runTool, type ToolOptions } from './tool.js';
+import { stateOfTree, type TreeState } from './tree-state.js';
 
 /** In a sandbox: the names of the fetched files. A file whose inode has changed since this was written is a result. */
 const LIST_FILE = '.mete-fetched';
 const LIST = `rm -f ${LIST_FILE}; find . -type f ! -name ${LIST_FILE} -print0 > ${LIST_FILE}`;
 const REMOVE = `xargs -0 sh -c 'find "$@" -maxdepth 0 -type f ! -cnewer ${LIST_FILE} -delete' sh < ${LIST_FILE}`;
+/** Removes what a failed move has left in a new sandbox, also within read-only folders. */
+const DISCARD = 'find "$@" -type d -exec chmod u+rwx {} \\; ; rm -rf "$@"';
 
 /** The least disk space of a file on common file systems. */
 const BLOCK_BYTES = 4096;
@@ -24,10 +31,27 @@ const TICK_MS = 20;
 const REMOVALS_AT_ONCE = 4;
 const REMOVAL_TIMEOUT_MS = 600_000;
 
+/** So many ended tasks keep their copies of the same files, if the limit permits. */
+const KEPT_COPIES = 8;
+/** What a sandbox has before its files are fetched. */
+const OWN_NAMES: readonly string[] = ['stdout', 'stderr'];
+/** Their paths are arguments of `mv`. */
+const MAX_MOVED_NAMES = 1000;
+
+/** A copy as it was before its task started. */
+interface Original {
+  readonly key: string;
+  /** Its entries at the top of the sandbox. */
+  readonly names: readonly string[];
+  readonly state: TreeState;
+}
+
 interface Copy {
   readonly directory: string;
   readonly user: User | null;
   readonly bytes: number;
+  /** Null: it cannot move to another task. */
+  readonly original: Original | null;
 }
 
 /** Whether a sandbox has a large content. */
@@ -44,18 +68,30 @@ export class ContentCopies {
 
   constructor(private readonly maxBytes: number) {}
 
-  /** A sandbox has got contents of this size, and its task has not started. Throws the errors of `runTool`. */
-  async add(bytes: number, tool: ToolOptions): Promise<void> {
-    if (bytes < LARGE_CONTENT_BYTES) return;
+  /**
+   * Gives a sandbox its files before its task starts. `fetch` writes them, and returns the size of the contents among
+   * them. `key` is equal for tasks whose user and files are equal; null if the files may differ from task to task.
+   * Throws the errors of `fetch` and `runTool`.
+   */
+  async fill(key: string | null, tool: ToolOptions, fetch: () => Promise<number>): Promise<void> {
+    const { directory, user } = tool;
+    const ownKey = key !== null && (await namesIn(directory)).length === 0 ? key : null;
+
+    let copy = ownKey === null ? null : await this.takeOver(ownKey, tool);
+    if (copy === null) {
+      const bytes = await fetch();
+      if (bytes < LARGE_CONTENT_BYTES) return;
+      copy = { directory, user, bytes, original: ownKey === null ? null : await originalIn(directory, ownKey) };
+    }
 
     await runTool('sh', ['-c', LIST], tool);
-    const names = await readFile(join(tool.directory, LIST_FILE), 'latin1');
-    const diskBytes = Math.max(bytes, (names.split('\0').length - 1) * BLOCK_BYTES);
+    const list = await readFile(join(directory, LIST_FILE), 'latin1');
+    const bytes = Math.max(copy.bytes, (list.split('\0').length - 1) * BLOCK_BYTES);
     await sleep(TICK_MS);
 
     // Backpressure: new copies must not appear faster than old ones are removed.
     await this.removals.run(() => Promise.resolve());
-    this.running.set(tool.directory, { directory: tool.directory, user: tool.user, bytes: diskBytes });
+    this.running.set(directory, { ...copy, bytes });
   }
 
   /** The task of a sandbox has ended. Resolves when the copies that it displaces are removed. */
@@ -76,6 +112,54 @@ export class ContentCopies {
     }
     await Promise.all(removals);
   }
+
+  /** Moves the oldest copy of the same files into a sandbox, if it can be spared and is unchanged. */
+  private async takeOver(key: string, tool: ToolOptions): Promise<Copy | null> {
+    const same = this.ended.filter(({ original }) => original?.key === key);
+    const [oldest] = same;
+    if (oldest === undefined || same.length === 1) return null;
+    if (same.length < KEPT_COPIES && this.endedBytes + oldest.bytes <= this.maxBytes) return null;
+
+    // No other task takes it, and no removal begins, while it is examined.
+    const { names, state } = oldest.original!;
+    this.ended.splice(this.ended.indexOf(oldest), 1);
+    this.endedBytes -= oldest.bytes;
+
+    const now = await stateOfTree(oldest.directory, names, state.entries);
+    const isUnchanged = now?.digest === state.digest && now.topCtimes === state.topCtimes;
+    const moved = isUnchanged ? await move(oldest.directory, names, tool) : null;
+    if (moved?.digest === state.digest) {
+      return { ...oldest, directory: tool.directory, original: { key, names, state: moved } };
+    }
+
+    this.ended.unshift({ ...oldest, original: null });
+    this.endedBytes += oldest.bytes;
+    if (isUnchanged) await runTool('sh', ['-c', DISCARD, 'sh', ...names.map((name) => `./${name}`)], tool);
+    return null;
+  }
+}
+
+async function namesIn(sandbox: string): Promise<string[]> {
+  return (await readdir(sandbox, 'buffer')).map(nameOf).filter((name) => !OWN_NAMES.includes(name));
+}
+
+async function originalIn(sandbox: string, key: string): Promise<Original | null> {
+  const names = await namesIn(sandbox);
+  // Arguments must be Unicode.
+  if (names.length > MAX_MOVED_NAMES || names.some((name) => /\p{Surrogate}/u.test(name))) return null;
+
+  const state = await stateOfTree(sandbox, names);
+  return state === null ? null : { key, names, state };
+}
+
+/** Returns the state after the move; null if it has failed, as for a read-only folder or a removed sandbox. */
+async function move(from: string, names: readonly string[], tool: ToolOptions): Promise<TreeState | null> {
+  try {
+    await runTool('mv', [...names.map((name) => join(from, name)), '.'], tool);
+  } catch {
+    return null;
+  }
+  return stateOfTree(tool.directory, names);
 }
 
 /** It runs as the user of the task, who may have changed the list. */

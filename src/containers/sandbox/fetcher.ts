@@ -6,7 +6,7 @@
  * a file of another user, and no archive or link leads outside the sandbox. Downloads are stored in a directory of the
  * agent, with limits for size and time, and copied from there. Facts: `fetcher.cpp` of Mesos.
  */
-import { randomUUID } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { chmodSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize } from 'node:path';
@@ -160,6 +160,16 @@ function checkLocal(uri: FetchUri, path: string, maxBytes: number): void {
 /** Files get the modes in the archive, but neither its times nor its owner. */
 const UNPACK_CONTENT = ['-x', '-p', '-m', '-o', '-f', '-'];
 
+/** Names the files of a user if they are the same at each fetch. It covers the tickets, and so the access to them. */
+function keyOf(uris: readonly FetchUri[], user: User | null): string | null {
+  const isStored = ({ value }: FetchUri): boolean => parseStoreUri(value) !== null;
+  if (!uris.some(isStored) || !uris.every((uri) => isStored(uri) || uri.value.startsWith('data:'))) return null;
+
+  return createHash('sha256')
+    .update(JSON.stringify([user?.uid, user?.gid, uris]))
+    .digest('hex');
+}
+
 /** Creates a fetcher with its own directory, which is emptied first. Without `source` it cannot read the store. */
 export function createFetcher(directory: string, more: Partial<FetcherLimits> = {}, source?: StoreSource): Fetcher {
   const limits = { ...DEFAULT_LIMITS, ...more };
@@ -210,20 +220,23 @@ export function createFetcher(directory: string, more: Partial<FetcherLimits> = 
   const fetchAll: Fetcher['fetch'] = async ({ uris, directory: sandbox, user, signal }) => {
     const timeout = AbortSignal.timeout(limits.totalTimeoutMs);
     const tool = { directory: sandbox, user, signal: AbortSignal.any([signal, timeout]) };
-    let contentBytes = 0;
-    for (const uri of uris) {
-      try {
-        const stored = parseStoreUri(uri.value);
-        if (stored === null) await fetchOne(uri, tool);
-        else contentBytes += await fetchContent(uri, stored, tool);
-      } catch (error) {
-        if (signal.aborted) throw refused(uri, 'cancelled: the container is terminating', 'launch it again', error);
-        if (timeout.aborted) throw refused(uri, `timed out after ${limits.totalTimeoutMs} ms`, 'fetch less', error);
-        if (!(error instanceof MeteError) || ['uri', 'files'].includes(error.field)) throw error;
-        throw refused(uri, `${error.field} ${String(error.value)}: ${error.reason}`, error.hint, error);
+    const fetchEach = async (): Promise<number> => {
+      let contentBytes = 0;
+      for (const uri of uris) {
+        try {
+          const stored = parseStoreUri(uri.value);
+          if (stored === null) await fetchOne(uri, tool);
+          else contentBytes += await fetchContent(uri, stored, tool);
+        } catch (error) {
+          if (signal.aborted) throw refused(uri, 'cancelled: the container is terminating', 'launch it again', error);
+          if (timeout.aborted) throw refused(uri, `timed out after ${limits.totalTimeoutMs} ms`, 'fetch less', error);
+          if (!(error instanceof MeteError) || ['uri', 'files'].includes(error.field)) throw error;
+          throw refused(uri, `${error.field} ${String(error.value)}: ${error.reason}`, error.hint, error);
+        }
       }
-    }
-    await copies.add(contentBytes, tool);
+      return contentBytes;
+    };
+    await copies.fill(keyOf(uris, user), tool, fetchEach);
   };
 
   return {

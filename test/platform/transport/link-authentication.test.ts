@@ -31,7 +31,11 @@ const SECRETS = new Map([
 const FAST: AuthenticationTimes = { backoffFactorMs: 1, timeoutMinMs: 2000, timeoutMaxMs: 4000 };
 
 /** A server with authentication; records subjects and messages. */
-async function serve(t: TestContext, more: Partial<LinkAuthenticatorOptions> = {}, listen: Partial<ListenOptions> = {}) {
+async function serve(
+  t: TestContext,
+  more: Partial<LinkAuthenticatorOptions> = {},
+  listen: Partial<ListenOptions> = {},
+) {
   const seen: { subjects: Subject[]; types: string[]; refused: string[]; closed: string[] } = {
     subjects: [],
     types: [],

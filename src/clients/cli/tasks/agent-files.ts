@@ -95,7 +95,12 @@ export interface AgentAccess {
 }
 
 /** `pool`: connections to reuse. */
-export function filesOfAgent(agent: AgentJson, tls: TlsIdentity | null, reader: AgentReader, pool?: Agent): AgentFiles & AgentOutputs {
+export function filesOfAgent(
+  agent: AgentJson,
+  tls: TlsIdentity | null,
+  reader: AgentReader,
+  pool?: Agent,
+): AgentFiles & AgentOutputs {
   const { hostname, port, pid } = agent;
   const scheme = tls === null ? 'http' : 'https';
   let servers = [...new Set([hostPort(hostname, port), pid.replace(/^.*@/, '')])];
