@@ -11,6 +11,7 @@ import { packageFolder } from '../../src/base/package-folder.js';
 import { floorsText, measureFloors, measureHeadline } from '../agent/command-tasks/headline.js';
 import { timeProgram } from '../agent/command-tasks/peers/programs.js';
 import type { BenchRecord } from '../harness/record.js';
+import { measureWordCount } from '../modules/wordcount/headline.js';
 import { PROBLEMS } from '../problems.js';
 import { compareRounds, comparisonTable, type Figures } from './compare.js';
 import { loadMeasurements } from './load.js';
@@ -21,6 +22,11 @@ const HEADLINES: Readonly<Record<string, string>> = {
   [COMMANDS]: 'cluster',
   'decline-offers': 'native',
   cluster: 'cluster',
+};
+/** The problems that are measured through the program of each checkout, as users run it. */
+const BY_PROGRAM: Readonly<Record<string, (checkout: string, isQuick: boolean) => Promise<Figures>>> = {
+  [COMMANDS]: measureHeadline,
+  wordcount: measureWordCount,
 };
 /** Not a problem: a master under load, on each path by which work arrives. It also runs by default. */
 const LOAD = 'load';
@@ -62,7 +68,7 @@ async function compare(argv: readonly string[]): Promise<number> {
     if (name === LOAD) return loadMeasurements(values.quick).map((measure) => ({ name, measure }));
 
     const measure = (checkout: string): Promise<Figures> =>
-      name === COMMANDS ? measureHeadline(checkout, values.quick) : measureProblem(checkout, name);
+      BY_PROGRAM[name]?.(checkout, values.quick) ?? measureProblem(checkout, name);
     return [{ name, measure }];
   });
   for (const { name, measure } of measurements) {

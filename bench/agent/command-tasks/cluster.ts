@@ -20,14 +20,18 @@ export interface CommandCluster {
 }
 
 /** The master stores its registry and history below `directory`. */
-export async function startCommandCluster(checkout: string, directory: string): Promise<CommandCluster> {
+export async function startCommandCluster(
+  checkout: string,
+  directory: string,
+  agentCpus = CPUS,
+): Promise<CommandCluster> {
   const program = join(checkout, 'dist/bin/mete.js');
   const start = (role: string, ...args: string[]): ReturnType<typeof startServiceOf> => {
     const quiet = ['--ip', '127.0.0.1', '--port', '0', '--log-level', 'error'];
     return startServiceOf(program, [role, ...quiet, '--work-dir', join(directory, role), ...args]);
   };
   const master = await start('master');
-  const resources = `cpus:${CPUS};mem:1000000;disk:1000;ports:[]`;
+  const resources = `cpus:${agentCpus};mem:1000000;disk:1000;ports:[]`;
   const agent = await start('agent', '--master', master.address, '--resources', resources).catch(async (error) => {
     await master.end('SIGTERM');
     throw error;
@@ -49,7 +53,7 @@ export async function startCommandCluster(checkout: string, directory: string): 
     },
     runArray: (count) => {
       stopFramework();
-      const cpus = (Math.floor((1000 * CPUS) / availableParallelism()) / 1000).toString();
+      const cpus = (Math.floor((1000 * agentCpus) / availableParallelism()) / 1000).toString();
       return runClient('run', '--count', String(count), '--cpus', cpus, '--', 'true');
     },
     runClient: (...args) => {

@@ -37,7 +37,7 @@ async function upload({ address }: Service, path: string): Promise<void> {
   await store.upload([...readTree([{ field: 'file', path, base: '.' }])]);
 }
 
-/** Runs a load test, and `meanwhile` from its first task on. Returns the p99 of its offer latency. */
+/** Runs a load test, and `meanwhile` from its first task on. Returns the p99 of its task latency. */
 async function loadTest(master: Service, size: Size, file: string, meanwhile?: () => Promise<void>): Promise<number> {
   const work = ['--agents', '100', '--rate', `${size.rate}`, '--duration', `${size.seconds}secs`, '--warm-up', '0secs'];
   const args = [compiled('bin/mete.js'), 'load', '--master', master.address, ...work, '--json', file];
@@ -53,7 +53,10 @@ async function loadTest(master: Service, size: Size, file: string, meanwhile?: (
 
   await meanwhile?.();
   await test;
-  return readResult(file).steady['offerLatencyMs.p99'] ?? 0;
+
+  const p99Ms = readResult(file).steady['taskLatencyMs.p99'] ?? null;
+  if (p99Ms === null) throw new Error('no task of the load test has ended');
+  return p99Ms;
 }
 
 async function withMaster<T>(workDir: string, work: (master: Service) => Promise<T>): Promise<T> {
@@ -104,8 +107,8 @@ export default problem<Size>({
     upload: ms('until the file is durable'),
     cpu: ms('CPU time of the master for it'),
     memory: mb('growth of the peak memory of the master'),
-    'p99 alone': ms('p99 of the offer latency without an upload'),
-    'p99 with upload': ms('p99 of the offer latency during the upload'),
+    'p99 alone': ms('p99 of the task latency without an upload'),
+    'p99 with upload': ms('p99 of the task latency during the upload'),
   },
   scales: {
     tiny: [{ name: 'upload', size: { megabytes: 3, rate: 20, seconds: 1 } }],
