@@ -107,16 +107,6 @@ test('each index runs once through crashes of the master, the agent and the comm
   assert.equal(await mete('logs', 'crash.1500'), '1500\n');
 });
 
-test('an agent of a release without ranges runs one index in each task', native, async (t) => {
-  const released = await releasedProgram('5ecaead9');
-  if ('missing' in released) return t.skip(released.missing);
-  await cluster.addAgent(['--attributes', 'age:old'], released);
-  const starts = await submit('mixed', 110, 'echo $METE_INDEX', '--constraint', 'age=old');
-  await mete('wait', 'mixed');
-  assert.deepEqual(sorted(starts()), upTo(110));
-  assert.equal(await mete('logs', 'mixed.105'), '105\n');
-});
-
 test('mete job says why an array has no ranges', async () => {
   await mete('run', '-d', '--name', 'held', '--count', '200', '--hold', '--no-requeue', '--', 'true');
   assert.match(await mete('job', 'held'), /^Ranges\W+not used: requeue is false$/m);
@@ -126,4 +116,15 @@ test('mete job says why an array has no ranges', async () => {
   await mete('run', '-d', '--name', 'heavy', '--count', '200', '--hold', '--file', 'large', '--', 'true');
   assert.match(await mete('job', 'heavy'), /^Ranges\W+not used: its files exceed 256 KiB/m);
   await mete('stop', 'heavy');
+});
+
+// Last: with this agent, the cluster cannot use its store.
+test('an agent of a release without ranges runs one index in each task', native, async (t) => {
+  const released = await releasedProgram('5ecaead9');
+  if ('missing' in released) return t.skip(released.missing);
+  await cluster.addAgent(['--attributes', 'age:old'], released);
+  const starts = await submit('mixed', 110, 'echo $METE_INDEX', '--constraint', 'age=old');
+  await mete('wait', 'mixed');
+  assert.deepEqual(sorted(starts()), upTo(110));
+  assert.equal(await mete('logs', 'mixed.105'), '105\n');
 });
