@@ -25,6 +25,10 @@ export interface Device {
   readonly driverNodes?: readonly string[] | undefined;
   /** Its name in the Container Device Interface, such as `nvidia.com/gpu=0`. */
   readonly cdiName?: string | undefined;
+  /** The kind among which each launch looks it up by its UUID or nodes; absent: only `cdiName` identifies it. */
+  readonly cdiKind?: string | undefined;
+  /** A container cannot use it without the libraries that its description in that interface names. */
+  readonly needsCdi?: boolean | undefined;
   /** The driver with which the Docker Engine adds it to a container; absent: its nodes suffice. */
   readonly dockerDriver?: string | undefined;
   /** It has failed, and is not offered. */

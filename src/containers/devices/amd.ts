@@ -47,7 +47,7 @@ export function findAmdGpus(machine: MachineFiles): Device[] {
       model: version === 0n ? name : `${name} ${targetOf(version)}`,
       memoryMb: bytes === 0n ? undefined : Math.floor(Number(bytes) / MIB),
       variable: 'ROCR_VISIBLE_DEVICES',
-      isLost: nodes.length === 0,
+      isLost: nodes.length === 0 || !machine.has('/dev/kfd'),
       // It keeps its index, since ROCm counts it.
       isWithheld: property('simd_count') <= DISPLAY_COMPUTE_UNITS * property('simd_per_cu'),
     };

@@ -5,7 +5,7 @@
  * variables, cgroups, containers and views work for every kind.
  */
 import type { Device } from '../../resources/devices.js';
-import { CDI_DIRECTORIES, type CdiDevice, hostNodesOf, readCdiDevices } from '../oci/cdi.js';
+import { CDI_DIRECTORIES, type CdiDevice, descriptionOf, hostNodesOf, readCdiDevices } from '../oci/cdi.js';
 import { findAmdGpus } from './amd.js';
 import { MAX_DEVICES, readDeviceFile } from './device-file.js';
 import type { Environment, MachineFiles } from './machine-files.js';
@@ -39,12 +39,9 @@ export interface DeviceSettings {
   readonly gpuUuids: boolean;
 }
 
-function withCdiName(device: Device, described: readonly CdiDevice[]): Device {
-  const { uuid, nodes } = device;
-  const found =
-    described.find(({ aliases }) => uuid !== undefined && aliases.includes(uuid)) ??
-    described.find((one) => nodes.length > 0 && nodes.every((node) => hostNodesOf(one).includes(node)));
-  return { ...device, cdiName: device.cdiName ?? found?.name };
+function withCdiName(device: Device, cdiKind: string, described: readonly CdiDevice[]): Device {
+  if (device.cdiName !== undefined) return device;
+  return { ...device, cdiKind, cdiName: descriptionOf(device, described)?.name };
 }
 
 /** A GPU that only the Container Device Interface knows. */
@@ -69,7 +66,7 @@ async function findOnMachine(
     if (devices.some((device) => device.resource === resource)) continue;
     const found = await find(machine, warn);
     const known = found.length === 0 ? [] : await described(cdiKind);
-    devices.push(...found.map((one) => withCdiName(one, known)));
+    devices.push(...found.map((one) => withCdiName(one, cdiKind, known)));
     if (found.length === 0 && cdiKind === gpuKind) devices.push(...ofOperator);
   }
   return devices;
@@ -120,7 +117,10 @@ export async function findDevices(
   return found.map((one) => {
     const isGpu = one.resource === 'gpus';
     const isWithheld = one.isWithheld === true || !isNamedIn(machine.environment, one, isGpu ? gpuVariable : undefined);
-    const device = { ...withCdiName(one, ofGpus), isWithheld };
+    const device = {
+      ...(isStated && (isGpu || one.nodes.length > 0) ? withCdiName(one, gpuKind, ofGpus) : one),
+      isWithheld,
+    };
     if (!isGpu) return device;
     const index = gpuUuids && device.uuid !== undefined ? undefined : device.index;
     return { ...device, index, variable: gpuVariable ?? device.variable };

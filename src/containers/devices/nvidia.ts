@@ -47,6 +47,13 @@ function memoryIn(xml: string): number | undefined {
   return total === undefined ? undefined : Number(total);
 }
 
+function canCompute(xml: string): boolean {
+  if (/GPU is lost|GPU requires reset/.test(xml)) return false;
+  return (
+    !BLOCKING_ACTIONS.includes(element(xml, 'gpu_recovery_action')) && element(xml, 'compute_mode') !== 'Prohibited'
+  );
+}
+
 function parseReport(xml: string): Gpu[] {
   return xml
     .split('<gpu id="')
@@ -61,8 +68,7 @@ function parseReport(xml: string): Gpu[] {
         uuid: uuidIn(element(own, 'uuid')),
         minor: matching(element(own, 'minor_number'), /^\d+$/),
         memoryMb: memoryIn(own),
-        isLost:
-          /GPU is lost|GPU requires reset/.test(own) || BLOCKING_ACTIONS.includes(element(own, 'gpu_recovery_action')),
+        isLost: !canCompute(own),
         instances: element(own, 'current_mig') === 'Enabled' ? elements(instances, 'mig_device') : undefined,
       };
     });
@@ -138,6 +144,7 @@ export async function findNvidiaGpus(machine: MachineFiles, warn: (text: string)
       memoryMb,
       nodes,
       dockerDriver: 'nvidia',
+      needsCdi: true,
       isLost: gpu.isLost || (hasNodes && gpu.minor !== undefined && nodes.length === 0),
       variable: CUDA_VARIABLE,
       // With MIG, the numbers of CUDA are not those of the GPUs.

@@ -2,6 +2,7 @@
  * Devices of the Container Device Interface (CDI): makers of GPUs and other devices describe in files, in YAML or JSON,
  * what a container needs to use one. Source: the CDI specification 1.1; its network devices and Intel RDT are ignored.
  */
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { MeteError } from '../../base/errors.js';
 import { namesIn } from '../../platform/system/files.js';
@@ -78,9 +79,16 @@ function identityOf(name: string | number, edits: Edits): string {
   return (edits.deviceNodes ?? []).length === 0 ? `name ${name}` : JSON.stringify(edits);
 }
 
+/** Whether `all` stands for several GPUs. For WSL and Jetson, NVIDIA's tool may write no other name. */
+function hasSeveral({ devices = [] }: CdiFile): boolean {
+  const paths = devices[0]?.containerEdits?.deviceNodes?.map(({ path }) => path) ?? [];
+  const hasTwo = (form: RegExp): boolean => paths.filter((path) => form.test(path)).length > 1;
+  return devices.length > 1 || hasTwo(/\/nvidia\d+$/) || hasTwo(/\/renderD\d+$/);
+}
+
 /**
- * The devices of a kind, such as `nvidia.com/gpu`, each by its first name. Names for several devices (`all`) are left
- * out. Later directories take precedence.
+ * The devices of a kind, such as `nvidia.com/gpu`, each by its first name. A name for several devices is left out.
+ * Later directories take precedence.
  */
 export async function readCdiDevices(
   kind: string,
@@ -93,7 +101,7 @@ export async function readCdiDevices(
     if (file?.kind !== kind) continue;
     const known = new Map<string, string[]>();
     for (const { name: own, containerEdits = {} } of file.devices ?? []) {
-      if (own === 'all') continue;
+      if (own === 'all' && hasSeveral(file)) continue;
       const identity = identityOf(own, containerEdits);
       const name = `${kind}=${own}`;
       const aliases = known.get(identity) ?? [];
@@ -106,18 +114,61 @@ export async function readCdiDevices(
   return [...devices.values()];
 }
 
+/** The description of a device by its UUID, or else by its nodes. Numbers differ between tools, and are not compared. */
+export function descriptionOf({ uuid = '', nodes }: Device, described: readonly CdiDevice[]): CdiDevice | undefined {
+  const named = described.findLast(({ aliases }) => aliases.includes(uuid));
+  if (named !== undefined) return named;
+
+  // The MIG instances of a GPU share its node, and differ only in further ones.
+  if (uuid.startsWith('MIG-') && nodes.length < 2) return undefined;
+  // In WSL, all GPUs share one node and one description.
+  if (nodes.length === 0) return described.length === 1 ? described[0] : undefined;
+
+  // With a driver in another root, only the path in the container is the usual one.
+  const has = ({ edits }: CdiDevice, node: string): boolean =>
+    (edits.at(-1)?.deviceNodes ?? []).some(({ path, hostPath }) => path === node || hostPath === node);
+  return described.findLast((one) => nodes.every((node) => has(one, node)));
+}
+
+/** A file that is older than the driver names libraries that are gone. */
+function checkMounts({ name, edits }: CdiDevice): void {
+  const missing = edits.flatMap(({ mounts = [] }) => mounts).find(({ hostPath }) => isMissing(hostPath));
+  if (missing === undefined) return;
+  throw new Error(`The CDI file of ${name} names ${missing.hostPath}, which does not exist; generate the file again`);
+}
+
+/** The source of a mount may also be a word, such as `tmpfs`. */
+function isMissing(source: string): boolean {
+  return source.startsWith('/') && !existsSync(source);
+}
+
 /**
- * What a container needs for a device of the agent. The files are read again, since they change with the driver.
- * Without a description the container gets only the nodes. Rejects if the description is gone.
+ * What a container needs for a device of the agent. The files are read at each launch, since they change with the
+ * driver. Without a description the container gets only the nodes. Rejects if it could not use the device so.
  */
-export async function describeDevice({ id, cdiName, nodes, driverNodes = [] }: Device): Promise<CdiDevice> {
+export async function describeDevice(device: Device, directories = CDI_DIRECTORIES): Promise<CdiDevice> {
+  const { id, cdiKind, cdiName, needsCdi = false, nodes, driverNodes = [] } = device;
+  const [statedKind, own] = cdiKind === undefined ? (cdiName?.split('=') ?? []) : [];
+  const kind = cdiKind ?? statedKind;
+  const problems: string[] = [];
+  const all =
+    kind === undefined ? [] : await readCdiDevices(kind, directories, ({ message }) => problems.push(message));
+
+  const named = (name: string): CdiDevice | undefined => all.findLast(({ aliases }) => aliases.includes(name));
+  const found = own === undefined ? descriptionOf(device, all) : (named(id) ?? named(own));
+  if (found !== undefined) {
+    checkMounts(found);
+    return found;
+  }
+
+  if (needsCdi || own !== undefined) {
+    const lack = `No valid file in ${directories.join(' or ')} describes ${own === undefined ? id : cdiName}`;
+    const hint = needsCdi ? ['run nvidia-ctk cdi generate --output=/etc/cdi/nvidia.yaml on the agent'] : [];
+    throw new Error([`${lack}, so the container would lack its driver`, ...hint, ...problems].join('; '));
+  }
+
   const editsFor = (paths: readonly string[]): Edits => ({ deviceNodes: paths.map((path) => ({ path })) });
-  if (cdiName === undefined) return { name: id, aliases: [], edits: [editsFor(driverNodes), editsFor(nodes)] };
-  const [kind = '', own = ''] = cdiName.split('=');
-  const all = await readCdiDevices(kind, CDI_DIRECTORIES, () => undefined);
-  const found = all.find(({ aliases }) => aliases.includes(id)) ?? all.find(({ aliases }) => aliases.includes(own));
-  if (found === undefined) throw new Error(`No valid file in ${CDI_DIRECTORIES.join(' or ')} describes ${cdiName}`);
-  return found;
+  return { name: id, aliases: [], edits: [editsFor(driverNodes), editsFor(nodes)] };
 }
 
 /** A device with its numbers, which files may leave out. */

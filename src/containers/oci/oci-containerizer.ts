@@ -165,7 +165,7 @@ export class OciContainers {
     );
     const prepared = await this.pull(request, container.mesos?.image);
     const { imageVolumes, directories } = await this.prepareImageVolumes(request, container.volumes ?? []);
-    const devices = await Promise.all((request.devices ?? []).map(describeDevice));
+    const devices = await Promise.all((request.devices ?? []).map((device) => describeDevice(device)));
     const network = await networks.attach(containerId, container);
     await this.turns.next();
     signal.throwIfAborted();

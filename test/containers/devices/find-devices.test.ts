@@ -121,6 +121,14 @@ test('a GPU that needs a reset or a reboot is lost', async (t) => {
   for (const action of ['None', 'N/A', 'Drain P2P']) assert.equal(await isLostWith(action), false, action);
 });
 
+test('a GPU is lost if its compute mode prohibits all programs', async (t) => {
+  for (const mode of ['Default', 'Exclusive_Process', 'Prohibited']) {
+    const report = gpuXml('3B', '0').replace('<uuid>', `<compute_mode>${mode}</compute_mode><uuid>`);
+    const [gpu] = await find(madeUpMachine(t, { ...NODES, report }));
+    assert.equal(gpu!.isLost, mode === 'Prohibited', mode);
+  }
+});
+
 test('a CDI file that is written after the start of the agent counts from the next check', async (t) => {
   const files = { ...NODES, ...procFile('3B', 0) };
   const device = '{name: "0", containerEdits: {deviceNodes: [{path: /dev/nvidia0}]}}';
@@ -171,6 +179,7 @@ test('[C19] AMD GPUs are found in the topology of KFD, unless the machine has th
     '/sys/class/drm/renderD128/device/product_name': 'AMD Instinct MI210\n',
     '/dev/dri/renderD128': '',
     '/dev/dri/renderD129': '',
+    '/dev/kfd': '',
   };
   const found = await find(madeUpMachine(t, files));
   assert.deepEqual(brief(found), [

@@ -4,8 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { readCdiDevices, variablesFor, withDevices } from '../../../src/containers/oci/cdi.js';
+import { describeDevice, readCdiDevices, variablesFor, withDevices } from '../../../src/containers/oci/cdi.js';
 import type { OciSpec } from '../../../src/containers/oci/spec.js';
+import type { Device } from '../../../src/resources/devices.js';
 
 const ground = mkdtempSync(join(tmpdir(), 'mete-cdi-'));
 after(() => rmSync(ground, { recursive: true, force: true }));
@@ -91,4 +92,52 @@ test('[C88] a GPU with several names is one device', async () => {
     ['example.com/gpu=0', 'example.com/gpu=1'],
   );
   assert.deepEqual(found[1]?.aliases, ['1', 'GPU-1']);
+});
+
+const GPU: Device = {
+  resource: 'gpus',
+  id: 'GPU-b',
+  uuid: 'GPU-b',
+  model: '',
+  nodes: ['/dev/nvidia1'],
+  cdiKind: 'nvidia.com/gpu',
+  cdiName: 'nvidia.com/gpu=0',
+  needsCdi: true,
+};
+
+/** The name that a launch finds for a GPU in a file with these nodes by name. */
+async function launchWith(nodes: Record<string, string[]>, gpu = GPU, containerEdits = {}): Promise<string> {
+  const directory = mkdtempSync(join(ground, 'launch-'));
+  const devices = Object.entries(nodes).map(([name, paths]) => {
+    const deviceNodes = paths.map((path) => ({ path, hostPath: `/run/nvidia/driver${path}` }));
+    return { name, containerEdits: { deviceNodes } };
+  });
+  writeFileSync(join(directory, 'nvidia.json'), JSON.stringify({ kind: 'nvidia.com/gpu', devices, containerEdits }));
+  return (await describeDevice(gpu, [directory])).name.replace(/.*=/, '');
+}
+
+test('a launch finds a GPU under each naming of the toolkit, whatever name it had before', async () => {
+  for (const [first, second] of [
+    ['0', '1'],
+    ['gpu0', 'gpu1'],
+    ['GPU-a', 'GPU-b'],
+  ] as const) {
+    const nodes = { [first]: ['/dev/nvidia0'], [second]: ['/dev/nvidia1'], all: ['/dev/nvidia0', '/dev/nvidia1'] };
+    assert.equal(await launchWith(nodes), second);
+  }
+  assert.equal(await launchWith({ all: ['/dev/dxg'] }, { ...GPU, nodes: [] }), 'all');
+
+  const instances = { '1:0': ['/dev/nvidia1', '/dev/cap3'], '1:1': ['/dev/nvidia1', '/dev/cap4'] };
+  const instance = { ...GPU, id: 'MIG-c', uuid: 'MIG-c' };
+  assert.equal(await launchWith(instances, { ...instance, nodes: ['/dev/nvidia1', '/dev/cap3'] }), '1:0');
+  await assert.rejects(launchWith(instances, instance), /describes MIG-c/);
+});
+
+test('a launch fails if the container would lack the driver, or get the GPUs of others', async () => {
+  await assert.rejects(launchWith({ 0: ['/dev/nvidia0'] }), /describes GPU-b.*nvidia-ctk cdi generate/);
+  await assert.rejects(launchWith({ all: ['/dev/nvidia0', '/dev/nvidia1'] }), /would lack its driver/);
+
+  const mounts = [{ hostPath: '/missing/libcuda.so.550', containerPath: '/usr/lib/libcuda.so.550' }];
+  await assert.rejects(launchWith({ 1: ['/dev/nvidia1'] }, GPU, { mounts }), /libcuda.so.550, which does not exist/);
+  assert.equal(await launchWith({}, { ...GPU, needsCdi: false }), 'GPU-b');
 });
