@@ -1,12 +1,12 @@
 /** The response of `GET /history/jobs` (docs/run/batch-jobs.md). Times are in seconds since 1970. */
 import type { JobState } from './job-responses.js';
-import type { JobSpec } from './messages/job.js';
+import type { InstanceCondition, JobSpec } from './messages/job.js';
 
 /** Why a task has ended, if not by itself. `setup`: its command was never started. */
 export const END_CAUSES = ['timeout', 'memory', 'preempted', 'lost', 'setup', 'requeued'] as const;
 export type EndCause = (typeof END_CAUSES)[number];
 
-/** `failed-jobs`: a condition of `after` cannot be met any more. `larger-agents`: no agent could run it. */
+/** `failed-jobs`: a condition on other jobs cannot be met any more. `larger-agents`: no agent could run it. */
 export type WaitReason =
   | 'permission'
   | 'release'
@@ -70,6 +70,8 @@ export interface JobRecord {
   readonly tasks?: { readonly count: number; readonly resources: Readonly<Record<string, number>> };
   readonly requeue: boolean;
   readonly after: NonNullable<JobSpec['after']>;
+  /** Absent if it has none. */
+  readonly after_instances?: readonly InstanceCondition[];
   /** In seconds. */
   readonly time_limit: number | null;
   readonly chdir: string | null;

@@ -174,7 +174,7 @@ forEachSetup((setup) => {
     await json(`/jobs/${number}/duration`, { duration: '1secs' });
     const record = await ended(number);
     assert.equal(record.instances[0]!.cause, 'timeout');
-    assert.equal(textOf(out), 'start\n');
+    assert.match(textOf(out), /^start\nmete: \*{3} JOB \d+ ON \S+ CANCELLED AT \S+ DUE TO TIME LIMIT \*{3}\n$/);
     assert.match((await update('TimeLimit=10')).stderr, /it has ended/);
   });
 
@@ -187,7 +187,8 @@ forEachSetup((setup) => {
     await written(out, 'start 0');
     await mete('requeue', [String(number)]);
     const record = await ended(number);
-    assert.deepEqual([record.state, textOf(out)], ['SUCCEEDED', 'start 0\nstart 1\n']);
+    assert.equal(record.state, 'SUCCEEDED');
+    assert.match(textOf(out), /^start 0\nmete: \*{3} JOB \d+ ON \S+ CANCELLED AT \S+ \*{3}\nstart 1\n$/);
     await json(`/jobs/${number}/delete`, {});
     await cluster.restartMaster();
     await waitFor('the leader', async () => (await cluster.request('alice', '/jobs')).status === 200);

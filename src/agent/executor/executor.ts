@@ -10,10 +10,12 @@
  */
 import { startTimer } from '../../base/long-timer.js';
 import { hasCapability } from '../../protocol/messages/framework-capabilities.js';
+import type { KillCause } from '../../protocol/messages/kill-notice.js';
 import type { ExecutorCall, ExecutorEvent, MessageOf } from '../../protocol/messages/messages.js';
 import { signalIn, warningIn } from '../../protocol/messages/task-signals.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import { limitIn } from '../../protocol/messages/time-limit.js';
+import { killAfterNotice } from './kill-notice.js';
 import {
   containerStatusOf,
   finalReport,
@@ -171,7 +173,7 @@ export class Executor {
     const flags = { killed: false, timedOut: false, unhealthy: false, cause: '' };
     const timers = { timer: null, warningTimer: undefined, startMs: NaN, limitMs: Infinity };
     const checks = { watch: null, healthy: undefined, checkStatus: noCheckStatus(info), containerStatus: {} };
-    const task: RunningTask = { info, group, handle: null, ...timers, ...flags, ...checks };
+    const task: RunningTask = { info, group, handle: null, noticePlace: null, ...timers, ...flags, ...checks };
     this.tasks.set(info.taskId, task);
     group?.tasks.push(task);
     return task;
@@ -189,6 +191,7 @@ export class Executor {
       running: (place) => {
         if (place === undefined) return this.sendUpdate(info.taskId, { state: 'TASK_RUNNING' });
         task.containerStatus = containerStatusOf(place);
+        task.noticePlace = place;
         const { range } = place;
         if (range !== undefined) {
           task.startMs = startMs + range.delayMs;
@@ -272,17 +275,17 @@ export class Executor {
     }
     const graceMs = event.killPolicy?.gracePeriodMs ?? graceOf(task);
     const warning = event.preempted === true ? warningIn(task.info.labels) : null;
-    if (warning === null) return this.kill(task, graceMs);
+    if (warning === null) return this.kill(task, graceMs, '', event.preempted === true ? 'preemption' : 'request');
     if (task.killed) return;
     this.noteKill(task, '');
     task.handle?.signal?.(warning);
     const delayMs = noticeMs(warning, graceMs, graceOf(task));
-    task.warningTimer = startTimer(() => task.handle?.kill(graceMs - delayMs), delayMs);
+    task.warningTimer = startTimer(() => killAfterNotice(task, graceMs - delayMs, 'preemption'), delayMs);
   }
 
-  private kill(task: RunningTask, graceMs: number, cause = ''): void {
+  private kill(task: RunningTask, graceMs: number, cause = '', kind: KillCause = 'request'): void {
     if (!task.killed) this.noteKill(task, cause);
-    task.handle?.kill(graceMs);
+    killAfterNotice(task, graceMs, kind);
   }
 
   private noteKill(task: RunningTask, cause: string): void {

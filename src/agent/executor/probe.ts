@@ -27,8 +27,14 @@ export interface ProbePlace {
   readonly containerId?: string;
   /** The health check of its image, for tasks without one. */
   readonly healthCheck?: ImageHealthCheck | undefined;
-  /** For a range of indices: the labels of its TASK_RUNNING, and how much later than the task its last index began. */
-  readonly range?: { readonly labels: NonNullable<TaskStatus['labels']>; readonly delayMs: number };
+  /** For a range of indices. */
+  readonly range?: {
+    /** Those of its TASK_RUNNING. */
+    readonly labels: NonNullable<TaskStatus['labels']>;
+    /** How many indices ran before its last one, and how long that took. */
+    readonly succeeded: number;
+    readonly delayMs: number;
+  };
 }
 
 /** Loopback address to connect to: 127.0.0.1 or ::1. */

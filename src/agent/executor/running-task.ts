@@ -1,7 +1,7 @@
 /** What the executor knows of a task, and how that decides its final report. */
 import { printDuration } from '../../base/duration.js';
-import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
+import { killAfterNotice, type NoticedTask } from './kill-notice.js';
 import type { ProbePlace } from './probe.js';
 import type { TaskHandle } from './task-handle.js';
 import type { CheckStatus, TaskWatch } from './task-watch.js';
@@ -17,8 +17,7 @@ export interface Group {
   broken: boolean;
 }
 
-export interface RunningTask {
-  readonly info: TaskInfo;
+export interface RunningTask extends NoticedTask {
   /** Null for a single task. */
   readonly group: Group | null;
   handle: TaskHandle | null;
@@ -58,7 +57,7 @@ export function endOverdue(task: RunningTask, limitMs: number): void {
   task.timedOut = true;
   task.cause = `It exceeded its time limit of ${printDuration(limitMs)}.`;
   task.watch?.end();
-  task.handle?.kill(graceOf(task));
+  killAfterNotice(task, graceOf(task), 'timeout');
 }
 
 /** Adjusts a report: the reason for a kill takes precedence over the exit status. */

@@ -10,7 +10,7 @@ import { amend, type ControllerState, isBetweenRuns, isOver, type Job, lastRunOf
 
 type Condition = NonNullable<JobSpec['after']>[string];
 
-const VERBS: Readonly<Record<Condition, string>> = {
+export const VERBS: Readonly<Record<Condition, string>> = {
   succeeded: 'succeed',
   failed: 'fail',
   ended: 'end',
@@ -21,19 +21,30 @@ export function predecessorsOf({ after = {} }: JobSpec): string[] {
   return Object.keys(after);
 }
 
-/** The jobs that name this one in `after`. */
+/** The jobs in `after` and in `afterInstances`. */
+export function awaitedJobsOf(spec: JobSpec): string[] {
+  return [...predecessorsOf(spec), ...(spec.afterInstances ?? []).map(({ job }) => job)];
+}
+
+/** The jobs that name this one in `after` or `afterInstances`. */
 export function followersOf(state: ControllerState, { stored }: Job): Job[] {
   return [...(state.followers.get(stored.spec.name) ?? [])];
 }
 
+/** Has the conditions of a job checked at the end of this event, if it needs that. */
+export function checkSoon({ uncheckedFollowers }: ControllerState, job: Job): void {
+  const { afterInstances, stopIfUnmet } = job.stored.spec;
+  if (afterInstances !== undefined || stopIfUnmet === true) uncheckedFollowers.add(job);
+}
+
 export function addFollower({ followers }: ControllerState, job: Job): void {
-  for (const name of predecessorsOf(latestSpecOf(job))) {
+  for (const name of awaitedJobsOf(latestSpecOf(job))) {
     followers.set(name, (followers.get(name) ?? new Set<Job>()).add(job));
   }
 }
 
 export function removeFollower({ followers }: ControllerState, job: Job): void {
-  for (const name of predecessorsOf(latestSpecOf(job))) {
+  for (const name of awaitedJobsOf(latestSpecOf(job))) {
     followers.get(name)?.delete(job);
     if (followers.get(name)?.size === 0) followers.delete(name);
   }
@@ -78,7 +89,9 @@ function hasStarted({ counts, instances, isHeld }: Job): boolean {
 
 /** The result of a predecessor for a follower with this description. `started` is met before the end. */
 function resultFor({ after = {} }: JobSpec, job: Job): boolean | null {
-  return resultOf(job) ?? (after[job.stored.spec.name] === 'started' && hasStarted(job) ? true : null);
+  const { name } = job.stored.spec;
+  if (!Object.hasOwn(after, name)) return null;
+  return resultOf(job) ?? (after[name] === 'started' && hasStarted(job) ? true : null);
 }
 
 /** Names are user input, so inherited properties such as `constructor` do not count. */
@@ -122,7 +135,7 @@ export function passResult(state: ControllerState, job: Job): Job[] {
   return informed;
 }
 
-function isMet(condition: Condition, { succeeded }: Input): boolean {
+export function isMet(condition: Condition, succeeded: boolean): boolean {
   return condition === 'ended' || condition === 'started' || (condition === 'succeeded') === succeeded;
 }
 
@@ -149,7 +162,7 @@ export function hasNews({ stored: { spec, inputs } }: Job): boolean {
 export function unmetCondition(state: ControllerState, job: Job): string | null {
   for (const [name, condition] of Object.entries(latestSpecOf(job).after ?? {})) {
     const input = inputOf(job.stored.inputs, name);
-    if (input !== undefined && isMet(condition, input)) continue;
+    if (input !== undefined && isMet(condition, input.succeeded)) continue;
     if (!state.jobs.has(name)) return `waits for job ${name}, which no longer exists`;
     const hint = input?.succeeded === false ? `, which has failed: mete retry ${name}` : '';
     return `waits for job ${name} to ${VERBS[condition]}${hint}`;
@@ -165,17 +178,27 @@ export function obstacleFor(state: ControllerState, job: Job): string | null {
   return stale === undefined ? null : `waits for the next run of job ${stale}`;
 }
 
-/** Why a waiting job cannot start unless a user acts: a one-time job before it has ended in the wrong way. */
+/** Why a waiting job cannot start unless a user acts: a one-time job in its `after` has ended in the wrong way. */
+export function directBlockerOf(state: ControllerState, job: Job): string | null {
+  for (const [name, condition] of Object.entries(latestSpecOf(job).after ?? {})) {
+    const input = inputOf(job.stored.inputs, name);
+    if (input === undefined && !state.jobs.has(name)) return `job ${name} no longer exists`;
+    if (input === undefined || isMet(condition, input.succeeded) || isNameRecurring(state, name)) continue;
+    return `job ${name} has ${input.succeeded ? 'succeeded' : 'failed'}`;
+  }
+  return null;
+}
+
+/** The same for a job and for the predecessors that wait themselves. */
 export function blockerOf(state: ControllerState, job: Job): string | null {
   const waiting = new Set([job]);
   for (const each of waiting) {
-    for (const [name, condition] of Object.entries(latestSpecOf(each).after ?? {})) {
-      const input = inputOf(each.stored.inputs, name);
+    const blocker = directBlockerOf(state, each);
+    if (blocker !== null) return blocker;
+
+    for (const name of predecessorsOf(latestSpecOf(each))) {
       const other = state.jobs.get(name);
-      if (input === undefined && other === undefined) return `job ${name} no longer exists`;
-      if (input === undefined && other?.isHeld === true) waiting.add(other);
-      if (input === undefined || isMet(condition, input) || isNameRecurring(state, name)) continue;
-      return `job ${name} has ${input.succeeded ? 'succeeded' : 'failed'}`;
+      if (other?.isHeld === true && inputOf(each.stored.inputs, name) === undefined) waiting.add(other);
     }
   }
   return null;

@@ -4,7 +4,7 @@
  */
 import type { AppliedJob } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-import { inputOf, isRecurring, predecessorsOf } from './after.js';
+import { awaitedJobsOf, inputOf, isRecurring } from './after.js';
 import { changedFields } from './changed-fields.js';
 import {
   badRequest,
@@ -18,7 +18,7 @@ import {
 } from './events.js';
 import { createJob, recreateJob, startIfDue, stopJob } from './lifecycle.js';
 import { nextName } from './numbers.js';
-import { isBatch, isService } from './policies.js';
+import { hasIndex, isBatch, isService } from './policies.js';
 import { announceRun } from './runs.js';
 import { reschedule, runIfDue } from './schedule.js';
 import { amend, type ControllerState, hasTasks, isIdle, isOver, type Job, latestSpecOf } from './state.js';
@@ -39,6 +39,7 @@ const LIVE_FIELDS: ReadonlySet<string> = new Set<keyof JobSpec>([
   'hold',
   'notBefore',
   'requeue',
+  'stopIfUnmet',
 ]);
 
 /**
@@ -109,7 +110,7 @@ function inOrder(state: ControllerState, specs: readonly JobSpec[]): JobSpec[] |
     const known = state.jobs.get(spec.name)?.stored.inputs;
     const exists = (name: string): boolean =>
       given.has(name) || state.jobs.has(name) || inputOf(known, name) !== undefined;
-    const missing = predecessorsOf(spec).find((name) => !exists(name));
+    const missing = awaitedJobsOf(spec).find((name) => !exists(name));
     if (missing === undefined) continue;
     return conflict(`job ${spec.name}: after: there is no other job ${missing} of this principal; submit it first`);
   }
@@ -117,6 +118,13 @@ function inOrder(state: ControllerState, specs: readonly JobSpec[]): JobSpec[] |
     const job = state.jobs.get(name);
     return given.get(name) ?? (job === undefined ? undefined : latestSpecOf(job));
   };
+  for (const spec of specs) {
+    for (const { job, index } of spec.afterInstances ?? []) {
+      const other = specOf(job);
+      if (other === undefined || index === undefined || hasIndex(other, index)) continue;
+      return badRequest(`job ${spec.name}: afterInstances: job ${job} has no index ${index}`);
+    }
+  }
   // Depth first, without recursion: a chain may be long.
   const sorted = new Set<JobSpec>();
   const open = new Set<JobSpec>();
@@ -128,7 +136,7 @@ function inOrder(state: ControllerState, specs: readonly JobSpec[]): JobSpec[] |
       continue;
     }
     open.add(spec);
-    const others = predecessorsOf(spec).flatMap((name) => specOf(name) ?? []);
+    const others = awaitedJobsOf(spec).flatMap((name) => specOf(name) ?? []);
     const loop = others.find((other) => open.has(other));
     if (loop === spec) return badRequest(`job ${spec.name}: after: a job cannot wait for itself`);
     if (loop !== undefined) return badRequest(`after: jobs ${spec.name} and ${loop.name} wait for each other`);

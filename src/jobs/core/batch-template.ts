@@ -3,8 +3,10 @@ import { shellQuote } from '../../base/shell-quote.js';
 import { redirection } from '../../framework/task/core/prelude.js';
 import { msOf, type TaskTemplate } from '../../framework/task/core/template.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
+import { KILL_CAUSE_VARIABLE, KILL_NOTICE_LABEL } from '../../protocol/messages/kill-notice.js';
 import { HOLDER_LABEL, type TaskSignal, WARNING_LABEL, warningText } from '../../protocol/messages/task-signals.js';
 import { wordOf } from './patterns.js';
+import { isService } from './policies.js';
 
 const SCRIPT_FILE = '.mete-script';
 
@@ -44,6 +46,17 @@ export function warningLabels({ warning }: JobSpec, isHolder = false): Record<st
   return { [WARNING_LABEL]: warningText({ ...own, beforeMs: msOf(before) }) };
 }
 
+/** A file of the user ends with the reason for a kill. The line has the form that the clients of Slurm search for. */
+export function killNoticeLabels(spec: JobSpec): Record<string, string> {
+  const { chdir, stdout, stderr = stdout } = spec;
+  if (stderr === undefined || isService(spec)) return {};
+
+  const due = `case $${KILL_CAUSE_VARIABLE} in timeout) d='TIME LIMIT';; preemption) d=PREEMPTION;; *) d=;; esac`;
+  const directory = chdir === undefined ? '' : `cd ${shellQuote(chdir)} && `;
+  const line = `"mete: *** JOB "${wordOf('%j', spec)}" ON $METE_HOST CANCELLED AT $(date +%FT%T)\${d:+ DUE TO $d} ***"`;
+  return { [KILL_NOTICE_LABEL]: `${due}; ${directory}echo ${line} >>${wordOf(stderr, spec)}` };
+}
+
 /** The interpreter is started with the script, which so also runs from a sandbox that is mounted noexec. */
 export function batchFieldsOf(spec: JobSpec): Partial<TaskTemplate> {
   const { script, umask, args = [], files = [] } = spec;
@@ -62,6 +75,7 @@ export function batchFieldsOf(spec: JobSpec): Partial<TaskTemplate> {
 /** The template of the instances that only hold resources, from that of the first. */
 export function holderOf(spec: JobSpec, first: TaskTemplate): TaskTemplate {
   const { command: _command, stdin: _stdin, chdir: _chdir, health: _health, ...kept } = first;
-  const labels = { ...first.labels, ...warningLabels(spec, true), [HOLDER_LABEL]: '' };
+  const { [KILL_NOTICE_LABEL]: _notice, ...inherited } = first.labels ?? {};
+  const labels = { ...inherited, ...warningLabels(spec, true), [HOLDER_LABEL]: '' };
   return { ...kept, args: HOLDING, setup: exportsOf(spec), labels };
 }

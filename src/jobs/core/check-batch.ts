@@ -6,7 +6,7 @@ import { durationFault, fault } from '../../framework/task/core/check-task.js';
 import { SHELL_NAME } from '../../framework/task/core/prelude.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { PATTERN_HINT, unknownSpecifier } from './patterns.js';
-import { isService } from './policies.js';
+import { isBatch, isService } from './policies.js';
 
 const MAX_DISPLAY_NAME = 1024;
 
@@ -20,6 +20,12 @@ const CONFLICTS: readonly (readonly [fields: readonly Field[], excludes: (spec: 
     'the job is a service',
   ],
   [['afterOnce'], (spec) => spec.after === undefined || isService(spec), 'the job has no `after`, or is a service'],
+  [['afterInstances', 'stopIfUnmet'], (spec) => !isBatch(spec), 'the job is a service, or has a schedule'],
+  [
+    ['afterInstances'],
+    ({ gang, afterInstances = [] }) => gang === true && afterInstances.some(({ index }) => index === undefined),
+    'the instances of a gang start together, so each entry needs an `index`',
+  ],
   [['indices'], ({ count }) => count !== undefined, 'the job has `count`'],
   [['indices'], ({ gang, volume }) => gang === true || volume !== undefined, 'the job is a gang, or has a volume'],
   [['firstOnly'], ({ gang }) => gang !== true, 'the job is not a gang'],

@@ -8,6 +8,7 @@ import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
 import { OWN_CAPABILITIES } from '../../framework/driver/core/calls.js';
 import { createScheduler, type SchedulerState } from '../../framework/driver/core/scheduler-state.js';
+import { checkSoon } from './after.js';
 import { addJob } from './lifecycle.js';
 import { migratedJob, migratedVersions, migrateInputs } from './migrate.js';
 import type { Numbering } from './numbers.js';
@@ -90,6 +91,8 @@ export function createController(options: ControllerOptions): ControllerState {
     usedNumber: 0,
     forgotten: [],
     followers: new Map(),
+    progressed: new Set(),
+    uncheckedFollowers: new Set(),
     ended: new Set(),
     agents: null,
     hostnames: new Map(),
@@ -157,6 +160,7 @@ export function recoverJob(state: ControllerState, entry: JobEntry): void {
   for (const one of instances) recoverInstance(state, job, one);
   if (onTrial === true && !job.isHeld) state.updating.add(job);
   state.ending.add(job);
+  checkSoon(state, job);
   if (!job.isHeld && !isBetweenRuns(job) && stopped !== true) addMissing(state, job);
   for (const one of instances) recoverFollowers(state, job, one);
 }

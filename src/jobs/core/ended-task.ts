@@ -52,3 +52,9 @@ export function noteEndedTask(state: ControllerState, instance: Instance, agentI
   instance.ended = ended;
   instance.job.endedMs = Math.max(instance.job.endedMs, endedMs);
 }
+
+/** Call it before an instance gives up its task on an unreachable agent, so that its next task counts as a restart. */
+export function noteAbandonedTask(state: ControllerState, instance: Instance): void {
+  const { taskId, agentId } = instance;
+  if (taskId !== null && agentId !== null) noteEndedTask(state, instance, agentId, { taskId, state: 'TASK_LOST' });
+}

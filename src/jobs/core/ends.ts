@@ -1,5 +1,5 @@
 /** What happens when a job or one of its runs has ended: it is recorded and notified, and its followers start. */
-import { followersOf, hasNews, isRecurring, passResult } from './after.js';
+import { checkSoon, followersOf, hasNews, isRecurring, passResult } from './after.js';
 import type { ControllerEffects } from './events.js';
 import { removeJob, startIfDue } from './lifecycle.js';
 import { notify } from './notify.js';
@@ -24,6 +24,7 @@ export function handleEnds(state: ControllerState, effects: ControllerEffects): 
     state.ending.delete(job);
     if (!isIdle(job) || state.jobs.get(job.stored.spec.name) !== job) continue;
     recordEnd(state, job);
+    for (const follower of followersOf(state, job)) checkSoon(state, follower);
     for (const follower of passResult(state, job)) startIfDue(state, follower, effects);
     const { spec, stopped } = job.stored;
     if (isService(spec) || spec.schedule !== undefined) continue;

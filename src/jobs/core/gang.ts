@@ -19,6 +19,7 @@ import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { AgentId, OfferId } from '../../protocol/schema/schema.js';
 import { resourcesFromMessages } from '../../resources/message-form.js';
 import type { Resources } from '../../resources/resources.js';
+import { noteAbandonedTask } from './ended-task.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
 import { layoutOf, tasksIn } from './layout.js';
@@ -56,6 +57,7 @@ function keepTogether(state: ControllerState, job: Job): void {
   if (isWhole || stored.stopped === true) return;
   const failed = all.find(({ phase }) => phase === 'failed');
   for (const instance of all) {
+    if (instance.phase === 'ready') noteAbandonedTask(state, instance);
     if (mayRun(instance)) stopTask(state, instance);
     else if (failed !== undefined) failWith(state, instance, failed);
     else if (instance.phase !== 'delayed' && instance.phase !== 'queued') change(state, instance, 'queued');

@@ -19,6 +19,7 @@ import {
   isRegular,
   type Job,
   mayRun,
+  removeInstance,
   setCancelled,
   setPhase,
   wantedCount,
@@ -77,6 +78,12 @@ export function cancel(state: ControllerState, job: Job, indices: Indices): Refu
 /** Starts instances again that have ended, with all their retries. */
 export function startAfresh(state: ControllerState, job: Job, instances: readonly Instance[]): void {
   for (const instance of instances) {
+    // One that has never run is added again below, and so waits for its conditions.
+    if (instance.ended === null && job.stored.spec.afterInstances !== undefined) {
+      removeInstance(state, instance);
+      continue;
+    }
+
     forgetTask(state, instance);
     Object.assign(instance, { backoffs: 0, retries: 0, retryMs: 0, isCancelled: false });
     setPhase(state, instance, 'ready');

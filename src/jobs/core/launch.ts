@@ -7,6 +7,7 @@ import { quantitiesToRecord } from '../../resources/quantities.js';
 import { call } from '../../framework/driver/core/calls.js';
 import { mayRunOn, type Share } from '../../framework/task/core/template.js';
 import { stateDemand } from './demand.js';
+import { noteAbandonedTask } from './ended-task.js';
 import type { ControllerEffects } from './events.js';
 import { exclude } from './failing-agents.js';
 import { gangVariables, placeGang } from './gang.js';
@@ -172,6 +173,7 @@ function newTask(
   const { job, index } = instance;
   const { spec, revision } = job.stored;
   state.lastNumber = Math.max(state.lastNumber + 1, Math.floor(state.nowMs));
+  noteAbandonedTask(state, instance);
   setTask(state, instance, `${spec.name}.${index}.${state.lastNumber.toString(36)}` as TaskId, offer.agentId);
   state.hostnames.set(offer.agentId, offer.hostname);
   instance.revision = revision;

@@ -2,7 +2,17 @@
 import { defined } from '../../base/defined.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { StoredJob } from '../../protocol/stored/jobs.js';
-import { addFollower, inputsFor, isRecurring, obstacleFor, predecessorsOf, removeFollower } from './after.js';
+import {
+  addFollower,
+  awaitedJobsOf,
+  checkSoon,
+  followersOf,
+  inputsFor,
+  isRecurring,
+  obstacleFor,
+  predecessorsOf,
+  removeFollower,
+} from './after.js';
 import { changedFields } from './changed-fields.js';
 import type { ControllerEffects } from './events.js';
 import { takeNumbers } from './numbers.js';
@@ -135,6 +145,8 @@ export function stopJob(state: ControllerState, job: Job): void {
   amend(state, job, { stopped: true, dueMs: undefined, onTrial: undefined });
   setHeld(state, job, false);
   matchCount(state, job);
+  // The indices that have not run are over at once.
+  for (const follower of followersOf(state, job)) checkSoon(state, follower);
 }
 
 /** A job that is removed while it waits counts as stopped. */
@@ -170,7 +182,8 @@ function dropJob(state: ControllerState, job: Job): void {
   state.amended.delete(job);
   state.removedJobs.add(spec.name);
   if (isService(spec)) state.changedServices.add(spec.name);
-  for (const name of predecessorsOf(spec)) {
+  for (const follower of followersOf(state, job)) checkSoon(state, follower);
+  for (const name of awaitedJobsOf(spec)) {
     const predecessor = state.jobs.get(name);
     if (predecessor !== undefined && !state.ended.has(predecessor)) state.ending.add(predecessor);
   }

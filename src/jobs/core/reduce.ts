@@ -13,6 +13,7 @@ import { hasDemandToState, restateDemand, stateDemand } from './demand.js';
 import { handleEnds } from './ends.js';
 import type { ControllerEffect, ControllerEffects, ControllerEvent } from './events.js';
 import { endAvoidance, expireAvoided } from './failing-agents.js';
+import { checkFollowers, hasFollowersToCheck } from './followers.js';
 import { keepGangsTogether } from './gang.js';
 import { killIfDue, warmTimerFired } from './health.js';
 import { matchOffers } from './launch.js';
@@ -52,8 +53,11 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
     const notices = isIdle ? [] : stepScheduler(state.scheduler, event, effects);
     for (const notice of notices) handleNotice(state, notice, effects);
   }
-  keepGangsTogether(state);
-  handleEnds(state, effects);
+  do {
+    checkFollowers(state);
+    keepGangsTogether(state);
+    handleEnds(state, effects);
+  } while (hasFollowersToCheck(state));
   checkWaiting(state, effects);
   if (state.amended.size > 0) {
     for (const job of state.amended) awaitBegin(state, job, effects);

@@ -30,7 +30,7 @@ export type Beginning = 'run' | 'retry' | 'new-job';
 function isUnlaunched(state: ControllerState, job: Job): boolean {
   if (job.isHeld || isIdle(job)) return false;
   for (const { phase, taskId, ended } of job.instances.values()) {
-    const isWaiting = phase === 'queued' || phase === 'ready' || phase === 'delayed';
+    const isWaiting = phase === 'blocked' || phase === 'queued' || phase === 'ready' || phase === 'delayed';
     if (!isWaiting || taskId !== null || ended !== null) return false;
   }
   return !isRecurring(state, job.stored.spec);

@@ -22,11 +22,13 @@ import type { FailingAgents, Placement } from './placement.js';
 import { countOf, hasIndex, indicesOf } from './policies.js';
 
 /**
+ * `blocked` waits for instances of other jobs.
  * `queued`, `ready` and `delayed` wait for their turn under `parallelism` or in a gang, for an offer, or for the end of
  * the backoff; `storing` until their launch is stored. The task of `starting`, `running`, `unreachable` and `stopping`
  * may run. `succeeded` and `failed` do not start again. `stopped` has run, but its job was stopped before its end.
  */
 export const PHASES = [
+  'blocked',
   'queued',
   'ready',
   'delayed',
@@ -176,8 +178,12 @@ export interface ControllerState {
   usedNumber: number;
   /** Jobs that were removed since the last write, as they were before. */
   readonly forgotten: Job[];
-  /** The jobs that name a job in `after`, by its name. */
+  /** The jobs that name a job in `after` or `afterInstances`, by its name. */
   readonly followers: Map<string, Set<Job>>;
+  /** Instances of jobs with followers that have started or ended in this event. */
+  readonly progressed: Set<Instance>;
+  /** Followers whose conditions may have become met, or impossible, in this event (followers.ts). */
+  readonly uncheckedFollowers: Set<Job>;
   /** One-time jobs that have ended, the oldest first; some may run again. */
   readonly ended: Set<Job>;
   /** Null until the first `AgentsChanged`. */
@@ -340,6 +346,9 @@ export function setPhase(state: ControllerState, instance: Instance, phase: Phas
   if (phase !== 'running' && phase !== 'starting') setHealthy(state, instance, false);
   updateSets(state, instance);
   if (isIdle(job)) state.ending.add(job);
+
+  const isProgress = phase === 'running' || phase === 'succeeded' || phase === 'failed' || phase === 'stopped';
+  if (isProgress && state.followers.has(job.stored.spec.name)) state.progressed.add(instance);
 
   // The master counts these steps by itself. The demand counts a range that starts as one task.
   const isLaunch = before === 'ready' && phase === 'storing';

@@ -7,7 +7,7 @@ import { exitOf } from '../../protocol/messages/command-exit.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
 import { hasEnded, needsKill, outcomeOf } from '../../framework/task/core/outcome.js';
-import { causeOf, noteEndedTask } from './ended-task.js';
+import { causeOf, noteAbandonedTask, noteEndedTask } from './ended-task.js';
 import type { ControllerEffects } from './events.js';
 import { noteEnd } from './failing-agents.js';
 import { killIfDue, noteHealth } from './health.js';
@@ -111,6 +111,7 @@ function unreachable(state: ControllerState, instance: Instance): void {
     return;
   }
   if (phase === 'stopping') {
+    noteAbandonedTask(state, instance);
     forgetTask(state, instance); // it is killed if its agent returns
     state.changedInstances.add(instance);
   }

@@ -7,7 +7,7 @@ import { defined } from '../../base/defined.js';
 import type { AppliedJob } from '../../protocol/job-responses.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import { type JobEntry, noJobs } from '../../protocol/stored/jobs.js';
-import { predecessorsOf } from './after.js';
+import { awaitedJobsOf } from './after.js';
 import { submit } from './apply.js';
 import { createController, recoverJob } from './create.js';
 import { conflict, type Refusal, type Submission } from './events.js';
@@ -46,7 +46,7 @@ function chainRefusal(foreign: readonly ForeignJob[]): Refusal | null {
   const moving = new Set(foreign.map(({ job }) => job));
   for (const { state, job } of foreign) {
     const { spec } = job.stored;
-    const predecessors = predecessorsOf(spec).flatMap((name) => state.jobs.get(name) ?? []);
+    const predecessors = awaitedJobsOf(spec).flatMap((name) => state.jobs.get(name) ?? []);
     const left = [...predecessors, ...(state.followers.get(spec.name) ?? [])].find((other) => !moving.has(other));
     if (left === undefined) continue;
     const { name } = left.stored.spec;

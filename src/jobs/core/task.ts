@@ -8,7 +8,7 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import { PORTS_LABEL } from '../../protocol/messages/ports-label.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import { parseResources } from '../../resources/parse-text.js';
-import { batchFieldsOf, holderOf, warningLabels } from './batch-template.js';
+import { batchFieldsOf, holderOf, killNoticeLabels, warningLabels } from './batch-template.js';
 import { restartsOf } from './ended-task.js';
 import { isBound, isService, numberOffsetOf, portsOf, volumeNameOf } from './policies.js';
 import { SERVICE_LABEL } from '../../protocol/messages/service-label.js';
@@ -41,7 +41,7 @@ export const templateOf = cached((spec: JobSpec): TaskTemplate => {
   // With spreads, each template would have a hidden class of its own in Node 20, and be ten times slower to read.
   const labelled = Object.assign({}, spec, {
     ports: portsOf(spec),
-    labels: { ...own, ...warningLabels(spec), ...labels },
+    labels: { ...own, ...warningLabels(spec), ...killNoticeLabels(spec), ...labels },
   });
   if (module === undefined) return Object.assign(labelled, batchFieldsOf(spec), specificFieldsOf(spec));
 

@@ -5,7 +5,7 @@
  */
 import { msOf } from '../../framework/task/core/template.js';
 import type { StoredVersion } from '../../protocol/stored/jobs.js';
-import { allUsed, obstacleFor } from './after.js';
+import { allUsed, checkSoon, obstacleFor } from './after.js';
 import type { AgentFacts } from './agent-watch.js';
 import { chooseAgents } from './agents.js';
 import type { ControllerEffects } from './events.js';
@@ -52,6 +52,7 @@ export function matchCount(state: ControllerState, job: Job): void {
     addMissing(state, job);
   }
   state.touched.add(job);
+  checkSoon(state, job);
   if (isIdle(job)) state.ending.add(job);
   else if (job.stored.isEndNotified === true) amend(state, job, { isEndNotified: undefined });
 }
@@ -61,7 +62,8 @@ export function addMissing(state: ControllerState, job: Job): void {
   const isSurging = job.surge > 0 && spec.everyAgent !== true;
   const indices = isSurging ? Array(wantedCount(job) + job.surge).keys() : regularIndices(job);
   const before = job.instances.size;
-  for (const index of indices) if (!job.instances.has(index)) addInstance(state, job, index);
+  const phase = spec.afterInstances === undefined ? 'ready' : 'blocked';
+  for (const index of indices) if (!job.instances.has(index)) addInstance(state, job, index, phase);
   if (job.instances.size > before && !state.updating.has(job)) job.progressMs = state.nowMs;
 }
 

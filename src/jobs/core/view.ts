@@ -14,6 +14,7 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import { resource } from '../../protocol/messages/common.js';
 import type { StoredRun, StoredVolume } from '../../protocol/stored/jobs.js';
 import { toV1Json } from '../../protocol/v1/json.js';
+import { blockedBy, describeObstacle } from './after-instances.js';
 import { blockerOf, obstacleFor } from './after.js';
 import { changedFields } from './changed-fields.js';
 import { restartsOf } from './ended-task.js';
@@ -35,6 +36,7 @@ import { previousOf } from './versions.js';
 import { idOf } from './volumes.js';
 
 const STATES: Readonly<Record<Phase, string>> = {
+  blocked: 'WAITING',
   queued: 'WAITING',
   ready: 'WAITING',
   delayed: 'BACKOFF',
@@ -132,7 +134,9 @@ export function messageOf(state: ControllerState, job: Job): JobMessage {
 
   const { message = '' } = job.stored;
   const obstacle = job.isHeld || job.stored.pending !== undefined ? obstacleFor(state, job) : null;
-  const waiting = obstacle === null || job.isHeld ? obstacle : `the new version ${obstacle}`;
+  const ofInstances = job.ready.size === 0 ? blockedBy(state, job) : null;
+  const ofVersion = obstacle === null || job.isHeld ? obstacle : `the new version ${obstacle}`;
+  const waiting = ofInstances === null ? ofVersion : describeObstacle(ofInstances);
   // An ended job shows only the failures that it has ended with.
   const crash = job.crash !== null && !isOver(job) && state.nowMs - job.crash.atMs < FAILING_MS ? job.crash.text : '';
   const failure = waiting === null ? failureIn(job) : '';
@@ -148,6 +152,8 @@ function changeFailureOf(state: ControllerState, job: Job): string | null {
   const { spec, pending, changeFailed, message = '', stopped, wasHealthy, onTrial } = job.stored;
   if (changeFailed === true) return message;
   if (job.isHeld || pending !== undefined) return blockerOf(state, job);
+  const { blocked, succeeded, failed } = job.counts;
+  if (blocked > 0 && blocked + succeeded + failed === job.instances.size) return blockedBy(state, job)?.blocker ?? null;
   const isUpdating = state.updating.has(job);
   if (!isService(spec) || stopped === true || (onTrial === true && isUpdating)) return null;
   const hasUnplaced = [...job.ready].some(({ taskId, ended }) => taskId === null && ended === null);
@@ -174,6 +180,7 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
   const { stored, counts } = job;
   const { spec } = stored;
   const lastRun = lastRunOf(job);
+  const unlaunched = counts.blocked + counts.queued + counts.ready + counts.delayed;
   return {
     name: spec.name,
     state: stateOf(state, job),
@@ -183,7 +190,7 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
     count: wantedCount(job),
     running: counts.running,
     healthy: job.healthy,
-    waiting: counts.queued + counts.ready + counts.delayed + counts.storing + counts.starting + counts.unreachable,
+    waiting: unlaunched + counts.storing + counts.starting + counts.unreachable,
     succeeded: counts.succeeded,
     failed: counts.failed,
     schedule: spec.schedule ?? null,

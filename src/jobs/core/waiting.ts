@@ -34,7 +34,8 @@ export function awaitBegin(state: ControllerState, job: Job, effects: Controller
 function limitParallelism(state: ControllerState, job: Job): void {
   const { instances, counts, ready, queued, followerCount = 0, released = [] } = job;
   const { parallelism = Infinity } = job.stored.spec;
-  let free = parallelism - (instances.size - counts.succeeded - counts.failed - counts.queued - followerCount);
+  const idle = counts.succeeded + counts.failed + counts.queued + counts.blocked;
+  let free = parallelism - (instances.size - idle - followerCount);
   if (free < 0 && ready.size > 0) {
     for (const instance of [...ready].slice(free)) setPhase(state, instance, 'queued');
   }

@@ -161,6 +161,8 @@ export const JOB_RULES: readonly Rule[] = [
   when(hasAny('update'), IS_SERVICE),
   when(hasAny('retries'), fields({ restart: { const: 'on-failure' } })),
   when(hasAny('afterOnce'), hasAny('after')),
+  when(hasAny('afterInstances', 'stopIfUnmet'), not(IS_SERVICE), lacks('schedule')),
+  when(IS_GANG, fields({ afterInstances: { items: hasAny('index') } })),
   when(hasAny('timezone', 'concurrencyPolicy', 'startingDeadline'), hasAny('schedule')),
   when(hasAny('schedule'), not(hasEntries('after'))),
 

@@ -5,6 +5,7 @@ import type { InstanceRecord, JobRecord, WaitReason } from '../../protocol/job-r
 import type { JobSummary } from '../../protocol/job-responses.js';
 import { viewExit } from '../../protocol/messages/command-exit.js';
 import { quantitiesToRecord } from '../../resources/quantities.js';
+import { blockedBy } from '../core/after-instances.js';
 import { blockerOf } from '../core/after.js';
 import { isRequeued, restartsOf } from '../core/ended-task.js';
 import { needsOfTask } from '../core/layout.js';
@@ -26,6 +27,7 @@ import type { FoundJob } from './found-job.js';
 import type { JobFacts } from './job-filter.js';
 
 const STATES: Readonly<Record<Phase, InstanceRecord['state']>> = {
+  blocked: 'WAITING',
   queued: 'WAITING',
   ready: 'WAITING',
   delayed: 'WAITING',
@@ -85,13 +87,14 @@ function recordOfInstance({ hostnames }: ControllerState, { stored }: Job, insta
 
 function waitReasonOf({ state, job }: FoundJob, { warning = null }: JobSummary): WaitReason | null {
   const {
-    counts: { ready, queued, delayed },
+    counts: { blocked, ready, queued, delayed },
     stored: { spec },
   } = job;
-  if (isOver(job) || (!job.isHeld && ready + queued + delayed === 0)) return null;
+  if (isOver(job) || (!job.isHeld && blocked + ready + queued + delayed === 0)) return null;
   if (job.refusal !== '') return 'permission';
   if (spec.hold === true) return 'release';
   if (job.isHeld) return blockerOf(state, job) === null ? 'jobs' : 'failed-jobs';
+  if (ready + queued + delayed === 0) return blockedBy(state, job)?.blocker === null ? 'jobs' : 'failed-jobs';
   if (job.isEarly) return 'time';
   if (ready > 0) return warning === null ? 'resources' : 'larger-agents';
   return delayed > 0 || spec.gang === true ? 'backoff' : 'parallelism';
@@ -133,6 +136,7 @@ export function recordOf(found: FoundJob, summary: JobSummary, isActiveOnly = fa
     ...(spec.tasks === undefined ? {} : { tasks: { count: spec.tasks.count, resources: needsOfTask(spec.tasks) } }),
     requeue: spec.requeue ?? true,
     after: spec.after ?? {},
+    ...(spec.afterInstances === undefined ? {} : { after_instances: spec.afterInstances }),
     time_limit: secondsOf(timeLimitMsOf(spec)),
     chdir: spec.chdir ?? null,
     stdout: spec.stdout ?? null,

@@ -129,13 +129,15 @@ async function creationIn(exchange: Exchange): Promise<JobCall> {
   throw invalid('key', key, 'it is not a key', 'use up to 64 random letters, digits, - and _');
 }
 
-/** Replaces the numbers in `after` by names. */
+/** Replaces the numbers in `after` and `afterInstances` by names. */
 function withNames(call: JobCall, session: JobSession): JobCall {
   const given = new Set(namesOf(call));
   const nameOf = (text: string): string => (given.has(text) ? text : session.nameOf(text));
   const resolve = (spec: JobSpec): JobSpec => {
     const after = Object.entries(spec.after ?? {}).map(([text, condition]) => [nameOf(text), condition] as const);
-    return after.length === 0 ? spec : { ...spec, after: Object.fromEntries(after) };
+    const named = after.length === 0 ? spec : { ...spec, after: Object.fromEntries(after) };
+    const afterInstances = spec.afterInstances?.map((condition) => ({ ...condition, job: nameOf(condition.job) }));
+    return afterInstances === undefined ? named : { ...named, afterInstances };
   };
   if (call.type === 'APPLY_ALL') return { ...call, specs: call.specs.map(resolve) };
   return 'spec' in call ? { ...call, spec: resolve(call.spec) } : call;

@@ -82,6 +82,16 @@ const tasks = object(
   'With `firstOnly`, instead of `count`: room for so many tasks on any agents, with an instance on each of these.',
 );
 
+const instanceCondition = object(
+  {
+    job: text('Name or number of the other job.'),
+    index: optional(integer('Index of its instance; default: each instance waits for the one with its own index.')),
+    state: optional(oneOf(AFTER_STATES, 'As in `after`; default: `succeeded`.')),
+  },
+  'An instance to wait for.',
+);
+export type InstanceCondition = Type.Static<typeof instanceCondition>;
+
 /** Fields for commands that work on shared files (docs/run/batch-jobs.md). */
 const BATCH_FIELDS = {
   displayName: since(4, optional(text('Any text by which users find the job; other jobs may have the same.'))),
@@ -100,6 +110,8 @@ const BATCH_FIELDS = {
   notBefore: since(4, optional(text('No instance starts before this time, such as `2030-01-31T22:00:00Z`.'))),
   requeue: since(4, optional(flag('Whether an instance that is preempted or lost starts again; default: true.'))),
   afterOnce: since(4, optional(flag('With `after`: once it has started, new runs of those jobs do not repeat it.'))),
+  afterInstances: since(5, optional(list(instanceCondition, 'Single instances of other jobs to wait for.'))),
+  stopIfUnmet: since(5, optional(flag('Stop what waits for a job or instance that has ended in another way.'))),
   firstOnly: since(4, optional(flag('With `gang`: only instance 0 runs the command; the others hold resources.'))),
 };
 

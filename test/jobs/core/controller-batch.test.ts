@@ -315,3 +315,18 @@ test('wrong fields of batch jobs are refused by name', () => {
   ];
   for (const [fields, error] of cases) assert.throws(() => checkJob({ name: 'a', command: 'x', ...fields }), error);
 });
+
+for (const fields of [{ unreachable: 'replace' }, { count: 2, gang: true, maxPerAgent: 1 }] as const) {
+  test(`a job that leaves a dead agent counts one restart on every instance: ${JSON.stringify(fields)}`, () => {
+    const on = new ControlledCluster(3);
+    const name = submit(on, fields);
+    on.advance(1000);
+    const dead = record(on, name).instances[0]!.host!;
+    on.cluster.crashAgent(dead);
+    on.advance(30_000);
+
+    for (const { state, restarts, host } of record(on, name).instances) {
+      assert.deepEqual([state, restarts, host === dead], ['RUNNING', 1, false]);
+    }
+  });
+}

@@ -108,6 +108,8 @@ const VALUES: Record<string, readonly unknown[]> = {
       DURATIONS,
     ]),
   ),
+  stopIfUnmet: FLAGS,
+  afterInstances: [[{ job: 'a' }], [{ job: 'a', index: 1, state: 'ended' }]],
   ...Object.fromEntries(
     'preemptible gang everyAgent suspend append exclusive allMemory hold requeue afterOnce firstOnly imageHealthCheck'
       .split(' ')

@@ -40,7 +40,8 @@ export function startRangeTask(info: TaskInfo, context: CommandContext, events: 
     else if (succeededMs === null) events.running(started);
     else {
       const delayMs = succeededMs.reduce((sum, ms) => sum + ms, 0);
-      events.running({ ...started, range: { labels: [succeededLabel(succeededMs)], delayMs } });
+      const labels = [succeededLabel(succeededMs)];
+      events.running({ ...started, range: { labels, succeeded: succeededMs.length, delayMs } });
     }
     return progress;
   };

@@ -15,7 +15,8 @@ const RUN: Topics = {
   'Retries and time limits':
     'restart retries requeue unreachable timeout duration kill-after kill-timeout warning warning-*',
   'Services (docs/run/services.md)': 'every-agent health health-* update-* shutdown-delay suspend',
-  'When it starts': 'schedule timezone concurrency-policy starting-deadline after after-once not-before hold',
+  'When it starts':
+    'schedule timezone concurrency-policy starting-deadline after after-once stop-if-unmet not-before hold',
   'Where it runs': 'constraint any-of none-of max-per-agent',
   'Sharing the cluster': 'role priority preemptible min-runtime',
   'Modules only (docs/run/modules.md)':

@@ -10,6 +10,7 @@ export function followersFirst(jobs: readonly JobView[]): JobView[] {
     if (job === undefined) return;
     left.delete(name);
     for (const predecessor of Object.keys(job.spec.after ?? {})) visit(predecessor);
+    for (const condition of job.spec.afterInstances ?? []) visit(condition.job);
     sorted.push(job);
   };
   // Of unrelated jobs, those that wait go first, or they would get the resources of the others.
