@@ -2,11 +2,14 @@
 import { naturalKey } from '../../base/natural-order.js';
 import { printableCell } from '../../base/printable.js';
 import { refused } from './errors.js';
+import { printField } from './moments.js';
 import type { Options } from './options.js';
 import { readSize } from './values.js';
 
+export type FieldValue = string | number | Date;
+
 /** `letter` is empty if only `--Format` has the field. */
-export type Field<Row> = readonly [letter: string, name: string, title: string, valueOf: (row: Row) => string | number];
+export type Field<Row> = readonly [letter: string, name: string, title: string, valueOf: (row: Row) => FieldValue];
 
 export interface Column<Row> {
   /** Null for the text before the first field. */
@@ -53,9 +56,17 @@ export function columnsOf<Row>(fields: readonly Field<Row>[], options: Options, 
   });
 }
 
-export function printRows<Row>(columns: readonly Column<Row>[], rows: readonly Row[], options: Options): string {
+/** `timeFormat`: as for `printField`. */
+export function printRows<Row>(
+  columns: readonly Column<Row>[],
+  rows: readonly Row[],
+  options: Options,
+  timeFormat?: string,
+): string {
   const titles = columns.map(({ field }) => field?.[2] ?? '');
-  const values = rows.map((row) => columns.map(({ field }) => printableCell(String(field?.[3](row) ?? ''))));
+  const values = rows.map((row) =>
+    columns.map(({ field }) => printableCell(printField(field?.[3](row) ?? '', timeFormat))),
+  );
   const widths = columns.map(({ width }, i) =>
     width >= 0 ? width : values.reduce((most, cells) => Math.max(most, cells[i]!.length), MIN_FITTED_WIDTH),
   );
@@ -76,7 +87,8 @@ export function printRows<Row>(columns: readonly Column<Row>[], rows: readonly R
 }
 
 /** Durations and sizes are ordered by their amounts. */
-function sortKeyOf(name: string, value: string | number): string | number {
+function sortKeyOf(name: string, value: FieldValue): string | number {
+  if (value instanceof Date) return naturalKey(printField(value));
   if (typeof value === 'number') return value;
   if (name === 'minmemory') return readSize('size', value);
   if (!DURATIONS.includes(name)) return naturalKey(value);

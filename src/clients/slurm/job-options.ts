@@ -59,7 +59,7 @@ const SUPPORTED = {
   'cores-per-socket': { value: 'N', help: IMPLIES_TASKS },
   'cpus-per-gpu': { value: 'N', help: 'cpus for each GPU' },
   'cpus-per-task': { short: 'c', value: 'N', help: 'cpus for each task; default: 1' },
-  dependency: { short: 'd', value: 'LIST', help: 'wait for other jobs, such as afterok:7:8,singleton' },
+  dependency: { short: 'd', value: 'LIST', help: 'wait for other jobs, such as afterok:7:8_2,aftercorr:9,singleton' },
   distribution: { short: 'm', value: 'METHOD', help: 'the order of ranks: block or cyclic', read: readDistribution },
   error: { short: 'e', value: 'FILE', help: 'the file for standard error', read: readFileNameOf('error') },
   exclude: { short: 'x', value: 'HOSTS', help: 'do not use these nodes', read: readHostsOf('exclude') },

@@ -87,7 +87,7 @@ export function isActive({ state }: Pick<JobRow, 'state'>): boolean {
   return state === 'PENDING' || state === 'RUNNING' || state === 'COMPLETING';
 }
 
-function isArray({ indices, count, gang }: JobRecord): boolean {
+export function isArray({ indices, count, gang }: JobRecord): boolean {
   return indices !== null || (count > 1 && !gang);
 }
 
@@ -137,6 +137,7 @@ function rowOf(job: JobRecord, index: string | null, instances: readonly Instanc
   const signal = state === 'FAILED' ? (hasNotStarted ? LAUNCH_FAILURE : (run?.signal ?? 0)) : 0;
   const failure = signal === 0 ? 'NonZeroExitCode' : 'JobLaunchFailure';
   const waiting = job.waits_for === null ? 'None' : WAIT_REASONS[job.waits_for];
+  const other = instances.some((one) => one.state === 'UNREACHABLE') ? 'NodeDown' : (END_REASONS[state] ?? 'None');
   const nodes = job.gang ? job.count : 1;
   const sizes = run?.resources === undefined ? [requestedBy(job, nodes)] : instances.map((one) => one.resources ?? {});
   return {
@@ -145,7 +146,7 @@ function rowOf(job: JobRecord, index: string | null, instances: readonly Instanc
     number: first?.number ?? job.number,
     index,
     state,
-    reason: state === 'PENDING' ? waiting : state === 'FAILED' ? failure : (END_REASONS[state] ?? 'None'),
+    reason: state === 'PENDING' ? waiting : state === 'FAILED' ? failure : other,
     hosts: run === undefined ? [] : instances.flatMap(({ host }) => host ?? []),
     nodes,
     cpus: totalOf(sizes, 'cpus'),
@@ -224,10 +225,14 @@ export function printTres({ sizes, nodes }: Pick<JobRow, 'sizes' | 'nodes'>): st
   return `cpu=${cpus},mem=${printSize(mem)},node=${nodes}${gpus === 0 ? '' : `,gres/gpu=${gpus}`}`;
 }
 
-export function outputPathOf({ job, number, index, hosts }: JobRow, stream: 'stdout' | 'stderr'): string | undefined {
+export function outputPathOf(
+  { job, number, index, hosts, restarts }: JobRow,
+  stream: 'stdout' | 'stderr',
+): string | undefined {
   const pattern = job[stream] ?? job.stdout;
   const member = /^\d+$/.test(index ?? '') ? Number(index) : undefined;
-  const values = { j: number, A: job.number, a: member, x: job.display_name, u: job.user, N: hosts[0], '%': '%' };
+  const numbers = { j: number, A: job.number, a: member, b: member && member % 10, r: restarts };
+  const values = { ...numbers, x: job.display_name, u: job.user, N: hosts[0], '%': '%' };
   return pattern === null ? undefined : resolve(job.chdir ?? '/', fillPattern(pattern, values));
 }
 

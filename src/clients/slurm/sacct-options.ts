@@ -1,6 +1,6 @@
 /** The options and variables of sacct. */
 import type { OptionSpecs, VariableSpecs } from './option-table.js';
-import { LIST_OPTIONS, NO_FEDERATION } from './shared-options.js';
+import { LIST_OPTIONS, NO_FEDERATION, TIME_VARIABLES } from './shared-options.js';
 
 const NO_FILTER = 'there is no such filter; print the field, and filter the lines';
 const NOT_RECORDED = 'the history does not record it';
@@ -33,7 +33,7 @@ export const SACCT_OPTIONS = {
   user: { short: 'u', aliases: ['uid'], value: 'USERS', help: 'only jobs of these users; default: yours' },
 
   allclusters: { short: 'L', ignored: NO_FEDERATION },
-  'expand-patterns': { ignored: 'no field has a file name' },
+  'expand-patterns': { ignored: 'patterns in file names are always expanded' },
   'use-local-uid': { ignored: 'all machines share their user ids' },
 
   associations: { short: 'x', value: 'IDS', refused: 'use --accounts and --user' },
@@ -55,5 +55,6 @@ export const SACCT_OPTIONS = {
 } as const satisfies OptionSpecs;
 
 export const SACCT_VARIABLES: VariableSpecs<typeof SACCT_OPTIONS> = {
+  ...TIME_VARIABLES,
   SACCT_FORMAT: { help: 'the columns without --format, --brief and --long' },
 };

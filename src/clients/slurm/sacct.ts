@@ -5,12 +5,14 @@ import { submitterOf } from '../../protocol/job-records.js';
 import { CLUSTER_NAME, connect, readJobs } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import { refused } from './errors.js';
+import type { FieldValue } from './formats.js';
 import { compressHosts } from './hostlist.js';
 import {
   accountOf,
   type JobId,
   type JobRow,
   labelOf,
+  outputPathOf,
   partitionOf,
   printTres,
   requestedBy,
@@ -21,12 +23,13 @@ import {
   type State,
   usersOf,
 } from './job-rows.js';
+import { momentOr, printField, readMoment } from './moments.js';
 import type { Options } from './options.js';
 import { SACCT_OPTIONS, SACCT_VARIABLES } from './sacct-options.js';
-import { printMoment, printSize, printSpan, readMoment, readSize } from './values.js';
+import { printSize, printSpan, readSize } from './values.js';
 import type { Amounts } from './nodes.js';
 
-type Value = (row: JobRow) => string | number | undefined;
+type Value = (row: JobRow) => FieldValue | undefined;
 
 /** A negative width aligns left. The script's row applies `ofJob` to the first node, unless `ofScript` is given. */
 type Field = readonly [title: string, width: number, ofJob: Value, ofScript?: Value];
@@ -72,6 +75,11 @@ const UNMEASURED = [
   'AvePages',
   'MinCPU',
   'ConsumedEnergy',
+  'ConsumedEnergyRaw',
+  'AveCPUFreq',
+  'MaxVMSizeNode',
+  'MaxVMSizeTask',
+  ...['In', 'Out'].flatMap((way) => ['Ave', 'Max', 'Min', 'Tot'].map((kind) => `TRESUsage${way}${kind}`)),
 ];
 
 /** A name may be abbreviated; it then means the first that fits. */
@@ -87,13 +95,14 @@ const FIELDS: readonly Field[] = [
   ['CPUTimeRAW', 10, ({ cpus, elapsed }) => cpus * elapsed],
   ['Elapsed', 10, ({ elapsed }) => printSpan(elapsed)],
   ['ElapsedRaw', 10, ({ elapsed }) => elapsed],
-  ['End', 19, ({ ended }) => printMoment(ended, 'Unknown')],
+  ['End', 19, ({ ended }) => momentOr(ended, 'Unknown')],
   ['ExitCode', 8, exitCode, (row) => (isKilled(row) ? '0:15' : exitCode(row))],
   ['GID', 6, label('gid'), empty],
   ['Group', 9, label('gid'), empty],
   ['JobID', -12, ({ id }) => id, ({ id }) => `${id}.batch`],
   ['JobIDRaw', -12, ({ number }) => number, ({ number }) => `${number}.batch`],
   ['JobName', 10, ({ job }) => job.display_name, () => 'batch'],
+  ['Licenses', 10, empty],
   ['NCPUS', 10, ({ cpus }) => cpus],
   ['NNodes', 8, ({ nodes }) => nodes],
   ['NodeList', 15, ({ hosts }) => compressHosts(hosts) || 'None assigned'],
@@ -108,10 +117,14 @@ const FIELDS: readonly Field[] = [
   ['ReqNodes', 8, ({ nodes }) => nodes],
   ['ReqTRES', 10, (row) => printTres({ ...row, sizes: [requested(row)] }), empty],
   ['Reserved', 10, waited, empty],
+  ['Reservation', 20, empty],
   ['Restarts', 8, ({ restarts }) => restarts, empty],
-  ['Start', 19, ({ started }) => printMoment(started, 'Unknown')],
+  ['Start', 19, ({ started }) => momentOr(started, 'Unknown')],
   ['State', 10, stateOf, (row) => (isKilled(row) || row.signal !== 0 ? 'CANCELLED' : stateOf(row))],
-  ['Submit', 19, ({ job }) => printMoment(job.created, '')],
+  ['StdErr', 20, (row) => outputPathOf(row, 'stderr'), empty],
+  ['StdOut', 20, (row) => outputPathOf(row, 'stdout'), empty],
+  ['Submit', 19, ({ job }) => momentOr(job.created, '')],
+  ['Suspended', 10, () => printSpan(0)],
   ['Timelimit', 10, ({ job }) => printSpan(job.time_limit), empty],
   ['TimelimitRaw', 10, ({ job }) => (job.time_limit === null ? 'UNLIMITED' : Math.ceil(job.time_limit / 60)), empty],
   ['UID', 6, label('uid'), empty],
@@ -219,7 +232,8 @@ export const sacct: SlurmCommand = {
       ...((ofScripts?.has(keyOf(row)) ?? true) && row.hosts.length > 0 ? [scriptCellsOf(row)] : []),
     ]);
     const formats = fields.map(([title]) => (/Mem$|TRES$/.test(title) ? converterOf(options) : printableCell));
-    const texts = cells.map((values) => values.map((value, i) => formats[i]!(String(value ?? ''))));
+    const timeFormat = context.environment['SLURM_TIME_FORMAT'];
+    const texts = cells.map((values) => values.map((value, i) => formats[i]!(printField(value ?? '', timeFormat))));
     context.write(printTable(fields, texts, options));
     return 0;
   },

@@ -25,8 +25,8 @@ export const SBATCH_OPTIONS = {
   },
   'kill-on-invalid-dep': {
     value: 'yes|no',
-    help: 'only no',
-    read: only('kill-on-invalid-dep', /^no$/i, 'cancel such a job with scancel'),
+    help: 'cancel the job when its dependency can no longer be met; default: no',
+    read: only('kill-on-invalid-dep', /^(?:yes|no)$/i, 'write yes or no'),
   },
   'no-requeue': { help: 'never start the job a second time' },
   parsable: { help: 'print only the number of the job' },
@@ -39,7 +39,7 @@ export const SBATCH_OPTIONS = {
   requeue: {
     value: 'expedite',
     isOptional: true,
-    help: 'start the job again after a preemption or the loss of its node; expedite is refused',
+    help: 'start the job again also when its node is unreachable; expedite is refused',
     read: only('requeue', /^$/, 'a requeued job keeps its priority; omit the value'),
   },
   'test-only': { help: 'check the options, and submit nothing' },

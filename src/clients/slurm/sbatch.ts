@@ -17,11 +17,12 @@ import type { OptionTable } from './option-table.js';
 import { MEMORY_OPTIONS, Options, parseOptions } from './options.js';
 import { SBATCH_OPTIONS, SBATCH_VARIABLES } from './sbatch-options.js';
 import { jobOf, type NewJob, submit } from './submit.js';
+import { MAX_PATTERN_WIDTH } from './values.js';
 
 /** What Slurm has for `%a` outside of an array. */
 export const NO_INDEX = 4294967294;
 
-const PATTERN = /%(\d?\d?)(.?)/gs;
+const PATTERN = /%(\d*)(.?)/gs;
 
 function readScript(path: string | undefined): string {
   let bytes: Buffer;
@@ -60,7 +61,8 @@ function mergedOptions(script: string, given: Options, table: OptionTable): Opti
 /** Replaces the patterns that the master does not have, and keeps unknown ones as text. */
 function patternOf(text: string, isArray: boolean): string {
   if (text.includes('\\')) return text.replaceAll('\\', '').replaceAll('%', '%%');
-  return text.replace(PATTERN, (whole, width: string, letter: string) => {
+  return text.replace(PATTERN, (whole, digits: string, letter: string) => {
+    const width = digits === '' ? '' : Math.min(Number(digits), MAX_PATTERN_WIDTH);
     if (letter === 'a' && !isArray) return String(NO_INDEX);
     if (letter === 'b' && !isArray) return String(NO_INDEX % 10);
     if (/[jJAabr]/.test(letter)) return `%${width}${letter === 'J' ? 'j' : letter}`;

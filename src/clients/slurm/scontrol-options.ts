@@ -1,6 +1,6 @@
 /** The options and variables of scontrol. */
 import type { OptionSpecs, VariableSpecs } from './option-table.js';
-import { HIDDEN_PARTITIONS, LIST_OPTIONS, NO_FEDERATION } from './shared-options.js';
+import { HIDDEN_PARTITIONS, LIST_OPTIONS, NO_FEDERATION, TIME_VARIABLES } from './shared-options.js';
 
 export const SCONTROL_OPTIONS = {
   ...LIST_OPTIONS,
@@ -15,4 +15,7 @@ export const SCONTROL_OPTIONS = {
   uid: { short: 'u', value: 'USER', refused: 'requests are made with your own credentials' },
 } as const satisfies OptionSpecs;
 
-export const SCONTROL_VARIABLES: VariableSpecs<typeof SCONTROL_OPTIONS> = { SLURM_CLUSTERS: 'clusters' };
+export const SCONTROL_VARIABLES: VariableSpecs<typeof SCONTROL_OPTIONS> = {
+  ...TIME_VARIABLES,
+  SLURM_CLUSTERS: 'clusters',
+};

@@ -10,13 +10,14 @@ import type { SlurmCommand } from './command.js';
 import { refused, SlurmError, UNKNOWN_JOB } from './errors.js';
 import { compressHosts, expandHosts } from './hostlist.js';
 import { isActive, type JobRow, labelOf, outputPathOf, readJobIds, rowsWithIds } from './job-rows.js';
+import { momentOr, printField } from './moments.js';
 import { allPartitions, DEFAULT_PARTITION, type Node, partitionsOf, printGres, readNodes } from './nodes.js';
 import { actOn, isWhole } from './scancel.js';
 import { printFeatures, totalOf, usedOf } from './sinfo.js';
 import { endOf, fieldOfJob, MIN_JOB_AGE_SECONDS, NONE, startOf } from './squeue.js';
 import { SCONTROL_OPTIONS, SCONTROL_VARIABLES } from './scontrol-options.js';
 import { durationOf, KILL_WAIT_SECONDS } from './submit.js';
-import { printMoment, printSpan, readTimeLimit } from './values.js';
+import { printSpan, readTimeLimit } from './values.js';
 
 const REQUESTS =
   'show job|node|partition|config|hostnames|hostlist, hold|release|requeue JOB, update JobId=JOB TimeLimit=TIME, ping';
@@ -29,9 +30,10 @@ const SETTINGS = {
   MpiDefault: 'none',
 };
 
-function linesOfJob(row: JobRow): string[] {
+function linesOfJob(row: JobRow, timeFormat: string | undefined): string[] {
   const { job, hosts, index } = row;
-  const field = (name: string): string | number => fieldOfJob(row, name);
+  const field = (name: string): string => printField(fieldOfJob(row, name), timeFormat);
+  const time = (seconds: number | null): string => printField(momentOr(seconds, 'Unknown'), timeFormat);
   const ifAny = (name: string, value: string | undefined): string[] => (value ? [`${name}=${value}`] : []);
   const member = index === null ? '' : ` ArrayJobId=${job.number} ArrayTaskId=${index}`;
   const throttle = job.parallelism === null ? '' : ` ArrayTaskThrottle=${job.parallelism}`;
@@ -39,20 +41,22 @@ function linesOfJob(row: JobRow): string[] {
   const waiting = row.state === 'PENDING' && !(index !== null && hasInstanceMessage(job)) ? job.message : '';
   return [
     `JobId=${row.number}${member}${throttle} JobName=${job.display_name}`,
-    `UserId=${field('username')}(${field('userid')})`,
+    `UserId=${field('username')}(${field('userid')}) GroupId=${field('groupname')}(${field('groupid')})`,
     `Priority=${job.priority} Nice=${field('nice')} Account=${field('account')} QOS=${field('qos')}`,
     `JobState=${row.state} Reason=${row.reason} Dependency=${field('dependency')}`,
     `Requeue=${Number(job.requeue)} Restarts=${row.restarts} ExitCode=${row.exitCode}:${row.signal}`,
     `RunTime=${printSpan(row.elapsed)} TimeLimit=${printSpan(job.time_limit)}`,
     `SubmitTime=${field('submittime')}`,
-    `StartTime=${printMoment(startOf(row), 'Unknown')} EndTime=${printMoment(endOf(row), 'Unknown')}`,
+    `StartTime=${time(startOf(row))} EndTime=${time(endOf(row))}`,
     `Partition=${field('partition')}`,
     `ReqNodeList=${field('reqnodes') || NONE} ExcNodeList=${field('excnodes') || NONE}`,
     `NodeList=${field('nodelist')}`,
     ...ifAny('BatchHost', hosts[0]),
     `NumNodes=${row.nodes} NumCPUs=${row.cpus} NumTasks=${field('numtasks')} CPUs/Task=${field('mincpus')}`,
     `TRES=${field('tres-alloc')}`,
-    `MinMemoryNode=${field('minmemory')}`,
+    `ReqTRES=${field('tres-alloc')}`,
+    `AllocTRES=${hosts.length === 0 ? NONE : field('tres-alloc')}`,
+    `MinMemory${labelOf(row, 'mem-per-cpu') === undefined ? 'Node' : 'CPU'}=${field('minmemory')}`,
     `Features=${field('feature')}`,
     `Command=${field('command')}`,
     `WorkDir=${field('workdir')}`,
@@ -60,6 +64,7 @@ function linesOfJob(row: JobRow): string[] {
     ...ifAny('SystemComment', row.launchFailure || waiting),
     ...ifAny('StdErr', outputPathOf(row, 'stderr')),
     ...ifAny('StdOut', outputPathOf(row, 'stdout')),
+    ...ifAny('TresPerNode', field('tres-per-node').replace('N/A', '')),
   ];
 }
 
@@ -96,7 +101,8 @@ async function recordsOf(entity: string, name: string | undefined, context: Comm
     const since = ids === undefined ? Date.now() / 1000 - MIN_JOB_AGE_SECONDS : undefined;
     const rows = rowsWithIds(await readJobs(request, { number: ids?.map(({ number }) => number), since }), ids);
     if (rows.length === 0 && ids !== undefined) throw new SlurmError(UNKNOWN_JOB);
-    return rows.length === 0 ? [['No jobs in the system']] : rows.map(linesOfJob);
+    if (rows.length === 0) return [['No jobs in the system']];
+    return rows.map((row) => linesOfJob(row, context.environment['SLURM_TIME_FORMAT']));
   }
   if (!/^(?:nodes?|part(?:itions?)?)$/.test(entity)) throw refused('request', `show ${entity}`, `use ${REQUESTS}`);
   const nodes = await readNodes(request);
@@ -121,7 +127,11 @@ async function show(words: readonly string[], isOneLine: boolean, context: Comma
     if (entity === 'hostlist') return [compressHosts(hosts)];
   }
   const records = (await recordsOf(entity, name, context)).map((lines) => lines.map(printableCell));
-  return records.map((lines) => (isOneLine ? lines.join(' ') : `${lines.join('\n   ')}\n`));
+  if (!isOneLine) return records.map((lines) => `${lines.join('\n   ')}\n`);
+
+  // Clients split the line at blanks, which only the texts of the user have in Slurm.
+  const asWord = (line: string): string => (line.startsWith('SystemComment=') ? line.replaceAll(' ', '_') : line);
+  return records.map((lines) => lines.map(asWord).join(' '));
 }
 
 async function rowsByJob(

@@ -30,6 +30,11 @@ export const LIST_OPTIONS = {
   yaml: { value: 'PARSER', isOptional: true, refused: 'use mete jobs --json or mete agents --json' },
 } as const satisfies OptionSpecs;
 
+/** Of the commands that print times. */
+export const TIME_VARIABLES = {
+  SLURM_TIME_FORMAT: { help: 'the form of times: standard, relative, or a format of strftime such as %s' },
+} as const satisfies VariableSpecs;
+
 export const HIDDEN_PARTITIONS = {
   all: { short: 'a', ignored: 'no partition is hidden' },
   hide: { ignored: 'no partition is hidden' },

@@ -1,6 +1,13 @@
 /** The options and variables of squeue. */
 import type { OptionSpecs, VariableSpecs } from './option-table.js';
-import { HIDDEN_PARTITIONS, LIST_OPTIONS, NO_FEDERATION, NO_LICENSES, NO_RESERVATIONS } from './shared-options.js';
+import {
+  HIDDEN_PARTITIONS,
+  LIST_OPTIONS,
+  NO_FEDERATION,
+  NO_LICENSES,
+  NO_RESERVATIONS,
+  TIME_VARIABLES,
+} from './shared-options.js';
 
 export const SQUEUE_OPTIONS = {
   ...LIST_OPTIONS,
@@ -38,6 +45,7 @@ export const SQUEUE_OPTIONS = {
 } as const satisfies OptionSpecs;
 
 export const SQUEUE_VARIABLES: VariableSpecs<typeof SQUEUE_OPTIONS> = {
+  ...TIME_VARIABLES,
   SLURM_CLUSTERS: 'clusters',
   SQUEUE_ACCOUNT: 'account',
   SQUEUE_ARRAY: 'array',

@@ -4,7 +4,7 @@ import { CLUSTER_NAME, connect, readJobs } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import { printDependency } from './dependencies.js';
 import { UNKNOWN_JOB } from './errors.js';
-import { columnsOf, type Field, fieldOf, printRows, sortRows } from './formats.js';
+import { columnsOf, type Field, fieldOf, type FieldValue, printRows, sortRows } from './formats.js';
 import { compressHosts } from './hostlist.js';
 import {
   accountOf,
@@ -22,10 +22,11 @@ import {
   STATES,
   usersOf,
 } from './job-rows.js';
+import { momentOr } from './moments.js';
 import { printGres } from './nodes.js';
 import type { Options } from './options.js';
 import { SQUEUE_OPTIONS, SQUEUE_VARIABLES } from './squeue-options.js';
-import { printMoment, printSize, printSpan } from './values.js';
+import { printSize, printSpan } from './values.js';
 
 /** How long jobs are listed after their end. */
 export const MIN_JOB_AGE_SECONDS = 300;
@@ -35,6 +36,11 @@ const label =
   (name: string, absent = NONE) =>
   (row: JobRow): string =>
     labelOf(row, name) ?? absent;
+
+const gpusIn =
+  (option: string) =>
+  (row: JobRow): string =>
+    labelOf(row, option)?.replace(/^/, 'gres:gpu:') ?? 'N/A';
 
 export function startOf({ started, job }: JobRow): number | null {
   return started ?? job.planned_start;
@@ -52,6 +58,10 @@ function hostsOrReason({ state, reason, hosts }: JobRow): string {
 
 function timeLeft({ job: { time_limit: limit }, elapsed }: JobRow): string {
   return printSpan(limit === null ? null : limit - elapsed, true);
+}
+
+function gresOf({ job }: JobRow): string {
+  return printGres(job.resources).replace(/^(?=.)/, 'gres:') || 'N/A';
 }
 
 const FIELDS: readonly Field<JobRow>[] = [
@@ -78,17 +88,22 @@ const FIELDS: readonly Field<JobRow>[] = [
   ['D', 'numnodes', 'NODES', ({ nodes }) => nodes],
   ['C', 'numcpus', 'CPUS', ({ cpus }) => cpus],
   ['c', 'mincpus', 'MIN_CPUS', label('cpus-per-task', '1')],
-  ['m', 'minmemory', 'MIN_MEMORY', ({ job }) => printSize(job.resources['mem'] ?? 0)],
+  [
+    'm',
+    'minmemory',
+    'MIN_MEMORY',
+    (row) => printSize(Number(labelOf(row, 'mem-per-cpu') ?? row.job.resources['mem'] ?? 0)),
+  ],
   ['d', 'mintmpdisk', 'MIN_TMP_DISK', ({ job }) => job.resources['disk'] ?? 0],
-  ['b', 'tres-per-node', 'TRES_PER_NODE', ({ job }) => printGres(job.resources).replace(/^(?=.)/, 'gres:') || 'N/A'],
+  ['b', 'tres-per-node', 'TRES_PER_NODE', gresOf],
   ['f', 'feature', 'FEATURES', label('constraint')],
   ['M', 'timeused', 'TIME', ({ elapsed }) => printSpan(elapsed, true)],
   ['l', 'timelimit', 'TIME_LIMIT', ({ job }) => printSpan(job.time_limit, true)],
   ['L', 'timeleft', 'TIME_LEFT', timeLeft],
-  ['V', 'submittime', 'SUBMIT_TIME', ({ job }) => printMoment(job.created, '')],
-  ['S', 'starttime', 'START_TIME', (row) => printMoment(startOf(row), 'N/A')],
-  ['e', 'endtime', 'END_TIME', (row) => printMoment(endOf(row), row.state === 'PENDING' ? 'N/A' : 'NONE')],
-  ['E', 'dependency', 'DEPENDENCY', ({ job, state }) => (state === 'PENDING' && printDependency(job.after)) || NONE],
+  ['V', 'submittime', 'SUBMIT_TIME', ({ job }) => momentOr(job.created, '')],
+  ['S', 'starttime', 'START_TIME', (row) => momentOr(startOf(row), 'N/A')],
+  ['e', 'endtime', 'END_TIME', (row) => momentOr(endOf(row), row.state === 'PENDING' ? 'N/A' : 'NONE')],
+  ['E', 'dependency', 'DEPENDENCY', ({ job, state }) => (state === 'PENDING' && printDependency(job)) || NONE],
   ['Q', 'prioritylong', 'PRIORITY', ({ job }) => job.priority],
   ['p', 'priority', 'PRIORITY', ({ job }) => job.priority],
   ['y', 'nice', 'NICE', ({ job }) => 0 - job.priority],
@@ -103,9 +118,24 @@ const FIELDS: readonly Field<JobRow>[] = [
   ['', 'stdout', 'STDOUT', (row) => outputPathOf(row, 'stdout') ?? NONE],
   ['', 'stderr', 'STDERR', (row) => outputPathOf(row, 'stderr') ?? NONE],
   ['', 'cluster', 'CLUSTER', () => CLUSTER_NAME],
+  ['', 'gres', 'TRES_PER_NODE', gresOf],
+  ['', 'tres', 'TRES_ALLOC', printTres],
+  ['', 'tres-per-job', 'TRES_PER_JOB', gpusIn('gpus')],
+  ['', 'tres-per-task', 'TRES_PER_TASK', gpusIn('gpus-per-task')],
+  ['', 'cpus-per-task', 'CPUS_PER_TASK', label('cpus-per-task', '1')],
+  ['', 'maxcpus', 'MAX_CPUS', ({ cpus }) => cpus],
+  ['', 'maxnodes', 'MAX_NODES', ({ nodes }) => nodes],
+  ['', 'nodes', 'NODELIST', ({ hosts }) => compressHosts(hosts)],
+  ['', 'pendingtime', 'PENDING_TIME', ({ started, job }) => Math.floor((started ?? Date.now() / 1000) - job.created)],
+  ['', 'requeue', 'REQUEUE', ({ job }) => Number(job.requeue)],
+  ['', 'stdin', 'STDIN', () => '/dev/null'],
+  ['G', 'groupid', 'GROUP', label('gid', 'N/A')],
+  ['g', 'groupname', 'GROUP', label('gid', 'N/A')],
+  ['h', 'oversubscribe', 'OVER_SUBSCRIBE', ({ job }) => (job.exclusive ? 'NO' : 'OK')],
+  ['W', 'licenses', 'LICENSES', () => NONE],
 ];
 
-export const fieldOfJob = (row: JobRow, name: string): string | number => fieldOf(FIELDS, 1, name)[3](row);
+export const fieldOfJob = (row: JobRow, name: string): FieldValue => fieldOf(FIELDS, 1, name)[3](row);
 
 function standardFormat(options: Options): string {
   if (options.has('only-job-state')) return '%.18i %.2t';
@@ -140,7 +170,7 @@ export const squeue: SlurmCommand = {
       return 1;
     }
     const keys = options.list('sort') ?? (options.has('start') ? ['S'] : ['P', 't', '-Q']);
-    context.write(printRows(columns, sortRows(FIELDS, rows, keys), options));
+    context.write(printRows(columns, sortRows(FIELDS, rows, keys), options, context.environment['SLURM_TIME_FORMAT']));
     return 0;
   },
 };

@@ -9,13 +9,14 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { type Allocation, allocationOf } from './allocation.js';
 import { checkClusters } from './cluster.js';
-import { dependenciesOf, isSingleton } from './dependencies.js';
+import { dependenciesOf, type Follower, isSingleton } from './dependencies.js';
 import { asText, type Environment, jobEnvironment, jobRole, jobUser } from './environment.js';
 import { malformed, refused, SlurmError } from './errors.js';
 import { PROCESSOR_OPTIONS } from './job-options.js';
+import { readMoment } from './moments.js';
 import { readNodes } from './nodes.js';
-import { Options } from './options.js';
-import { countOf, DAY, readMoment, readSignal, readTimeLimit } from './values.js';
+import { MEMORY_OPTIONS, Options } from './options.js';
+import { countOf, DAY, readSignal, readTimeLimit, sizeOf } from './values.js';
 
 /** The master names it by its number. */
 export type NewJob = Omit<JobSpec, 'name'>;
@@ -27,7 +28,17 @@ const DEFAULT_NICE = '100';
 const TIME_HINT = `write at most ${MAX_DURATION_MS / 1000 / DAY} days, or UNLIMITED`;
 
 /** Options that the job keeps as labels `slurm.NAME`, for squeue and sacct. */
-const LABELLED = ['comment', 'qos', 'wckey', 'constraint', 'cpus-per-task', 'nodelist', 'exclude'];
+const LABELLED = [
+  'comment',
+  'qos',
+  'wckey',
+  'constraint',
+  'cpus-per-task',
+  'gpus',
+  'gpus-per-task',
+  'nodelist',
+  'exclude',
+];
 
 /** Reads `--array 1-9:2%3`. */
 function arrayOf(text: string): { indices: number[]; fields: Pick<JobSpec, 'indices' | 'parallelism'> } {
@@ -66,6 +77,7 @@ function plainFieldsOf(options: Options, environment: Environment): NewJob {
   const exclusive = options.get('exclusive');
   if (exclusive) throw refused('--exclusive', exclusive, 'only whole nodes are supported; omit the value');
   const user = jobUser(environment);
+  const requeue = options.lastOf('requeue', 'no-requeue');
   return defined({
     chdir: resolve(options.get('chdir') ?? '.'),
     umask: process.umask().toString(8).padStart(3, '0'),
@@ -79,7 +91,8 @@ function plainFieldsOf(options: Options, environment: Environment): NewJob {
     notBefore: begin === undefined ? undefined : new Date(begin * 1000).toISOString(),
     exclusive: exclusive === undefined ? undefined : true,
     hold: options.has('hold') || undefined,
-    requeue: options.lastOf('requeue', 'no-requeue') === 'no-requeue' ? false : undefined,
+    requeue: requeue === 'no-requeue' ? false : undefined,
+    unreachable: requeue === 'requeue' ? 'replace' : undefined,
   });
 }
 
@@ -108,6 +121,14 @@ function gangOf({ nodes, fields }: Allocation): NewJob {
   return nodes === 1 ? {} : { count: nodes, gang: true, maxPerAgent: 1, firstOnly: true };
 }
 
+async function chainFieldsOf(options: Options, follower: Follower, request: MasterClient): Promise<NewJob> {
+  const dependency = options.get('dependency') ?? '';
+  if (dependency === '') return {};
+
+  const stop = /^yes$/i.test(options.get('kill-on-invalid-dep') ?? '') ? { stopIfUnmet: true } : {};
+  return { ...(await dependenciesOf(dependency, follower, request)), afterOnce: true, ...stop };
+}
+
 export interface Submission {
   readonly options: Options;
   /** The name without `--job-name`. */
@@ -129,9 +150,10 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
   const { nodes, tasks = nodes, partition } = allocation;
   if (nodes > 1) checkOneNode(options);
 
-  const dependency = options.get('dependency') ?? '';
-  const namesakes = { name: [displayName], user: [jobUser(environment)] };
+  const follower = { isArray: array !== null, namesakes: { name: [displayName], user: [jobUser(environment)] } };
   const given = Object.fromEntries(LABELLED.map((name) => [name, options.get(name) || undefined]));
+  if (options.lastOf(...MEMORY_OPTIONS) === 'mem-per-cpu')
+    given['mem-per-cpu'] = String(sizeOf(options, 'mem-per-cpu'));
   const labels = asText({ ...given, partition, tasks, command, uid: process.getuid?.(), gid: process.getgid?.() });
   return {
     displayName,
@@ -139,7 +161,7 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
     ...allocation.fields,
     ...array?.fields,
     ...gangOf(allocation),
-    ...(dependency === '' ? {} : { after: await dependenciesOf(dependency, namesakes, request), afterOnce: true }),
+    ...(await chainFieldsOf(options, follower, request)),
     ...jobEnvironment(options, allocation, array?.indices ?? null, environment),
     labels: Object.fromEntries(Object.entries(labels).map(([name, value]) => [`slurm.${name}`, value])),
   };

@@ -1,7 +1,6 @@
 /** Slurm's notations of numbers, sizes, times and signals. The readers throw SlurmError. */
 import { constants } from 'node:os';
 import { SIGNALS, type TaskSignal } from '../../protocol/messages/task-signals.js';
-import { parseTime } from '../cli/moment.js';
 import { malformed, refused } from './errors.js';
 import type { Options } from './options.js';
 
@@ -53,39 +52,6 @@ export function printSpan(span: number | null, isShort = false): string {
   return isShort ? clock.replace(/^(?:00:)?0?/, '') : clock;
 }
 
-/** Local time, or `absent` for null. */
-export function printMoment(seconds: number | null, absent: string): string {
-  if (seconds === null) return absent;
-  const offsetMs = new Date(seconds * 1000).getTimezoneOffset() * 60_000;
-  return new Date(seconds * 1000 - offsetMs).toISOString().slice(0, 19);
-}
-
-const UNITS: Readonly<Record<string, number>> = { second: 1, minute: 60, hour: 3600, day: DAY, week: 7 * DAY };
-const NAMED_TIMES = new Map([
-  ['midnight', '00:00'],
-  ['noon', '12:00'],
-  ['teatime', '16:00'],
-]);
-
-/** In seconds since 1970. `isAhead`: a time of day that has passed means tomorrow. */
-export function readMoment(flag: string, text: string, nowSeconds: number, isAhead = false): number {
-  const word = text.toLowerCase();
-  const [isRelative, amount = '0', unit = 'second'] =
-    /^now(?:([+-]\d{1,9})(?:(second|minute|hour|day|week)s?)?)?$/.exec(word) ?? [];
-  if (isRelative !== undefined) return nowSeconds + Number(amount) * UNITS[unit]!;
-  const onDay = (days: number, clock: string): number =>
-    parseTime(`${printMoment(nowSeconds + days * DAY, '').slice(0, 10)} ${clock}`) / 1000;
-  const clock = NAMED_TIMES.get(word) ?? word;
-  let moment = /^\d{4}-\d\d-\d\d(?:T\d\d:\d\d(?::\d\d)?)?$/.test(text) ? parseTime(text) / 1000 : NaN;
-  const [, month, day, year, time = '00:00'] = /^(\d\d)[/.]?(\d\d)(?:[/.]?(\d\d))?(?:-([\d:]+))?$/.exec(text) ?? [];
-  const fullYear = year === undefined ? printMoment(nowSeconds, '').slice(0, 4) : `20${year}`;
-  if (month !== undefined) moment = parseTime(`${fullYear}-${month}-${day}T${time}`) / 1000;
-  if (word === 'today' || word === 'tomorrow') moment = onDay(word === 'today' ? 0 : 1, '00:00');
-  if (/^\d\d?:\d\d(?::\d\d)?$/.test(clock)) moment = onDay(isAhead && onDay(0, clock) < nowSeconds ? 1 : 0, clock);
-  if (Number.isNaN(moment)) throw malformed(flag, text, 'write 2026-03-01[T22:00[:00]], 22:00, today or now-2hours');
-  return moment;
-}
-
 export function readSignal(text: string): TaskSignal['signal'] {
   const wanted = text.toUpperCase().replace(/^SIG/, '');
   const found = SIGNALS.find((name) => name === wanted || String(constants.signals[`SIG${name}`]) === text);
@@ -98,10 +64,14 @@ export function spread(tasks: number, nodes: number): number[] {
   return Array.from({ length: nodes }, (_, node) => Math.floor(tasks / nodes) + (node < tasks % nodes ? 1 : 0));
 }
 
+/** Slurm pads a number in a file name to at most so many digits. */
+export const MAX_PATTERN_WIDTH = 10;
+
 /** Replaces the patterns in a file name that `values` has, such as `%j` or `%4t`. Others stay. */
 export function fillPattern(pattern: string, values: Readonly<Record<string, string | number | undefined>>): string {
-  return pattern.replace(/%(\d?\d?)([a-zA-Z%])/g, (whole, width: string, letter: string) => {
+  return pattern.replace(/%(\d*)([a-zA-Z%])/g, (whole, width: string, letter: string) => {
     const value = values[letter];
-    return typeof value === 'number' ? String(value).padStart(Number(width), '0') : (value ?? whole);
+    if (typeof value !== 'number') return value ?? whole;
+    return String(value).padStart(Math.min(Number(width), MAX_PATTERN_WIDTH), '0');
   });
 }

@@ -74,6 +74,12 @@ saved
 $ sbatch -W -H --parsable --wrap true > id 2> err & until [ -s id ]; do sleep 0.1; done
 $ kill -s USR1 $!; scontrol release $(cat id); wait $!; echo $?; cat err
 0
+$ submit -a 1-200%1 -o log/%a --wrap '[ $SLURM_ARRAY_TASK_ID -lt 40 ] || { touch up; exec sleep 300; }'
+$ until [ -e up ]; do sleep 0.1; done; await \${J}_40 %T RUNNING; scancel $J; await \${J}_40 %T CANCELLED; grep -l CANCELLED log/*
+log/40
+$ mete() { $(sed -n 's/^exec \\(.*\\) slurm sbatch.*/\\1/p' $(command -v sbatch) | tr -d "'") "$@"; }
+$ mete run --duration 2secs --chdir . --stdout late -- sleep 300 2> /dev/null; grep -o 'DUE.*' late
+DUE TO TIME LIMIT ***
 $ sbatch -QW -N2 --wrap 'srun -K sh -c "[ \\$SLURM_PROCID = 1 ] && exec sleep 300"'
 => 143`;
 

@@ -10,12 +10,13 @@ import { SlurmError } from '../../../src/clients/slurm/errors.js';
 import { columnsOf, printRows } from '../../../src/clients/slurm/formats.js';
 import { compressHosts, expandHosts } from '../../../src/clients/slurm/hostlist.js';
 import { readJobIds } from '../../../src/clients/slurm/job-rows.js';
+import { readMoment } from '../../../src/clients/slurm/moments.js';
 import { printGres, readNodes } from '../../../src/clients/slurm/nodes.js';
 import { optionTable } from '../../../src/clients/slurm/option-table.js';
 import { Options, parseOptions } from '../../../src/clients/slurm/options.js';
 import { sbatch } from '../../../src/clients/slurm/sbatch.js';
 import { jobOf } from '../../../src/clients/slurm/submit.js';
-import { printSize, printSpan, readMoment, readTimeLimit, sizeOf } from '../../../src/clients/slurm/values.js';
+import { printSize, printSpan, readTimeLimit, sizeOf } from '../../../src/clients/slurm/values.js';
 import fc from '../../property.js';
 
 const TABLE = optionTable(sbatch.options);
@@ -122,13 +123,34 @@ test('a dependency is the strictest condition on each job, unless that is met al
     instances: [{ index: 0, number: number + 1, state: ended === null ? 'RUNNING' : 'SUCCEEDED' }],
   });
   const master = masterWith([job(10, null), job(20, 1), job(30, null, 'train'), job(40, 1, 'old')]);
-  const read = (given: string): Promise<unknown> => dependenciesOf(given, {}, master);
+  const read = (given: string): Promise<unknown> =>
+    dependenciesOf(given, { isArray: false, namesakes: {} }, master).then(({ after }) => after);
   assert.deepEqual(await read('afterok:10:20:40,afterany:10,after:30'), { 10: 'succeeded', train: 'started' });
   assert.deepEqual(await read('afternotok:20'), { 20: 'failed' });
   await assert.rejects(read('afterok:10,afternotok:10'), /cannot both succeed and fail/);
   await assert.rejects(read('afternotok:40'), /has ended in another way/);
-  await assert.rejects(read('afterok:11'), /member of an array; name all of it, 10/);
   await assert.rejects(read('afterok:50'), /job 50 is unknown/);
+});
+
+test('a dependency names a member by its index or its number, or the corresponding members', async () => {
+  const job = { ended: null, count: 1, indices: null };
+  const master = masterWith([
+    { ...job, number: 10, name: '10', count: 3, indices: '2-6:2' },
+    { ...job, number: 20, name: '20' },
+  ]);
+  const read = (given: string, isArray = true): Promise<unknown> =>
+    dependenciesOf(given, { isArray, namesakes: {} }, master);
+
+  assert.deepEqual(await read('afterok:10_4,afterany:12,aftercorr:10:20'), {
+    after: { 20: 'succeeded' },
+    afterInstances: [
+      { job: '10', index: 4, state: 'succeeded' },
+      { job: '10', index: 6, state: 'ended' },
+      { job: '10' },
+    ],
+  });
+  assert.deepEqual(await read('aftercorr:10', false), { after: { 10: 'succeeded' } });
+  for (const id of ['10_3', '13', '20_0']) await assert.rejects(read(`afterok:${id}`), /is unknown/);
 });
 
 test('a random value of any option gives a job or an error with a message', async () => {

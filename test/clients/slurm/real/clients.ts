@@ -124,6 +124,14 @@ const PREEMPTED = client(
   ['--preemption', '--preemption-wait', '1secs'],
 );
 
+// With its defaults, the launcher names output directories that do not exist at the submission.
+const HYDRA = client("Hydra's submitit launcher", VERSIONS['hydra-submitit-launcher'], {
+  async 'runs a sweep as an array'(place) {
+    const line = 'python sweep.py --multirun hydra/launcher=submitit_slurm +n=1,2,3 >&2; cat *.result';
+    assert.equal(await place.succeed(line), '0 1\n1 4\n2 9');
+  },
+});
+
 const DASK = client('dask-jobqueue', VERSIONS['dask-jobqueue'], {
   ...pythonExample('with_dask.py', '[1, 4, 9]'),
   ...endsInPython('dask', ALL_ENDS, { succeed: 1024, workers: 0 }),
@@ -190,11 +198,13 @@ export const SLURM_CLIENTS: readonly Client[] = [
   NEXTFLOW,
   SUBMITIT,
   PREEMPTED,
+  HYDRA,
   DASK,
   PARSL,
   PARALLEL,
   IN_NAMESPACES,
   client('PSI-J', VERSIONS['psij-python'], smallProgram('psij', 'COMPLETED FAILED')),
   client('executorlib', VERSIONS['executorlib[cluster]'], smallProgram('executorlib', '1025')),
+  client('qtoolkit', VERSIONS.qtoolkit, smallProgram('qtoolkit', 'first 2 100 600 QUEUED SUCCESSFUL DONE')),
   client('Toil', VERSIONS.toil, smallProgram('toil', 'in a job')),
 ];

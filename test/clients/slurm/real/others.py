@@ -65,6 +65,27 @@ def with_toil():
         return toil.start(Job.wrapFn(job_id, memory="500M", cores=1, disk="1M"))
 
 
+def with_qtoolkit():
+    from qtoolkit.core.data_objects import QResources
+    from qtoolkit.io.slurm import SlurmIO
+    from qtoolkit.manager import QueueManager
+
+    manager = QueueManager(SlurmIO())
+    resources = QResources(job_name="first", processes=1, memory_per_thread=100, threads_per_process=2, time_limit=600)
+    first = manager.submit("until [ -e go ]; do sleep 0.1; done", resources, work_dir=os.getcwd()).job_id
+    second = manager.submit("true", {"qverbatim": f"#SBATCH --dependency=afterok:{first}"}, work_dir=os.getcwd()).job_id
+
+    (listed,) = manager.get_jobs_list([first])
+    waiting = manager.get_job(second)
+    cancelled = manager.cancel(second)
+    open("go", "w").close()
+    while manager.get_jobs_list([first]):
+        time.sleep(0.2)
+
+    sizes = f"{listed.name} {listed.info.cpus} {listed.info.memory_per_cpu // 1024} {listed.info.time_limit}"
+    return f"{sizes} {waiting.state.value} {cancelled.status.value} {manager.get_job(first).state.value}"
+
+
 def with_torch():
     import torch
     import torch.distributed as distributed

@@ -22,6 +22,9 @@ export const VERSIONS = {
   'psij-python': '0.9.11',
   'executorlib[cluster]': '1.11.0',
   toil: '9.6.0',
+  'hydra-core': '1.3.8',
+  'hydra-submitit-launcher': '1.2.0',
+  qtoolkit: '0.1.7',
 } as const;
 
 /** No client looks for updates or reports its use. */
