@@ -66,6 +66,8 @@ export interface JobRecord {
   readonly parallelism: number | null;
   readonly gang: boolean;
   readonly exclusive: boolean;
+  /** Only with `allMemory`. */
+  readonly all_memory?: true;
   /** Only with `tasks`: their number, and what each needs. */
   readonly tasks?: { readonly count: number; readonly resources: Readonly<Record<string, number>> };
   readonly requeue: boolean;

@@ -15,6 +15,8 @@ export interface Sizes {
   readonly names: readonly string[];
   /** What so many tasks take on an agent; null without a layout. */
   readonly needOn: ((agentId: string, tasks: number) => Quantities) | null;
+  /** The numbers that some ports of each task must have. */
+  readonly ports: readonly number[];
   /** How many agents its tasks may use. */
   readonly agents: { readonly min: number; readonly max: number };
   /** The most tasks on one agent. */
@@ -51,7 +53,14 @@ export function averageOf(state: AllocatorState, record: RequestRecord): Quantit
 
 export function sizesOf(state: AllocatorState, record: RequestRecord): Sizes {
   const shape = resolvedShapeOf(state, record);
-  const plain = { names: [...record.resources.keys()], needOn: null, agents: ANY_AGENTS, mostPerAgent: Infinity };
+  const ports = (isQueued(record) ? record.queued.ports : undefined) ?? [];
+  const plain = {
+    names: [...record.resources.keys()],
+    ports,
+    needOn: null,
+    agents: ANY_AGENTS,
+    mostPerAgent: Infinity,
+  };
   if (shape === null) return { ...plain, gpusOn: () => null };
 
   // An agent that has joined since the last pass has no row yet.
@@ -68,6 +77,7 @@ export function sizesOf(state: AllocatorState, record: RequestRecord): Sizes {
 
   return {
     names: shape.kinds!.map((kind) => board.names[kind]!),
+    ports,
     needOn(agentId, tasks) {
       const row = rowOf(agentId);
       const needs = amounts.map((amount, at) => {

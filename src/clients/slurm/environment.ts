@@ -94,6 +94,22 @@ export function asText(variables: Readonly<Record<string, string | number | unde
   return Object.fromEntries(Object.entries(defined(variables)).map(([name, value]) => [name, String(value)]));
 }
 
+function hasStatedMemory(options: Options): boolean {
+  return (sizeOf(options, options.lastOf(...MEMORY_OPTIONS) ?? 'mem') ?? 0) > 0;
+}
+
+/** The tasks on all nodes inherit it, so it must hold on each. */
+function memoryVariable(options: Options, fields: Allocation['fields']): Record<string, number | undefined> {
+  const option = options.lastOf(...MEMORY_OPTIONS) ?? 'mem';
+  if (hasStatedMemory(options))
+    return { [variableOf(option === 'mem' ? 'mem-per-node' : option)]: sizeOf(options, option) };
+  if (fields.allMemory === true) return {};
+  if (fields.tasks === undefined) return { SLURM_MEM_PER_NODE: fields.resources?.['mem'] };
+
+  const { cpus = 1, mem } = fields.tasks.resources ?? {};
+  return { SLURM_MEM_PER_CPU: mem === undefined ? undefined : Math.floor(mem / cpus) };
+}
+
 /** `indices`: those of an array. */
 export function jobEnvironment(
   options: Options,
@@ -102,12 +118,11 @@ export function jobEnvironment(
   environment: Environment,
 ): Required<Pick<JobSpec, 'env' | 'envPatterns'>> {
   const inherited = Object.entries(environment).filter(([name]) => !OF_OTHER_JOB.test(name));
-  const memory = options.lastOf(...MEMORY_OPTIONS) ?? 'mem';
   const { resources = {} } = fields;
   const isOpen = fields.tasks !== undefined;
+  const hasOneNode = !isOpen && nodes === 1;
   const mayDiffer = isOpen || (nodes > 1 && options.has('exclusive'));
   const cpus = mayDiffer ? '%C' : printCounts(Array<string>(nodes).fill('%c'));
-  const hasOwnMemory = memory === 'mem' && !sizeOf(options, memory) && (isOpen || fields.allMemory === true);
   const hasTaskPerCpu = tasks === undefined && options.has('exclusive') && !options.has('cpus-per-task');
   const constant = {
     ...(Object.fromEntries(WITH_VARIABLE.map((name) => [variableOf(name), options.get(name)])) as Environment),
@@ -125,7 +140,7 @@ export function jobEnvironment(
     SLURM_NTASKS: tasks,
     SLURM_NPROCS: tasks,
     SLURM_GPUS_ON_NODE: resources['gpus'],
-    [variableOf(memory === 'mem' ? 'mem-per-node' : memory)]: sizeOf(options, memory) || resources['mem'],
+    ...memoryVariable(options, fields),
     SLURM_OVERCOMMIT: options.has('overcommit') ? 1 : undefined,
     SLURM_JOB_DEPENDENCY: options.get('dependency'),
     SLURM_PROCID: 0,
@@ -137,7 +152,7 @@ export function jobEnvironment(
     ...(indices === null ? {} : arrayVariables(indices)),
     ...('gpus' in resources || options.has('exclusive') ? { SLURM_JOB_GPUS: '%G', SLURM_GPUS_ON_NODE: '%g' } : {}),
     ...(isOpen ? { SLURM_JOB_NUM_NODES: '%D', SLURM_NNODES: '%D' } : {}),
-    ...(hasOwnMemory ? { SLURM_MEM_PER_NODE: '%m' } : {}),
+    ...(hasOneNode && fields.allMemory === true && !hasStatedMemory(options) ? { SLURM_MEM_PER_NODE: '%m' } : {}),
     SLURM_JOB_ID: '%j',
     SLURM_JOBID: '%j',
     SLURM_JOB_NAME: '%x',

@@ -112,12 +112,14 @@ function stateOf(job: JobRecord, instance: InstanceRecord | undefined): State {
   }
 }
 
-/** The least that a job needs on so many nodes together. */
-export function requestedBy({ resources, tasks }: JobRecord, nodes: number): Amounts {
-  const amounts = Object.entries({ cpus: 1, ...resources }).map(([name, amount]) => {
-    const ofNodes = nodes * (name === 'cpus' ? Math.ceil(amount) : amount);
-    return [name, Math.max(ofNodes, (tasks?.count ?? 0) * (tasks?.resources[name] ?? 0))] as const;
-  });
+/** The least that a job needs on so many nodes together. As in Slurm, the memory 0 stands for all. */
+export function requestedBy({ resources, tasks, all_memory: hasAll }: JobRecord, nodes: number): Amounts {
+  const amounts = Object.entries({ cpus: 1, ...resources, ...(hasAll === true ? { mem: 0 } : {}) }).map(
+    ([name, amount]) => {
+      const ofNodes = nodes * (name === 'cpus' ? Math.ceil(amount) : amount);
+      return [name, Math.max(ofNodes, (tasks?.count ?? 0) * (tasks?.resources[name] ?? 0))] as const;
+    },
+  );
   return Object.fromEntries(amounts);
 }
 

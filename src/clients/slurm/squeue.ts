@@ -92,7 +92,10 @@ const FIELDS: readonly Field<JobRow>[] = [
     'm',
     'minmemory',
     'MIN_MEMORY',
-    (row) => printSize(Number(labelOf(row, 'mem-per-cpu') ?? row.job.resources['mem'] ?? 0)),
+    (row) =>
+      printSize(
+        Number(labelOf(row, 'mem-per-cpu') ?? (row.job.all_memory === true ? 0 : row.job.resources['mem']) ?? 0),
+      ),
   ],
   ['d', 'mintmpdisk', 'MIN_TMP_DISK', ({ job }) => job.resources['disk'] ?? 0],
   ['b', 'tres-per-node', 'TRES_PER_NODE', gresOf],

@@ -125,10 +125,14 @@ export function layoutOf(options: Options, hosts: readonly string[], job: Enviro
   // What the step inherits from its job gives way to its own options.
   const division = divideBy(step) ?? divideBy(stated);
   if (division === null) {
-    const [cpus, gpus] = (['cpus', 'gpus'] as const).map((name) =>
-      Math.max(...candidates.map((one) => sizeOn(one)[name])),
+    const [cpus, gpus] = (['cpus', 'gpus'] as const).map((name) => candidates.map((one) => sizeOn(one)[name]));
+    const isEqual = new Set(cpus).size === 1 && new Set(gpus).size === 1;
+    const [sizes, where] = isEqual
+      ? [[cpus![0], gpus![0]], 'a node']
+      : [[cpus!.join('+'), gpus!.join('+')], 'its nodes'];
+    throw new SlurmError(
+      `the step needs more than the ${sizes[0]} cpus and ${sizes[1]} GPUs that the job has on ${where}`,
     );
-    throw new SlurmError(`the step needs more than the ${cpus} cpus and ${gpus} GPUs that the job has on a node`);
   }
 
   return (take) => {

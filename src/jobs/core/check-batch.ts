@@ -29,7 +29,6 @@ const CONFLICTS: readonly (readonly [fields: readonly Field[], excludes: (spec: 
   [['indices'], ({ count }) => count !== undefined, 'the job has `count`'],
   [['indices'], ({ gang, volume }) => gang === true || volume !== undefined, 'the job is a gang, or has a volume'],
   [['firstOnly'], ({ gang }) => gang !== true, 'the job is not a gang'],
-  [['tasks'], ({ firstOnly }) => firstOnly !== true, 'the job has no `firstOnly`'],
   [['count', 'maxPerAgent'], ({ tasks }) => tasks !== undefined, 'the job has `tasks`'],
   [['script'], ({ command }) => command !== undefined, 'the job has `command`'],
   [['append'], ({ stdout, stderr }) => (stdout ?? stderr) === undefined, 'the job has no `stdout` or `stderr`'],

@@ -124,8 +124,11 @@ function checkPlacement(spec: JobSpec): ErrorDetail | null {
   return fault('unreachable', unreachable, 'an instance cannot leave its volume', 'remove it');
 }
 
-function checkTasks({ tasks }: JobSpec): ErrorDetail | null {
+function checkTasks({ tasks, firstOnly }: JobSpec): ErrorDetail | null {
   if (tasks === undefined) return null;
+  if (firstOnly !== true) {
+    return fault('tasks', tasks, 'only one instance may run the command', 'add `gang` and `firstOnly`');
+  }
 
   const { count, resources = {} } = tasks;
   const [minAgents, maxAgents] = agentRangeOf(tasks);

@@ -133,6 +133,7 @@ export function recordOf(found: FoundJob, summary: JobSummary, isActiveOnly = fa
     parallelism: spec.parallelism ?? null,
     gang: spec.gang ?? false,
     exclusive: spec.exclusive ?? false,
+    ...(spec.allMemory === true ? { all_memory: true } : {}),
     ...(spec.tasks === undefined ? {} : { tasks: { count: spec.tasks.count, resources: needsOfTask(spec.tasks) } }),
     requeue: spec.requeue ?? true,
     after: spec.after ?? {},

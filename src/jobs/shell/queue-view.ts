@@ -3,6 +3,7 @@ import { requestFromMessage } from '../../allocator/demand/demand-message.js';
 import type { PlannedStartView } from '../../allocator/scheduler/views/view.js';
 import type { LayoutFields } from '../../allocator/scheduler/requests/records.js';
 import { counted } from '../../base/counted.js';
+import { gpusWithModel } from '../../master/core/agents/devices.js';
 import { unmetText } from '../../master/core/frameworks/unmet-demand.js';
 import type { MasterState } from '../../master/core/state.js';
 import { amountText } from '../../master/core/views/why/text.js';
@@ -53,6 +54,10 @@ export class QueueView {
     const request = requestFromMessage({ ...requestOf(spec), count });
     const unmet = allocator.queue.compare(role, request);
     if (agents.size === 0 || recoveredAgents.size > 0) return null;
+
+    const lacksModel = this.compareModel(spec);
+    if (lacksModel !== null) return lacksModel;
+
     if (unmet !== null) {
       const { room } = unmet;
       const text = `it ${unmetText(unmet, agents.size)}`;
@@ -84,6 +89,20 @@ export class QueueView {
       return { text, shortage: { limit: 'max_per_agent', room } };
     }
     return this.compareLimit(role, request.resources, count);
+  }
+
+  /** Null unless each agent has reported too few GPUs of the job's model, or has no GPUs. */
+  private compareModel({ gpuModel, resources }: JobSpec): Warning | null {
+    if (gpuModel === undefined) return null;
+
+    const needed = resources?.['gpus'] ?? 0;
+    let most = 0;
+    for (const agent of this.master.agents.values()) {
+      most = Math.max(most, gpusWithModel(agent, gpuModel)?.length ?? agent.total.amount('gpus'));
+      if (most >= needed) return null;
+    }
+    const found = most === 0 ? 'no agent has one' : `an agent has at most ${most}`;
+    return { text: `no agent can run it: it needs ${counted(needed, 'GPU')} of the model ${gpuModel}; ${found}` };
   }
 
   /** `count`: the least number of its instances, each of which needs an agent. */

@@ -111,7 +111,7 @@ test('a gang is requeued only as a whole', () => {
 test('a job says that a starting instance may be waiting for its GPU model', () => {
   const on = new ControlledCluster(0);
   on.create({ restart: 'never', resources: { gpus: 1 }, gpuModel: 't4' });
-  on.cluster.addAgent('mixed', 'cpus:8;mem:4096;gpus:2', 'gpus.model:nvidia-a100,tesla-t4');
+  on.cluster.addAgent('mixed', 'cpus:8;mem:4096;gpus:2', 'gpus.model:tesla-t4');
   const messages = new Set<string>();
   for (let ms = 0; ms < 10_000; ms += 5) {
     on.advance(5);

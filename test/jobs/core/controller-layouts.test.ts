@@ -180,6 +180,31 @@ test('a job with a fixed port goes straight to an agent on which that is free, a
   assert.equal(held(on, 'third'), 'n1:1');
 });
 
+test('a job with a fixed port preempts the task that has it, and none on agents without that port', () => {
+  const on = clusterOf([4], PREEMPTING);
+  on.cluster.addAgent('other', 'cpus:4;mem:4000;ports:[32000-32009]');
+  on.advance(3000);
+  const fixed = (http) => ({ ports: ['http'], hostPorts: { http } });
+  submit(on, 'holder', fixed(31_005));
+  on.advance(5000);
+  submit(on, 'young', { resources: { cpus: 4 } });
+
+  submit(on, 'impossible', { priority: 5, ...fixed(33_000) });
+  submit(on, 'high', { priority: 5, ...fixed(31_005) });
+  on.advance(30_000);
+  assert.deepEqual([...on.tasks().keys()], ['high.0', 'young.0']);
+  assert.equal(on.cluster.master.state.preemption.counters.get('*').preempted, 1);
+  assert.match(why(on, 'impossible').summary, /no suitable agent has its fixed port/);
+});
+
+test('mete why names the quota limit if each whole agent is more than that', () => {
+  const on = clusterOf([8]);
+  on.cluster.operate({ type: 'UPDATE_QUOTA', configs: [{ role: 'lab', limits: { cpus: 5 } }], force: true });
+  on.advance(1000);
+  submit(on, 'whole', { role: 'lab', exclusive: true });
+  assert.equal(why(on, 'whole').summary, 'Job whole waits: it needs more than the quota limit of role lab.');
+});
+
 const withGpu = (gpuModel, more = {}) => ({ resources: { gpus: 1 }, gpuModel, ...more });
 
 test('a job that waits for one model of GPUs does not block another one', () => {
@@ -192,6 +217,20 @@ test('a job that waits for one model of GPUs does not block another one', () => 
   assert.deepEqual(on.launched, ['large.0', 'small.0']);
   on.advance(20_000);
   assert.deepEqual(on.launched, ['large.0', 'small.0', 'large.1']);
+});
+
+test('a job with more GPUs of a model than an agent has is warned, and waits also under a new leader', () => {
+  const on = mixedCluster(['nvidia-a100', 'tesla-t4']);
+  submit(on, 'two', withGpu('t4', { resources: { gpus: 2 } }));
+  assert.equal(
+    shown(on, 'two').warning,
+    'no agent can run it: it needs 2 GPUs of the model t4; an agent has at most 1',
+  );
+  assert.match(why(on, 'two').summary, /no suitable agent has enough GPUs of its model/);
+
+  on.failOver();
+  on.advance(20_000);
+  assert.deepEqual([on.job('two').waiting, on.job('two').failed], [1, 0]);
 });
 
 test('a gang starts on an agent with several models only if its own has enough', () => {

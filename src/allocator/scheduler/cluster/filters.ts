@@ -16,6 +16,11 @@ export function suits({ lacks, sample, client }: Shape, row: Row): boolean {
   return client.framework.constraints?.roles.includes(client.role.name) !== true || !isExcluded(client, row.agent);
 }
 
+/** Whether the agent has the fixed ports of a shape, whatever runs there. */
+export function hasPorts({ ports }: Shape, { profile }: Row): boolean {
+  return ports.length === 0 || ports.every((port) => hasPort(profile.total, port));
+}
+
 /** Whether the fixed ports of a shape are free. It is not known when a port will be, so nothing waits for one. */
 export function hasFreePorts({ ports }: Shape, { agent }: Row): boolean {
   return ports.every((port) => hasPort(agent.available, port));
@@ -105,7 +110,7 @@ function usableGpus(board: Board, lane: Lane, row: Row, endMs: number): number {
 }
 
 /** Whether the tasks would take more of an agent than the limit of their role, whatever else runs. */
-function isAboveLimit(board: Board, shape: Shape, row: Row): boolean {
+export function isAboveLimit(board: Board, shape: Shape, row: Row): boolean {
   const limits = board.quotas.get(shape.quotaRole)?.limits;
   if (limits === undefined || poolsFor(board, shape, row).length > 1) return false;
 
@@ -117,7 +122,7 @@ function isAboveLimit(board: Board, shape: Shape, row: Row): boolean {
 /** How many tasks fit into the whole agent; with `besideServices`, into what its services leave. */
 export function tasksOnEmpty(board: Board, shape: Shape, row: Row, besideServices: boolean): number {
   const { kinds, layout } = shape;
-  if (kinds === null || (layout !== null && isAboveLimit(board, shape, row))) return 0;
+  if (kinds === null || !hasPorts(shape, row) || (layout !== null && isAboveLimit(board, shape, row))) return 0;
 
   const pools = poolsFor(board, shape, row);
   let tasks = usesSomeGpus(shape, row) ? tasksWithGpus(board, shape, gpusOfModel(shape, row)) : Infinity;

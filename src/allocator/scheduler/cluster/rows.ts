@@ -76,7 +76,7 @@ function readShape(state: AllocatorState, board: Board, row: Row): RowChange {
   const isSameAgent = profile === row.profile && agent.hostname === row.hostname && mayBeOffered === row.isOfferable;
   const hasSameServices = board.names.every((name, kind) => (services?.get(name) ?? 0) === row.services[kind]);
   const gpus = state.plan.gpus.get(agent.index) ?? null;
-  const hasSameModels = gpus === row.gpus || gpus?.length === row.gpus?.length;
+  const hasSameModels = gpus === row.gpus || modelsOf(gpus) === modelsOf(row.gpus);
   row.gpus = gpus;
   if (!hasSameServices) row.services = board.names.map((name) => services?.get(name) ?? 0);
   if (isSameAgent && hasSameModels && maintenance === row.maintenance) return hasSameServices ? 'amounts' : 'services';
@@ -90,6 +90,10 @@ function readShape(state: AllocatorState, board: Board, row: Row): RowChange {
   row.total = vectorOf(board, row, profile.total);
   setRank(board, row, agent.ordinal + (profile.total.get('gpus') > 0 ? GPU_RANK : 0));
   return 'agent';
+}
+
+function modelsOf(gpus: Row['gpus']): string | undefined {
+  return gpus?.map(({ model }) => model).join();
 }
 
 /** Moves a row to its position among the rows; with NaN it has none. */

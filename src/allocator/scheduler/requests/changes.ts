@@ -44,7 +44,11 @@ export function queueOf({ plan }: AllocatorState, client: Client): Queue {
 }
 
 /** Throws MeteError. */
-function checkFields({ gang }: RequestRecord, { layout, surplus, gpuModel, isService }: QueueFields): void {
+function checkFields({ gang, resources }: RequestRecord, fields: QueueFields): void {
+  const { layout, surplus, gpuModel, ports = [], isService } = fields;
+  if (ports.length > 0 && !resources.has('ports') && layout?.perAgent?.['ports'] === undefined) {
+    throw invalid('ports', ports, 'the request has no resource ports', 'add their number to its resources');
+  }
   if (gpuModel !== undefined) modelPattern(gpuModel);
   if (surplus !== undefined) quantitiesFromRecord(surplus, 'surplus');
   if (layout === undefined) return;

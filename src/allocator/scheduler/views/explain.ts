@@ -3,8 +3,18 @@ import { compareRequest } from '../../demand/stated-demand.js';
 import type { AllocatorState } from '../../state.js';
 import { hasReservations } from '../claims/choice.js';
 import { claimOf } from '../claims/claims.js';
-import { afterMaintenance, binds, competes, hasFreePorts, hasRoom, roomOn, suits } from '../cluster/filters.js';
-import { freeGpusOfModel, tasksWithGpus, usesSomeGpus } from '../cluster/gpus.js';
+import {
+  afterMaintenance,
+  binds,
+  competes,
+  hasFreePorts,
+  hasPorts,
+  hasRoom,
+  isAboveLimit,
+  roomOn,
+  suits,
+} from '../cluster/filters.js';
+import { freeGpusOfModel, gpusOfModel, tasksWithGpus, usesSomeGpus } from '../cluster/gpus.js';
 import { needOn } from '../cluster/needs.js';
 import { poolsFor, sumOf } from '../cluster/pools.js';
 import { claimsOnQuota, exceedsLimit, isShortOf, quotaRoomNow, quotaRoomOf } from '../cluster/quotas.js';
@@ -29,6 +39,9 @@ export interface QueueExplanation {
   readonly lacksQuota: boolean;
   /** The request for which the rest of that limit is held. */
   readonly quotaHeldFor: RequestName | null;
+  /** No suitable agent has its fixed ports, or enough GPUs of its model. */
+  readonly lacksPorts: boolean;
+  readonly lacksModel: boolean;
   /** It is a gang, and `maxPerAgent` allows too few tasks on the agents that it may use. */
   readonly lacksAgents: boolean;
   /** It has `maxPerAgent` tasks on some agent. The scheduler does not count on their ends for its next tasks. */
@@ -67,8 +80,15 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   const lane = entry.lane!;
   const { maxPerAgent } = lane;
 
+  const suitable = lane.kinds === null ? [] : board.rows.filter((row) => suits(lane, row));
+  const withPorts = suitable.filter((row) => hasPorts(lane, row));
+  const withModel = withPorts.filter((row) => {
+    return !usesSomeGpus(lane, row) || tasksWithGpus(board, lane, gpusOfModel(lane, row)) > 0;
+  });
+  const possible = withModel.filter((row) => lane.layout === null || !isAboveLimit(board, lane, row));
+
   // Each agent with enough free resources has the first of these causes that applies.
-  let rest = board.rows.filter((row) => hasFree(board, lane, row, (at) => lane.least[at]!) && suits(lane, row));
+  let rest = possible.filter((row) => hasFree(board, lane, row, (at) => lane.least[at]!));
   const take = (applies: (id: string, row: Row) => boolean): string[] => {
     const taken = new Set(rest.filter((row) => applies(row.agent.id, row)));
     rest = rest.filter((row) => !taken.has(row));
@@ -93,7 +113,9 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   const ownClaims = [...entry.places, claimOf(entry) ?? []].flat();
 
   return {
-    exceedsLimit: hasQuota && exceedsLimit(board, lane),
+    exceedsLimit: (hasQuota && exceedsLimit(board, lane)) || (possible.length === 0 && withModel.length > 0),
+    lacksPorts: withPorts.length === 0 && suitable.length > 0,
+    lacksModel: withModel.length === 0 && withPorts.length > 0,
     lacksQuota,
     quotaHeldFor: quotaClaim === undefined ? null : nameOf(quotaClaim.owner),
     lacksAgents: record.gang === true && maxPerAgent < Infinity && fitsWith(Infinity) && !fitsWith(maxPerAgent),

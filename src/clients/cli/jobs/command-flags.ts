@@ -59,6 +59,7 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   '--after': 'import=ended',
   '--host-port': 'http=31080',
   '--container-port': 'http=80',
+  '--tasks-resource': 'mem=2048',
   '--any-of': 'rack=r1,r2',
   '--none-of': 'hostname=n1,n2',
 };

@@ -13,6 +13,7 @@ import { attributesFromMessages, resourcesFromMessages } from '../../../resource
 import type { Resources } from '../../../resources/resources.js';
 import { plainOf } from '../../../resources/transform.js';
 import { indexAddress } from './addresses.js';
+import { awaitDevices } from './devices.js';
 import type { AllocatorAgent } from '../allocator-batches.js';
 import { agentAdded } from '../changes.js';
 import type { MasterEffect } from '../events.js';
@@ -124,6 +125,7 @@ export function addAgent(state: MasterState, agent: Agent, link: LinkRecord | nu
   state.unreachableHosts.delete(agent.id);
   state.recoveredAgents.delete(agent.id);
   state.batches.addAgent(agent.id, allocatorAgent(agent), allocationsOf(agent));
+  awaitDevices(state, agent);
   const { hostname } = agent.info;
   if (!state.batches.allowsHostname(hostname)) {
     info(effects, 'agent is not on the whitelist', { agent: agent.id, hostname });

@@ -59,7 +59,7 @@ import {
   type Reconciliations,
   startSentOnce,
 } from './reported-tasks.js';
-import { setDevices } from './update.js';
+import { awaitDevices } from './devices.js';
 
 type Call = MessageOf<'REREGISTER_AGENT'>;
 
@@ -264,7 +264,7 @@ function updateDescription(state: MasterState, agent: Agent, call: Call): void {
   indexAddress(state, agent);
   agent.version = call.version;
   agent.release = call.release;
-  setDevices(state, agent, undefined);
+  awaitDevices(state, agent);
   agent.capabilities = new Set(call.capabilities ?? []);
   agent.resourceVersion = call.resourceVersion;
   agent.defaultUsers = call.defaultUsers ?? [];

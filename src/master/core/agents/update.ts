@@ -4,24 +4,12 @@
  */
 import { MeteError } from '../../../base/errors.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
-import { modelsText } from '../../../resources/devices.js';
 import { resourcesFromMessages } from '../../../resources/message-form.js';
 import { changeTotal, totalWith, rescindAgentOffers } from './agents.js';
+import { setDevices } from './devices.js';
 import type { MasterEffect } from '../events.js';
 import { warn } from '../send.js';
 import type { Agent, MasterState } from '../state.js';
-
-/** The scheduler counts GPUs by their model. */
-export function setDevices({ allocator }: MasterState, agent: Agent, devices: Agent['devices']): void {
-  agent.devices = devices;
-
-  const usable = (devices ?? []).filter(({ resource, isLost }) => resource === 'gpus' && !isLost);
-  const gpus = usable.map((gpu) => ({
-    model: modelsText([gpu]),
-    isFree: (gpu.taskId ?? gpu.executorId) === undefined,
-  }));
-  allocator.queue.setGpus(agent.id, gpus);
-}
 
 export function updateAgent(
   state: MasterState,

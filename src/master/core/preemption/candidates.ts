@@ -1,10 +1,10 @@
 /** The tasks that a claim may preempt, agent by agent, and what their end would cost and free. */
 import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
 import { groupBy } from '../../../base/group-by.js';
-import { hasModel, modelsText } from '../../../resources/devices.js';
 import { Resources } from '../../../resources/resources.js';
 import { isSelfOrAncestor } from '../../../resources/role-name.js';
-import { amountOf, isPlain, takeForTask } from '../../../resources/task-resources.js';
+import { amountOf, hasPort, isPlain, takeForTask } from '../../../resources/task-resources.js';
+import { gpusWithModel } from '../agents/devices.js';
 import type { Agent, Framework, MasterState, Offer, Task } from '../state.js';
 import { hasReleasedResources, ResourceSum } from '../usage.js';
 import type { Entitlement } from './claims.js';
@@ -155,11 +155,15 @@ export class Candidates {
   }
 
   private needOn({ id }: Agent, tasks: number): Vector {
-    const { needOn } = this.view.sizes;
-    if (needOn === null) return this.names.map((name) => tasks * this.claim.request.resources.get(name)!);
+    const { needOn, ports } = this.view.sizes;
+    const needs = needOn?.(id, tasks);
 
-    const needs = needOn(id, tasks);
-    return this.names.map((name) => (tasks === 0 ? 0 : (needs.get(name) ?? 0)));
+    return this.names.map((name) => {
+      const each = name === 'ports' && ports.length > 0 ? 1000 * ports.length : this.claim.request.resources.get(name);
+      if (needs === undefined || tasks === 0) return tasks * (each ?? 0);
+
+      return name === 'ports' && ports.length > 0 ? each! : (needs.get(name) ?? 0);
+    });
   }
 
   /** What the end of a task frees for the claimant. GPUs of other models are of no use to it. */
@@ -168,12 +172,16 @@ export class Candidates {
     const wanted = this.view.sizes.gpusOn(agent!.id)?.model;
     if (wanted === undefined) return vector;
 
-    const own = (agent!.devices ?? []).filter((one) => one.taskId === id && one.frameworkId === framework.id);
-    const useful = own.filter((device) => device.resource === 'gpus' && hasModel(modelsText([device]), wanted));
+    const useful = (gpusWithModel(agent!, wanted) ?? []).filter(
+      (gpu) => gpu.taskId === id && gpu.frameworkId === framework.id,
+    );
     return vector.with(this.names.indexOf('gpus'), 1000 * useful.length);
   }
 
-  private vectorOf({ lots }: Resources): Vector {
+  /** For a claimant with fixed ports, only those count. */
+  private vectorOf(resources: Resources): Vector {
+    const { lots } = resources;
+    const { ports } = this.view.sizes;
     const vector = this.names.map(() => 0);
     for (const lot of lots) {
       const { name, reservedRole } = lot.descriptor;
@@ -181,7 +189,9 @@ export class Candidates {
       const isUsable = isPlain(lot) && (reservedRole === null || isSelfOrAncestor(reservedRole, this.claim.role));
       if (k >= 0 && isUsable) vector[k]! += amountOf(lot);
     }
-    return vector;
+    if (ports.length === 0) return vector;
+
+    return vector.with(this.names.indexOf('ports'), 1000 * ports.filter((port) => hasPort(resources, port)).length);
   }
 
   private candidateOf(task: Task): Candidate | null {

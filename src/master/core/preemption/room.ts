@@ -145,8 +145,10 @@ function passOn(
     left = left.filter((place) => {
       const { agent, held } = place;
 
-      // The GPUs of the place are of the claimant's model.
-      if (wanted <= 0 || view.placeOf(agent.id) === null || view.sizes.gpusOn(agent.id) !== null) return true;
+      // The GPUs and ports of the place are those that the claimant needs.
+      const isParticular = view.sizes.gpusOn(agent.id) !== null || view.sizes.ports.length > 0;
+      if (wanted <= 0 || view.placeOf(agent.id) === null || isParticular) return true;
+
       const tasks = countTasks(higher, amountsFor(held), Math.min(wanted, view.allowedOn(agent.id)));
       const result = tasks === 0 ? null : tryIn(state, claim, [place], higher, tasks);
       if (result === null || result.tasks === 0) return true;

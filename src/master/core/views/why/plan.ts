@@ -88,6 +88,9 @@ function lengthText(ms: number): string {
 function noStartText({ allocator }: MasterState, { id }: Framework, role: string, request: string | undefined): string {
   const queued = request === undefined ? null : allocator.queue.explain({ frameworkId: id, role }, request);
   if (queued?.isCapped === true) return 'none yet: with maxPerAgent, it waits for the end of one of its own instances';
+  if (queued !== null && queued.takenPorts.length + queued.otherGpus.length > 0) {
+    return 'none yet: it is not known when its port or a GPU of its model is free';
+  }
   return 'none yet: it waits for tasks without a time limit, or behind many other requests';
 }
 

@@ -51,6 +51,8 @@ function causesOf(context: Context, role: string, found: QueueExplanation): Reas
   else if (found.quotaHeldFor !== null) {
     add('held', `the rest of ${limit} is held for ${holderText(context, found.quotaHeldFor)}`);
   }
+  if (found.lacksPorts) add('ports', 'no suitable agent has its fixed port in its resource ports');
+  if (found.lacksModel) add('gpu-model', 'no suitable agent has enough GPUs of its model');
   if (found.lacksAgents) add('max-per-agent', 'with its maxPerAgent, the suitable agents are too few for its gang');
   if (found.isBlockedByServices) add('services', 'services leave too little of each agent that could run it');
   const [held] = heldForOthers;

@@ -1,0 +1,34 @@
+/** The devices that an agent has reported. The scheduler counts its GPUs by their model. */
+import { hasModel, modelKey, modelsText } from '../../../resources/devices.js';
+import type { Agent, MasterState } from '../state.js';
+
+type Devices = NonNullable<Agent['devices']>;
+
+function workingGpus(devices: Devices): Devices {
+  return devices.filter(({ resource, isLost }) => resource === 'gpus' && !isLost);
+}
+
+/** An agent has registered, and its report is still to come. Until then, none of several models counts as free. */
+export function awaitDevices(state: MasterState, agent: Agent): void {
+  const models = agent.info.attributes?.find(({ name }) => name === modelKey('gpus'))?.text?.split(',') ?? [];
+  const isKnown = agent.devices !== undefined;
+  agent.devices = undefined;
+
+  // Any use of the allocator ends the batch in which new agents are added.
+  const gpus = models.map((model) => ({ model, isFree: false }));
+  if (isKnown || gpus.length > 1) state.allocator.queue.setGpus(agent.id, gpus);
+}
+
+export function setDevices({ allocator }: MasterState, agent: Agent, devices: Devices): void {
+  agent.devices = devices;
+
+  const gpus = workingGpus(devices).map((gpu) => {
+    return { model: modelsText([gpu]), isFree: (gpu.taskId ?? gpu.executorId) === undefined };
+  });
+  allocator.queue.setGpus(agent.id, gpus);
+}
+
+/** The working GPUs of an agent that have a model; null if it has not reported its devices. */
+export function gpusWithModel({ devices }: Agent, wanted: string): Devices | null {
+  return devices === undefined ? null : workingGpus(devices).filter((gpu) => hasModel(modelsText([gpu]), wanted));
+}
