@@ -59,19 +59,24 @@ export function isLimited({ outcome }: Verdict): boolean {
 export function judge(evidence: Evidence): Verdict {
   const { kind } = evidence;
   const samples = kind === 'rate' ? whileSubmitting(evidence.backlog) : evidence.backlog;
+  const compared = kind === 'rate' ? beforeArrivals(samples) : samples;
   const [start, end] = [samples[0], samples.at(-1)];
-  if (start === undefined || end === undefined) return { outcome: 'inconclusive', backlog: { first: 0, last: 0 } };
+  if (start === undefined || end === undefined || compared.length === 0) {
+    return { outcome: 'inconclusive', backlog: { first: 0, last: 0 } };
+  }
 
   const ms = end.atMs - start.atMs;
   const submitted = end.submitted - start.submitted;
-  const first = median(samples.filter(({ atMs }) => atMs <= start.atMs + ms / 3));
-  const last = median(samples.filter(({ atMs }) => atMs >= end.atMs - ms / 3));
+  const [fromMs, toMs] = [compared[0]!.atMs, compared.at(-1)!.atMs];
+  const first = median(compared.filter(({ atMs }) => atMs <= fromMs + (toMs - fromMs) / 3));
+  const last = median(compared.filter(({ atMs }) => atMs >= toMs - (toMs - fromMs) / 3));
   const backlog = { first, last };
   if (kind === 'requests') return { outcome: busiest(evidence), backlog };
   if (kind === 'backlog') {
     return { outcome: submitted + start.tasks < MIN_TASKS ? 'inconclusive' : limitOf(evidence), backlog };
   }
-  if (submitted < MIN_TASKS || ms < MIN_SUBMITTING_MS) return { outcome: 'inconclusive', backlog };
+  if (submitted < MIN_TASKS || ms < MIN_SUBMITTING_MS || compared.length < 2)
+    return { outcome: 'inconclusive', backlog };
 
   const perMs = submitted / ms;
   if (last - first > Math.max(NOISE_SHARE * submitted, perMs * NOISE_MS))
@@ -87,6 +92,11 @@ export function judge(evidence: Evidence): Verdict {
 function whileSubmitting(samples: readonly BacklogSample[]): readonly BacklogSample[] {
   const total = samples.at(-1)?.submitted;
   return samples.slice(0, samples.findIndex(({ submitted }) => submitted === total) + 1);
+}
+
+/** Between two batches of tasks any backlog shrinks. So it is compared at the same phase: just before one arrives. */
+function beforeArrivals(samples: readonly BacklogSample[]): readonly BacklogSample[] {
+  return samples.filter(({ submitted }, at) => (samples[at + 1]?.submitted ?? 0) > submitted);
 }
 
 function median(samples: readonly BacklogSample[]): number {

@@ -50,6 +50,18 @@ test('a rate is held if the backlog does not grow', () => {
   );
 });
 
+test('a backlog that shrinks between batches is judged by what each batch finds', () => {
+  const outcomeWith = (batches, endsPerSecond) => {
+    let tasks = 0;
+    const backlog = Array.from({ length: 50 * batches }, (_, i) => {
+      tasks = Math.max(0, tasks - endsPerSecond / 10) + (i % 50 === 0 ? 100 : 0);
+      return { atMs: 100 * i, submitted: 100 * (1 + Math.floor(i / 50)), tasks };
+    });
+    return outcomeOf(() => 0, { clusterUse: 1 }, { backlog });
+  };
+  assert.deepEqual([outcomeWith(2, 8), outcomeWith(3, 8), outcomeWith(3, 30)], ['inconclusive', 'cluster', 'held']);
+});
+
 test('a backlog that shrinks only after the last submission has grown', () => {
   const backlog = Array.from({ length: 100 }, (_, i) => {
     const submitted = 1000 * Math.min(i, 10);
