@@ -344,7 +344,7 @@ export function setPhase(state: ControllerState, instance: Instance, phase: Phas
   instance.phase = phase;
   job.counts[phase]++;
   if (phase !== 'running' && phase !== 'starting') setHealthy(state, instance, false);
-  updateSets(state, instance);
+  updateSets(state, instance, before);
   if (isIdle(job)) state.ending.add(job);
 
   const isProgress = phase === 'running' || phase === 'succeeded' || phase === 'failed' || phase === 'stopped';
@@ -387,16 +387,15 @@ export function setHealthy(state: ControllerState, instance: Instance, isHealthy
 }
 
 /** Updates the sets that contain an instance. */
-function updateSets(state: ControllerState, instance: Instance): void {
+function updateSets(state: ControllerState, instance: Instance, before: Phase | null): void {
   const { job, phase } = instance;
+  const setOf = (of: Phase | null): Set<Instance> | null =>
+    of === 'queued' ? job.queued : of === 'ready' ? job.ready : of === 'delayed' ? state.delayed : null;
+
   state.touched.add(job);
-  if (phase === 'queued') job.queued.add(instance);
-  else job.queued.delete(instance);
-  if (phase === 'ready') job.ready.add(instance);
-  else job.ready.delete(instance);
+  if (before !== phase) setOf(before)?.delete(instance);
+  setOf(phase)?.add(instance);
   updateRequest(state, instance);
-  if (phase === 'delayed') state.delayed.add(instance);
-  else state.delayed.delete(instance);
 }
 
 export function isStartable({ refusal, isEarly, stored }: Job): boolean {
@@ -470,7 +469,7 @@ export function addInstance(state: ControllerState, job: Job, at: number, phase:
   };
   job.instances.set(at, instance);
   job.counts[phase]++;
-  updateSets(state, instance);
+  updateSets(state, instance, null);
   return instance;
 }
 

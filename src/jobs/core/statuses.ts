@@ -42,10 +42,11 @@ const MAX_LOSSES = 5;
 
 export function handleStatus(state: ControllerState, status: TaskStatus, effects: ControllerEffects): void {
   const { taskId } = status;
-  if (state.recording.has(taskId)) return; // it is acknowledged when its end is stored
-  if (state.handedOver.has(taskId)) return; // the new owner acknowledges it when it is sent again
   const instance = state.byTask.get(taskId);
   if (instance === undefined) {
+    if (state.recording.has(taskId)) return; // it is acknowledged when its end is stored
+    if (state.handedOver.has(taskId)) return; // the new owner acknowledges it when it is sent again
+
     killUnknown(state, status, effects);
     acknowledge(state.scheduler, status, effects);
     return;
