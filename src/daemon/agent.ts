@@ -4,7 +4,7 @@ import type { StopMode } from '../agent/shell/drive-agent.js';
 import type { AgentOptions } from '../agent/shell/agent-options.js';
 import { startAgent } from '../agent/shell/start-agent.js';
 import { LiveAuthorizer } from '../authorizer/authorizer.js';
-import { invalid, stackText } from '../base/errors.js';
+import { stackText } from '../base/errors.js';
 import { DEFAULT_MASTER } from '../base/mesos-defaults.js';
 import { packageVersion } from '../base/package-folder.js';
 import type { Host } from './host.js';
@@ -13,6 +13,7 @@ import type { Controller } from '../containers/cgroups/cgroup-mounts.js';
 import type { CgroupsOptions } from '../containers/cgroups/cgroups.js';
 import { printHostPort } from './settings/cluster-types.js';
 import { type MasterWatch, watchAddress, watchElection } from '../platform/ha/master-watch.js';
+import { pollMasters } from '../platform/ha/poll-masters.js';
 import { accountIn, canSwitchUser, findUser } from '../containers/launch/users.js';
 import { rejectValue } from '../platform/settings/setting.js';
 import { TASK_UIDS } from './settings/task-users.js';
@@ -44,15 +45,14 @@ import { openTransport } from './server-transport.js';
 import type { Daemon } from './lifecycle.js';
 import { workDirOf } from './work-dir.js';
 
-/** Watches the master of an agent. Throws MeteError INVALID_ARGUMENT for several addresses. */
+/** Watches the master of an agent. */
 async function masterOf(config: AgentConfiguration, log: Logger['log'], tls: TlsIdentity | null): Promise<MasterWatch> {
   const { master: place, zkSessionTimeoutMs } = config;
   if (place === undefined) return watchAddress(DEFAULT_MASTER);
   if (place.type === 'election') return watchElection(place.url, zkSessionTimeoutMs, log, tls);
-  const [first, ...others] = place.addresses;
-  if (others.length === 0) return watchAddress(printHostPort(first!));
-  const hint = 'give one master address, or the URL of the election servers, such as zk://host:2181/path';
-  throw invalid('--master', place.addresses.map(printHostPort).join(','), 'an agent has one master', hint);
+
+  const addresses = place.addresses.map(printHostPort);
+  return addresses.length === 1 ? watchAddress(addresses[0]!) : pollMasters(addresses, log, tls);
 }
 
 /** The cgroup controllers to use. Posix isolators only measure usage, which is always enabled. */

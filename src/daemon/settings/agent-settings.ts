@@ -143,7 +143,7 @@ const ISOLATORS = {
 };
 
 const REGISTRATION = {
-  master: optional(MASTERS, 'address of the master, or of the ZooKeeper or etcd servers that elect it', 'master'),
+  master: optional(MASTERS, 'addresses of the masters, or of the ZooKeeper or etcd servers that elect it', 'master'),
   ...ELECTION_SETTINGS,
   registrationBackoffFactorMs: setting(
     duration({ min: 1, max: MINUTE }),
