@@ -61,7 +61,7 @@ function lastSuccessOf({ stored: { runs = [] } }: Job): number {
 export const JOB_METRICS: readonly Metric<Source>[] = [
   byRole('mete_jobs_active', 'Jobs that have not ended.', ({ jobs }) => jobs),
   byRole('mete_instances_running', 'Instances of jobs that run.', ({ running }) => running),
-  byRole('mete_queue_instances', 'Instances that wait for resources.', ({ waiting }) => waiting),
+  byRole('mete_instances_waiting', 'Instances that wait for resources.', ({ waiting }) => waiting),
   byRole(
     'mete_queue_wait_seconds',
     'Longest time for which a job has waited for resources since its last change, or the last end of its tasks.',

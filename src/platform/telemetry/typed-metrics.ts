@@ -1,5 +1,6 @@
 /** The metrics of `/metrics`: tables with their types, help and labels, which prom-client prints. */
 import { X509Certificate } from 'node:crypto';
+import { getHeapSpaceStatistics } from 'node:v8';
 import type { TlsIdentity } from '../tls/tls.js';
 import { Counter, Gauge, Histogram, Registry } from './prom-client-package.js';
 
@@ -45,6 +46,10 @@ function expiriesOf(tls: TlsIdentity | null): Sample[] {
   return ca.length === 0 ? own : [...own, [Math.min(...ca.map(endOf)), 'authority']];
 }
 
+function heapSpaces(): Sample[] {
+  return getHeapSpaceStatistics().map((space) => [space.space_used_size, space.space_name.replace(/_space$/, '')]);
+}
+
 /** The metrics that masters and agents both have. */
 export const PROCESS_METRICS: readonly Metric<{ readonly tls: TlsIdentity | null }>[] = [
   gauge(
@@ -58,6 +63,7 @@ export const PROCESS_METRICS: readonly Metric<{ readonly tls: TlsIdentity | null
     return (user + system) / 1e6;
   }),
   gauge('process_resident_memory_bytes', 'Resident memory of the process.', [], () => process.memoryUsage.rss()),
+  gauge('nodejs_heap_space_size_used_bytes', "Used memory in each space of V8's heap.", ['space'], heapSpaces),
   gauge('process_start_time_seconds', 'When the process started.', [], () => performance.timeOrigin / 1000),
 ];
 
