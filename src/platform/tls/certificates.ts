@@ -172,6 +172,14 @@ export interface Revocation {
 
 /** A list of revoked certificates. It expires with the authority: servers with an expired list reject all clients. */
 export function revocationList(authority: Certificate, revoked: readonly Revocation[], nowMs = Date.now()): string {
+  return pem('X509 CRL', revocationListInDer(authority, revoked, nowMs));
+}
+
+export function revocationListInDer(
+  authority: Certificate,
+  revoked: readonly Revocation[],
+  nowMs = Date.now(),
+): Buffer {
   const { name, key } = issuerOf(authority);
   const end = new Date(new X509Certificate(authority.cert).validTo);
   const entries = revoked.map(({ serialNumber, atMs }) =>
@@ -188,5 +196,5 @@ export function revocationList(authority: Certificate, revoked: readonly Revocat
       ),
     ),
   );
-  return pem('X509 CRL', signed(content, key));
+  return signed(content, key);
 }

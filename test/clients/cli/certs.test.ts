@@ -266,3 +266,45 @@ test('[B95] invalid names, hosts and lifetimes are rejected before anything is w
   assert.match((await certs('issue', 'm1', '--days', '0')).err, /--days/);
   assert.ok(!existsSync(join(dir, 'm1')));
 });
+
+const MEMBERS = ['m1=10.77.0.1', 'm2=m2.lan,10.77.0.2'];
+
+test('[B95] with --etcd, masters get the settings of etcd, and agents the addresses of the masters', async (t) => {
+  const { dir, certs } = certsIn(t);
+  await certs('init');
+  assert.equal((await certs('issue', '--etcd', ...MEMBERS, '--set', 'history-dir=/mnt/history')).code, 0);
+  assert.equal((await certs('issue', 'a1=10.77.0.4', 'ops', '--set', 'attributes=rack:1')).code, 0);
+  const read = (path: string): string => readFileSync(join(dir, path), 'utf8');
+
+  const master = JSON.parse(read('m2/master.json')) as Record<string, unknown>;
+  assert.deepEqual(
+    [master['zk'], master['ip'], master['hostname'], master['history_dir']],
+    ['etcds://10.77.0.1:2379,10.77.0.2:2379/mete', '10.77.0.2', 'm2.lan', '/mnt/history'],
+  );
+  assert.match(read('m2/etcd.env'), /^ETCD_INITIAL_CLUSTER=m1=https:..10.77.0.1:2380,m2=https:..10.77.0.2:2380$/m);
+
+  const agent = JSON.parse(read('a1/agent.json')) as Record<string, unknown>;
+  assert.deepEqual([agent['master'], agent['attributes']], ['10.77.0.1:5050,10.77.0.2:5050', 'rack:1']);
+  assert.ok(!existsSync(join(dir, 'a1/etcd.env')));
+
+  const files = ['m2/master.json', 'm2/etcd.env', 'm2/etcd.crl'];
+  const before = files.map(read);
+  assert.equal((await certs('issue', 'm2', '--renew')).code, 0);
+  assert.deepEqual(files.map(read), before);
+});
+
+test('[B95] invalid uses of --etcd and --set are rejected before anything is written', async (t) => {
+  const { dir, certs } = certsIn(t);
+  await certs('init');
+  const before = readdirSync(dir);
+  const cases: [string[], RegExp][] = [
+    [['ops', '--set', 'acls=acls.json'], /users have no settings/],
+    [['--etcd', 'm1=m1.lan'], /it has no IP address/],
+    [['--etcd', '--for', 'agent', ...MEMBERS], /are masters/],
+    [['--etcd', ...MEMBERS, '--set', 'acls'], /write NAME=VALUE/],
+    [['--etcd', ...MEMBERS, '--set', 'attributes=rack:1'], /no setting of mete master/],
+  ];
+
+  for (const [args, expected] of cases) assert.match((await certs('issue', ...args)).err, expected);
+  assert.deepEqual(readdirSync(dir), before);
+});

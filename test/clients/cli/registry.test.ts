@@ -155,3 +155,15 @@ test('a missing or ambiguous location names the flags', async () => {
   const both = await mete('registry', 'show', '--work-dir', 'x', '--zk', 'file:///x');
   assert.match(both.err, /--work-dir "x": --zk is set, too/);
 });
+
+test('[B17] --config finds the registry by the settings of a master', () =>
+  inDirectory(async (directory) => {
+    const config = join(directory, 'master.json');
+    await fill(join(directory, 'work'), 'S0', 'S1');
+
+    writeFileSync(config, JSON.stringify({ work_dir: join(directory, 'work') }));
+    assert.equal((await contents('--config', config)).agents.length, 2);
+
+    writeFileSync(config, '{}');
+    assert.match((await mete('registry', 'show', '--config', config)).err, /neither zk nor work_dir/);
+  }));

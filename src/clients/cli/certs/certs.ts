@@ -21,7 +21,15 @@ import {
 } from '../../../platform/tls/certificates.js';
 import type { CommandContext } from '../context.js';
 import { isNameOfPurpose } from '../../../platform/tls/purposes.js';
-import { configurationsFor, type ConfigurationName, FILES, isGenerated } from './configuration.js';
+import {
+  addSettings,
+  configurationsFor,
+  type ConfigurationName,
+  FILES,
+  givenSettings,
+  isGenerated,
+} from './configuration.js';
+import { environmentOf, membersIn, settingsOfCluster, withMembers, writeMembers, writeTrust } from './etcd.js';
 import { hashedCredentials, hasPassword, randomPassword } from './passwords.js';
 import { writeFile as write } from './write-file.js';
 
@@ -37,6 +45,10 @@ export interface IssueFlags {
   readonly renew?: boolean;
   /** What the certificates are for. */
   readonly for?: string;
+  /** The machines are masters, and members of etcd. */
+  readonly etcd?: boolean;
+  /** Further settings of the machines, as `NAME=VALUE`. */
+  readonly set?: readonly string[];
 }
 
 const DAYS = integer({ min: 1, max: 36_500 });
@@ -178,41 +190,80 @@ function daysLeftOf(authority: Certificate, dir: string): number {
 
 const TEXTS = { master: 'a master', agent: 'an agent', user: 'a user', any: 'any purpose' } as const;
 
+/** The purpose that the flags ask for. Throws MeteError. */
+function givenPurpose({ for: text, etcd = false }: IssueFlags): Purpose | undefined {
+  const given = text === undefined ? undefined : PURPOSE.read(text, '--for');
+  if (!etcd) return given;
+  if (given === undefined || given === 'master') return 'master';
+  return rejectValue('--for', given, 'the machines of --etcd are masters', 'leave it out');
+}
+
+const machineOf = ({ name, hosts }: Planned): Wanted => ({
+  name,
+  hosts: hosts.filter((host) => !LOOPBACK.includes(host)),
+});
+
 export function issueCertificates(names: readonly string[], flags: IssueFlags, { out }: CommandContext): void {
-  const { dir, renew = false } = flags;
+  const { dir, renew = false, etcd = false, set = [] } = flags;
   const wantedDays = DAYS.read(flags.days, '--days');
-  const given = flags.for === undefined ? undefined : PURPOSE.read(flags.for, '--for');
+  const given = givenPurpose(flags);
   const authority = readAuthority(dir);
   const days = Math.min(wantedDays, daysLeftOf(authority, dir));
   const wanted = names.map(wantedOf);
+
   const known = certificatesIn(dir);
   const found = wanted.find(({ name }) => known.has(name));
   if (found !== undefined && !renew) throw exists(join(dir, found.name, FILES.cert), 'add --renew to replace it');
+
   const issued = issuedIn(dir, known);
   const planned = planOf(wanted, known, issued, given);
+  if (set.length > 0 && planned.every(({ hosts }) => hosts.length === 0)) {
+    rejectValue('--set', set[0], 'users have no settings', 'name a machine, or leave it out');
+  }
+
+  const members = withMembers(membersIn(dir), etcd ? planned.map(machineOf) : []);
   const purposes = new Map([...known].map(([name, certificate]) => [name, purposeIn(certificate)]));
   for (const { name, purpose } of planned) purposes.set(name, purpose);
   const isStrict = ![...purposes.values()].includes(null);
-  const certificates = planned.map(({ name, hosts, purpose }) => {
+
+  const certificates = planned.map((plan) => {
+    const { name, hosts, purpose } = plan;
+    const settings = hosts.length === 0 ? {} : givenSettings(set, purpose);
     const made = issueCertificate(authority, { name, hosts, days, purposes: purpose === null ? [] : [purpose] });
     issued.push([name, new X509Certificate(made.cert).serialNumber, purpose]);
-    return { name, hosts, purpose, made };
+    return { ...plan, settings, made };
   });
   write(join(dir, ISSUED), `${JSON.stringify(issued)}\n`);
-  for (const { name, hosts, purpose, made } of certificates) {
+  if (etcd) writeMembers(dir, members);
+
+  for (const certificate of certificates) {
+    const { name, hosts, purpose, settings, made } = certificate;
     const place = join(dir, name);
     mkdirSync(place, { recursive: true });
     write(join(place, FILES.key), made.key, true);
     write(join(place, FILES.cert), made.cert);
+
+    // A renewal changes nothing but the certificate and its key, and what the flags ask for.
     const former = known.get(name);
-    // A renewal changes nothing but the certificate and its key.
     const isRenewal = former !== undefined && purpose !== null && purposeIn(former) === purpose;
+    const isNewMachine = hosts.length > 0 && !isRenewal;
     if (!isRenewal || !existsSync(join(place, FILES.ca))) write(join(place, FILES.ca), authority.cert);
-    if (hosts.length > 0 && !isRenewal) writeConfiguration(dir, place, purpose, isStrict);
+    if (isNewMachine) writeConfiguration(dir, place, purpose, isStrict);
+    if (members.length > 0 && (isNewMachine || etcd))
+      addSettings(place, settingsOfCluster(machineOf(certificate), members));
+    addSettings(place, settings);
+
+    const member = etcd ? members.find((other) => other.name === name) : undefined;
+    if (member !== undefined) {
+      write(join(place, FILES.etcdEnvironment), environmentOf(member, members));
+      writeTrust(place, authority, revocationsIn(dir));
+    }
+
     out(`${place}: for ${[TEXTS[purpose ?? 'any'], ...hosts].join(', ')}, ${Math.round(days)} days`);
     if (days < wantedDays) out('  it ends with the authority');
     if (purpose === null) out('  add --for master or --for agent, so that its key is good for nothing else');
-    if (hosts.length > 0 && known.has(name)) out(`  copy only ${join(place, 'tls.*')}, to keep the machine's settings`);
+    const hasSameSettings = hosts.length > 0 && known.has(name) && !etcd && set.length === 0;
+    if (hasSameSettings) out(`  copy only ${join(place, 'tls.*')}, to keep the machine's settings`);
   }
 }
 
@@ -254,6 +305,11 @@ function writeConfiguration(dir: string, place: string, purpose: Purpose | null,
 const OWN_AUTHORITY =
   /(-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----)\s*(?:-----BEGIN X509 CRL[\s\S]*?END X509 CRL-----\s*)?/;
 
+function revocationsIn(dir: string): Revocation[] {
+  const path = join(dir, REVOKED);
+  return existsSync(path) ? (readJsonFile(path, '--dir') as Revocation[]) : [];
+}
+
 export function revokeCertificates(
   names: readonly string[],
   { dir }: { readonly dir: string },
@@ -270,14 +326,23 @@ export function revokeCertificates(
     if (found.length === 0) throw new MeteError('INVALID_ARGUMENT', { field: 'name', value: name, reason, hint });
     return found.map(([, serialNumber]) => ({ serialNumber, atMs }));
   });
-  const path = join(dir, REVOKED);
-  const before = existsSync(path) ? (readJsonFile(path, '--dir') as Revocation[]) : [];
+  const before = revocationsIn(dir);
   const known = new Set(before.map(({ serialNumber }) => serialNumber));
   const all = [...before, ...revoked.filter(({ serialNumber }) => !known.has(serialNumber))];
-  write(path, `${JSON.stringify(all, null, 2)}\n`);
+  write(join(dir, REVOKED), `${JSON.stringify(all, null, 2)}\n`);
   const ca = authority.cert.replace(OWN_AUTHORITY, (_, own: string) => `${own}\n${revocationList(authority, all)}`);
   const places = readdirSync(dir).filter((name) => existsSync(join(dir, name, FILES.ca)));
   for (const place of ['.', ...places]) write(join(dir, place, FILES.ca), ca);
   out(`revoked ${names.join(', ')}; copy ${join(dir, FILES.ca)} to all machines, which read it within a second`);
+
+  const members = membersIn(dir).filter(({ name }) => existsSync(join(dir, name)));
+  for (const { name } of members) writeTrust(join(dir, name), authority, all);
+  const hasMaster = issued.some(([name, , purpose]) => purpose === 'master' && names.includes(name));
+  if (hasMaster && members.length > 0) {
+    out(
+      `also copy ${join(dir, members[0]!.name, FILES.etcdRevocations)} to all masters, and restart their etcd in turn`,
+    );
+  }
+
   for (const name of names) if (hasPassword(dir, name)) out(`${name} also has a password; to end it: ${removal(name)}`);
 }

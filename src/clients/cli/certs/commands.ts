@@ -30,6 +30,12 @@ export function addCertsCommands(program: Command, context: CommandContext): voi
       '--for <master|agent|user>',
       'what the certificates are good for; default: the first machine for the master, others for agents',
     )
+    .option('--etcd', 'the machines are all masters, and each runs etcd: also write its settings, and their addresses')
+    .option(
+      '--set <name=value>',
+      'a further setting in master.json of masters, or agent.json of agents; repeatable',
+      (text: string, former: string[] = []) => [...former, text],
+    )
     .option('--renew', 'replace existing certificates; without =HOST they keep their host names')
     .action(async (names: string[], flags: IssueFlags) => {
       (await import('./certs.js')).issueCertificates(names, flags, context);

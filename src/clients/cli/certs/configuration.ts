@@ -2,8 +2,14 @@
  * The configuration files that `mete certs issue` writes for a machine. Paths are relative to them. Files that the
  * operator has changed are kept; others are replaced when a certificate is renewed.
  */
+import { join } from 'node:path';
 import type { Purpose } from '../../../base/peer-certificate.js';
+import { AGENT_SETTINGS } from '../../../daemon/settings/agent-settings.js';
+import { MASTER_SETTINGS } from '../../../daemon/settings/master-settings.js';
 import { TASK_UIDS } from '../../../daemon/settings/task-users.js';
+import { flagOf, publicName, rejectValue, type Setting, spellings } from '../../../platform/settings/setting.js';
+import { readJsonFile } from '../../../platform/settings/text-file.js';
+import { writeFile } from './write-file.js';
 
 type Settings = Readonly<Record<string, unknown>>;
 
@@ -18,6 +24,10 @@ export const FILES = {
   sessions: 'sessions.key',
   /** Signs the tokens of executors. */
   executors: 'executors.key',
+  /** Of members of etcd only. */
+  etcdEnvironment: 'etcd.env',
+  etcdAuthority: 'etcd-ca.crt',
+  etcdRevocations: 'etcd.crl',
 } as const;
 
 const TLS: Settings = { tls_cert: FILES.cert, tls_key: FILES.key, tls_ca: FILES.ca, tls_verify: 'server' };
@@ -41,6 +51,8 @@ const FORMER_AGENT: Settings = {
 const AGENT: Settings = { ...FORMER_AGENT, task_users: TASK_UIDS };
 
 export type ConfigurationName = 'master.json' | 'agent.json';
+
+export type MachineSettings = Readonly<Partial<Record<ConfigurationName, Settings>>>;
 
 /** Those of earlier versions, which gave each machine the passwords of the cluster. */
 const FORMER: Readonly<Record<ConfigurationName, Settings>> = {
@@ -66,4 +78,40 @@ export function isGenerated(name: ConfigurationName, text: string): boolean {
     (['master', 'agent'] as const).map((purpose) => configurationsFor(purpose, isStrict)[name]),
   );
   return [printed(FORMER[name]), ...known].includes(text);
+}
+
+/**
+ * The settings of `--set NAME=VALUE` for a machine. Only the names are checked: values may name files that exist only
+ * on that machine. Throws MeteError.
+ */
+export function givenSettings(texts: readonly string[], purpose: Purpose | null): MachineSettings {
+  const daemon = purpose === 'agent' ? 'agent' : 'master';
+  const table = Object.entries<Setting<unknown>>(purpose === 'agent' ? AGENT_SETTINGS : MASTER_SETTINGS);
+
+  const entries = texts.map((text): [string, string] => {
+    const [, given, value] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
+    if (given === undefined || value === undefined)
+      return rejectValue('--set', text, 'it has no value', 'write NAME=VALUE');
+
+    const found = table.find(([name, entry]) => spellings(name, entry).includes(given));
+    if (found !== undefined)
+      return [
+        flagOf(publicName(...found))
+          .slice(2)
+          .replaceAll('-', '_'),
+        value,
+      ];
+    return rejectValue('--set', given, `it is no setting of mete ${daemon}`, `see mete ${daemon} --help`);
+  });
+  return { [`${daemon}.json`]: Object.fromEntries(entries) };
+}
+
+/** Changes settings in the configuration files of a machine, and keeps the others. */
+export function addSettings(place: string, added: MachineSettings): void {
+  for (const [name, settings] of Object.entries(added)) {
+    if (Object.keys(settings).length === 0) continue;
+
+    const path = join(place, name);
+    writeFile(path, printed({ ...(readJsonFile(path, '--dir') as Settings), ...settings }));
+  }
 }

@@ -3,7 +3,7 @@
  * servers. Reads do not disturb a running master. A restore locks the directory; on election servers it makes the
  * current leader exit, because its next write fails with a version conflict.
  */
-import { printEnsembleUrl } from '../../../base/ensemble-url.js';
+import { type EnsembleUrl, printEnsembleUrl } from '../../../base/ensemble-url.js';
 import { renameSync } from 'node:fs';
 import type { Command } from 'commander';
 import { invalid, MeteError } from '../../../base/errors.js';
@@ -11,7 +11,8 @@ import { hostPort } from '../../../base/host-port.js';
 import type { RegistryBackend, RegistryImage } from '../../../base/registry-backend.js';
 import { withTimeout } from '../../../base/wait.js';
 import { ENSEMBLE } from '../../../daemon/settings/cluster-types.js';
-import { loadConfig } from '../../../daemon/settings/config.js';
+import { type Config, loadConfig } from '../../../daemon/settings/config.js';
+import { MASTER_SETTINGS } from '../../../daemon/settings/master-settings.js';
 import { TLS_SETTINGS, tlsOfClient } from '../../../daemon/settings/tls-settings.js';
 import { openRegistryAt } from '../../../platform/ha/open-registry.js';
 import { readRegistry, RegistryForm, type StoredRegistry } from '../../../protocol/stored/registry-form.js';
@@ -28,6 +29,7 @@ import { withOutput } from '../output-format.js';
 import { formatTable, printTable, type TerminalSize } from '../table.js';
 
 interface Flags extends Pick<ShowFlags, 'json' | 'tlsCa' | 'tlsCert' | 'tlsKey' | 'tlsVerify'> {
+  readonly config?: string;
   readonly workDir?: string;
   readonly zk?: string;
   readonly store?: string;
@@ -44,7 +46,7 @@ const STORE_FLAG = [
 /** The storage of a registry. */
 interface RegistryLocation {
   readonly name: string;
-  /** The file store of masters that name none. */
+  /** The file store, unless `--store` names one. */
   readonly defaultStore?: string;
   /** Reads it without a lock. */
   read(): Promise<RegistryImage | null>;
@@ -57,13 +59,30 @@ interface RegistryLocation {
 }
 
 function locationOf(flags: Flags, environment: CommandContext['environment']): RegistryLocation {
-  const { workDir, zk } = flags;
+  if (flags.config !== undefined) return configuredLocation(flags, environment);
+
+  const { workDir, zk, tlsCa, tlsCert, tlsKey, tlsVerify } = flags;
   const directory = workDir ?? (zk === undefined ? environment['METE_WORK_DIR'] : undefined);
   const servers = zk ?? (workDir === undefined ? environment['METE_ZK'] : undefined);
   if (directory !== undefined && servers === undefined) return directoryLocation(directory);
-  if (servers !== undefined && directory === undefined) return electionLocation(servers, flags, environment);
+  if (servers !== undefined && directory === undefined) {
+    const files = loadConfig(TLS_SETTINGS, { tlsCa, tlsCert, tlsKey, tlsVerify }, environment, undefined);
+    return electionLocation(ENSEMBLE.read(servers, '--zk'), files, environment);
+  }
+
   const reason = directory === undefined ? 'it is missing' : '--zk is set, too';
   throw invalid('--work-dir', directory, reason, 'set either --work-dir DIRECTORY or --zk zk://host:2181/path');
+}
+
+/** Where a master with the settings of `--config` and the other flags has its registry. */
+function configuredLocation(flags: Flags, environment: CommandContext['environment']): RegistryLocation {
+  const master = loadConfig(MASTER_SETTINGS, { ...flags }, environment, flags.config);
+  const { zk, workDir, store } = master;
+  const stored = store === undefined ? {} : { defaultStore: store };
+
+  if (zk !== undefined) return { ...electionLocation(zk, master, environment), ...stored };
+  if (workDir !== undefined) return { ...directoryLocation(workDir), ...stored };
+  throw invalid('--config', flags.config, 'it has neither zk nor work_dir', 'add --zk or --work-dir');
 }
 
 function directoryLocation(workDir: string): RegistryLocation {
@@ -86,12 +105,10 @@ function directoryLocation(workDir: string): RegistryLocation {
 }
 
 function electionLocation(
-  servers: string,
-  { tlsCa, tlsCert, tlsKey, tlsVerify }: Flags,
+  url: EnsembleUrl,
+  files: Config<typeof TLS_SETTINGS>,
   environment: CommandContext['environment'],
 ): RegistryLocation {
-  const url = ENSEMBLE.read(servers, '--zk');
-  const files = loadConfig(TLS_SETTINGS, { tlsCa, tlsCert, tlsKey, tlsVerify }, environment, undefined);
   const tls = tlsOfClient(files, environment, () => undefined);
   const open = () => openRegistryAt({ url, timeoutMs: TIMEOUT_MS, log: () => undefined, tls });
   const inTime = <T>(backend: RegistryBackend, work: Promise<T>) =>
@@ -255,6 +272,7 @@ export function addRegistryCommands(program: Command, context: CommandContext): 
     const placed = registry
       .command(usage)
       .description(description)
+      .option('--config <path>', 'settings of a master, in place of --work-dir, --zk, --store and --tls-…')
       .option('--work-dir <path>', 'work directory of the master ($METE_WORK_DIR)')
       .option('--zk <zk://…|etcd://…|file://path>', 'ZooKeeper or etcd servers of the masters ($METE_ZK)');
     return withTlsFlags(placed);

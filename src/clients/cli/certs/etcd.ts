@@ -1,0 +1,107 @@
+/**
+ * What `mete certs issue --etcd` adds for a cluster whose masters each run a member of etcd. A master's certificate is
+ * also the server, peer and client certificate of its member. etcd accepts only certificates with the purpose `master`,
+ * so it needs no users or passwords; agents and clients find the leader by the addresses of the masters.
+ */
+import { X509Certificate } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { join } from 'node:path';
+import { hostPort } from '../../../base/host-port.js';
+import { rejectValue } from '../../../platform/settings/setting.js';
+import { readJsonFile } from '../../../platform/settings/text-file.js';
+import { type Certificate, type Revocation, revocationListInDer } from '../../../platform/tls/certificates.js';
+import { namesOfPurposes } from '../../../platform/tls/purposes.js';
+import { FILES, type MachineSettings } from './configuration.js';
+import { writeFile } from './write-file.js';
+
+const MEMBERS = 'etcd.json';
+
+/** Where the directory of a machine is copied. etcd's settings need absolute paths. */
+const INSTALLED = '/etc/mete';
+
+const PORTS = { client: 2379, peer: 2380, master: 5050 } as const;
+
+interface Machine {
+  readonly name: string;
+  /** Without the loopback addresses. */
+  readonly hosts: readonly string[];
+}
+
+export interface Member {
+  readonly name: string;
+  readonly ip: string;
+}
+
+const ipOf = ({ hosts }: Machine): string | undefined => hosts.find((host) => isIP(host) !== 0);
+
+/** The members of a directory's cluster; none if it was made without `--etcd`. */
+export function membersIn(dir: string): Member[] {
+  const path = join(dir, MEMBERS);
+  return existsSync(path) ? (readJsonFile(path, '--dir') as Member[]) : [];
+}
+
+/** The former members, with these machines added or at their new addresses. Throws MeteError. */
+export function withMembers(former: readonly Member[], machines: readonly Machine[]): Member[] {
+  const members = new Map(former.map((member) => [member.name, member]));
+  for (const machine of machines) {
+    const { name } = machine;
+    const ip = ipOf(machine) ?? rejectValue('--etcd', name, 'it has no IP address', `write ${name}=ADDRESS`);
+    members.set(name, { name, ip });
+  }
+  return [...members.values()];
+}
+
+export function writeMembers(dir: string, members: readonly Member[]): void {
+  writeFile(join(dir, MEMBERS), `${JSON.stringify(members, null, 2)}\n`);
+}
+
+/** The settings with which a machine joins the cluster. The work directories are those of the systemd units. */
+export function settingsOfCluster(machine: Machine, members: readonly Member[]): MachineSettings {
+  const addresses = (port: number): string => members.map(({ ip }) => hostPort(ip, port)).join(',');
+  const own = { ip: ipOf(machine), hostname: machine.hosts[0] };
+  return {
+    'master.json': { ...own, work_dir: '/var/lib/mete-master', zk: `etcds://${addresses(PORTS.client)}/mete` },
+    'agent.json': { ...own, work_dir: '/var/lib/mete-agent', master: addresses(PORTS.master) },
+  };
+}
+
+/** The variables of a member, for `/etc/default/etcd`. */
+export function environmentOf({ name, ip }: Member, members: readonly Member[]): string {
+  const url = (host: string, port: number): string => `https://${hostPort(host, port)}`;
+  const purpose = namesOfPurposes(['master']).join();
+  const variables = {
+    NAME: name,
+    DATA_DIR: '/var/lib/etcd/mete',
+    INITIAL_CLUSTER: members.map((member) => `${member.name}=${url(member.ip, PORTS.peer)}`).join(','),
+
+    LISTEN_CLIENT_URLS: url(ip, PORTS.client),
+    ADVERTISE_CLIENT_URLS: url(ip, PORTS.client),
+    CERT_FILE: `${INSTALLED}/${FILES.cert}`,
+    KEY_FILE: `${INSTALLED}/${FILES.key}`,
+    TRUSTED_CA_FILE: `${INSTALLED}/${FILES.etcdAuthority}`,
+    CLIENT_CRL_FILE: `${INSTALLED}/${FILES.etcdRevocations}`,
+    CLIENT_CERT_AUTH: 'true',
+    CLIENT_CERT_ALLOWED_HOSTNAME: purpose,
+    // With the line above, the gateway fails to connect to its own server, and logs that for ever. mete uses gRPC.
+    ENABLE_GRPC_GATEWAY: 'false',
+
+    LISTEN_PEER_URLS: url(ip, PORTS.peer),
+    INITIAL_ADVERTISE_PEER_URLS: url(ip, PORTS.peer),
+    PEER_CERT_FILE: `${INSTALLED}/${FILES.cert}`,
+    PEER_KEY_FILE: `${INSTALLED}/${FILES.key}`,
+    PEER_TRUSTED_CA_FILE: `${INSTALLED}/${FILES.etcdAuthority}`,
+    PEER_CRL_FILE: `${INSTALLED}/${FILES.etcdRevocations}`,
+    PEER_CLIENT_CERT_AUTH: 'true',
+    PEER_CERT_ALLOWED_HOSTNAME: purpose,
+  };
+  return Object.entries(variables)
+    .map(([variable, value]) => `ETCD_${variable}=${value}\n`)
+    .join('');
+}
+
+/** Writes the authority and its revocation list as two files: etcd cannot read a `ca.crt` that has both. */
+export function writeTrust(place: string, authority: Certificate, revoked: readonly Revocation[]): void {
+  writeFile(join(place, FILES.etcdAuthority), new X509Certificate(authority.cert).toString());
+  writeFile(join(place, FILES.etcdRevocations), revocationListInDer(authority, revoked));
+}
