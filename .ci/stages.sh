@@ -133,7 +133,7 @@ need_seaweedfs() {
 
 stage_long() {
   need_seaweedfs
-  need_program prometheus prometheus
+  need prometheus curl openssl procps
   npm run --silent test:long
 }
 

@@ -5,6 +5,9 @@
 import { spawnSync } from 'node:child_process';
 import { hasProgram, missing } from '../platform/ha/server-process.js';
 
+/** Starts the names of the namespaces, for machines that several people share. */
+const PREFIX = process.env['METE_NETNS_PREFIX'] ?? '';
+
 function tryRun(command: readonly string[]): string | null {
   const { status, stderr, error } = spawnSync(command[0]!, command.slice(1), { encoding: 'utf8' });
   return status === 0 ? null : (error?.message ?? stderr).trim();
@@ -19,7 +22,7 @@ function whyNoNetwork(): string | false {
   if (process.getuid?.() !== 0) return missing('only root can make network namespaces');
   const lacking = ['ip', 'iptables'].find((name) => !hasProgram(name));
   if (lacking !== undefined) return missing(`there is no program ${lacking}`);
-  const name = `mete-try-${process.pid}`;
+  const name = `${PREFIX}mete-try-${process.pid}`;
   const wrong = tryRun(['ip', 'netns', 'add', name]);
   if (wrong !== null) return missing(`no network namespace can be made: ${wrong}`);
   tryRun(['ip', 'netns', 'del', name]);
@@ -62,7 +65,7 @@ export function openNetwork(given?: string): Network {
   if (given === undefined) run('ip', 'address', 'add', `${subnet}.1/24`, 'dev', bridge);
   run('ip', 'link', 'set', bridge, 'up');
   const host = (name: string): Host => {
-    const namespace = `${bridge}-${name}`;
+    const namespace = `${PREFIX}${bridge}-${name}`;
     const number = hosts.push(namespace) - 1 + first;
     const [inside, outside] = [`mi${mark}n${number}`, `mo${mark}n${number}`];
     const address = `${subnet}.${number}`;

@@ -1,0 +1,117 @@
+/** Follows docs/operate/production.md on six machines, with a failover and a restore after the loss of all data. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ensureDist } from '../../scripts/lib/dist.mjs';
+import { until } from '../wait.js';
+import {
+  AGENTS,
+  curlAs,
+  curlWith,
+  leaderOf,
+  MASTERS,
+  NO_PRODUCTION,
+  openProduction,
+  OPERATOR,
+  type Production,
+  setUp,
+  stepsOf,
+} from './production.js';
+
+/** Machines start before etcd and the masters, and a network namespace has no cgroups in its /sys. */
+const EXPECTED_WARNINGS = /no master names a leader|cannot limit cpus and memory|etcd/;
+
+/** The process ids of the service's instances. */
+async function instancesOf(production: Production): Promise<string[]> {
+  const found = await Promise.all(AGENTS.map((agent) => production.run(agent, 'pgrep -x busybox || true')));
+  return found.join(' ').split(/\s+/).filter(Boolean);
+}
+
+/** The responses of the listed instances of the service. */
+async function pagesOf(production: Production): Promise<string> {
+  const addresses = (await production.run(OPERATOR, 'mete services site')).match(/10\.77\.0\.\d+:\d+/g) ?? [];
+  return production.run(OPERATOR, `for address in ${addresses.join(' ')}; do curl -s $address || true; done`);
+}
+
+/**
+ * Whether etcd answers a machine or a user, at its port for clients and at that for peers. A machine asks itself,
+ * because the port for peers compares the certificate with the sender's address.
+ */
+async function etcdAdmits(production: Production, name: string): Promise<boolean[]> {
+  const isMachine = [...MASTERS, ...AGENTS].includes(name);
+  const curl = isMachine ? curlWith('/etc/mete') : curlAs(name);
+  const answers = async (port: number): Promise<boolean> => {
+    const output = await production.run(
+      isMachine ? name : OPERATOR,
+      `${curl} https://10.77.0.1:${port}/version || true`,
+    );
+    return output.includes('etcdserver');
+  };
+  return [await answers(2379), await answers(2380)];
+}
+
+async function followPage(production: Production): Promise<void> {
+  await setUp(production);
+  await until(async () => (await pagesOf(production)) === 'hello\nhello');
+  const instances = await instancesOf(production);
+
+  for (const machine of [...MASTERS, ...AGENTS]) {
+    const start = await production.run(machine, `sed '/^mete [a-z]* on https/q' /var/lib/units/mete-*.log`);
+    const warnings = start.split('\n').filter((line) => line.includes('"warn"') && !EXPECTED_WARNINGS.test(line));
+    assert.deepEqual(warnings, [], `the settings of ${machine}`);
+  }
+  assert.deepEqual(await etcdAdmits(production, 'm2'), [true, true]);
+  for (const name of ['a1', 'ops']) assert.deepEqual(await etcdAdmits(production, name), [false, false], name);
+
+  // The leader's machine is lost, with its member of etcd.
+  const former = await leaderOf(production);
+  production.host(former).cutFrom([]);
+  await production.await(stepsOf('Failover')[0]!);
+  assert.equal(
+    await production.run(
+      OPERATOR,
+      'mete run --context bob --role web --count 2 --keep-order -- printenv METE_INDEX 2> /dev/null',
+    ),
+    '0\n1',
+  );
+  production.host(former).heal();
+  assert.deepEqual(await instancesOf(production), instances);
+
+  await production.follow(stepsOf('Backup')[0]!);
+  const [stop, restore, start] = stepsOf('Restore');
+  await production.follow(stop!);
+  for (const master of MASTERS)
+    await production.run(master, 'systemctl stop etcd; rm -rf /var/lib/etcd/mete /mnt/mete/store');
+  for (const master of MASTERS) await production.run(master, 'systemctl start etcd');
+  await production.follow(restore!);
+  await production.follow(start!);
+  await production.await(stepsOf('Use it')[1]!);
+  assert.deepEqual(await instancesOf(production), instances);
+
+  // Agents that start again have empty caches, so new instances need the restored store.
+  for (const agent of AGENTS) await production.run(agent, 'systemctl restart mete-agent');
+  await production.run(OPERATOR, 'mete scale --context alice site 3');
+  await until(async () => (await pagesOf(production)) === 'hello\nhello\nhello');
+
+  // etcd serves a renewed certificate without a restart.
+  await production.run(OPERATOR, 'mete certs issue m1 --renew; scp mete-certs/m1/tls.* 10.77.0.1:/etc/mete');
+  await production.run(OPERATOR, 'openssl x509 -in mete-certs/m1/tls.crt -pubkey -noout > renewed.pem');
+  await production.run(OPERATOR, `${curlAs('m2')} --pinnedpubkey renewed.pem https://10.77.0.1:2379/version`);
+
+  // A revoked master loses etcd, too.
+  await production.run(OPERATOR, 'mete certs revoke m3; scp mete-certs/m1/etcd.crl 10.77.0.1:/etc/mete');
+  assert.deepEqual(await etcdAdmits(production, 'm3'), [false, false]);
+  assert.deepEqual(await etcdAdmits(production, 'm2'), [true, true]);
+}
+
+test('[B95] a production cluster, as in the documentation', { skip: NO_PRODUCTION, timeout: 1_200_000 }, async (t) => {
+  await ensureDist();
+  const production = await openProduction();
+  t.after(() => production.close());
+
+  try {
+    await followPage(production);
+  } catch (error) {
+    t.diagnostic(await production.logs());
+    throw error;
+  }
+});
