@@ -185,6 +185,8 @@ test('a framework learns at once, and once, that no agent can meet a request', (
   assert.match(answer(stated(1, { constraints: ofModel }))!, /exclude all 2 agents \(mete agents lists their GPU/);
   assert.match(answer(stated(2, { gang: true, near: 'rakc' }))!, /^needs the attribute rakc, which no agent has$/);
   assert.equal(answer(stated(1, { resources: { cpu: 1 } })), 'needs 1 cpu, which no agent has; did you mean cpus?');
+  const large = answer(stated(1, { resources: { mem: 1_000_000 } }));
+  assert.match(large!, /^needs 1000000 MB of memory; the largest agent has \d+ MB$/);
   const both = 'needs 8 cpus and 8192 MB of memory; no agent has all of it';
   assert.equal(answer(stated(1, { resources: { cpus: 8, mem: 8192 } })), both);
   assert.match(

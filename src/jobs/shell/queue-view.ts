@@ -6,7 +6,7 @@ import { counted } from '../../base/counted.js';
 import { gpusWithModel } from '../../master/core/agents/devices.js';
 import { unmetText } from '../../master/core/frameworks/unmet-demand.js';
 import type { MasterState } from '../../master/core/state.js';
-import { amountText } from '../../master/core/views/why/text.js';
+import { amountText, bareAmountText } from '../../master/core/views/why/text.js';
 import type { JobSummary, Shortage } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { Quantities } from '../../resources/quantities.js';
@@ -129,7 +129,9 @@ export class QueueView {
     for (const [name, limit] of this.master.quotas.has(top) ? this.master.allocator.preemption.quota(top).limits : []) {
       const needed = count * (need.get(name) ?? 0);
       if (needed > limit) {
-        return { text: `it needs ${amountText(name, needed)}; the limit of role ${top} is ${limit / 1000}` };
+        return {
+          text: `it needs ${amountText(name, needed)}; the limit of role ${top} is ${bareAmountText(name, limit)}`,
+        };
       }
     }
     return null;

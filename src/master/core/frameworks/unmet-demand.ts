@@ -10,7 +10,7 @@ import { standardNameFor } from '../../../resources/usual-names.js';
 import type { MasterEffect } from '../events.js';
 import { info, toFramework } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
-import { agentsText, amountText, cutName } from '../views/why/text.js';
+import { agentsText, amountText, bareAmountText, cutName } from '../views/why/text.js';
 import { checkContentionSoon } from './contention.js';
 
 /** Minimum time between two checks, of any framework. */
@@ -92,7 +92,7 @@ export function unmetText({ request, agents, most, room, lacksNear }: UnmetReque
     const largest = most.get(name) ?? 0;
     if (largest >= milli) continue;
     const needs = `needs ${amountText(cutName(name), milli)}`;
-    if (largest > 0) return `${needs}; the largest ${suitable}agent has ${largest / 1000}`;
+    if (largest > 0) return `${needs}; the largest ${suitable}agent has ${bareAmountText(name, largest)}`;
     const standard = standardNameFor(name);
     return `${needs}, which no ${suitable}agent has${standard === undefined ? '' : `; did you mean ${standard}?`}`;
   }

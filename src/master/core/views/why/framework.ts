@@ -1,7 +1,6 @@
 /** Why a framework waits for offers: one sentence, the obstacles by reason, and the closest agents. */
 import { timeBetween } from '../../../../base/duration.js';
 import type { ExplanationJson, ReasonJson, ResourceMap } from '../../../../protocol/master-responses.js';
-import { fromMilli } from '../../../../resources/amount.js';
 import { type Quantities, quantitiesFromRecord, quantitiesToRecord } from '../../../../resources/quantities.js';
 import { isSilent } from '../../agents/pings.js';
 import { forecastWait } from '../../forecast/index.js';
@@ -13,7 +12,7 @@ import { seconds } from '../json.js';
 import type { Visibility } from '../visibility.js';
 import { demandMet, isOnlyRequest, statedNeed } from './demand.js';
 import { mainObstacle, type NearAgent, type Obstacle, ObstacleCount } from './obstacles.js';
-import { amountText, cutName, nameOf, obstacleText, shortText, type TextContext } from './text.js';
+import { amountText, bareAmountText, cutName, nameOf, obstacleText, shortText, type TextContext } from './text.js';
 import { decliningText, failingText } from './past.js';
 import { planOf, untimedPlanOf } from './plan.js';
 import { jobOfRequest, queueReasons } from './queue.js';
@@ -229,10 +228,10 @@ function shortage(need: Quantities, { mostFree, mostTotal }: ObstacleCount): str
     const missing = [...need].find(([name, milli]) => milli > (most.get(name) ?? 0));
     if (missing === undefined) continue;
     const [name, milli] = missing;
-    const found = fromMilli(most.get(name) ?? 0);
+    const found = most.get(name) ?? 0;
     if (most === mostFree && found === 0) return `needs ${amountText(name, milli)}:`;
     const where = most === mostTotal ? 'the largest agent has' : 'the largest free agent has';
-    return `needs ${amountText(name, milli)}; ${where} ${found}`;
+    return `needs ${amountText(name, milli)}; ${where} ${bareAmountText(name, found)}`;
   }
   return null;
 }

@@ -38,6 +38,11 @@ export function amountText(name: string, milli: number): string {
   return `${fromMilli(milli)} ${IN_MEGABYTES.get(name) ?? name}`;
 }
 
+/** An amount of a resource that the sentence has named: `16`, `2048 MB`. */
+export function bareAmountText(name: string, milli: number): string {
+  return `${fromMilli(milli)}${IN_MEGABYTES.has(name) ? ' MB' : ''}`;
+}
+
 export function agentsText(agents: number, total: number): string {
   if (total === 1) return 'the only agent';
   return agents === total ? `all ${total} agents` : `${agents} of ${total} agents`;
