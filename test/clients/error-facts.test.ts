@@ -19,7 +19,7 @@ const REWORDED = 'Nein.';
 /** The client of a master that lists no jobs, and rejects all else. Without facts it is an older master. */
 async function rejecting(t: TestContext, status: number, { message, facts }: Rejection): Promise<MasterClient> {
   const server = createServer(({ method, url }, response) => {
-    if (method === 'GET' && url === '/jobs') response.end('{"jobs":[]}');
+    if (method === 'GET' && url?.split('?')[0] === '/jobs') response.end('{"jobs":[]}');
     else if (url === '/store') response.writeHead(404).end();
     else response.writeHead(status, facts === undefined ? {} : errorHeader(facts)).end(message);
   });

@@ -16,6 +16,7 @@ import { isDryRun, isSubmission, type JobCall, namesOf, specsOf, UNNAMED } from 
 import { summarizeJob, viewJob, viewService, withoutSecrets } from '../core/view.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../platform/http/access.js';
 import { readJson } from '../../platform/http/body.js';
+import { respondPieces } from '../../platform/http/json-stream.js';
 import { respondJson, respondRejection, respondText } from '../../platform/http/responses.js';
 import type { Route } from '../../platform/http/router.js';
 import { gather } from '../../platform/http/time-slices.js';
@@ -226,18 +227,25 @@ function summaryOf(found: FoundJob, queue: QueueView): JobSummary {
   return queue.complete(summarizeJob(found.state, found.job), found);
 }
 
+/** A list of jobs in pieces, so that a long one does not block the master. */
+function* listPieces(jobs: readonly FoundJob[], queue: QueueView, total?: number): Generator<string> {
+  yield '{"jobs":[';
+  for (const [index, found] of jobs.entries()) yield (index === 0 ? '' : ',') + JSON.stringify(summaryOf(found, queue));
+  yield total === undefined ? ']}' : `],"total":${total}}`;
+}
+
 /** The routes that read jobs, by path. */
 const READS: Readonly<Record<string, Handler>> = {
   '/jobs': (exchange, session, _name, queue) => {
-    const all = session.list();
-    if (parameterIn(exchange, 'limit') === null) {
-      return respondJson(exchange, { jobs: all.map((found) => summaryOf(found, queue)) });
-    }
-
-    const matches = searchJobs(all, parameterIn(exchange, 'search') ?? '');
+    const search = parameterIn(exchange, 'search');
+    const hasLimit = parameterIn(exchange, 'limit') !== null;
     const { offset = 0 } = numberIn(exchange, 'offset');
-    const jobs = matches.slice(offset, offset + limitIn(exchange)).map((found) => summaryOf(found, queue));
-    respondJson(exchange, { jobs, total: matches.length });
+    const isWhole = search === null && !hasLimit && offset === 0;
+    if (isWhole) return respondPieces(exchange, listPieces(session.list(), queue));
+
+    const matches = searchJobs(session.list(), search ?? '');
+    const page = matches.slice(offset, hasLimit ? offset + limitIn(exchange) : undefined);
+    return respondPieces(exchange, listPieces(page, queue, matches.length));
   },
   '/history/jobs': (exchange, session, _name, queue) => listRecords(exchange, session, queue),
   '/jobs/:name': (exchange, session, name, queue) => {

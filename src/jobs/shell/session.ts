@@ -35,7 +35,8 @@ export class JobSession {
 
   /** The jobs that the client may view. */
   list(): FoundJob[] {
-    return this.jobs.list().filter((found) => this.mayView(factsOf(found)));
+    const all = this.jobs.list();
+    return this.authorizer === null ? all : all.filter((found) => this.mayView(factsOf(found)));
   }
 
   /** Each job that matches a filter, and null for each other. The caller may pause: removed jobs then do not match. */

@@ -20,7 +20,8 @@ const server = createServer((request, response) => {
       { name: 'load_0000000a', created: 1 },
       { name: 'load_0000000b', created: 2 },
     ];
-    const listed = url === '/jobs' ? { jobs: jobs.map((job) => ({ ...job, state: 'SUCCEEDED' })) } : undefined;
+    const listed =
+      url.split('?')[0] === '/jobs' ? { jobs: jobs.map((job) => ({ ...job, state: 'SUCCEEDED' })) } : undefined;
     if (method === 'POST') posted.push(JSON.parse(body) as JobSpec);
     const found = method === 'POST' ? posted.at(-1) : (listed ?? jobs.find(({ name }) => url.includes(name)));
     response.writeHead(found === undefined ? 404 : 200).end(JSON.stringify(found));

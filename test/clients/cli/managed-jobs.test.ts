@@ -6,9 +6,10 @@ import { test, type TestContext } from 'node:test';
 import { meteIn } from './run-mete.js';
 
 /** A master with these responses by path; others are 404. Returns its address. */
-async function masterWith(t: TestContext, respond: (path: string) => unknown): Promise<string> {
+async function masterWith(t: TestContext, respond: (path: string, query: string) => unknown): Promise<string> {
   const server = createServer(({ url = '' }, response) => {
-    const body = respond(url.replace(/\?.*/, ''));
+    const [path = '', query = ''] = url.split('?');
+    const body = respond(path, query);
     if (body === undefined) response.statusCode = 404;
     response.end(JSON.stringify(body));
   });
@@ -74,4 +75,29 @@ test('on a terminal, mete jobs shows active jobs, services, and the last ten tha
   assert.deepEqual(['busy', 'web', 'done9', 'done10', 'old'].map(isShown), [true, true, true, false, false]);
   assert.match(err, /2 more ended earlier/);
   assert.match((await meteIn({ columns: 120 }, 'jobs', '--all', '--master', master)).out, /^old /m);
+});
+
+test('mete jobs reads one page for a terminal, and passes its filter to the master', async (t) => {
+  const job = {
+    name: 'web',
+    role: '*',
+    state: 'RUNNING',
+    count: 1,
+    running: 1,
+    next_run: null,
+    message: '',
+    created: 1,
+  };
+  const queries: string[] = [];
+  const master = await masterWith(t, (_path, query) => {
+    queries.push(query);
+    return query === '' ? { jobs: [job] } : { jobs: [job], total: 100_000 };
+  });
+  const errorsOf = async (...args: string[]): Promise<string> =>
+    (await meteIn({ columns: 120 }, 'jobs', ...args, '--master', master)).err;
+
+  assert.match(await errorsOf(), /99999 more; add words to filter them, or --offset 1$/m);
+  assert.match(await errorsOf('ads', 'failing', '--limit', '1', '--offset', '7'), /99992 more; .*--offset 8$/m);
+  assert.equal(await errorsOf('--all'), '');
+  assert.deepEqual(queries, ['limit=1000', 'search=ads+failing&offset=7&limit=1', '']);
 });

@@ -228,4 +228,5 @@ test('the list of jobs has a search and pages; services come first', async (t) =
   assert.equal(await listed('limit=1'), 'web of 4');
   assert.equal(await listed('limit=2&offset=1'), 'sweep-a,sweep-b of 4');
   assert.equal(await listed('limit=9&search=SWEEP+lab'), 'sweep-c of 1');
+  assert.equal(await listed('search=sweep&offset=1'), 'sweep-b,sweep-c of 3');
 });

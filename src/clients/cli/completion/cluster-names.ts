@@ -1,7 +1,7 @@
 /** Names and ids from the cluster that complete a word. Every request returns a bounded number of objects. */
 import { resourceText } from '../../columns/column.js';
-import type { JobSummary } from '../../../protocol/job-responses.js';
 import type { AgentJson, FrameworkJson, RoleJson, TaskJson } from '../../../protocol/master-responses.js';
+import { listJobs } from '../lookup/job-list.js';
 import type { ObjectKind } from '../lookup/records.js';
 import type { MasterClient } from '../master-client.js';
 import { shortId } from '../object-text.js';
@@ -13,6 +13,8 @@ export interface Candidate {
 
 /** Maximum number of objects of a kind. */
 const MAX_OBJECTS = 200;
+/** The master also finds jobs that have the typed text elsewhere than at the start of their name. */
+const SEARCHED_JOBS = 2000;
 
 type Named = readonly [id: string, name: string, about: string];
 
@@ -69,7 +71,7 @@ async function roles(request: MasterClient, typed: string): Promise<Candidate[]>
 
 /** Throws the errors of the client. */
 export async function jobNames(request: MasterClient, typed: string): Promise<Candidate[]> {
-  const { jobs } = (await request('/jobs')) as { jobs: JobSummary[] };
+  const { jobs } = await listJobs(request, { search: typed, limit: SEARCHED_JOBS });
   const found = jobs.filter(({ name }) => name.startsWith(typed)).slice(0, MAX_OBJECTS);
   return found.map(({ name, state }) => ({ value: name, about: state }));
 }

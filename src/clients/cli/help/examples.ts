@@ -35,7 +35,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['mete run pi --local', 'a module, no cluster'],
   ],
   execute: [["mete execute --command 'echo hello'"], ["mete execute --command make --resources 'cpus:4;mem:2048'"]],
-  jobs: [['mete jobs'], ['mete jobs --json']],
+  jobs: [['mete jobs'], ['mete jobs ads failing'], ['mete jobs --json']],
   job: [['mete job web']],
   apply: [['mete apply jobs.yaml'], ['mete apply --dry-run jobs.yaml', 'only show what would change']],
   scale: [['mete scale web 5']],

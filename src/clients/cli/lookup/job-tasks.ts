@@ -7,16 +7,20 @@ import type { TaskJson } from '../../../protocol/master-responses.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import { type MasterClient, unlessNotFound } from '../master-client.js';
 import { LISTS, searchTasks } from '../tasks/task-table.js';
+import { listJobs } from './job-list.js';
 
 /** Most tasks that are read from one list of the master. */
 const MAX_TASKS = 2_000;
+
+/** The part of a generated name that comes from a text. */
+const STEM_LENGTH = 54;
 
 function stemOf(text: string): string {
   return (
     text
       .replace(/[^\w-]+/g, '-')
       .replace(/^[_-]+/, '')
-      .slice(0, 54) || 'run'
+      .slice(0, STEM_LENGTH) || 'run'
   );
 }
 
@@ -35,7 +39,13 @@ export async function jobCalled(request: MasterClient, text: string, isTarget = 
   const view = async (name: string): Promise<JobView | null> => (await read(`/jobs/${name}?limit=0`)) as JobView | null;
   const exact = /^[\w-]+$/.test(text) ? await view(text) : null;
   if (exact?.name === text || exact?.number === Number(text)) return exact;
-  const { jobs = [] } = ((await read('/jobs')) ?? {}) as { jobs?: JobSummary[] };
+
+  // These words are in the display name, and also in a generated name.
+  const search = text
+    .replace(/[^\w-]+/g, ' ')
+    .replace(/^[ _-]+/, '')
+    .slice(0, STEM_LENGTH);
+  const { jobs = [] } = (await unlessNotFound(listJobs(request, { search }))) ?? {};
   const pattern = new RegExp(`^${stemOf(text)}_[0-9a-f]{8}$`);
   const isCalled = (job: JobSummary): boolean => job.display_name === text || pattern.test(job.name);
   const named = jobs.filter((job) => text !== '' && isCalled(job)).sort((a, b) => b.created - a.created);

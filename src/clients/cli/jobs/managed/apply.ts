@@ -15,6 +15,7 @@ import { readJobFile } from '../../../../jobs/files/job-file.js';
 import { readLocal, withOwnFiles, withSentFiles } from '../files/applied-files.js';
 import { StoreClient, UPLOAD_TIMEOUT_MS } from '../files/store-client.js';
 import { changeLines, printWarning } from './describe.js';
+import { listJobs } from '../../lookup/job-list.js';
 import { findJob, type JobSummary } from './requests.js';
 import { userOfJob } from './submit.js';
 
@@ -44,11 +45,23 @@ function defaultUser({ environment: { METE_USER: user } }: CommandContext): stri
   return userOfJob(user === '' ? undefined : user);
 }
 
+/** So many jobs are read one by one, because the master's list may be long. */
+const FEW_JOBS = 20;
+
+/** Those of these jobs that exist, and maybe others. */
+async function existingJobs(request: MasterClient, jobs: readonly JobSpec[]): Promise<readonly JobSummary[]> {
+  if (jobs.length > FEW_JOBS) return (await listJobs(request, {})).jobs;
+
+  const found = await Promise.all(jobs.map(({ name }) => findJob(request, name)));
+  return found.filter((job) => job !== null);
+}
+
 /** METE_ROLE is the role of new jobs that name none. Existing ones keep theirs, or they would all run again. */
 async function withRoles(request: MasterClient, jobs: readonly JobSpec[], role = ''): Promise<readonly JobSpec[]> {
   if (role === '' || jobs.every((job) => job.role !== undefined)) return jobs;
-  const listed = (await request('/jobs')) as { readonly jobs: readonly JobSummary[] };
-  const roles = new Map(listed.jobs.map((job) => [job.name, job.role]));
+
+  const existing = await existingJobs(request, jobs);
+  const roles = new Map(existing.map((job) => [job.name, job.role]));
   return jobs.map((job) => {
     const own = roles.get(job.name) ?? role;
     return own === '*' ? job : { role: own, ...job };
@@ -84,7 +97,7 @@ function applying(request: MasterClient, jobs: readonly JobSpec[], context: Comm
       return ((await request('/apply', body)) as { readonly jobs: readonly AppliedJob[] }).jobs;
     } catch (error) {
       if (!(error instanceof MeteError) || error.code !== 'NOT_FOUND') throw error;
-      await request('/jobs'); // fails if the master runs no jobs
+      await request('/jobs?limit=0'); // fails if the master runs no jobs
       if (versions === null) err('mete: the master is an older version, so the jobs are applied one by one');
       return applyEach(request, jobs, versions);
     }

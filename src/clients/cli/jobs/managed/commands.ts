@@ -26,8 +26,13 @@ const VERBS = [
 export function addManagedJobCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
   withOutput(withClientFlags(program.command('jobs')), context, "print the master's full response as JSON")
     .description('list the services and other jobs that the master looks after')
-    .option('-a, --all', 'on a terminal: also list the jobs that have ended long ago')
-    .action(async (flags: ShowJobFlags) => (await import('./show.js')).showJobs(flags, context));
+    .argument('[word...]', 'only jobs whose name, role, principal or state contains each word')
+    .option('-a, --all', 'on a terminal: list more than 1000 jobs, and those that have ended long ago')
+    .option('--limit <n>', 'list at most so many: services first, then running, waiting and ended jobs')
+    .option('--offset <n>', 'skip so many')
+    .action(async (words: string[], flags: ShowJobFlags) =>
+      (await import('./show.js')).showJobs(words, flags, context),
+    );
   withOutput(withClientFlags(program.command('job')), context, "print the master's full response as JSON")
     .description('show a job: its state, description and instances')
     .argument('<name>')

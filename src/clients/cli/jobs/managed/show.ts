@@ -1,9 +1,11 @@
 /** `mete jobs` and `mete job NAME`: the jobs that the master looks after. */
 import { timeBetween } from '../../../../base/duration.js';
+import { integer } from '../../../../platform/settings/value-types.js';
 import { endOf, hasEnded, inOrder, provenTitle, specFacts, restartsText, shownState } from '../../../columns/jobs.js';
 import type { RangeObstacle, RunView } from '../../../../protocol/job-responses.js';
 import { clientOf, type ShowFlags } from '../../client-flags.js';
 import type { CommandContext } from '../../context.js';
+import { listJobs } from '../../lookup/job-list.js';
 import { ageText, clockText, factLines, shortId, timeText } from '../../object-text.js';
 import { printableCell, printTable, type TerminalSize, wrapWords } from '../../table.js';
 import { missingTasks } from '../../tasks/task-table.js';
@@ -12,6 +14,8 @@ import { type JobSummary, type JobView, nameOfJob, readJob } from './requests.js
 
 export interface ShowJobFlags extends ShowFlags {
   readonly all?: boolean;
+  readonly limit?: string;
+  readonly offset?: string;
 }
 
 /** Instances that `mete job` shows. */
@@ -19,6 +23,10 @@ const SHOWN_INSTANCES = 50;
 /** Of the one-time jobs that have ended, a terminal shows the last few of the last day. */
 const RECENT_JOBS = 10;
 const RECENT_SECONDS = 86_400;
+/** The jobs that are read for a terminal without `--all` or `--limit`. */
+const TERMINAL_JOBS = 1000;
+
+const COUNT = integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
 
 function untilText(seconds: number): string {
   return `in ${timeBetween(Date.now(), seconds * 1000, Math.round)}`;
@@ -107,20 +115,35 @@ function activeAndRecent(jobs: readonly JobSummary[]): JobSummary[] {
   return jobs.filter((job) => !isOver(job) || shown.has(job));
 }
 
-export async function showJobs(flags: ShowJobFlags, context: CommandContext): Promise<void> {
+export async function showJobs(words: readonly string[], flags: ShowJobFlags, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
-  const response = (await request('/jobs')) as { readonly jobs: readonly JobSummary[] };
+  const search = words.join(' ');
+  const offset = COUNT.read(flags.offset ?? '0', '--offset');
+  const limit = flags.limit === undefined ? undefined : COUNT.read(flags.limit, '--limit');
+  const isSelection = search !== '' || offset > 0 || limit !== undefined;
+  const isBrief = context.terminal.isTerminal && flags.all !== true && flags.json !== true;
+
+  const response = await listJobs(request, { search, offset, limit: limit ?? (isBrief ? TERMINAL_JOBS : undefined) });
+  if (isSelection && response.total === undefined)
+    context.err('mete: the master is an older version, and lists all jobs');
   if (flags.json === true) {
     context.out(JSON.stringify(response, null, 2));
     return;
   }
   const isEmpty = response.jobs.length === 0 && context.terminal.isTerminal;
   const all = inOrder(response.jobs);
-  const shown = flags.all === true || !context.terminal.isTerminal ? all : activeAndRecent(all);
-  if (isEmpty) context.err('mete: there are no jobs; docs/run/services.md has examples');
+  const shown = isBrief && !isSelection ? activeAndRecent(all) : all;
+  if (isEmpty)
+    context.err(`mete: ${isSelection ? 'no job matches' : 'there are no jobs; docs/run/services.md has examples'}`);
   else context.out(jobTable(shown, context.terminal));
-  const hidden = all.length - shown.length;
-  if (hidden > 0) context.err(`mete: ${hidden} more ended earlier; mete jobs --all lists them`);
+
+  const next = offset + all.length;
+  const later = Math.max(0, (response.total ?? 0) - next);
+  const ended = all.length - shown.length;
+  // The master lists ended jobs last, so all that follow one have ended, too.
+  if (ended > 0) context.err(`mete: ${ended + later} more ended earlier; mete jobs --all lists them`);
+  else if (later > 0) context.err(`mete: ${later} more; add words to filter them, or --offset ${next}`);
+
   // After a failover, the state of running instances is unknown at first; only their health is stored.
   const isUnknown = response.jobs.some(({ state, healthy, running }) => state === 'STARTING' || healthy > running);
   const missing = isUnknown ? await missingTasks(request) : null;

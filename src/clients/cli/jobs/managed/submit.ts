@@ -249,7 +249,7 @@ export async function offerJob(
   const { request } = client;
   // A request that changes nothing comes first: after another one without a response, the master might have the job.
   const mayRefuse = await hasOlderPeers(client);
-  if (mayRefuse && (await request('/jobs').catch(() => null)) === null) {
+  if (mayRefuse && (await request('/jobs?limit=0').catch(() => null)) === null) {
     return { refusal: 'the master does not take jobs' };
   }
 
