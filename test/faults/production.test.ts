@@ -49,6 +49,19 @@ async function etcdAdmits(production: Production, name: string): Promise<boolean
   return [await answers(2379), await answers(2380)];
 }
 
+/** The machine m3 loses its disk, and joins again. */
+async function replaceMaster(production: Production): Promise<void> {
+  await production.run('m3', 'systemctl stop mete-master; systemctl stop etcd; userdel mete');
+  await production.run('m3', 'rm -rf /var/lib/etcd/mete /var/lib/mete-master');
+
+  for (const step of stepsOf('Replace a master')) await production.follow(step);
+  await production.run('m3', stepsOf('Start')[0]!.commands);
+
+  const health = `${curlWith('/etc/mete')} https://10.77.0.3:2379/health || true`;
+  await until(async () => (await production.run('m3', health)).includes('"true"'));
+  await until(async () => (await pagesOf(production)) === 'hello\nhello');
+}
+
 async function followPage(production: Production): Promise<void> {
   await setUp(production);
   await until(async () => (await pagesOf(production)) === 'hello\nhello');
@@ -61,6 +74,14 @@ async function followPage(production: Production): Promise<void> {
   }
   assert.deepEqual(await etcdAdmits(production, 'm2'), [true, true]);
   for (const name of ['a1', 'ops']) assert.deepEqual(await etcdAdmits(production, name), [false, false], name);
+
+  const password = `$(/opt/node -p 'require("./mete-certs/credentials.json").credentials[0].secret')`;
+  await production.run(
+    OPERATOR,
+    `curl -sf --cacert mete-certs/ca.crt -u admin:${password} https://10.77.0.1:5050/jobs`,
+  );
+
+  await replaceMaster(production);
 
   // The leader's machine is lost, with its member of etcd.
   const former = await leaderOf(production);
