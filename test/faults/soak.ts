@@ -39,7 +39,7 @@ interface Memory {
 }
 
 assert.equal(NO_PRODUCTION, false);
-const production = await openProduction('--require /opt/mete/test/faults/gc-on-signal.cjs');
+const production = await openProduction('--import /opt/mete/test/faults/gc-on-signal.mjs');
 const run = (commands: string): Promise<string> => production.run(OPERATOR, commands);
 
 async function request(user: string, path: string, body?: object): Promise<string> {
