@@ -5,6 +5,7 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { MasterLocator } from '../../../../base/ensemble-url.js';
 import { MeteError } from '../../../../base/errors.js';
 import type { Fields } from '../../../../base/fields.js';
 import { ownUser } from '../../../../base/own-user.js';
@@ -84,6 +85,12 @@ interface Packed {
   readonly directory: string;
 }
 
+/** The master tells a driver only its own address. A job stores no credential, and so no election with a password. */
+export function masterVariable(master: MasterLocator | undefined): Record<string, string> {
+  const isUseful = master?.type === 'election' ? master.url.credentials === null : (master?.addresses.length ?? 0) > 1;
+  return isUseful ? { METE_MASTER: mastersFor(master!, undefined) } : {};
+}
+
 /** `inputs`: their paths on the driver's machine. */
 function fieldsOf(given: DetachedRequest, { name, code, flags }: Packed, inputs: readonly string[]): Fields {
   const { request, rest, config, driverResources, fields } = given;
@@ -91,8 +98,6 @@ function fieldsOf(given: DetachedRequest, { name, code, flags }: Packed, inputs:
   const usual = settingFlags({ settings: RUN_SETTINGS, config: loadConfig(RUN_SETTINGS, {}, {}, undefined) });
   const settings = settingFlags({ settings: RUN_SETTINGS, config }).filter((flag) => !usual.includes(flag));
   const leading = taskArguments(request.flags);
-  // The master names only the leader. The address of an election may have a password.
-  const hasMany = master !== undefined && (master.type === 'election' || master.addresses.length > 1);
   return {
     name: (Object.keys(fields).length > 0 ? config.name : undefined) ?? generatedName(config.name ?? name),
     module: code?.name ?? request.module,
@@ -108,7 +113,7 @@ function fieldsOf(given: DetachedRequest, { name, code, flags }: Packed, inputs:
     ...taskOfSettings(config),
     user: userOfJob(user),
     ...fields,
-    env: { ...(hasMany ? { METE_MASTER: mastersFor(master, undefined) } : {}), ...(fields['env'] as object) },
+    env: { ...masterVariable(master), ...(fields['env'] as object) },
   };
 }
 
