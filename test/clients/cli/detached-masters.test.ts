@@ -5,7 +5,7 @@ import { masterVariable } from '../../../src/clients/cli/jobs/detached/detach-mo
 import { parseMasters } from '../../../src/framework/driver/shell/master-source.js';
 
 test('a driver gets several masters or their election, but never a password', () => {
-  const storedFor = (text) => masterVariable(parseMasters([text])).METE_MASTER;
+  const storedFor = (text) => masterVariable(parseMasters(text.split(','))).METE_MASTER;
   assert.equal(storedFor('zk://a:2181/mete'), 'zk://a:2181/mete');
   assert.equal(storedFor('a:5050,b:5050'), 'a:5050,b:5050');
   assert.equal(storedFor('a:5050'), undefined);
