@@ -126,7 +126,8 @@ try {
     print('GC', levels.at(-1)!);
   }
 
-  console.log((await request('ops', '/metrics')).match(/^mete_tasks_ended_total.*/gm)?.join('\n'));
+  const metrics = await run(`${curlAs('ops')} https://${production.host(leader).address}:5050/metrics`);
+  console.log(metrics.match(/^mete_tasks_ended_total.*/gm)?.join('\n'));
   assert.deepEqual(grownBetween(levels.at(-3)!, levels.at(-1)!), [], 'memory levels off');
   assert.equal(await leaderOf(production), leader);
 } catch (error) {
