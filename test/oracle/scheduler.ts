@@ -2,12 +2,14 @@
  * A slow reference of the scheduler, written from docs/run/queue.md and docs/internals/scheduler.md. It imports nothing
  * of mete, and has no rows, lanes or caches: each turn looks at every job on every agent.
  *
- * It covers roles, priorities, users, durations, gangs, whole agents, `maxPerAgent`, constraints to one agent and quota
- * limits. Steps must be an allocation interval apart, and no task may be late.
+ * It covers roles, priorities, users, durations, gangs, whole agents, `maxPerAgent`, constraints to one agent, quota
+ * limits, and a framework in a role of its own. Steps must be an allocation interval apart, and no task may be late.
  */
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const KINDS = ['cpus', 'mem', 'gpus'];
+
+export const FRAMEWORK = 'framework';
 
 export class ReferenceScheduler {
   /** `{ id, total }`, in the order of their addition. */
@@ -20,6 +22,10 @@ export class ReferenceScheduler {
   claims = [];
   /** The limit of cpus, by role. */
   limits = new Map();
+  /** Whether the framework wants offers. What it holds are tasks of the role `framework`, without an end. */
+  hasCompetitor = false;
+  /** Until when a role gets no promise. */
+  cooldowns = new Map();
   servedMs = new Map();
   /** The agents on which a claim has ended in this round. */
   closed = new Set();
@@ -34,16 +40,50 @@ export class ReferenceScheduler {
     this.servedMs.set(userOf(task.job), this.nowMs);
   }
 
-  /** The tasks that start at this time. */
+  /** The tasks that start at this time, and the offers to the framework. */
   pass(nowMs) {
     this.nowMs = nowMs;
     for (const claim of this.claims) if (claim.job.left === 0) this.endClaim(claim);
     for (const claim of this.claims) claim.isRevised = false;
 
     const before = this.tasks.length;
-    do this.reviseClaims();
-    while (this.round());
+    this.isDeferred = false;
+    this.rounds(true);
+    if (this.hasCompetitor) this.offerTheRest();
+    if (this.isDeferred) this.rounds(false);
     return this.tasks.slice(before);
+  }
+
+  rounds(isFirst) {
+    do this.reviseClaims();
+    while (this.round(isFirst) && !(isFirst && this.isDeferred));
+  }
+
+  // The framework
+
+  offerTheRest() {
+    const anyTask = { role: FRAMEWORK, durationMs: Infinity };
+    for (const agent of this.agents) {
+      const amounts = KINDS.map((kind) => [kind, this.freeOn(agent, kind) - this.keptFrom(anyTask, agent, kind)]);
+      const need = Object.fromEntries(amounts);
+      if (need.cpus > 0 || need.mem > 0) this.tasks.push({ job: { ...anyTask, need }, agent, endMs: Infinity });
+    }
+  }
+
+  /** How far the framework would be behind the role of a job after these tasks; 0 if it is ahead now. */
+  deficitAfter(job, tasks, { shares }) {
+    const lead = shares.get(job.role) - this.shareOf(this.tasks.filter((task) => task.job.role === FRAMEWORK));
+    return this.hasCompetitor && lead >= 0 ? lead + this.shareOf(tasks) : 0;
+  }
+
+  leavesTooLittle(job, tasks, state) {
+    const deficit = this.deficitAfter(job, tasks, state);
+    const isShort = (kind) => {
+      const taken = sum(tasks, ({ agent }) => needOn(job, agent, kind));
+      const owed = deficit * sum(this.agents, ({ total }) => total[kind]);
+      return taken + owed > sum(this.agents, (agent) => this.freeOn(agent, kind));
+    };
+    return deficit > 0 && KINDS.some((kind) => (job.need[kind] > 0 || job.isWhole) && isShort(kind));
   }
 
   // Order
@@ -74,7 +114,7 @@ export class ReferenceScheduler {
   }
 
   /** One round through the order. Returns whether another one follows. */
-  round() {
+  round(isFirst) {
     const shares = new Map();
     for (const job of this.jobs) {
       shares.set(job.role, this.shareOf(this.tasks.filter((task) => task.job.role === job.role)));
@@ -82,8 +122,13 @@ export class ReferenceScheduler {
     }
 
     const state = { shares, done: new Set(), passedLines: new Set(), passed: [], waiting: [], started: [] };
+    Object.assign(state, { isFirst, deferredRoles: new Set() });
     this.closed = new Set();
     for (let job = this.nextTurn(state); job !== undefined; job = this.nextTurn(state)) this.take(job, state);
+    this.claimFor(
+      state,
+      (job) => this.hasCompetitor && this.isProtected(job, job) && this.deficitAfter(job, [], state) === 0,
+    );
 
     for (const job of state.started) {
       this.servedMs.set(userOf(job), this.nowMs);
@@ -113,7 +158,7 @@ export class ReferenceScheduler {
 
     const waitsSinceMs = (job) => Math.max(job.sinceMs, this.servedMs.get(userOf(job)) ?? 0);
     const byWait = (a, b) => waitsSinceMs(a) - waitsSinceMs(b) || a.serial - b.serial;
-    const jobs = [...state.next.values()].filter((job) => job !== undefined);
+    const jobs = [...state.next.values()].filter((job) => job !== undefined && !state.deferredRoles.has(job.role));
     jobs.sort((a, b) => b.priority - a.priority || shares.get(userOf(a)) - shares.get(userOf(b)) || byWait(a, b));
 
     const firsts = jobs.filter((job) => jobs.find(({ role }) => role === job.role) === job);
@@ -132,6 +177,14 @@ export class ReferenceScheduler {
       return;
     }
 
+    const endMs = this.nowMs + job.durationMs;
+    const tasks = [...placed].flatMap(([agent, count]) => Array.from({ length: count }, () => ({ job, agent, endMs })));
+    if (state.isFirst && this.claimOf(job) === undefined && this.leavesTooLittle(job, tasks, state)) {
+      this.isDeferred = true;
+      state.deferredRoles.add(job.role);
+      return;
+    }
+
     const isOvertaken = (other) => {
       if (this.claimOf(job) === undefined ? !this.isProtected(other, job) : !outranks(other, job)) return false;
 
@@ -143,12 +196,14 @@ export class ReferenceScheduler {
     };
     if (this.claimFor(state, isOvertaken)) return;
 
-    const endMs = this.nowMs + job.durationMs;
-    const tasks = [...placed].flatMap(([agent, count]) => Array.from({ length: count }, () => ({ job, agent, endMs })));
+    const isAhead = this.deficitAfter(job, tasks, state) > 0;
     this.tasks.push(...tasks);
-    state.isReopened ||= this.claims.some(
-      (other) => outranks(job, other.job) && [...placed.keys()].some((agent) => other.parts.has(agent)),
-    );
+    for (const agent of placed.keys()) {
+      if (!this.claims.some((other) => outranks(job, other.job) && other.parts.has(agent))) continue;
+
+      state.isReopened = true;
+      if (job.need.gpus > 0 || job.isWhole) this.closed.add(agent);
+    }
     job.left -= job.together;
     state.started.push(job);
     for (const key of [job.role, userOf(job)]) state.shares.set(key, state.shares.get(key) + this.shareOf(tasks));
@@ -156,6 +211,7 @@ export class ReferenceScheduler {
     const claim = this.claimOf(job);
     if (claim === undefined) return;
 
+    if (isAhead) this.cooldowns.set(job.role, 2 * this.nowMs - claim.sinceMs);
     for (const agent of claim.parts.keys()) this.closed.add(agent);
     state.isReopened = true;
     this.endClaim(claim);
@@ -176,7 +232,8 @@ export class ReferenceScheduler {
 
     const isRunning = !job.isGang && (job.servedUntilMs ?? 0) > this.nowMs;
     const claim = this.newClaim(job);
-    if (!isBehind && !isRunning && this.choose(claim).fromMs < Infinity) {
+    const mayPromise = state.isFirst && (this.cooldowns.get(job.role) ?? 0) <= this.nowMs;
+    if (mayPromise && !isBehind && !isRunning && this.choose(claim).fromMs < Infinity) {
       this.claimFor(state, (other) => this.isProtected(other, job));
 
       const choice = this.choose(claim);

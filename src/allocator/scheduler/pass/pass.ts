@@ -24,6 +24,7 @@ import { updateBoard } from '../update.js';
 import { Competitors } from './competitors.js';
 import { Starts } from './offers.js';
 import { AgentSearch, amountsFor } from './search.js';
+import { shareOfStart } from './shares.js';
 import { type Cursor, type Turn, Turns } from './turns.js';
 import { withhold, withholdNothing } from './withheld.js';
 
@@ -68,14 +69,14 @@ class Pass {
   readonly starts: Starts;
   /** It has done as much work as a run may. */
   isCut = false;
-  /** A role has left its turn to frameworks with a smaller share. */
+  /** A role has left its turn to frameworks with no larger share. */
   isDeferred = false;
-  private readonly competitors: Competitors;
   private readonly nowMs: number;
   private tasks = 0;
   private promisesLeft: number;
   /** A claim has ended or lost resources in this round. */
   private isReopened = false;
+  private competitors!: Competitors;
   private search!: AgentSearch;
   private turns!: Turns;
   /** The lanes of this round whose head did not fit and has no claim, in their order. */
@@ -89,7 +90,6 @@ class Pass {
     makesPromises: boolean,
   ) {
     this.starts = new Starts(state, board, offers);
-    this.competitors = new Competitors(state);
     this.nowMs = state.clockMs;
     this.promisesLeft = makesPromises ? searchesPerPass(board) : 0;
     if (makesPromises) state.plan.promisedMs = state.clockMs;
@@ -111,6 +111,7 @@ class Pass {
     board.round++;
     board.opened = new Set();
     this.passed = [];
+    this.competitors = new Competitors(state, board);
     this.search = new AgentSearch(board, this.nowMs, opened);
     this.turns = new Turns(state, board, (cursor) => this.advance(cursor));
     this.isReopened = false;
@@ -153,7 +154,8 @@ class Pass {
       return;
     }
 
-    if (this.isFirst && claimOf(entry) === null && this.competitors.comeBefore(entry, this.board)) {
+    const amounts = amountsOn(this.board, lane, placements);
+    if (this.isFirst && claimOf(entry) === null && this.competitors.comeBefore(entry, amounts)) {
       this.isDeferred = true;
       this.turns.skipRole();
       return;
@@ -162,7 +164,8 @@ class Pass {
     // A new claim may keep what this request would have taken, so it then gets its turn again.
     if (this.claimForOvertaken(lane, placements)) return;
 
-    cursor.at = Math.min(cursor.at, this.start(entry, placements));
+    const share = shareOfStart(this.state, this.board, entry, amounts);
+    cursor.at = Math.min(cursor.at, this.start(entry, placements, share));
   }
 
   /** The first request of a line does not fit. It is promised a start if that is known, and takes no one's turn. */
@@ -213,7 +216,9 @@ class Pass {
   private claimAgainstFrameworks(): void {
     const { competitors } = this;
     this.claimFor((lane) => {
-      return this.isProtected(lane, null) && !competitors.isEmpty && competitors.deficitBefore(lane.entries[0]!) === 0;
+      return (
+        this.isProtected(lane, null) && !competitors.isEmpty && competitors.deficitAfter(lane.entries[0]!, 0) === 0
+      );
     });
   }
 
@@ -229,7 +234,7 @@ class Pass {
   }
 
   /** Returns the position in the user's queue from which lanes must be examined again. */
-  private start(entry: Entry, placements: readonly Placement[]): number {
+  private start(entry: Entry, placements: readonly Placement[], share: number): number {
     const { board, nowMs } = this;
     const lane = entry.lane!;
     const quota = board.quotas.get(lane.quotaRole) ?? null;
@@ -243,23 +248,38 @@ class Pass {
       this.usePlace(entry, row);
       if (row.parts.length > 0) updateKept(board, row);
 
-      // The claim of a lower tier may need other agents now.
-      this.isReopened ||= row.parts.some(({ claim }) => claim.kind === 'start' && outranks(entry, claim.owner));
+      if (row.parts.some(({ claim }) => claim.kind === 'start' && outranks(entry, claim.owner)))
+        this.displace(lane, row);
     }
 
     entry.left -= lane.together;
     this.search.starts++;
-    this.turns.charge(entry, amountsOn(board, lane, placements));
+    this.turns.charge(entry, share);
     this.tasks += lane.together;
     this.isCut = this.starts.work >= this.state.settings.offersPerRun;
     if (lane.maxPerAgent < Infinity) lane.hasRoom = null;
 
-    const hadClaim = this.fulfil(entry);
+    const hadClaim = this.fulfil(entry, share);
+    this.competitors.charge(entry, share);
+
     const position = entry.left === 0 ? leaveLane(board, entry) : Infinity;
     if (!hadClaim) return position;
 
     if (entry.left === 0) this.passClaimOn(lane.line);
     return 0;
+  }
+
+  /**
+   * A task has taken what a lower tier claims, so that claim may need other agents. If it lacks a GPU now, it no longer
+   * keeps cpus; they go by the order, as when a claim ends.
+   */
+  private displace({ kinds }: Lane, row: Row): void {
+    const { board } = this;
+    this.isReopened = true;
+    if (!kinds!.some((kind) => board.isSpecial[kind])) return;
+
+    row.closedIn = board.round;
+    board.opened.add(row);
   }
 
   /** Users take turns with their claims. But an overdue request follows its predecessor at once. */
@@ -271,13 +291,13 @@ class Pass {
   }
 
   /** Ends the claim of a request that starts, and returns whether it had one. */
-  private fulfil(entry: Entry): boolean {
+  private fulfil(entry: Entry, share: number): boolean {
     const { state, board, nowMs } = this;
     const claim = claimOf(entry);
     if (claim === null) return false;
 
-    // The claim has come before a framework with a smaller share. The role gets no promise for as long as it has held.
-    if (this.competitors.deficitBefore(entry) > 0) {
+    // The claim has come before a framework with no larger share. The role gets no promise for as long as it has held.
+    if (this.competitors.deficitAfter(entry, share) > 0) {
       state.plan.cooldowns.set(entry.client.role.name, nowMs + (nowMs - claim.sinceMs));
     }
 

@@ -2,7 +2,7 @@
 import { withoutRank } from '../../demand/priorities.js';
 import { type TreeNode, VIRTUAL_LEAF } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
-import type { UserQueue } from '../model.js';
+import type { Board, Entry, UserQueue } from '../model.js';
 
 let nodeRow = new Float64Array(0);
 
@@ -37,6 +37,17 @@ export function dominantShare(
     if (total > 0 && !settings.fairSharingExcludedResourceNames.includes(name)) share = Math.max(share, amount / total);
   }
   return share;
+}
+
+/** The share of a start with these amounts, by the kinds of its shape. */
+export function shareOfStart(
+  state: AllocatorState,
+  { names }: Board,
+  { shape }: Entry,
+  amounts: readonly number[],
+): number {
+  const named = amounts.map((amount, at) => [names[shape.kinds![at]!]!, amount] as const);
+  return dominantShare(state, named);
 }
 
 /** The share of a user's tasks without services. A framework with a stated demand is one user. */

@@ -5,7 +5,7 @@ import type { TreeNode } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
 import type { Board, Entry, UserQueue } from '../model.js';
 import { comesFirst } from '../order.js';
-import { dominantShare, servedMsOf, shareOfNode, shareOfUser, weightOf } from './shares.js';
+import { servedMsOf, shareOfNode, shareOfUser, weightOf } from './shares.js';
 
 /** The position of a user in its queue. The caller moves it. */
 export interface Cursor {
@@ -75,8 +75,8 @@ export class Turns {
 
   /** `advance` moves a cursor to the user's next request that needs a turn, and returns it; null if there is none. */
   constructor(
-    private readonly state: AllocatorState,
-    private readonly board: Board,
+    state: AllocatorState,
+    board: Board,
     private readonly advance: (cursor: Cursor) => Entry | null,
   ) {
     const roles = new Map<TreeNode, TurnNode>();
@@ -138,13 +138,8 @@ export class Turns {
     return node === undefined ? null : { cursor: node.cursor!, entry: this.heads.get(node)! };
   }
 
-  /**
-   * Tasks of the current turn start with these amounts, by the kinds of their shape. So its user and roles have larger
-   * shares. Services do not count for a user.
-   */
-  charge({ shape }: Entry, amounts: readonly number[]): void {
-    const named = amounts.map((amount, at) => [this.board.names[shape.kinds![at]!]!, amount] as const);
-    const share = dominantShare(this.state, named);
+  /** Tasks of the current turn start, so its user and roles have larger shares. Services do not count for a user. */
+  charge({ shape }: Entry, share: number): void {
     const current = this.current!;
     for (let node = current.parent; node !== null; node = node.parent) node.share += share * node.growth;
     if (shape.isService) return;

@@ -11,6 +11,7 @@ import { needOn } from '../cluster/needs.js';
 import { amountsOn, claimsOnQuota, quotaStartMs } from '../cluster/quotas.js';
 import type { Board, Entry, Estimate, Lane, Placement, Row, UserQueue } from '../model.js';
 import { isBefore } from '../order.js';
+import { shareOfStart } from '../pass/shares.js';
 import { Turns } from '../pass/turns.js';
 
 /** An estimate visits at most so many rows, in at most so many turns. Requests after these have no estimate. */
@@ -133,7 +134,8 @@ export function bookInOrder(
     const estimate = tasks > 0 && hasRoom(board, lane) ? forecast.place(entry, lane, tasks) : null;
     if (estimate !== null && !isClaimed && !starts.has(entry.serial)) starts.set(entry.serial, estimate);
 
-    if (estimate !== null) turns.charge(entry, amountsOn(board, lane, estimate.booked));
+    if (estimate !== null)
+      turns.charge(entry, shareOfStart(state, board, entry, amountsOn(board, lane, estimate.booked)));
     left.set(entry, estimate?.booked.reduce((rest, one) => rest - one.tasks, wanted) ?? 0);
     if (left.get(entry) === 0) cursor.at++;
   }
