@@ -59,7 +59,7 @@ function withoutDetails(text: string): string {
     .replace(/\b(?:WAITING|STARTING|RUNNING|UPDATING), \d+\//g, 'PROGRESS')
     .replace(/, [\d.,]+ \w* ?points\/s/, 'RATE')
     .replace(/\b(\w+\.\d+)\.[0-9a-z]{8}\b/g, '$1.RUN')
-    .replace(/\bversion \d+(?=, \d+ agents)|\b\d+ (?:bytes|cpu-\w+)/g, 'AMOUNT')
+    .replace(/\bversion \d+(?=, \d+ agent)|\b\d+ (?:bytes|cpu-\w+)/g, 'AMOUNT')
     .replace(/ +/g, ' ')
     .replace(/ $/gm, '');
 }

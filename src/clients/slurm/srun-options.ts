@@ -5,6 +5,7 @@ import { JOB_OPTIONS, NO_BINDING, readFileNameOf } from './job-options.js';
 import type { GivenOption, OptionSpecs, VariableSpecs } from './option-table.js';
 import { type CommandLine, isInJob } from './options.js';
 import { NO_DETAILS, PROGRAM_VARIABLES } from './shared-options.js';
+import { printSize, sizeOf } from './values.js';
 
 const NO_HETEROGENEOUS_JOBS = 'mete has no heterogeneous jobs';
 const NO_BROADCAST = 'all nodes must share the files of the program';
@@ -86,6 +87,11 @@ export function checkStep({ options, operands }: CommandLine, environment: Envir
   const features = options.get('constraint') ?? '';
   if (features !== '' && isInJob(environment) && environment['SLURM_JOB_NUM_NODES'] !== '1') {
     throw refused('--constraint', features, 'a step cannot select nodes by features; use --nodelist');
+  }
+
+  const ofJob = Number(environment['SLURM_MEM_PER_NODE']) || Infinity;
+  if (isInJob(environment) && (sizeOf(options, 'mem') ?? 0) > ofJob) {
+    throw refused('--mem', options.get('mem')!, `the job has only ${printSize(ofJob)} on a node`);
   }
 }
 

@@ -59,6 +59,13 @@ test('values that mete cannot meet are refused, and their harmless ones are acce
   assert.doesNotThrow(() => optionsOf(sbatch, '--propagate=NONE -i /dev/null -m block,NoPack -o %%S -e \\%S'));
 });
 
+test('a step gets no more memory than its job has', () => {
+  const job = { ...IN_JOB, SLURM_MEM_PER_NODE: '1024' };
+  const check = (line) => checkStep({ options: optionsOf(srun, line), operands: ['a'] }, job);
+  assert.throws(() => check('--mem 2G'), /the job has only 1G on a node/);
+  for (const line of ['--mem 1G', '--mem 0']) assert.doesNotThrow(() => check(line));
+});
+
 test('srun refuses the parts of a heterogeneous step, and features among the nodes of a job', () => {
   const options = optionsOf(srun, '-C fast');
   assert.throws(() => checkStep({ options, operands: ['a', ':', 'b'] }, {}), /no heterogeneous jobs/);

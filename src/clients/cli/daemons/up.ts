@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { detectedResources, readMachine } from '../../../agent/shell/resources.js';
+import { counted } from '../../../base/counted.js';
 import { flagOf } from '../../../platform/settings/setting.js';
 import { TLS_SETTINGS, withoutTls } from '../../../daemon/settings/tls-settings.js';
 import { UP_SETTINGS, type UpConfiguration } from '../../../daemon/settings/up-settings.js';
@@ -138,7 +139,7 @@ export async function startUp(config: UpConfiguration, context: CommandContext, 
   const cluster = await startCluster(config, context, signal);
   const isSecure = config.tlsCert !== undefined;
   const url = urlOf({ address: cluster.master, isSecure });
-  out(`mete master on ${url}, ${config.agents} agents; logs and sandboxes in ${cluster.workDir}`);
+  out(`mete master on ${url}, ${counted(config.agents, 'agent')}; logs and sandboxes in ${cluster.workDir}`);
   const how = isSecure ? `${url} --tls-ca ${config.tlsCa ?? 'FILE'}` : cluster.master;
   out(`try: mete run pi --master ${how}    Ctrl-C stops the cluster`);
   return { address: cluster.master, isSecure, ended: cluster.broken, close: () => cluster.close() };

@@ -3,6 +3,7 @@
  * servers. Reads do not disturb a running master. A restore locks the directory; on election servers it makes the
  * current leader exit, because its next write fails with a version conflict.
  */
+import { counted } from '../../../base/counted.js';
 import { type EnsembleUrl, printEnsembleUrl } from '../../../base/ensemble-url.js';
 import { renameSync } from 'node:fs';
 import type { Command } from 'commander';
@@ -193,7 +194,7 @@ async function check(flags: Flags, { out, environment }: CommandContext): Promis
 
   const sizes = { version, agents: registry.agents.size, bytes: form.bytes };
   if (flags.json === true) out(JSON.stringify({ place: location.name, ok: true, ...sizes }));
-  else out(`${location.name} is valid: version ${version}, ${sizes.agents} agents, ${sizes.bytes} bytes`);
+  else out(`${location.name} is valid: version ${version}, ${counted(sizes.agents, 'agent')}, ${sizes.bytes} bytes`);
 }
 
 async function backup(file: string, flags: Flags, { out, environment }: CommandContext): Promise<void> {
@@ -206,7 +207,7 @@ async function backup(file: string, flags: Flags, { out, environment }: CommandC
   const copied = store && (await visitFiles(references, store, await openObjects(storeOfBackup(file), environment)));
 
   writeBackup(file, backupOf(registry, leader, version));
-  out(`${file}: version ${version}, ${registry.agents.size} agents`);
+  out(`${file}: version ${version}, ${counted(registry.agents.size, 'agent')}`);
   if (store === null || copied === null) return;
 
   out(`${storeOfBackup(file)}: ${printRoundBytes(copied.bytes)} of files`);
@@ -233,7 +234,7 @@ async function restore(file: string, flags: Flags, { out, environment }: Command
     const removed = (image?.entries ?? []).flatMap(([key]) => (kept.has(key) ? [] : [[key, null] as const]));
     const version = await location.inTime(backend, backend.commit(image?.version ?? 0, [...removed, ...writes]));
     await backend.close();
-    out(`${location.name}: version ${version}, ${registry.agents.size} agents`);
+    out(`${location.name}: version ${version}, ${counted(registry.agents.size, 'agent')}`);
   } catch (error) {
     // Closing may hang after a timeout, so do not wait for it.
     backend.close().catch(() => undefined);

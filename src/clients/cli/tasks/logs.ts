@@ -104,6 +104,11 @@ export async function printLogs(texts: readonly string[], given: LogFlags, conte
     else for (const task of await tasksNamed(lookup, text, job)) tasks.push(task);
   }
 
+  if (keepsOrder && jobs.some((job) => job.count > 1 && !isArray(job))) {
+    const hint = `name one instance, such as ${texts[0]}.0`;
+    throw invalid('--keep-order', undefined, 'only the instances of an array can be printed in order', hint);
+  }
+
   const hasMany = tasks.length + jobs.reduce((sum, { count }) => sum + count, 0) > 1;
   const hasHeaders = hasMany && (context.terminal.isTerminal || flags.headers === true);
   let last = '';
