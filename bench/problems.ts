@@ -37,6 +37,7 @@ import taskHistory from './master/task-history/scenario.js';
 import taskLife from './master/task-life/scenario.js';
 import pi from './modules/pi/scenario.js';
 import wordcount from './modules/wordcount/scenario.js';
+import workers from './modules/workers/scenario.js';
 import codec from './network/codec/scenario.js';
 import security from './network/security/scenario.js';
 import transport from './network/transport/scenario.js';
@@ -80,6 +81,7 @@ export const PROBLEMS: readonly Problem[] = [
   http,
   wordcount,
   pi,
+  workers,
   cluster,
   failover,
   agentRestart,

@@ -42,6 +42,8 @@ export const CONTENDERS: Readonly<Record<ContenderName, Contender>> = {
   worker: { name: 'worker', engine: 'none', incremental: false, title: 'the code of a task, one thread' },
   threads: { name: 'threads', engine: 'none', incremental: false, title: 'the code of a task, all processors' },
   cluster: { name: 'cluster', engine: 'none', incremental: false, title: 'a master, agents, executors' },
+  'one-worker': { name: 'one-worker', engine: 'none', incremental: false, title: 'one Piscina worker' },
+  'two-workers': { name: 'two-workers', engine: 'none', incremental: false, title: 'two Piscina workers' },
   coreutils: { name: 'coreutils', engine: 'none', incremental: false, title: 'tr, sort, uniq', program: 'uniq' },
   mawk: { name: 'mawk', engine: 'none', incremental: false, title: 'mawk', program: 'mawk' },
   python: { name: 'python', engine: 'none', incremental: false, title: 'Python', program: 'python3' },

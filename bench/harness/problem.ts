@@ -16,6 +16,9 @@ export type TransportContender = 'uws' | 'ws' | 'memory';
 /** The code of a task in threads or on a cluster, and equivalent system programs. */
 export type JobContender = 'worker' | 'threads' | 'cluster' | 'coreutils' | 'mawk' | 'python' | 'xargs';
 
+/** The size of an executor's pool. */
+export type PoolContender = 'one-worker' | 'two-workers';
+
 /** A registry backend. */
 export type RegistryContender = 'memory' | 'lmdb' | 'zookeeper' | 'etcd';
 
@@ -27,7 +30,13 @@ export type ContainerContender = 'agent' | 'runc';
 
 /** All contenders. */
 export type ContenderName =
-  EngineContender | TransportContender | JobContender | RegistryContender | ImageContender | ContainerContender;
+  | EngineContender
+  | TransportContender
+  | JobContender
+  | PoolContender
+  | RegistryContender
+  | ImageContender
+  | ContainerContender;
 
 /** The two engines as used by mete. */
 export const ENGINES: readonly ContenderName[] = ['native', 'typescript'];

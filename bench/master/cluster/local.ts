@@ -5,13 +5,13 @@ import { type LocalCluster, startLocalCluster } from '../../../src/daemon/local-
 import type { ModuleStats } from '../../../src/framework/modules/shell/module-outcome.js';
 import { runModule, type RunModuleOptions } from '../../../src/framework/modules/shell/run-module.js';
 
-const AGENTS = 2;
-
-/** Two agents that share the CPUs of this machine. */
-export function startCluster(): Promise<LocalCluster> {
-  const cpus = Math.max(1, Math.floor(availableParallelism() / AGENTS));
+/** By default, two agents that share the CPUs of this machine. */
+export function startCluster(
+  agents = 2,
+  cpus = Math.max(1, Math.floor(availableParallelism() / agents)),
+): Promise<LocalCluster> {
   return startLocalCluster({
-    agents: AGENTS,
+    agents,
     ip: '127.0.0.1',
     port: 0,
     resourcesOf: () => `cpus:${cpus};mem:8000;disk:8000;ports:[31000-31100]`,

@@ -1,0 +1,54 @@
+/** π and word count on one agent. An executor has one Piscina worker for each cpu, so the agent's size sets their number. */
+import { ms, problem } from '../../harness/problem.js';
+import type { Run } from '../../harness/run.js';
+import { runToEnd, startCluster } from '../../master/cluster/local.js';
+import { createWorkspace, digestOfLines } from '../wordcount/text.js';
+
+const PI_TASKS = 20;
+const TIMES = 3;
+
+interface Work extends Record<string, number> {
+  readonly points: number;
+  readonly copies: number;
+}
+
+async function runModules(run: Run, { points, copies }: Work, workers: number): Promise<void> {
+  const cluster = await startCluster(1, workers);
+  const workspace = createWorkspace(copies);
+  const masters = [cluster.master];
+
+  try {
+    for (let time = 0; time < TIMES; time++) {
+      const pi = await runToEnd({ module: 'pi', masters, options: { tasks: PI_TASKS, points: points / PI_TASKS } });
+      run.addSample('π', pi.stats.runSeconds * 1000);
+      run.report('inside', (pi.result as { inside: number }).inside);
+
+      const words = await runToEnd({ module: 'wordcount', masters, inputs: [workspace.text], out: workspace.out });
+      run.addSample('word count', words.stats.runSeconds * 1000);
+    }
+    run.report('counts', digestOfLines(workspace.out));
+  } finally {
+    workspace.clear();
+    await cluster.close();
+  }
+}
+
+export default problem<Work>({
+  name: 'workers',
+  title: 'π and word count with one and with two Piscina workers',
+  shape: 'A master and one agent run the modules pi and wordcount. The start of the executor is included.',
+  parameters: { points: 'points of π, in 20 tasks', copies: 'copies of a novel of 2 MB' },
+  metrics: {
+    π: ms('from the first launch to the last result'),
+    'word count': ms('the same'),
+  },
+  scales: {
+    tiny: [{ name: 'large', size: { points: 400_000, copies: 1 } }],
+    quick: [{ name: 'large', size: { points: 200_000_000, copies: 20 } }],
+    default: [{ name: 'large', size: { points: 1_000_000_000, copies: 200 } }],
+  },
+  contenders: {
+    'one-worker': (run, work) => runModules(run, work, 1),
+    'two-workers': (run, work) => runModules(run, work, 2),
+  },
+});
