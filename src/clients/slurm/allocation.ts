@@ -10,7 +10,7 @@ import { expandHosts } from './hostlist.js';
 import { PROCESSOR_OPTIONS } from './job-options.js';
 import { allPartitions, type Amounts, DEFAULT_PARTITION, featuresOf, type Node, partitionsOf } from './nodes.js';
 import { MEMORY_OPTIONS, Options } from './options.js';
-import { countOf, sizeOf } from './values.js';
+import { countOf, printSize, sizeOf } from './values.js';
 
 /** With one of these, all nodes of a job are equal, and each is as large as the one with the most tasks needs. */
 const EQUAL_NODES = [
@@ -222,7 +222,9 @@ export function allocationOf(options: Options, all: readonly Node[]): Allocation
   for (const [name, amount] of Object.entries(resources)) {
     const most = suitable.reduce((largest, node) => Math.max(largest, amountOn(node, name)), 0);
     if (name === 'cpus' || suitable.length === 0 || amount <= most) continue;
-    throw new SlurmError(`the job needs ${name}:${amount} on a node, and the largest has ${most}; see mete agents`);
+
+    const [needed, largest] = [amount, most].map((one) => (name === 'mem' || name === 'disk' ? printSize(one) : one));
+    throw new SlurmError(`the job needs ${name}:${needed} on a node, and the largest has ${largest}; see mete agents`);
   }
 
   const models = ['gpus', 'gpus-per-node', 'gpus-per-task'].map((name) => gpusOf(options, name)?.model);

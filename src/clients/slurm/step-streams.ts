@@ -33,14 +33,18 @@ function pathOf({ options, id, hosts, job }: Step, task: Task, pattern: string):
 /** Where a task's stream goes. `files`: those that are open, by path. */
 function outputOf(step: Step, task: Task, pattern: string, files: Map<string, number>): Write {
   const path = /^(?:none|\d+)$/.test(pattern) ? '/dev/null' : pathOf(step, task, pattern);
-  try {
-    if (!files.has(path)) mkdirSync(dirname(path), { recursive: true });
-    const file = files.get(path) ?? openSync(path, isAppending(step.options) ? 'a' : 'w');
-    files.set(path, file);
-    return (data) => appendFileSync(file, data);
-  } catch (error) {
-    throw refused('output', path, (error as Error).message);
-  }
+  const attempt = <T>(action: () => T): T => {
+    try {
+      return action();
+    } catch (error) {
+      throw refused('output', path, (error as Error).message);
+    }
+  };
+
+  if (!files.has(path)) attempt(() => mkdirSync(dirname(path), { recursive: true }));
+  const file = files.get(path) ?? attempt(() => openSync(path, isAppending(step.options) ? 'a' : 'w'));
+  files.set(path, file);
+  return (data) => attempt(() => appendFileSync(file, data));
 }
 
 function openInput(path: string): Readable {

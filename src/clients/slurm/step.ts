@@ -2,8 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { isatty } from 'node:tty';
 import { startTimer } from '../../base/long-timer.js';
 import type { WindowSize } from '../../containers/launch/attached-process.js';
+import { tolerateLostTerminal } from '../../platform/system/lost-terminal.js';
 import { onClosedOutput } from '../cli/closed-output.js';
 import type { CommandContext } from '../cli/context.js';
 import { exportedBy, warningsAbout } from './environment.js';
@@ -63,7 +65,7 @@ function connectTerminal(task: RunningTask): () => void {
   process.stdout.on('resize', resize);
 
   return () => {
-    process.stdin.setRawMode(false);
+    if (isatty(0)) process.stdin.setRawMode(false);
     process.stdout.off('resize', resize);
   };
 }
@@ -105,9 +107,10 @@ class RunningStep {
     const outputs = outputsOf(step, tasks, context);
     const inputs = inputsOf(step, tasks);
 
-    if (limit !== null) this.endAfter(limit);
+    if (limit !== null) this.endAtLimit(limit);
     // The listener stays, so that srun lives to end its job if the error of the last write comes late.
     onClosedOutput(() => this.endAfter(0));
+    tolerateLostTerminal();
     if (step.isInJob === true) onOwnSignals((signal) => this.signal(signal));
     else for (const signal of FORWARDED) process.on(signal, () => this.signal(signal));
 
@@ -196,6 +199,13 @@ class RunningStep {
   private endAfter(seconds: number): void {
     startTimer(() => this.signal('SIGTERM'), seconds * 1000).unref();
     startTimer(() => this.signal('SIGKILL'), (seconds + KILL_WAIT_SECONDS) * 1000).unref();
+  }
+
+  private endAtLimit(seconds: number): void {
+    const { job, id } = this.step;
+    const notice = `srun: error: *** STEP ${job['SLURM_JOB_ID']}.${id} CANCELLED DUE TO TIME LIMIT ***`;
+    startTimer(() => this.context.err(notice), seconds * 1000).unref();
+    this.endAfter(seconds);
   }
 
   private abort(reason: string, status?: number): void {

@@ -1,4 +1,5 @@
 /** How SIGINT, SIGTERM and SIGHUP end a load test. A second signal exits immediately. */
+import { tolerateLostTerminal } from '../../../platform/system/lost-terminal.js';
 import { ExitCode } from '../context.js';
 import { createCancelController } from '../interrupts.js';
 import { CancelledError } from '../report-error.js';
@@ -27,6 +28,7 @@ export function watchSignals(): Interrupts {
     if (!isMeasuring) start.abort(new CancelledError());
   };
   for (const signal of SIGNALS) process.on(signal, onSignal);
+  tolerateLostTerminal();
 
   return {
     start: start.signal,
