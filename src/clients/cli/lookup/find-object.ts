@@ -17,8 +17,8 @@ import type { ClusterObject, ObjectKind } from './records.js';
 /** Number of candidates in an error message. */
 const MAX_CANDIDATES = 10;
 
-/** The shortest text that selects a task of a job by the generated part of its id. */
-const MIN_GENERATED = 4;
+/** A shorter text would be part of an id by chance. */
+const MIN_PART = 4;
 
 /** The command that lists the objects of a kind. */
 const LISTED_BY: Readonly<Record<ObjectKind, string>> = {
@@ -66,9 +66,11 @@ function rankOf(object: ClusterObject, { text, isTarget }: Search): number {
   if (id.endsWith(`-${text}`)) return 2;
   // sweep.14 is another index than sweep.140.
   if (/\.\d+$/.test(text) && /\.\d+$/.test(name)) return Infinity;
-  // A short text would match the generated end of an instance's id by chance.
-  const searched = text.length < MIN_GENERATED && id.startsWith(`${name}.`) ? name : id;
-  return searched.includes(text) ? 3 : Infinity;
+  if (text.length >= MIN_PART) return id.includes(text) ? 3 : Infinity;
+
+  // A short text must begin a word, and not the generated end of an instance's id.
+  const wordsOf = (whole: string): string => `-${whole}`.replace(/[^\p{L}\p{N}]+/gu, '-');
+  return wordsOf(id.startsWith(`${name}.`) ? name : id).includes(wordsOf(text)) ? 3 : Infinity;
 }
 
 /** The best matches; only the active one if there is exactly one. */

@@ -101,9 +101,9 @@ test('objects are found by id, any unique part of it, or name', async () => {
   assert.equal(await find(CLUSTER, ['task', 'role'], 'eng/web'), 'role eng/web');
 });
 
-test('a short text does not match the generated end of the id of an instance', async () => {
+test('a short text matches neither the inside of a word nor the generated end of an id', async () => {
   const cluster = { tasks: [{ id: 'db.1.my480myv', name: 'db.1' }] };
-  await assert.rejects(find(cluster, ['task'], 'v'), /no id or name matches/);
+  for (const text of ['v', 'b']) await assert.rejects(find(cluster, ['task'], text), /no id or name matches/);
   for (const text of ['db', '0myv']) assert.equal(await find(cluster, ['task'], text), 'task db.1.my480myv');
 });
 
