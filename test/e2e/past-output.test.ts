@@ -1,7 +1,7 @@
 /** Output and files of tasks that master and agent have forgotten, and signals to commands that wait. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -29,7 +29,10 @@ test('output and files are found after many other tasks, and after restarts of m
   const mark = join(sharedDirectory(ground), 'mark');
   await mete('run', '--name', 'once', '--', 'echo', 'attached');
   await runJob('flaky', { retries: 1, command: `mkdir ${mark} && { echo first; exit 1; }; echo second` });
-  await runJob('sweep', { count: 12, command: 'echo i$METE_INDEX; mkdir -p out/a; ln -s . out/self; echo x >out/a/b' });
+  await runJob('sweep', {
+    count: 12,
+    command: 'echo i$METE_INDEX; mkdir -p out/a; ln -s . out/self; echo x >out/a/b; chmod 700 out/a/b',
+  });
 
   const check = async (directory: string): Promise<void> => {
     assert.equal(await mete('logs', 'sweep.1'), 'i1\n');
@@ -42,6 +45,7 @@ test('output and files are found after many other tasks, and after restarts of m
     assert.equal(readdirSync(directory).length, 12);
     assert.deepEqual(readdirSync(join(directory, '11'), { recursive: true }).sort(), ['out', 'out/a', 'out/a/b']);
     assert.equal(readFileSync(join(directory, '0/out/a/b'), 'utf8'), 'x\n');
+    assert.equal(statSync(join(directory, '0/out/a/b')).mode & 0o777, 0o700);
   };
   await check(join(sharedDirectory(ground), 'before'));
   if (process.platform === 'linux') {

@@ -11,12 +11,17 @@ function makeDirectories(path: string): void {
   mkdirSync(path);
 }
 
+/** The bits of a mode such as `-rw-r-----`. The owner of a copy can always read and replace it. */
+function permissionsOf(mode: string): number {
+  return [...mode.slice(1, 10)].reduce((bits, letter) => 2 * bits + Number(/[a-z]/.test(letter)), 0) | 0o600;
+}
+
 /** A file that cannot be read completely is removed. */
-async function copyFile(files: AgentFiles, from: string, to: string, isExecutable: boolean): Promise<void> {
+async function copyFile(files: AgentFiles, from: string, to: string, mode: string): Promise<void> {
   makeDirectories(dirname(to));
   // An existing link is replaced, not followed.
   rmSync(to, { force: true });
-  const file = openSync(to, 'wx', isExecutable ? 0o777 : 0o666);
+  const file = openSync(to, 'wx', permissionsOf(mode));
   let failure: Error | undefined;
   try {
     await files.read(from, { from: 0 }, (bytes) => {
@@ -48,7 +53,7 @@ async function copyDirectory(files: AgentFiles, from: string, to: string, above:
     const target = join(to, name);
     if (mode.startsWith('d')) count += await copyDirectory(files, source, target, [...above, listing]);
     if (!mode.startsWith('-')) continue;
-    await copyFile(files, source, target, mode[3] === 'x');
+    await copyFile(files, source, target, mode);
     count++;
   }
   return count;
@@ -60,7 +65,10 @@ export async function download(files: AgentFiles, sandbox: string, path: string,
   const target = join(to, path);
   try {
     if (path !== '' && (await files.size(source)) !== null) {
-      await copyFile(files, source, target, false);
+      const listed = (await files.list(posix.dirname(source)))?.find(
+        (one) => posix.basename(one.path) === posix.basename(source),
+      );
+      await copyFile(files, source, target, listed?.mode ?? '');
       return 1;
     }
     if ((await files.list(source)) !== null) return await copyDirectory(files, source, target, []);

@@ -11,7 +11,7 @@ import { jobInsteadOfTask } from '../lookup/job-tasks.js';
 import { clockText } from '../object-text.js';
 import { printableCell, printTable } from '../table.js';
 import { download } from './download.js';
-import { noSandbox, openSandbox } from './sandbox.js';
+import { noSandbox, openSandbox, sandboxOn, TaskAgents } from './sandbox.js';
 import { findRuns, type Runs } from './task-runs.js';
 
 export interface FilesFlags extends ShowFlags {
@@ -35,7 +35,7 @@ async function downloadAll(
 ): Promise<number> {
   const { download: to = '' } = flags;
   const request = readingOnce(clientOf(flags, context));
-  const access = accessOf(flags, context);
+  const agents = new TaskAgents(request, accessOf(flags, context));
   const isArray = (count ?? 1) > 1;
   const queue = tasks.values();
   let fileCount = 0;
@@ -43,7 +43,7 @@ async function downloadAll(
   const work = async (): Promise<void> => {
     for (const task of queue) {
       try {
-        const { files, findDirectory } = await openSandbox(request, access, task);
+        const { files, findDirectory } = sandboxOn(await agents.filesOf(task), task);
         const directory = await findDirectory();
         if (directory === null) throw noSandbox(task);
         const copied = await download(files, directory, path, isArray ? join(to, String(indexOf(task))) : to);
