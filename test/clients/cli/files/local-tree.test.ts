@@ -31,6 +31,15 @@ function noise(bytes: number): Buffer {
   return createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16)).update(Buffer.alloc(bytes));
 }
 
+test('the name . puts the contents of a folder at the top of the sandbox', (t) => {
+  const base = temporaryFolder(t);
+  write(base, { 'app/server.js': '' });
+  assert.deepEqual(
+    [...readTree([{ field: 'files', path: 'app', name: '.', base }])].map(({ name }) => name),
+    ['server.js'],
+  );
+});
+
 test('tar restores modes, empty folders, links, and long or odd names', (t) => {
   const [from, to] = [temporaryFolder(t), temporaryFolder(t)];
   const long = `${'é'.repeat(70)}/${'n'.repeat(200)}`;

@@ -138,7 +138,10 @@ function isPresent(tree: ReadonlyMap<string, TreeEntry>, { kind, name, path }: T
  * followed. Throws MeteError INVALID_ARGUMENT.
  */
 export function* readTree(sources: readonly FileSource[], keepsLinks = true): Generator<TreeEntry> {
-  const named = sources.map((source) => ({ ...source, name: source.name ?? nameInSandbox(source.path, source.base) }));
+  const named = sources.map((source) => {
+    const name = source.name ?? nameInSandbox(source.path, source.base);
+    return { ...source, name: name === '.' ? '' : name };
+  });
   const names = new Set(named.map(({ name }) => name));
   const isInOther = ({ name }: { name: string }): boolean =>
     name !== '' && ['', ...parentsOf(name)].some((parent) => names.has(parent));
@@ -152,7 +155,10 @@ export function* readTree(sources: readonly FileSource[], keepsLinks = true): Ge
       checkName(name);
 
       const path = resolve(base, source.path);
-      const rules = statSync(pathOf(path)).isDirectory() ? rulesAbove(path, resolve(base)) : [];
+      const isFolder = statSync(pathOf(path)).isDirectory();
+      if (name === '' && !isFolder) throw new Error('only a folder can have the name .');
+
+      const rules = isFolder ? rulesAbove(path, resolve(base)) : [];
       for (const entry of entriesAt({ path, name, roots: [], rules }, true, keepsLinks)) {
         const [top = ''] = entry.name.split('/');
         if (RESERVED_NAMES.includes(top)) throw new Error(`the sandbox has another file called ${top}`);
