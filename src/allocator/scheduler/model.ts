@@ -122,8 +122,8 @@ export interface Lane extends Shape {
   hasRoom: boolean | null;
   /** It may fit on any agent. Other lanes can fit only on agents that have changed. */
   isFresh: boolean;
-  /** Where its search of this round continues. */
-  search: { readonly round: number; readonly rows: readonly Row[]; at: number } | null;
+  /** Where its search of this round continues. `extend` adds a row, if there are more. */
+  search: { readonly round: number; readonly rows: readonly Row[]; at: number; extend(): boolean } | null;
 }
 
 /** The lanes of a user and tier that compete for the same agents. One of their requests at a time has a claim. */

@@ -8,16 +8,39 @@ import type { Board, Lane, Placement, Row } from '../model.js';
 
 const NOWHERE: readonly Placement[] = [];
 
-/** Rows in ascending rank, with an upper bound of what one of them has free. The bound rules out most lanes at once. */
+/**
+ * Rows in ascending rank, with an upper bound of what one of them has free. The bound rules out most lanes at once. Rows
+ * are selected on demand, since on a cluster with room the first one fits.
+ */
 class Candidates {
-  private most: number[] = [];
+  /** Those that have been selected so far. */
+  readonly known: Row[] = [];
+  private examined = 0;
+  /** Null: no bound yet. */
+  private most: number[] | null = null;
   private starts = -1;
 
   constructor(
     private readonly kinds: number,
-    readonly rows: readonly Row[],
-  ) {
-    this.tighten(0);
+    private readonly source: readonly Row[],
+    private readonly isSelected: (row: Row) => boolean,
+  ) {}
+
+  get rows(): readonly Row[] {
+    while (this.extend());
+    return this.known;
+  }
+
+  /** Selects one more row; false if none is left. */
+  extend(): boolean {
+    while (this.examined < this.source.length) {
+      const row = this.source[this.examined++]!;
+      if (!this.isSelected(row)) continue;
+
+      this.known.push(row);
+      return true;
+    }
+    return false;
   }
 
   /** Computes the bound again if there were starts since. */
@@ -33,6 +56,8 @@ class Candidates {
   }
 
   mayFit({ kinds, least }: Lane): boolean {
+    if (this.most === null) return true;
+
     for (let i = 0; i < least.length; i++) if (least[i]! > this.most[kinds![i]!]!) return false;
     return true;
   }
@@ -60,7 +85,8 @@ export class AgentSearch {
     opened: ReadonlySet<Row>,
   ) {
     const rows = [...opened].sort((a, b) => a.rank - b.rank);
-    this.opened = new Candidates(board.names.length, rows);
+    this.opened = new Candidates(board.names.length, rows, () => true);
+    this.opened.tighten(0);
   }
 
   /** The rows on which some of the lane's scarcest resource is free. */
@@ -76,8 +102,8 @@ export class AgentSearch {
 
     const kind = kinds![scarcest]!;
     if (!this.withFree.has(kind)) {
-      const some = rows.filter((row) => freeOf(row.free, kind, names.length) > 0);
-      this.withFree.set(kind, new Candidates(names.length, some));
+      const hasSome = (row: Row): boolean => freeOf(row.free, kind, names.length) > 0;
+      this.withFree.set(kind, new Candidates(names.length, rows, hasSome));
     }
     return this.withFree.get(kind)!;
   }
@@ -110,13 +136,17 @@ export class AgentSearch {
     const candidates = lane.isFresh ? this.allFor(lane) : this.opened;
     if (!candidates.mayFit(lane)) return null;
 
-    if (lane.search?.round !== board.round)
-      lane.search = { round: board.round, rows: this.inOrder(lane, candidates), at: 0 };
+    if (lane.search?.round !== board.round) {
+      const needsOneRow = lane.together === 1 && !lane.isService && board.reservedRows === 0;
+      const rows = needsOneRow ? candidates.known : this.inOrder(lane, candidates);
+      lane.search = { round: board.round, rows, at: 0, extend: () => candidates.extend() };
+    }
 
     const { search } = lane;
-    if (search.at === search.rows.length) return null;
+    const hasNext = (): boolean => search.at < search.rows.length || search.extend();
+    if (!hasNext()) return null;
 
-    for (; search.at < search.rows.length; search.at++) {
+    for (; hasNext(); search.at++) {
       const row = search.rows[search.at]!;
       if (tasksNow(board, lane, row, nowMs, quotaRoom) > 0) return row;
     }
