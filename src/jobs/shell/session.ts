@@ -18,6 +18,9 @@ import { type JobFacts, type JobFilter, matches } from './job-filter.js';
 import { factsOf } from './job-record.js';
 import type { JobPolicy, Submitter } from './policy.js';
 
+/** Calls that end running instances in order to start others. */
+const REPLACING: readonly Change['type'][] = ['RESTART', 'ROLLBACK', 'REQUEUE'];
+
 function ownerOf({ job }: FoundJob): string | null {
   return job.stored.principal ?? null;
 }
@@ -122,6 +125,10 @@ export class JobSession {
     const principal = ownerOf(found);
     // The job gets the credential of its owner's call, which ends a revocation. A call that ends work must not do that.
     const isSigned = principal === this.client.principal && started !== null;
+    const blocked = isSigned || !REPLACING.includes(call.type) ? '' : found.job.refusal;
+    if (blocked !== '') {
+      return answer(409, `${call.name} could not start again: ${blocked}; take it over with mete apply`);
+    }
     this.jobs.call(isSigned ? this.client : { principal }, call, answer);
   }
 

@@ -94,6 +94,10 @@ test('after a restart, jobs of a principal without password or permissions say w
   const { job, ask } = await serve(t, { register_frameworks: only('bob', 'roles') }, stored, ['bob', 'ops']);
   assert.match((await job('ann')).message, /ann is no longer in the master's --credentials/);
   assert.match((await job('bob')).message, /bob is not authorized to use the role \*/);
+  assert.match(
+    await ask('ops', '/jobs/ann/restart', {}),
+    /^409 .*could not start again: ann is no longer .*take it over/,
+  );
   await waitFor('a framework without roles', async () => /"principal":"bob"/.test(await ask('ops', '/frameworks')));
 });
 
