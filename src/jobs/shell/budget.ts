@@ -42,7 +42,7 @@ export function budgetRefusal(budget: JobBudget, space: RegistrySpace, claim: Cl
   const totalBytes = totalBudgetBytes(budget, space);
   const exceeds = (who: string, usedBytes: number, limitBytes: number, limit: string): string =>
     `${who} take ${printBytes(usedBytes)} of the registry, and this submission would exceed their budget of ` +
-    `${printBytes(limitBytes)}; wait until jobs have ended, delete some, or ask an operator to raise ${limit}`;
+    `${printBytes(limitBytes)}; delete some (ended jobs count, too), or ask an operator to raise ${limit}`;
 
   // A small storage reduces both budgets alike, so that one principal cannot take all of it.
   const principalBytes = Math.floor((budget.principalBytes * totalBytes) / budget.totalBytes);

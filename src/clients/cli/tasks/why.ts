@@ -185,7 +185,12 @@ export async function explainWaiting(text: string, flags: ShowFlags, context: Co
     job === null || job.framework_id === null
       ? await queryFor(request, text)
       : new URLSearchParams({ framework: job.framework_id, request: job.request_id, request_role: job.role });
-  let explanation = (await request(`/why?${query.toString()}`)) as ExplanationJson;
+  let explanation = (await request(`/why?${query.toString()}`).catch((error: unknown) => {
+    if (job === null || !(error instanceof MeteError) || error.code !== 'NOT_FOUND') throw error;
+
+    const reason = 'you may view the job, but not the framework of its principal';
+    throw new MeteError('FORBIDDEN', { field: 'job', value: job.name, reason, hint: 'see the ACL view_frameworks' });
+  })) as ExplanationJson;
   // The framework of jobs leaves the roles that are forbidden to it. That is a result of the wait, not its cause.
   if (job !== null && explanation.reasons[0]?.reason === 'not-subscribed' && job.message !== '') {
     explanation = { ...explanation, ...causeOf(job, 'not-subscribed', job.message) };
