@@ -160,7 +160,7 @@ class Play {
     const all = reference.pass(this.nowMs);
     const started = all.filter(({ job }) => job.role !== FRAMEWORK);
     const offered = offers.flatMap(({ planned, agentId, resources }) => {
-      if (planned === undefined) return `${KINDS.map((kind) => resources.amount(kind))} of ${agentId}`;
+      if (planned === undefined) return `${KINDS.map((kind) => resources.amount(kind)).join()} of ${agentId}`;
 
       const { need, isWhole } = reference.jobs[planned.serial - 1];
       const each = isWhole ? reference.agents.find(({ id }) => id === agentId).total.cpus : need.cpus;
@@ -168,7 +168,7 @@ class Play {
     });
     const expected = all.map(({ job, agent }) => {
       return job.role === FRAMEWORK
-        ? `${KINDS.map((kind) => job.need[kind])} of ${agent.id}`
+        ? `${KINDS.map((kind) => job.need[kind]).join()} of ${agent.id}`
         : `j${job.serial} on ${agent.id}`;
     });
     assert.deepEqual(offered.sort(), expected.sort(), place);

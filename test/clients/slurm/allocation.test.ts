@@ -43,7 +43,7 @@ test('every option for resources reaches the job', () => {
   }
   assert.equal(allocated('--gres gpu:a100:2').fields.gpuModel, 'a100');
   assert.throws(() => allocated('--gres fpga:1'), /needs fpga:1 on a node, and the largest has 0/);
-  assert.throws(() => allocated('--tmp 1G'), /needs disk:1024/);
+  assert.throws(() => allocated('--tmp 1G'), /needs disk:1G/);
 });
 
 test('the scheduler decides how many tasks a node has, unless an option does', () => {

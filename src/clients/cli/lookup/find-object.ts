@@ -68,8 +68,8 @@ function rankOf(object: ClusterObject, { text, isTarget }: Search): number {
   if (/\.\d+$/.test(text) && /\.\d+$/.test(name)) return Infinity;
   if (text.length >= MIN_PART) return id.includes(text) ? 3 : Infinity;
 
-  // A short text must begin a word, and not the generated end of an instance's id.
-  const wordsOf = (whole: string): string => `-${whole}`.replace(/[^\p{L}\p{N}]+/gu, '-');
+  // A short text must begin a word, and not the generated end of an instance's id. Leading zeros do not count.
+  const wordsOf = (whole: string): string => `-${whole}`.replace(/[^\p{L}\p{N}]+/gu, '-').replace(/-0+(?=\d)/g, '-');
   return wordsOf(id.startsWith(`${name}.`) ? name : id).includes(wordsOf(text)) ? 3 : Infinity;
 }
 
