@@ -79,7 +79,7 @@ export function judge(evidence: Evidence): Verdict {
     return { outcome: 'inconclusive', backlog };
 
   const perMs = submitted / ms;
-  if (last - first > Math.max(NOISE_SHARE * submitted, perMs * NOISE_MS))
+  if (last - first > Math.max(NOISE_SHARE * submitted, perMs * NOISE_MS, inFlight(samples, evidence.figures)))
     return { outcome: limitOf(evidence), backlog };
 
   // The medians miss a stall that begins shortly before the end.
@@ -99,7 +99,15 @@ function beforeArrivals(samples: readonly BacklogSample[]): readonly BacklogSamp
   return samples.filter(({ submitted }, at) => (samples[at + 1]?.submitted ?? 0) > submitted);
 }
 
-function median(samples: readonly BacklogSample[]): number {
+/** A batch may be on its way when the next one arrives. That is no backlog if tasks do not wait long. */
+function inFlight(samples: readonly BacklogSample[], figures: Row): number {
+  if ((figures['taskLatencyMs.p99'] ?? Infinity) > STALL_MS) return 0;
+
+  const arrivals = samples.slice(1).map(({ submitted }, at) => ({ tasks: submitted - samples[at]!.submitted }));
+  return median(arrivals.filter(({ tasks }) => tasks > 0));
+}
+
+function median(samples: readonly Pick<BacklogSample, 'tasks'>[]): number {
   const sorted = samples.map(({ tasks }) => tasks).sort((a, b) => a - b);
   return sorted[sorted.length >> 1]!;
 }
@@ -109,10 +117,13 @@ function limitOf(evidence: Evidence): Outcome {
   const { figures, seconds } = evidence;
   const { masterCpus = 1, generatorUse = 0, machineUse = 0, clusterUse = 0, agentUse = clusterUse } = figures;
   const isFull = agentUse >= SATURATED;
+
+  // On a busy machine a master may use little CPU time because it gets no more. Its event loop is then delayed.
+  const isStarved = machineUse >= SATURATED && (figures['masterLoopDelayMs'] ?? Infinity) > PROMPT_START_MS;
   const isIdle =
     masterCpus < IDLE &&
     generatorUse < IDLE &&
-    machineUse < SATURATED &&
+    !isStarved &&
     seconds.every((second) => second['masterCpus'] !== undefined);
   const startsPromptly = (figures['startLatencyMs.p50'] ?? 0) <= PROMPT_START_MS;
   return startsPromptly && (isFull || isIdle) ? 'cluster' : busiest(evidence);

@@ -62,6 +62,14 @@ test('a backlog that shrinks between batches is judged by what each batch finds'
   assert.deepEqual([outcomeWith(2, 8), outcomeWith(3, 8), outcomeWith(3, 30)], ['inconclusive', 'cluster', 'held']);
 });
 
+test('one batch that is on its way is no backlog', () => {
+  const backlog = Array.from({ length: 80 }, (_, i) => {
+    return { atMs: 100 * i, submitted: 100 * Math.floor(i / 10), tasks: i > 50 && i % 10 === 9 ? 100 : 0 };
+  });
+  const outcomes = [150, 3000].map((p99) => outcomeOf(() => 0, { 'taskLatencyMs.p99': p99 }, { backlog }));
+  assert.deepEqual(outcomes, ['held', 'master']);
+});
+
 test('a backlog that shrinks only after the last submission has grown', () => {
   const backlog = Array.from({ length: 100 }, (_, i) => {
     const submitted = 1000 * Math.min(i, 10);
@@ -77,6 +85,8 @@ test('the verdict names the limit', () => {
   const idle = { masterCpus: 0.1, generatorUse: 0.1 };
   assert.equal(outcomeOf(growing, { clusterUse: 1 }), 'cluster');
   assert.equal(outcomeOf(growing, idle), 'cluster', 'the tasks fit nowhere');
+  assert.equal(outcomeOf(growing, { ...idle, machineUse: 1, masterLoopDelayMs: 20 }), 'cluster', 'others are busy');
+  assert.equal(outcomeOf(growing, { ...idle, machineUse: 1, masterLoopDelayMs: 900 }), 'master', 'it gets no cpu');
   assert.equal(outcomeOf(growing, { clusterUse: 1, 'startLatencyMs.p50': 900 }), 'master', 'its view is out of date');
   assert.equal(outcomeOf(growing, { ...idle, 'startLatencyMs.p50': 900 }), 'master', 'its responses are slow');
   assert.equal(outcomeOf(growing, idle, { seconds: [BUSY, {}] }), 'master', 'it did not respond for a second');
