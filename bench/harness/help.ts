@@ -38,7 +38,7 @@ const ALL = {
   'Your own cluster': [
     [
       '--agents GROUP',
-      "compare the engines on these agents: '20*cpus:16;mem:65536', or a number of machines in the mix of mete sim; " +
+      "compare the engines on these agents: '20*cpus:16;mem:65536', or a number of machines of mixed sizes; " +
         'repeatable',
     ],
     ['--frameworks N', 'with --agents: the number of frameworks, which go to the roles in turn (default: 100)'],
@@ -50,12 +50,12 @@ const ALL = {
   Repetitions: [
     ['--warm-ups N', 'how many times each case runs before it is timed (default: 0)'],
     ['--repeats N', 'how many times each case is timed'],
-    ['--processes N', 'how many processes each contender gets, in turn (default: 1; 3 without a problem)'],
+    ['--processes N', 'how many processes each contender gets, in turn (default: 1; 3 if no problem is named)'],
   ],
   'Other comparisons': [
     [
       '--budgets',
-      'check the budgets of ratios, never absolute times. Unless other options select what runs, only sizes and ' +
+      'check that ratios of times stay within their recorded limits. Unless other options select what runs, only sizes and ' +
         'contenders with budgets run. Exit code 1 if none can be checked',
     ],
     [

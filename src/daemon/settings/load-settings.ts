@@ -51,7 +51,7 @@ const AGENTS: ValueType<number | readonly string[]> = {
 /** Gangs and priorities of generated jobs. */
 export const TRAIT_SETTINGS = {
   gangs: optional(SHARE, 'fraction of the jobs whose tasks start together; default: 0, with --near 1'),
-  near: optional(oneOf(['rack'] as const), 'each gang runs in one rack'),
+  near: optional(oneOf(['rack'] as const), 'with the word rack, each gang runs in one rack'),
   priorities: optional(integer({ min: 1, max: 1000 }), 'number of priorities; each job gets a random one'),
 };
 
@@ -85,7 +85,10 @@ const WORK_SETTINGS = {
   taskMem: optional(megabytes(), `memory of a task in MB; ${AS_KIND}`),
   demand: optional(FLAG, 'frameworks state what their waiting tasks need, and are offered no more'),
   durations: optional(FLAG, 'as --demand, and frameworks state how long tasks take, so that starts are planned'),
-  acknowledgeStarts: optional(FLAG, 'frameworks acknowledge TASK_RUNNING, as in Mesos; default: except in one-by-one'),
+  acknowledgeStarts: optional(
+    FLAG,
+    'frameworks acknowledge TASK_RUNNING, as in Mesos; default: on, except in one-by-one',
+  ),
   ...TRAIT_SETTINGS,
   guaranteed: optional(SHARE, 'fraction of the cluster guaranteed to the roles by quota, in equal parts'),
   durationMs: optional(duration({ min: 100 }), 'time during which tasks are submitted, including the warm-up'),
@@ -126,7 +129,7 @@ export const SCENARIO_SETTINGS = { ...WORK_SETTINGS, ...JOB_LOAD_SETTINGS, ...TU
 const SEED = setting(
   integer({ min: 0, max: 0xffffffff }),
   1,
-  'random seed; the same seed submits the same tasks at the same times, but a test may end a little later',
+  'random seed; the same seed submits the same tasks at the same times',
 );
 
 /** The master under test, and the API that frameworks use. */

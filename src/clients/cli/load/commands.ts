@@ -34,8 +34,8 @@ export function addLoadCommands(program: Command, context: CommandContext, done:
   withSettings(load.command('max'), LOAD_SETTINGS)
     .summary('find the highest rate that holds')
     .description(
-      'find the highest rate that holds with a p99 task latency under 100 ms: runs of one --step bisect it, from ' +
-        '--rate on, and a run of --duration (default: a minute after the warm-up) confirms it',
+      'find the highest rate that holds with a p99 task latency under 100 ms. Short runs search for it, ' +
+        'beginning at --rate. A long run confirms it; that takes a minute after the warm-up, or --duration',
     )
     .argument('[scenario]', 'scenario to run; flags override its parameters', 'steady')
     .action(async (scenario: string, flags: Flags) => {
