@@ -3,7 +3,10 @@
  * refines it: why an agent is inactive, and to which framework its resources are offered.
  */
 import type { WaitReason, WaitVerdict } from '../../../../allocator/explain/why.js';
+import { cached } from '../../../../base/cached.js';
+import { insertionPoint } from '../../../../base/insertion-point.js';
 import type { AgentId } from '../../../../protocol/schema/schema.js';
+import type { Quantities } from '../../../../resources/quantities.js';
 import type { Resources } from '../../../../resources/resources.js';
 import { amountsFor } from '../../../../resources/task-resources.js';
 import { hasMaxExecutors } from '../../offers/offers.js';
@@ -86,32 +89,35 @@ export class ObstacleCount {
   }
 
   add(verdicts: readonly WaitVerdict[]): void {
+    let last: { readonly total: Resources; readonly free: Resources } | undefined;
     for (const verdict of verdicts) {
       const agent = this.state.agents.get(verdict.agentId as AgentId);
       if (agent === undefined) continue;
+
       const reason = this.reasonFor(agent, verdict.reason);
-      const isOffered = reason === 'offered' || reason === 'unanswered';
-      const times = isOffered ? [...agent.offers].map(({ madeMs }) => madeMs) : [];
-      if (verdict.untilMs !== null) times.push(verdict.untilMs);
       const obstacle = this.obstacleOf(reason, verdict);
       obstacle.agents++;
-      if (times.length > 0) {
-        obstacle.firstMs = Math.min(obstacle.firstMs ?? Infinity, ...times);
-        obstacle.lastMs = Math.max(obstacle.lastMs ?? 0, ...times);
-      }
+
+      if (reason === 'offered' || reason === 'unanswered')
+        for (const { madeMs } of agent.offers) noteTime(obstacle, madeMs);
+      if (verdict.untilMs !== null) noteTime(obstacle, verdict.untilMs);
       if (reason === 'offered') for (const { framework } of agent.offers) obstacle.others.add(framework);
-      if (OUT_OF_REACH.has(reason)) {
-        const total = amountsOf(agent.total);
-        const isEnough = this.isNeed && [...this.measure].every(([name, milli]) => (total.get(name) ?? 0) >= milli);
-        if (isEnough) this.barriers.add(obstacle);
-      } else {
-        for (const [name, milli] of amountsOf(agent.total)) keepMost(this.mostTotal, name, milli);
-        for (const [name, milli] of amountsOf(verdict.free)) keepMost(this.mostFree, name, milli);
-      }
-      if (verdict.free.isEmpty) continue;
-      this.near.push({ agent, verdict, reason, score: this.scoreOf(verdict) });
+
+      if (!OUT_OF_REACH.has(reason)) {
+        // Equal agents share their resources, and mostly follow each other.
+        if (agent.total !== last?.total) keepMost(this.mostTotal, agent.total);
+        if (verdict.free !== last?.free) keepMost(this.mostFree, verdict.free);
+        last = { total: agent.total, free: verdict.free };
+      } else if (this.isNeed && hasAll(agent.total, this.measure)) this.barriers.add(obstacle);
+
+      if (!verdict.free.isEmpty) this.keepIfNear({ agent, verdict, reason, score: this.scoreOf(verdict) });
     }
-    this.near = this.near.sort((a, b) => b.score - a.score).slice(0, NEAREST);
+  }
+
+  /** Of equally close agents, the earlier one comes first. */
+  private keepIfNear(candidate: NearAgent): void {
+    const position = insertionPoint(this.near, ({ score }) => score >= candidate.score);
+    if (position < NEAREST) this.near = this.near.toSpliced(position, 0, candidate).slice(0, NEAREST);
   }
 
   /** Counts agents that the allocator does not know. */
@@ -121,7 +127,7 @@ export class ObstacleCount {
 
   private obstacleOf(reason: ObstacleReason, { role, capability }: WaitVerdict): Obstacle {
     const isOfRole = reason === 'limit';
-    const key = JSON.stringify([reason, isOfRole ? role : null, capability]);
+    const key = isOfRole || capability !== null ? JSON.stringify([reason, isOfRole ? role : null, capability]) : reason;
     let known = this.byKey.get(key);
     if (known === undefined) {
       known = { ...newObstacle(reason), role: isOfRole ? role : null, capability };
@@ -144,8 +150,12 @@ export class ObstacleCount {
 
   /** The part of the need that is free, or the free part of the cluster. */
   private scoreOf({ free }: WaitVerdict): number {
-    const parts = [...this.measure].map(([name, amount]) => free.get(name) / amount);
-    return this.isNeed ? Math.min(1, ...parts) : parts.reduce((sum, part) => sum + part, 0);
+    let score = this.isNeed ? 1 : 0;
+    for (const [name, amount] of this.measure) {
+      const part = free.get(name) / amount;
+      score = this.isNeed ? Math.min(score, part) : score + part;
+    }
+    return score;
   }
 }
 
@@ -158,11 +168,21 @@ function newObstacle(reason: ObstacleReason): Obstacle {
   return { reason, role: null, capability: null, agents: 0, others: new Set(), firstMs: null, lastMs: null };
 }
 
-/** Ports count by their number. */
-function amountsOf(resources: Resources): Map<string, number> {
-  return new Map([...amountsFor(resources), ...resources.scalarQuantities()]);
+function noteTime(obstacle: Obstacle, atMs: number): void {
+  obstacle.firstMs = Math.min(obstacle.firstMs ?? Infinity, atMs);
+  obstacle.lastMs = Math.max(obstacle.lastMs ?? 0, atMs);
 }
 
-function keepMost(most: Map<string, number>, name: string, milli: number): void {
-  if (milli > (most.get(name) ?? 0)) most.set(name, milli);
+/** Ports count by their number. */
+const amountsOf = cached((resources: Resources): Quantities => {
+  return new Map([...amountsFor(resources), ...resources.scalarQuantities()]);
+});
+
+function hasAll(resources: Resources, need: Quantities): boolean {
+  const amounts = amountsOf(resources);
+  return [...need].every(([name, milli]) => (amounts.get(name) ?? 0) >= milli);
+}
+
+function keepMost(most: Map<string, number>, resources: Resources): void {
+  for (const [name, milli] of amountsOf(resources)) if (milli > (most.get(name) ?? 0)) most.set(name, milli);
 }
