@@ -55,7 +55,11 @@ export const DURATION_EXAMPLES = '500ms, 15s, 10m or 1.5h';
 export function parseDuration(text: string): number | null {
   let sum = 0;
   let end = 0;
-  for (const { 0: part, 1: amount, 2: unit } of text.matchAll(AMOUNT)) {
+
+  // `matchAll` would copy the pattern for each text.
+  AMOUNT.lastIndex = 0;
+  for (let found = AMOUNT.exec(text); found !== null; found = AMOUNT.exec(text)) {
+    const { 0: part, 1: amount, 2: unit } = found;
     // A single capital letter is ambiguous: M may mean months or millions.
     const unitMs = MS_BY_NAME.get(unit!.length > 1 ? unit!.toLowerCase() : unit!);
     if (unitMs === undefined) return null;

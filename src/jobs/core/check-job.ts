@@ -5,6 +5,7 @@ import { utf8Length } from '../../base/utf8.js';
 import { durationFault, fault, NAME, rangeFault, shapeFault, taskFault } from '../../framework/task/core/check-task.js';
 import { MAX_GANG_COUNT } from '../../protocol/job-limits.js';
 import { type JobSpec, jobSpec } from '../../protocol/messages/job.js';
+import { compileChecks } from '../../protocol/schema/check-compiler.js';
 import { nodeOf } from '../../protocol/schema/shape.js';
 import { parseResources } from '../../resources/parse-text.js';
 import { isPlain } from '../../resources/task-resources.js';
@@ -220,9 +221,11 @@ export function countFault({ count = 1, volume, gang = false }: JobSpec): ErrorD
   return fault('count', count, `it is not a whole number from 0 to ${max}`, 'give a number in this range');
 }
 
+const hasShapeOfJob = compileChecks([nodeOf(jobSpec)])[0]!;
+
 /** Returns the description if it is valid. Throws MeteError (INVALID_ARGUMENT) with the first invalid field. */
 export function checkJob(value: unknown): JobSpec {
-  const found = shapeFault(nodeOf(jobSpec), value);
+  const found = hasShapeOfJob(value) ? null : shapeFault(nodeOf(jobSpec), value);
   if (found !== null) throw new MeteError('INVALID_ARGUMENT', found);
   const spec = value as JobSpec;
   for (const check of CHECKS) {

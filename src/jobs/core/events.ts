@@ -146,7 +146,7 @@ export type ControllerEffect =
   | { readonly type: 'PostWebhook'; readonly name: string; readonly notification: StoredNotification }
   | { readonly type: 'ListAgents' }
   /** The job as it was before its removal. It precedes the write that removes it. */
-  | { readonly type: 'ArchiveJob'; readonly job: Job }
+  | { readonly type: 'ArchiveJobs'; readonly jobs: readonly Job[] }
   /** The healthy instances of a job have changed. */
   | { readonly type: 'PublishService'; readonly name: string }
   /** `name`: the job that was changed; with an error status `message` is the reason. */

@@ -3,6 +3,8 @@
  * and has no demand. The framework joins only the roles of jobs that may start, so one refused job does not stop the
  * other jobs of its principal.
  */
+import { cached } from '../../base/cached.js';
+import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import { labelsOfUsers, usersInLabels } from '../../protocol/job-identity.js';
 import { call } from '../../framework/driver/core/calls.js';
 import { rolesOf } from '../../framework/driver/core/scheduler-state.js';
@@ -29,6 +31,11 @@ export function usersOf(jobs: Iterable<Job>, usual: string): string[] {
   return [...new Set([...jobs].map(({ stored }) => stored.spec.user ?? usual))];
 }
 
+const joinedBy = cached((info: FrameworkInfo) => ({
+  roles: new Set(rolesOf(info)),
+  users: new Set(usersInLabels(info)),
+}));
+
 /**
  * Adds the roles and users of these jobs to the framework. It leaves no role, since every update of a framework is sent
  * to all agents. If reloaded ACLs forbid a former role, the master rejects the update, and the controller subscribes
@@ -36,11 +43,13 @@ export function usersOf(jobs: Iterable<Job>, usual: string): string[] {
  */
 export function joinRoles({ scheduler, user }: ControllerState, jobs: Iterable<Job>, effects: ControllerEffects): void {
   const { frameworkInfo: before, frameworkId: id } = scheduler;
-  const formerRoles = rolesOf(before);
-  const formerUsers = usersInLabels(before);
-  const roles = new Set([...formerRoles, ...rolesInUse(jobs)]);
-  const users = new Set([...formerUsers, ...usersOf(jobs, user)]);
-  if (roles.size === formerRoles.length && users.size === formerUsers.length) return;
-  const frameworkInfo = { ...before, ...(id === null ? {} : { id }), roles: [...roles], labels: labelsOfUsers(users) };
+  const joined = joinedBy(before);
+  const newRoles = rolesInUse(jobs).filter((role) => !joined.roles.has(role));
+  const newUsers = usersOf(jobs, user).filter((name) => !joined.users.has(name));
+  if (newRoles.length + newUsers.length === 0) return;
+
+  const roles = [...joined.roles, ...newRoles];
+  const labels = labelsOfUsers(new Set([...joined.users, ...newUsers]));
+  const frameworkInfo = { ...before, ...(id === null ? {} : { id }), roles, labels };
   call(scheduler, { type: 'UPDATE_FRAMEWORK', frameworkInfo }, effects);
 }

@@ -88,7 +88,7 @@ export function hasChangesToStore(state: ControllerState): boolean {
 
 /** Writes the changes since the last write. What depends on them, or on earlier ones, continues when they are stored. */
 export function storeChanges(state: ControllerState, effects: ControllerEffects): void {
-  for (const job of state.forgotten.splice(0)) effects.push({ type: 'ArchiveJob', job });
+  if (state.forgotten.length > 0) effects.push({ type: 'ArchiveJobs', jobs: state.forgotten.splice(0) });
   const operations = takeOperations(state);
   const continuations = state.continuations.splice(0);
   if (operations.length === 0) {

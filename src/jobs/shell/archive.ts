@@ -28,6 +28,8 @@ export interface ListedJob {
   readonly json: string;
 }
 
+export type EndedJob = readonly [JobFacts, JobRecord];
+
 /** The numbers and the latest end in a file. */
 interface Bounds {
   first: number;
@@ -75,15 +77,10 @@ export class JobArchive {
     private readonly log: LogFunction,
   ) {}
 
-  /** An error of the disk is logged, and the record is lost. */
-  add(facts: JobFacts, record: JobRecord): void {
-    const line = Buffer.from(`${JSON.stringify(facts)}\t${JSON.stringify(record)}\n`);
+  /** An error of the disk is logged, and the records are lost. */
+  add(jobs: readonly EndedJob[]): void {
     try {
-      const file = this.fileToAppend();
-      appendFileSync(file.path, line, { mode: 0o600 });
-      file.bytes += line.length;
-      file.changedMs = this.nowMs();
-      if (file.bounds !== null) extend(file.bounds, facts);
+      for (let at = 0; at < jobs.length;) at = this.append(jobs, at);
       this.failure = '';
     } catch (error) {
       const { message } = error as Error;
@@ -118,13 +115,36 @@ export class JobArchive {
     return found;
   }
 
+  /** The size from which a file takes no more lines. */
+  private get fileBytes(): number {
+    return Math.min(MAX_FILE_BYTES, (this.settings.maxBytes * SIZE_PART) / FILES);
+  }
+
+  /** Appends as many jobs as a file takes, in one write. Returns the position of the next job. */
+  private append(jobs: readonly EndedJob[], from: number): number {
+    const file = this.fileToAppend();
+    let text = '';
+    let at = from;
+    do {
+      const [facts, record] = jobs[at++]!;
+      text += `${JSON.stringify(facts)}\t${JSON.stringify(record)}\n`;
+      if (file.bounds !== null) extend(file.bounds, facts);
+    } while (at < jobs.length && file.bytes + text.length < this.fileBytes);
+
+    const lines = Buffer.from(text);
+    appendFileSync(file.path, lines, { mode: 0o600 });
+    file.bytes += lines.length;
+    file.changedMs = this.nowMs();
+    return at;
+  }
+
   private fileToAppend(): ArchiveFile {
     const {
-      settings: { directory, maxBytes },
+      settings: { directory },
       current,
+      fileBytes,
     } = this;
     const nowMs = Math.floor(this.nowMs());
-    const fileBytes = Math.min(MAX_FILE_BYTES, (maxBytes * SIZE_PART) / FILES);
     if (current !== null && current.bytes < fileBytes && nowMs - current.begunMs < MAX_FILE_MS) return current;
     const files = this.trimmed();
     if (files.at(-1)?.bytes === 0) files.pop();

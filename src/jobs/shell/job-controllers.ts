@@ -21,7 +21,6 @@ import type { Numbering } from '../core/numbers.js';
 import { reduceController } from '../core/reduce.js';
 import type { ControllerState, Job } from '../core/state.js';
 import { handOver, inheritedTasks, planTakeover } from '../core/takeover.js';
-import type { AppliedJob } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
 import { JOBS_REMOTE } from '../../protocol/job-identity.js';
@@ -32,7 +31,7 @@ import { timeZones } from '../../platform/runner/time-zones.js';
 import type { MasterState } from '../../master/core/state.js';
 import type { MasterDriver, MasterRegistrar } from '../../master/shell/drive-master.js';
 import { summarizeJob } from '../core/view.js';
-import type { JobArchive } from './archive.js';
+import type { EndedJob, JobArchive } from './archive.js';
 import { budgetRefusal, bytesOfSpecs, DEFAULT_JOB_BUDGET, type JobBudget } from './budget.js';
 import { createPartSharer } from './equal-parts.js';
 import type { FoundJob } from './found-job.js';
@@ -40,10 +39,8 @@ import { InheritedTasks } from './inherited-tasks.js';
 import { factsOf, recordOf } from './job-record.js';
 import { caseConflict, hasAddresses, nameConflict } from './names.js';
 import type { JobPolicy, Submitter } from './policy.js';
+import { type JobCallback, WaitingCalls } from './waiting-calls.js';
 import type { Webhooks } from './webhooks.js';
-
-/** `status` is an HTTP status; with an error, `message` is the reason. */
-export type JobCallback = (status: number, message: string, applied?: readonly AppliedJob[]) => void;
 
 export interface JobControllersOptions {
   readonly driver: Pick<MasterDriver, 'open' | 'receive' | 'gone' | 'operate'>;
@@ -83,14 +80,6 @@ export interface JobControllers {
   stop(): void;
 }
 
-interface WaitingCall {
-  readonly principal: string | null;
-  readonly names: readonly string[];
-  /** The size of its descriptions. */
-  readonly bytes: number;
-  readonly answer: JobCallback;
-}
-
 type Controller = Runner<ControllerState, ControllerEvent>;
 type Batch = EffectBatch<ControllerEffect, SchedulerCall>;
 
@@ -110,17 +99,15 @@ export function createJobControllers(options: JobControllersOptions): JobControl
 
 class Controllers implements JobControllers {
   private readonly controllers = new Map<string | null, Controller>();
-  private readonly waiting = new Map<number, WaitingCall>();
+  private readonly waiting = new WaitingCalls();
   private readonly listeners = new Set<(name: string) => void>();
   private readonly numbering: Numbering = {
     last: 0,
-    isNameTaken: (name) =>
-      this.find(name) !== undefined || [...this.waiting.values()].some(({ names }) => names.includes(name)),
+    isNameTaken: (name) => this.find(name) !== undefined || this.waiting.usesOf(name).some((use) => use.name === name),
   };
   private readonly shareParts = createPartSharer();
   private readonly inherited = new InheritedTasks();
   private registrar: MasterRegistrar | null = null;
-  private requests = 0;
   private hasStopped = false;
   private clockOffsetMs = 0;
   private policyGeneration = 0;
@@ -209,8 +196,7 @@ class Controllers implements JobControllers {
       if (isDryRun(given)) return answer(200, '', plans);
       this.moveJobs(takenOver, controller, credential);
     }
-    const request = ++this.requests;
-    this.waiting.set(request, { principal, names, bytes, answer });
+    const request = this.waiting.add({ principal, names, bytes, answer });
     const call = this.withOwnVersions(controller, this.shareParts(given));
     controller.push({ type: 'JobCalled', at: controller.now(), request, call, credential });
   }
@@ -264,30 +250,27 @@ class Controllers implements JobControllers {
     const isRepeated = call.type === 'CREATE' && this.controllers.get(principal)?.state.byKey.has(call.key ?? '');
     if (bytes === 0 || space === undefined || isRepeated === true) return null;
 
-    const claims = [...this.waiting.values(), { principal, bytes }];
-    const sumOf = (some: typeof claims): number => some.reduce((sum, claim) => sum + claim.bytes, 0);
     return budgetRefusal(this.options.budget ?? DEFAULT_JOB_BUDGET, space, {
       principal,
-      bytes: sumOf(claims),
-      ownBytes: sumOf(claims.filter((claim) => claim.principal === principal)),
+      bytes: this.waiting.bytes + bytes,
+      ownBytes: this.waiting.bytesOf(principal) + bytes,
       addsJobs: specsOf(call).some(({ name }) => this.find(name) === undefined),
     });
   }
 
   /** A name belongs to one principal and has one spelling, also while its job is being added, and within a call. */
   private raceOf(principal: string | null, names: readonly string[], specs: readonly JobSpec[]): string | null {
-    const others = new Map<string, { readonly name: string; readonly principal: string | null }>();
-    for (const call of this.waiting.values()) {
-      for (const name of call.names) others.set(name.toLowerCase(), { name, principal: call.principal });
-    }
     const services = new Set(specs.filter(hasAddresses).map(({ name }) => name));
+    const spellings = new Map<string, string>();
+
     for (const name of names) {
-      const other = others.get(name.toLowerCase()) ?? { name, principal };
-      if (other.name !== name && services.has(name)) return caseConflict(name, other.name);
-      if (other.name === name && other.principal !== principal) {
+      const latest = this.waiting.usesOf(name).at(-1);
+      const spelling = spellings.get(name.toLowerCase()) ?? latest?.name ?? name;
+      if (spelling !== name && services.has(name)) return caseConflict(name, spelling);
+      if (latest?.name === name && latest.call.principal !== principal) {
         return `another principal is changing job ${name}; use a different name`;
       }
-      if (services.has(name)) others.set(name.toLowerCase(), other);
+      if (services.has(name)) spellings.set(name.toLowerCase(), name);
     }
     return null;
   }
@@ -313,9 +296,7 @@ class Controllers implements JobControllers {
     this.cancelAgentCheck?.();
     this.options.webhooks.close();
     for (const controller of this.controllers.values()) controller.stop();
-    const calls = [...this.waiting.values()];
-    this.waiting.clear();
-    for (const { answer } of calls) answer(503, STOPPED);
+    for (const { answer } of this.waiting.takeAll()) answer(503, STOPPED);
   }
 
   private controllerOf(principal: string | null): Controller {
@@ -421,9 +402,13 @@ class Controllers implements JobControllers {
         const { write, operations } = effect;
         const stored = (): void => void controller.push({ type: 'JobsStored', at: controller.now(), write });
         this.registrar!.store([...this.takeOver(controller, operations), ...operations], stored);
-      } else if (effect.type === 'ArchiveJob') {
-        const found = { state: controller.state, job: effect.job };
-        this.archive?.add(factsOf(found), recordOf(found, summarizeJob(found.state, found.job)));
+      } else if (effect.type === 'ArchiveJobs') {
+        const { state } = controller;
+        const ended = (job: Job): EndedJob => [
+          factsOf({ state, job }),
+          recordOf({ state, job }, summarizeJob(state, job)),
+        ];
+        this.archive?.add(effect.jobs.map(ended));
       } else if (effect.type === 'PublishService') {
         for (const listener of this.listeners) listener(effect.name);
       } else if (effect.type === 'PostWebhook') {
@@ -432,9 +417,7 @@ class Controllers implements JobControllers {
           controller.push({ type: 'WebhookPosted', at: controller.now(), name, id: notification.id, result });
         });
       } else if (effect.type === 'AnswerJobCall') {
-        const call = this.waiting.get(effect.request);
-        this.waiting.delete(effect.request);
-        call?.answer(effect.status, effect.message, effect.applied);
+        this.waiting.take(effect.request)?.answer(effect.status, effect.message, effect.applied);
       }
     }
   }

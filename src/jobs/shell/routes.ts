@@ -28,7 +28,7 @@ import { visibilityOf } from '../../master/core/views/visibility.js';
 import { viewDrain } from './drain-view.js';
 import { isLeading, type LeadershipStatus } from '../../master/shell/leadership-status.js';
 import type { FoundJob } from './found-job.js';
-import type { JobCallback, JobControllers } from './job-controllers.js';
+import type { JobControllers } from './job-controllers.js';
 import { hasAddresses } from './names.js';
 import { QueueView } from './queue-view.js';
 import { listRecords } from './record-route.js';
@@ -38,6 +38,7 @@ import { JobSession } from './session.js';
 import type { FileStore } from './store/file-store.js';
 import { confirmFiles } from './store/job-files.js';
 import { storeRoutes } from './store/routes.js';
+import type { JobCallback } from './waiting-calls.js';
 
 const MAX_BODY_BYTES = 2 ** 20;
 const MAX_FILE_BYTES = 2 ** 24;

@@ -146,7 +146,7 @@ class LmdbBackend implements RegistryBackend {
     const issue = (): void => {
       for (const [key, value] of writes) {
         if (value === null) void database.remove(Buffer.from(key));
-        else void database.put(Buffer.from(key), Buffer.from(value), version);
+        else void database.put(Buffer.from(key), Buffer.from(value.buffer, value.byteOffset, value.length), version);
       }
       void database.put(VERSION_KEY, Buffer.from(String(version)), version);
       reached('writing');

@@ -81,8 +81,9 @@ function objectFault(node: Node & { kind: 'object' }, value: unknown, path: stri
   if (!isPlainObject(value)) return fault(path, value, 'it is not an object', 'give an object');
   for (const field of node.fields) {
     const inner = value[field.name];
-    const at = path === '' ? field.name : `${path}.${field.name}`;
     if (inner === undefined && field.optional) continue;
+
+    const at = path === '' ? field.name : `${path}.${field.name}`;
     if (inner === undefined) return fault(at, inner, 'it is missing', 'set it');
     const found = findFault(field.node, inner, at);
     if (found !== null) return found;

@@ -243,7 +243,13 @@ export const FRAMEWORKS = 'job-frameworks';
 const NUMBERS = 'job-numbers';
 
 export function isJobKey(key: string): boolean {
-  return [JOB, INSTANCES, VERSIONS].some((prefix) => key.startsWith(prefix)) || key === FRAMEWORKS || key === NUMBERS;
+  return (
+    key.startsWith(JOB) ||
+    key.startsWith(INSTANCES) ||
+    key.startsWith(VERSIONS) ||
+    key === FRAMEWORKS ||
+    key === NUMBERS
+  );
 }
 
 function instancesKey(name: string, index: number): string {
@@ -305,7 +311,8 @@ export function jobValueAt({ jobs, frameworks, lastNumber }: JobRegistry, key: s
     const entry = jobs.get(key.slice(JOB.length));
     return entry === undefined ? null : { kind: 'job', value: entry.job };
   }
-  const [, name = '', group = ''] = key.split('/');
+  const name = jobNameIn(key);
+  const group = key.slice(key.lastIndexOf('/') + 1);
   if (key.startsWith(VERSIONS)) {
     const version = jobs.get(name)?.versions.get(Number(group));
     return version === undefined ? null : { kind: 'version', value: version };
@@ -313,7 +320,7 @@ export function jobValueAt({ jobs, frameworks, lastNumber }: JobRegistry, key: s
   const first = Number(group) * INSTANCES_PER_ENTRY;
   const value: StoredInstance[] = [];
   const instances = jobs.get(name)?.instances;
-  for (let index = first; index < first + INSTANCES_PER_ENTRY; index++) {
+  for (let index = first; index < first + INSTANCES_PER_ENTRY && value.length < (instances?.size ?? 0); index++) {
     const instance = instances?.get(index);
     if (instance !== undefined) value.push(instance);
   }
@@ -330,7 +337,11 @@ export function jobKindOf(key: string): JobKind {
 
 /** The name of the job in a key of its entries. */
 export function jobNameIn(key: string): string {
-  return key.split('/')[1] ?? '';
+  const begin = key.indexOf('/') + 1;
+  if (begin === 0) return '';
+
+  const end = key.indexOf('/', begin);
+  return end < 0 ? key.slice(begin) : key.slice(begin, end);
 }
 
 /** Applies an operation; returns whether it changed anything. */
@@ -342,7 +353,8 @@ export function applyJobOperation(registry: JobRegistry, operation: JobOperation
       return true;
     case 'SET_JOB': {
       const { job } = operation;
-      jobs.set(job.spec.name, { instances: new Map(), versions: new Map(), ...jobs.get(job.spec.name), job });
+      const { instances = new Map(), versions = new Map() }: Partial<JobEntry> = jobs.get(job.spec.name) ?? {};
+      jobs.set(job.spec.name, { job, instances, versions });
       return true;
     }
     case 'REMOVE_JOB':

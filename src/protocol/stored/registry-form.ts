@@ -75,9 +75,17 @@ export interface StoredRegistry {
   readonly form: RegistryForm;
 }
 
+interface NotedEntry {
+  readonly digest: Digest;
+  /** Of key and value. */
+  readonly bytes: number;
+  /** Whose budget it counts towards; null if it is not of a job. */
+  readonly principal: string | null;
+}
+
 /** Tracks the stored entries, and computes the writes after operations have changed the registry. */
 export class RegistryForm {
-  private readonly digests = new Map<string, Digest>();
+  private readonly entries = new Map<string, NotedEntry>();
   private readonly orders = new Map<AgentId, number>();
   private sum: Digest = [0, 0];
   private nextOrder = 1;
@@ -85,9 +93,8 @@ export class RegistryForm {
   /** Format version of all data written since the registry was empty. */
   private form: number = FIRST_VERSION;
   private storedBytes = 0;
-  private readonly sizes = new Map<string, number>();
-  /** By the name of a job: its stored keys, and the principal whose budget each counts towards. */
-  private readonly jobKeys = new Map<string, Map<string, string>>();
+  /** The stored keys of each job, by its name. */
+  private readonly jobKeys = new Map<string, Set<string>>();
   private readonly principalBytes = new Map<string, number>();
   readonly shared = new SharedParts((principal, bytes) => this.charge(principal, bytes));
 
@@ -111,35 +118,39 @@ export class RegistryForm {
     return this.registry.jobs.jobs.get(jobNameIn(key))?.job.principal ?? '';
   }
 
-  private noteJobKey(key: string, value: Uint8Array | null): void {
-    const name = jobNameIn(key);
-    const keys = this.jobKeys.get(name) ?? new Map<string, string>();
-    this.charge(keys.get(key) ?? '', -(this.sizes.get(key) ?? 0));
-
-    if (value === null) keys.delete(key);
-    else {
-      keys.set(key, this.principalAt(key));
-      this.charge(this.principalAt(key), key.length + value.length);
-    }
-    if (keys.size === 0) this.jobKeys.delete(name);
-    else this.jobKeys.set(name, keys);
-  }
-
   /** Records a stored entry. For that of a job, the registry must have the job. */
   note(key: string, value: Uint8Array | null, order = 0): void {
-    if (isJobKey(key) && jobNameIn(key) !== '') this.noteJobKey(key, value);
-    const before = this.digests.get(key);
-    if (before !== undefined) this.sum = minus(this.sum, before);
-    this.storedBytes -= this.sizes.get(key) ?? 0;
-    this.digests.delete(key);
-    this.sizes.delete(key);
     if (order >= this.nextOrder) this.nextOrder = order + 1;
-    if (value === null) return;
-    const digest = digestOf(key, value);
-    this.digests.set(key, digest);
-    this.sizes.set(key, key.length + value.length);
-    this.storedBytes += key.length + value.length;
-    this.sum = plus(this.sum, digest);
+
+    const before = this.entries.get(key);
+    if (before !== undefined) this.count(before, -1);
+
+    const name = isJobKey(key) ? jobNameIn(key) : '';
+    if (name !== '' && (before === undefined) !== (value === null)) this.noteJobKey(name, key, value !== null);
+    if (value === null) {
+      this.entries.delete(key);
+      return;
+    }
+
+    const principal = name === '' ? null : this.principalAt(key);
+    const entry = { digest: digestOf(key, value), bytes: key.length + value.length, principal };
+    this.entries.set(key, entry);
+    this.count(entry, 1);
+  }
+
+  private count({ digest, bytes, principal }: NotedEntry, sign: 1 | -1): void {
+    this.sum = sign === 1 ? plus(this.sum, digest) : minus(this.sum, digest);
+    this.storedBytes += sign * bytes;
+    if (principal !== null) this.charge(principal, sign * bytes);
+  }
+
+  private noteJobKey(name: string, key: string, isStored: boolean): void {
+    const keys = this.jobKeys.get(name) ?? new Set<string>();
+    if (isStored) keys.add(key);
+    else keys.delete(key);
+
+    if (keys.size === 0) this.jobKeys.delete(name);
+    else this.jobKeys.set(name, keys);
   }
 
   /** Records the stored format version. */
@@ -156,7 +167,7 @@ export class RegistryForm {
     const needed = [...this.registry.minimumCapabilities].sort();
     return {
       form: this.form,
-      entries: this.digests.size,
+      entries: this.entries.size,
       digest: printDigest(this.sum),
       ...(needed.length === 0 ? {} : { minimumCapabilities: needed }),
     };
@@ -174,7 +185,7 @@ export class RegistryForm {
     for (const operation of operations) {
       const moved = movedAgent(operation);
       if (moved !== undefined) this.orders.set(moved, this.nextOrder++);
-      for (const key of keysOf(operation, (name) => this.jobKeys.get(name)?.keys() ?? [])) keys.add(key);
+      for (const key of keysOf(operation, (name) => this.jobKeys.get(name) ?? [])) keys.add(key);
     }
     return this.writesOfKeys(keys);
   }
@@ -192,14 +203,14 @@ export class RegistryForm {
     const writes: RegistryWrite[] = [];
     for (const key of keys) {
       const value = this.valueAt(key);
-      if (value === null && !this.digests.has(key)) continue;
+      if (value === null && !this.entries.has(key)) continue;
       this.note(key, value);
       writes.push([key, value]);
     }
     for (const key of this.shared.changed) {
       const value = this.shared.valueAt(key);
       // The value of a shared entry never changes.
-      if (this.digests.has(key) === (value !== null)) continue;
+      if (this.entries.has(key) === (value !== null)) continue;
       this.note(key, value);
       writes.push([key, value]);
     }
@@ -246,7 +257,7 @@ export class RegistryForm {
     const { spec } = found.value;
     const parts: Sharing = this.storedBytes < SHARE_FROM_BYTES ? { spec } : this.shared.split(spec);
     this.shared.refer(key, this.principalAt(key), parts.shared);
-    return this.encoded(found.kind, { ...found.value, ...parts });
+    return this.encoded(found.kind, parts.shared === undefined ? found.value : { ...found.value, ...parts });
   }
 
   private agentAt(id: AgentId): Uint8Array | null {

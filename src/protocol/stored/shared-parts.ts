@@ -23,9 +23,9 @@ interface Entry {
 function partsOf({ env = {}, envPatterns, script }: JobSpec): SharedPart[] {
   const variables = Object.entries(env);
   const ofSlurm = ([name]: readonly [string, string]): boolean => name.startsWith('SLURM_');
+  const groups = [variables.filter((variable) => !ofSlurm(variable)), variables.filter(ofSlurm)];
   return [
-    { env: Object.fromEntries(variables.filter((variable) => !ofSlurm(variable))) },
-    { env: Object.fromEntries(variables.filter(ofSlurm)) },
+    ...groups.filter((group) => group.length > 0).map((group) => ({ env: Object.fromEntries(group) })),
     ...(envPatterns === undefined ? [] : [{ envPatterns }]),
     ...(script === undefined ? [] : [{ script }]),
   ];
