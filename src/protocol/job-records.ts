@@ -42,6 +42,10 @@ export interface InstanceRecord {
   readonly failed_with?: number | null;
   /** Only if they depend on its agent, as with `exclusive`; otherwise it has those of the job. */
   readonly resources?: Readonly<Record<string, number>>;
+  /** Only if it has ended before the limit of its job was changed. */
+  readonly time_limit?: number | null;
+  /** Only if `stopIfUnmet` has cancelled this index. */
+  readonly unmet?: true;
 }
 
 /** A job without its command, files and variables. */
@@ -86,6 +90,10 @@ export interface JobRecord {
   readonly planned_start: number | null;
   /** Null if no instance waits. */
   readonly waits_for: WaitReason | null;
+  /** Only if the quota limit of its role is too small for it. `waits_for` is then `larger-agents`. */
+  readonly exceeds_quota?: true;
+  /** Only if `stopIfUnmet` has stopped the job. */
+  readonly unmet?: true;
   readonly message: string;
   /** The indices that have not started, such as `2-4,7`. If the job has ended, they never ran. */
   readonly unstarted: string;

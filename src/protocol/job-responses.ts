@@ -66,6 +66,8 @@ export interface JobSummary {
   readonly warning?: string | null;
   /** Set if the warning is that the cluster is too small for a gang; else null. Absent from older masters. */
   readonly shortage?: Shortage | null;
+  /** Only if the warning is that the quota limit of its role is too small. */
+  readonly exceeds_quota?: true;
 }
 
 /** The empty cluster can run only some instances of a gang at the same time. */

@@ -31,11 +31,33 @@ type Placement = Pick<JobSpec, 'anyOf' | 'noneOf'>;
 export interface Allocation {
   /** With `fields.tasks`: the least number. */
   readonly nodes: number;
+  /** With `fields.tasks`: the number that it would get in the idle cluster. */
+  readonly likelyNodes: number | undefined;
   /** Undefined unless the options imply a number. */
   readonly tasks: number | undefined;
   /** The partitions where it may run, with commas. */
   readonly partition: string;
   readonly fields: Placement & Pick<JobSpec, 'resources' | 'gpuModel' | 'allMemory' | 'tasks'>;
+}
+
+/** From the state in which a node starts a job soonest. */
+const STATE_ORDER: readonly Node['state'][] = ['idle', 'mixed', 'allocated', 'unknown', 'draining', 'drained', 'down'];
+
+/**
+ * Adds other nodes to those of `--nodelist` if the job needs more. Constraints apply to all nodes of a job alike, so
+ * only a complete list makes sure that it gets the named ones.
+ */
+function withOtherNodes(options: Options, listed: readonly string[], allowed: readonly Node[]): string[] {
+  const [count] = nodeLimitsOf(options);
+  const hosts = new Set(listed);
+  if (hosts.size >= count) return [...hosts];
+
+  const others = largeEnough(allowed, sizeFor(options, count).resources);
+  const rankOf = ({ state }: Node): number => STATE_ORDER.indexOf(state);
+  for (const { name } of others.sort((a, b) => rankOf(a) - rankOf(b))) if (hosts.size < count) hosts.add(name);
+  if (hosts.size === count) return [...hosts];
+
+  throw refused('--nodelist', options.get('nodelist')!, `the job needs ${count} nodes, and only ${hosts.size} suit it`);
 }
 
 /** The nodes that the options allow, and the fields that say so. */
@@ -64,10 +86,12 @@ function placementOf(options: Options, all: readonly Node[]): Placement & { suit
     }
     anyOf[name] = choices.map((one) => (one === name ? 'true' : one)).join(',');
   }
-  const wanted = expandHosts(options.get('nodelist') ?? '');
+  const listed = expandHosts(options.get('nodelist') ?? '');
   const excluded = expandHosts(options.get('exclude') ?? '');
-  const unknown = wanted.find((host) => !suitable.some(({ name }) => name === host));
+  const unknown = listed.find((host) => !suitable.some(({ name }) => name === host));
   if (unknown !== undefined) throw refused('--nodelist', unknown, 'it is no suitable node; sinfo -N lists them');
+  const allowed = suitable.filter(({ name }) => !excluded.includes(name));
+  const wanted = listed.length === 0 ? [] : withOtherNodes(options, listed, allowed);
   if (wanted.length > 0) anyOf['hostname'] = wanted.join(',');
   suitable = suitable.filter(({ name }) => wanted.length === 0 || wanted.includes(name));
   if (excluded.length > 0) narrow('exclude', 'exclude fewer', ({ name }) => !excluded.includes(name));
@@ -88,7 +112,7 @@ export function gpusOf(options: Options, name: string): { count: number; model: 
 }
 
 /** Reads `--gres NAME[:TYPE][:COUNT],…`. */
-function gresOf(options: Options): { amounts: Record<string, number>; model: string | undefined } {
+export function gresOf(options: Options): { amounts: Record<string, number>; model: string | undefined } {
   const text = options.get('gres') ?? '';
   const amounts = new Map<string, number>();
   let model: string | undefined;
@@ -150,7 +174,6 @@ function nodeLimitsOf(options: Options): readonly [min: number, max: number] {
   const tasks = countOf(options, 'ntasks');
   const listed = new Set(expandHosts(options.get('nodelist') ?? '')).size;
   const [given, max] = nodeRangeOf(options) ?? [listed || 1, listed || (tasks ?? gpusOf(options, 'gpus')?.count ?? 1)];
-  if (listed > 0 && given > listed) throw refused('--nodelist', options.get('nodelist')!, `name all ${given} nodes`);
   const perNode = countOf(options, 'ntasks-per-node') ?? Infinity;
   const min = Math.max(Math.min(given, tasks ?? given), Math.ceil((tasks ?? 1) / perNode));
   if (min > Math.max(max, 1)) throw new SlurmError(`${tasks} tasks do not fit on ${max} nodes with ${perNode} each`);
@@ -211,6 +234,22 @@ function openTasksOf(options: Options, suitable: readonly Node[]): JobSpec['task
   return { count, resources, minAgents, ...(max < Math.min(count, MAX_GANG_COUNT) ? { maxAgents: max } : {}) };
 }
 
+/** The fewest nodes with room for open tasks. Those that the cluster lacks count as its largest. */
+function likelyNodesOf(open: NonNullable<JobSpec['tasks']>, suitable: readonly Node[]): number {
+  const { count, resources = {}, minAgents = 1, maxAgents = Math.min(count, MAX_GANG_COUNT) } = open;
+  const roomOn = (node: Node): number =>
+    Math.floor(Math.min(count, ...Object.entries(resources).map(([name, one]) => amountOn(node, name) / one)));
+  const rooms = suitable
+    .filter(({ total }) => total !== null)
+    .map(roomOn)
+    .filter((room) => room > 0)
+    .sort((a, b) => b - a);
+
+  let nodes = 0;
+  for (let left = count; left > 0; nodes++) left -= rooms[nodes] ?? rooms[0] ?? count;
+  return Math.max(minAgents, Math.min(nodes, maxAgents));
+}
+
 /** Throws SlurmError. Like Slurm, it accepts more cpus or nodes than the cluster has, but not more of anything else. */
 export function allocationOf(options: Options, all: readonly Node[]): Allocation {
   const { suitable, ...placement } = placementOf(options, all);
@@ -238,6 +277,7 @@ export function allocationOf(options: Options, all: readonly Node[]): Allocation
   };
   return {
     nodes,
+    likelyNodes: open && likelyNodesOf(open, suitable),
     tasks: open?.count ?? size.tasks,
     partition: placement.anyOf?.['partition'] ?? DEFAULT_PARTITION,
     fields,

@@ -43,6 +43,9 @@ interface Term {
 
 /** Reads `afterok:1:2_5,afterany:3,singleton`, and skips the last. A bare number continues the list before it. */
 function termsIn(text: string, refusal: (reason: string) => SlurmError): Term[] {
+  if (text.includes('?')) throw refusal('alternatives with ? are not supported; with commas, all conditions must hold');
+  if (text.includes('+')) throw refusal('a delay with + is not supported; use --begin, or sleep in the script');
+
   const items = text.split(/[,:]/);
   if (CONDITIONS.has(items.at(-1)!)) throw refusal('a job id is missing');
 

@@ -36,13 +36,15 @@ const STATE_OF_CAUSE: Partial<Record<EndCause, State>> = {
   lost: 'NODE_FAIL',
 };
 
+export const NEVER_SATISFIED = 'DependencyNeverSatisfied';
+
 const WAIT_REASONS: Readonly<Record<WaitReason, string>> = {
   permission: 'InvalidAccount',
   release: 'JobHeldUser',
   time: 'BeginTime',
   backoff: 'BeginTime',
   jobs: 'Dependency',
-  'failed-jobs': 'DependencyNeverSatisfied',
+  'failed-jobs': NEVER_SATISFIED,
   'larger-agents': 'PartitionConfig',
   resources: 'Resources',
   parallelism: 'JobArrayTaskLimit',
@@ -76,6 +78,8 @@ export interface JobRow {
   readonly ended: number | null;
   /** In seconds. */
   readonly elapsed: number;
+  /** In seconds. */
+  readonly timeLimit: number | null;
   readonly exitCode: number;
   readonly signal: number;
   readonly restarts: number;
@@ -127,6 +131,17 @@ function totalOf(sizes: readonly Amounts[], name: string): number {
   return sizes.reduce((sum, size) => sum + Math.ceil(size[name] ?? 0), 0);
 }
 
+function waitReasonOf({ waits_for: cause, exceeds_quota: exceedsQuota }: JobRecord): string {
+  if (cause === 'larger-agents' && exceedsQuota === true) return 'AssociationResourceLimit';
+  return cause === null ? 'None' : WAIT_REASONS[cause];
+}
+
+/** Until the scheduler has chosen the nodes for a job's `tasks`, their number is the estimate of its submission. */
+function nodesOf({ gang, count, labels }: JobRecord, hasNodes: boolean): number {
+  if (!gang) return 1;
+  return hasNodes ? count : Math.max(count, Number(labels['slurm.nodes']) || 1);
+}
+
 /** `instances`: those on its nodes; the first runs the script. */
 function rowOf(job: JobRecord, index: string | null, instances: readonly InstanceRecord[]): JobRow {
   const [first] = instances;
@@ -138,9 +153,10 @@ function rowOf(job: JobRecord, index: string | null, instances: readonly Instanc
   const hasNotStarted = state === 'FAILED' && run?.cause === 'setup';
   const signal = state === 'FAILED' ? (hasNotStarted ? LAUNCH_FAILURE : (run?.signal ?? 0)) : 0;
   const failure = signal === 0 ? 'NonZeroExitCode' : 'JobLaunchFailure';
-  const waiting = job.waits_for === null ? 'None' : WAIT_REASONS[job.waits_for];
-  const other = instances.some((one) => one.state === 'UNREACHABLE') ? 'NodeDown' : (END_REASONS[state] ?? 'None');
-  const nodes = job.gang ? job.count : 1;
+  const isUnmet = state === 'CANCELLED' && (first ?? job).unmet === true;
+  const ofEnd = isUnmet ? NEVER_SATISFIED : (END_REASONS[state] ?? 'None');
+  const other = instances.some((one) => one.state === 'UNREACHABLE') ? 'NodeDown' : ofEnd;
+  const nodes = nodesOf(job, run !== undefined);
   const sizes = run?.resources === undefined ? [requestedBy(job, nodes)] : instances.map((one) => one.resources ?? {});
   return {
     job,
@@ -148,7 +164,7 @@ function rowOf(job: JobRecord, index: string | null, instances: readonly Instanc
     number: first?.number ?? job.number,
     index,
     state,
-    reason: state === 'PENDING' ? waiting : state === 'FAILED' ? failure : other,
+    reason: state === 'PENDING' ? waitReasonOf(job) : state === 'FAILED' ? failure : other,
     hosts: run === undefined ? [] : instances.flatMap(({ host }) => host ?? []),
     nodes,
     cpus: totalOf(sizes, 'cpus'),
@@ -156,6 +172,7 @@ function rowOf(job: JobRecord, index: string | null, instances: readonly Instanc
     started,
     ended,
     elapsed: started === null ? 0 : Math.floor(ended ?? Date.now() / 1000) - Math.floor(started),
+    timeLimit: run?.time_limit === undefined ? job.time_limit : run.time_limit,
     exitCode: state === 'FAILED' && signal === 0 ? (run?.exit_code ?? 1) : 0,
     signal,
     restarts: first?.restarts ?? 0,

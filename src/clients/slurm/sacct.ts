@@ -12,6 +12,7 @@ import {
   type JobId,
   type JobRow,
   labelOf,
+  NEVER_SATISFIED,
   outputPathOf,
   partitionOf,
   printTres,
@@ -53,6 +54,8 @@ const stateOf = ({ state }: JobRow): State => (state === 'COMPLETING' ? 'RUNNING
 const isKilled = ({ state }: JobRow): boolean => ['CANCELLED', 'TIMEOUT', 'PREEMPTED', 'NODE_FAIL'].includes(state);
 /** Members that have not started may share a row, so they share a key. */
 const keyOf = ({ id, job, hosts }: JobRow): string => (hosts.length === 0 ? String(job.number) : id);
+const reasonOf: Value = ({ launchFailure, state, reason }) =>
+  launchFailure || (state === 'PENDING' || reason === NEVER_SATISFIED ? reason : 'None');
 const waited: Value = ({ started, job }) => printSpan((started ?? Date.now() / 1000) - job.created);
 
 /** The master does not measure what a job uses; like Slurm without a plugin for that, these have no values. */
@@ -111,7 +114,7 @@ const FIELDS: readonly Field[] = [
   ['Planned', 10, waited, empty],
   ['Priority', 10, ({ job }) => job.priority, empty],
   ['QOS', 10, (row) => labelOf(row, 'qos') ?? 'normal', empty],
-  ['Reason', 22, ({ launchFailure, state, reason }) => launchFailure || (state === 'PENDING' ? reason : 'None'), empty],
+  ['Reason', 22, reasonOf, empty],
   ['ReqCPUS', 8, (row) => requested(row)['cpus'], ({ cpus }) => cpus],
   ['ReqMem', 10, (row) => printSize(requested(row)['mem'] ?? 0), empty],
   ['ReqNodes', 8, ({ nodes }) => nodes],
@@ -125,14 +128,21 @@ const FIELDS: readonly Field[] = [
   ['StdOut', 20, (row) => outputPathOf(row, 'stdout'), empty],
   ['Submit', 19, ({ job }) => momentOr(job.created, '')],
   ['Suspended', 10, () => printSpan(0)],
-  ['Timelimit', 10, ({ job }) => printSpan(job.time_limit), empty],
-  ['TimelimitRaw', 10, ({ job }) => (job.time_limit === null ? 'UNLIMITED' : Math.ceil(job.time_limit / 60)), empty],
+  ['Timelimit', 10, ({ timeLimit }) => printSpan(timeLimit), empty],
+  ['TimelimitRaw', 10, ({ timeLimit }) => (timeLimit === null ? 'UNLIMITED' : Math.ceil(timeLimit / 60)), empty],
   ['UID', 6, label('uid'), empty],
   ['User', 9, ({ job }) => submitterOf(job), empty],
   ['WCKey', 10, label('wckey'), empty],
   ['WorkDir', 20, ({ job }) => job.chdir ?? '', empty],
   ...UNMEASURED.map((title): Field => [title, 10, empty]),
 ];
+
+/** Fields of Slurm for which any value would be a guess, with the reason. */
+const UNRECORDED = new Map([
+  ['derivedexitcode', 'mete does not record steps; use ExitCode, and let the script fail if srun does'],
+  ['eligible', 'mete does not record when a hold or a dependency ends; use Submit or Start'],
+  ['submitline', 'mete does not store the command line, which may have secrets; scontrol show job names the script'],
+]);
 
 const STANDARD = 'JobID,JobName,Partition,Account,AllocCPUS,State,ExitCode';
 const LONG = 'JobID,JobIDRaw,JobName,Partition,NTasks,AllocCPUS,Elapsed,State,ExitCode,ReqMem,ReqTRES,AllocTRES';
@@ -141,7 +151,9 @@ const LONG = 'JobID,JobIDRaw,JobName,Partition,NTasks,AllocCPUS,Elapsed,State,Ex
 function fieldOf(text: string): Field {
   const [, name = '', width] = /^(\w+)(?:%(-?\d{1,4}))?$/.exec(text.trim().toLowerCase()) ?? [];
   const found = FIELDS.find(([title]) => name !== '' && title.toLowerCase().startsWith(name));
-  if (found === undefined) throw refused('field', text, 'it is unknown or not supported; see --helpformat');
+  const reason = UNRECORDED.get(name) ?? 'it is unknown or not supported; see --helpformat';
+  if (found === undefined) throw refused('field', text, reason);
+
   const [title, standard, ...values] = found;
   return [title, Number(width ?? 0) || standard, ...values];
 }

@@ -45,7 +45,7 @@ function linesOfJob(row: JobRow, timeFormat: string | undefined): string[] {
     `Priority=${job.priority} Nice=${field('nice')} Account=${field('account')} QOS=${field('qos')}`,
     `JobState=${row.state} Reason=${row.reason} Dependency=${field('dependency')}`,
     `Requeue=${Number(job.requeue)} Restarts=${row.restarts} ExitCode=${row.exitCode}:${row.signal}`,
-    `RunTime=${printSpan(row.elapsed)} TimeLimit=${printSpan(job.time_limit)}`,
+    `RunTime=${printSpan(row.elapsed)} TimeLimit=${printSpan(row.timeLimit)}`,
     `SubmitTime=${field('submittime')}`,
     `StartTime=${time(startOf(row))} EndTime=${time(endOf(row))}`,
     `Partition=${field('partition')}`,

@@ -49,14 +49,14 @@ export function startOf({ started, job }: JobRow): number | null {
 /** Of an active job: when its time limit ends. */
 export function endOf(row: JobRow): number | null {
   const start = startOf(row);
-  return row.ended ?? (start === null || row.job.time_limit === null ? null : start + row.job.time_limit);
+  return row.ended ?? (start === null || row.timeLimit === null ? null : start + row.timeLimit);
 }
 
 function hostsOrReason({ state, reason, hosts }: JobRow): string {
   return state === 'PENDING' || reason !== 'None' ? `(${reason})` : compressHosts(hosts);
 }
 
-function timeLeft({ job: { time_limit: limit }, elapsed }: JobRow): string {
+function timeLeft({ timeLimit: limit, elapsed }: JobRow): string {
   return printSpan(limit === null ? null : limit - elapsed, true);
 }
 
@@ -101,7 +101,7 @@ const FIELDS: readonly Field<JobRow>[] = [
   ['b', 'tres-per-node', 'TRES_PER_NODE', gresOf],
   ['f', 'feature', 'FEATURES', label('constraint')],
   ['M', 'timeused', 'TIME', ({ elapsed }) => printSpan(elapsed, true)],
-  ['l', 'timelimit', 'TIME_LIMIT', ({ job }) => printSpan(job.time_limit, true)],
+  ['l', 'timelimit', 'TIME_LIMIT', ({ timeLimit }) => printSpan(timeLimit, true)],
   ['L', 'timeleft', 'TIME_LEFT', timeLeft],
   ['V', 'submittime', 'SUBMIT_TIME', ({ job }) => momentOr(job.created, '')],
   ['S', 'starttime', 'START_TIME', (row) => momentOr(startOf(row), 'N/A')],

@@ -9,6 +9,7 @@ import type { CommandContext } from '../cli/context.js';
 import { cancellable } from '../cli/interrupts.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { findContainer } from '../cli/tasks/exec.js';
+import { gresOf } from './allocation.js';
 import { attempts, awaitJob, connect } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import type { Environment } from './environment.js';
@@ -110,7 +111,22 @@ function sizesOf({ instances, resources: requested }: JobRecord): Environment {
   return { SLURM_JOB_CPUS_PER_NODE: listOf('cpus'), METE_HOST_GPUS: listOf('gpus') };
 }
 
+/** Refuses a step with more of a generic resource than its job has. The job's variables describe only its GPUs. */
+async function checkGres(options: Options, context: CommandContext): Promise<void> {
+  const wanted = Object.entries(gresOf(options).amounts).filter(([name]) => name !== 'gpus');
+  if (wanted.length === 0) return;
+
+  const number = Number(context.environment['SLURM_JOB_ID']);
+  const resources = await awaitJob(connect(context, Infinity), number, (job) => job.resources);
+  for (const [name, amount] of wanted) {
+    const held = resources[name] ?? 0;
+    if (amount > held) throw refused('--gres', options.get('gres')!, `the job has ${name}:${held} on a node`);
+  }
+}
+
 async function runInJob(options: Options, command: readonly string[], context: CommandContext): Promise<number> {
+  await checkGres(options, context);
+
   const job = context.environment;
   const { METE_HOSTS: all, METE_HOST: host = '', METE_INDEX: index, MESOS_SANDBOX: sandbox = '' } = job;
   const hosts = (all ?? host).split(',');

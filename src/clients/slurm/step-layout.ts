@@ -89,11 +89,17 @@ export function layoutOf(options: Options, hosts: readonly string[], job: Enviro
   const excluded = expandHosts(options.get('exclude') ?? '');
   const foreign = wanted.find((host) => !hosts.includes(host));
   if (foreign !== undefined) throw refused('--nodelist', foreign, `the job has only ${hosts.join(',')}`);
-  const candidates = [...hosts.keys()]
+  const allowed = [...hosts.keys()]
     .slice(Number(options.get('relative') ?? 0))
-    .filter((node) => (wanted.length === 0 || wanted.includes(hosts[node]!)) && !excluded.includes(hosts[node]!));
+    .filter((node) => !excluded.includes(hosts[node]!));
   const [given, most] = nodeRangeOf(options) ?? [1, Infinity];
   const least = Math.min(given, countOf(options, 'ntasks') ?? given);
+
+  // A step that needs more nodes than it lists gets the largest of the others, too.
+  const listed = allowed.filter((node) => wanted.length === 0 || wanted.includes(hosts[node]!));
+  const others = allowed.filter((node) => !listed.includes(node)).sort((a, b) => sizeOn(b).cpus - sizeOn(a).cpus);
+  const added = others.slice(0, listed.length === 0 ? 0 : Math.max(0, least - listed.length));
+  const candidates = [...listed, ...added].sort((a, b) => a - b);
   if (least > candidates.length) throw new SlurmError(`the step needs ${least} nodes, and has ${candidates.length}`);
   const usable = Math.min(most, candidates.length);
   const perNode = countOf(options, 'ntasks-per-node');

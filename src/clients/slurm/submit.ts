@@ -154,7 +154,8 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
   const given = Object.fromEntries(LABELLED.map((name) => [name, options.get(name) || undefined]));
   if (options.lastOf(...MEMORY_OPTIONS) === 'mem-per-cpu')
     given['mem-per-cpu'] = String(sizeOf(options, 'mem-per-cpu'));
-  const labels = asText({ ...given, partition, tasks, command, uid: process.getuid?.(), gid: process.getgid?.() });
+  const ids = { uid: process.getuid?.(), gid: process.getgid?.() };
+  const labels = asText({ ...given, ...ids, partition, tasks, nodes: allocation.likelyNodes, command });
   return {
     displayName,
     ...plain,

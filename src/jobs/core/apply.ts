@@ -22,7 +22,7 @@ import { hasIndex, isBatch, isService } from './policies.js';
 import { announceRun } from './runs.js';
 import { reschedule, runIfDue } from './schedule.js';
 import { amend, type ControllerState, hasTasks, isIdle, isOver, type Job, latestSpecOf } from './state.js';
-import { announceLimit } from './time-limits.js';
+import { announceLimit, keepFormerLimit } from './time-limits.js';
 import { continueUpdateSoon } from './update.js';
 import { changeSpec, isCompatible, nextVersion } from './versions.js';
 
@@ -248,7 +248,10 @@ export function adjust(state: ControllerState, job: Job, spec: JobSpec, effects:
   if (pending === undefined) changeSpec(state, job, spec);
   else changeSpec(state, job, spec.count === pending.count ? running : { ...running, count: spec.count ?? 1 }, spec);
   startIfDue(state, job, effects);
-  if (spec.duration !== running.duration && pending === undefined) announceLimit(state, job, effects);
+  if (spec.duration !== running.duration && pending === undefined) {
+    keepFormerLimit(state, job, running);
+    announceLimit(state, job, effects);
+  }
   if (wasIdle && !isIdle(job) && !isService(spec)) announceRun(state, job, 'retry');
 }
 

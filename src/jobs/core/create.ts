@@ -189,6 +189,7 @@ function recoverInstance(state: ControllerState, job: Job, stored: StoredInstanc
   describeEnd(instance, message, defined({ exitCode, signal }), failedWith);
   job.endedMs = Math.max(job.endedMs, ended?.endedMs ?? 0);
   instance.isCancelled = stored.cancelled === true;
+  instance.isUnmet = stored.unmet === true;
   instance.size = stored.size ?? null;
   if (stored.state !== 'LAUNCHED' || taskId === undefined || agentId === undefined) return;
   if ((revision < job.stored.revision || !isRegular(job, index)) && isService(spec)) state.updating.add(job);

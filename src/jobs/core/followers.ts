@@ -41,7 +41,7 @@ function checkFollower(state: ControllerState, job: Job): void {
 
   if (blocker !== null) {
     stopJob(state, job);
-    amend(state, job, { message: `it was stopped, since ${blocker}` });
+    amend(state, job, { message: `it was stopped, since ${blocker}`, unmet: true });
   } else if (counts.blocked > 0) checkInstances(state, job, instances.values());
 }
 
@@ -56,6 +56,7 @@ function checkInstances(state: ControllerState, job: Job, instances: Iterable<In
       state.changedInstances.add(instance);
     } else if (obstacle.blocker !== null && job.stored.spec.stopIfUnmet === true) {
       instance.isCancelled = true;
+      instance.isUnmet = true;
       setCancelled(state, instance);
       describeEnd(instance, `it was stopped, since ${obstacle.blocker}`);
     }

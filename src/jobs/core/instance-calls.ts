@@ -68,6 +68,7 @@ export function cancel(state: ControllerState, job: Job, indices: Indices): Refu
   }
   for (const instance of chosen(job, indices).filter((one) => !hasEnded(one))) {
     instance.isCancelled = true;
+    instance.isUnmet = false;
     if (mayRun(instance)) stopTask(state, instance);
     else setCancelled(state, instance);
   }

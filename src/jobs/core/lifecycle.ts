@@ -142,6 +142,7 @@ export function stopJob(state: ControllerState, job: Job): void {
   const { pending } = job.stored;
   if (pending !== undefined) nextVersion(state, job, pending);
   changeSpec(state, job, job.stored.spec);
+  if (job.stored.stopped !== true && job.stored.unmet === true) amend(state, job, { unmet: undefined });
   amend(state, job, { stopped: true, dueMs: undefined, onTrial: undefined });
   setHeld(state, job, false);
   matchCount(state, job);

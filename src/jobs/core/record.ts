@@ -34,6 +34,7 @@ export function recordOf(instance: Instance): StoredInstance {
   if (exitCode !== 0) stored.exitCode = exitCode;
   if (signal !== undefined) stored.signal = signal;
   if (instance.size !== null) stored.size = instance.size;
+  if (instance.isUnmet) stored.unmet = true;
   if (instance.failedWith !== null) stored.failedWith = instance.failedWith;
   return storableInstance(stored);
 }

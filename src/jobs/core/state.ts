@@ -75,6 +75,8 @@ export interface Instance {
   isSurplus: boolean;
   /** A user has stopped this index. */
   isCancelled: boolean;
+  /** With `isCancelled`: `stopIfUnmet` has cancelled it, not a user. */
+  isUnmet: boolean;
   /** The highest port of its last task, if that has failed; else 0. The next task gets higher ones. */
   failedPort: number;
   /** While `stopping`: its task is not killed before this time. */
@@ -452,6 +454,7 @@ export function addInstance(state: ControllerState, job: Job, at: number, phase:
     isMoving: false,
     isSurplus: false,
     isCancelled: false,
+    isUnmet: false,
     failedPort: 0,
     killMs: 0,
     backoffs: 0,

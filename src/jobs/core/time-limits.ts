@@ -4,13 +4,24 @@
  */
 import { call } from '../../framework/driver/core/calls.js';
 import { timeLimitMsOf } from '../../framework/task/core/template.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
 import { limitText } from '../../protocol/messages/time-limit.js';
 import type { ExecutorId } from '../../protocol/schema/schema.js';
 import type { ControllerEffects } from './events.js';
-import type { ControllerState, Job } from './state.js';
+import { amend, type ControllerState, type Job } from './state.js';
 import { timerOf } from './timers.js';
 
 const REPEAT_MS = 10_000;
+
+/** The tasks that have ended keep the limit of the `former` description in their records. */
+export function keepFormerLimit(state: ControllerState, job: Job, former: JobSpec): void {
+  const { formerLimits = [] } = job.stored;
+  if (job.endedMs <= (formerLimits.at(-1)?.untilMs ?? 0)) return;
+
+  const limitMs = timeLimitMsOf(former);
+  const limit = { untilMs: job.endedMs, ...(limitMs === null ? {} : { limitMs: Math.ceil(limitMs) }) };
+  amend(state, job, { formerLimits: [...formerLimits, limit] });
+}
 
 /** Call it when the duration of a job has changed, or may have under a former leader. */
 export function announceLimit(state: ControllerState, job: Job, effects: ControllerEffects): void {

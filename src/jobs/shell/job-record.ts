@@ -43,6 +43,17 @@ const STATES: Readonly<Record<Phase, InstanceRecord['state']>> = {
 
 const secondsOf = (ms: number | null | undefined): number | null => (typeof ms === 'number' ? ms / 1000 : null);
 
+/** The limit that an instance has ended with, if that of its job was changed later. */
+function formerLimitOf(
+  { formerLimits }: Job['stored'],
+  { phase, ended }: Instance,
+): Pick<InstanceRecord, 'time_limit'> {
+  if (formerLimits === undefined || ended === null || STATES[phase] === 'WAITING') return {};
+
+  const former = formerLimits.find(({ untilMs }) => ended.endedMs <= untilMs);
+  return former === undefined ? {} : { time_limit: secondsOf(former.limitMs) };
+}
+
 function recordOfInstance({ hostnames }: ControllerState, { stored }: Job, instance: Instance): InstanceRecord {
   const { index, phase, agentId, ended, message, isCancelled } = instance;
   const number = (stored.number ?? 0) + numberOffsetOf(stored.spec, index);
@@ -82,6 +93,8 @@ function recordOfInstance({ hostnames }: ControllerState, { stored }: Job, insta
     message,
     failed_with: instance.failedWith,
     ...sized,
+    ...formerLimitOf(stored, instance),
+    ...(isCancelled && instance.isUnmet ? { unmet: true } : {}),
   };
 }
 
@@ -146,6 +159,8 @@ export function recordOf(found: FoundJob, summary: JobSummary, isActiveOnly = fa
     ended: summary.ended ?? null,
     planned_start: summary.planned_start ?? (job.isEarly && !isOver(job) ? beginMsOf(spec) / 1000 : null),
     waits_for: waitReasonOf(found, summary),
+    ...(summary.exceeds_quota === true ? { exceeds_quota: true } : {}),
+    ...(job.stored.stopped === true && job.stored.unmet === true ? { unmet: true } : {}),
     message: summary.message,
     unstarted: printIndices(unstarted),
     instance_message: messageOf(state, job).isOfInstance,

@@ -23,6 +23,7 @@ import type { FoundJob } from './found-job.js';
 interface Warning {
   readonly text: string;
   readonly shortage?: Shortage;
+  readonly exceedsQuota?: true;
 }
 
 /** For one response: it keeps what it has looked up. */
@@ -131,6 +132,7 @@ export class QueueView {
       if (needed > limit) {
         return {
           text: `it needs ${amountText(name, needed)}; the limit of role ${top} is ${bareAmountText(name, limit)}`,
+          exceedsQuota: true,
         };
       }
     }
@@ -156,7 +158,8 @@ export class QueueView {
 
     // `mete why` explains the request that starts first. A list may have 100,000 jobs, and spreads are slow in Node 20.
     const request = 'request_id' in summary && id !== undefined ? { request_id: id } : null;
-    return Object.assign({}, summary, request, added);
+    const completed = Object.assign({}, summary, request, added);
+    return warning?.exceedsQuota === true ? Object.assign(completed, { exceeds_quota: true }) : completed;
   }
 
   private startOf({ state, job }: FoundJob): readonly [id?: string, start?: PlannedStartView] {

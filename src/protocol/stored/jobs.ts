@@ -103,6 +103,14 @@ const endedTask = object(
 );
 export type EndedTask = Type.Static<typeof endedTask>;
 
+const formerLimit = object(
+  {
+    untilMs: timeMs('The end of the last task that had it.', 'until'),
+    limitMs: optional(integer('Absent: there was none.')),
+  },
+  'A time limit that was changed; they are listed from the oldest.',
+);
+
 export const storedJob = object(
   {
     spec: since(3, jobSpec),
@@ -131,6 +139,8 @@ export const storedJob = object(
     volumes: since(4, optional(list(storedVolume, 'Its volumes, also those of indices that are not wanted now.'))),
     notificationLost: since(5, optional(flag('`message` reports a notification that was not delivered.'))),
     agentCount: since(5, optional(integer('With `tasks`: the number of agents of its last launch.'))),
+    unmet: since(5, optional(flag('`stopIfUnmet` has stopped it.'))),
+    formerLimits: since(5, optional(list(formerLimit, 'The time limits of tasks that ended before a change.'))),
     inherited: since(
       5,
       optional(map(text('Principal.'), 'By task id: whose framework has a task from before a takeover.')),
@@ -165,6 +175,7 @@ export const storedInstance = object(
     exitCode: since(5, optional(integer('Exit code of the end in `message`, unless it is 0.'))),
     signal: since(5, optional(integer('Signal of the end in `message`.'))),
     size: since(5, optional(map(number('Amount.'), 'The resources of its last task, if its agent decides them.'))),
+    unmet: since(5, optional(flag('`stopIfUnmet` has cancelled this index.'))),
     failedWith: since(5, optional(integer('Index of the instance whose failure has stopped its gang.'))),
   },
   'The latest run of an instance.',

@@ -118,6 +118,23 @@ test('partitions, features and hosts become conditions on attributes', () => {
   for (const line of ['-C [xeon|epyc]', '-C epyc*2']) assert.throws(() => allocated(line), /write a&b/, line);
 });
 
+test('a job with more nodes than it lists gets the listed ones and the least busy others', () => {
+  const nodes = [{ ...NODES[0]!, state: 'allocated' as const }, ...NODES.slice(1)];
+  const hostsOf = (line: string): unknown => allocated(line, nodes).fields.anyOf?.['hostname'];
+  assert.equal(hostsOf('-w g2 -N 2'), 'g2,g1');
+  assert.equal(hostsOf('-w g2 -N 2-3 -n 5 -x g1'), 'g2,c1');
+  assert.equal(hostsOf('-w g2 -N 2 -n 1'), 'g2');
+  assert.throws(() => hostsOf('-w g2 -N 3 --gres gpu:1'), /needs 3 nodes, and only 2 suit it/);
+
+  const step = layoutOf(optionsOf('-w c -N 2'), ['a', 'b', 'c'], { SLURM_JOB_CPUS_PER_NODE: '2,4,1' })(takeAny);
+  assert.equal(step?.map((part) => part.node).join(), '1,2');
+});
+
+test('the likely number of nodes for tasks counts the largest nodes first', () => {
+  const counts = ['-n 16', '-n 17', '-n 40', '-n 41', '-N 2-3 -n 4', '-c 2'].map((line) => allocated(line).likelyNodes);
+  assert.deepEqual(counts, [1, 2, 3, 4, 2, undefined]);
+});
+
 test('a new leader that waits for its agents refuses no size', () => {
   assert.deepEqual(allocated('--mem 1T', [node('c1', {}, null)]).fields.resources, { cpus: 1, mem: 1024 ** 2 });
 });
