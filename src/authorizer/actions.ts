@@ -94,6 +94,8 @@ export const ACTIONS = {
   SET_PRIORITY: row('set_priorities', 'priorities', 'range'),
   /** Not in Mesos: roles whose jobs a principal may see, change and take over, regardless of their owner. */
   MANAGE_JOBS: row('manage_jobs', 'roles', 'role'),
+  /** Not in Mesos: roles whose jobs a principal may see with their tasks, history and sandboxes. */
+  READ_JOBS: row('read_jobs', 'roles', 'role'),
 } as const;
 
 export type Action = keyof typeof ACTIONS;

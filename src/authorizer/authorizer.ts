@@ -71,8 +71,8 @@ export function createAuthorizer({ permissive, lists }: Acls): Authorizer {
           if (matches(objects, about)) return principals !== 'NONE' && objects !== 'NONE';
         } else if (about !== undefined && pattern(about)) return principals !== 'NONE';
       }
-      // Only a rule grants it, so that ACLs from before this list permit nothing new.
-      return permissive && action !== 'MANAGE_JOBS';
+      // Only a rule grants these, so that ACLs from before their lists permit nothing new.
+      return permissive && action !== 'MANAGE_JOBS' && action !== 'READ_JOBS';
     },
   };
 }

@@ -1,9 +1,10 @@
 /**
  * Who may view a framework and its tasks, executors, containers and sandboxes, or write to a task's input: the one rule
- * for masters and agents. As in Mesos, ACLs decide by user. There are two additions (docs/operate/authorization.md):
+ * for masters and agents. As in Mesos, ACLs decide by user. There are three additions (docs/operate/authorization.md):
  *
  * - `mete-task` in a rule stands for the principal's own work that runs as root, or as the user that replaces root.
  * - The framework of jobs has several users. A principal sees its own jobs; for others, each job counts as a framework.
+ * - `read_jobs` shows the jobs of a role, whatever their user is.
  */
 import { usersInLabels } from '../protocol/job-identity.js';
 import type { FrameworkInfo } from '../protocol/messages/framework.js';
@@ -13,7 +14,17 @@ import type { Authorizer, Subject } from './authorizer.js';
 export type ViewAction =
   'VIEW_FRAMEWORK' | 'VIEW_TASK' | 'VIEW_EXECUTOR' | 'VIEW_CONTAINER' | 'ACCESS_SANDBOX' | 'ATTACH_CONTAINER_INPUT';
 
-export type ViewedFramework = Pick<FrameworkInfo, 'runsJobs' | 'user' | 'principal' | 'labels'>;
+export type ViewedFramework = Pick<FrameworkInfo, 'runsJobs' | 'user' | 'principal' | 'labels' | 'roles'>;
+
+/** Whether `read_jobs` shows the subject a part of a framework that runs in this role. */
+export function mayReadJobs(
+  { approves }: Authorizer,
+  subject: Subject,
+  { runsJobs }: Pick<ViewedFramework, 'runsJobs'>,
+  role: string | undefined,
+): boolean {
+  return runsJobs === true && role !== undefined && approves(subject, 'READ_JOBS', role);
+}
 
 /** Whether the subject may view a part of a framework that runs as the user `named`. */
 export function mayViewPart(
@@ -35,6 +46,8 @@ export function mayViewPart(
 }
 
 export function mayViewFramework(authorizer: Authorizer, subject: Subject, framework: ViewedFramework): boolean {
+  if (framework.roles?.some((role) => mayReadJobs(authorizer, subject, framework, role)) === true) return true;
+
   const users = framework.runsJobs === true ? usersInLabels(framework) : [];
   if (users.length === 0) return mayViewPart(authorizer, subject, 'VIEW_FRAMEWORK', framework);
   return users.some((user) => mayViewPart(authorizer, subject, 'VIEW_FRAMEWORK', framework, user));

@@ -176,6 +176,8 @@ export interface JobView extends JobSummary {
   readonly volumes?: readonly VolumeView[];
   /** Whether the ACLs let the client destroy these volumes. */
   readonly may_delete_volumes?: boolean;
+  /** Whether the ACLs show the client its tasks and their history. Absent from older masters. */
+  readonly may_view_tasks?: boolean;
   /** The first ones, those that have succeeded last; `instances_total` counts all. */
   readonly instances: readonly InstanceView[];
   readonly instances_total: number;

@@ -88,7 +88,10 @@ test('[B91] the first matching rule decides, otherwise `permissive`, as in Mesos
 test('[B91] without ACLs for an action `permissive` decides; the default is true', () => {
   for (const action of ALL) {
     // Only a rule grants the jobs of others.
-    assert.equal(createAuthorizer(readAcls({})).approves('ops', action, 'x'), action !== 'MANAGE_JOBS');
+    assert.equal(
+      createAuthorizer(readAcls({})).approves('ops', action, 'x'),
+      !['MANAGE_JOBS', 'READ_JOBS'].includes(action),
+    );
     assert.equal(createAuthorizer(readAcls({ permissive: false })).approves('ops', action, 'x'), false);
   }
 });

@@ -38,6 +38,7 @@ test('a master can be downgraded until it has stored a job; after that, with a b
   const {
     set_priorities: _priorities,
     manage_jobs: _teams,
+    read_jobs: _readers,
     ...acls
   } = JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>;
   const anyUser = [{ principals: { type: 'ANY' }, users: { values: ['mete-task', 'daemon'] } }];

@@ -82,6 +82,45 @@ describe('a team of alice and bob', { skip: SECURED.missing }, () => {
     await waitFor('the rows of two users', async () => new Set(await rowsOf('bob')).size === 2);
   });
 
+  test('read_jobs shows a colleague the output, tasks and history of a role; without it, commands name the ACL', async () => {
+    const asBob = (command: string, ...words: string[]) =>
+      ground.run([command, '--master', cluster.master, ...words], cluster.site.as('bob'));
+    const once = { role: 'ads', command: 'echo the result', resources: { cpus: 0.1, mem: 32 } };
+    const jobs = [
+      { ...once, name: 'report' },
+      { ...once, name: 'secret', role: 'ads/own' },
+      { ...once, name: 'secrets', role: 'ads/own', count: 2 },
+    ];
+    const path = join(ground.directory, 'team.json');
+    const acls = JSON.parse(readFileSync(path, 'utf8')) as object;
+    const readJobs = [{ principals: { values: ['bob'] }, roles: { values: ['ads'] } }];
+    writeFileSync(path, JSON.stringify({ ...acls, read_jobs: readJobs }));
+    assert.match(await apply('alice', jobs), /^200/);
+    for (const { name } of jobs) await jobWhen(name, ({ state }) => state === 'SUCCEEDED');
+    await waitFor('the new ACLs', async () => (await asBob('logs', 'secret')).stdout === '');
+
+    assert.equal((await asBob('logs', 'report')).stdout, 'the result\n');
+    assert.match((await asBob('history', 'report')).stdout, /report/);
+    const tasks = await (await cluster.request('bob', '/tasks')).text();
+    assert.match(tasks, /report\.0/);
+    assert.doesNotMatch(tasks, /secret/);
+
+    for (const line of [
+      'logs secret',
+      'logs -f secret',
+      'logs secrets',
+      'logs secret.0',
+      'files secret',
+      'history secret',
+    ]) {
+      const [command, ...words] = line.split(' ');
+      const { stdout, stderr } = await asBob(command!, ...words);
+      assert.equal(stdout, '', line);
+      assert.match(stderr, /not authorized.*\(ACL .*read_jobs\)/, line);
+      assert.doesNotMatch(stderr, /removed|not started|started yet/, line);
+    }
+  });
+
   test('the jobs of a chain are taken over together', async () => {
     const held = { role: 'ads', command: 'true', hold: true };
     const chain = [

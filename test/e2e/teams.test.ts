@@ -125,7 +125,10 @@ describe('two teams', { skip: SECURED.missing }, () => {
     const sandbox = `/frameworks/${frameworkId}/executors/${instances[0]!.task_id}/runs/latest/stdout`;
     const path = `/files/read?offset=0&path=${encodeURIComponent(sandbox)}`;
     assert.match(await (await cluster.request('alice', path, undefined, agent)).text(), /"data":"up/);
-    assert.equal(await (await cluster.request('bob', path, undefined, agent)).text(), '403 Forbidden.');
+    assert.equal(
+      await (await cluster.request('bob', path, undefined, agent)).text(),
+      '403 Forbidden. You are not authorized to read this path (ACL access_sandboxes or read_jobs)',
+    );
     const outputsFor = async (person: Person): Promise<unknown> =>
       (await cluster.request(person, '/files/outputs', { directories: [dirname(sandbox)] }, agent)).json();
     assert.deepEqual(await outputsFor('alice'), { outputs: [{ stdout: btoa('up\n'), stderr: '' }] });

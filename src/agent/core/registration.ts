@@ -252,8 +252,11 @@ function run(
   resumeOperations(state, effects);
 }
 
-export function useAccess({ acls, revoked }: Omit<MessageOf<'UPDATE_ACCESS'>, 'type'>, effects: Effects): void {
-  effects.push({ type: 'UseClusterAcls', acls: acls ?? null });
+export function useAccess(
+  { acls, fullAcls, revoked }: Omit<MessageOf<'UPDATE_ACCESS'>, 'type'>,
+  effects: Effects,
+): void {
+  effects.push({ type: 'UseClusterAcls', acls: fullAcls ?? acls ?? null });
   if (revoked !== undefined) effects.push({ type: 'RevokeCertificates', ids: revoked });
 }
 

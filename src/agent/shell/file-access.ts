@@ -1,10 +1,11 @@
 /**
  * Authorizes access to an agent's files: its log needs ACCESS_MESOS_LOG, a sandbox needs ACCESS_SANDBOX for the user of
- * its executor. The sandbox of a forgotten executor has no particular user.
+ * its executor. The sandbox of a forgotten executor has no particular user. The sandbox of a job may also be read
+ * with READ_JOBS for its role.
  */
 import { posix } from 'node:path';
 import type { Authorizer, Subject } from '../../authorizer/authorizer.js';
-import { mayViewPart } from '../../authorizer/viewing.js';
+import { mayReadJobs, mayViewPart } from '../../authorizer/viewing.js';
 import type { Exchange } from '../../base/exchange.js';
 import type { FileEndpoint } from '../../platform/http/file-routes.js';
 import { respondText } from '../../platform/http/responses.js';
@@ -12,8 +13,8 @@ import { type Access, authorizeRequest, REFUSED } from '../../platform/http/acce
 import { cleanPath } from '../../platform/http/virtual-files.js';
 import type { ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
 import type { AgentState } from '../core/state.js';
-import { notedOwner } from './sandbox-owners.js';
-import { userOf } from './visible-state.js';
+import { notedOwner, notedRoles } from './sandbox-owners.js';
+import { roleOf, userOf } from './visible-state.js';
 
 const LOG = /^\/(slave|agent)\/log$/;
 const EXECUTOR = /^(?:\/slaves\/[^/]+)?\/frameworks\/([^/]+)\/executors\/([^/]+)\//;
@@ -29,14 +30,19 @@ function mayReadSandbox(authorizer: Authorizer, subject: Subject, { state, workD
   const frameworkId = match?.[1] as FrameworkId;
   const executorId = match?.[2] as ExecutorId;
   const framework = state.frameworks.get(frameworkId) ?? state.completedFrameworks.get(frameworkId);
+  // A forgotten executor has one of the roles of its framework.
+  const readsAllRoles = (): boolean =>
+    notedRoles(state, workDir, frameworkId)?.every((role) => authorizer.approves(subject, 'READ_JOBS', role)) ?? false;
+
   if (framework === undefined) {
     const owner = match === null || frameworkId === '..' ? undefined : notedOwner(state, workDir, frameworkId);
     if (owner === undefined) return authorizer.approves(subject, 'ACCESS_SANDBOX');
-    return mayViewPart(authorizer, subject, 'ACCESS_SANDBOX', owner);
+    return mayViewPart(authorizer, subject, 'ACCESS_SANDBOX', owner) || readsAllRoles();
   }
   const { executors, completedExecutors } = framework;
   const executor = executors.get(executorId) ?? completedExecutors.find(({ id }) => id === executorId);
-  return mayViewPart(authorizer, subject, 'ACCESS_SANDBOX', framework.info, executor && userOf(executor));
+  if (mayViewPart(authorizer, subject, 'ACCESS_SANDBOX', framework.info, executor && userOf(executor))) return true;
+  return executor === undefined ? readsAllRoles() : mayReadJobs(authorizer, subject, framework.info, roleOf(executor));
 }
 
 /** Whether a subject may read a path. */
@@ -59,7 +65,9 @@ export function fileGuard(access: Access, where: Place): (exchange: Exchange, na
     if (subject === REFUSED) return false;
     const wanted = new URLSearchParams(exchange.request.query).get('path') ?? '';
     if (mayReadPath(access.authorizer, subject, where, wanted)) return true;
-    respondText(exchange, 403, '403 Forbidden.');
+
+    const acl = LOG.test(cleanPath(wanted)) ? 'access_mesos_logs' : 'access_sandboxes or read_jobs';
+    respondText(exchange, 403, `403 Forbidden. You are not authorized to read this path (ACL ${acl})`);
     return false;
   };
 }

@@ -3,11 +3,15 @@
  * containers by the users they run as. Facts: `ObjectApprovers` in the handlers of Mesos' agent.
  */
 import type { Authorizer, Subject } from '../../authorizer/authorizer.js';
-import { mayViewFramework, mayViewPart, type ViewAction } from '../../authorizer/viewing.js';
+import { mayReadJobs, mayViewFramework, mayViewPart, type ViewAction } from '../../authorizer/viewing.js';
 import type { AgentState, Executor, Framework, Task } from '../core/state.js';
 
 export function userOf({ info, framework }: Executor): string {
   return info.command?.user ?? framework.info.user;
+}
+
+export function roleOf({ info }: Pick<Executor, 'info'>): string | undefined {
+  return info.resources?.[0]?.allocationInfo?.role;
 }
 
 function userOfTask({ info, executor }: Task): string {
@@ -18,7 +22,8 @@ function userOfTask({ info, executor }: Task): string {
 export function visibleState(state: AgentState, authorizer: Authorizer | null, subject: Subject): AgentState {
   if (authorizer === null) return state;
   const sees = (action: ViewAction, executor: Executor, user = userOf(executor)): boolean =>
-    mayViewPart(authorizer, subject, action, executor.framework.info, user);
+    mayViewPart(authorizer, subject, action, executor.framework.info, user) ||
+    mayReadJobs(authorizer, subject, executor.framework.info, roleOf(executor));
   const seesTask = (task: Task): boolean => sees('VIEW_TASK', task.executor, userOfTask(task));
   const seesExecutor = (executor: Executor): boolean => sees('VIEW_EXECUTOR', executor);
   const executorSeen = (executor: Executor): Executor => ({

@@ -254,7 +254,11 @@ const READS: Readonly<Record<string, Handler>> = {
     if (found === undefined) throw notFound(name);
     const { indices } = someIndicesIn(exchange);
     const job = queue.complete(viewJob(found.state, found.job, limitIn(exchange), indices), found);
-    const view = { ...job, may_delete_volumes: session.mayDeleteVolumes(found) };
+    const view = {
+      ...job,
+      may_delete_volumes: session.mayDeleteVolumes(found),
+      may_view_tasks: session.mayViewTasks(found),
+    };
     const isWhole = session.mayReadSecrets(found);
     respondJson(exchange, isWhole ? view : { ...view, spec: withoutSecrets(view.spec), previous: null });
   },

@@ -85,6 +85,14 @@ export class JobSession {
     return ownerOf(found) === this.client.principal || this.startRefusal(found, found.job.stored.spec) === null;
   }
 
+  /** Whether the client sees the tasks of a job, and their history. */
+  mayViewTasks(found: FoundJob): boolean {
+    const { authorizer, client } = this;
+    const { principal, role, user } = factsOf(found);
+    if (authorizer === null || (principal !== null && principal === client.principal)) return true;
+    return this.mayRead(role) || mayViewPart(authorizer, client.principal, 'VIEW_TASK', { runsJobs: true, user });
+  }
+
   /** Whether the client may destroy the volumes of a job and release their disk. Their maker's ACLs apply. */
   mayDeleteVolumes(found: FoundJob): boolean {
     const approves = (action: 'DESTROY_VOLUME' | 'UNRESERVE_RESOURCES', maker: string): boolean =>
@@ -143,6 +151,10 @@ export class JobSession {
     return this.authorizer?.approves(this.client.principal, 'MANAGE_JOBS', role) ?? false;
   }
 
+  private mayRead(role: string): boolean {
+    return this.authorizer?.approves(this.client.principal, 'READ_JOBS', role) ?? false;
+  }
+
   private lookUp(text: string): FoundJob | undefined {
     const named = this.jobs.find(text);
     if (named !== undefined || !/^[1-9]\d{0,14}$/.test(text)) return named;
@@ -186,7 +198,7 @@ export class JobSession {
     } = this;
     if (authorizer === null || (owner !== null && owner === principal) || this.mayManage(role)) return true;
     const isVisible = mayViewPart(authorizer, principal, 'VIEW_TASK', { runsJobs: true, user });
-    return isVisible && authorizer.approves(principal, 'VIEW_ROLE', role);
+    return (isVisible && authorizer.approves(principal, 'VIEW_ROLE', role)) || this.mayRead(role);
   }
 }
 

@@ -21,22 +21,31 @@ import { frameworkRoles } from './validation/index.js';
 import { printResourceList } from './validation/print-resources.js';
 import { printSet, type Refusal } from './validation/refusal.js';
 
-const texts = new WeakMap<Acls, string>();
+interface AclTexts {
+  readonly acls?: string;
+  readonly fullAcls?: string;
+}
+
+const texts = new WeakMap<Acls, AclTexts>();
+
+/** Agents of earlier releases reject lists that they do not know. Of those, agents check only `read_jobs`. */
+function textsOf(acls: Acls): AclTexts {
+  const { set_priorities: _priorities, manage_jobs: _jobs, read_jobs: readJobs, ...lists } = acls.lists;
+  const released = { acls: JSON.stringify(aclsToJson({ ...acls, lists })) };
+  return readJobs === undefined ? released : { ...released, fullAcls: JSON.stringify(aclsToJson(acls)) };
+}
 
 /** The ACLs and revocations in a message to an agent, which applies them, too. */
-export function accessForAgent({ authorizer, revokedCertificates }: MasterState): {
-  readonly acls?: string;
+export function accessForAgent({ authorizer, revokedCertificates }: MasterState): AclTexts & {
   readonly revoked?: string[];
 } {
   const revoked = revokedCertificates.size === 0 ? {} : { revoked: [...revokedCertificates] };
   if (authorizer === null) return revoked;
 
   const { acls } = authorizer;
-  // Only masters check these lists, and agents of earlier releases reject lists that they do not know.
-  const { set_priorities: _priorities, manage_jobs: _jobs, ...lists } = acls.lists;
-  const text = texts.get(acls) ?? JSON.stringify(aclsToJson({ ...acls, lists }));
-  texts.set(acls, text);
-  return { acls: text, ...revoked };
+  const known = texts.get(acls) ?? textsOf(acls);
+  texts.set(acls, known);
+  return { ...known, ...revoked };
 }
 
 /** A required permission; `object` is absent for actions without an object. */

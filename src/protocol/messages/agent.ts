@@ -41,6 +41,7 @@ const agentKey = since(
 const workingResources = since(4, optional(resourceList));
 const release = since(3, optional(text('Release of mete that the agent runs.')));
 const acls = since(3, optional(text('ACLs of the cluster in JSON; absent: everything is allowed.')));
+const fullAcls = since(5, optional(text('Replaces `acls`; it also has the lists that older agents reject.')));
 const revoked = since(5, optional(longList(text('Id of a certificate.'), 'Revoked certificates.')));
 const resourceVersion = optional(text('Changes when the resources of the agent change by themselves.'));
 
@@ -157,6 +158,7 @@ export const AGENT_EVENTS = {
     masterId: text('Id of the master.'),
     totalPingTimeoutSeconds: number('Without a PING for this time the agent detects the master again.'),
     acls,
+    fullAcls,
     revoked,
   }),
   AGENT_REREGISTERED: message('AGENT_REREGISTERED', 'The agent is reregistered.', {
@@ -164,6 +166,7 @@ export const AGENT_EVENTS = {
     masterId: text('Id of the master.'),
     totalPingTimeoutSeconds: number('Without a PING for this time the agent detects the master again.'),
     acls,
+    fullAcls,
     revoked,
     reconciliations: optional(
       list(
@@ -232,7 +235,10 @@ export const AGENT_EVENTS = {
       limit: integer('Maximum number of tasks.'),
     }),
   ),
-  UPDATE_ACCESS: since(5, message('UPDATE_ACCESS', 'The ACLs or revocations have changed.', { acls, revoked })),
+  UPDATE_ACCESS: since(
+    5,
+    message('UPDATE_ACCESS', 'The ACLs or revocations have changed.', { acls, fullAcls, revoked }),
+  ),
 } as const;
 
 export { taskState };

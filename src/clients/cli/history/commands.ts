@@ -6,6 +6,7 @@ import { integer, oneOf, TEXT } from '../../../platform/settings/value-types.js'
 import type { Grouping } from '../../../protocol/history-responses.js';
 import { clientOf, type ShowFlags, withClientFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
+import { jobOfText, tasksRefusal } from '../lookup/job-tasks.js';
 import { OUTPUT_FORMATS, withOutput } from '../output-format.js';
 import { collect, flagReader } from '../settings-flags.js';
 import { readStates } from '../views/task-list.js';
@@ -80,6 +81,10 @@ async function showHistory(name: string | undefined, flags: HistoryFlags, contex
   // An export that silently lacks rows would give a wrong bill.
   const limit = flags.limit ?? (format === 'table' && flags.all !== true ? SHOWN_ROWS : Infinity);
   const request = clientOf(flags, context, '--master', undefined, TIMEOUT_MS);
+  const named = name === undefined ? null : await jobOfText(request, name);
+  const refusal = named === null ? null : tasksRefusal(named);
+  if (refusal !== null) throw refusal;
+
   const job = { request, parameters, format, limit, context };
   const notes = await (flags.by === undefined ? printTasks(job) : printUsage(job, flags.by));
   for (const note of notes) context.err(`mete: ${note}`);

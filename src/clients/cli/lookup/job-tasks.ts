@@ -61,6 +61,14 @@ export async function jobCalled(request: MasterClient, text: string, isTarget = 
   return found === undefined ? null : view(found.name);
 }
 
+/** The job of `JOB` or `JOB.INDEX`; null for other texts, and if jobs cannot be read. */
+export async function jobOfText(request: MasterClient, text: string): Promise<JobView | null> {
+  const name = /^([\w-]+)(?:\.\d+)?$/.exec(text)?.[1];
+  if (name === undefined) return null;
+  const job = (await request(`/jobs/${name}?limit=0`).catch(() => null)) as JobView | null;
+  return job?.name === name ? job : null;
+}
+
 async function listTasks(request: MasterClient, parameters: Readonly<Record<string, string>>): Promise<TaskJson[]> {
   const tasks: TaskJson[] = [];
   // In this order, no task is missed that ends meanwhile.
@@ -98,7 +106,19 @@ export async function currentTask(request: MasterClient, job: JobView): Promise<
   return tasks.findLast(({ state }) => !isTerminal(state) && state !== 'TASK_UNREACHABLE') ?? tasks.at(-1);
 }
 
-export function noTaskError(job: JobSummary): MeteError {
+/** Lists omit what the ACLs deny, so an empty one would look as if the job had not run. Null if they deny nothing. */
+export function tasksRefusal({ name, role, may_view_tasks: mayView }: JobView): MeteError | null {
+  if (mayView !== false) return null;
+
+  const reason = 'you are not authorized to read its tasks, history and output (ACL read_jobs)';
+  const hint = `ask an operator for read_jobs in the role ${role}`;
+  return new MeteError('FORBIDDEN', { field: 'job', value: name, reason, hint });
+}
+
+export function noTaskError(job: JobView): MeteError {
+  const refusal = tasksRefusal(job);
+  if (refusal !== null) return refusal;
+
   const { name, state } = job;
   const [reason, hint] = hasEnded(job)
     ? [`it is ${state}, and the master knows no task of it`, `mete job ${name} shows it`]

@@ -75,7 +75,8 @@ function failure(server: string, error: unknown): MeteError {
       explained?.hint ??
       {
         NOT_AUTHENTICATED: 'set --principal and --secret-file, or --credential',
-        FORBIDDEN: 'the principal needs access_sandboxes in the ACLs of the agent',
+        FORBIDDEN:
+          'the principal needs access_sandboxes for the user of the task, or read_jobs for the role of its job',
         NOT_FOUND: 'the sandbox may have been removed',
         UNAVAILABLE: 'files are read from the agent directly: check that its address can be reached from here',
       }[code],

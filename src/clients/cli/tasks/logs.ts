@@ -5,7 +5,7 @@ import { exitCodeOfTask } from '../../../framework/task/shell/exit-code.js';
 import { accessOf, type ClientFlags, clientOf } from '../client-flags.js';
 import { type CommandContext, ExitCode } from '../context.js';
 import { taskAgain } from '../lookup/list-objects.js';
-import { jobInsteadOfTask } from '../lookup/job-tasks.js';
+import { jobInsteadOfTask, tasksRefusal } from '../lookup/job-tasks.js';
 import type { MasterClient } from '../master-client.js';
 import { readMoment } from '../moment.js';
 import { printableCell } from '../table.js';
@@ -103,6 +103,9 @@ export async function printLogs(texts: readonly string[], given: LogFlags, conte
     if (job !== null && flags.follow === true && flags.previous !== true) jobs.push(job);
     else for (const task of await tasksNamed(lookup, text, job)) tasks.push(task);
   }
+
+  const refusal = jobs.map(tasksRefusal).find((error) => error !== null);
+  if (refusal !== undefined) throw refusal;
 
   if (keepsOrder && jobs.some((job) => job.count > 1 && !isArray(job))) {
     const hint = `name one instance, such as ${texts[0]}.0`;

@@ -17,7 +17,7 @@ import { rangeTaskOf } from '../../../protocol/messages/ranges.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import { hasEnded, indexOf, instanceTasks, latestTasks } from '../../columns/jobs.js';
 import type { CommandContext } from '../context.js';
-import { noTaskError, tasksOfJob } from '../lookup/job-tasks.js';
+import { jobOfText, noTaskError, tasksOfJob, tasksRefusal } from '../lookup/job-tasks.js';
 import { listObjects } from '../lookup/list-objects.js';
 import type { MasterClient } from '../master-client.js';
 import { printableCell } from '../table.js';
@@ -167,14 +167,6 @@ function noPreviousRun(text: string): MeteError {
   return new MeteError('NOT_FOUND', { field: 'task', value: text, reason, hint });
 }
 
-/** The job of `JOB.INDEX`; null for other texts, and if jobs cannot be read. */
-async function jobOfInstance(request: MasterClient, text: string): Promise<JobView | null> {
-  const name = /^([\w-]+)\.\d+$/.exec(text)?.[1];
-  if (name === undefined) return null;
-  const job = (await request(`/jobs/${name}?limit=0`).catch(() => null)) as JobView | null;
-  return job?.name === name ? job : null;
-}
-
 /**
  * The task that a text means, given the `latest` one of this name. `JOB.INDEX` means a run of the present job, never
  * one of an earlier job with its name. Throws MeteError if that index has no run.
@@ -183,7 +175,7 @@ export async function presentRun(lookup: Lookup, text: string, latest?: TaskJson
   const { request, waits = false } = lookup;
   if (latest !== undefined && (latest.of_job !== true || !isTerminal(latest.state))) return latest;
   for (let pauseMs = MIN_PAUSE_MS; ; pauseMs = nextBackoffMs(pauseMs, MAX_PAUSE_MS)) {
-    const job = await jobOfInstance(request, text);
+    const job = text.includes('.') ? await jobOfText(request, text) : null;
     if (job === null || (latest !== undefined && instanceTasks(job, [latest]).length > 0)) return latest;
     const instance = (await instancesOf(request, job)).find(({ index }) => `${job.name}.${index}` === text);
     const [task] = instance === undefined ? [] : taskOfInstance(job, instance);
@@ -233,5 +225,6 @@ export async function findRuns(lookup: Lookup, text: string, job: JobView | null
       ? await taskRuns(lookup, text)
       : { tasks: await instanceRuns(lookup, job.name, job), count: job.count };
   if (runs.tasks.length > 0) return runs;
-  throw job === null || lookup.isPrevious === true ? noPreviousRun(text) : noTaskError(job);
+  if (job === null) throw noPreviousRun(text);
+  throw lookup.isPrevious === true ? (tasksRefusal(job) ?? noPreviousRun(text)) : noTaskError(job);
 }

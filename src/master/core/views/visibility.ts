@@ -4,7 +4,7 @@
  * read-only handlers and its subscribers.
  */
 import type { Authorizer, Subject } from '../../../authorizer/authorizer.js';
-import { mayViewFramework, mayViewPart, type ViewedFramework } from '../../../authorizer/viewing.js';
+import { mayReadJobs, mayViewFramework, mayViewPart, type ViewedFramework } from '../../../authorizer/viewing.js';
 import type { Resource } from '../../../protocol/messages/common.js';
 import type { OperationMessage } from '../../../protocol/messages/offer.js';
 import type { OperatorEvent } from '../../../protocol/messages/operator.js';
@@ -28,7 +28,9 @@ export function visibilityOf(authorizer: Authorizer | null, subject: Subject): V
   return {
     frameworkInfo: (info) => mayViewFramework(authorizer, subject, info),
     framework: ({ info }) => mayViewFramework(authorizer, subject, info),
-    task: ({ user, framework }) => mayViewPart(authorizer, subject, 'VIEW_TASK', framework.info, user),
+    task: ({ user, role, framework }) =>
+      mayViewPart(authorizer, subject, 'VIEW_TASK', framework.info, user) ||
+      mayReadJobs(authorizer, subject, framework.info, role),
     executor: ({ info, framework }) =>
       mayViewPart(authorizer, subject, 'VIEW_EXECUTOR', framework.info, info.command?.user),
     role: (role) => approves(subject, 'VIEW_ROLE', role),

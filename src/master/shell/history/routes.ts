@@ -10,7 +10,7 @@ import { respondText } from '../../../platform/http/responses.js';
 import type { Route } from '../../../platform/http/router.js';
 import { GROUPINGS, type PeriodJson } from '../../../protocol/history-responses.js';
 import { TASK_STATES } from '../../../protocol/messages/task.js';
-import { mayViewPart } from '../../../authorizer/viewing.js';
+import { mayReadJobs, mayViewPart } from '../../../authorizer/viewing.js';
 import { printViews, printWithLists } from '../../core/views/print.js';
 import { isLeading, type LeadershipStatus } from '../leadership-status.js';
 import type { Coverage, TaskHistory } from './history.js';
@@ -119,7 +119,7 @@ const sumUsage: Respond = async (history, query, read, isWanted) => {
 
 /** As in the lists of tasks. Each job of the master counts as a framework with the user of its tasks. */
 function isVisible({ authorizer }: Access, subject: string | null, owner: Owner): boolean {
-  if (authorizer === null) return true;
+  if (authorizer === null || mayReadJobs(authorizer, subject, owner, owner.role)) return true;
   const { runsJobs = false, principal, user, frameworkUser } = owner;
   const framework = { runsJobs, user: runsJobs ? user : frameworkUser, principal };
   const actions = [
