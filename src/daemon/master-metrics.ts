@@ -1,6 +1,7 @@
 /** The metrics of a master at `/metrics`. A standby has those of its process, and `mete_master_leading`. */
 import { JOB_METRICS, type JobFigures } from '../jobs/shell/metrics.js';
 import type { MasterState } from '../master/core/state.js';
+import type { RegistrySpace } from '../platform/storage/registrar.js';
 import {
   counter,
   gauge,
@@ -17,7 +18,7 @@ export interface MasterFigures {
   /** Null unless the master leads. */
   readonly state: MasterState | null;
   readonly jobs: JobFigures;
-  readonly registry: { readonly usedBytes: number; readonly budgetBytes: number; readonly isFull: boolean } | null;
+  readonly registry: (RegistrySpace & { readonly budgetBytes: number; readonly principalBudgetBytes: number }) | null;
 }
 
 type Read = Metric<MasterFigures>['read'];
@@ -73,6 +74,19 @@ export const MASTER_METRICS: readonly Metric<MasterFigures>[] = [
     'Size at which jobs are refused.',
     [],
     ({ registry }) => registry?.budgetBytes ?? [],
+  ),
+  gauge(
+    'mete_principal_jobs_size_bytes',
+    'Size of the jobs of a principal in the registry, also of ended ones.',
+    ['principal'],
+    ({ registry, jobs }) =>
+      registry === null ? [] : [...jobs.principals].map((principal) => [registry.bytesOf(principal), principal]),
+  ),
+  gauge(
+    'mete_principal_jobs_budget_bytes',
+    'Size at which the jobs of a principal are refused.',
+    [],
+    ({ registry }) => registry?.principalBudgetBytes ?? [],
   ),
   gauge('mete_registry_full', '1 while a write waits for space.', [], ({ registry }) =>
     registry === null ? [] : Number(registry.isFull),

@@ -41,7 +41,7 @@ import { createStandaloneElection } from '../platform/ha/standalone-election.js'
 import { ipNumber } from '../protocol/stored/master-znode.js';
 import { externalAddress } from '../platform/transport/external-address.js';
 import { driveMaster, type MasterDriver, type MasterRegistrar } from '../master/shell/drive-master.js';
-import { DEFAULT_JOB_BUDGET, type JobBudget, totalBudgetBytes } from '../jobs/shell/budget.js';
+import { DEFAULT_JOB_BUDGET, type JobBudget, principalBudgetBytes, totalBudgetBytes } from '../jobs/shell/budget.js';
 import { jobFiguresOf } from '../jobs/shell/metrics.js';
 import { MetricsExporter } from '../platform/telemetry/typed-metrics.js';
 import { MASTER_DURATIONS, MASTER_METRICS } from './master-metrics.js';
@@ -388,7 +388,14 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
       tls,
       state: leadershipStatus().type === 'leading' ? state : null,
       jobs: jobFiguresOf(jobs?.list() ?? [], nowMs()),
-      registry: space === undefined ? null : { ...space, budgetBytes: totalBudgetBytes(jobBudget, space) },
+      registry:
+        space === undefined
+          ? null
+          : {
+              ...space,
+              budgetBytes: totalBudgetBytes(jobBudget, space),
+              principalBudgetBytes: principalBudgetBytes(jobBudget, space),
+            },
     });
   };
   const served = { state, driver, history, metrics, printMetrics, recentUse, version, log, level, onFault, nowMs };

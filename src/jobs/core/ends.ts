@@ -59,8 +59,13 @@ function removeOldest(state: ControllerState): void {
     if (state.ended.size <= MAX_ENDED_JOBS) return;
     if (job.stored.notifications !== undefined) continue;
     state.ended.delete(job);
-    const { spec, volumes } = job.stored;
-    const isNeeded = followersOf(state, job).length > 0 || volumes !== undefined || isRecurring(state, spec);
-    if (isIdle(job) && !isNeeded) removeJob(state, job);
+    if (isDisposable(state, job)) removeJob(state, job);
   }
+}
+
+/** Whether nothing needs a job of `state.ended` any more. */
+export function isDisposable(state: ControllerState, job: Job): boolean {
+  const { spec, volumes, notifications } = job.stored;
+  const isNeeded = followersOf(state, job).length > 0 || volumes !== undefined || isRecurring(state, spec);
+  return isIdle(job) && !isNeeded && notifications === undefined;
 }

@@ -33,29 +33,44 @@ export function totalBudgetBytes({ totalBytes }: JobBudget, { capacityBytes }: R
   return Math.min(totalBytes, capacityBytes);
 }
 
-/** Why a submission is refused; null if it fits. */
-export function budgetRefusal(budget: JobBudget, space: RegistrySpace, claim: Claim): string | null {
-  if (space.isFull)
-    return 'the storage of the registry is full; an operator must free space, see the log of the master';
+/** A small storage reduces both budgets alike, so that one principal cannot take all of it. */
+export function principalBudgetBytes(budget: JobBudget, space: RegistrySpace): number {
+  return Math.floor((budget.principalBytes * totalBudgetBytes(budget, space)) / budget.totalBytes);
+}
+
+/** Why a submission does not fit. */
+export interface Excess {
+  readonly message: string;
+  /** The removal of jobs of this size would make it fit; 0 if no removal would. */
+  readonly bytes: number;
+  /** Only the jobs of its own principal matter. */
+  readonly isOwn: boolean;
+}
+
+/** Null if the submission fits. */
+export function budgetExcess(budget: JobBudget, space: RegistrySpace, claim: Claim): Excess | null {
+  if (space.isFull) {
+    const message = 'the storage of the registry is full; an operator must free space, see the log of the master';
+    return { message, bytes: 0, isOwn: false };
+  }
 
   const factor = claim.addsJobs ? 1 : FOR_CHANGES;
   const totalBytes = totalBudgetBytes(budget, space);
-  const exceeds = (who: string, usedBytes: number, limitBytes: number, limit: string): string =>
-    `${who} take ${printBytes(usedBytes)} of the registry, and this submission would exceed their budget of ` +
-    `${printBytes(limitBytes)}; delete some (ended jobs count, too), or ask an operator to raise ${limit}`;
+  const check = (isOwn: boolean, usedBytes: number, claimedBytes: number, limitBytes: number): Excess | null => {
+    const bytes = usedBytes + claimedBytes - factor * limitBytes;
+    if (bytes <= 0) return null;
 
-  // A small storage reduces both budgets alike, so that one principal cannot take all of it.
-  const principalBytes = Math.floor((budget.principalBytes * totalBytes) / budget.totalBytes);
-  const quota = totalBytes < budget.totalBytes ? "etcd's --quota-backend-bytes" : null;
-  const ownBytes = space.bytesOf(claim.principal);
-  if (claim.principal !== null && ownBytes + claim.ownBytes > factor * principalBytes) {
-    return exceeds(
-      `the jobs of ${claim.principal}`,
-      ownBytes,
-      principalBytes,
-      quota ?? '--jobs-max-size-per-principal',
-    );
-  }
-  if (space.usedBytes + claim.bytes <= factor * totalBytes) return null;
-  return exceeds('jobs', space.usedBytes, totalBytes, quota ?? '--jobs-max-size');
+    const who = isOwn ? `the jobs of ${claim.principal}` : 'jobs';
+    const flag = isOwn ? '--jobs-max-size-per-principal' : '--jobs-max-size';
+    const limit = totalBytes < budget.totalBytes ? "etcd's --quota-backend-bytes" : flag;
+    const message =
+      `${who} take ${printBytes(usedBytes)} of the registry, and this submission would exceed their budget of ` +
+      `${printBytes(limitBytes)}; delete some, or ask an operator to raise ${limit}`;
+    return { message, bytes: bytes > usedBytes ? 0 : bytes, isOwn };
+  };
+
+  const { principal, ownBytes } = claim;
+  const own =
+    principal === null ? null : check(true, space.bytesOf(principal), ownBytes, principalBudgetBytes(budget, space));
+  return own ?? check(false, space.usedBytes, claim.bytes, totalBytes);
 }

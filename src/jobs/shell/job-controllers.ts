@@ -32,8 +32,9 @@ import type { MasterState } from '../../master/core/state.js';
 import type { MasterDriver, MasterRegistrar } from '../../master/shell/drive-master.js';
 import { summarizeJob } from '../core/view.js';
 import type { EndedJob, JobArchive } from './archive.js';
-import { budgetRefusal, bytesOfSpecs, DEFAULT_JOB_BUDGET, type JobBudget } from './budget.js';
+import { budgetExcess, bytesOfSpecs, DEFAULT_JOB_BUDGET, type Excess, type JobBudget } from './budget.js';
 import { createPartSharer } from './equal-parts.js';
+import { evictableJobs } from './evict-ended.js';
 import type { FoundJob } from './found-job.js';
 import { InheritedTasks } from './inherited-tasks.js';
 import { factsOf, recordOf } from './job-record.js';
@@ -72,8 +73,11 @@ export interface JobControllers {
   /** The job that has an instance with this task. */
   findByTask(taskId: TaskId): FoundJob | undefined;
   list(): FoundJob[];
-  /** An authorized call for a job of `owner`, or for a job that it will own. It is always answered. */
-  call(owner: Submitter, call: JobCall, answer: JobCallback, takenOver?: readonly FoundJob[]): void;
+  /**
+   * An authorized call for a job of `owner`, or for a job that it will own. It is always answered, unless ended jobs
+   * are removed to make room for it: then `retry` is called, which must authorize it again.
+   */
+  call(owner: Submitter, call: JobCall, answer: JobCallback, takenOver?: readonly FoundJob[], retry?: () => void): void;
   /** Calls `listener` when the healthy instances of a job have changed, until the result is called. */
   onServiceChange(listener: (name: string) => void): () => void;
   /** Answers the calls that wait with an error, and all later ones. */
@@ -171,6 +175,7 @@ class Controllers implements JobControllers {
     given: JobCall,
     answer: JobCallback,
     takenOver: readonly FoundJob[] = [],
+    retry?: () => void,
   ): void {
     if (this.hasStopped) return answer(503, STOPPED);
     const names = namesOf(given);
@@ -188,7 +193,13 @@ class Controllers implements JobControllers {
     }
     const bytes = bytesOfSpecs(specs);
     const excess = this.excessOf(principal, given, bytes);
-    if (excess !== null) return answer(409, excess);
+    if (excess !== null) {
+      const states = [...this.controllers.values()].map(({ state }) => state);
+      const owners = states.filter((state) => !excess.isOwn || state.principal === principal);
+      const evicted = evictableJobs(owners, given, excess.bytes);
+      if (evicted.length === 0 || retry === undefined) return answer(409, excess.message);
+      if (!isDryRun(given)) return this.evict(evicted, (isDone) => (isDone ? retry() : answer(409, excess.message)));
+    }
     const controller = this.controllerOf(principal);
     if (takenOver.length > 0 && isSubmission(given)) {
       const plans = planTakeover(controller.state, takenOver, given);
@@ -199,6 +210,17 @@ class Controllers implements JobControllers {
     const request = this.waiting.add({ principal, names, bytes, answer });
     const call = this.withOwnVersions(controller, this.shareParts(given));
     controller.push({ type: 'JobCalled', at: controller.now(), request, call, credential });
+  }
+
+  /** Calls `done` when the removals are stored; with false if none has succeeded. */
+  private evict(jobs: readonly FoundJob[], done: (isDone: boolean) => void): void {
+    const statuses: number[] = [];
+    for (const { state, job } of jobs) {
+      this.call({ principal: state.principal }, { type: 'REMOVE', name: job.stored.spec.name }, (status) => {
+        // 404: another submission has evicted it. 503: the retry reports that the master has stopped.
+        if (statuses.push(status) === jobs.length) done(statuses.some((one) => [200, 404, 503].includes(one)));
+      });
+    }
   }
 
   /** Both controllers change at once, so that the jobs are never missing, or there twice. */
@@ -245,12 +267,12 @@ class Controllers implements JobControllers {
   }
 
   /** Why the registry has no room for a call; null if it has. A repeated submission needs none. */
-  private excessOf(principal: string | null, call: JobCall, bytes: number): string | null {
+  private excessOf(principal: string | null, call: JobCall, bytes: number): Excess | null {
     const space = this.registrar!.space?.();
     const isRepeated = call.type === 'CREATE' && this.controllers.get(principal)?.state.byKey.has(call.key ?? '');
     if (bytes === 0 || space === undefined || isRepeated === true) return null;
 
-    return budgetRefusal(this.options.budget ?? DEFAULT_JOB_BUDGET, space, {
+    return budgetExcess(this.options.budget ?? DEFAULT_JOB_BUDGET, space, {
       principal,
       bytes: this.waiting.bytes + bytes,
       ownBytes: this.waiting.bytesOf(principal) + bytes,

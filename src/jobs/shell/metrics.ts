@@ -14,6 +14,8 @@ interface RoleFigures {
 
 export interface JobFigures {
   readonly roles: ReadonlyMap<string, RoleFigures>;
+  /** Those that have jobs. */
+  readonly principals: ReadonlySet<string>;
   /** Those that are not stopped; the failing ones first, so that no limit drops them. */
   readonly services: readonly FoundJob[];
   readonly schedules: readonly FoundJob[];
@@ -37,7 +39,8 @@ export function jobFiguresOf(jobs: readonly FoundJob[], nowMs: number): JobFigur
   const wanted = jobs.filter(({ job }) => job.stored.stopped !== true);
   const rank = ({ state, job }: FoundJob): number => (isFailing(state, job) ? 0 : 1);
   const services = wanted.filter(({ job }) => isService(job.stored.spec)).sort((a, b) => rank(a) - rank(b));
-  return { roles, services, schedules: wanted.filter(({ job }) => job.stored.spec.schedule !== undefined) };
+  const principals = new Set(jobs.flatMap(({ state }) => state.principal ?? []));
+  return { roles, principals, services, schedules: wanted.filter(({ job }) => job.stored.spec.schedule !== undefined) };
 }
 
 type Source = { readonly jobs: JobFigures };

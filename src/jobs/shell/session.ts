@@ -124,7 +124,9 @@ export class JobSession {
       };
       const answerMarked: JobCallback = (status, message, plans) => answer(status, message, plans?.map(marked));
       // A description always runs as the client that submits it. Other calls leave the identity of the job as it is.
-      return this.jobs.call(this.client, call, answerMarked, this.takenOverBy(call));
+      return this.jobs.call(this.client, call, answerMarked, this.takenOverBy(call), () =>
+        this.call(call, answer, deny),
+      );
     }
     const found = this.find(call.name);
     if (found === undefined) return answer(404, `there is no job ${call.name}; mete jobs lists them`);

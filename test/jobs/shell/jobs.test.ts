@@ -212,6 +212,50 @@ test('jobs beyond the budget of their principal, or of all, are refused until ot
   assert.equal((await submit('f', 'bob')).status, 200);
 });
 
+test('the oldest ended jobs give way to a submission beyond a budget, and a metric shows its use', async (t) => {
+  const timeouts = { fetchTimeoutMs: 60_000, storeTimeoutMs: 60_000 };
+  const { ask } = await serving(t, {
+    access: {
+      credentials: new Map(['ann', 'bob'].map((name) => [name, 'secret'])),
+      realms: new Set<Realm>(['readwrite']),
+    },
+    jobBudget: { totalBytes: 350_000, principalBytes: 250_000 },
+    openRegistrar: (leader, onFailure) =>
+      openRegistrar({ backend: createMemoryBackend(), leader, onFailure, ...timeouts }),
+  });
+  const specOf = (name: string) => ({ name, command: 'x', hold: true, env: { A: name.repeat(100_000) } });
+  const submit = async (name: string, principal: string) => (await ask('/jobs', specOf(name), principal)).status;
+  const names = async (): Promise<string> =>
+    (JSON.parse((await ask('/jobs')).text) as { jobs: JobView[] }).jobs
+      .map(({ name }) => name)
+      .sort()
+      .join('');
+  for (const [name, principal] of [
+    ['x', 'bob'],
+    ['a', 'ann'],
+    ['b', 'ann'],
+  ] as const) {
+    assert.equal(await submit(name, principal), 200);
+    await ask(`/jobs/${name}/stop`, {}, principal);
+  }
+
+  assert.equal((await ask('/apply', { jobs: [specOf('c')], dry_run: true }, 'ann')).status, 200);
+  assert.equal((await ask('/apply', { jobs: ['c', 'd', 'e'].map(specOf) }, 'ann')).status, 409);
+  assert.equal(await names(), 'abx');
+
+  assert.equal(await submit('c', 'ann'), 200);
+  assert.equal(await names(), 'bcx');
+  assert.equal(await submit('d', 'ann'), 200);
+  assert.equal(await submit('e', 'ann'), 409);
+  assert.equal(await names(), 'cdx');
+  assert.equal(await submit('y', 'bob'), 200);
+  assert.equal(await names(), 'cdy');
+
+  const { text } = await ask('/metrics');
+  assert.match(text, /^mete_principal_jobs_size_bytes\{principal="ann"\} 20\d{4}$/m);
+  assert.match(text, /^mete_principal_jobs_budget_bytes 250000$/m);
+});
+
 test('the list of jobs has a search and pages; services come first', async (t) => {
   const { ask } = await serving(t);
   const batch = ['a', 'b', 'c'].map((name) => ({
