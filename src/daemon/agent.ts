@@ -40,7 +40,7 @@ import { openDevices } from './devices.js';
 import { hostnameOf } from './hostname.js';
 import { openAgentImages } from './image-store.js';
 import { Opened } from './opened.js';
-import { aclsReader, credentialsReader, type SettingsSource, watchSettings } from './reload.js';
+import { credentialsPart, type SettingsSource, watchSettings } from './reload.js';
 import { openTransport } from './server-transport.js';
 import type { Daemon } from './lifecycle.js';
 import { workDirOf } from './work-dir.js';
@@ -181,7 +181,8 @@ async function startIn(
 ): Promise<Daemon> {
   const log: Logger['log'] = (level, text, fields) => logger.log(level, text, fields);
   const warn = (text: string): void => log('warn', text);
-  const tls = tlsOfServer(config, environment, warn);
+  const tls = tlsOfServer(config, environment, warn, 'agent');
+  const reloadFailures = new Map<string, boolean>();
   const transport = await openTransport(config.transport, tls, warn);
   const audit = openAuditLog(config.auditLog, 'agent', log);
   opened.add(() => audit.close());
@@ -213,6 +214,7 @@ async function startIn(
     limits: { maxConnections: clientLimit(config.maxConnections, warn) },
     transportToMaster: transportToMaster(transport, config, credential),
     tls,
+    reloadFailures,
     fetcherLimits: { maxCacheBytes: config.fetcherCacheSizeBytes },
     isolation: isolationOf(config, config.isolation),
     imageIsolation: isolationOf(config, isolatorsOfImages(config)),
@@ -248,13 +250,14 @@ async function startIn(
     config,
     source,
     tls,
-    filesOf: (settings) => [settings.httpCredentials, settings.credential],
-    readers: [
-      credentialsReader(access.credentials, '--http-credentials', ({ httpCredentials }) => httpCredentials, warn),
-      aclsReader(config.acls, (acls) => authorizer?.replace(acls)),
-      (settings) => {
-        const next = credentialOfAgent(settings, warn);
-        return () => void Object.assign(credential ?? {}, next);
+    useAcls: (acls) => authorizer?.replace(acls),
+    failures: reloadFailures,
+    parts: [
+      credentialsPart(access.credentials, '--http-credentials', ({ httpCredentials }) => httpCredentials, warn),
+      {
+        name: 'agent_credential',
+        fileOf: (settings) => settings.credential,
+        apply: (settings) => void Object.assign(credential ?? {}, credentialOfAgent(settings, warn)),
       },
     ],
     onCertificates: () => void Object.assign(executorEnvironment, variablesNow()),

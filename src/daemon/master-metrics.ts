@@ -8,13 +8,12 @@ import {
   type Metric,
   type MetricInfo,
   PROCESS_METRICS,
+  type ProcessFigures,
   type Sample,
 } from '../platform/telemetry/typed-metrics.js';
-import type { TlsIdentity } from '../platform/tls/tls.js';
 import { fromMilli } from '../resources/amount.js';
 
-export interface MasterFigures {
-  readonly tls: TlsIdentity | null;
+export interface MasterFigures extends ProcessFigures {
   /** Null unless the master leads. */
   readonly state: MasterState | null;
   readonly jobs: JobFigures;

@@ -29,7 +29,7 @@ import { hostnameOf } from './hostname.js';
 import { registrarOpener } from './open-registry.js';
 import { storeOf } from './open-store.js';
 import { Opened } from './opened.js';
-import { aclsReader, credentialsReader, type SettingsSource, watchSettings } from './reload.js';
+import { credentialsPart, type SettingsSource, watchSettings } from './reload.js';
 import { openTransport } from './server-transport.js';
 import type { Daemon } from './lifecycle.js';
 
@@ -120,7 +120,8 @@ async function startIn(
   if (exposure !== null) logger.log('warn', exposure);
   const log: Logger['log'] = (level, text, fields) => logger.log(level, text, fields);
   const warn = (text: string): void => log('warn', text);
-  const tls = tlsOfServer(config, environment, warn);
+  const tls = tlsOfServer(config, environment, warn, 'master');
+  const reloadFailures = new Map<string, boolean>();
   const transport = await openTransport(config.transport, tls, warn);
   const audit = openAuditLog(config.auditLog, 'master', log);
   opened.add(() => audit.close());
@@ -136,6 +137,7 @@ async function startIn(
     advertise: { ip: config.advertiseIp, port: config.advertisePort, hostname: hostnameOf(config) },
     transport,
     tls,
+    reloadFailures,
     limits: { maxConnections: clientLimit(config.maxConnections, warn) },
     engine: engine.factory,
     allocator: allocatorOptions(config),
@@ -180,11 +182,9 @@ async function startIn(
     config,
     source,
     tls,
-    filesOf: ({ credentials }) => [credentials],
-    readers: [
-      credentialsReader(access.credentials, '--credentials', ({ credentials }) => credentials, warn),
-      aclsReader(config.acls, useAcls),
-    ],
+    useAcls,
+    failures: reloadFailures,
+    parts: [credentialsPart(access.credentials, '--credentials', ({ credentials }) => credentials, warn)],
     onCertificates: () => master.updateAccess(),
     log,
   });

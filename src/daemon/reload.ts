@@ -1,6 +1,6 @@
 /**
  * Reloads the certificates, credentials and ACLs of a master or agent, when one of their files has changed and on
- * request. All files are read first; if one is invalid, the former settings stay in force.
+ * request. Each part is reloaded by itself; if its files are invalid, its former settings stay in force.
  */
 import { statSync } from 'node:fs';
 import { type Acls, aclsToJson } from '../authorizer/acls.js';
@@ -23,16 +23,22 @@ export interface SettingsSource<C> {
   readonly read: () => C;
 }
 
-/** Reads a part of the settings. Returns the function that applies it. Throws MeteError. */
-type Reader<C> = (config: C) => () => void;
+/** A part of the settings that has a file of its own. */
+interface SettingsPart<C> {
+  readonly name: string;
+  readonly fileOf: (config: C) => string | undefined;
+  /** Reads the file and applies it. Throws MeteError, and then changes nothing. */
+  readonly apply: (config: C) => void;
+}
 
 export interface ReloadOptions<C> {
   readonly config: C;
   readonly source: SettingsSource<C>;
   readonly tls: Tls | null;
-  /** The files that `readers` read. */
-  readonly filesOf: (config: C) => readonly (string | undefined)[];
-  readonly readers: readonly Reader<C>[];
+  readonly useAcls: (acls: Acls) => void;
+  readonly parts: readonly SettingsPart<C>[];
+  /** Gets for the ACLs and each part whether its last reload has failed. */
+  readonly failures: Map<string, boolean>;
   /** Called when the certificates have changed. */
   readonly onCertificates: () => void;
   readonly log: LogFunction;
@@ -51,47 +57,63 @@ function isPipe(path: string | undefined): boolean {
   return path !== undefined && orElse(() => !statSync(path).isFile(), /^\/(dev|proc)\//.test(path));
 }
 
+function checkRegular(path: string | undefined): void {
+  if (isPipe(path)) throw invalid('file', path, 'it is not a regular file', 'restart the process');
+}
+
 export function watchSettings<C extends { readonly acls: Acls | undefined }>(
   options: ReloadOptions<C>,
 ): { readonly reload: () => void; readonly stop: () => void } {
-  const { source, tls, readers, log } = options;
-  const filesOf = (config: C) => [source.file, fileOfAcls(config.acls), ...options.filesOf(config)];
-  let files = filesOf(options.config);
-  let stamp = stampOf(files);
+  const { source, tls, parts, failures, log } = options;
+  let { config } = options;
+  const filesNow = () => [source.file, fileOfAcls(config.acls), ...parts.map(({ fileOf }) => fileOf(config))];
+  let stamp = stampOf(filesNow());
   let material = tls?.material;
-  let hasFailed = false;
+  const reloadAcls = aclsReloader(config.acls, options.useAcls);
+  for (const name of ['acls', ...parts.map((part) => part.name)]) failures.set(name, false);
 
   const checkCertificates = (): void => {
     if (tls?.material === material) return;
     material = tls?.material;
     log('info', 'reloaded the certificates');
     options.onCertificates();
-    // Half-copied certificates may have held back the other files.
-    if (hasFailed) reload();
+  };
+  const succeeds = (part: string, apply: () => void): boolean => {
+    try {
+      apply();
+      return true;
+    } catch (error) {
+      log('error', 'settings not reloaded; the former ones stay in force', { part, error: errorMessage(error) });
+      return false;
+    }
+  };
+  // The configuration contains the ACLs. If it is invalid, the other parts are read from their former paths.
+  const reloadConfig = (): void => {
+    for (const path of [source.file, fileOfAcls(config.acls)]) checkRegular(path);
+    const next = source.read();
+    reloadAcls(next.acls);
+    config = next;
   };
   const reload = (): void => {
+    const files = filesNow();
     stamp = stampOf(files);
-    try {
-      const pipe = files.find(isPipe);
-      if (pipe !== undefined) throw invalid('file', pipe, 'it is not a regular file', 'restart the process');
+    failures.set('acls', !succeeds('acls', reloadConfig));
+    if (filesNow().join() !== files.join()) stamp = stampOf(filesNow());
 
-      const config = source.read();
-      const changes = readers.map((read) => read(config));
-      tls?.reload();
-      for (const apply of changes) apply();
-
-      const named = filesOf(config);
-      if (named.join() !== files.join()) stamp = stampOf((files = named));
-      hasFailed = false;
-      log('info', 'reloaded the credentials and ACLs');
-    } catch (error) {
-      hasFailed = true;
-      log('error', 'settings not reloaded; the former ones stay in force', { error: errorMessage(error) });
+    for (const { name, fileOf, apply } of parts) {
+      const reloadPart = (): void => {
+        checkRegular(fileOf(config));
+        apply(config);
+      };
+      failures.set(name, !succeeds(name, reloadPart));
     }
+    if (![...failures.values()].includes(true)) log('info', 'reloaded the credentials and ACLs');
+
+    succeeds('certificates', () => tls?.reload());
     checkCertificates();
   };
 
-  const timer = setInterval(() => (stampOf(files) === stamp ? checkCertificates() : reload()), CHECK_MS).unref();
+  const timer = setInterval(() => (stampOf(filesNow()) === stamp ? checkCertificates() : reload()), CHECK_MS).unref();
   return { reload, stop: () => clearInterval(timer) };
 }
 
@@ -100,35 +122,28 @@ function checkPresence(flag: string, wasSet: boolean, isSet: boolean): void {
   if (wasSet !== isSet) throw invalid(flag, undefined, `it was ${isSet ? 'added' : 'removed'}`, 'restart the process');
 }
 
-export function aclsReader(
-  first: Acls | undefined,
-  use: (acls: Acls) => void,
-): Reader<{ readonly acls: Acls | undefined }> {
+function aclsReloader(first: Acls | undefined, use: (acls: Acls) => void): (acls: Acls | undefined) => void {
   const textOf = (acls: Acls): string => JSON.stringify(aclsToJson(acls));
   let current = first === undefined ? '' : textOf(first);
 
-  return ({ acls }) => {
+  return (acls) => {
     checkPresence('--acls', first !== undefined, acls !== undefined);
-    return () => {
-      if (acls === undefined || textOf(acls) === current) return;
-      current = textOf(acls);
-      use(acls);
-    };
+    if (acls === undefined || textOf(acls) === current) return;
+    current = textOf(acls);
+    use(acls);
   };
 }
 
-export function credentialsReader<C>(
+export function credentialsPart<C>(
   known: Credentials | undefined,
   flag: string,
-  pathOf: (config: C) => string | undefined,
+  fileOf: (config: C) => string | undefined,
   warn: (text: string) => void,
-): Reader<C> {
-  return (config) => {
-    const path = pathOf(config);
+): SettingsPart<C> {
+  const apply = (config: C): void => {
+    const path = fileOf(config);
     checkPresence(flag, known instanceof LiveCredentials, path !== undefined);
-    const next = path === undefined ? new Map() : readCredentials(path, flag, warn);
-    return () => {
-      if (known instanceof LiveCredentials) known.replace(next);
-    };
+    if (known instanceof LiveCredentials && path !== undefined) known.replace(readCredentials(path, flag, warn));
   };
+  return { name: 'credentials', fileOf, apply };
 }

@@ -43,7 +43,7 @@ import { externalAddress } from '../platform/transport/external-address.js';
 import { driveMaster, type MasterDriver, type MasterRegistrar } from '../master/shell/drive-master.js';
 import { DEFAULT_JOB_BUDGET, type JobBudget, principalBudgetBytes, totalBudgetBytes } from '../jobs/shell/budget.js';
 import { jobFiguresOf } from '../jobs/shell/metrics.js';
-import { MetricsExporter } from '../platform/telemetry/typed-metrics.js';
+import { MetricsExporter, type ReloadFailures } from '../platform/telemetry/typed-metrics.js';
 import { MASTER_DURATIONS, MASTER_METRICS } from './master-metrics.js';
 import { DriverTokens } from '../jobs/shell/driver-tokens.js';
 import { createJobControllers, type JobControllersOptions } from '../jobs/shell/job-controllers.js';
@@ -76,6 +76,7 @@ export interface MasterOptions {
   readonly transport: Transport;
   /** The certificates of `transport`; jobs of revoked ones stop starting instances. */
   readonly tls?: TlsIdentity | null;
+  readonly reloadFailures?: ReloadFailures;
   readonly limits?: Partial<TransportLimits>;
   readonly engine: EngineFactory;
   readonly allocator: Omit<AllocatorOptions, 'engine'>;
@@ -386,6 +387,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     const { jobBudget = DEFAULT_JOB_BUDGET, tls = null } = options;
     return exporter.print({
       tls,
+      reloadFailures: options.reloadFailures,
       state: leadershipStatus().type === 'leading' ? state : null,
       jobs: jobFiguresOf(jobs?.list() ?? [], nowMs()),
       registry:

@@ -28,7 +28,7 @@ function endOf(stream: HttpResponse): Promise<unknown> {
   return stream.text().catch(() => undefined);
 }
 
-test('passwords and ACLs are reloaded, also on SIGHUP; an invalid file changes nothing', async (t) => {
+test('passwords and ACLs are reloaded, also on SIGHUP; an invalid file blocks only itself', async (t) => {
   const ground = await groundOf(t);
   const [credentials, acls] = [join(ground.directory, 'credentials'), join(ground.directory, 'acls.json')];
   const denyFlags = (principal: string): string =>
@@ -58,14 +58,47 @@ test('passwords and ACLs are reloaded, also on SIGHUP; an invalid file changes n
   writeFileSync(credentials, 'ann new\nbob two\n');
   process.kill(master.pid, 'SIGHUP');
   await until(() => master.output.stderr.includes('settings not reloaded'));
-  assert.equal((await get('ann:one', '/flags')).status, 200);
-
-  writeFileSync(acls, denyFlags('bob'));
   await streamOfAnn;
+  const failedParts = async (): Promise<string> =>
+    String(
+      (await (await get('ann:new', '/metrics')).text()).match(/(?<=^mete_reload_failed\{part=")\w+(?="\} 1$)/gm) ?? '',
+    );
+  await until(async () => (await failedParts()) === 'acls');
+  assert.equal(await statuses('bob:two'), '200,200');
+
+  writeFileSync(credentials, 'no-password\n');
+  writeFileSync(acls, denyFlags('bob'));
+  await until(async () => (await failedParts()) === 'credentials');
+  assert.equal((await get('bob:two', '/flags')).status, 403);
+
+  writeFileSync(credentials, 'ann new\nbob two\n');
+  await until(async () => (await failedParts()) === '');
   await until(async () => (await statuses('bob:two')) === '403,403');
   await until(async () => (await statuses('ann:new')) === '200,200');
   assert.equal(await statuses('ann:one'), '401,401');
   assert.doesNotMatch(await (await get('ann:new', '/flags')).text(), /nobody/);
+});
+
+test('a reload refuses a certificate for another purpose, and takes the next valid one', async (t) => {
+  const authority = testAuthority(t);
+  const client = authority.tls('ann');
+  const { cert: tlsCert, key: tlsKey, ca: tlsCa } = authority.issue('m1', { purposes: ['master'] });
+  const server = new Tls({ cert: tlsCert, key: tlsKey, ca: tlsCa }, undefined, 'master');
+  const master = await startMaster({ port: 0, tlsCert, tlsKey, tlsCa, history: false });
+  t.after(() => master.close());
+  const hasFailed = async (): Promise<boolean> =>
+    (await (await sendRequest(client, `${master.url}/metrics`)).text()).includes(
+      'mete_reload_failed{part="certificates"} 1',
+    );
+
+  authority.issue('m1', { purposes: ['agent'] });
+  assert.throws(() => server.reload(), /lacks the purpose master;/);
+  authority.issue('m1', { purposes: ['user'] });
+  assert.throws(() => server.reload(), /lacks the purpose master and server authentication/);
+  await until(hasFailed);
+
+  authority.issue('m1', { purposes: ['master'] });
+  await until(async () => !(await hasFailed()));
 });
 
 test('a revocation closes open connections, reaches agents, and outlives its file', async (t) => {

@@ -37,6 +37,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The certificate ({{ $labels.certificate }}) of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
+      - alert: MeteReloadFailed
+        expr: mete_reload_failed == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} could not reload its {{ $labels.part }}, and uses the former ones.'
       - alert: MeteRegistryFilling
         expr: mete_registry_size_bytes / mete_registry_budget_bytes > 0.8
         for: 5m

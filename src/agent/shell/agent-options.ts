@@ -6,6 +6,7 @@ import type { Transport, TransportLimits } from '../../platform/transport/transp
 import type { CgroupsOptions } from '../../containers/cgroups/cgroups.js';
 import type { Containerizer } from '../../containers/containerizer.js';
 import type { FetcherLimits } from '../../containers/sandbox/fetcher.js';
+import type { ReloadFailures } from '../../platform/telemetry/typed-metrics.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
 import type { MasterWatch } from '../../platform/ha/master-watch.js';
 import type { AgentConfig } from '../core/config.js';
@@ -52,6 +53,7 @@ export interface AgentOptions extends AgentPlace {
   readonly transportToMaster?: Transport;
   /** The certificates of the transports, for downloads from the master. */
   readonly tls?: TlsIdentity | null;
+  readonly reloadFailures?: ReloadFailures | undefined;
   readonly fetcherLimits?: Partial<FetcherLimits>;
   /** Authentication and authorization over HTTP and of executors; absent: everything is permitted. */
   readonly access?: AccessOptions;

@@ -1,11 +1,15 @@
 /** The metrics of an agent at `/metrics`. */
-import { counter, gauge, type Metric, PROCESS_METRICS } from '../../platform/telemetry/typed-metrics.js';
-import type { TlsIdentity } from '../../platform/tls/tls.js';
+import {
+  counter,
+  gauge,
+  type Metric,
+  PROCESS_METRICS,
+  type ProcessFigures,
+} from '../../platform/telemetry/typed-metrics.js';
 import type { AgentState } from '../core/state.js';
 import { diskUsage } from './sandbox-gc.js';
 
-export interface AgentFigures {
-  readonly tls: TlsIdentity | null;
+export interface AgentFigures extends ProcessFigures {
   readonly state: AgentState;
 }
 

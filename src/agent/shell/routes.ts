@@ -36,7 +36,7 @@ import { Sessions } from './v1/sessions.js';
 
 type GivenContext = Omit<AgentReadContext, 'figures' | 'flags' | 'files' | 'sessions'>;
 
-export interface RouteOptions extends GivenContext, Pick<AgentOptions, 'version' | 'logFile'> {
+export interface RouteOptions extends GivenContext, Pick<AgentOptions, 'version' | 'logFile' | 'reloadFailures'> {
   readonly hosts: Pick<CommandHosts, 'input'>;
   readonly gc: SandboxGc;
   readonly tls?: TlsIdentity | null | undefined;
@@ -123,7 +123,7 @@ function withRoles(view: AgentStateJson, sees: (role: string) => boolean): Agent
 }
 
 export function createRoutes(options: RouteOptions): ExchangeHandler {
-  const { state, driver, version, logFile, level, access } = options;
+  const { state, driver, version, logFile, level, access, reloadFailures } = options;
   const context = contextOf(options);
   const { figures } = context;
   const operator = operatorEndpoint(context);
@@ -174,7 +174,11 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
     // Containers with a hanging launch. There are none: slow launches appear as executors in REGISTERING.
     read('/containerizer/debug', () => ({ pending: [] }), endpoint('/containerizer/debug')),
     read('/flags', () => ({ flags: flagsOf(options) }), ['VIEW_FLAGS']),
-    metrics('/metrics', async () => [await exporter.print({ state, tls: options.tls ?? null })], PROMETHEUS_TYPE),
+    metrics(
+      '/metrics',
+      async () => [await exporter.print({ state, tls: options.tls ?? null, reloadFailures })],
+      PROMETHEUS_TYPE,
+    ),
     metrics('/metrics/snapshot', () => snapshotPieces([figures()]), 'application/json'),
     metrics('/metrics/prometheus', () => prometheusPieces([figures()]), PROMETHEUS_TYPE),
     ...fileRoutes(context.files, access.audit, fileGuard(access, options)),

@@ -205,6 +205,7 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
     version,
     ...where,
     tls: options.tls,
+    reloadFailures: options.reloadFailures,
     access,
     level,
     onFault,

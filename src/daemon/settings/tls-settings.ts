@@ -1,4 +1,5 @@
 /** Settings for TLS, of all processes and commands; also Mesos' variables LIBPROCESS_SSL_*. */
+import type { Purpose } from '../../base/peer-certificate.js';
 import { defined } from '../../base/defined.js';
 import type { MasterLocator } from '../../base/ensemble-url.js';
 import type { Certificate } from '../../platform/tls/certificates.js';
@@ -94,7 +95,12 @@ export function tlsOfClient(
 }
 
 /** The identity of a server; null: clear text. Throws MeteError. */
-export function tlsOfServer(config: TlsConfiguration, environment: Environment, warn: Warn): Tls | null {
+export function tlsOfServer(
+  config: TlsConfiguration,
+  environment: Environment,
+  warn: Warn,
+  purpose?: Purpose,
+): Tls | null {
   const files = tlsFilesOf(config, environment);
   if (files === null) return null;
   if (files.cert === undefined) {
@@ -102,5 +108,5 @@ export function tlsOfServer(config: TlsConfiguration, environment: Environment, 
     return rejectValue('--tls-cert', undefined, 'a server with TLS needs a certificate', hint);
   }
   if (files.verify === 'none') warn('certificates are not verified, so connections can be intercepted (--tls-verify)');
-  return new Tls(files, warn);
+  return new Tls(files, warn, purpose);
 }

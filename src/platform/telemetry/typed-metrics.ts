@@ -50,13 +50,32 @@ function heapSpaces(): Sample[] {
   return getHeapSpaceStatistics().map((space) => [space.space_used_size, space.space_name.replace(/_space$/, '')]);
 }
 
+/** By the name of a part of the settings: whether its last reload has failed. */
+export type ReloadFailures = ReadonlyMap<string, boolean>;
+
+export interface ProcessFigures {
+  readonly tls: TlsIdentity | null;
+  readonly reloadFailures?: ReloadFailures | undefined;
+}
+
+function reloadsOf({ tls, reloadFailures }: ProcessFigures): Sample[] {
+  const parts = [...(reloadFailures ?? [])].map(([part, hasFailed]): Sample => [Number(hasFailed), part]);
+  return tls === null ? parts : [...parts, [Number(tls.hasReloadFailed === true), 'certificates']];
+}
+
 /** The metrics that masters and agents both have. */
-export const PROCESS_METRICS: readonly Metric<{ readonly tls: TlsIdentity | null }>[] = [
+export const PROCESS_METRICS: readonly Metric<ProcessFigures>[] = [
   gauge(
     'mete_certificate_expiry_timestamp_seconds',
     'When the certificate of the process expires (own), and the first of --tls-ca (authority).',
     ['certificate'],
     ({ tls }) => expiriesOf(tls),
+  ),
+  gauge(
+    'mete_reload_failed',
+    '1 if the last reload of a part has failed: certificates, acls, credentials or agent_credential.',
+    ['part'],
+    reloadsOf,
   ),
   counter('process_cpu_seconds_total', 'CPU time of the process.', [], () => {
     const { user, system } = process.cpuUsage();

@@ -142,6 +142,7 @@ export interface TlsIdentity {
   readonly requiresPurpose?: boolean;
   /** The ids of revoked certificates, also those that `material` no longer lists. */
   readonly revoked?: ReadonlySet<string>;
+  readonly hasReloadFailed?: boolean;
 }
 
 /** The open connections of an identity; null if it never changes. */
@@ -209,19 +210,35 @@ export function warnOfPurpose(tls: TlsIdentity | null, wanted: Purpose, warn: Wa
   warn(`the certificate of --tls-cert does not say what it is for, so its key is good for everything; ${renew}`);
 }
 
+/** The extended key usages of a server that is also a client (RFC 5280, 4.2.1.12). */
+const USAGES = { '1.3.6.1.5.5.7.3.1': 'server authentication', '1.3.6.1.5.5.7.3.2': 'client authentication' };
+
+/** The uses of a master or agent for which peers would reject a certificate. */
+function missingUses({ cert }: Certificate, purpose: Purpose): string[] {
+  const certificate = new X509Certificate(cert);
+  // Without the extension, all usages are allowed.
+  const usages = (certificate.keyUsage as readonly string[] | undefined) ?? Object.keys(USAGES);
+  const missing = Object.entries(USAGES).flatMap(([id, name]) => (usages.includes(id) ? [] : [name]));
+  const isForOthers = purposeRefusal(peerOf(certificate) ?? { name: '' }, purpose) !== null;
+  return isForOthers ? [`the purpose ${purpose}`, ...missing] : missing;
+}
+
 export class Tls implements TlsIdentity {
   readonly verify: TlsVerify;
   readonly supportsDowngrade: boolean;
   readonly requiresPurpose: boolean;
   readonly peers = new TrustedPeers();
+  /** Whether the files were invalid at the last reload. */
+  hasReloadFailed = false;
   private known: TlsMaterial;
   private stamp: string;
   private checkedMs = performance.now();
 
-  /** Throws MeteError INVALID_ARGUMENT. */
+  /** `purpose`: what a server is. Throws MeteError INVALID_ARGUMENT. */
   constructor(
     readonly files: TlsFiles,
     private readonly warn: Warn = () => undefined,
+    private readonly purpose?: Purpose,
   ) {
     this.verify = files.verify ?? 'server';
     this.supportsDowngrade = files.supportsDowngrade ?? false;
@@ -255,9 +272,12 @@ export class Tls implements TlsIdentity {
   /** Reads the files again, and closes the connections that they reject. Throws MeteError, and then changes nothing. */
   reload(): void {
     this.stamp = this.stampNow();
+    this.hasReloadFailed = true;
     const former = this.known;
     const next = this.read();
+    this.checkUses(former.identity, next.identity);
     const revoked = next.crl.flatMap(revokedIdsIn);
+    this.hasReloadFailed = false;
     if (JSON.stringify(contextOptions(next)) === JSON.stringify(contextOptions(former))) return;
 
     this.known = next;
@@ -266,6 +286,19 @@ export class Tls implements TlsIdentity {
     if (former.crl.length > 0 && next.crl.length === 0) {
       this.warn('--tls-ca has lost its revocation list; the known revocations still apply; copy the latest ca.crt');
     }
+  }
+
+  /** A new certificate must be good for all that the former one was. Throws MeteError INVALID_ARGUMENT. */
+  private checkUses(former: Certificate | null, next: Certificate | null): void {
+    const { purpose, verify, files } = this;
+    if (purpose === undefined || verify === 'none' || former === null || next === null) return;
+
+    const known = missingUses(former, purpose);
+    const lost = missingUses(next, purpose).filter((use) => !known.includes(use));
+    if (lost.length === 0) return;
+
+    const hint = `issue it with mete certs issue NAME --renew --for ${purpose}; to use it anyway, restart the process`;
+    throw invalid('--tls-cert', files.cert, `the new certificate lacks ${lost.join(' and ')}`, hint);
   }
 
   private read(): TlsMaterial {
