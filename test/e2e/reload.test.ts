@@ -1,6 +1,7 @@
 /** Changes that reach a running cluster: passwords, ACLs, revocations, and the resources of an agent. */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { X509Certificate } from 'node:crypto';
@@ -136,16 +137,22 @@ test('[C15] with the policy any, an agent returns with less, and keeps the oldes
     ground.start(['agent', ...LOCAL, ...place, '--resources', `cpus:${cpus};mem:512`, '--attributes', `pool:${pool}`]);
   const read = async (path: string) => (await fetch(`http://${address}${path}`)).text();
   const job = async (name: string) => JSON.parse(await read(`/jobs/${name}`)) as JobView;
+  const marks = mkdtempSync(join(tmpdir(), 'mete-marks-'));
+  t.after(() => rmSync(marks, { recursive: true }));
+  // Tasks may run as another user.
+  chmodSync(marks, 0o777);
   const former = startWith(3, 'old');
   for (const name of ['first', 'second']) {
     const body = JSON.stringify({
       name,
-      command: 'exec sleep 600',
+      command: `trap 'echo > "$MARK"; exit' TERM; echo > "$MARK.ready"; sleep 600 & wait`,
+      env: { MARK: join(marks, name) },
+      constraints: { pool: 'old' },
       restart: 'always',
       resources: { cpus: 1, mem: 32 },
     });
     await fetch(`http://${address}/jobs`, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
-    await until(async () => (await job(name)).running === 1);
+    await until(async () => (await job(name)).running === 1 && existsSync(join(marks, `${name}.ready`)));
   }
   const { task_id: kept } = (await job('first')).instances[0]!;
 
@@ -156,5 +163,11 @@ test('[C15] with the policy any, an agent returns with less, and keeps the oldes
   assert.match(await read('/slaves'), /"pool":"new"/);
   const first = await job('first');
   assert.deepEqual([first.running, first.instances[0]!.task_id], [1, kept]);
+  assert.deepEqual(
+    ['first', 'second'].map((name) => existsSync(join(marks, name))),
+    [false, true],
+  );
+  assert.match(await read('/tasks'), /fewer resources, and the task no longer fits: it lacks cpus:0\.5"/);
+  await until(async () => (await job('first')).message.includes('no longer matches its constraints'));
   process.kill(next.pid, 'SIGUSR1');
 });

@@ -169,7 +169,9 @@ export function executorStarted(state: AgentState, event: EventOf<'ExecutorStart
   setPid(executor, pid);
   // The processes of command tasks are recorded by the launcher of their command host.
   if (!executor.generated) checkpointProcess(executor, pid, startTicks, effects);
-  if (executor.state === 'TERMINATING') effects.push({ type: 'DestroyExecutor', containerId });
+  // A recovered executor has run for a while, so it keeps its grace period.
+  const isUnwanted = executor.state === 'TERMINATING' && !state.recovering.has(containerId);
+  if (isUnwanted) effects.push({ type: 'DestroyExecutor', containerId });
 }
 
 export function executorFailedToStart(

@@ -109,7 +109,10 @@ export function recoveryBegan(state: AgentState, effects: Effects): void {
   waitForExecutors(state, effects);
 }
 
-/** Kills the executors for which the agent has no resources any more. Those with the oldest tasks stay. */
+/**
+ * Shuts down the executors for which the agent has no resources any more. Those with the oldest tasks stay. The agent
+ * registers only after their end, so its own grace period limits theirs.
+ */
 function endUnfitting(state: AgentState, effects: Effects): void {
   const sinceMs = ({ launched }: Executor): number =>
     [...launched.values()].reduce((first, task) => Math.min(first, task.launchedMs), state.nowMs);
@@ -123,17 +126,16 @@ function endUnfitting(state: AgentState, effects: Effects): void {
       continue;
     }
 
-    const message = `The agent was restarted with resources that lack ${String(used)}`;
+    const message = `The agent was restarted with fewer resources, and the task no longer fits: it lacks ${String(used.minus(free))}`;
     log(effects, 'warn', message, { executorId: executor.id, containerId: executor.containerId });
-    destroy(executor, 'REASON_AGENT_RESTARTED', message, effects);
+    noteTermination(executor, 'REASON_AGENT_RESTARTED', message);
+    shutdownExecutor(state, executor, effects, state.config.executorShutdownGracePeriodMs);
   }
 }
 
-function destroy(executor: Executor, reason: Reason, message: string, effects: Effects): void {
-  executor.state = 'TERMINATING';
+function noteTermination(executor: Executor, reason: Reason, message: string): void {
   const to = executor.framework.partitionAware ? 'TASK_GONE' : droppedState(executor.framework);
   executor.pendingTermination = { state: to, reason, message };
-  effects.push({ type: 'DestroyExecutor', containerId: executor.containerId });
 }
 
 /**
@@ -175,12 +177,17 @@ export function recoveryTimerFired(state: AgentState, effects: Effects): void {
   const message = `Executor did not reregister within ${within}`;
   for (const containerId of state.recovering) {
     const executor = state.containers.get(containerId);
+    // An executor that does not fit has its grace period; its exit ends the recovery.
+    if (executor?.state === 'TERMINATING' && executor.pendingTermination?.reason === 'REASON_AGENT_RESTARTED') continue;
+
+    state.recovering.delete(containerId);
     if (executor?.state !== 'REGISTERING') continue;
     log(effects, 'warn', message, { executorId: executor.id, containerId });
-    destroy(executor, 'REASON_EXECUTOR_REREGISTRATION_TIMEOUT', message, effects);
+    executor.state = 'TERMINATING';
+    noteTermination(executor, 'REASON_EXECUTOR_REREGISTRATION_TIMEOUT', message);
+    effects.push({ type: 'DestroyExecutor', containerId });
   }
-  state.recovering.clear();
-  finish(state, effects);
+  if (state.recovering.size === 0) finish(state, effects);
 }
 
 function finish(state: AgentState, effects: Effects): void {

@@ -5,6 +5,7 @@ import { call } from '../../framework/driver/core/calls.js';
 import type { AgentList } from './agent-watch.js';
 import type { ControllerEffects } from './events.js';
 import { startIfDue } from './lifecycle.js';
+import { noteMisplaced } from './misplaced.js';
 import { type ControllerState, setHealthy } from './state.js';
 import { continueUpdateSoon } from './update.js';
 import { checkVolumes } from './volumes.js';
@@ -14,6 +15,7 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
   for (const [id, { hostname }] of list.agents) state.hostnames.set(id, hostname);
   killUnknownTasks(state, list, effects);
   relistReturned(state, list, effects);
+  noteMisplaced(state, list, effects);
   if (list.areAbsentOverdue === true) unlistAbsent(state, list);
   for (const job of state.jobs.values()) {
     if (job.stored.volumes !== undefined) checkVolumes(state, job, list);

@@ -146,6 +146,8 @@ export interface Job {
   endedMs: number;
   /** The latest failure of an instance that keeps failing. */
   crash: { readonly text: string; readonly atMs: number } | null;
+  /** Indices that were found on an agent that violates the constraints; they may have moved since. */
+  misplaced?: Set<number>;
   /** Failed attempts to deliver its first notification. */
   attempts: number;
   /** Its first notification is being delivered. */

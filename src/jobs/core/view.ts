@@ -18,6 +18,7 @@ import { blockedBy, describeObstacle } from './after-instances.js';
 import { blockerOf, obstacleFor } from './after.js';
 import { changedFields } from './changed-fields.js';
 import { restartsOf } from './ended-task.js';
+import { misplacedText } from './misplaced.js';
 import { FAILING_MS } from './notify.js';
 import { isService } from './policies.js';
 import { listedTaskId, rangeObstacleOf } from './ranges.js';
@@ -141,7 +142,7 @@ export function messageOf(state: ControllerState, job: Job): JobMessage {
   const crash = job.crash !== null && !isOver(job) && state.nowMs - job.crash.atMs < FAILING_MS ? job.crash.text : '';
   const failure = waiting === null ? failureIn(job) : '';
   const ofJob = waiting ?? (failure === '' && lacksAgents(job) ? 'no agent is suitable' : null);
-  const now = ofJob ?? (failure || delayIn(state, job) || crash);
+  const now = ofJob ?? (failure || delayIn(state, job) || crash || misplacedText(state, job));
 
   const text = [message, now].filter((part) => part !== '').join('; ');
   return { text, isOfInstance: message === '' && ofJob === null && now !== '' };
