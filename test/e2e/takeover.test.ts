@@ -121,6 +121,21 @@ describe('a team of alice and bob', { skip: SECURED.missing }, () => {
     }
   });
 
+  test('all views of commands show a crash loop as FAILING', async () => {
+    assert.match(
+      await apply('alice', [
+        { ...SERVICE, name: 'crash', command: 'exit 1', health: { type: 'command', command: 'false' } },
+      ]),
+      /^200/,
+    );
+    await jobWhen('crash', ({ failing }) => failing !== undefined);
+
+    for (const line of ['jobs crash', 'job crash', 'jobs crash --json', 'job crash --json']) {
+      const { stdout } = await ground.run([...line.split(' '), '--master', cluster.master], cluster.site.as('alice'));
+      assert.match(stdout, /FAILING/, line);
+    }
+  });
+
   test('the jobs of a chain are taken over together', async () => {
     const held = { role: 'ads', command: 'true', hold: true };
     const chain = [

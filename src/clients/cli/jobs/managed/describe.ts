@@ -1,5 +1,5 @@
 /** Texts for jobs: their progress, and what a change of a job file changes. */
-import { notifyText } from '../../../columns/jobs.js';
+import { notifyText, shownState } from '../../../columns/jobs.js';
 import type { JobSpec } from '../../../../protocol/messages/job.js';
 import type { CommandContext } from '../../context.js';
 import { printableCell } from '../../table.js';
@@ -15,7 +15,7 @@ export function progressText({ service, count, running, succeeded, failed }: Job
 export function jobLine(job: JobSummary): string {
   const text = job.message || (job.change_failure ?? '');
   const message = text === '' ? '' : `; ${text}`;
-  return printableCell(`${job.name}: ${job.state}, ${progressText(job)}${message}`);
+  return printableCell(`${job.name}: ${shownState(job)}, ${progressText(job)}${message}`);
 }
 
 function valueText(value: unknown): string {

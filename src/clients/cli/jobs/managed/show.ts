@@ -36,6 +36,11 @@ function startText({ planned_start: start = null, promised }: JobSummary): strin
   return start === null ? '' : `${untilText(start)} (${promised === true ? 'promised' : 'estimate'})`;
 }
 
+/** JSON has the state that tables show. The master does not send FAILING, which older clients do not know. */
+function withShownState(job: JobSummary): object {
+  return { ...job, state: shownState(job) };
+}
+
 function lastRunText({ last_run: run }: JobSummary): string {
   return run === null ? '' : `${run.state} ${ageText(run.ended ?? run.started ?? 0)}`;
 }
@@ -127,7 +132,7 @@ export async function showJobs(words: readonly string[], flags: ShowJobFlags, co
   if (isSelection && response.total === undefined)
     context.err('mete: the master is an older version, and lists all jobs');
   if (flags.json === true) {
-    context.out(JSON.stringify(response, null, 2));
+    context.out(JSON.stringify({ ...response, jobs: response.jobs.map(withShownState) }, null, 2));
     return;
   }
   const isEmpty = response.jobs.length === 0 && context.terminal.isTerminal;
@@ -217,7 +222,7 @@ export async function showJob(text: string, flags: ShowJobFlags, context: Comman
   const { out, terminal } = context;
   const request = clientOf(flags, context);
   const job = await readJob(request, await nameOfJob(request, text), flags.json === true ? 1_000_000 : SHOWN_INSTANCES);
-  if (flags.json === true) return out(JSON.stringify(job, null, 2));
+  if (flags.json === true) return out(JSON.stringify(withShownState(job), null, 2));
   const { name, instances, instances_total: total, next_run: next, runs, versions = [], volumes = [] } = job;
   out(
     factLines(
@@ -225,9 +230,9 @@ export async function showJob(text: string, flags: ShowJobFlags, context: Comman
         ['Job', name],
         ['Number', job.number ? String(job.number) : ''],
         ['Display name', job.display_name ?? ''],
-        ['State', job.state],
+        ['State', shownState(job)],
         ['Message', job.message],
-        ['Instances', job.state === 'SCHEDULED' ? String(job.count) : instancesText(job)],
+        ['Instances', job.state === 'SCHEDULED' ? String(job.count) : instancesText(job) + restartsText(job)],
         ['Next run', next === null ? '' : `${clockText(next)} (${untilText(next)})`],
         ...specFacts(job.spec),
         ['Ranges', rangesText(job)],
