@@ -10,6 +10,7 @@ import { revocationList } from '../../src/platform/tls/certificates.js';
 import { type HttpResponse, sendRequest } from '../../src/platform/tls/fetch.js';
 import { Tls } from '../../src/platform/tls/tls.js';
 import type { JobView } from '../../src/protocol/job-responses.js';
+import { freePorts, hasProgram, missing } from '../platform/ha/server-process.js';
 import { testAuthority } from '../platform/tls/certs.js';
 import { until } from '../wait.js';
 import { type Ground, openGround } from './ground.js';
@@ -78,6 +79,22 @@ test('passwords and ACLs are reloaded, also on SIGHUP; an invalid file blocks on
   await until(async () => (await statuses('ann:new')) === '200,200');
   assert.equal(await statuses('ann:one'), '401,401');
   assert.doesNotMatch(await (await get('ann:new', '/flags')).text(), /nobody/);
+});
+
+test('an agent with authentication denies requests until it knows the ACLs of the cluster', async (t) => {
+  const ground = await groundOf(t);
+  const credentials = join(ground.directory, 'credentials');
+  writeFileSync(credentials, 'ann one\n', { mode: 0o600 });
+  const [port] = await freePorts(1);
+  const place = ['--master', `127.0.0.1:${port}`, '--work-dir', join(ground.directory, 'agent')];
+  const access = ['--authenticate-http-readonly', '--http-credentials', credentials];
+  const address = await addressOf(ground.start(['agent', ...LOCAL, ...place, ...access]));
+  const headers = { authorization: `Basic ${btoa('ann:one')}` };
+  const statusOf = async (path: string) => (await sendRequest(null, `http://${address}${path}`, { headers })).status;
+  assert.deepEqual(await Promise.all(['/metrics', '/flags', '/health'].map(statusOf)), [403, 403, 200]);
+
+  ground.start(['master', '--ip', '127.0.0.1', '--port', String(port)]);
+  await until(async () => (await statusOf('/metrics')) === 200);
 });
 
 test('a reload refuses a certificate for another purpose, and takes the next valid one', async (t) => {

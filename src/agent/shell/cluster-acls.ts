@@ -21,6 +21,8 @@ export interface ClusterAclsOptions {
   readonly directory: string;
   /** The authorizer of `--acls`. */
   readonly own?: Authorizer | null | undefined;
+  /** Forbids everything until a master has said whether there are ACLs. The agent's own or stored ACLs replace that. */
+  readonly awaitsMaster?: boolean;
   readonly log: LogFunction;
 }
 
@@ -35,18 +37,22 @@ export class ClusterAcls implements Authorizer {
   private readonly path: string;
   private text: string | null;
   private current: Authorizer;
+  private isAwaited: boolean;
 
   constructor(private readonly options: ClusterAclsOptions) {
     this.path = join(options.directory, 'acls.json');
     this.text = readIfPresent(this.path);
-    this.current = this.authorizerOf(this.text);
+    this.isAwaited = options.awaitsMaster === true && this.text === null && (options.own ?? null) === null;
+    this.current = this.isAwaited ? createAuthorizer(NOTHING) : this.authorizerOf(this.text);
+    if (this.isAwaited) options.log('info', 'requests that ACLs cover are denied until the agent has registered');
   }
 
   readonly approves: Authorizer['approves'] = (...request) => this.current.approves(...request);
 
   /** Applies and stores the ACLs of the master; null: it has none. */
   use(text: string | null): void {
-    if (text === this.text) return;
+    if (text === this.text && !this.isAwaited) return;
+    this.isAwaited = false;
     const {
       path,
       options: { log },

@@ -170,7 +170,14 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
   const removeUsers = openTaskUsers(workDir.metaDirectory, options.taskUids);
   let exit!: (exit: Exit) => void;
   const exited = new Promise<Exit>((resolve) => (exit = resolve));
-  const acls = new ClusterAcls({ directory: workDir.metaDirectory, own: options.access?.authorizer, log });
+  // An agent with an id has registered before, and has stored the ACLs if there are any.
+  const awaitsMaster = state.info.id === undefined && (options.access?.realms?.size ?? 0) > 0;
+  const acls = new ClusterAcls({
+    directory: workDir.metaDirectory,
+    own: options.access?.authorizer,
+    awaitsMaster,
+    log,
+  });
   const { access, withKey } = openAccess(state, { ...options.access, authorizer: acls });
   const secrets = openSecrets(workDir.path, options.secretDir, acls.approves, containersOf(leftovers));
   const driver = driveAgent({

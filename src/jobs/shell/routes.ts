@@ -8,7 +8,7 @@ import { invalid, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
 import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
 import { msOf } from '../../framework/task/core/template.js';
-import { oneOf } from '../../platform/settings/value-types.js';
+import { integer, oneOf } from '../../platform/settings/value-types.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { SIGNAL_TARGETS, SIGNALS, type TaskSignal } from '../../protocol/messages/task-signals.js';
 import { checkJob } from '../core/check-job.js';
@@ -174,9 +174,9 @@ async function fileIn({ jobs, versions = {}, dry_run: dryRun = false, user, ...r
   return { type: 'APPLY_ALL', specs, versions: versions as Record<string, number>, dryRun, withoutUser };
 }
 
-function limitIn({ request }: Exchange): number {
-  const limit = Number(new URLSearchParams(request.query).get('limit') ?? LISTED_INSTANCES);
-  return Number.isSafeInteger(limit) && limit >= 0 ? limit : LISTED_INSTANCES;
+function countParameter(exchange: Exchange, name: 'limit' | 'offset'): number | undefined {
+  const text = parameterIn(exchange, name);
+  return text === null ? undefined : integer({ min: 0, max: Number.MAX_SAFE_INTEGER }).read(text, name);
 }
 
 /** Reads the call of a POST request. `name`: that in its path. */
@@ -239,13 +239,13 @@ function* listPieces(jobs: readonly FoundJob[], queue: QueueView, total?: number
 const READS: Readonly<Record<string, Handler>> = {
   '/jobs': (exchange, session, _name, queue) => {
     const search = parameterIn(exchange, 'search');
-    const hasLimit = parameterIn(exchange, 'limit') !== null;
-    const { offset = 0 } = numberIn(exchange, 'offset');
-    const isWhole = search === null && !hasLimit && offset === 0;
+    const limit = countParameter(exchange, 'limit');
+    const offset = countParameter(exchange, 'offset') ?? 0;
+    const isWhole = search === null && limit === undefined && offset === 0;
     if (isWhole) return respondPieces(exchange, listPieces(session.list(), queue));
 
     const matches = searchJobs(session.list(), search ?? '');
-    const page = matches.slice(offset, hasLimit ? offset + limitIn(exchange) : undefined);
+    const page = matches.slice(offset, offset + (limit ?? Infinity));
     return respondPieces(exchange, listPieces(page, queue, matches.length));
   },
   '/history/jobs': (exchange, session, _name, queue) => listRecords(exchange, session, queue),
@@ -253,7 +253,8 @@ const READS: Readonly<Record<string, Handler>> = {
     const found = session.find(session.nameOf(name));
     if (found === undefined) throw notFound(name);
     const { indices } = someIndicesIn(exchange);
-    const job = queue.complete(viewJob(found.state, found.job, limitIn(exchange), indices), found);
+    const limit = countParameter(exchange, 'limit') ?? LISTED_INSTANCES;
+    const job = queue.complete(viewJob(found.state, found.job, limit, indices), found);
     const view = {
       ...job,
       may_delete_volumes: session.mayDeleteVolumes(found),

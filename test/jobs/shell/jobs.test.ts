@@ -46,6 +46,10 @@ test('errors name the field; jobs that do not exist are not found', async (t) =>
   assert.match((await ask('/jobs/web/scale', { count: 'x' })).text, /send {"count": 3}/);
   assert.equal((await ask('/jobs/web?version=0', SPEC)).status, 409);
   assert.equal((await ask('/master/jobs')).status, 200);
+  for (const path of ['/jobs?limit=abc', '/jobs?limit=-1', '/jobs?offset=1.5', '/jobs/web?limit=abc']) {
+    const { status, text } = await ask(path);
+    assert.deepEqual([status, /limit|offset/.test(text)], [400, true], path);
+  }
 });
 
 test('a job without a name gets the one in its address', async (t) => {
