@@ -184,7 +184,7 @@ test('[C15] with the policy any, an agent returns with less, and keeps the oldes
     ['first', 'second'].map((name) => existsSync(join(marks, name))),
     [false, true],
   );
-  assert.match(await read('/tasks'), /fewer resources, and the task no longer fits: it lacks cpus:0\.5"/);
+  assert.match(await read('/jobs/second'), /fewer resources, and the task no longer fits: it lacks cpus:0\.5"/);
   await until(async () => (await job('first')).message.includes('no longer matches its constraints'));
   process.kill(next.pid, 'SIGUSR1');
 });

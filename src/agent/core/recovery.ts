@@ -23,7 +23,7 @@ import { shutdownExecutor } from './shutdown.js';
 import { type AgentState, droppedState, type Executor, type Framework, type Task, TIMERS } from './state.js';
 import { restoreStream } from './status-updates.js';
 import { noteStatus } from './task-status.js';
-import { executorResources } from './views.js';
+import { allocatedResources } from './views.js';
 import { isTerminal, type Reason } from '../../protocol/messages/task.js';
 
 /**
@@ -120,7 +120,7 @@ function endUnfitting(state: AgentState, effects: Effects): void {
   let free = state.totalResources;
 
   for (const executor of executors.sort((a, b) => sinceMs(a) - sinceMs(b))) {
-    const used = executorResources(executor).nonRevocable();
+    const used = allocatedResources(executor).nonRevocable();
     if (free.contains(used)) {
       free = free.minus(used.nonShared());
       continue;

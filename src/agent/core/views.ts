@@ -57,7 +57,16 @@ export function usedResources(state: AgentState): Resources {
 }
 
 export function executorResources(executor: Executor): Resources {
-  let held = valueOf(executor.info.resources);
+  return withTasks(valueOf(executor.info.resources), executor);
+}
+
+/** What the master has allocated. It does not count the overhead of a generated executor. */
+export function allocatedResources(executor: Executor): Resources {
+  return withTasks(valueOf(executor.generated ? [] : executor.info.resources), executor);
+}
+
+function withTasks(own: Resources, executor: Executor): Resources {
+  let held = own;
   for (const tasks of [executor.queued, executor.launched]) {
     for (const task of tasks.values()) held = held.plus(valueOf(task.info.resources));
   }
