@@ -10,7 +10,7 @@ import { revocationList } from '../../src/platform/tls/certificates.js';
 import { type HttpResponse, sendRequest } from '../../src/platform/tls/fetch.js';
 import { Tls } from '../../src/platform/tls/tls.js';
 import type { JobView } from '../../src/protocol/job-responses.js';
-import { freePorts, hasProgram, missing } from '../platform/ha/server-process.js';
+import { freePorts } from '../platform/ha/server-process.js';
 import { testAuthority } from '../platform/tls/certs.js';
 import { until } from '../wait.js';
 import { type Ground, openGround } from './ground.js';

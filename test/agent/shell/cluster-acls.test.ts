@@ -35,6 +35,17 @@ test('the ACLs of the master replace the former ones and survive a restart', (t)
   assert.equal(existsSync(join(directory, 'acls.json')), false);
 });
 
+test('an agent that awaits its master forbids everything, unless it has stored ACLs or its own', (t) => {
+  const { directory } = opener(t);
+  const open = (own?: Authorizer) => new ClusterAcls({ directory, own, awaitsMaster: true, log: () => undefined });
+  assert.deepEqual(mayRun(open(createAuthorizer(readAcls({})))), [true, true]);
+
+  const acls = open();
+  assert.deepEqual(mayRun(acls), [false, false]);
+  acls.use(onlyNobody);
+  assert.deepEqual(mayRun(open()), [true, false]);
+});
+
 test('lists that this agent does not know are ignored', (t) => {
   const acls = opener(t).open();
   acls.use(JSON.stringify({ ...(JSON.parse(onlyNobody) as object), fly_to_moon: [{ principals: {}, rockets: {} }] }));

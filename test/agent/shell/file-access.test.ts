@@ -1,30 +1,53 @@
-/** Authorization of file access, for all spellings of a path. */
+/** Who may read the sandbox of a job's task that the agent has forgotten. */
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import type { LaunchExecutor } from '../../../src/agent/core/events.js';
 import { mayReadPath } from '../../../src/agent/shell/file-access.js';
+import { noteOwner, OWNER_FILE } from '../../../src/agent/shell/sandbox-owners.js';
 import { readAcls } from '../../../src/authorizer/acls.js';
 import { createAuthorizer } from '../../../src/authorizer/authorizer.js';
-import { FRAMEWORK, frameworkInfo, Harness, task } from '../core/harness.js';
+import { AGENT, executorInfo, frameworkInfo, Harness } from '../core/harness.js';
 
-test('alternative spellings of a path do not bypass the rules', () => {
-  const agent = Harness.registered();
-  agent.run(task('t1'));
-  const noPrincipals = { principals: { type: 'NONE' } };
+test('read_jobs opens a forgotten sandbox if it covers all roles of the jobs of its principal', (t) => {
+  const workDir = mkdtempSync(join(tmpdir(), 'mete-owners-'));
+  t.after(() => rmSync(workDir, { recursive: true }));
+  const rule = (principal: string, ...roles: string[]) => ({
+    principals: { values: [principal] },
+    roles: { values: roles },
+  });
   const authorizer = createAuthorizer(
-    readAcls({
-      permissive: true,
-      access_mesos_logs: [{ ...noPrincipals, logs: { type: 'ANY' } }],
-      access_sandboxes: [{ ...noPrincipals, users: { values: [frameworkInfo().user] } }],
-    }),
+    readAcls({ permissive: false, read_jobs: [rule('bob', 'ads'), rule('eve', 'ads', 'web')] }),
   );
-  const where = { state: agent.state, workDir: '/var/agent' };
-  const may = (path: string): boolean => mayReadPath(authorizer, 'dev', where, path);
-  const sandbox = `frameworks/${FRAMEWORK}/executors/e1/runs/latest/stdout`;
-  assert.equal(may('/frameworks/another/executors/e1/runs/latest/stdout'), true);
-  for (const path of ['/slave/log', 'slave/log', '/slave/log/', '//slave//log', '/x/../slave/log']) {
-    assert.equal(may(path), false, path);
-  }
-  for (const path of [`/${sandbox}`, `//${sandbox}`, `/./${sandbox}`, `/var/../${sandbox}`]) {
-    assert.equal(may(path), false, path);
-  }
+  const place = { state: new Harness().state, workDir };
+  const readersOf = (id: string): string[] =>
+    ['bob', 'eve'].filter((name) => mayReadPath(authorizer, name, place, `/frameworks/${id}/executors/e/runs/latest`));
+  const directoryOf = (id: string): string => join(workDir, 'slaves', AGENT, 'frameworks', id);
+  const launch = (id: string, role: string, runsJobs = true): void => {
+    const resources = [{ name: 'cpus', type: 'SCALAR', scalar: 1, allocationInfo: { role } } as const];
+    const effect = {
+      frameworkInfo: { ...frameworkInfo(id), principal: 'ann', runsJobs },
+      executorInfo: executorInfo('e', { resources }),
+      directory: join(directoryOf(id), 'executors/e/runs/c'),
+    };
+    noteOwner(effect as LaunchExecutor, workDir);
+  };
+
+  launch('jobs', 'ads');
+  assert.deepEqual(readersOf('jobs'), ['bob', 'eve']);
+  launch('jobs', 'web');
+  assert.deepEqual(readersOf('jobs'), ['eve']);
+
+  launch('spark', 'ads', false);
+  assert.deepEqual(readersOf('spark'), []);
+
+  // The note of an older agent has no roles.
+  writeFileSync(
+    join(directoryOf('jobs'), OWNER_FILE),
+    JSON.stringify({ name: 'mete jobs', user: 'root', runsJobs: true }),
+  );
+  launch('jobs', 'ads');
+  assert.deepEqual(readersOf('jobs'), []);
 });
