@@ -84,3 +84,6 @@ export interface StoreStatus {
   /** For each principal. */
   readonly quota_bytes: number;
 }
+
+/** An empty file in a sandbox, which says that the agent has taken away the fetched files that the task has not changed. */
+export const REMOVAL_MARK = '.mete-removed';

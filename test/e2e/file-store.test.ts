@@ -29,7 +29,7 @@ function objectsIn(store: string): string[] {
 
 const SERVER = `
 const word = require('word');
-require('node:http').createServer((_, response) => response.end(word)).listen(process.env.PORT_HTTP, '127.0.0.1');
+require('node:http').createServer((_, response) => response.end(word)).listen(process.env.PORT, '127.0.0.1');
 `;
 
 forEachSetup((setup) => {
@@ -98,6 +98,62 @@ forEachSetup((setup) => {
     assert.equal(await mete('logs', id), '153 1000 0 600\n');
     assert.equal(await mete('files', id, 'pages/0'), 'changed\n');
   });
+
+  test('PORT is the first port, unless the user sets it or has named no port', async () => {
+    const show = ['--', 'sh', '-c', 'echo ${PORT-unset} ${PORT_WEB-unset}'];
+    assert.match(await mete('run', '--port', 'web,admin', ...show), /^(\d+) \1\n$/);
+    assert.match(await mete('run', '--count', '1', '--port', 'web', '--env', 'PORT=7', ...show), /^7 \d{5}\n$/);
+    assert.equal(await mete('run', '--count', '1', '--gang', ...show), 'unset unset\n');
+  });
+
+  test('a download names what it skips', async () => {
+    const script = 'mkdir out; cd out; echo x > a; ln -s a near; ln -s gone broken; ln -s . loop; mkfifo pipe';
+    await mete('run', '--name', 'links', '--count', '1', '--', 'sh', '-c', script);
+
+    const { code, stderr } = await ground.run(['files', 'links', 'out', '--download', 'copy']);
+    assert.equal(code, 0, stderr);
+    assert.deepEqual(stderr.trimEnd().split('\n'), [
+      'mete: skipped copy/out/broken: it is a link whose target is missing, or outside the sandbox',
+      'mete: skipped copy/out/loop: it is a link to a directory around it',
+      'mete: skipped copy/out/pipe: it is not a regular file',
+      'mete: downloaded 2 files, and skipped 3',
+    ]);
+  });
+
+  test('mete files says when the sent files of a task have moved on', async () => {
+    write(ground.directory, { 'input/data': randomBytes(300_000) });
+    await mete('run', '--name', 'many', '--count', '12', '--cpus', '4', '--file', 'input', '--', 'touch', 'result');
+    const notesOf = async (...args: string[]): Promise<string> => (await ground.run(['files', ...args])).stderr;
+
+    assert.match(await notesOf('many.0'), /sent files that were not changed are gone from this task/);
+    assert.match(await notesOf('many.0', 'input/data'), /are gone from this task.*no such file/s);
+    assert.match(await notesOf('many', 'result', '--download', 'all'), /are gone from \d+ tasks.*downloaded 12 files/s);
+    assert.equal(await notesOf('many.11'), '');
+  });
+
+  test(
+    'a principal that may not change a job is denied before its upload',
+    { skip: setup !== SECURED && 'it needs principals' },
+    async () => {
+      const service = ['run', '--name', 'owned', '--restart', 'always', '--cpus', '0.1'];
+      await mete(...service, '--', 'sleep', '600');
+      write(ground.directory, { next: randomBytes(100_000) });
+      write(ground.directory, { 'owned.json': JSON.stringify({ name: 'owned', command: 'true', files: ['next'] }) });
+      const stored = objectsIn(join(workDir, 'store'));
+
+      for (const person of ['bob', 'ops'] as const) {
+        for (const args of [
+          [...service, '--file', 'next', '--', 'true'],
+          ['apply', '--yes', 'owned.json'],
+        ]) {
+          const { code, stderr } = await ground.run(args, cluster.site.as(person));
+          assert.deepEqual([code, /FORBIDDEN.*belongs to another principal/.test(stderr)], [64, true], stderr);
+        }
+      }
+      assert.deepEqual(objectsIn(join(workDir, 'store')), stored);
+      await mete('stop', 'owned');
+    },
+  );
 
   test('a version keeps the bytes of its URL', async (t) => {
     let script = 'echo good';

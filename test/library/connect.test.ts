@@ -1,13 +1,14 @@
 /** Functions and commands of a program on a cluster. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { connect } from '../../src/library/calls/connect.js';
 import type { Cluster } from '../../src/library/calls/cluster-types.js';
+import { temporaryFolder } from '../jobs/shell/store/stores.js';
 import { callsSuite } from './calls-suite.js';
 import { double, fail, failsOnce, fill, pid, square, triple, wait } from './functions.js';
 
@@ -76,6 +77,20 @@ test('map runs many short calls, and retries the one that throws', async () => {
   const options = { retries: 1000, ordered: false };
   for await (const result of cluster.map(failsOnce, Array(5000).keys(), options)) sum += result;
   assert.equal(sum, (4999 * 5000) / 2);
+});
+
+test('exec copies folders with their modes and links, and without what is ignored', async (t) => {
+  const folder = join(temporaryFolder(t), 'data');
+  mkdirSync(join(folder, 'empty'), { recursive: true });
+  writeFileSync(join(folder, 'run'), '#!/bin/sh\necho ran', { mode: 0o755 });
+  writeFileSync(join(folder, 'large'), 'ab'.repeat(1e6) + 'end');
+  writeFileSync(join(folder, '.meteignore'), '*.log');
+  writeFileSync(join(folder, 'a.log'), '');
+  symlinkSync('run', join(folder, 'link'));
+
+  const command = 'data/link; readlink data/link; ls data | xargs; tr -d ab < data/large; ls -A | grep -e tar -e json';
+  const { stdout } = await cluster.exec(command, { files: [folder, 'package.json'] });
+  assert.equal(stdout, 'ran\nrun\nempty large link run\nendpackage.json\n');
 });
 
 test('exec runs commands with files, and returns output and exit code', async () => {

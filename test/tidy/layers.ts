@@ -119,7 +119,7 @@ export const MODULES: readonly SourceModule[] = [
   impure(
     'framework/driver/shell',
     1,
-    { esbuild: '', tinyglobby: 'inputs', msgpackr: '' },
+    { esbuild: '', tinyglobby: 'inputs', msgpackr: '', ignore: 'ignore-rules' },
     { also: ['framework/task/shell', 'framework/modules/shell'] },
   ),
 
@@ -139,7 +139,7 @@ export const MODULES: readonly SourceModule[] = [
   impure(
     'clients/cli',
     1,
-    { commander: '', 'cli-table3': 'table', 'string-width': 'table', 'log-update': 'live', ignore: 'ignore-rules' },
+    { commander: '', 'cli-table3': 'table', 'string-width': 'table', 'log-update': 'live' },
     { also: ['clients/slurm'] },
   ),
   impure('clients/ui', 1, { preact: '' }, { typesOnlyFrom: ['protocol'], valuesFrom: ['clients/columns', 'charts'] }),

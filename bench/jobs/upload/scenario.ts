@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { orElse } from '../../../src/base/or-else.js';
 import { MIB } from '../../../src/base/size.js';
-import { readTree } from '../../../src/clients/cli/jobs/files/local-tree.js';
+import { readTree } from '../../../src/framework/task/shell/local-tree.js';
 import { StoreClient, UPLOAD_TIMEOUT_MS } from '../../../src/clients/cli/jobs/files/store-client.js';
 import { clientAt } from '../../../src/clients/cli/master-client.js';
 import { readResult } from '../../../src/sim/load/result.js';

@@ -173,7 +173,8 @@ function accessDenied(
 
 /** The error for a request that the master rejects, with the reason it gives. */
 function rejection(address: string, path: string, { status, text, facts, limit }: ErrorResponse): MeteError {
-  const code = status === 404 ? 'NOT_FOUND' : status === 409 ? 'NOT_AVAILABLE' : 'INVALID_ARGUMENT';
+  const conflict = facts.kind === 'JOB_OF_OTHER_PRINCIPAL' ? 'FORBIDDEN' : 'NOT_AVAILABLE';
+  const code = status === 404 ? 'NOT_FOUND' : status === 409 ? conflict : 'INVALID_ARGUMENT';
   const reason = printableCell(text.trim().slice(0, 500)) || `HTTP status ${status} for ${path}`;
   // A MeteError of the master has its own field and hint.
   const { field, value, cause = '', hint = '' } = facts;
@@ -194,6 +195,7 @@ function rejection(address: string, path: string, { status, text, facts, limit }
 const REJECTION_HINTS = {
   NOT_FOUND: 'the object may be gone, or the master is an older version',
   NOT_AVAILABLE: 'resolve this conflict, then retry',
+  FORBIDDEN: 'to take it over, the principal needs manage_jobs for its role',
   INVALID_ARGUMENT: 'correct the request',
 } as const;
 

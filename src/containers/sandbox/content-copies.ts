@@ -11,7 +11,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nameOf } from '../../base/file-names.js';
 import { sleep } from '../../base/wait.js';
-import { LARGE_CONTENT_BYTES } from '../../protocol/file-store.js';
+import { LARGE_CONTENT_BYTES, REMOVAL_MARK } from '../../protocol/file-store.js';
 import { Semaphore } from '../images/store/concurrency.js';
 import type { User } from '../launch/users.js';
 import { runTool, type ToolOptions } from './tool.js';
@@ -21,6 +21,8 @@ import { stateOfTree, type TreeState } from './tree-state.js';
 const LIST_FILE = '.mete-fetched';
 const LIST = `rm -f ${LIST_FILE}; find . -type f ! -name ${LIST_FILE} -print0 > ${LIST_FILE}`;
 const REMOVE = `xargs -0 sh -c 'find "$@" -maxdepth 0 -type f ! -cnewer ${LIST_FILE} -delete' sh < ${LIST_FILE}`;
+/** Its arguments: the mark in the former sandbox, and the files. A move that fails may have taken some of them. */
+const MOVE = 'mark=$1; shift; touch "$mark"; exec mv "$@" .';
 /** Removes what a failed move has left in a new sandbox, also within read-only folders. */
 const DISCARD = 'find "$@" -type d -exec chmod u+rwx {} \\; ; rm -rf "$@"';
 
@@ -155,7 +157,7 @@ async function originalIn(sandbox: string, key: string): Promise<Original | null
 /** Returns the state after the move; null if it has failed, as for a read-only folder or a removed sandbox. */
 async function move(from: string, names: readonly string[], tool: ToolOptions): Promise<TreeState | null> {
   try {
-    await runTool('mv', [...names.map((name) => join(from, name)), '.'], tool);
+    await runTool('sh', ['-c', MOVE, 'sh', ...[REMOVAL_MARK, ...names].map((name) => join(from, name))], tool);
   } catch {
     return null;
   }
@@ -166,7 +168,7 @@ async function move(from: string, names: readonly string[], tool: ToolOptions): 
 async function removeUnchanged({ directory, user }: Copy): Promise<void> {
   const signal = AbortSignal.timeout(REMOVAL_TIMEOUT_MS);
   try {
-    await runTool('sh', ['-c', REMOVE], { directory, user, signal });
+    await runTool('sh', ['-c', `touch ${REMOVAL_MARK}; ${REMOVE}`], { directory, user, signal });
   } catch {
     // Some files or the whole sandbox are gone. The garbage collection of sandboxes removes the rest.
   }

@@ -20,6 +20,7 @@ import { createFetchCache } from './fetch-cache.js';
 import { openContent, type StoreSource } from './stored-content.js';
 import { keepingAccess } from './keep-access.js';
 import { runTool, type ToolOptions } from './tool.js';
+import { unpackerOf } from './unpackers.js';
 import type { User } from '../launch/users.js';
 
 /** `executable` makes the file executable instead of extracting it; `extract` is true by default. */
@@ -101,18 +102,6 @@ function nameOf(uri: FetchUri, place: Location): string {
     throw refused(uri, `invalid name in the sandbox: '${given}'`, 'set output_file to a path inside the sandbox');
   }
   return name;
-}
-
-/** Extraction commands by file extension. */
-const UNPACKERS: readonly (readonly [ends: RegExp, program: string, args: (file: string) => string[]])[] = [
-  [/\.(tar|tgz|tar\.gz|tbz2|tar\.bz2|txz|tar\.xz)$/, 'tar', (file) => ['-x', '-f', file]],
-  [/\.zip$/, 'unzip', (file) => ['-o', '-q', file]],
-  [/\.gz$/, 'gzip', (file) => ['-d', '-k', '-f', file]],
-];
-
-function unpackerOf({ executable, extract }: FetchUri, name: string): (typeof UNPACKERS)[number] | null {
-  if (executable === true || extract === false) return null;
-  return UNPACKERS.find(([ends]) => ends.test(name)) ?? null;
 }
 
 /**

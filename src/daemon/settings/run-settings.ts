@@ -28,7 +28,8 @@ export const RUN_SETTINGS = {
   port: setting(
     PORT,
     0,
-    'names of ports for a command: http is in PORT_HTTP. A number is the port on which this process serves code and ' +
+    'names of ports for a command: http is in PORT_HTTP, and the first also in PORT. ' +
+      'A number is the port on which this process serves code and ' +
       'inputs to agents; 0: any free port',
   ),
   failoverTimeoutMs: setting(duration(), 0, 'how long tasks keep running after this process disconnects'),

@@ -41,6 +41,7 @@ export const templateOf = cached((spec: JobSpec): TaskTemplate => {
   // With spreads, each template would have a hidden class of its own in Node 20, and be ten times slower to read.
   const labelled = Object.assign({}, spec, {
     ports: portsOf(spec),
+    hasOnlyAddedPorts: (spec.ports ?? []).length === 0,
     labels: { ...own, ...warningLabels(spec), ...killNoticeLabels(spec), ...labels },
   });
   if (module === undefined) return Object.assign(labelled, batchFieldsOf(spec), specificFieldsOf(spec));

@@ -6,6 +6,7 @@ import { isObject } from '../../base/fields.js';
 import { printableCell } from '../../base/printable.js';
 import { MIB } from '../../base/size.js';
 import { decodeText } from '../../base/text-decoder.js';
+import { unpackerOf } from '../../containers/sandbox/unpackers.js';
 import { type JobSpec, jobSpec } from '../../protocol/messages/job.js';
 import type { JobFile } from '../../protocol/messages/task-spec.js';
 import { nodeOf } from '../../protocol/schema/shape.js';
@@ -16,6 +17,8 @@ import { isMarathon, marathonJobs } from './marathon.js';
 
 const STANDARD_INPUT = '-';
 const MAX_BYTES = 32 * MIB;
+const NO_ARCHIVE =
+  'it needs a file that is not `executable`, with a `name` that ends in .tar, .tgz, .gz, .zip, .tar.bz2 or .tar.xz';
 
 export interface JobFileContent {
   readonly jobs: readonly JobSpec[];
@@ -67,8 +70,14 @@ function localFileIn(item: unknown, field: string): LocalFile | null {
   return item as unknown as LocalFile;
 }
 
+/** Whether an item asks for an extraction, which none of the files that it stands for gets. */
+function extractsNothing(item: unknown, files: readonly unknown[]): boolean {
+  const isExtracted = (file: unknown): boolean => isObject(file) && unpackerOf(file, String(file['name'])) !== null;
+  return isObject(item) && item['extract'] === true && !files.some(isExtracted);
+}
+
 /** A job in mete's format as the master takes it: with the content of local files, and without `$schema`. */
-function ownJob(item: unknown, { embed }: Origin): unknown {
+function ownJob(item: unknown, { embed }: Origin, ignore: (field: string, reason: string) => void): unknown {
   if (!isObject(item)) throw invalid('job', item, 'it is not an object', 'docs/run/job-files.md has an example');
   const { $schema: _schema, ...job } = item;
   if (Object.hasOwn(job, 'jobs')) {
@@ -78,7 +87,9 @@ function ownJob(item: unknown, { embed }: Origin): unknown {
   const files = job['files'].flatMap((file: unknown, i) => {
     const local = localFileIn(file, `files[${i}]`);
     try {
-      return local === null ? [file] : embed(local);
+      const items = local === null ? [file] : embed(local);
+      if (extractsNothing(file, items)) ignore(`files[${i}].extract`, NO_ARCHIVE);
+      return items;
     } catch (error) {
       const hint = 'give a file or directory, relative to the job file; .meteignore leaves files out';
       throw invalid(`files[${i}]`, local?.path, printableCell((error as Error).message), hint);
@@ -125,7 +136,9 @@ export function jobsIn(value: unknown, nowMs: number, origin: Origin = {}): JobF
   const jobs = items.flatMap((item, i) => {
     const at = isList ? `[${i}]` : '';
     if (!isMarathon(item) && !isChronos(item)) {
-      return [located(() => check(ownJob(item, origin)), origin, at, isList ? item : undefined)];
+      const ignore = (field: string, reason: string): void =>
+        void remarks.push({ kind: 'ignored', field: isList ? `${at}.${field}` : field, reason });
+      return [located(() => check(ownJob(item, origin, ignore)), origin, at, isList ? item : undefined)];
     }
     const fields = new Fields(item, at, remarks);
     const converted = located(() => (isMarathon(item) ? marathonJobs(fields) : chronosJobs(fields, nowMs)), origin, '');

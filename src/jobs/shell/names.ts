@@ -17,6 +17,15 @@ export function caseConflict(name: string, other: string): string {
   return `load balancers cannot tell the service ${name} from ${other}, because they ignore case; use a different name`;
 }
 
+/** Why another principal cannot reuse the name of a job without taking it over; null if it can. */
+export function ownerConflict(job: Job): string | null {
+  const { spec, notifications, volumes } = job.stored;
+  const taken = `job ${spec.name} belongs to another principal`;
+  if (!isOver(job)) return `${taken}, and is active; use a different name, or stop that job first`;
+  if ((notifications ?? volumes) === undefined) return null;
+  return `${taken}, and has volumes or notifications; use a different name, or delete that job first`;
+}
+
 /** Why a principal cannot submit a job under its name; null if it can. `version`: the one that the call expects. */
 export function nameConflict(
   jobs: Jobs,
@@ -27,11 +36,8 @@ export function nameConflict(
   const { name } = spec;
   const former = jobs.find(name)?.job;
   if (former !== undefined && (former.stored.principal ?? null) !== principal) {
-    const taken = `job ${name} belongs to another principal`;
-    if (!isOver(former)) return `${taken}, and is active; use a different name, or stop that job first`;
-    if ((former.stored.notifications ?? former.stored.volumes) !== undefined) {
-      return `${taken}, and has volumes or notifications; use a different name, or delete that job first`;
-    }
+    const taken = ownerConflict(former);
+    if (taken !== null) return taken;
     if (version !== undefined && ![0, former.stored.version].includes(version)) {
       return `job ${name} has changed in the meantime; apply the file again`;
     }

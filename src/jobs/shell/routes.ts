@@ -4,6 +4,7 @@
  */
 import { MAX_DURATION_MS } from '../../allocator/demand/demand-checks.js';
 import { auditable } from '../../base/audit.js';
+import type { ErrorFacts } from '../../base/error-facts.js';
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
 import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
@@ -265,6 +266,11 @@ const READS: Readonly<Record<string, Handler>> = {
   },
 };
 
+function factsOfRefusal(status: number, call: JobCall, session: JobSession): ErrorFacts {
+  if (status === 404) return NO_SUCH_JOB;
+  return status === 409 && session.meetsOtherOwner(call) ? { kind: 'JOB_OF_OTHER_PRINCIPAL' } : {};
+}
+
 function changing({ access: { audit }, store = null }: JobRouteOptions, readCall: ReadCall): Handler {
   return async (given, session, name, queue) => {
     const read = await readCall(given, name);
@@ -281,7 +287,7 @@ function changing({ access: { audit }, store = null }: JobRouteOptions, readCall
     const exchange = audit.watch(given, { action: `${type}_JOB`, details, isHidden });
     const answer: JobCallback = (status, message, applied) => {
       const changed = session.find(applied?.[0]?.name ?? namesOf(call)[0] ?? '');
-      if (status !== 200) respondRejection(exchange, status, { message, facts: status === 404 ? NO_SUCH_JOB : {} });
+      if (status !== 200) respondRejection(exchange, status, { message, facts: factsOfRefusal(status, call, session) });
       else if (call.type !== 'APPLY_ALL') respondJson(exchange, changed === undefined ? {} : summaryOf(changed, queue));
       else respondJson(exchange, { jobs: applied?.map((job) => ({ ...job, warning: warnings.get(job.name) })) });
     };

@@ -17,6 +17,7 @@ import type { JobControllers } from './job-controllers.js';
 import type { JobCallback } from './waiting-calls.js';
 import { type JobFacts, type JobFilter, matches } from './job-filter.js';
 import { factsOf } from './job-record.js';
+import { ownerConflict } from './names.js';
 import type { JobPolicy, Submitter } from './policy.js';
 
 /** Calls that end running instances in order to start others. */
@@ -147,6 +148,12 @@ export class JobSession {
   takenOverBy(call: JobCall): FoundJob[] {
     const existing = specsOf(call).flatMap(({ name }) => this.jobs.find(name) ?? []);
     return existing.filter((found) => ownerOf(found) !== this.client.principal && this.mayManage(roleOf(found.job)));
+  }
+
+  /** Whether a call describes a job of another principal that it can neither take over nor replace. */
+  meetsOtherOwner(call: JobCall): boolean {
+    const others = specsOf(call).flatMap(({ name }) => (this.isOfOther(name) ? [this.jobs.find(name)!.job] : []));
+    return others.some((job) => !this.mayManage(roleOf(job)) && ownerConflict(job) !== null);
   }
 
   private mayManage(role: string): boolean {

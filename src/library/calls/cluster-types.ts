@@ -58,7 +58,7 @@ export interface MapOptions extends CallOptions {
 }
 
 export interface ExecOptions extends Omit<CallOptions, 'retries' | 'backoff' | 'onProgress'> {
-  /** Files to copy into the working directory of the command. */
+  /** Files and folders to copy into the working directory of the command. */
   readonly files?: readonly string[];
   /** The image of its container, as in `docker pull`. */
   readonly image?: string;

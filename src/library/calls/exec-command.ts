@@ -1,18 +1,16 @@
 /** `exec`: runs a command, and turns its end into a result or an error. */
 import { AsyncResource } from 'node:async_hooks';
 import { randomBytes } from 'node:crypto';
-import { statSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
 import { defined } from '../../base/defined.js';
 import { type ErrorCode, invalid, MeteError } from '../../base/errors.js';
-import { orElse } from '../../base/or-else.js';
 import { timeLimitMsOf } from '../../framework/task/core/template.js';
 import { executeCommand } from '../../framework/task/shell/execute.js';
 import { exitCodeOf, hasOwnExit, interruptionOf } from '../../framework/task/shell/exit-code.js';
-import type { FileServer, SentFile } from '../../framework/task/shell/file-server.js';
+import type { FileServer } from '../../framework/task/shell/file-server.js';
 import type { ClientOptions } from '../../framework/task/shell/run-one-task.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
 import type { Cluster, ExecOptions, ExecResult } from './cluster-types.js';
+import { sentFiles, withSharedFiles } from './exec-files.js';
 import { templateOf } from './task-options.js';
 
 export type Command = Parameters<Cluster['exec']>[0];
@@ -37,23 +35,6 @@ export function wordsOf(command: Command): string[] {
   return words as string[];
 }
 
-/** Throws MeteError INVALID_ARGUMENT. */
-export function sentFiles(paths: readonly string[]): SentFile[] {
-  if (typeof paths === 'string') throw invalid('files', paths, 'it is not a list', "write ['input.txt']");
-  const byName = new Map<string, SentFile>();
-  for (const given of paths) {
-    const path = resolve(given);
-    const name = basename(path);
-    const found = orElse(() => statSync(path), null);
-    if (found?.isFile() !== true) throw invalid('files', given, 'it is not a file', 'give paths of files');
-    if (name === 'stdout' || name === 'stderr' || (byName.get(name)?.path ?? path) !== path) {
-      throw invalid('files', given, `the working directory has another file named ${name}`, 'rename it');
-    }
-    byName.set(name, { name, path, isExecutable: (found.mode & 0o100) !== 0 });
-  }
-  return [...byName.values()];
-}
-
 /** Why a command has no exit code of its own; null if it has one. */
 function failureOf(status: TaskStatus, limitMs: number | null): readonly [ErrorCode, string, string] | null {
   const { state, reason, message = state } = status;
@@ -73,24 +54,25 @@ export async function execCommand(command: Command, options: ExecOptions, place:
   const template = templateOf(options, place.role);
   const words = wordsOf(command);
   const program = typeof command === 'string' ? { command } : { args: words };
-  const shared = place.server.share(sentFiles(files));
   const output = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
   let lost: string | null = null;
-  const last = await executeCommand({
-    ...place.client,
-    name: `exec-${randomBytes(6).toString('hex')}`,
-    task: { ...template, ...program, ...defined({ image }), uris: shared.uris },
-    async onOutput(stream, bytes) {
-      try {
-        if (onOutput === undefined) output[stream].push(Uint8Array.from(bytes));
-        else await onOutput(stream, bytes);
-      } catch (error) {
-        place.stop.abort(error);
-      }
-    },
-    onOutputLost: (reason) => (lost = reason),
-    signal,
-  }).finally(() => shared.release());
+  const last = await withSharedFiles(place.server, sentFiles(files), (uris) =>
+    executeCommand({
+      ...place.client,
+      name: `exec-${randomBytes(6).toString('hex')}`,
+      task: { ...template, ...program, ...defined({ image }), uris },
+      async onOutput(stream, bytes) {
+        try {
+          if (onOutput === undefined) output[stream].push(Uint8Array.from(bytes));
+          else await onOutput(stream, bytes);
+        } catch (error) {
+          place.stop.abort(error);
+        }
+      },
+      onOutputLost: (reason) => (lost = reason),
+      signal,
+    }),
+  );
   signal.throwIfAborted();
   const errorOf = (code: ErrorCode, reason: string, hint: string): MeteError =>
     new MeteError(code, { field: 'command', value: words.join(' '), reason, hint });

@@ -45,7 +45,12 @@ export const TASK_FIELDS = {
     map(number('Amount.'), 'Resources of a task by name; default: 1 for `cpus`, 128 (MB) for `mem`.'),
   ),
   gpuModel: since(4, optional(text('With `gpus`: words of the model, such as `a100`, or `a100 80gb|h100`.'))),
-  ports: optional(list(text('Name.'), 'Names of ports. Each task gets a port of its agent for `http` in `PORT_HTTP`.')),
+  ports: optional(
+    list(
+      text('Name.'),
+      'Names of ports. Each task gets a port of its agent for `http` in `PORT_HTTP`; the first is also in `PORT`.',
+    ),
+  ),
   env: optional(map(text('Value.'), 'Environment variables.')),
   secrets: optional(map(text('Name of a secret.'), 'Environment variables from secrets of the agent, by variable.')),
   files: optional(list(file, 'Files in the sandbox of each task.')),

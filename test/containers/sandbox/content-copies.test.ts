@@ -41,6 +41,8 @@ test('the oldest ended task loses its unchanged files, and keeps its results', a
   for (const directory of [small!, oldest!, ...later]) await copies.end(directory);
 
   assert.deepEqual(filesIn(oldest!), ['pages/changed', 'pages/done', 'pages/new', 'results/same']);
+  const marked = [small!, running!, oldest!, ...later].filter((one) => readdirSync(one).includes('.mete-removed'));
+  assert.deepEqual(marked, [oldest]);
   for (const directory of [small!, running!, ...later]) assert.deepEqual(filesIn(directory), FETCHED);
 });
 
@@ -84,7 +86,7 @@ test('an unchanged copy moves on to a task with the same key, and the results of
   for (let i = 0; i < 20; i++) tasks.push(await run('same', 'cat pages/* > result'));
 
   assert.equal(tasks.filter(({ isFetched }) => isFetched).length, 8);
-  assert.deepEqual(readdirSync(tasks[0]!.directory).sort(), ['.mete-fetched', 'result']);
+  assert.deepEqual(readdirSync(tasks[0]!.directory).sort(), ['.mete-fetched', '.mete-removed', 'result']);
   for (const { directory } of tasks.slice(-8)) assert.deepEqual(filesIn(directory), FETCHED);
   assert.equal((await run('other')).isFetched, true);
 });

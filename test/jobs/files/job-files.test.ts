@@ -6,8 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { MeteError } from '../../../src/base/errors.js';
+import { readLocal } from '../../../src/clients/cli/jobs/files/applied-files.js';
 import * as chronos from '../../../src/jobs/files/chronos.js';
-import { jobsIn } from '../../../src/jobs/files/job-file.js';
+import { jobsIn, readJobFile } from '../../../src/jobs/files/job-file.js';
 import * as marathon from '../../../src/jobs/files/marathon.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import { mete } from '../../clients/cli/run-mete.js';
@@ -288,4 +289,26 @@ test('a job with a volume needs no role in the file if it gets one later', () =>
   const job = { name: 'db', command: 'x', volume: { path: 'data', size: '1MB' } };
   assert.deepEqual(jobsIn(job, NOW_MS, { role: 'ads' }).jobs, [job]);
   assert.throws(() => jobsIn(job, NOW_MS), /a volume is reserved for a role/);
+});
+
+test('a resource with a unit, or outside of resources, gets a hint with the right form', () => {
+  const cases = [
+    [{ mem: '1G' }, /write "resources": \{"mem": 1024\}; it is a number of MB/],
+    [{ resources: { disk: '1.5GiB' } }, /write "resources": \{"disk": 1536\}; it is a number of MB/],
+    [{ cpus: 2 }, /write "resources": \{"cpus": 2\}/],
+  ] as const;
+  for (const [fields, hint] of cases) assert.throws(() => jobOf({ name: 'a', command: 'true', ...fields }), hint);
+});
+
+test('apply names an extract that has nothing to unpack', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'mete-extract-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  for (const name of ['data', 'data.tgz']) writeFileSync(join(folder, name), 'x');
+  const items = [{ path: 'data' }, { path: 'data.tgz' }, { name: 'latest', url: '/srv/latest' }];
+  const job = { name: 'a', command: 'true', files: items.map((item) => ({ ...item, extract: true })) };
+  writeFileSync(join(folder, 'job.json'), JSON.stringify(job));
+
+  const { remarks } = await readJobFile(join(folder, 'job.json'), readLocal);
+  const named = remarks.map(({ kind, field }) => `${kind} ${field}`);
+  assert.deepEqual(named, ['ignored files[0].extract', 'ignored files[2].extract']);
 });

@@ -36,7 +36,7 @@ const RUN: Overview = {
     ['--parallelism N', 'at most N of them at a time'],
     ['--retries N', 'start a failed instance again, up to N times'],
     ['--restart always', 'keep it running, as a service'],
-    ['--port NAME', 'give it a port; http is in PORT_HTTP'],
+    ['--port NAME', 'give it a port; http is in PORT and PORT_HTTP'],
   ],
   'When and where': [
     ['--schedule CRON', 'run it at these times'],

@@ -102,7 +102,8 @@ export function addCommandFlags(command: Command): void {
     collect,
   );
   command.option('--inherit-env', 'give the command the environment variables of this process');
-  if (command.name() !== 'run') command.option('--port <names>', 'names of ports; http is in PORT_HTTP');
+  if (command.name() !== 'run')
+    command.option('--port <names>', 'names of ports; http is in PORT_HTTP, and the first also in PORT');
   else command.option('--script', 'the command is a local script; its text is stored with the job');
   for (const field of FIELD_FLAGS) if (asksForJob(field)) addFieldFlag(command, field);
   command

@@ -20,7 +20,7 @@ import type { DetachedJob } from './detached/detach.js';
 import type { PackedFile } from './detached/package.js';
 import { saveInput } from './files/command-input.js';
 import { type LocalFiles, localFiles, MAX_EMBEDDED_BYTES, tooLarge, withFiles } from './files/local-files.js';
-import { INPUT_FILE } from './files/local-tree.js';
+import { INPUT_FILE } from '../../../framework/task/shell/local-tree.js';
 import { scriptOf } from './files/script-of.js';
 import {
   checkFields,
@@ -137,7 +137,7 @@ async function submit(
   }
 
   const local = withFiles(task.files, input === null ? [] : [input]);
-  const describe = () => specOf({ ...given, stdin: input?.name }, local, client.store);
+  const describe = () => specOf({ ...given, stdin: input?.name }, local, client);
   if (isAsked || driver === null) {
     return submitJob(await describe(), client, driver !== null, context, { arrayOutput: flags.arrayOutput });
   }

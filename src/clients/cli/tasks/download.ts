@@ -1,8 +1,52 @@
 /** `mete files --download`: copies files and directories from the sandboxes of tasks to this machine. */
 import { closeSync, existsSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
+import { counted } from '../../../base/counted.js';
 import { MeteError } from '../../../base/errors.js';
+import { printableCell } from '../../../base/printable.js';
+import { printRoundBytes } from '../../../base/size.js';
 import type { AgentFiles } from './agent-files.js';
+
+const PROGRESS_MS = 2_000;
+
+/** Counts what the downloads of one command copy, and prints their progress and what they leave out. */
+export class DownloadReport {
+  private files = 0;
+  private bytes = 0;
+  private skipped = 0;
+  private printedMs = performance.now();
+
+  constructor(private readonly print: (line: string) => void) {}
+
+  addBytes(count: number): void {
+    this.bytes += count;
+    if (performance.now() - this.printedMs < PROGRESS_MS) return;
+
+    this.printedMs = performance.now();
+    this.print(`mete: downloading: ${printRoundBytes(this.bytes)} so far, ${counted(this.files, 'file')} complete`);
+  }
+
+  addFile(): void {
+    this.files++;
+  }
+
+  /** `path`: where its copy would be. */
+  skip(path: string, reason: string): void {
+    this.skipped++;
+    this.print(printableCell(`mete: skipped ${path}: ${reason}`));
+  }
+
+  /** `origin`: words that follow the number of files. */
+  finish(origin: string): void {
+    const skipped = this.skipped === 0 ? '' : `, and skipped ${this.skipped}`;
+    this.print(`mete: downloaded ${counted(this.files, 'file')}${origin}${skipped}`);
+  }
+}
+
+export interface Transfer {
+  readonly files: Pick<AgentFiles, 'list' | 'size' | 'read'>;
+  readonly report: DownloadReport;
+}
 
 /** Node's recursive mkdir never returns where an existing parent answers ENOENT, as /proc does. */
 function makeDirectories(path: string): void {
@@ -17,7 +61,7 @@ function permissionsOf(mode: string): number {
 }
 
 /** A file that cannot be read completely is removed. */
-async function copyFile(files: AgentFiles, from: string, to: string, mode: string): Promise<void> {
+async function copyFile({ files, report }: Transfer, from: string, to: string, mode: string): Promise<void> {
   makeDirectories(dirname(to));
   // An existing link is replaced, not followed.
   rmSync(to, { force: true });
@@ -30,7 +74,9 @@ async function copyFile(files: AgentFiles, from: string, to: string, mode: strin
       } catch (error) {
         throw (failure = error as Error);
       }
+      report.addBytes(bytes.length);
     });
+    report.addFile();
   } catch (error) {
     rmSync(to, { force: true });
     // The reader would blame the agent for a full disk here.
@@ -41,26 +87,29 @@ async function copyFile(files: AgentFiles, from: string, to: string, mode: strin
 }
 
 /** `above`: the listings of the directories around it. Agents list a link as its target, which may be one of those. */
-async function copyDirectory(files: AgentFiles, from: string, to: string, above: readonly string[]): Promise<number> {
+async function copyDirectory(transfer: Transfer, from: string, to: string, above: readonly string[]): Promise<void> {
+  const { files, report } = transfer;
   const entries = ((await files.list(from)) ?? []).map((entry) => ({ ...entry, path: posix.basename(entry.path) }));
   const listing = JSON.stringify(entries);
-  if (above.includes(listing)) return 0;
+  if (above.includes(listing)) return report.skip(to, 'it is a link to a directory around it');
+
   makeDirectories(to);
-  let count = 0;
   for (const { path: name, mode } of entries) {
-    if (['', '.', '..'].includes(name) || (process.platform === 'win32' && /[\\:]/.test(name))) continue;
+    if (['', '.', '..'].includes(name)) continue;
+
     const source = `${from}/${name}`;
     const target = join(to, name);
-    if (mode.startsWith('d')) count += await copyDirectory(files, source, target, [...above, listing]);
-    if (!mode.startsWith('-')) continue;
-    await copyFile(files, source, target, mode);
-    count++;
+    if (process.platform === 'win32' && /[\\:]/.test(name)) report.skip(target, 'Windows does not allow its name');
+    else if (mode.startsWith('d')) await copyDirectory(transfer, source, target, [...above, listing]);
+    else if (mode.startsWith('-')) await copyFile(transfer, source, target, mode);
+    else if (mode.startsWith('l')) report.skip(target, 'it is a link whose target is missing, or outside the sandbox');
+    else report.skip(target, 'it is not a regular file');
   }
-  return count;
 }
 
-/** Copies `path` of a sandbox to the same path below `to`, and returns the number of files. Throws MeteError. */
-export async function download(files: AgentFiles, sandbox: string, path: string, to: string): Promise<number> {
+/** Copies `path` of a sandbox to the same path below `to`. Throws MeteError. */
+export async function download(transfer: Transfer, sandbox: string, path: string, to: string): Promise<void> {
+  const { files } = transfer;
   const source = posix.join(sandbox, path);
   const target = join(to, path);
   try {
@@ -68,10 +117,9 @@ export async function download(files: AgentFiles, sandbox: string, path: string,
       const listed = (await files.list(posix.dirname(source)))?.find(
         (one) => posix.basename(one.path) === posix.basename(source),
       );
-      await copyFile(files, source, target, listed?.mode ?? '');
-      return 1;
+      return await copyFile(transfer, source, target, listed?.mode ?? '');
     }
-    if ((await files.list(source)) !== null) return await copyDirectory(files, source, target, []);
+    if ((await files.list(source)) !== null) return await copyDirectory(transfer, source, target, []);
   } catch (cause) {
     if (cause instanceof MeteError) throw cause;
     const reason = (cause as Error).message;

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { counted } from '../../../base/counted.js';
 import { invalid, MeteError } from '../../../base/errors.js';
+import { REMOVAL_MARK } from '../../../protocol/file-store.js';
 import type { FileJson, TaskJson } from '../../../protocol/master-responses.js';
 import { indexOf } from '../../columns/jobs.js';
 import { accessOf, clientOf, type ShowFlags } from '../client-flags.js';
@@ -10,7 +11,8 @@ import { readingOnce } from '../lookup/find-object.js';
 import { jobInsteadOfTask } from '../lookup/job-tasks.js';
 import { clockText } from '../object-text.js';
 import { printableCell, printTable } from '../table.js';
-import { download } from './download.js';
+import type { AgentFiles } from './agent-files.js';
+import { download, DownloadReport } from './download.js';
 import { noSandbox, openSandbox, sandboxOn, TaskAgents } from './sandbox.js';
 import { findRuns, type Runs } from './task-runs.js';
 
@@ -26,6 +28,14 @@ function rowOf({ path, mode, uid, size, mtime }: FileJson): string[] {
   return [mode, uid, String(size), clockText(mtime), path.replace(/^.*\//, '') + (mode.startsWith('d') ? '/' : '')];
 }
 
+async function hasLostSentFiles(files: AgentFiles, sandbox: string): Promise<boolean> {
+  return (await files.size(`${sandbox}/${REMOVAL_MARK}`)) !== null;
+}
+
+function removalNotice(tasks: string): string {
+  return `mete: to save space, the sent files that were not changed are gone from ${tasks}; results stay`;
+}
+
 /** Each index of a job with several gets a directory of its own. A task whose files are missing stops no other. */
 async function downloadAll(
   { tasks, count }: Runs,
@@ -38,7 +48,8 @@ async function downloadAll(
   const agents = new TaskAgents(request, accessOf(flags, context));
   const isArray = (count ?? 1) > 1;
   const queue = tasks.values();
-  let fileCount = 0;
+  const report = new DownloadReport(context.err);
+  let cleared = 0;
   let done = 0;
   const work = async (): Promise<void> => {
     for (const task of queue) {
@@ -46,8 +57,8 @@ async function downloadAll(
         const { files, findDirectory } = sandboxOn(await agents.filesOf(task), task);
         const directory = await findDirectory();
         if (directory === null) throw noSandbox(task);
-        const copied = await download(files, directory, path, isArray ? join(to, String(indexOf(task))) : to);
-        fileCount += copied;
+        if (await hasLostSentFiles(files, directory)) cleared++;
+        await download({ files, report }, directory, path, isArray ? join(to, String(indexOf(task))) : to);
         done++;
       } catch (error) {
         if (!isArray || !(error instanceof MeteError) || error.field === '--download') throw error;
@@ -55,8 +66,14 @@ async function downloadAll(
       }
     }
   };
-  await Promise.all(Array.from({ length: TASKS_AT_ONCE }, work));
-  context.err(`mete: downloaded ${counted(fileCount, 'file')}${isArray ? ` of ${done} of ${count} instances` : ''}`);
+  try {
+    await Promise.all(Array.from({ length: TASKS_AT_ONCE }, work));
+  } finally {
+    // It may explain a missing path.
+    if (cleared > 0) context.err(removalNotice(counted(cleared, 'task')));
+  }
+
+  report.finish(isArray ? ` of ${done} of ${count} instances` : '');
   return done < (count ?? 1) ? ExitCode.OUTPUT_LOST : ExitCode.OK;
 }
 
@@ -102,6 +119,8 @@ async function showPath(
       return context.drained?.();
     });
   }
+
+  if (await hasLostSentFiles(files, directory)) context.err(removalNotice('this task'));
   const entries = await files.list(wanted);
   if (entries === null) {
     const hint = `mete files ${text} lists the sandbox`;

@@ -3,6 +3,8 @@ import { MAX_DURATION_MS, MAX_NAMES, MAX_PRIORITY } from '../../../allocator/dem
 import { closestName } from '../../../base/closest-name.js';
 import { parseDuration } from '../../../base/duration.js';
 import { type ErrorDetail, MeteError } from '../../../base/errors.js';
+import { isObject } from '../../../base/fields.js';
+import { parseSizedAmount } from '../../../base/size.js';
 import { SECRET_NAME, SECRET_NAME_HINT } from '../../../protocol/messages/hidden-secrets.js';
 import type { TaskSpec } from '../../../protocol/messages/task-spec.js';
 import { findFault } from '../../../protocol/schema/refusal.js';
@@ -208,10 +210,28 @@ function fieldsAt(node: Node, path: readonly string[]): string[] {
   return at?.kind === 'object' ? at.fields.map(({ name }) => name) : [];
 }
 
+/** For a usual resource outside of `resources`, or one with a unit; null for other fields. */
+function resourceHint(node: Node, { field }: ErrorDetail, whole: unknown): string | null {
+  const [, parent, name] = /^(resources\[")?(cpus|mem|disk|gpus)(?:"\])?$/.exec(field) ?? [];
+  if (name === undefined || !isObject(whole) || !fieldsAt(node, []).includes('resources')) return null;
+
+  const owner = parent === undefined ? whole : whole['resources'];
+  const given = isObject(owner) ? owner[name] : undefined;
+  const inMb = typeof given === 'string' ? parseSizedAmount(name, given) : NaN;
+  if (!Number.isNaN(inMb)) return `write "resources": {"${name}": ${Math.ceil(inMb)}}; it is a number of MB`;
+  return parent === undefined
+    ? `write "resources": {"${name}": ${typeof given === 'number' ? given : 'NUMBER'}}`
+    : null;
+}
+
 /** The first field that does not match a schema. For a misspelled field, the hint names the similar one. */
 export function shapeFault(node: Node, value: unknown): ErrorDetail | null {
   const detail = findFault(node, value, '');
   if (detail === null) return null;
+
+  const hint = resourceHint(node, detail, value);
+  if (hint !== null) return { ...detail, hint };
+
   const path = detail.field.split('.');
   const like = detail.reason === 'unknown field' ? closestName(path.pop()!, fieldsAt(node, path)) : null;
   return like === null ? detail : { ...detail, hint: `did you mean ${like}? ${detail.hint}` };

@@ -143,8 +143,9 @@ function healthCheckOf(template: TaskTemplate, ports: readonly number[]): Pick<T
 
 /** A task that runs the command of a template. A master makes thousands a second, and spreads are slow in Node 20. */
 export function commandTaskOf(template: TaskTemplate, { name, taskId, agentId, share, env = {} }: Launch): TaskInfo {
-  const { image, networkInfos, ports: names = [] } = template;
+  const { image, networkInfos, ports: names = [], hasOnlyAddedPorts = false } = template;
   const ports = names.map((port, i) => [portVariable(port), String(share.ports[i])] as const);
+  if (ports.length > 0 && !hasOnlyAddedPorts) ports.push(['PORT', String(share.ports[0])]);
   const own = ports.length === 0 ? env : Object.fromEntries([...Object.entries(env), ...ports]);
 
   const command = withEnvironment(commandOf(template), template, own);

@@ -28,6 +28,8 @@ export interface TaskTemplate extends TaskSpec {
   readonly networkInfos?: NetworkInfos;
   /** HEALTHCHECK of the image does not apply. */
   readonly ignoresImageHealthCheck?: boolean;
+  /** The scheduler has added all its ports, so none of them is in `PORT`. */
+  readonly hasOnlyAddedPorts?: boolean;
 }
 
 /** What a task takes from an offer. */

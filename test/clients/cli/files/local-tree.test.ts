@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { partsOf } from '../../../../src/clients/cli/jobs/files/content-parts.js';
-import { readTree } from '../../../../src/clients/cli/jobs/files/local-tree.js';
+import { readTree } from '../../../../src/framework/task/shell/local-tree.js';
 import { contentIdOf } from '../../../../src/clients/cli/jobs/files/store-client.js';
 import { MAX_OBJECT_BYTES } from '../../../../src/protocol/file-store.js';
 import { temporaryFolder } from '../../../jobs/shell/store/stores.js';
@@ -80,6 +80,21 @@ test('links within the folder stay links, and links that leave it are followed',
   assert.deepEqual(namesOf(join(folder, 'app'), './modules/bin', 'around/a', '.'), [...expected, ...followed, 'out']);
 });
 
+test('a link that leaves the folder and has no target is refused by its name, unless it is left out', (t) => {
+  const folder = temporaryFolder(t);
+  write(folder, { 'app/a': '' });
+  fs.symlinkSync('../gone', join(folder, 'app/python'));
+
+  for (const path of ['app', 'app/python']) {
+    assert.throws(
+      () => treeOf(folder, path),
+      /app\/python is a link to \.\.\/gone, which does not exist.*\.meteignore/,
+    );
+  }
+  write(folder, { 'app/.meteignore': 'python' });
+  assert.deepEqual(namesOf(folder, 'app'), ['app', 'app/.meteignore', 'app/a']);
+});
+
 test('.git and what .meteignore names are left out, unless the user names it; .gitignore is not read', (t) => {
   const folder = temporaryFolder(t);
   write(folder, { '.git/HEAD': '', '.gitignore': 'modules', 'modules/a': '', '.meteignore': '*.log\n/dist/\n' });
@@ -98,7 +113,10 @@ test('names that collide, and files that cannot be sent, are errors of the flag'
 
   assert.throws(() => treeOf(join(folder, 'a'), 'x', '../b/x'), { field: '--file', reason: /another file called x/ });
   assert.throws(() => treeOf(join(folder, 'c'), '.'), { reason: /another file called stdout/ });
-  assert.throws(() => treeOf(folder, 'b'), { reason: /ENOENT.*broken/, hint: /\.meteignore/ });
+  assert.throws(() => treeOf(folder, 'b'), {
+    reason: /broken is a link to \/no\/such\/file, which does not exist/,
+    hint: /\.meteignore/,
+  });
 
   write(folder, { 'a/x': 'long' });
   const listed = treeOf(folder, 'a');

@@ -135,7 +135,7 @@ async function specWithInputs(given: DetachedRequest, module: Packed, client: Jo
   const list = inputs.length > MAX_INPUT_FLAGS ? [await packInputNames(inputs, module.directory)] : [];
   const flagged = list.length > 0 ? [] : inputs.map(({ name }) => name);
   const files = [...(await codeFiles(module, client)), ...list, ...inputs];
-  return specOf(fieldsOf(given, module, flagged), withFiles(localFiles([]), files), client.store);
+  return specOf(fieldsOf(given, module, flagged), withFiles(localFiles([]), files), client);
 }
 
 /** Inputs that neither the store nor the job can take may be on a shared file system. Throws MeteError. */
@@ -157,7 +157,7 @@ async function specOfModule(
 
     const paths = inputs.map(({ path }) => path);
     const files = withFiles(localFiles([]), await codeFiles(module, client));
-    const spec = await specOf(fieldsOf(given, module, paths), files, store);
+    const spec = await specOf(fieldsOf(given, module, paths), files, client);
     err(`mete: agents need the inputs at the same paths: ${error.reason}; ${error.hint}`);
     return spec;
   }

@@ -18,7 +18,7 @@ import {
   PENDING_DIGEST,
   tooLarge,
 } from './local-files.js';
-import { modeOf, type TreeEntry } from './local-tree.js';
+import { modeOf, type TreeEntry } from '../../../../framework/task/shell/local-tree.js';
 import { type ContentId, contentIdOf, type StoreClient, type StoreObstacle } from './store-client.js';
 
 /** A URL that only agents can reach must not hold the command up for long. */
@@ -101,6 +101,8 @@ export interface SendOptions {
   readonly isDryRun: boolean;
   /** The description that a job has now; null if it is new. */
   readonly currentSpec: (name: string) => Promise<JobSpec | null>;
+  /** Throws MeteError if the master would deny the submission. */
+  readonly checkPermitted: () => Promise<void>;
   readonly warn: (text: string) => void;
 }
 
@@ -175,6 +177,8 @@ export async function withSentFiles(spec: JobSpec, options: SendOptions): Promis
 
   const current = await options.currentSpec(spec.name);
   if (isUnchanged(spec, current)) return withEmbeddedFiles(spec)!;
+
+  if (!options.isDryRun) await options.checkPermitted();
 
   const files: JobFile[] = [];
   for (const item of items) {

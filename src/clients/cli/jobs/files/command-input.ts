@@ -8,7 +8,7 @@ import { invalid } from '../../../../base/errors.js';
 import type { CommandContext } from '../../context.js';
 import type { PackedFile } from '../detached/package.js';
 import { packed } from './local-files.js';
-import { INPUT_FILE } from './local-tree.js';
+import { INPUT_FILE } from '../../../../framework/task/shell/local-tree.js';
 
 /** Throws MeteError INVALID_ARGUMENT. */
 export function inputFile(path: string): PackedFile {

@@ -4,8 +4,8 @@
  */
 import { createHash } from 'node:crypto';
 import { MAX_OBJECT_BYTES } from '../../../../protocol/file-store.js';
-import type { TreeEntry } from './local-tree.js';
-import { END_OF_ARCHIVE, tarEntry } from './tar-stream.js';
+import type { TreeEntry } from '../../../../framework/task/shell/local-tree.js';
+import { END_OF_ARCHIVE, tarEntry } from '../../../../framework/task/shell/tar-stream.js';
 
 /** From this size on, one byte in 2 ** 19 ends a part. So parts have about 1 MiB. */
 const MIN_PART_BYTES = 2 ** 19;

@@ -11,7 +11,7 @@ import { pathOf } from '../../../../base/file-names.js';
 import { MIB } from '../../../../base/size.js';
 import type { JobFile } from '../../../../protocol/messages/task-spec.js';
 import type { PackedFile } from '../detached/package.js';
-import { type FileSource, modeOf, readTree, type TreeEntry } from './local-tree.js';
+import { type FileSource, modeOf, readTree, type TreeEntry } from '../../../../framework/task/shell/local-tree.js';
 import type { StoreClient, StoreObstacle } from './store-client.js';
 
 /** Without the store, the agent copies each file with processes of its own. */

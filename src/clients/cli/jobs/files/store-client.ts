@@ -16,7 +16,7 @@ import {
 } from '../../../../protocol/file-store.js';
 import { type MasterClient, RateLimitError, unlessNotFound } from '../../master-client.js';
 import { partsOf } from './content-parts.js';
-import type { TreeEntry } from './local-tree.js';
+import type { TreeEntry } from '../../../../framework/task/shell/local-tree.js';
 
 /** For the `MasterClient` of uploads: a request carries up to 4 MiB. */
 export const UPLOAD_TIMEOUT_MS = 120_000;

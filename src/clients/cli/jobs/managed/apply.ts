@@ -16,7 +16,7 @@ import { readLocal, withOwnFiles, withSentFiles } from '../files/applied-files.j
 import { StoreClient, UPLOAD_TIMEOUT_MS } from '../files/store-client.js';
 import { changeLines, printWarning } from './describe.js';
 import { listJobs } from '../../lookup/job-list.js';
-import { findJob, type JobSummary } from './requests.js';
+import { checkPermitted, findJob, type JobSummary } from './requests.js';
 import { userOfJob } from './submit.js';
 
 export interface ApplyFlags extends ChangeFlags {
@@ -26,7 +26,7 @@ export interface ApplyFlags extends ChangeFlags {
   readonly convert?: boolean;
 }
 
-/** Names the fields of Marathon and Chronos that are not carried over. Throws MeteError INVALID_ARGUMENT. */
+/** Names the fields that have no effect, most of them of Marathon and Chronos. Throws MeteError INVALID_ARGUMENT. */
 function reportRemarks(path: string, remarks: readonly Remark[], flags: ApplyFlags, { err }: CommandContext): void {
   for (const { kind, field, reason } of remarks) {
     err(printableCell(`mete: ${field} is ${kind === 'ignored' ? 'ignored' : 'not supported'}: ${reason}`));
@@ -76,10 +76,12 @@ async function withFiles(
   context: CommandContext,
 ): Promise<JobSpec[]> {
   const upload = clientOf(flags, context, '--master', undefined, UPLOAD_TIMEOUT_MS);
+  let checking: Promise<void> | undefined;
   const options = {
     store: new StoreClient({ request, upload, report: context.err }),
     isDryRun: flags.dryRun === true,
     currentSpec: async (name: string) => (await findJob(request, name))?.spec ?? null,
+    checkPermitted: () => (checking ??= checkPermitted(request, jobs, defaultUser(context))),
     warn: (text: string) => context.err(`mete: warning: ${text}`),
   };
 

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { MeteError } from '../../../../base/errors.js';
 import { hasEnded } from '../../../columns/jobs.js';
 import type { JobSummary, JobView } from '../../../../protocol/job-responses.js';
+import type { JobSpec } from '../../../../protocol/messages/job.js';
 import { jobCalled } from '../../lookup/job-tasks.js';
 import { type MasterClient, unlessNotFound } from '../../master-client.js';
 
@@ -37,6 +38,18 @@ export async function findJob(request: MasterClient, name: string): Promise<JobV
 /** The name of the job that a user means; the text itself if there is none. `isTarget`: as of `jobCalled`. */
 export async function nameOfJob(request: MasterClient, text: string, isTarget = false): Promise<string> {
   return (await jobCalled(request, text, isTarget))?.name ?? text;
+}
+
+/**
+ * Throws MeteError FORBIDDEN if the master would deny these jobs, whose files need not be uploaded yet. Other faults are
+ * left to the submission. `user`: that of jobs that name none.
+ */
+export async function checkPermitted(request: MasterClient, jobs: readonly JobSpec[], user?: string): Promise<void> {
+  try {
+    await request('/apply', { jobs, user, dry_run: true });
+  } catch (error) {
+    if (!(error instanceof MeteError) || error.code === 'FORBIDDEN') throw error;
+  }
 }
 
 /** `verb`: that of the command, such as `stop`, perhaps with a query. */

@@ -22,11 +22,11 @@ import { withShortIds } from '../../short-ids.js';
 import type { AgentAccess } from '../../tasks/agent-files.js';
 import { type ArrayOutput, followJob, printedOutput } from '../../tasks/job-output.js';
 import { flagOfField } from '../command-flags.js';
-import { type LocalFiles, PENDING_DIGEST, sendFiles, tooLarge } from '../files/local-files.js';
+import { areSmall, type LocalFiles, PENDING_DIGEST, sendFiles, tooLarge } from '../files/local-files.js';
 import { StoreClient, UPLOAD_TIMEOUT_MS } from '../files/store-client.js';
 import { reasonOfWaiting } from '../waiting.js';
 import { jobLine, printWarning } from './describe.js';
-import { changeJob, findJob, type JobSummary, type JobView, readJob, watchJob } from './requests.js';
+import { changeJob, checkPermitted, findJob, type JobSummary, type JobView, readJob, watchJob } from './requests.js';
 
 /** The least time between two lines of progress, and until the reason for waiting is printed. */
 const PROGRESS_MS = 3_000;
@@ -96,13 +96,15 @@ function checked(fields: Fields, files: readonly JobFile[]): JobSpec {
 }
 
 /** Validates the fields of a job before its files are sent. Throws MeteError INVALID_ARGUMENT. */
-export function checkFields(fields: Fields): void {
-  checked(fields, [{ name: '.', digest: PENDING_DIGEST }]);
+export function checkFields(fields: Fields): JobSpec {
+  return checked(fields, [{ name: '.', digest: PENDING_DIGEST }]);
 }
 
 /** Sends the files of a job, and returns its description. Throws MeteError. */
-export async function specOf(fields: Fields, local: LocalFiles, store: StoreClient): Promise<JobSpec> {
-  checkFields(fields);
+export async function specOf(fields: Fields, local: LocalFiles, { request, store }: JobClient): Promise<JobSpec> {
+  const pending = checkFields(fields);
+  if (!areSmall(local) && (await store.obstacle()) === null) await checkPermitted(request, [pending]);
+
   const files = await sendFiles(local, store);
 
   try {

@@ -3,9 +3,9 @@
  * on every machine.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
-import { errorMessage, invalid } from '../../../../base/errors.js';
-import { pathOf, shownAs } from '../../../../base/file-names.js';
-import { MIB } from '../../../../base/size.js';
+import { errorMessage, invalid } from '../../../base/errors.js';
+import { pathOf, shownAs } from '../../../base/file-names.js';
+import { MIB } from '../../../base/size.js';
 import type { TreeEntry } from './local-tree.js';
 
 const BLOCK_BYTES = 512;

@@ -1,10 +1,19 @@
 /** Lists the files, folders and links of this machine that a sandbox gets. */
-import { accessSync, constants, lstatSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
+import {
+  accessSync,
+  constants,
+  lstatSync,
+  readdirSync,
+  readlinkSync,
+  realpathSync,
+  type Stats,
+  statSync,
+} from 'node:fs';
 import { basename, dirname, isAbsolute, join, posix, resolve, sep } from 'node:path';
-import { errorMessage, invalid } from '../../../../base/errors.js';
-import { nameOf, pathOf } from '../../../../base/file-names.js';
-import { orElse } from '../../../../base/or-else.js';
-import { printableCell } from '../../../../base/printable.js';
+import { errorMessage, invalid, isMissing } from '../../../base/errors.js';
+import { nameOf, pathOf } from '../../../base/file-names.js';
+import { orElse } from '../../../base/or-else.js';
+import { printableCell } from '../../../base/printable.js';
 import { type IgnoreRules, isIgnored, pathBelow, rulesAbove, rulesIn } from './ignore-rules.js';
 
 /** The name of standard input in the sandbox. */
@@ -80,10 +89,21 @@ function targetInSandbox({ path, name, roots }: Place): string | null {
   return null;
 }
 
+/** Follows a link. Throws Error. */
+function statOf(path: string): Stats {
+  try {
+    return statSync(pathOf(path));
+  } catch (cause) {
+    const target = orElse(() => nameOf(readlinkSync(pathOf(path), 'buffer')), null);
+    if (target === null || !isMissing(cause)) throw cause;
+    throw new Error(`${path} is a link to ${target}, which does not exist`, { cause });
+  }
+}
+
 /** `isRoot`: the user has named it, or a link leads to it. */
 function* entriesAt(place: Place, isRoot: boolean, keepsLinks: boolean): Generator<TreeEntry> {
   const { path, name } = place;
-  const found = statSync(pathOf(path));
+  const found = statOf(path);
   const mode = found.mode & 0o777;
 
   if (found.isFile()) {
@@ -155,7 +175,7 @@ export function* readTree(sources: readonly FileSource[], keepsLinks = true): Ge
       checkName(name);
 
       const path = resolve(base, source.path);
-      const isFolder = statSync(pathOf(path)).isDirectory();
+      const isFolder = statOf(path).isDirectory();
       if (name === '' && !isFolder) throw new Error('only a folder can have the name .');
 
       const rules = isFolder ? rulesAbove(path, resolve(base)) : [];

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { isAbsolute, join, relative, sep } from 'node:path';
 import ignore, { type Ignore } from 'ignore';
-import { isMissing } from '../../../../base/errors.js';
-import { pathOf } from '../../../../base/file-names.js';
-import { decodeText } from '../../../../base/text-decoder.js';
+import { isMissing } from '../../../base/errors.js';
+import { pathOf } from '../../../base/file-names.js';
+import { decodeText } from '../../../base/text-decoder.js';
 
 interface IgnoreFile {
   readonly folder: string;
