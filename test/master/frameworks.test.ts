@@ -293,6 +293,9 @@ test('[B51] an update replaces all fields but user, checkpoint and principal', (
   const agent = world.agent();
   const framework = world.framework({ capabilities: MULTI, roles: ['a', 'b'], failoverTimeoutSeconds: 5 });
   world.settle();
+  const [first] = framework.offers();
+  framework.launch(first!, task('t', first!));
+  world.advance(6_000);
   const offers = framework.offers();
   assert.equal(offers.length, 1);
   const kept = offers[0]!.allocationInfo!.role === 'a' ? 'b' : 'a';
@@ -315,6 +318,23 @@ test('[B51] an update replaces all fields but user, checkpoint and principal', (
   framework.send({ type: 'UPDATE_FRAMEWORK', frameworkInfo: info, suppressedRoles: ['zz'] });
   assert.match(framework.takeOne('ERROR').message, /^'UpdateFramework' call is not valid: Suppressed roles/);
   assert.equal(framework.closed, null);
+});
+
+test('an update reaches the agents with tasks of the framework, and all agents of older versions', () => {
+  const world = new World();
+  const busy = world.agent();
+  const framework = world.framework();
+  world.settle();
+  const [offer] = framework.offers();
+  framework.launch(offer!, task('t', offer!));
+  const [idle, older] = [world.agent(), world.agent()];
+  world.feed({ type: 'LinkAuthenticated', link: older.link, principal: null, keepsFrameworkInfo: true });
+
+  framework.send({ type: 'UPDATE_FRAMEWORK', frameworkInfo: { user: 'nobody', id: framework.id, name: 'renamed' } });
+  assert.deepEqual(
+    [busy, idle, older].map((agent) => agent.take('UPDATE_FRAMEWORK_INFO').length),
+    [1, 0, 1],
+  );
 });
 
 test('[B52] capabilities determine offers and events', () => {

@@ -11,6 +11,18 @@ import { log } from './send.js';
 import type { AgentState, Framework } from './state.js';
 import { resumeStreams } from './status-updates.js';
 
+function setInfo(framework: Framework, info: FrameworkInfo, effects: Effects): void {
+  framework.info = withRunsJobs(info, info.name);
+  framework.partitionAware = hasCapability(info, 'PARTITION_AWARE');
+  if (framework.stored) checkpointFramework(framework, effects);
+}
+
+/** Takes the FrameworkInfo of a launch. The master sends no updates while it knows no task of the framework here. */
+export function refreshFramework(framework: Framework, info: FrameworkInfo, effects: Effects): void {
+  const isSame = JSON.stringify(withRunsJobs(info, info.name)) === JSON.stringify(framework.info);
+  if (!isSame) setInfo(framework, info, effects);
+}
+
 /** The framework of a new task, created if needed with the history of its earlier tasks. */
 export function ensureFramework(state: AgentState, id: FrameworkId, info: FrameworkInfo): Framework {
   const known = state.frameworks.get(id);
@@ -50,8 +62,6 @@ export function updateFramework(
     });
     return;
   }
-  framework.info = withRunsJobs(frameworkInfo, frameworkInfo.name);
-  framework.partitionAware = hasCapability(frameworkInfo, 'PARTITION_AWARE');
-  if (framework.stored) checkpointFramework(framework, effects);
+  setInfo(framework, frameworkInfo, effects);
   forwardUpdates(state, resumeStreams(state.streams, state.nowMs, framework.id), effects);
 }

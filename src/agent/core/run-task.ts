@@ -13,7 +13,7 @@ import { validateId } from '../../protocol/valid-id.js';
 import { executorInfoOf } from './command-executor.js';
 import type { Effects } from './events.js';
 import { deliver } from './executors.js';
-import { ensureFramework } from './frameworks.js';
+import { ensureFramework, refreshFramework } from './frameworks.js';
 import { launchExecutor } from './launch.js';
 import { knowsCheckpointed } from './resource-operations.js';
 import { removeFrameworkIfIdle } from './removal.js';
@@ -98,6 +98,7 @@ function run(
     exitedIfCounted(state, launch, effects);
     return;
   }
+  refreshFramework(framework, frameworkInfo, effects);
   const [reason, text] = taskRefusal(state, launch) ?? executorRefusal(launch) ?? [];
   if (reason !== undefined && text !== undefined) drop(state, launch, reason, text, effects);
   else place(state, launch, effects);

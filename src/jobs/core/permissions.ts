@@ -38,7 +38,7 @@ const joinedBy = cached((info: FrameworkInfo) => ({
 
 /**
  * Adds the roles and users of these jobs to the framework. It leaves no role, since every update of a framework is sent
- * to all agents. If reloaded ACLs forbid a former role, the master rejects the update, and the controller subscribes
+ * to its agents. If reloaded ACLs forbid a former role, the master rejects the update, and the controller subscribes
  * again with the roles in use.
  */
 export function joinRoles({ scheduler, user }: ControllerState, jobs: Iterable<Job>, effects: ControllerEffects): void {

@@ -121,6 +121,8 @@ export type MasterEvent =
       readonly purposes?: readonly Purpose[];
       /** The peer has protocol version 1 or 2; absent: a later one. */
       readonly isOlder?: boolean;
+      /** The peer has a protocol version up to 4; absent: a later one. */
+      readonly keepsFrameworkInfo?: boolean;
     }
   /**
    * Launched tasks could not be sent to their agent: the message exceeds the frame size limit or the agent's version

@@ -13,6 +13,8 @@ export interface RecordOfLink<Owner> {
   isAuthenticated: boolean;
   /** The peer has protocol version 1 or 2, so masters of that version may be running, too. */
   isOlder: boolean;
+  /** Up to protocol version 4, an agent ignores the FrameworkInfo of a launch if it knows the framework. */
+  keepsFrameworkInfo: boolean;
   /** What the peer's certificate is for; absent: everything. */
   purposes?: readonly Purpose[] | undefined;
 }

@@ -152,7 +152,15 @@ export function reduceMaster(state: MasterState, event: MasterEvent, effects: Ma
 }
 
 function newLink(id: LinkId, remote: string): LinkRecord {
-  return { id, remote, owner: null, principal: null, isAuthenticated: false, isOlder: false };
+  return {
+    id,
+    remote,
+    owner: null,
+    principal: null,
+    isAuthenticated: false,
+    isOlder: false,
+    keepsFrameworkInfo: false,
+  };
 }
 
 function linkAuthenticated(state: MasterState, event: Extract<MasterEvent, { type: 'LinkAuthenticated' }>): void {
@@ -161,6 +169,7 @@ function linkAuthenticated(state: MasterState, event: Extract<MasterEvent, { typ
   link.principal = event.principal;
   link.purposes = event.purposes;
   link.isOlder = event.isOlder ?? false;
+  link.keepsFrameworkInfo = event.keepsFrameworkInfo ?? false;
   link.isAuthenticated = true;
 }
 

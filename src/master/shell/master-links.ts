@@ -136,7 +136,13 @@ export function createLinks(
 /** Peers up to this protocol version count as older; see `LinkRecord.isOlder`. */
 const LAST_OLDER_VERSION = 2;
 
-type AuthenticatedPeer = Pick<Extract<MasterEvent, { type: 'LinkAuthenticated' }>, 'isOlder' | 'purposes'>;
+/** See `LinkRecord.keepsFrameworkInfo`. */
+const LAST_VERSION_KEEPING_INFO = 4;
+
+type AuthenticatedPeer = Pick<
+  Extract<MasterEvent, { type: 'LinkAuthenticated' }>,
+  'isOlder' | 'keepsFrameworkInfo' | 'purposes'
+>;
 
 /** Accepts connections, both native and of the v1 API. */
 export function linkAcceptors(options: MasterLinkOptions, links: MasterLinks, runner: MasterRunner): LinkAcceptors {
@@ -150,7 +156,11 @@ export function linkAcceptors(options: MasterLinkOptions, links: MasterLinks, ru
       const { id, handlers } = links.reserve();
       links.opened(id, link);
       opened(id, link);
-      const age = commonVersion(link.protocolVersion) <= LAST_OLDER_VERSION ? { isOlder: true } : {};
+      const version = commonVersion(link.protocolVersion);
+      const age = {
+        ...(version <= LAST_OLDER_VERSION ? { isOlder: true } : {}),
+        ...(version <= LAST_VERSION_KEEPING_INFO ? { keepsFrameworkInfo: true } : {}),
+      };
       return guard(handlers, (subject, purposes) => {
         const stated = purposes === undefined ? {} : { purposes };
         if (typeof subject === 'string') authenticated(id, subject, { ...age, ...stated });

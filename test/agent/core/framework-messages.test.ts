@@ -70,8 +70,15 @@ test('an updated framework gets its pending updates again at once', () => {
     updates(agent.take()).map(([id]) => id),
     ['t1'],
   );
-  agent.run(task('t2'), { resourceVersion: 'old' });
-  assert.equal(updates(agent.take())[0]?.[1], 'TASK_DROPPED');
+  assert.equal(agent.state.frameworks.get(FRAMEWORK)?.partitionAware, true);
   agent.fromMaster({ type: 'UPDATE_FRAMEWORK_INFO', frameworkInfo: frameworkInfo('F9') });
   assert.deepEqual(sentTypes(agent.take()), []);
+});
+
+test('a launch brings the current FrameworkInfo of a framework that the agent knows', () => {
+  const agent = Harness.registered();
+  agent.running('t1');
+  agent.take();
+  agent.run(task('t2'), { resourceVersion: 'old', frameworkInfo: frameworkInfo(FRAMEWORK, 'PARTITION_AWARE') });
+  assert.equal(updates(agent.take())[0]?.[1], 'TASK_DROPPED', 'only partition-aware frameworks get this state');
 });

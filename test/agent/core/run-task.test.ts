@@ -68,12 +68,12 @@ test('[C25] a task for the former agent id is ignored', () => {
 test('[C25] invalid launches are rejected with a status: stale resources, ids, unknown reservations, executors', () => {
   const agent = Harness.registered();
   agent.run(task('t1'), { ...AWARE, resourceVersion: 'old' });
-  agent.run(task('t2', { executor: executorInfo('../x') }));
+  agent.run(task('t2', { executor: executorInfo('../x') }), AWARE);
   const reservations = [{ type: 'DYNAMIC', role: 'dev' } as const];
-  agent.run(task('t3', { resources: [{ name: 'cpus', type: 'SCALAR', scalar: 1, reservations }] }));
-  agent.run(task('t4'), { launchExecutor: false });
-  agent.run(task('t5'), { resourceVersion: agent.state.resourceVersion });
-  agent.run(task('t6'), { launchExecutor: true });
+  agent.run(task('t3', { resources: [{ name: 'cpus', type: 'SCALAR', scalar: 1, reservations }] }), AWARE);
+  agent.run(task('t4'), { ...AWARE, launchExecutor: false });
+  agent.run(task('t5'), { ...AWARE, resourceVersion: agent.state.resourceVersion });
+  agent.run(task('t6'), { ...AWARE, launchExecutor: true });
   const unknown = 'The checkpointed resources being used by the task or task group are unknown to the agent';
   const absent = 'No executor is expected to launch and there is none running';
   const present = 'Master wants to launch executor, but one already exists';

@@ -22,7 +22,7 @@ import { discardOffer, removeInverseOffer, rescindOffer, withdrawInverseOffer } 
 import { checkSilence, stopWatchingSilence } from '../offers/silence.js';
 import { removeFrameworkOperations } from '../operations/feedback.js';
 import { info, toAgent, toFramework } from '../send.js';
-import type { Framework, MasterState } from '../state.js';
+import type { Agent, Framework, MasterState } from '../state.js';
 import { masterStatus } from '../tasks/master-statuses.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';
 import { frameworkRoles } from '../validation/index.js';
@@ -143,10 +143,20 @@ export function updateFramework(
   framework.offerConstraints = options.offerConstraints;
 }
 
-/** Sends the FrameworkInfo to all agents. */
+/**
+ * Sends the FrameworkInfo to the agents with its tasks or executors. Other agents get it with the next launch. Older
+ * agents ignore that one while an executor of the framework is still exiting, so they all get the message, as in Mesos.
+ */
 export function sendFrameworkInfo(state: MasterState, framework: Framework, effects: MasterEffect[]): void {
   const message = { type: 'UPDATE_FRAMEWORK_INFO', frameworkInfo: framework.info } as const;
-  for (const agent of state.agents.values()) toAgent(agent, message, effects);
+  const hosts = new Set<Agent | null>();
+  for (const { agent } of framework.tasks.values()) hosts.add(agent);
+  for (const { agent } of framework.executors) hosts.add(agent);
+
+  for (const agent of state.agents.values()) {
+    const keepsInfo = agent.link !== null && state.links.get(agent.link)?.keepsFrameworkInfo === true;
+    if (keepsInfo || hosts.has(agent)) toAgent(agent, message, effects);
+  }
 }
 
 export function activateFramework(state: MasterState, framework: Framework): void {
