@@ -1,6 +1,7 @@
 /** Small load tests of jobs, with `mete load` as a process. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import type { FrameworkFields } from '../../src/protocol/master-responses.js';
 import type { JobFigure } from '../../src/sim/load/jobs/job-figures.js';
 import { until } from '../wait.js';
 import { type Ground, openGround } from './ground.js';
@@ -55,4 +56,25 @@ test('an interrupted test of jobs stops its jobs on a master that it has not sta
     const { jobs } = (await (await fetch(`http://${master}/jobs`)).json()) as { jobs: { state: string }[] };
     return jobs.length > 20 && jobs.every(({ state }) => ['STOPPED', 'STOPPING', 'SUCCEEDED'].includes(state));
   });
+});
+
+const SMALL = ['--agents', '4', '--tasks', '40', '--task-length', '100ms', '--warm-up', '0'];
+
+test('tests of jobs and of the v1 API leave a master ready for the next test; flags for it get a warning', async () => {
+  const master = await startMaster(ground, ['--registry', 'memory']);
+  await resultOf(ground, 'first-jobs', ['jobs', '--master', master, ...SMALL]);
+  await resultOf(ground, 'then-v1', ['--master', master, ...SMALL, '--api', 'json']);
+  const { frameworks } = (await (await fetch(`http://${master}/state-summary`)).json()) as {
+    frameworks: FrameworkFields[];
+  };
+  assert.deepEqual(
+    frameworks.map(({ name }) => name),
+    ['mete jobs'],
+  );
+
+  const job = { name: 'waits', command: 'true' };
+  const headers = { 'content-type': 'application/json' };
+  assert.ok((await fetch(`http://${master}/jobs`, { method: 'POST', headers, body: JSON.stringify(job) })).ok);
+  const { stderr } = await ground.run(['load', '--master', master, ...SMALL, '--engine', 'typescript']);
+  assert.match(stderr, /warning: --engine applies only to masters that the test starts[^]*it is in use/);
 });

@@ -57,6 +57,14 @@ test('a rate that is not held fails the test, which still writes its results', a
   assert.ok((JSON.parse(readFileSync(json, 'utf8')) as LoadResult).unfinishedTasks! > 100);
 });
 
+test('tasks that fit no agent are refused before the test', async () => {
+  for (const scenario of ['steady', 'jobs']) {
+    const { code, stderr } = await ground.run(['load', scenario, ...TINY, '--task-cpus', '2']);
+    assert.equal(code, 64);
+    assert.match(stderr, /a task of 2 cpus and 32 MB fits no agent.*--task-cpus/);
+  }
+});
+
 test('a search writes its runs so far, also if it is interrupted', async () => {
   const json = join(ground.directory, 'search.json');
   const running = ground.start(['load', 'max', ...TINY, '--rate', '2', '--step', '1secs', '--json', json]);

@@ -2,6 +2,8 @@
  * Checks for lost tasks at the end of a test: every submitted task must have ended exactly once, and the master must
  * have none left.
  */
+import { counted } from '../../base/counted.js';
+import { printDuration } from '../../base/duration.js';
 import type { Counts } from './measures.js';
 
 type Metrics = Readonly<Record<string, number>>;
@@ -20,19 +22,27 @@ export interface End {
   readonly nameSuffix: string;
   /** Connections dropped during the test, so terminal updates may be duplicated. */
   readonly mayRepeat: boolean;
+  /** How long the test has waited for the last task. */
+  readonly drainMs: number;
 }
 
 /** The problems found, one per line; empty if there are none. */
-export function checkEnd({ counts, master, activeJobs = 0, nameSuffix, mayRepeat }: End): string[] {
+export function checkEnd({ counts, master, activeJobs = 0, nameSuffix, mayRepeat, drainMs }: End): string[] {
   const { submitted, withdrawn, ended, endedAgain, toldAgain, waiting, live, agents } = counts;
   const problems: string[] = [];
-  const due = submitted - withdrawn;
-  if (ended !== due) problems.push(`expected ${due} tasks to end, but ${ended} did`);
-  if (waiting > 0) problems.push(`${waiting} tasks are still waiting for an offer`);
-  if (live > 0) problems.push(`${live} tasks still run, or their terminal status is not acknowledged`);
   const repeated = endedAgain - toldAgain;
   if (repeated > 0 && !mayRepeat) problems.push(`${repeated} duplicate terminal status updates`);
   if (counts.startedAgain > 0) problems.push(`${counts.startedAgain} instances of jobs ran twice`);
+
+  // Unfinished tasks would fail each of the other checks, too.
+  if (waiting + live > 0) {
+    const left = `${counted(waiting, 'task')} waiting and ${live} running or unacknowledged`;
+    const hint = 'raise --drain, or lower --rate or --task-length. Tasks that stay in any case are lost';
+    return [`--drain ${printDuration(drainMs)} expired with ${left}; ${hint}`, ...problems];
+  }
+
+  const due = submitted - withdrawn;
+  if (ended !== due) problems.push(`expected ${due} tasks to end, but ${ended} did`);
   if (activeJobs > 0) problems.push(`the master still lists ${activeJobs} jobs as active`);
   const { held, hasOthers } = activeTasks(master, nameSuffix);
   for (const state of STATES) {

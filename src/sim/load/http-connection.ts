@@ -50,6 +50,9 @@ const MAX_REFUSAL_LENGTH = 500;
 
 const OK = 200;
 
+/** After TEARDOWN, the maximum wait for the master to end the subscription. */
+const TEARDOWN_MS = 3000;
+
 export function openHttpConnection(
   context: WorkerContext,
   api: 'json' | 'protobuf',
@@ -66,6 +69,7 @@ export function openHttpConnection(
   let pipe: CallPipe | null = null;
   let retryTimer: NodeJS.Timeout | undefined;
   let isClosed = false;
+  let isTornDown = false;
   const encoded = (message: SchedulerCall): Uint8Array => countSent(context, encoding.write(message, frameworkId));
   const lost = (): void => {
     if (stream === null) return;
@@ -112,6 +116,7 @@ export function openHttpConnection(
   setImmediate(handlers.opened);
   return {
     call(message) {
+      if (message.type === 'TEARDOWN') isTornDown = true;
       if (message.type === 'SUBSCRIBE') subscribe(message);
       else if (streamId !== null) (pipe ??= opened(streamId)).post(encoded(message));
     },
@@ -119,6 +124,12 @@ export function openHttpConnection(
       isClosed = true;
       streamId = null;
       clearTimeout(retryTimer);
+      // The master rejects the TEARDOWN of a framework whose subscription it has seen closing.
+      if (isTornDown && pipe !== null) {
+        setTimeout(lost, TEARDOWN_MS).unref();
+        return;
+      }
+
       pipe?.close();
       setImmediate(() => stream?.destroy());
     },

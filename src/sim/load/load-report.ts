@@ -8,7 +8,8 @@ import { LATENCIES, type Latency, LATENCY_NAMES } from './histograms.js';
 import { jobFacts } from './jobs/job-figures.js';
 import { rampFacts, rampSections } from './ramp.js';
 import type { LoadResult } from './result.js';
-import { OUTCOME_TEXTS, utilizationText } from './verdict.js';
+import { longestTaskMs } from './scenarios.js';
+import { lackText, OUTCOME_TEXTS, utilizationText } from './verdict.js';
 
 type Lines = readonly (readonly [figure: string, name: string])[];
 
@@ -157,10 +158,17 @@ export function factsOf(result: LoadResult): [name: string, value: string][] {
   ];
 }
 
-function verdictFacts({ verdict, steady, processes }: LoadResult): [name: string, value: string][] {
+function verdictFacts({ verdict, steady, processes, setup, objective }: LoadResult): [name: string, value: string][] {
   if (verdict === undefined) return [];
 
-  const { outcome, backlog } = verdict;
+  const { outcome, backlog, lacks } = verdict;
+  if (lacks !== undefined) {
+    const hint = lackText(lacks, objective === undefined ? '--duration' : '--step', longestTaskMs(setup));
+    return [
+      ['verdict', OUTCOME_TEXTS[outcome]],
+      ['why', hint],
+    ];
+  }
   if (outcome === 'inconclusive') return [['verdict', OUTCOME_TEXTS[outcome]]];
   return [
     ['verdict', OUTCOME_TEXTS[outcome]],

@@ -1,6 +1,8 @@
 /** HTTP requests of a load test to its master: metrics, and the quota guarantees of roles. */
 import { MeteError } from '../../base/errors.js';
 import { withTimeout } from '../../base/wait.js';
+import type { JobRecordsJson } from '../../protocol/job-records.js';
+import type { FrameworkFields } from '../../protocol/master-responses.js';
 import type { RoleQuota } from '../workloads/model/amounts.js';
 
 type Metrics = Readonly<Record<string, number>>;
@@ -81,10 +83,22 @@ function createCpuMeter(): { readonly update: (metrics: Metrics) => void; readon
   };
 }
 
+/** The master keeps the frameworks that run jobs when these have ended. Their number; 0 if a job is active. */
+export async function countIdleFrameworks(request: Request, metrics: Metrics): Promise<number> {
+  if ((metrics['master/frameworks_active'] ?? 0) === 0) return 0;
+
+  const { frameworks } = (await request('/state-summary')) as { frameworks: readonly FrameworkFields[] };
+  const ofJobs = frameworks.filter(({ active, runs_jobs: runsJobs }) => active && runsJobs === true);
+  if (ofJobs.length === 0) return 0;
+
+  const { jobs } = (await request('/history/jobs?active')) as JobRecordsJson;
+  return jobs.length === 0 ? ofJobs.length : 0;
+}
+
 /** Throws MeteError (NOT_AVAILABLE) if a master with these metrics is in use; `source` is the option that named it. */
-export function checkUnused(metrics: Metrics, master: string, source: string = '--master'): void {
+export function checkUnused(metrics: Metrics, master: string, source: string = '--master', idleFrameworks = 0): void {
   const agents = metrics['master/slaves_active'] ?? 0;
-  const frameworks = metrics['master/frameworks_active'] ?? 0;
+  const frameworks = Math.max(0, (metrics['master/frameworks_active'] ?? 0) - idleFrameworks);
   if (agents + frameworks === 0) return;
   throw new MeteError('NOT_AVAILABLE', {
     field: source,

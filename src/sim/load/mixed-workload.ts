@@ -98,7 +98,7 @@ function membersOf({ mix, roles }: MixParameters): Member[] {
   return members;
 }
 
-interface TaskShape {
+export interface TaskShape {
   readonly count: number;
   readonly need: Need;
   readonly lengthMs: number;
@@ -107,6 +107,15 @@ interface TaskShape {
 function shapeOf({ need, jobTasks, lengthMs }: Profile, parameters: MixParameters): TaskShape {
   const { taskCpus = need.cpus, taskMem = need.mem, taskLengthMs = lengthMs } = parameters;
   return { count: parameters.jobTasks ?? jobTasks, need: { cpus: taskCpus, mem: taskMem }, lengthMs: taskLengthMs };
+}
+
+/** The tasks of each kind of framework in the mix. Those of probes are fixed, and do not count for the rate. */
+export function shapesOf(parameters: MixParameters): (TaskShape & { readonly isProbe: boolean })[] {
+  return parseMix(parameters.mix).map(({ profile: name }) => {
+    const profile = PROFILES[name]!;
+    const { need, jobTasks: count, lengthMs, isProbe = false } = profile;
+    return { ...(isProbe ? { need, count, lengthMs } : shapeOf(profile, parameters)), isProbe };
+  });
 }
 
 interface SubmissionRate {

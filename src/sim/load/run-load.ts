@@ -14,7 +14,7 @@ import { memoryOf, rssOf } from './memory.js';
 import type { Objective } from './objective.js';
 import { createRestart, isSubmitted, joinTimeout, type Restart, type RestartOptions } from './restart.js';
 import type { Measured } from './result.js';
-import { loadKindOf } from './scenarios.js';
+import { loadKindOf, longestTaskMs } from './scenarios.js';
 import { type Judged, Steps } from './steps.js';
 import { isLimited, judge } from './verdict.js';
 import { type Span, Watch, type WatchOptions } from './watch.js';
@@ -84,7 +84,7 @@ export async function runLoad(options: LoadOptions): Promise<Measured> {
     const { verdict, unfinishedTasks } = measured;
     return {
       ...measured,
-      verdict: isLimited(verdict) ? verdict : { ...verdict, outcome: 'inconclusive' },
+      verdict: isLimited(verdict) ? verdict : { outcome: 'inconclusive', backlog: verdict.backlog },
       unfinishedTasks: unfinishedTasks || measured.counts.waiting,
       isCut: false,
       failure: errorMessage(error),
@@ -116,7 +116,8 @@ async function submitAll(watch: Watch, options: LoadOptions, found: Findings): P
 
   const endSteady = watch.window();
   const restart = createRestart(watch, options, { agents, frameworks });
-  const steps = objective === null ? null : new Steps(watch, parameters, objective, workers.length);
+  const steps =
+    objective === null ? null : new Steps(watch, parameters, objective, workers.length, longestTaskMs(setup));
   Object.assign(found, { steady: endSteady, restart, steps });
   const isOver = (counts: Counts): boolean => {
     const isDone = jobPhase(watch) === 'done' || (allTasks === Infinity && isSubmitted(counts, tasks));
@@ -174,7 +175,14 @@ async function drain(watch: Watch, options: LoadOptions, found: Findings): Promi
 function judgedOf(watch: Watch, { setup, workers }: LoadOptions, { steady }: Findings): Judged {
   const span = steady?.() ?? { ...watch.window()(), backlog: [] };
   const measured = watch.figuresOf(span);
-  const verdict = judge({ ...span, kind: loadKindOf(setup), figures: measured.figures, processes: workers.length });
+  const filledAtMs = watch.clockAt(longestTaskMs(setup));
+  const verdict = judge({
+    ...span,
+    kind: loadKindOf(setup),
+    figures: measured.figures,
+    processes: workers.length,
+    filledAtMs,
+  });
   return { ...measured, verdict };
 }
 
@@ -250,7 +258,7 @@ function rejectedError(refusal: string, principal: string | undefined): MeteErro
 /** If all tasks have ended, repeats the check for some time: the last acknowledgements may still be in flight. */
 async function problemsAt(
   watch: Watch,
-  { readAll, countActiveJobs, isStopped, nameSuffix }: LoadOptions,
+  { readAll, countActiveJobs, isStopped, nameSuffix, drainMs }: LoadOptions,
   mayRepeat: boolean,
 ): Promise<string[]> {
   const endMs = watch.elapsedMs() + (isDrained(watch.last.counts) ? SETTLE_MS : 0);
@@ -263,6 +271,7 @@ async function problemsAt(
       activeJobs,
       nameSuffix,
       mayRepeat,
+      drainMs,
     });
     if (problems.length === 0 || watch.elapsedMs() >= endMs || isStopped()) return problems;
   }

@@ -1,13 +1,13 @@
 /** The scenarios of `mete load` with their parameters; a flag can override each parameter. */
 import { invalid } from '../../base/errors.js';
-import { withJobTraits } from '../workloads/model/job-traits.js';
+import { gangRoomOf, withJobTraits } from '../workloads/model/job-traits.js';
 import { PRESETS } from '../workloads/model/presets.js';
 import type { TraceFormatName } from '../workloads/model/trace-formats.js';
 import type { DecimalSign } from '../workloads/model/trace-number.js';
 import type { DateOrder } from '../workloads/model/trace-time.js';
 import { withBehavior, type Workload } from '../workloads/model/workload.js';
 import { jobScenarios } from './jobs/job-scenarios.js';
-import { agentGroupsOf, mixedWorkload } from './mixed-workload.js';
+import { agentGroupsOf, mixedWorkload, shapesOf } from './mixed-workload.js';
 import type { JobCase, Scenario, ScenarioParameters } from './scenario-types.js';
 import type { LoadKind } from './verdict.js';
 
@@ -207,6 +207,33 @@ export function jobCaseOf({ scenario, trace }: Setup): JobCase | null {
 export function loadKindOf(setup: Setup): LoadKind {
   const { rate, fill } = setup.parameters;
   return jobCaseOf(setup)?.kind ?? (rate === 0 && fill > 1 ? 'backlog' : 'rate');
+}
+
+/** Whether the tasks come from `mix`, and not from a trace, a named workload or a script. */
+function isMixed(setup: Setup): boolean {
+  return setup.parameters.mix !== '' && (jobCaseOf(setup)?.script ?? null) === null;
+}
+
+/** The mean run time of the longest kind of tasks that arrive at the rate, and end by themselves; 0 without any. */
+export function longestTaskMs(setup: Setup): number {
+  const shapes = isMixed(setup) ? shapesOf(setup.parameters) : [];
+  const ending = shapes.filter(({ isProbe, lengthMs }) => !isProbe && lengthMs < Infinity);
+  return Math.max(0, ...ending.map(({ lengthMs }) => lengthMs));
+}
+
+/** Throws MeteError INVALID_ARGUMENT if a task fits no agent. Traces skip such tasks, and scripts shrink theirs. */
+export function checkTasksFit(setup: Setup, { agents, batches }: Workload): void {
+  const isNamed = setup.trace === undefined && findScenario(setup.scenario).preset !== undefined;
+  const tasks = isMixed(setup) ? shapesOf(setup.parameters) : isNamed ? batches() : [];
+  const roomOf = gangRoomOf(agents);
+  for (const { need } of tasks) {
+    if (roomOf(need, undefined) > 0) continue;
+
+    const resources = [...new Set(agents.map((group) => group.resources))].join(' ');
+    const reason = `a task of ${need.cpus} cpus and ${need.mem} MB fits no agent`;
+    const hint = `give agents more with --agents or --agent-resources${isNamed ? '' : ', or lower --task-cpus or --task-mem'}`;
+    throw invalid('resources of agents', resources, reason, hint);
+  }
 }
 
 /** Throws MeteError INVALID_ARGUMENT for an unknown name or size. */

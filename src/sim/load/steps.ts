@@ -34,6 +34,7 @@ export class Steps {
     private readonly parameters: ScenarioParameters,
     private readonly objective: Objective,
     private readonly processes: number,
+    private readonly longestTaskMs: number,
   ) {
     this.endSpan = this.begin();
   }
@@ -74,7 +75,8 @@ export class Steps {
     const { rate, growth, warmUpMs, stepMs } = this.parameters;
     const measured = this.watch.figuresOf(span, firstPeriod, lastPeriod);
     const { figures } = measured;
-    const verdict = judge({ ...span, kind: 'rate', figures, processes: this.processes });
+    const filledAtMs = this.watch.clockAt((growth === 1 ? 0 : firstPeriod * stepMs) + this.longestTaskMs);
+    const verdict = judge({ ...span, kind: 'rate', figures, processes: this.processes, filledAtMs });
 
     const isStalled = span.from.counts.waiting > 0 && figures['launchesPerSecond'] === 0;
     const isFlooded = span.to.counts.waiting > MAX_WAITING;

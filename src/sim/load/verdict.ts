@@ -5,8 +5,13 @@ import type { Row } from './figures.js';
 /** `master`, `cluster` and `generator` name the limit. */
 export type Outcome = 'held' | 'master' | 'cluster' | 'generator' | 'inconclusive';
 
+/** What a test without enough data lacks. `ends`: it was over before its tasks ended as fast as they started. */
+export type Lack = 'tasks' | 'batches' | 'time' | 'ends';
+
 export interface Verdict {
   readonly outcome: Outcome;
+  /** Only of `inconclusive`; absent after an error, and in results of earlier versions. */
+  readonly lacks?: Lack;
   /** The backlog near the start and near the end of the submissions. */
   readonly backlog: { readonly first: number; readonly last: number };
 }
@@ -32,6 +37,8 @@ export interface Evidence {
   /** The figures of each second. */
   readonly seconds: readonly Row[];
   readonly processes: number;
+  /** When the first of the longest tasks of this rate ends, by the clock of the samples. Until then the cluster fills. */
+  readonly filledAtMs?: number;
 }
 
 /** A 99th percentile needs 100 tasks, and a trend needs some time. */
@@ -62,21 +69,24 @@ export function judge(evidence: Evidence): Verdict {
   const compared = kind === 'rate' ? beforeArrivals(samples) : samples;
   const [start, end] = [samples[0], samples.at(-1)];
   if (start === undefined || end === undefined || compared.length === 0) {
-    return { outcome: 'inconclusive', backlog: { first: 0, last: 0 } };
+    return { outcome: 'inconclusive', lacks: 'batches', backlog: { first: 0, last: 0 } };
   }
 
   const ms = end.atMs - start.atMs;
   const submitted = end.submitted - start.submitted;
   const [fromMs, toMs] = [compared[0]!.atMs, compared.at(-1)!.atMs];
   const first = median(compared.filter(({ atMs }) => atMs <= fromMs + (toMs - fromMs) / 3));
-  const last = median(compared.filter(({ atMs }) => atMs >= toMs - (toMs - fromMs) / 3));
+  const lastThirdMs = toMs - (toMs - fromMs) / 3;
+  const last = median(compared.filter(({ atMs }) => atMs >= lastThirdMs));
   const backlog = { first, last };
+  const lacking = (lacks: Lack): Verdict => ({ outcome: 'inconclusive', lacks, backlog });
   if (kind === 'requests') return { outcome: busiest(evidence), backlog };
   if (kind === 'backlog') {
-    return { outcome: submitted + start.tasks < MIN_TASKS ? 'inconclusive' : limitOf(evidence), backlog };
+    return submitted + start.tasks < MIN_TASKS ? lacking('tasks') : { outcome: limitOf(evidence), backlog };
   }
-  if (submitted < MIN_TASKS || ms < MIN_SUBMITTING_MS || compared.length < 2)
-    return { outcome: 'inconclusive', backlog };
+  if (submitted < MIN_TASKS) return lacking('tasks');
+  if (ms < MIN_SUBMITTING_MS) return lacking('time');
+  if (compared.length < 2) return lacking('batches');
 
   const perMs = submitted / ms;
   if (last - first > Math.max(NOISE_SHARE * submitted, perMs * NOISE_MS, inFlight(samples, evidence.figures)))
@@ -85,7 +95,9 @@ export function judge(evidence: Evidence): Verdict {
   // The medians miss a stall that begins shortly before the end.
   const lasting = Math.min(...samples.filter(({ atMs }) => atMs >= end.atMs - STALL_MS).map(({ tasks }) => tasks));
   if (lasting - first > perMs * STALL_MS) return { outcome: limitOf(evidence), backlog: { first, last: end.tasks } };
-  return { outcome: 'held', backlog };
+
+  // A cluster that is too small has no backlog either, until it is full.
+  return lastThirdMs < (evidence.filledAtMs ?? -Infinity) ? lacking('ends') : { outcome: 'held', backlog };
 }
 
 /** After the last submission any backlog shrinks, so that time says nothing about the rate. */
@@ -141,6 +153,18 @@ export const OUTCOME_TEXTS: Readonly<Record<Outcome, string>> = {
   generator: 'limited by the load generator',
   inconclusive: 'not enough data',
 };
+
+/** What to change for a verdict. `timeFlag` sets the length of the judged time. */
+export function lackText(lacks: Lack, timeFlag: string, longestTaskMs: number): string {
+  const taskTime = valueText(longestTaskMs, 'ms');
+  const texts: Record<Lack, string> = {
+    tasks: `fewer than ${MIN_TASKS} tasks were submitted after the warm-up; raise --rate or ${timeFlag}`,
+    batches: `fewer than three batches of tasks arrived after the warm-up; lower --job-tasks, or raise ${timeFlag}`,
+    time: `tasks arrived for less than ${MIN_SUBMITTING_MS} ms after the warm-up; raise ${timeFlag} or --tasks`,
+    ends: `tasks take ${taskTime}, so the cluster was still filling; submit for twice that time (${timeFlag}), or lower --task-length`,
+  };
+  return texts[lacks];
+}
 
 /** How busy each possible limit was. */
 export function utilizationText(figures: Row, processes: number): string {

@@ -86,6 +86,11 @@ export class Watch {
     return performance.now() - this.startMs;
   }
 
+  /** A time since time 0, by the clock of the samples. */
+  clockAt(elapsedMs: number): number {
+    return this.startMs + elapsedMs;
+  }
+
   /** Samples until the condition holds or the test is stopped. */
   async until(phase: Phase, condition: (counts: Counts) => boolean | Promise<boolean>): Promise<void> {
     while (!this.options.isStopped()) {

@@ -39,7 +39,7 @@ function cluster() {
   };
   const problems = (): string[] => {
     const counts = { ...context.measures.counts, waiting: ledger.waiting, live: ledger.tasks.size };
-    return checkEnd({ counts, master: {}, nameSuffix: '', mayRepeat: false });
+    return checkEnd({ counts, master: {}, nameSuffix: '', mayRepeat: false, drainMs: 1000 });
   };
   return { ledger, link, run, settle, problems, ...context.measures };
 }
@@ -61,12 +61,7 @@ test('an instance that never starts, and one that starts twice, are both found',
   settle(1000);
   run('a.0.y');
   settle(2000);
-  const expected = [
-    'expected 3 tasks to end, but 2 did',
-    '1 tasks are still waiting for an offer',
-    '1 instances of jobs ran twice',
-  ];
-  assert.deepEqual(problems(), expected);
+  assert.match(problems().join('\n'), /^--drain 1secs expired with 1 task waiting .*\n1 instances of jobs ran twice$/);
 });
 
 test('an instance that the master kills must run again', () => {
@@ -74,7 +69,7 @@ test('an instance that the master kills must run again', () => {
   for (const id of ['a.0.x', 'a.1.y']) run(id);
   link.says({ type: 'KILL_TASK', frameworkId, taskId: 'a.0.x' as TaskId });
   settle(1000);
-  assert.equal(problems()[0], 'expected 2 tasks to end, but 1 did');
+  assert.match(problems()[0]!, /expired with 1 task waiting and 0 running/);
   run('a.0.z');
   settle(2000);
   assert.deepEqual(problems(), []);

@@ -135,18 +135,26 @@ const ID = 'master/frameworks/batch-1%20of%207/F1/tasks/active';
 
 function end(counts: Partial<Counts>, master: Record<string, number> = {}, nameSuffix = ' of 7'): string[] {
   const all = { ...noCounts(), submitted: 10, ended: 10, ...counts };
-  return checkEnd({ counts: all, master, nameSuffix, mayRepeat: false });
+  return checkEnd({ counts: all, master, nameSuffix, mayRepeat: false, drainMs: 1000 });
 }
 
 test('the check at the end finds lost tasks, duplicate ends, and tasks left at the master', () => {
   assert.deepEqual(end({}, { [`${ID}/task_running`]: 0 }), []);
   assert.deepEqual(end({ ended: 9 }), ['expected 10 tasks to end, but 9 did']);
   assert.deepEqual(end({ ended: 8, withdrawn: 2 }), []);
-  assert.match(end({ live: 1 })[0]!, /1 tasks still run, or/);
+  const unfinished = end({ ended: 7, waiting: 2, live: 1 }, { [`${ID}/task_running`]: 1 });
+  assert.match(unfinished.join('\n'), /^--drain 1secs expired with 2 tasks waiting and 1 running .*; raise --drain.*$/);
   assert.match(end({ endedAgain: 1 })[0]!, /1 duplicate terminal status updates/);
   assert.deepEqual(end({ endedAgain: 1, toldAgain: 1 }), []);
   assert.deepEqual(end({ startedAgain: 2 }), ['2 instances of jobs ran twice']);
-  const active = checkEnd({ counts: noCounts(), master: {}, activeJobs: 3, nameSuffix: '', mayRepeat: false });
+  const active = checkEnd({
+    counts: noCounts(),
+    master: {},
+    activeJobs: 3,
+    nameSuffix: '',
+    mayRepeat: false,
+    drainMs: 0,
+  });
   assert.deepEqual(active, ['the master still lists 3 jobs as active']);
   const held = { [`${ID}/task_running`]: 3 };
   assert.deepEqual(end({}, held), ['the master still has 3 tasks in state running']);

@@ -8,7 +8,8 @@ import { parseObjective } from '../../../src/sim/load/objective.js';
 import type { RemoteWorker } from '../../../src/sim/load/worker-channel.js';
 import type { Measured } from '../../../src/sim/load/result.js';
 import { type LoadOptions, runLoad } from '../../../src/sim/load/run-load.js';
-import { findScenario, workloadOf } from '../../../src/sim/load/scenarios.js';
+import { findScenario, longestTaskMs, workloadOf } from '../../../src/sim/load/scenarios.js';
+import { lackText } from '../../../src/sim/load/verdict.js';
 
 function worker(counts: Partial<Counts>, more: Partial<RemoteWorker> = {}): RemoteWorker {
   const all = { ...noCounts(), agents: 100, frameworks: 20, ...counts };
@@ -23,7 +24,7 @@ function worker(counts: Partial<Counts>, more: Partial<RemoteWorker> = {}): Remo
 }
 
 function options(own: RemoteWorker, durationMs: number, more: Partial<LoadOptions> = {}): LoadOptions {
-  const parameters = { ...findScenario('steady').parameters, warmUpMs: 0, durationMs };
+  const parameters = { ...findScenario('steady').parameters, warmUpMs: 0, taskLengthMs: 0, durationMs };
   const none = (): Promise<Record<string, number>> => Promise.resolve({});
   const setup = { scenario: 'steady', parameters, seed: 1 };
   return {
@@ -58,7 +59,7 @@ test('a test whose tasks outlast the time for draining reports them at the first
   };
   const readMaster = () => Promise.resolve({ 'process/rss_bytes': 1 });
   const { problems } = await runLoad(options(worker({ live: 5 }), 100, { drainMs: 100, readAll, readMaster }));
-  assert.deepEqual(problems, ['5 tasks still run, or their terminal status is not acknowledged']);
+  assert.match(problems.join('\n'), /^--drain 100ms expired with 0 tasks waiting and 5 running .*$/);
   // The other two readings are before and after the test.
   assert.equal(checks, 3);
 });
@@ -288,6 +289,14 @@ test('a step whose backlog grows fails, whatever the objective is', async (t) =>
     objective?.steps.map(({ verdict }) => verdict?.outcome),
     ['held', 'held', 'held', 'master'],
   );
+});
+
+test('a test that is shorter than its tasks has no verdict, and says what to change', async (t) => {
+  const given = options(queueingWorker(t, { capacity: () => 100, warmUpMs: 0, stepMs: 1000 }), 2000);
+  const setup = { ...given.setup, parameters: { ...given.setup.parameters, taskLengthMs: 30_000 } };
+  const { verdict } = await runLoad({ ...given, setup });
+  assert.deepEqual([verdict?.outcome, verdict?.lacks], ['inconclusive', 'ends']);
+  assert.match(lackText('ends', '--duration', longestTaskMs(setup)), /^tasks take 30 s, .*--duration/);
 });
 
 test('a test whose master exits has the results until then, and is not held', async (t) => {

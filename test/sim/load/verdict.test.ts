@@ -118,6 +118,12 @@ test('few tasks, or a short time, are not enough data', () => {
   }
 });
 
+test('a rate is not held while the cluster still fills, but a limit shows at any time', () => {
+  const outcomes = [6000, 7000, 30_000].map((filledAtMs) => outcomeOf(() => 0, {}, { filledAtMs }));
+  assert.deepEqual(outcomes, ['held', 'inconclusive', 'inconclusive']);
+  assert.equal(outcomeOf(growing, {}, { filledAtMs: 30_000 }), 'master');
+});
+
 function measured(outcome: Outcome, p99: number, more: Partial<Measured> = {}): Measured {
   return {
     rows: [],

@@ -7,7 +7,7 @@ import { loadReport } from '../../../sim/load/load-report.js';
 import { parseObjective } from '../../../sim/load/objective.js';
 import { heldRate } from '../../../sim/load/ramp.js';
 import { type LoadResult, readResult, type Search, type Trial } from '../../../sim/load/result.js';
-import { loadKindOf, type Setup } from '../../../sim/load/scenarios.js';
+import { loadKindOf, longestTaskMs, type Setup } from '../../../sim/load/scenarios.js';
 import { DEFAULT_LIMIT, searchRate } from '../../../sim/load/search.js';
 import { isLimited, OUTCOME_TEXTS } from '../../../sim/load/verdict.js';
 import { reportPage } from '../../../sim/report/page.js';
@@ -77,7 +77,9 @@ export async function findHighestRate(
   const interrupts = watchSignals();
   const ends: TestEnd[] = [];
   const runAt = async (rate: number, isLong: boolean): Promise<LoadResult> => {
-    const durationMs = isLong ? (config.durationMs ?? warmUpMs + LONG_RUN_MS) : warmUpMs + stepMs;
+    // A run that is not longer than its tasks has no verdict.
+    const usualMs = Math.max(warmUpMs + (isLong ? LONG_RUN_MS : stepMs), 2 * longestTaskMs(base));
+    const durationMs = isLong ? (config.durationMs ?? usualMs) : usualMs;
     const setup = { ...base, parameters: { ...base.parameters, rate, durationMs } };
     const plan = {
       setup,

@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type EnsembleUrl, ensembleUrlText, printEnsembleUrl, printServer } from '../../../base/ensemble-url.js';
 import { invalid, MeteError } from '../../../base/errors.js';
-import type { TestConfiguration } from '../../../daemon/settings/load-settings.js';
+import { LOAD_SETTINGS, type TestConfiguration } from '../../../daemon/settings/load-settings.js';
 import { findMaster } from '../../../platform/ha/master-watch.js';
 import { openElection } from '../../../platform/ha/open-election.js';
 import { removePath } from '../../../platform/ha/remove-path.js';
@@ -68,12 +68,34 @@ export async function openMaster(
   if (zk !== undefined) throw notForOthers('--zk', printEnsembleUrl(zk));
   if (flag !== undefined) throw notForOthers('--master-flag', flag);
   if (userSecret !== null) throw notForOthers('--job-principals', 'true');
+  if (config.tls) throw notForOthers('--tls', 'true');
   if (restartAtMs > 0) {
     const reason = 'only a master that is started for the test can be killed';
     throw invalid('--restart-at', `${restartAtMs}ms`, reason, 'omit --master, or set --restart-at 0secs');
   }
   const address = await findMaster(master, tls === null ? null : new Tls(tls), processes.signal);
   return { address: () => address, addresses: [address], isOwn: false, kill: null, check: () => undefined };
+}
+
+/** One warning for each flag that has no effect. They are no errors, since scripts for earlier versions may have them. */
+export function ignoredFlags({ parameters, scenario, trace }: Setup, config: TestConfiguration): string[] {
+  const changed = (flags: Readonly<Partial<Record<keyof TestConfiguration, string>>>): string[] =>
+    Object.entries(flags)
+      .filter(
+        ([key]) => config[key as keyof TestConfiguration] !== LOAD_SETTINGS[key as keyof TestConfiguration].default,
+      )
+      .map(([, flag]) => flag);
+  const ofElection = changed({ masters: '--masters', zkSessionTimeoutMs: '--zk-session-timeout' });
+  if (config.master === undefined) {
+    return config.zk === undefined ? ofElection.map((flag) => `${flag} has no effect without --zk`) : [];
+  }
+
+  const unset = [...changed({ engine: '--engine', transport: '--transport' }), ...ofElection];
+  if (parameters.preemption === true) unset.push('--preemption');
+  if (trace === undefined && findScenario(scenario).offerTimeoutMs !== undefined) {
+    unset.push(`the offer timeout of ${scenario}`);
+  }
+  return unset.map((flag) => `${flag} applies only to masters that the test starts; yours keeps its own settings`);
 }
 
 function notForOthers(field: string, value: string): MeteError {

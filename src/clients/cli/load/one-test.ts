@@ -10,12 +10,12 @@ import { credentialOfClient, type PrincipalSecret } from '../../../platform/sett
 import type { TestConfiguration } from '../../../daemon/settings/load-settings.js';
 import { tlsFilesOf, warnIfUnverified } from '../../../daemon/settings/tls-settings.js';
 import { chooseEngine } from '../../../allocator/native/create-engine.js';
-import { checkUnused, createMasterMetrics, setQuotas } from '../../../sim/load/master-metrics.js';
+import { checkUnused, countIdleFrameworks, createMasterMetrics, setQuotas } from '../../../sim/load/master-metrics.js';
 import type { Objective } from '../../../sim/load/objective.js';
 import { openRemoteWorker, type RemoteWorker } from '../../../sim/load/worker-channel.js';
 import { type LoadResult, type Measured, resultOf } from '../../../sim/load/result.js';
 import { runLoad } from '../../../sim/load/run-load.js';
-import { jobCaseOf, type Setup } from '../../../sim/load/scenarios.js';
+import { checkTasksFit, jobCaseOf, type Setup } from '../../../sim/load/scenarios.js';
 import { checkOpenFiles, type LoadSizes, sourceAddresses } from '../../../sim/load/system-limits.js';
 import { createAuthority, issueCertificate } from '../../../platform/tls/certificates.js';
 import { Tls, type TlsFiles } from '../../../platform/tls/tls.js';
@@ -23,7 +23,7 @@ import { countAgents, quotasOfWorkload } from '../../../sim/workloads/model/amou
 import { createLiveDisplay, type LiveDisplay } from '../live-display.js';
 import { rowLine, rowTable } from './output.js';
 import type { OpenWorkload } from './setup.js';
-import { type LoadedMaster, openMaster, type TestProcesses } from './master-under-test.js';
+import { ignoredFlags, type LoadedMaster, openMaster, type TestProcesses } from './master-under-test.js';
 import { type MasterClient, clientAt } from '../master-client.js';
 import { type ChildDaemon, waitUntilReady, startChild, stopChild } from '../../../daemon/child-process.js';
 import type { CommandContext } from '../context.js';
@@ -66,10 +66,13 @@ export async function runOneTest<T>(
 ): Promise<T> {
   const { setup, config } = plan;
   checkFlags(plan);
+  // A shared master has other agents, too.
+  if (!config.sharedMaster) checkTasksFit(setup, plan.opened.workload);
   const sizes = sizesOf(plan);
   // A master started for the test needs no authentication, unless a master flag sets credentials.
   const authenticates = setup.parameters.masterFlag?.some((flag) => flag.startsWith('credentials=')) === true;
   const warn = (text: string): void => context.err(`mete: ${text}`);
+  if ((plan.trial ?? 0) === 0) for (const text of ignoredFlags(setup, config)) warn(`warning: ${text}`);
   const credential = config.master === undefined && !authenticates ? null : credentialOfClient(config, warn);
   const userSecret = setup.parameters.jobPrincipals === true ? randomBytes(16).toString('hex') : null;
   checkOpenFiles(sizes);
@@ -207,7 +210,8 @@ async function measure(test: Test, interrupts: Interrupts, onFailure: (error: un
   const figures = createMasterMetrics({ leader: master.address, all: master.addresses, requestAt });
   // The agents of the run before may still be leaving.
   if (!master.isOwn && !config.sharedMaster && (test.trial ?? 0) === 0) {
-    checkUnused(await figures.readAll(), master.address(), test.masterSource);
+    const metrics = await figures.readAll();
+    checkUnused(metrics, master.address(), test.masterSource, await countIdleFrameworks(request, metrics));
   }
   await setQuotas(request, quotasOfWorkload(workload));
   const workers = await openParts(test);
