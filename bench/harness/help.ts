@@ -18,10 +18,10 @@ Examples:
 
 const COMMON = {
   'What runs': [
-    ['--list', 'list the problems with their parameters and sizes'],
+    ['--list', 'list the problems; with their names or --all, also parameters and sizes'],
     ['--size NAME=V[,V…]', 'other values of a parameter, as a grid; repeatable'],
     ['--engine NAME', 'only native or typescript; default: both'],
-    ['--quick', 'small sizes and few rounds'],
+    ['--quick', 'small sizes and few rounds; without a name, of all problems'],
   ],
   Results: [
     ['--html FILE', 'write a report with charts, as one file'],

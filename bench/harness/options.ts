@@ -107,7 +107,10 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
     if (peersOf.length > 0) return { peersOf };
     return { wrong: '--peers: only calls, command-tasks and submissions have peers' };
   }
-  if (values.list) return { text: problems.map(describeProblem).join('\n\n') };
+  if (values.list) {
+    const isDetailed = positionals.length > 0 || values.all || cluster !== null;
+    return { text: isDetailed ? problems.map(describeProblem).join('\n\n') : listProblems(problems) };
+  }
   const contenders = contendersOf(values.engine, values.contender);
   if (typeof contenders === 'string') return { wrong: contenders };
   if (!problems.some((problem) => contenders.some((name) => name in problem.contenders))) {
@@ -203,6 +206,12 @@ export function gridOf(base: Size, values: ReadonlyMap<string, readonly string[]
     grid = grid.flatMap((size) => list.map((value) => ({ ...size, [name]: isNumber ? Number(value) : value })));
   }
   return grid;
+}
+
+function listProblems(problems: readonly Problem[]): string {
+  const width = Math.max(...problems.map(({ name }) => name.length));
+  const lines = problems.map(({ name, title }) => `${name.padEnd(width)}  ${title}`);
+  return [...lines, '', 'mete bench PROBLEM --list shows its parameters, steps and sizes.'].join('\n');
 }
 
 function describeProblem(problem: Problem): string {

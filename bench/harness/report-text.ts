@@ -1,4 +1,5 @@
 /** Terminal output: a table per case, then failures and unavailable contenders. */
+import { CONTENDERS } from './contenders.js';
 import { MESOS_SOURCE, mesosPeakRssMb } from './mesos.js';
 import { digits, duration, times } from './numbers.js';
 import { type Case, type Problem, sizeText } from './problem.js';
@@ -85,19 +86,32 @@ function wrapped(text: string): string[] {
   return lines;
 }
 
+const WORK_LEGEND =
+  'Work: a cycle is one allocation over the agents, a visit looks at one agent, a client check asks whether a role or ' +
+  'framework may use it, a grant is one offer, and a sort orders roles or frameworks by their share.';
+
+/** Explains the contenders and the counters that the tables show. */
+function columnLegend(runs: readonly RunRecord[]): string[] {
+  if (runs.length === 0) return [];
+
+  const shown = Object.values(CONTENDERS).filter(({ name }) => runs.some(({ contender }) => contender === name));
+  const columns = `Columns: ${shown.map(({ name, title }) => `${name} = ${title}`).join('; ')}.`;
+  return [...wrapped(columns), ...(runs.some(({ counters }) => counters !== null) ? wrapped(WORK_LEGEND) : [])];
+}
+
 /** The text after all tables. */
 export function closingText(record: BenchRecord, problems: readonly Problem[]): string {
   const { machine, calibration, absent, failures, verdicts } = record;
   const { before, after } = calibration;
   const pair = (a: number, b: number): string => `${digits(a)}/${digits(b)} ms`;
   const lines = [
-    'Medians, and ratios to the best of the row. Steps with * are timed by tinybench, the others manually around',
-    'the public call.',
+    'Times are medians; 2x is twice the best of the row. *: the step is repeated in a loop, by the library tinybench.',
     ...SPREAD_LEGEND,
+    ...columnLegend(record.runs),
     ...(showsMesos(record, problems) ? wrapped(MESOS_SOURCE) : []),
     `mete ${record.version}, commit ${record.commit}, Node ${record.node}, ${machine.cpu} x ${machine.cpus}, ` +
       `${digits(machine.memoryMb)} MB, ${machine.system}`,
-    `calibration before/after: sort 500k ${pair(before.sort500kMs, after.sort500kMs)}, 2.5M reads ` +
+    `speed of this machine before/after the run: sort 500k ${pair(before.sort500kMs, after.sort500kMs)}, 2.5M reads ` +
       `${pair(before.reads2500kMs, after.reads2500kMs)}, 250k dependent reads ` +
       pair(before.dependentReads250kMs, after.dependentReads250kMs),
     ...absent.map(({ contender, reason }) => `not run: ${contender}: ${reason}`),

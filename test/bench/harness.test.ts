@@ -261,7 +261,17 @@ test('the command line accepts problems, engines and a grid of sizes, and report
   assert.equal(optionsOf('--warm-ups 3').warmUps, 3);
   assert.match(wrong('--fast'), /--fast/);
   const list = readOptions(['--list'], PROBLEMS);
-  for (const { name } of PROBLEMS) assert.ok('text' in list && list.text.includes(`${name}: `));
+  assert.ok('text' in list);
+  const listed = list.text.split('\n').map((line) => line.split(' ')[0]);
+  assert.deepEqual(
+    listed.slice(0, -2),
+    PROBLEMS.map(({ name }) => name),
+  );
+  assert.match(JSON.stringify(readOptions(['pi', '--list'], PROBLEMS)), /^{"text":"pi: .*parameter /);
+  assert.deepEqual(
+    optionsOf('--quick pi codec', PROBLEMS).problems.map(({ name }) => name),
+    ['codec', 'pi'],
+  );
 });
 
 test('figures have three digits, and switch to a larger unit if they are too long', () => {

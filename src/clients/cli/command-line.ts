@@ -80,6 +80,16 @@ function markCommand(program: Command, scratch: () => Command, args: readonly st
   return end < 0 ? args : [...args.slice(0, end), AS_COMMAND, ...args.slice(end)];
 }
 
+/** `run pi -h` asks for the help of a module: its name, or null. `run` is changed by parsing. */
+export function moduleAskedAbout(run: () => Command, args: readonly string[]): string | null {
+  const words = args.filter((word) => word !== '-h' && word !== '--help');
+  if (args[0] !== 'run' || args.includes('--') || words.length === args.length || words.length === 1) return null;
+
+  const command = run();
+  addCommandFlags(command);
+  return command.parseOptions(plainFlags(command, kebabArguments(words.slice(1)))).operands[0] ?? null;
+}
+
 /** `scratch` builds a second program, since commander stores the flags that it parses. Throws CommanderError. */
 export function commandLine(program: Command, scratch: () => Command, args: readonly string[]): readonly string[] {
   return markCommand(program, scratch, plainFlags(program, kebabArguments(separateCommand(program, args))));

@@ -3,7 +3,7 @@
  * failed, 64 usage error, 70 bug in mete, 75 temporary failure.
  */
 import { Command } from 'commander';
-import { commandLine } from './command-line.js';
+import { commandLine, moduleAskedAbout } from './command-line.js';
 import { asksForBriefHelp, helpFormat } from './help/format.js';
 import { ExitCode, reportError, type CommandContext } from './context.js';
 import { describeVersion } from './version.js';
@@ -226,6 +226,13 @@ export async function runCli(args: readonly string[], outer: CommandContext): Pr
 
   try {
     const scratch = (): Command => buildProgram(groups, context, () => undefined);
+    const module = moduleAskedAbout(() => commandNamed(scratch(), ['run']), args);
+    const help = module === null ? null : await (await import('./jobs/describe-module.js')).moduleHelp(module);
+    if (help !== null) {
+      context.out(help);
+      return ExitCode.OK;
+    }
+
     await program.parseAsync(commandLine(program, scratch, args), { from: 'user' });
   } catch (error) {
     return hasHelped ? ExitCode.OK : reportError(error, context, commandNamed(program, args));

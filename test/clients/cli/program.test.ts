@@ -27,6 +27,9 @@ test('prints the help of the selected command', async () => {
   const cases: [string[], RegExp][] = [
     [['sim', '--help'], /^Usage: mete sim \[command\]\n[^]*\nExamples:/],
     [['sim', 'mesos-mix', '--help'], /^Usage: mete sim workload [^]*--compare/],
+    [['run', 'pi', '-h'], /^Usage: mete run \[options\] pi [^]*\n +--points /],
+    [['run', '--local', 'wordcount', '--help'], /\n +--top /],
+    [['run', 'hostname', '-h'], /^Usage: mete run \[options\] -- /],
     [['sim', 'jobs.csv', '-h'], /^Usage: mete sim trace [^]*\n +alibaba-2018 /],
     [['sim', 'what-if', '--help'], /--after <duration> +virtual time to simulate \(default: 10mins\)/],
     [['load', 'failover', '--help'], /^Usage: mete load run [^]*--zk /],

@@ -1,5 +1,6 @@
-/** `mete run MODULE --describe`: prints the description, resources and options of a module. */
+/** `mete run MODULE --describe` and `-h`: prints the description, resources and options of a module. */
 import { rm } from 'node:fs/promises';
+import { MeteError } from '../../../base/errors.js';
 import { makeTemporaryDirectory } from '../../../platform/system/temporary-directory.js';
 import { bundleModule } from '../../../framework/modules/shell/bundle.js';
 import { flagOf } from '../../../modules/check-module.js';
@@ -24,5 +25,16 @@ export async function describeModule(module: string): Promise<string> {
     return describe((await bundleModule(module, directory)).module);
   } finally {
     await rm(directory, { recursive: true, force: true });
+  }
+}
+
+/** Null if that is no valid module; the help of `mete run` is then more useful than an error. */
+export async function moduleHelp(module: string): Promise<string | null> {
+  try {
+    const more = 'mete run --help lists the options of mete run, such as --local and --detach.';
+    return [`Usage: mete run [options] ${module} [module options...]`, await describeModule(module), more].join('\n\n');
+  } catch (error) {
+    if (error instanceof MeteError) return null;
+    throw error;
   }
 }
