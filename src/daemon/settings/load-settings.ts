@@ -75,7 +75,7 @@ const WORK_SETTINGS = {
   growth: optional(number({ min: 1, max: 100 }), 'factor by which the rate grows after each step'),
   stepMs: optional(duration({ min: 500 }), 'length of a step'),
   tasks: optional(integer({ min: 0, max: 100_000_000 }), 'total number of tasks; 0: unlimited'),
-  jobTasks: optional(COUNT, `tasks per job; ${AS_KIND}`),
+  jobTasks: optional(COUNT, `tasks that a framework submits at once; ${AS_KIND}`),
   taskLengthMs: optional(duration(), `mean duration of a task; ${AS_KIND}`),
   lengthSpread: optional(
     LENGTH_SPREAD,

@@ -117,6 +117,6 @@ export function listText(): string {
     const length = lengthMs === Infinity ? 'until the test ends' : valueText(lengthMs, 'ms');
     return [name, String(jobTasks), length, String(need.cpus), String(need.mem), about];
   });
-  const head = ['kind', 'tasks per job', 'duration', 'cpus', 'MB', 'description'];
+  const head = ['kind', 'tasks at once', 'duration', 'cpus', 'MB', 'description'];
   return `Scenarios\n\n${scenarios.join('\n')}\n\nKinds of frameworks, for --mix\n\n${formatTable(head, kinds)}`;
 }

@@ -108,9 +108,14 @@ function waitTexts({ state, nowMs, visibility }: Context, role: string, { start,
   const where = agentIds.length === 1 ? cutName(host) : `its ${agentIds.length} agents`;
   for (const { frameworkId, endMs, isEstimate } of waitsFor.slice(0, MAX_FRAMEWORKS)) {
     const other = state.frameworks.get(frameworkId as FrameworkId);
-    const name = other !== undefined && (visibility?.framework(other) ?? true) ? nameOf(other) : 'another framework';
+    const isVisible = other !== undefined && (visibility?.framework(other) ?? true);
+    const tasks = !isVisible
+      ? 'tasks of another framework'
+      : other.info.runsJobs === true
+        ? 'jobs'
+        : `tasks of ${nameOf(other)}`;
     const due = isEstimate ? `likely end ${inText(nowMs, endMs)}` : `end ${inText(nowMs, endMs)} at the latest`;
-    texts.push(`tasks of ${name} on ${where}, which ${endMs > nowMs ? due : 'are overdue'}`);
+    texts.push(`${tasks} on ${where}, which ${endMs > nowMs ? due : 'are overdue'}`);
   }
   if (waitsFor.length > MAX_FRAMEWORKS) {
     texts.push(`tasks of ${counted(waitsFor.length - MAX_FRAMEWORKS, 'more framework')}`);
