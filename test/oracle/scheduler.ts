@@ -232,7 +232,7 @@ export class ReferenceScheduler {
 
     const isRunning = !job.isGang && (job.servedUntilMs ?? 0) > this.nowMs;
     const claim = this.newClaim(job);
-    const mayPromise = state.isFirst && (this.cooldowns.get(job.role) ?? 0) <= this.nowMs;
+    const mayPromise = (this.cooldowns.get(job.role) ?? 0) <= this.nowMs;
     if (mayPromise && !isBehind && !isRunning && this.choose(claim).fromMs < Infinity) {
       this.claimFor(state, (other) => this.isProtected(other, job));
 

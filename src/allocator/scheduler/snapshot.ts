@@ -10,13 +10,14 @@ import { restoreQueue, takeQueues } from './requests/queue-snapshot.js';
 
 /** Undefined if there was no request with a duration yet, and no end is known. */
 export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
-  const { nextSerial, passedMs, promisedMs, isStale, cooldowns, ends, queues, gpus } = state.plan;
+  const { nextSerial, passedMs, promisedMs, searchesLeft, isStale, cooldowns, ends, queues, gpus } = state.plan;
   if (nextSerial === 1 && ends.size + gpus.size === 0) return undefined;
 
   return {
     nextSerial,
     plannedMs: promisedMs,
     passedMs,
+    searchesLeft,
     isStale,
     rests: [...cooldowns].map(([role, untilMs]) => ({ role, untilMs })),
     ends: [...state.agents.values()].flatMap(({ id: agentId, index }) => {
@@ -71,5 +72,6 @@ export function restorePlan(state: AllocatorState, snapshot: PlanSnapshot): void
   plan.nextSerial = snapshot.nextSerial;
   plan.promisedMs = snapshot.plannedMs;
   plan.passedMs = snapshot.passedMs ?? null;
+  plan.searchesLeft = snapshot.searchesLeft ?? 0;
   plan.isStale = snapshot.isStale;
 }

@@ -45,9 +45,11 @@ export class SchedulerTable {
   isOutdated = false;
   /** Whether anything has changed since the last pass. */
   isStale = false;
-  /** The time of the last pass, and of the last one that made promises; null: there was none. */
+  /** The time of the last pass, and of the last one that renewed `searchesLeft`; null: there was none. */
   passedMs: number | null = null;
   promisedMs: number | null = null;
+  /** How many more requests are tried for a promise in this allocation interval. */
+  searchesLeft = 0;
   nextSerial = 1;
 
   /** An agent has changed, was added or was removed. */

@@ -201,6 +201,7 @@ const checkPlan = objectOf({
   gpus: (field, value) => listOf(checkGpus)(field, value ?? []),
   claims: (field, value) => listOf(checkClaim)(field, value ?? []),
   passedMs: (field, value) => orNull(checkMoment)(field, value ?? null),
+  searchesLeft: (field, value) => checkCount(field, value ?? 0),
   nextSerial: checkPositive,
   plannedMs: orNull(checkMoment),
   isStale: checkFlag,

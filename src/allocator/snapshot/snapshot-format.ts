@@ -127,9 +127,10 @@ export interface ClaimSnapshot {
 }
 
 export interface PlanSnapshot {
-  /** In their order. These two fields are absent in snapshots of 0.1. */
+  /** In their order. These three fields are absent in snapshots of 0.1. */
   claims?: ClaimSnapshot[];
   passedMs?: number | null;
+  searchesLeft?: number;
   /** Absent if no framework has a queue. */
   queues?: QueueSnapshot[];
   /** Of the agents with several models. */

@@ -14,14 +14,17 @@ import { LATE_MS, placementsOf, type Search, type Slot, soonestSlots, visitSlots
 /** A claim with an unknown start gets a second agent at this age, and another one whenever its age has doubled. */
 const SECOND_AGENT_MS = 15_000;
 
-/** The most rows that one pass scans to improve claims and make promises. The next pass continues the scan. */
+/** The most rows that are scanned to improve claims in one pass, and to make promises in one allocation interval. */
 const ROWS_PER_PASS = 50_000;
+
+/** A search takes at least as long as so many rows. */
+const ROWS_PER_SEARCH = 50;
 
 type Choice = Pick<Claim, 'fromMs' | 'isPromised' | 'lacksQuota'> & { readonly placements: readonly Placement[] };
 
-/** How many searches over all agents a pass makes without need. */
-export function searchesPerPass({ rows }: Board): number {
-  return Math.ceil(ROWS_PER_PASS / Math.max(1, rows.length));
+/** How many searches over all agents are made without need. */
+export function spareSearches({ rows }: Board): number {
+  return Math.ceil(ROWS_PER_PASS / Math.max(ROWS_PER_SEARCH, rows.length));
 }
 
 /** Whether a claim could ever lead to a start: agents and quota have room once all batch work has ended. */
@@ -211,7 +214,7 @@ function isBroken(state: AllocatorState, board: Board, claim: Claim): boolean {
 export function reviseClaims(state: AllocatorState, board: Board): void {
   const dueMs = state.clockMs - state.settings.allocationIntervalMs;
   const due = [...board.claims].filter(({ revisedMs }) => revisedMs > -Infinity && revisedMs <= dueMs);
-  const chosen = new Set(due.sort((a, b) => a.revisedMs - b.revisedMs).slice(0, searchesPerPass(board)));
+  const chosen = new Set(due.sort((a, b) => a.revisedMs - b.revisedMs).slice(0, spareSearches(board)));
 
   for (const claim of [...board.claims]) {
     if (claim.revisedMs > -Infinity && !chosen.has(claim) && !isBroken(state, board, claim)) continue;

@@ -12,7 +12,7 @@
  */
 import type { Offer } from '../../model.js';
 import type { AllocatorState } from '../../state.js';
-import { beginClaim, beginPromise, mayClaim, reviseClaims, searchesPerPass } from '../claims/choice.js';
+import { beginClaim, beginPromise, mayClaim, reviseClaims, spareSearches } from '../claims/choice.js';
 import { addClaim, claimOf, endClaim, newClaim, setParts, updateKept } from '../claims/claims.js';
 import { competes } from '../cluster/filters.js';
 import { amountsOn, competesForQuota } from '../cluster/quotas.js';
@@ -54,7 +54,12 @@ export function runPass(state: AllocatorState, offers: Offer[], isFirst: boolean
 
   for (const [role, untilMs] of plan.cooldowns) if (untilMs <= clockMs) plan.cooldowns.delete(role);
 
-  const pass = new Pass(state, board, offers, isFirst, isIntervalOver(plan.promisedMs));
+  if (isIntervalOver(plan.promisedMs)) {
+    plan.promisedMs = clockMs;
+    plan.searchesLeft = spareSearches(board);
+  }
+
+  const pass = new Pass(state, board, offers, isFirst);
   pass.run();
   pass.starts.finish();
   withhold(state, board);
@@ -73,7 +78,6 @@ class Pass {
   isDeferred = false;
   private readonly nowMs: number;
   private tasks = 0;
-  private promisesLeft: number;
   /** A claim has ended or lost resources in this round. */
   private isReopened = false;
   private competitors!: Competitors;
@@ -87,12 +91,9 @@ class Pass {
     private readonly board: Board,
     offers: Offer[],
     private readonly isFirst: boolean,
-    makesPromises: boolean,
   ) {
     this.starts = new Starts(state, board, offers);
     this.nowMs = state.clockMs;
-    this.promisesLeft = makesPromises ? searchesPerPass(board) : 0;
-    if (makesPromises) state.plan.promisedMs = state.clockMs;
   }
 
   /** A claim that ends or moves opens rows for requests that were passed over. So the order is taken up again. */
@@ -181,7 +182,8 @@ class Pass {
     const isEntitled = !isBehind && !isRunning && !isCoolingDown && isOldEnough(state.settings.planOrder, head, nowMs);
     const mayBeKnown = state.plan.ends.size + state.inMaintenance.size + this.tasks > 0;
 
-    if (isEntitled && mayBeKnown && this.promisesLeft-- > 0) {
+    if (isEntitled && mayBeKnown && state.plan.searchesLeft > 0) {
+      state.plan.searchesLeft--;
       const claimForOthers = (): void => this.claimFor((other) => this.isProtected(other, head));
       if (beginPromise(state, board, lane, claimForOthers)) return;
     }
