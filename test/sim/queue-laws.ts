@@ -277,7 +277,7 @@ export class QueueLaws {
       if (other.isService) this.violate(8, `${task.id} has started before the service ${other.name}`);
       // Larger jobs may have a hold, and those with a duration a promise.
       const mayHaveHold = job.cpus > 1 || job.gpus > 0 || job.host !== null || job.fails;
-      if (mayHaveHold || this.hasPlans() || this.mayPreempt) continue;
+      if (mayHaveHold || this.hasSeveralLines(job) || this.hasPlans() || this.mayPreempt) continue;
       const own = held.least.get(`${job.role} ${job.user}`) ?? NOTHING;
       const others = held.most.get(`${other.role} ${other.user}`) ?? NOTHING;
       const isFreshlyEnded = [...this.tasks.values()].filter(({ startMs }) => startMs === this.nowMs).length > 1;
@@ -285,6 +285,14 @@ export class QueueLaws {
         this.violate(5, `${task.id} has started with ${own.cpus} cpus of its user, before ${other.name}`);
       }
     }
+  }
+
+  /** Its user's jobs for GPUs or certain agents start apart from it, so its claim may date from a smaller share. */
+  private hasSeveralLines({ role, user, priority }: Submitted): boolean {
+    const own = [...this.byName.values()].filter(
+      (one) => one.role === role && one.user === user && one.priority === priority,
+    );
+    return own.some((one) => (one.gpus > 0 || one.host !== null) && this.tasksOf(one).length > 0);
   }
 
   private hasPlans(): boolean {
@@ -297,7 +305,11 @@ export class QueueLaws {
     if (holder.isService || this.hasPlans()) return true;
     const free = this.freeOn(machine);
     if (holder.gpus > free.gpus && job.gpus === 0) return false;
-    const isHigher = holder.role === job.role && holder.priority > job.priority;
+
+    // A job of a lower tier begins the claim, which then also binds other roles.
+    const isLower = (one: Submitted): boolean => one.role === holder.role && one.priority < holder.priority;
+    const isHigher =
+      job.role === holder.role ? isLower(job) : this.waiting.some((one) => isLower(one) && this.suits(one, machine));
     const isOld = this.nowMs - holder.changedMs >= OVERTAKE_MS - SLACK_MS || holder.wasChanged;
     return !fitsInto(holder, free) && (isHigher || isOld);
   }

@@ -14,6 +14,9 @@ for (const [seed, what] of [
   [7987, 'a task that ends by itself while it is being preempted has ended'],
   [14733, 'a job that is preempted in its last second waits again, and may preempt'],
   [8224, 'a planned start does not move ahead of a higher priority that only its own slots keep waiting'],
+  [14937, 'a role whose only job is stopped at once gets no offers'],
+  [15455, 'a claim against a lower tier binds other roles, too'],
+  [13056, 'a claim outlasts the start of a job of its user on a GPU'],
 ] as const) {
   test(what, () => assert.equal(playQueue(seed).failure, null));
 }

@@ -41,7 +41,8 @@ const joinedBy = cached((info: FrameworkInfo) => ({
  * to its agents. If reloaded ACLs forbid a former role, the master rejects the update, and the controller subscribes
  * again with the roles in use.
  */
-export function joinRoles({ scheduler, user }: ControllerState, jobs: Iterable<Job>, effects: ControllerEffects): void {
+export function joinRoles(state: ControllerState, jobs: Iterable<Job>, effects: ControllerEffects): void {
+  const { scheduler, user, failing } = state;
   const { frameworkInfo: before, frameworkId: id } = scheduler;
   const joined = joinedBy(before);
   const newRoles = rolesInUse(jobs).filter((role) => !joined.roles.has(role));
@@ -52,4 +53,7 @@ export function joinRoles({ scheduler, user }: ControllerState, jobs: Iterable<J
   const labels = labelsOfUsers(new Set([...joined.users, ...newUsers]));
   const frameworkInfo = { ...before, ...(id === null ? {} : { id }), roles, labels };
   call(scheduler, { type: 'UPDATE_FRAMEWORK', frameworkInfo }, effects);
+
+  // A new role needs its queue, with the failing agents, even if no job waits in it. Without one it gets all that is free.
+  if (newRoles.length > 0) failing.isChanged = true;
 }
