@@ -43,6 +43,7 @@ function given(
   flags: Fields,
   environment: Readonly<Record<string, string | undefined>>,
   file: { readonly path: string; readonly fields: Fields },
+  warn: Warn,
 ): [value: unknown, source: string] | undefined {
   const known = publicName(name, entry);
   const keys = spellings(name, entry);
@@ -55,10 +56,22 @@ function given(
   const key = keys.find((candidate) => file.fields[candidate] !== undefined);
   if (key === undefined) return undefined;
   const value = file.fields[key];
+  const source = `${key} in ${file.path}`;
   const isPath = entry.besideFile === true && typeof value === 'string' && value !== '';
-  const beside = isPath ? resolve(dirname(file.path), value) : null;
-  // Otherwise it is relative to the working directory, as in earlier versions.
-  return [beside !== null && existsSync(beside) ? beside : value, `${key} in ${file.path}`];
+  return [isPath ? pathIn(file.path, value, source, warn) : value, source];
+}
+
+/** The files that were found beside a configuration file. If one vanishes, a reload must not take another for it. */
+const FOUND_BESIDE = new Set<string>();
+
+/** A path is relative to the configuration file; if no file is there, to the working directory, as in 0.1. */
+function pathIn(configPath: string, path: string, source: string, warn: Warn): string {
+  const beside = resolve(dirname(configPath), path);
+  if (existsSync(beside)) FOUND_BESIDE.add(beside);
+  if (FOUND_BESIDE.has(beside)) return beside;
+
+  if (existsSync(path)) warn(`${source}: there is no ${beside}, so ${resolve(path)} is used; give its absolute path`);
+  return path;
 }
 
 /**
@@ -77,7 +90,7 @@ export function loadConfig<S extends Settings>(
   if (file !== undefined) rejectUnknown(settings, content.fields, file);
   const config: Record<string, unknown> = {};
   for (const [name, entry] of Object.entries(settings)) {
-    const found = given(name, entry, flags, environment, content);
+    const found = given(name, entry, flags, environment, content, warn);
     config[name] = found === undefined ? entry.default : readValue(entry, ...found, warn);
   }
   return config as Config<S>;

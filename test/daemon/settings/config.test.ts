@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import test from 'node:test';
 import { isLoopback } from '../../../src/base/host-port.js';
 import { AGENT_SETTINGS } from '../../../src/daemon/settings/agent-settings.js';
 import { configTexts, flagDeclarations, kebabArguments, loadConfig } from '../../../src/daemon/settings/config.js';
-import { duration, FLAG, integer, oneOf, TEXT } from '../../../src/platform/settings/value-types.js';
+import { duration, FILE, FLAG, integer, oneOf, TEXT } from '../../../src/platform/settings/value-types.js';
 import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js';
 import { EXECUTE_SETTINGS } from '../../../src/daemon/settings/execute-settings.js';
 import { RUN_SETTINGS } from '../../../src/daemon/settings/run-settings.js';
@@ -242,4 +242,20 @@ test('docs/reference/configuration.md lists all settings', () => {
   for (const line of page.split('\n').filter((text) => text.startsWith('|'))) {
     assert.equal(line.replaceAll('\\|', '').split('|').length, 7, line);
   }
+});
+
+test('a file of the working directory stands in with a warning, and never for one that has vanished', () => {
+  withFile('{"rules": "package.json"}', (path) => {
+    const warnings: string[] = [];
+    const read = () =>
+      loadConfig({ rules: optional(FILE, 'a file') }, {}, {}, path, (text) => warnings.push(text)).rules;
+    assert.equal(read(), 'package.json');
+    assert.match(warnings.join(), /^rules in .*: there is no .*package\.json, so .*package\.json is used/);
+
+    const beside = join(dirname(path), 'package.json');
+    writeFileSync(beside, '{}');
+    assert.equal(read(), beside);
+    rmSync(beside);
+    assert.deepEqual([read(), warnings.length], [beside, 1]);
+  });
 });
