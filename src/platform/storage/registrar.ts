@@ -70,6 +70,8 @@ export interface RegistrarOptions {
 /** Maximum number of operations in a write: so many agents stay below the request limits of distributed backends. */
 export const MAX_OPERATIONS = 500;
 const DURATIONS_KEPT = 1000;
+/** If a timer is so late, the process has not run. */
+const SUSPENDED_MS = 1000;
 /** An operator may change the quota of the storage. */
 const CAPACITY_CHECK_MS = 60_000;
 
@@ -254,8 +256,12 @@ class StoringRegistrar implements Registrar {
   private async inTimeUnlessFull(commit: Promise<number>): Promise<number> {
     const { backend, storeTimeoutMs, onFull } = this.options;
     for (;;) {
+      const dueMs = performance.now() + storeTimeoutMs;
       const version = await atMost(storeTimeoutMs, commit, null);
       if (version !== null) return version;
+
+      // The timer of a process that was suspended fires before the result of the write is read.
+      if (performance.now() - dueMs > SUSPENDED_MS) continue;
       if (backend.isFull?.() !== true) throw timeoutError(storeTimeoutMs, 'registry_store_timeout', backend);
 
       const { reason = '', hint = '' } = backend.retryError?.() ?? {};

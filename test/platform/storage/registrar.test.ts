@@ -357,3 +357,20 @@ test('a write waits beyond its timeout while the storage is full', async (t) => 
   free();
   assert.deepEqual([await stored, onFailure.mock.callCount()], [true, 0]);
 });
+
+test('a write that was under way when the process was suspended gets its time again', async (t) => {
+  const slow = slowBackend();
+  const { registrar, failures } = await openSlow(slow);
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const stored = store(registrar, admit('a'));
+  while (slow.commits.length < 2) await settle();
+
+  const resumedMs = performance.now() + 600_000;
+  t.mock.method(performance, 'now', () => resumedMs);
+  t.mock.timers.tick(600_000);
+  await settle();
+  assert.deepEqual(failures, []);
+
+  slow.commits[1]!.finish();
+  assert.equal(await stored, true);
+});
