@@ -246,6 +246,9 @@ describe('two teams', { skip: SECURED.missing }, () => {
     await cluster.restartMaster();
     await jobWhen('feed', ({ message }) => /cannot start instances: alice .* the role ads\/feed/.test(message));
     assert.equal((await jobWhen('huge', () => true)).principal, 'ops', 'the takeover was stored');
+    const { instances } = await jobWhen('feed', ({ running }) => running === 1);
+    assert.match(await read('ops', `/drains/${instances[0]!.agent_id}`), /"job":"feed","fate":"LOST"/);
+    assert.match(await read('ops', '/metrics'), /^mete_jobs_refused{role="ads\/feed"} 1$/m);
     assert.match(await post('alice', '/jobs/feed/scale', { count: 2 }), /^403/);
     assert.equal(await post('ops', '/jobs/feed/scale', { count: 2 }), 'ok');
     assert.equal(await post('alice', '/jobs/shop/scale', { count: 2 }), 'ok');

@@ -31,6 +31,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The service {{ $labels.name }} has only {{ $value }} healthy instances.'
+      - alert: MeteJobsRefused
+        expr: mete_jobs_refused > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} jobs of the role {{ $labels.role }} may not start instances; mete jobs says why.'
       - alert: MeteCertificateExpiring
         expr: mete_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 5m

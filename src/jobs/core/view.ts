@@ -67,11 +67,14 @@ export function stateOf({ updating }: ControllerState, job: Job): JobState {
   return counts.running > 0 || hasRanges ? 'RUNNING' : launched > 0 ? 'STARTING' : 'WAITING';
 }
 
+/** An instance that crashes some seconds after each start is healthy in between. */
+const SETTLING_MS = 120_000;
+
 /** Whether an instance of a service keeps crashing, and has not run well since. */
 export function isFailing({ nowMs }: ControllerState, job: Job): boolean {
   const { crash, stored, healthy } = job;
   if (crash === null || !isService(stored.spec) || stored.stopped === true) return false;
-  return nowMs - crash.atMs < FAILING_MS && healthy < wantedCount(job);
+  return nowMs - crash.atMs < (healthy < wantedCount(job) ? FAILING_MS : SETTLING_MS);
 }
 
 /** How often the current instances of a job have started again. */

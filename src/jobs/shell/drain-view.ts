@@ -11,12 +11,13 @@ type Jobs = Pick<JobControllers, 'findByTask'> | null;
 function viewTask(task: Task, jobs: Jobs): DrainedTask {
   const found = jobs?.findByTask(task.id);
   const isInstance = found !== undefined && task.framework.info.runsJobs === true;
+  const startsAgain = isInstance && found.job.stored.spec.requeue !== false && found.job.refusal === '';
   return {
     task_id: task.id,
     name: task.name,
     framework_id: task.framework.id,
     job: isInstance ? found.job.stored.spec.name : null,
-    fate: !isInstance || found.job.stored.spec.requeue === false ? 'LOST' : movesItself(task) ? 'MOVES' : 'RESTARTS',
+    fate: !startsAgain ? 'LOST' : movesItself(task) ? 'MOVES' : 'RESTARTS',
   };
 }
 

@@ -7,6 +7,7 @@ import type { FoundJob } from './found-job.js';
 
 interface RoleFigures {
   jobs: number;
+  refused: number;
   waiting: number;
   running: number;
   stalledMs: number;
@@ -26,9 +27,10 @@ export function jobFiguresOf(jobs: readonly FoundJob[], nowMs: number): JobFigur
   const roles = new Map<string, RoleFigures>();
   const active = jobs.filter(({ job }) => !isOver(job));
   for (const { job } of active) {
-    const role = roles.get(roleOf(job)) ?? { jobs: 0, waiting: 0, running: 0, stalledMs: 0 };
+    const role = roles.get(roleOf(job)) ?? { jobs: 0, refused: 0, waiting: 0, running: 0, stalledMs: 0 };
     roles.set(roleOf(job), role);
     role.jobs++;
+    if (job.refusal !== '') role.refused++;
     role.running += job.counts.running;
     if (job.counts.ready === 0 || !isStartable(job)) continue;
 
@@ -63,6 +65,11 @@ function lastSuccessOf({ stored: { runs = [] } }: Job): number {
 
 export const JOB_METRICS: readonly Metric<Source>[] = [
   byRole('mete_jobs_active', 'Jobs that have not ended.', ({ jobs }) => jobs),
+  byRole(
+    'mete_jobs_refused',
+    'Jobs that may start no instances, as after the revocation of their owner.',
+    ({ refused }) => refused,
+  ),
   byRole('mete_instances_running', 'Instances of jobs that run.', ({ running }) => running),
   byRole('mete_instances_waiting', 'Instances that wait for resources.', ({ waiting }) => waiting),
   byRole(

@@ -295,6 +295,20 @@ test('a service that is scaled to 0 no longer says that an instance keeps failin
   assert.equal(on.job().message, '');
 });
 
+test('a service that crashes 12 s after each start is failing all the time', () => {
+  const on = new ControlledCluster(1);
+  on.applyAll([{ ...WEB, count: 1, labels: ends('fail', 12_000) }]);
+  on.advance(60_000);
+
+  const states = new Set();
+  for (let second = 0; second < 30; second++) {
+    on.advance(1000);
+    states.add(on.job().state);
+    assert.ok(on.job().failing.restarts >= 3, `after ${second} s`);
+  }
+  assert.ok(states.has('RUNNING'));
+});
+
 test('a service that is resumed keeps its age', () => {
   const on = new ControlledCluster(1);
   on.applyAll([WEB]);
