@@ -237,6 +237,8 @@ async function* chunksOf(
 
 const NOT_CONNECTED = ['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH'];
 
+const SILENT_HINT = 'check the address, and the log of that master: it may be busy, or have no registry; then retry';
+
 /** Whether a request failed because its master is gone, and had no effect. */
 function mayRepeat(error: unknown, body: unknown, { signal }: Deadline): boolean {
   const { code = '' } = error as NodeJS.ErrnoException;
@@ -269,7 +271,8 @@ async function request(address: string, path: string, options: RequestOptions, b
     cancel?.throwIfAborted();
     const cause = error instanceof Error ? (error.cause ?? error) : error;
     const reason = `no response from a master (${cause instanceof Error ? cause.message : String(cause)})`;
-    const hint = cause instanceof Error && tls !== null ? explainTls(cause, 'server')?.hint : undefined;
+    const ofTls = cause instanceof Error && tls !== null ? explainTls(cause, 'server')?.hint : undefined;
+    const hint = ofTls ?? (deadline.signal.aborted ? SILENT_HINT : undefined);
     if (hint === undefined) return unavailable(reason, error);
     return new MeteError('UNAVAILABLE', { field: flagName, value: address, reason, hint, cause: error });
   };

@@ -240,7 +240,12 @@ export function checkTasksFit(setup: Setup, { agents, batches }: Workload): void
 export function findScenario(name: string, size?: string): Scenario {
   const found = Object.hasOwn(SCENARIOS, name) ? SCENARIOS[name] : undefined;
   if (found !== undefined) return size === undefined ? found : sized(name, found, size);
-  throw invalid('scenario', name, 'there is no such scenario', `use one of ${Object.keys(SCENARIOS).join(', ')}`);
+  throw invalid(
+    'scenario',
+    name,
+    'there is no such scenario',
+    `use one of ${Object.keys(SCENARIOS).join(', ')}; for a file, use mete load trace FILE`,
+  );
 }
 
 function sized(name: string, scenario: Scenario, size: string): Scenario {

@@ -45,6 +45,9 @@ export interface Evidence {
 const MIN_TASKS = 100;
 const MIN_SUBMITTING_MS = 400;
 
+/** A full cluster needs fewer tasks to show that it is too small. */
+const MIN_OVERRUN_TASKS = 5;
+
 /** The backlog may grow by this share of the submitted tasks, or by the tasks of this time. */
 const NOISE_SHARE = 0.01;
 const NOISE_MS = 100;
@@ -84,7 +87,10 @@ export function judge(evidence: Evidence): Verdict {
   if (kind === 'backlog') {
     return submitted + start.tasks < MIN_TASKS ? lacking('tasks') : { outcome: limitOf(evidence), backlog };
   }
-  if (submitted < MIN_TASKS) return lacking('tasks');
+  if (submitted < MIN_TASKS) {
+    const isOverrun = isFull(evidence.figures) && last - first >= Math.max(MIN_OVERRUN_TASKS, submitted / 4);
+    return isOverrun ? { outcome: 'cluster', backlog } : lacking('tasks');
+  }
   if (ms < MIN_SUBMITTING_MS) return lacking('time');
   if (compared.length < 2) return lacking('batches');
 
@@ -124,11 +130,14 @@ function median(samples: readonly Pick<BacklogSample, 'tasks'>[]): number {
   return sorted[sorted.length >> 1]!;
 }
 
+function isFull({ clusterUse = 0, agentUse = clusterUse }: Row): boolean {
+  return agentUse >= SATURATED;
+}
+
 /** Tasks that wait beside an idle master fit nowhere, even if fragments or quotas keep the cluster from being full. */
 function limitOf(evidence: Evidence): Outcome {
   const { figures, seconds } = evidence;
-  const { masterCpus = 1, generatorUse = 0, machineUse = 0, clusterUse = 0, agentUse = clusterUse } = figures;
-  const isFull = agentUse >= SATURATED;
+  const { masterCpus = 1, generatorUse = 0, machineUse = 0 } = figures;
 
   // On a busy machine a master may use little CPU time because it gets no more. Its event loop is then delayed.
   const isStarved = machineUse >= SATURATED && (figures['masterLoopDelayMs'] ?? Infinity) > PROMPT_START_MS;
@@ -138,7 +147,7 @@ function limitOf(evidence: Evidence): Outcome {
     !isStarved &&
     seconds.every((second) => second['masterCpus'] !== undefined);
   const startsPromptly = (figures['startLatencyMs.p50'] ?? 0) <= PROMPT_START_MS;
-  return startsPromptly && (isFull || isIdle) ? 'cluster' : busiest(evidence);
+  return startsPromptly && (isFull(figures) || isIdle) ? 'cluster' : busiest(evidence);
 }
 
 function busiest({ figures, processes }: Evidence): Outcome {

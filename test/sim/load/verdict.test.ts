@@ -23,6 +23,12 @@ function outcomeOf(backlogAt: (ms: number) => number, figures: Row = {}, more: P
 
 const growing = (ms: number): number => ms * 0.03;
 
+test('few tasks show that a full cluster is too small, and nothing else', () => {
+  const backlog = Array.from({ length: 31 }, (_, i) => ({ atMs: 200 * i, submitted: i, tasks: Math.floor(0.8 * i) }));
+  assert.equal(outcomeOf(growing, { clusterUse: 1 }, { backlog }), 'cluster');
+  assert.equal(outcomeOf(growing, { clusterUse: 0.2 }, { backlog }), 'inconclusive');
+});
+
 test('a rate is held if the backlog does not grow', () => {
   assert.equal(
     outcomeOf(() => 0),

@@ -8,6 +8,7 @@ const LOAD: readonly Example[] = [
   ['mete load --agents 5000 --rate 10000', 'a larger cluster'],
   ['mete load failover --html report.html', 'a scenario, with charts'],
   ['mete load max --agents 1000', 'find the highest rate'],
+  ['mete load trace tasks.csv', 'submit the tasks of your trace'],
   ['mete load compare a.json b.json', 'compare results of --json'],
 ];
 
