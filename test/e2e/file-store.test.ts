@@ -122,13 +122,36 @@ forEachSetup((setup) => {
 
   test('mete files says when the sent files of a task have moved on', async () => {
     write(ground.directory, { 'input/data': randomBytes(300_000) });
-    await mete('run', '--name', 'many', '--count', '12', '--cpus', '4', '--file', 'input', '--', 'touch', 'result');
+    const script = 'touch result; mkdir out; ln -s ../input/data out/link';
+    await mete('run', '--name', 'many', '--count', '12', '--cpus', '4', '--file', 'input', '--', 'sh', '-c', script);
     const notesOf = async (...args: string[]): Promise<string> => (await ground.run(['files', ...args])).stderr;
 
     assert.match(await notesOf('many.0'), /sent files that were not changed are gone from this task/);
     assert.match(await notesOf('many.0', 'input/data'), /are gone from this task.*no such file/s);
     assert.match(await notesOf('many', 'result', '--download', 'all'), /are gone from \d+ tasks.*downloaded 12 files/s);
     assert.equal(await notesOf('many.11'), '');
+
+    const codeOf = async (...args: string[]) => (await ground.run(['files', ...args, '--download', 'linked'])).code;
+    assert.equal(await codeOf('many', 'out'), 74);
+    assert.equal(await codeOf('many', 'result'), 0);
+    assert.equal(await codeOf('many.11', 'out'), 0);
+  });
+
+  test('the output of instances that remove their stdout is reported as missing', async () => {
+    const command = ['--', 'sh', '-c', 'echo a; rm -f *; echo b'];
+    for (const args of [
+      ['run', '--name', 'tidy', '--count', '2', ...command],
+      ['run', '--count', '2', '--line-buffer', ...command],
+      ['run', '--count', '1', ...command],
+      ['logs', 'tidy'],
+      ['logs', 'tidy.1'],
+      ['logs', '-f', 'tidy'],
+      ['logs', '--tail', '1', 'tidy'],
+    ]) {
+      const { code, stderr } = await ground.run(args);
+      assert.equal(code, 74, `${args.join(' ')}: ${stderr}`);
+      assert.match(stderr, /output of \S+ is missing/);
+    }
   });
 
   test(

@@ -19,7 +19,9 @@ import { stateOfTree, type TreeState } from './tree-state.js';
 
 /** In a sandbox: the names of the fetched files. A file whose inode has changed since this was written is a result. */
 const LIST_FILE = '.mete-fetched';
-const LIST = `rm -f ${LIST_FILE}; find . -type f ! -name ${LIST_FILE} -print0 > ${LIST_FILE}`;
+/** Empty output is a result, too: clients report a missing `stdout` as lost. */
+const FETCHED = `-type f ! -name ${LIST_FILE} ! -path ./stdout ! -path ./stderr`;
+const LIST = `rm -f ${LIST_FILE}; find . ${FETCHED} -print0 > ${LIST_FILE}`;
 const REMOVE = `xargs -0 sh -c 'find "$@" -maxdepth 0 -type f ! -cnewer ${LIST_FILE} -delete' sh < ${LIST_FILE}`;
 /** Its arguments: the mark in the former sandbox, and the files. A move that fails may have taken some of them. */
 const MOVE = 'mark=$1; shift; touch "$mark"; exec mv "$@" .';

@@ -28,6 +28,7 @@ test('the oldest ended task loses its unchanged files, and keeps its results', a
   const copies = new ContentCopies(2 * MIB);
   const fetch = async (bytes: number): Promise<string> => {
     const directory = temporaryFolder(t);
+    writeFileSync(join(directory, 'stdout'), '');
     await copies.fill(null, { directory, user: null, signal: t.signal }, () => write(directory, FETCHED, bytes));
     return directory;
   };
@@ -43,6 +44,7 @@ test('the oldest ended task loses its unchanged files, and keeps its results', a
   assert.deepEqual(filesIn(oldest!), ['pages/changed', 'pages/done', 'pages/new', 'results/same']);
   const marked = [small!, running!, oldest!, ...later].filter((one) => readdirSync(one).includes('.mete-removed'));
   assert.deepEqual(marked, [oldest]);
+  assert.equal(readFileSync(join(oldest!, 'stdout'), 'utf8'), '');
   for (const directory of [small!, running!, ...later]) assert.deepEqual(filesIn(directory), FETCHED);
 });
 

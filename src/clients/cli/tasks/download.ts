@@ -15,6 +15,8 @@ export class DownloadReport {
   private bytes = 0;
   private skipped = 0;
   private printedMs = performance.now();
+  /** False if something is left out that its task may have left intact. */
+  isComplete = true;
 
   constructor(private readonly print: (line: string) => void) {}
 
@@ -46,6 +48,8 @@ export class DownloadReport {
 export interface Transfer {
   readonly files: Pick<AgentFiles, 'list' | 'size' | 'read'>;
   readonly report: DownloadReport;
+  /** Whether the agent has taken sent files from the sandbox. It may do so during the download. */
+  readonly hasLostSentFiles?: () => Promise<boolean>;
 }
 
 /** Node's recursive mkdir never returns where an existing parent answers ENOENT, as /proc does. */
@@ -86,6 +90,16 @@ async function copyFile({ files, report }: Transfer, from: string, to: string, m
   }
 }
 
+/** Agents do not tell the target of a broken link, so any of them may have led to a sent file that is gone. */
+async function skipLink({ report, hasLostSentFiles }: Transfer, to: string): Promise<void> {
+  if ((await hasLostSentFiles?.()) === true) {
+    report.isComplete = false;
+    report.skip(to, 'it is a link whose target is missing, and the agent has removed sent files from its sandbox');
+  } else {
+    report.skip(to, 'it is a link whose target is missing, or outside the sandbox');
+  }
+}
+
 /** `above`: the listings of the directories around it. Agents list a link as its target, which may be one of those. */
 async function copyDirectory(transfer: Transfer, from: string, to: string, above: readonly string[]): Promise<void> {
   const { files, report } = transfer;
@@ -102,7 +116,7 @@ async function copyDirectory(transfer: Transfer, from: string, to: string, above
     if (process.platform === 'win32' && /[\\:]/.test(name)) report.skip(target, 'Windows does not allow its name');
     else if (mode.startsWith('d')) await copyDirectory(transfer, source, target, [...above, listing]);
     else if (mode.startsWith('-')) await copyFile(transfer, source, target, mode);
-    else if (mode.startsWith('l')) report.skip(target, 'it is a link whose target is missing, or outside the sandbox');
+    else if (mode.startsWith('l')) await skipLink(transfer, target);
     else report.skip(target, 'it is not a regular file');
   }
 }

@@ -58,7 +58,9 @@ async function downloadAll(
         const directory = await findDirectory();
         if (directory === null) throw noSandbox(task);
         if (await hasLostSentFiles(files, directory)) cleared++;
-        await download({ files, report }, directory, path, isArray ? join(to, String(indexOf(task))) : to);
+
+        const transfer = { files, report, hasLostSentFiles: () => hasLostSentFiles(files, directory) };
+        await download(transfer, directory, path, isArray ? join(to, String(indexOf(task))) : to);
         done++;
       } catch (error) {
         if (!isArray || !(error instanceof MeteError) || error.field === '--download') throw error;
@@ -74,7 +76,7 @@ async function downloadAll(
   }
 
   report.finish(isArray ? ` of ${done} of ${count} instances` : '');
-  return done < (count ?? 1) ? ExitCode.OUTPUT_LOST : ExitCode.OK;
+  return done < (count ?? 1) || !report.isComplete ? ExitCode.OUTPUT_LOST : ExitCode.OK;
 }
 
 /** Returns the exit code. */

@@ -15,7 +15,7 @@ import type { AgentAccess } from './agent-files.js';
 import { ArrayWatch, isArray } from './array-watch.js';
 import { mergedOutput, successiveOutput, unchangedOutput } from './merged-output.js';
 import { type Output, outputReader } from './output-reader.js';
-import { sandboxOn, TaskAgents } from './sandbox.js';
+import { hasStarted, noSandbox, removedText, sandboxOn, TaskAgents } from './sandbox.js';
 import { instanceRuns, taskOfInstance } from './task-runs.js';
 import { WholeOutput } from './whole-output.js';
 
@@ -57,6 +57,10 @@ interface Followed {
   readonly sources: LineSource[];
   failures: number;
   isDone: boolean;
+}
+
+function hasLeft({ state }: TaskJson): boolean {
+  return isTerminal(state) || state === 'TASK_UNREACHABLE';
 }
 
 async function endOutput({ sources }: Followed): Promise<void> {
@@ -112,8 +116,9 @@ class LineFollower implements Follower {
   private readonly watch: ArrayWatch;
   private readonly tasks = new Map<string, Followed>();
   private isFirst = true;
+  /** The tasks whose output could not be read. */
+  private readonly lost: Followed[] = [];
   hasNews = false;
-  isComplete = true;
 
   constructor(
     private readonly options: FollowedJob,
@@ -125,7 +130,9 @@ class LineFollower implements Follower {
 
   /** The status of the first instance that has failed by itself; that of the job if its tasks do not tell. */
   exitCode({ state, instances }: JobView): number {
-    if (state === 'SUCCEEDED') return this.isComplete ? ExitCode.OK : ExitCode.OUTPUT_LOST;
+    // The output of a run that has failed is no result. The end of a task may have left the master's lists unseen.
+    const isLost = this.lost.some(({ task }) => task.state === 'TASK_FINISHED' || !hasLeft(task));
+    if (state === 'SUCCEEDED') return isLost ? ExitCode.OUTPUT_LOST : ExitCode.OK;
 
     const stoppedWithGang = new Set(instances.filter((one) => one.failed_with != null).map((one) => one.task_id));
     const latest = latestTasks([...this.tasks.values()].map(({ task }) => task));
@@ -195,13 +202,29 @@ class LineFollower implements Follower {
     });
   }
 
+  private reportMissing(followed: Followed, reason: string): void {
+    this.context.err(`mete: output of ${followed.task.name} is missing: ${reason}`);
+    this.lost.push(followed);
+  }
+
+  /** An ended task has no `stdout`. That is no loss if its command has never run. */
+  private async reportAbsentOutput(followed: Followed): Promise<void> {
+    const { task } = followed;
+    const directory = await sandboxOn(await this.agents.filesOf(task), task).findDirectory();
+
+    if (directory !== null && hasStarted(task)) this.reportMissing(followed, removedText('stdout'));
+    else if (task.state === 'TASK_FINISHED') this.reportMissing(followed, noSandbox(task).reason);
+  }
+
   private async readTask(followed: Followed, isJobOver: boolean): Promise<void> {
     const { task } = followed;
     const isOver = isJobOver || isTerminal(task.state);
     if (!isOver && task.state === 'TASK_UNREACHABLE') return;
     try {
       followed.readers ??= await this.readersOf(followed);
-      for (const read of followed.readers) await read();
+      const exists: boolean[] = [];
+      for (const read of followed.readers) exists.push(await read());
+      if (isOver && exists[this.options.streams.indexOf('stdout')] === false) await this.reportAbsentOutput(followed);
       followed.isDone = isOver;
     } catch (error) {
       this.options.signal?.throwIfAborted();
@@ -209,8 +232,7 @@ class LineFollower implements Follower {
       // The agent may be restarting.
       this.agents.forget(task);
       if (error.code === 'UNAVAILABLE' && (!isOver || ++followed.failures <= MAX_AGENT_FAILURES)) return;
-      this.context.err(`mete: output of ${task.name} is missing: ${error.reason}`);
-      this.isComplete &&= task.state !== 'TASK_FINISHED';
+      this.reportMissing(followed, error.reason);
       followed.isDone = true;
     }
     if (followed.isDone) await endOutput(followed);

@@ -17,7 +17,7 @@ import { isArray } from './array-watch.js';
 import { type FollowedJob, followJob } from './job-output.js';
 import { mergedOutput, successiveOutput, unchangedOutput } from './merged-output.js';
 import { type Output, outputReader } from './output-reader.js';
-import { noSandbox, type Sandbox, sandboxOn, TaskAgents } from './sandbox.js';
+import { hasStarted, noSandbox, removedText, type Sandbox, sandboxOn, TaskAgents } from './sandbox.js';
 import { findRuns, type Lookup } from './task-runs.js';
 import { WholeOutput } from './whole-output.js';
 
@@ -150,12 +150,13 @@ export async function printLogs(texts: readonly string[], given: LogFlags, conte
   if (flags.follow !== true) {
     let code: number = ExitCode.OK;
     for (const task of tasks) {
-      await print(task).catch((error: unknown) => {
+      const own = await print(task).catch((error: unknown) => {
         // One removed sandbox must not hide the others.
         if (tasks.length === 1 || !(error instanceof MeteError)) throw error;
         context.err(`mete: output of ${printableCell(task[0])} is missing: ${error.reason}`);
-        code = ExitCode.OUTPUT_LOST;
+        return ExitCode.OUTPUT_LOST;
       });
+      if (own !== ExitCode.OK) code = own;
     }
     return code;
   }
@@ -203,8 +204,18 @@ async function printTask(
     if (task !== null) last = task.record;
     return task?.isActive !== true;
   };
-  const exists = await (flags.follow === true ? follow(output, hasEnded) : outputReader(output)());
-  if (!exists) throw noSandbox(last);
+  const reading = flags.follow === true ? follow(output, hasEnded) : outputReader(output)();
+  const exists = await reading.catch((error: unknown) => {
+    if (error instanceof MeteError && error.code === 'NOT_FOUND' && error.field === 'agent') return false;
+    throw error;
+  });
+  if (!exists) {
+    if (!hasStarted(last) || (await sandbox.findDirectory()) === null) throw noSandbox(last);
+
+    context.err(`mete: output of ${printableCell(text)} is missing: ${removedText(output.name)}`);
+    return ExitCode.OUTPUT_LOST;
+  }
+
   const isWhole = flags.tail !== 0 && flags.since === undefined;
   if (isEmpty && isWhole && flags.stderr !== true) await mentionErrors(text, sandbox, context);
   return flags.follow === true && isTerminal(last.state) ? exitCodeOfTask(last) : ExitCode.OK;

@@ -86,6 +86,16 @@ export function sandboxOn(files: AgentFiles, task: TaskJson): Sandbox {
   };
 }
 
+/** Whether the sandbox of a task has had `stdout` and `stderr`, so that their absence is a loss. */
+export function hasStarted({ state }: TaskJson): boolean {
+  return state !== 'TASK_STAGING' && state !== 'TASK_STARTING';
+}
+
+/** Why output is missing although the directory of its task exists. */
+export function removedText(stream: string): string {
+  return `the file ${stream} was removed from its sandbox`;
+}
+
 /** The error if a task has no directory. */
 export function noSandbox({ id, state }: TaskJson): MeteError {
   const isNew = state === 'TASK_STAGING';

@@ -9,12 +9,13 @@ import { LogReader } from '../../../platform/http/log-reader.js';
 import type { LineSource } from '../../../platform/system/line-merger.js';
 import { MAX_OUTPUT_DIRECTORIES } from '../../../protocol/agent-responses.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
+import { isTerminal } from '../../../protocol/messages/task.js';
 import { directoriesOf } from '../../columns/tasks.js';
 import type { CommandContext } from '../context.js';
 import { printableCell } from '../table.js';
 import type { AgentFiles } from './agent-files.js';
 import type { Output } from './output-reader.js';
-import { noSandbox, type TaskAgents } from './sandbox.js';
+import { hasStarted, noSandbox, removedText, type TaskAgents } from './sandbox.js';
 
 /** So many tasks are read before their turn, each up to so many bytes of a stream. */
 const READ_AHEAD_TASKS = 16;
@@ -33,7 +34,7 @@ export interface WholeOutputOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A stream of a task that is not empty. */
+/** A stream of a task that is not empty, or was removed. */
 interface Stream {
   readonly name: Output['name'];
   readonly path: string;
@@ -44,6 +45,8 @@ interface Stream {
   readonly ahead: Uint8Array[];
   /** Bytes that the rotation of logs has removed. */
   missing: number;
+  /** Its file is gone, as after `rm *` in the task. */
+  readonly isRemoved?: boolean;
 }
 
 export class WholeOutput {
@@ -148,6 +151,13 @@ export class WholeOutput {
       for (const name of STREAMS) {
         const path = `${directory}/${name}`;
         const isRotated = sizes.has(`${name}.1`);
+        // The rotation of a running task's log renames the file before it creates the next one.
+        const isRemoved = !sizes.has(name) && hasStarted(task) && (!isRotated || isTerminal(task.state));
+        if (isRemoved && this.options.streams.includes(name)) {
+          streams.push({ name, path, end: 0, position: 0, ahead: [], missing: 0, isRemoved });
+          continue;
+        }
+
         const size = sizes.get(name) ?? 0;
         if ((size === 0 && !isRotated) || !this.isWanted(name)) continue;
 
@@ -185,8 +195,11 @@ export class WholeOutput {
       await source.end();
     }
 
-    if (stream.missing === 0) return;
-    const reason = `the agent has rotated away ${stream.missing} bytes of ${stream.name} (--container-log-max)`;
+    const { isRemoved = false } = stream;
+    if (stream.missing === 0 && !isRemoved) return;
+
+    const rotated = `the agent has rotated away ${stream.missing} bytes of ${stream.name} (--container-log-max)`;
+    const reason = isRemoved ? removedText(stream.name) : rotated;
     if (stream.name === 'stdout') this.reportMissing(task, reason);
     else this.context.err(`mete: ${printableCell(task.name)}: ${reason}`);
   }
