@@ -24,6 +24,7 @@
 #include <string>
 #include <vector>
 
+#include "launcher/loan.h"
 #include "launcher/outputs.h"
 #include "launcher/processes.h"
 
@@ -143,7 +144,8 @@ class Range {
       if (!start(index)) return EX_OSERR;
       follow();
       const std::string exit = exitEvent();
-      const bool goesOn = run_->status == 0 && run_->missing == 0 && index < last && mayContinue();
+      const bool hasFiles = !loan_ || loan_->takeBack();
+      const bool goesOn = hasFiles && run_->status == 0 && run_->missing == 0 && index < last && mayContinue();
       if (goesOn && prepare(index + 1) && note("next " + std::to_string(elapsedMs()))) continue;
       return note(exit) ? EX_OK : EX_IOERR;
     }
@@ -171,6 +173,7 @@ class Range {
     mode_ = found.st_mode & ACCESSPERMS;
     files_ = *names;
     for (const char* name : STREAM_FILES) std::erase(files_, name);
+    if (std::find(files_.begin(), files_.end(), FETCHED_LIST) != files_.end()) loan_.emplace(files_);
     return mkdir("tasks", mode_) == 0;
   }
 
@@ -220,6 +223,7 @@ class Range {
       stream.reader.reset(ends[0]);
       stream.writer.reset(ends[1]);
     }
+    if (loan_) return loan_->lendTo(path);
     const auto copy = [&](const std::string& name) { return copyTo(run.directory.get(), name); };
     return std::all_of(files_.begin(), files_.end(), copy);
   }
@@ -341,6 +345,8 @@ class Range {
   mode_t mode_ = 0;
   /** What the agent has fetched into the sandbox. */
   std::vector<std::string> files_;
+  /** Absent if each index gets a copy. */
+  std::optional<Loan> loan_;
   std::optional<IndexRun> run_;
   bool isSealed_ = false;
   bool isTerminating_ = false;

@@ -8,6 +8,8 @@
  * before the next one starts. ARGUMENTs begin with argv[0]. With SKIP > 0 the arguments from that position on are tried
  * as the command first.
  *
+ * Large files are not copied, but lent (loan.h). Then the range also ends after an index that changes them.
+ *
  * The range ends after the first index that fails, after SIGTERM, and after the index that runs at LIMIT_MS. It also
  * ends when OOM_FILE, a file of the task's control group or empty, counts an `oom_kill`: the agent then fails the task.
  * The file `.mete-range` has a line for each event:

@@ -111,11 +111,15 @@ test('mete job says why an array has no ranges', async () => {
   await mete('run', '-d', '--name', 'held', '--count', '200', '--hold', '--no-requeue', '--', 'true');
   assert.match(await mete('job', 'held'), /^Ranges\W+not used: requeue is false$/m);
   await mete('stop', 'held');
+});
 
+test('large files run in ranges, and no index sees the change of another', native, async () => {
   writeFileSync(join(ground.directory, 'large'), Buffer.alloc(300_000));
-  await mete('run', '-d', '--name', 'heavy', '--count', '200', '--hold', '--file', 'large', '--', 'true');
-  assert.match(await mete('job', 'heavy'), /^Ranges\W+not used: its files exceed 256 KiB/m);
-  await mete('stop', 'heavy');
+  const script = 'echo $(wc -c < large) $MESOS_TASK_ID; [ $((METE_INDEX % 20)) != 19 ] || echo more >> large';
+  const output = await mete('run', '--count', '200', '--file', 'large', '--', 'sh', '-c', script);
+
+  assert.equal(output.match(/^300000 /gm)?.length, 200);
+  assert.match(output, /@/);
 });
 
 // Last: with this agent, the cluster cannot use its store.

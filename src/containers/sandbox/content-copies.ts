@@ -6,8 +6,7 @@
  * Writing and removing thousands of files takes far longer than most indices run. So a copy that an ended task has not
  * changed at all moves on to a later task that needs the same files.
  */
-import { existsSync } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
+import { lstat, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nameOf } from '../../base/file-names.js';
 import { sleep } from '../../base/wait.js';
@@ -22,7 +21,20 @@ const LIST_FILE = '.mete-fetched';
 /** Empty output is a result, too: clients report a missing `stdout` as lost. */
 const FETCHED = `-type f ! -name ${LIST_FILE} ! -path ./stdout ! -path ./stderr`;
 const LIST = `rm -f ${LIST_FILE}; find . ${FETCHED} -print0 > ${LIST_FILE}`;
-const REMOVE = `xargs -0 sh -c 'find "$@" -maxdepth 0 -type f ! -cnewer ${LIST_FILE} -delete' sh < ${LIST_FILE}`;
+/**
+ * In the sandbox of a range (native/launcher/loan.h): its files were unchanged when this was written, although they have
+ * moved. It names the directory of an index that has changed some, and so has kept them.
+ */
+const RETURN_MARK = '.mete-returned';
+const REMOVE = `
+list=$PWD/${LIST_FILE}
+remove() {
+  touch ${REMOVAL_MARK}
+  xargs -0 sh -c 'find "$@" -maxdepth 0 -type f ! -cnewer "$0" -delete' "$1" < "$list"
+}
+if [ ! -f ${RETURN_MARK} ]; then remove "$list"; exit; fi
+remove ${RETURN_MARK}
+[ -s ${RETURN_MARK} ] && cd "./$(cat ${RETURN_MARK})" && remove "$list"`;
 /** Its arguments: the mark in the former sandbox, and the files. A move that fails may have taken some of them. */
 const MOVE = 'mark=$1; shift; touch "$mark"; exec mv "$@" .';
 /** Removes what a failed move has left in a new sandbox, also within read-only folders. */
@@ -56,11 +68,6 @@ interface Copy {
   readonly bytes: number;
   /** Null: it cannot move to another task. */
   readonly original: Original | null;
-}
-
-/** Whether a sandbox has a large content. */
-export function hasLargeContent(sandbox: string): boolean {
-  return existsSync(join(sandbox, LIST_FILE));
 }
 
 export class ContentCopies {
@@ -130,7 +137,7 @@ export class ContentCopies {
     this.endedBytes -= oldest.bytes;
 
     const now = await stateOfTree(oldest.directory, names, state.entries);
-    const isUnchanged = now?.digest === state.digest && now.topCtimes === state.topCtimes;
+    const isUnchanged = now?.digest === state.digest && (await hasSameTops(oldest.directory, state, now));
     const moved = isUnchanged ? await move(oldest.directory, names, tool) : null;
     if (moved?.digest === state.digest) {
       return { ...oldest, directory: tool.directory, original: { key, names, state: moved } };
@@ -141,6 +148,12 @@ export class ContentCopies {
     if (isUnchanged) await runTool('sh', ['-c', DISCARD, 'sh', ...names.map((name) => `./${name}`)], tool);
     return null;
   }
+}
+
+/** Whether no top entry has changed, except by the moves of a range. */
+async function hasSameTops(sandbox: string, before: TreeState, now: TreeState): Promise<boolean> {
+  const mark = await lstat(join(sandbox, RETURN_MARK)).catch(() => null);
+  return now.topCtimes.every((ms, i) => ms === before.topCtimes[i] || (mark !== null && ms <= mark.ctimeMs));
 }
 
 async function namesIn(sandbox: string): Promise<string[]> {
@@ -170,7 +183,7 @@ async function move(from: string, names: readonly string[], tool: ToolOptions): 
 async function removeUnchanged({ directory, user }: Copy): Promise<void> {
   const signal = AbortSignal.timeout(REMOVAL_TIMEOUT_MS);
   try {
-    await runTool('sh', ['-c', `touch ${REMOVAL_MARK}; ${REMOVE}`], { directory, user, signal });
+    await runTool('sh', ['-c', REMOVE], { directory, user, signal });
   } catch {
     // Some files or the whole sandbox are gone. The garbage collection of sandboxes removes the rest.
   }

@@ -8,7 +8,7 @@ export interface TreeState {
   readonly entries: number;
   /** Covers all inodes, except the ctimes of the top entries: a move changes those. */
   readonly digest: string;
-  readonly topCtimes: string;
+  readonly topCtimes: readonly number[];
 }
 
 function* inodesAt(directory: string, name: string): Generator<readonly [name: string, inode: Stats]> {
@@ -49,5 +49,5 @@ export async function stateOfTree(
     () => false,
   );
   if (!isRead || topCtimes.every((ms) => ms % 1000 === 0)) return null;
-  return { entries, digest: hash.digest('hex'), topCtimes: topCtimes.join() };
+  return { entries, digest: hash.digest('hex'), topCtimes };
 }

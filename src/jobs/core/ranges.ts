@@ -6,7 +6,6 @@
  * range: the first instances have succeeded, the next one gets the task, and the rest is `ready` again. That status is
  * acknowledged when the split is stored. So no follower starts elsewhere while the task may run it.
  */
-import { LARGE_CONTENT_BYTES } from '../../protocol/file-store.js';
 import type { RangeObstacle } from '../../protocol/job-responses.js';
 import { exitOf } from '../../protocol/messages/command-exit.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
@@ -49,10 +48,9 @@ function isShortLimit(limit: string | undefined): boolean {
   return limit !== undefined && msOf(limit) < MIN_LIMIT_MS;
 }
 
-/** Whether a copy for each index takes longer than a task, or a file is in the place of the indices' directories. */
+/** Whether a file is in the place of the indices' directories. */
 function hasUnfitFiles({ files = [] }: JobSpec): boolean {
-  const storedBytes = files.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
-  return storedBytes >= LARGE_CONTENT_BYTES || files.some(({ name }) => name.split('/')[0] === 'tasks');
+  return files.some(({ name }) => name.split('/')[0] === 'tasks');
 }
 
 /** By field, whether a user could tell a range from single tasks. All other fields mean the same in a range. */

@@ -1,6 +1,15 @@
 /** The launcher's runner of ranges with real processes, and the parser of its events. */
 import assert from 'node:assert/strict';
-import { chownSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chownSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { before, suite, test } from 'node:test';
 import type { Launch, LaunchedProcess } from '../../../src/containers/launch/launcher.js';
@@ -58,6 +67,35 @@ suite('the runner of ranges', { skip: program === '' && 'the native launcher is 
       const first = `${index} job.${index}@3.x ${own} ${own} bin data link stderr stdout`;
       assert.equal(textOf(launch, index), `${first}\noriginal\nleader\n`);
       assert.equal(textOf(launch, index, 'stderr'), 'oh\n');
+    }
+  });
+
+  /** A sandbox whose files the agent has listed as large. */
+  const withLargeFiles = (script: string): Launch => {
+    const launch = place.shell(script);
+    mkdirSync(join(launch.directory, 'pages'));
+    for (const name of ['pages/a', 'top', '.mete-fetched']) writeFileSync(join(launch.directory, name), 'input');
+    return launch;
+  };
+
+  test('lends large files to one index after the other', async () => {
+    const launch = withLargeFiles('cat pages/a top; stat -c " %i" pages/a; touch result');
+    assert.deepEqual(await run(launch), [4, 0]);
+
+    const { ino } = statSync(join(launch.directory, 'pages/a'));
+    for (let index = 3; index <= 7; index++) {
+      assert.equal(textOf(launch, index), `inputinput ${ino}\n`);
+      assert.deepEqual(readdirSync(fileOf(launch, index)).sort(), ['.mete-removed', 'result', 'stderr', 'stdout']);
+    }
+  });
+
+  test('ends at an index that changes lent files, which it keeps', async () => {
+    const hidden = (name: string) => `cp -p ${name} old; sleep 0.02; printf INPUT > ${name}; touch -r old ${name}`;
+    for (const change of [hidden('pages/a'), hidden('top'), 'touch pages/new', 'rm top', 'chmod 700 pages']) {
+      const launch = withLargeFiles(`[ $METE_INDEX != 4 ] || { ${change}; }`);
+      assert.deepEqual(await run(launch), [1, 0], change);
+      assert.equal(existsSync(fileOf(launch, 4, 'pages/a')), change.includes('pages'), change);
+      assert.equal(readFileSync(join(launch.directory, '.mete-returned'), 'utf8'), 'tasks/job.4@3.x');
     }
   });
 

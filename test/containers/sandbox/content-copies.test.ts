@@ -5,7 +5,7 @@ import { appendFileSync, mkdirSync, readdirSync, readFileSync, renameSync, write
 import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { MIB } from '../../../src/base/size.js';
-import { ContentCopies, hasLargeContent } from '../../../src/containers/sandbox/content-copies.js';
+import { ContentCopies } from '../../../src/containers/sandbox/content-copies.js';
 import { temporaryFolder } from '../../jobs/shell/store/stores.js';
 
 const FETCHED = ['pages/changed', 'pages/moved', 'pages/same one', 'renamed/same'];
@@ -33,7 +33,10 @@ test('the oldest ended task loses its unchanged files, and keeps its results', a
     return directory;
   };
   const [small, running, oldest, ...later] = await Promise.all([1000, MIB, MIB, MIB, MIB].map(fetch));
-  assert.deepEqual([hasLargeContent(small!), hasLargeContent(running!)], [false, true]);
+  assert.deepEqual(
+    [small!, running!].map((one) => readdirSync(one).includes('.mete-fetched')),
+    [false, true],
+  );
 
   appendFileSync(join(oldest!, 'pages/changed'), '!');
   writeFileSync(join(oldest!, 'pages/new'), 'result');
@@ -91,6 +94,19 @@ test('an unchanged copy moves on to a task with the same key, and the results of
   assert.deepEqual(readdirSync(tasks[0]!.directory).sort(), ['.mete-fetched', '.mete-removed', 'result']);
   for (const { directory } of tasks.slice(-8)) assert.deepEqual(filesIn(directory), FETCHED);
   assert.equal((await run('other')).isFetched, true);
+});
+
+test('a copy that a range has lent and taken back moves on; what an index has kept is removed', async (t) => {
+  const lend = 'mkdir -p tasks/0; mv pages top tasks/0';
+  const run = tasksOf(t, 2 * MIB);
+  await run('same', `${lend}; mv tasks/0/* .; : > .mete-returned`);
+  const keep = 'echo result > tasks/0/pages/changed; mv tasks/0/top .; printf tasks/0 > .mete-returned';
+  const { directory } = await run('same', `${lend}; ${keep}`);
+
+  assert.equal((await run('same')).isFetched, false);
+  assert.equal((await run('same')).isFetched, true);
+  assert.deepEqual(readdirSync(join(directory, 'tasks/0/pages')), ['changed']);
+  assert.equal(readdirSync(directory).includes('top'), false);
 });
 
 test('no change of a copy reaches a later task', async (t) => {

@@ -73,7 +73,6 @@ test('long commands, small arrays, and jobs whose indices need more than a direc
     { env: { METE_INDEX: '7' } },
     { timeout: '500ms' },
     { requeue: false },
-    { files: [{ name: 'pages', digest: `sha256:${'0'.repeat(64)}`, bytes: 300_000 }] },
     { files: [{ name: 'tasks/list', text: '' }] },
   ];
   for (const spec of specs) {

@@ -3,7 +3,6 @@ import type { LaunchedProcess } from '../../../containers/launch/launcher.js';
 import { rangeCommand, type RangeProgress, readProgress } from '../../../containers/launch/range-runner.js';
 import { signal as signalProcess } from '../../../containers/processes/members.js';
 import { listProcesses } from '../../../containers/processes/proc.js';
-import { hasLargeContent } from '../../../containers/sandbox/content-copies.js';
 import { RANGE_MS, rangeOf, succeededLabel } from '../../../protocol/messages/ranges.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import { type CommandContext, reportOf, startCommandTask } from '../command-task.js';
@@ -23,7 +22,7 @@ export function isRange(info: TaskInfo): boolean {
 /** As `startCommandTask`; `running` comes when the last index of the range is known. REQUIRES: `isRange`. */
 export function startRangeTask(info: TaskInfo, context: CommandContext, events: TaskEvents): TaskHandle {
   const range = rangeOf(info)!;
-  let { runsRanges = false } = context.launcher;
+  const { runsRanges = false } = context.launcher;
   let runner: LaunchedProcess | null = null;
   let place: ProbePlace | null = null;
   let isReported = false;
@@ -52,8 +51,6 @@ export function startRangeTask(info: TaskInfo, context: CommandContext, events: 
       ...context,
       prepare: async (given, kill) => {
         const launch = await context.prepare(given, kill);
-        // A copy for each index would take longer than a task, and the agent could not remove it.
-        runsRanges &&= !hasLargeContent(launch.directory);
         return runsRanges ? { ...launch, command: rangeCommand(launch, range) } : launch;
       },
       started: (process) => context.started((runner = process)),

@@ -199,7 +199,7 @@ function versionTable({ versions = [], spec }: JobView, terminal: TerminalSize):
 const OBSTACLE_TEXTS: Partial<Record<RangeObstacle, string>> = {
   count: 'it has at most 100 instances',
   resources: 'it has the resource disk',
-  files: 'its files exceed 256 KiB, or one is called tasks',
+  files: 'one of its files is called tasks',
   requeue: 'requeue is false',
   timeout: 'its timeout is below one second',
   duration: 'its duration is below one second',
