@@ -32,8 +32,15 @@ export function isPart(value: unknown): value is Part {
   return isSize && typeof digest === 'string' && DIGEST.test(digest);
 }
 
-export function printManifest(parts: readonly Part[]): string {
-  return JSON.stringify({ format: 1, parts });
+/** `ages`: the order of the times of its entries (src/containers/sandbox/content-times.ts). */
+export function printManifest(parts: readonly Part[], ages?: string): string {
+  return JSON.stringify({ format: 1, parts, ages });
+}
+
+/** REQUIRES: the text is a manifest. */
+export function agesInManifest(text: string): string | undefined {
+  const { ages } = JSON.parse(text) as Record<string, unknown>;
+  return typeof ages === 'string' ? ages : undefined;
 }
 
 /** Null if the text is not a manifest. */

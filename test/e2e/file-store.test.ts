@@ -99,6 +99,31 @@ forEachSetup((setup) => {
     assert.equal(await mete('files', id, 'pages/0'), 'changed\n');
   });
 
+  test('files keep the order of their times, which is no new version', async () => {
+    const long = 'n'.repeat(120);
+    write(ground.directory, { 'src/a': randomBytes(3_000_000), 'src/b': '', [`src/${long}`]: '', 'src/z': 'z' });
+    const date = (names: string[]): void => {
+      for (const [i, name] of names.entries()) fs.utimesSync(join(ground.directory, 'src', name), 9, 9 + i / 100);
+    };
+
+    for (const names of [
+      ['z', 'a', long, 'b'],
+      [long, 'b', 'z', 'a'],
+    ]) {
+      date(names);
+      assert.equal(await mete('run', '--file', 'src', '--', 'ls', '-tr', 'src'), `${names.join('\n')}\n`);
+    }
+
+    const job = { name: 'dated', restart: 'always', command: 'sleep 600', files: ['src'] };
+    write(ground.directory, { 'dated.json': JSON.stringify(job) });
+    await mete('apply', '--yes', 'dated.json');
+    date(['a', 'b', long, 'z']);
+    const { stdout, stderr } = await ground.run(['apply', '--yes', 'dated.json']);
+    assert.match(stdout + stderr, /unchanged/);
+    assert.match(stderr, /sent 0B/);
+    await mete('stop', 'dated');
+  });
+
   test('PORT is the first port, unless the user sets it or has named no port', async () => {
     const show = ['--', 'sh', '-c', 'echo ${PORT-unset} ${PORT_WEB-unset}'];
     assert.match(await mete('run', '--port', 'web,admin', ...show), /^(\d+) \1\n$/);

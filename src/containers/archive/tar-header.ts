@@ -130,6 +130,14 @@ function checksumOf(block: Buffer): number {
   return sum;
 }
 
+/** A copy of a header with another time of modification. */
+export function withTime(block: Buffer, seconds: number): Buffer {
+  const copy = Buffer.from(block);
+  copy.write(`${seconds.toString(8).padStart(11, '0')}\0`, FIELDS.mtime[0], 'latin1');
+  copy.write(`${checksumOf(copy).toString(8).padStart(6, '0')}\0 `, CHECKSUM_AT, 'latin1');
+  return copy;
+}
+
 /** Parses a header. Null if the block is not one: wrong checksum, or a number that is none. */
 export function parseTarHeader(block: Buffer): TarHeader | null {
   if (numberIn(block, 'checksum') !== checksumOf(block)) return null;

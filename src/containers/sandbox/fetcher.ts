@@ -15,6 +15,7 @@ import { displayUri } from '../../base/url-passwords.js';
 import { parseStoreUri, type StoreUri } from '../../protocol/file-store.js';
 import type { CommandInfo } from '../../protocol/messages/common.js';
 import { ContentCopies } from './content-copies.js';
+import { withTimes } from './content-times.js';
 import { download } from './download.js';
 import { createFetchCache } from './fetch-cache.js';
 import { openContent, type StoreSource } from './stored-content.js';
@@ -146,8 +147,8 @@ function checkLocal(uri: FetchUri, path: string, maxBytes: number): void {
   throw refused(uri, `${stat.size} bytes exceed the limit of ${maxBytes}`, 'fetch a smaller file');
 }
 
-/** Files get the modes in the archive, but neither its times nor its owner. */
-const UNPACK_CONTENT = ['-x', '-p', '-m', '-o', '-f', '-'];
+/** Files get the modes and times in the archive, but not its owner. */
+const UNPACK_CONTENT = ['-x', '-p', '-o', '-f', '-'];
 
 /** Names the files of a user if they are the same at each fetch. It covers the tickets, and so the access to them. */
 function keyOf(uris: readonly FetchUri[], user: User | null): string | null {
@@ -170,14 +171,19 @@ export function createFetcher(directory: string, more: Partial<FetcherLimits> = 
   const copies = new ContentCopies(limits.maxCacheBytes);
   const counts = { succeeded: 0, failed: 0 };
 
-  /** Returns the size of the content. */
-  const fetchContent = async (uri: FetchUri, { digest, grant }: StoreUri, tool: ToolOptions): Promise<number> => {
+  /** Returns the size of the content. `nowSeconds` is the same for all contents of a sandbox. */
+  const fetchContent = async (
+    uri: FetchUri,
+    { digest, grant }: StoreUri,
+    tool: ToolOptions,
+    nowSeconds: number,
+  ): Promise<number> => {
     if (source === undefined) throw refused(uri, 'only an agent can read the store', 'use a command task');
     if (grant === undefined) throw refused(uri, 'it has no ticket', 'start the master with --store');
 
     const request = { source, cache, digest, grant, timeoutMs: limits.stallTimeoutMs, signal: tool.signal };
-    const { bytes, archive } = await openContent(request);
-    await runTool('tar', UNPACK_CONTENT, { ...tool, input: archive });
+    const { bytes, ages, archive } = await openContent(request);
+    await runTool('tar', UNPACK_CONTENT, { ...tool, input: withTimes(archive, ages, nowSeconds) });
     if (uri.extract === true) await extractFile(uri, nameOf(uri, { path: '' }), tool);
     return bytes;
   };
@@ -210,12 +216,13 @@ export function createFetcher(directory: string, more: Partial<FetcherLimits> = 
     const timeout = AbortSignal.timeout(limits.totalTimeoutMs);
     const tool = { directory: sandbox, user, signal: AbortSignal.any([signal, timeout]) };
     const fetchEach = async (): Promise<number> => {
+      const nowSeconds = Math.floor(Date.now() / 1000);
       let contentBytes = 0;
       for (const uri of uris) {
         try {
           const stored = parseStoreUri(uri.value);
           if (stored === null) await fetchOne(uri, tool);
-          else contentBytes += await fetchContent(uri, stored, tool);
+          else contentBytes += await fetchContent(uri, stored, tool, nowSeconds);
         } catch (error) {
           if (signal.aborted) throw refused(uri, 'cancelled: the container is terminating', 'launch it again', error);
           if (timeout.aborted) throw refused(uri, `timed out after ${limits.totalTimeoutMs} ms`, 'fetch less', error);

@@ -7,7 +7,15 @@ import { digestOf } from '../../platform/storage/objects/object-backend.js';
 import { sendRequest } from '../../platform/tls/fetch.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
 import { factsOfResponse } from '../../protocol/error-header.js';
-import { bytesOfParts, type Grant, parseManifest, type Part, TICKET_HEADER } from '../../protocol/file-store.js';
+import {
+  agesInManifest,
+  bytesOfParts,
+  type Grant,
+  parseManifest,
+  type Part,
+  TICKET_HEADER,
+} from '../../protocol/file-store.js';
+import { parseAges } from './content-times.js';
 import type { FetchCache } from './fetch-cache.js';
 
 /** How an agent reaches the store. */
@@ -114,6 +122,8 @@ async function readObject(request: ContentRequest, scope: string, object: string
 
 export interface OpenContent {
   readonly bytes: number;
+  /** Of the entries of the archive; empty if all are 0. */
+  readonly ages: readonly number[];
   /** The tar archive, in parts. It may be larger than the cache. Throws MeteError. */
   readonly archive: AsyncIterable<Uint8Array>;
 }
@@ -125,12 +135,14 @@ export async function openContent(request: ContentRequest): Promise<OpenContent>
   // A cached manifest proves that the master has accepted this ticket, and so the space of the parts.
   const manifest = await readObject(request, `${grant.space}:${grant.ticket}`, digest);
   const parts = parseManifest(manifest.toString());
-  if (parts === null) {
+  const agesText = parts === null ? undefined : agesInManifest(manifest.toString());
+  const ages = agesText === undefined ? [] : parseAges(agesText);
+  if (parts === null || ages === null) {
     const reason = 'the format of their manifest is unknown';
     throw new MeteError('INVALID_ARGUMENT', { field: 'files', value: digest, reason, hint: 'upgrade the agent' });
   }
 
-  return { bytes: bytesOfParts(parts), archive: readParts(request, parts) };
+  return { bytes: bytesOfParts(parts), ages, archive: readParts(request, parts) };
 }
 
 async function* readParts(request: ContentRequest, parts: readonly Part[]): AsyncGenerator<Uint8Array> {

@@ -4,7 +4,14 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 /** The names of the fields that differ. */
 export function changedFields(before: JobSpec, after: JobSpec): string[] {
   const names = new Set([...Object.keys(before), ...Object.keys(after)]) as ReadonlySet<keyof JobSpec>;
-  return [...names].filter((name) => !isSame(before[name], after[name]));
+  return [...names].filter((name) => !isSame(valueOf(before, name), valueOf(after, name)));
+}
+
+/** The order of the times of files is no change: each clone of a repository has another one. */
+function valueOf(spec: JobSpec, name: keyof JobSpec): unknown {
+  if (name !== 'files') return spec[name];
+
+  return spec.files?.map(({ unordered, ...file }) => (unordered === undefined ? file : { ...file, digest: unordered }));
 }
 
 /** A file of a thousand jobs is compared in one turn, and most values are equal without sorting. */

@@ -30,6 +30,14 @@ const file = object(
     url: optional(text('Where it comes from: an HTTP or HTTPS URL, or an absolute path on the agent.')),
     digest: since(5, optional(text('Its content in the [store](../run/files.md), which `mete` uploads and sets.'))),
     bytes: since(5, optional(integer('With `digest`: the size of that content, which `mete` sets.'))),
+    unordered: since(
+      5,
+      optional(
+        text(
+          'With `digest`: that of its files without the order of their times, which `mete` sets. Versions are compared by it.',
+        ),
+      ),
+    ),
     executable: optional(flag('Make it executable.')),
     extract: optional(flag('Unpack it, if its name is that of an archive, such as `.tar.gz`, `.zip` or `.gz`.')),
   },

@@ -43,6 +43,8 @@ export interface TreeEntry {
   readonly path: string;
   readonly mode: number;
   readonly bytes: number;
+  /** Of a file or folder that the user has sent. */
+  readonly mtimeMs?: number;
   /** Of a link; relative. */
   readonly target?: string;
 }
@@ -105,16 +107,17 @@ function* entriesAt(place: Place, isRoot: boolean, keepsLinks: boolean): Generat
   const { path, name } = place;
   const found = statOf(path);
   const mode = found.mode & 0o777;
+  const { mtimeMs } = found;
 
   if (found.isFile()) {
     accessSync(pathOf(path), constants.R_OK);
-    yield { kind: 'file', name, path, mode, bytes: found.size };
+    yield { kind: 'file', name, path, mode, bytes: found.size, mtimeMs };
     return;
   }
   if (!found.isDirectory()) throw new Error(`${path} is not a regular file`);
 
   // The sandbox keeps its own mode.
-  if (name !== '') yield { kind: 'folder', name, path, mode, bytes: 0 };
+  if (name !== '') yield { kind: 'folder', name, path, mode, bytes: 0, mtimeMs };
 
   const roots = isRoot ? [{ realPath: realPathOf(path), name }, ...place.roots] : place.roots;
   const rules = rulesIn(path, place.rules);

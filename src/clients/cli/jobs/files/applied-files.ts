@@ -87,10 +87,11 @@ export async function withOwnFiles(spec: JobSpec): Promise<JobSpec> {
   const whole = withEmbeddedFiles(spec);
   if (whole !== null) return whole;
 
+  const all = spec.files?.flatMap((item) => pending.get(item)?.entries ?? []) ?? [];
   const files: JobFile[] = [];
   for (const item of spec.files ?? []) {
     const local = pending.get(item);
-    files.push(local === undefined ? item : { ...item, ...(await contentIdOf(local.entries)) });
+    files.push(local === undefined ? item : { ...item, ...(await contentIdOf(local.entries, all)) });
   }
   return { ...spec, files };
 }
@@ -110,9 +111,12 @@ function isRemote({ url = '', digest }: JobFile): boolean {
   return digest === undefined && /^https?:/.test(url) && URL.canParse(url);
 }
 
-async function send(entries: readonly TreeEntry[], { store, isDryRun }: SendOptions): Promise<ContentId> {
-  const { digest, bytes } = await (isDryRun ? contentIdOf(entries) : store.upload(entries));
-  return { digest, bytes };
+async function send(
+  entries: readonly TreeEntry[],
+  { store, isDryRun }: SendOptions,
+  all = entries,
+): Promise<ContentId> {
+  return isDryRun ? contentIdOf(entries, all) : (await store.upload(entries, all)).id;
 }
 
 /** Stores the bytes that a URL has now. The client downloads them: the master must not request what users name. */
@@ -183,7 +187,7 @@ export async function withSentFiles(spec: JobSpec, options: SendOptions): Promis
   const files: JobFile[] = [];
   for (const item of items) {
     const local = pending.get(item);
-    if (local !== undefined) files.push({ ...item, ...(await send(local.entries, options)) });
+    if (local !== undefined) files.push({ ...item, ...(await send(local.entries, options, entries)) });
     else files.push(isRemote(item) ? await pinned(item, current, options) : item);
   }
   return { ...spec, files };

@@ -21,6 +21,8 @@ export const MAX_EMBEDDED_BYTES = 16 * MIB;
 
 const SMALL_FILES = 4;
 const SMALL_BYTES = 4096;
+/** The programs that read these files compare times, whose order only the store keeps. */
+const BUILD_FILE = /(^|\/)((gnu)?makefile|snakefile|rakefile)$|\.(mk|ninja)$/i;
 
 /** Stands for a content until it is uploaded, so that a description can be validated before. */
 export const PENDING_DIGEST = `sha256:${'0'.repeat(64)}`;
@@ -82,7 +84,7 @@ export function embedded(local: LocalFiles, mayCompress = true): JobFile[] | nul
 export function areSmall({ entries }: Pick<LocalFiles, 'entries'>): boolean {
   const isPlain = ({ kind, name, mode, bytes }: TreeEntry): boolean =>
     kind === 'file' && bytes <= SMALL_BYTES && mode === modeOf((mode & 0o100) !== 0) && /^[ -~]{1,255}$/.test(name);
-  return entries.length <= SMALL_FILES && entries.every(isPlain);
+  return entries.length <= SMALL_FILES && entries.every(isPlain) && !entries.some(({ name }) => BUILD_FILE.test(name));
 }
 
 /** The name of a content in a description: that of its only file or folder, or `.` for the sandbox. */
@@ -108,8 +110,8 @@ export async function sendFiles(
 
   const obstacle = await store.obstacle();
   if (obstacle === null) {
-    const { digest, bytes } = await store.upload(local.entries);
-    return [{ name: nameOfContent(local), digest, bytes }];
+    const { id } = await store.upload(local.entries);
+    return [{ name: nameOfContent(local), ...id }];
   }
 
   const files = embedded(local);

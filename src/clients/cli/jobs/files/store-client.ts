@@ -5,6 +5,7 @@ import { invalid, MeteError } from '../../../../base/errors.js';
 import { MIB, printRoundBytes } from '../../../../base/size.js';
 import { sleep } from '../../../../base/wait.js';
 import { Semaphore } from '../../../../containers/images/store/concurrency.js';
+import { printAges } from '../../../../containers/sandbox/content-times.js';
 import { digestOf } from '../../../../platform/storage/objects/object-backend.js';
 import {
   bytesOfParts,
@@ -46,9 +47,12 @@ export interface ContentId {
   readonly digest: string;
   /** Of its archive. */
   readonly bytes: number;
+  /** The digest that it would have if all its files had one time; absent if they have. */
+  readonly unordered?: string;
 }
 
-export interface StoredContent extends ContentId {
+export interface StoredContent {
+  readonly id: ContentId;
   /** With a ticket, for the command of a task. */
   readonly uri: string;
 }
@@ -85,19 +89,25 @@ function describe({ digest, content }: HashedPart): Part {
   return [digest, content.length];
 }
 
-async function manifestOf(parts: readonly Part[]): Promise<HashedPart> {
-  const content = Buffer.from(printManifest(parts));
+async function manifestOf(parts: readonly Part[], ages?: string): Promise<HashedPart> {
+  const content = Buffer.from(printManifest(parts, ages));
   if (content.length <= MAX_OBJECT_BYTES) return { digest: await digestOf(content), content };
 
   const size = printRoundBytes(bytesOfParts(parts));
   throw invalid('files', size, 'they are too large for one job', 'keep large data on a shared file system');
 }
 
+async function idOf(manifest: HashedPart, parts: readonly Part[]): Promise<ContentId> {
+  const { digest } = manifest;
+  const { digest: unordered } = await manifestOf(parts);
+  return { digest, bytes: bytesOfParts(parts), ...(unordered === digest ? {} : { unordered }) };
+}
+
 /** What an upload would return. */
-export async function contentIdOf(entries: readonly TreeEntry[]): Promise<ContentId> {
+export async function contentIdOf(entries: readonly TreeEntry[], all = entries): Promise<ContentId> {
   const parts: Part[] = [];
   for await (const batch of batchesOf(entries)) parts.push(...batch.map(describe));
-  return { digest: (await manifestOf(parts)).digest, bytes: bytesOfParts(parts) };
+  return idOf(await manifestOf(parts, printAges(entries, all)), parts);
 }
 
 export class StoreClient {
@@ -127,8 +137,11 @@ export class StoreClient {
     return (await this.readStatus())?.quota_bytes ?? 0;
   }
 
-  /** Resolves when the content is durable. Throws MeteError. REQUIRES: there is no obstacle. */
-  async upload(entries: readonly TreeEntry[]): Promise<StoredContent> {
+  /**
+   * Resolves when the content is durable. `all`: the entries of all contents of its job, among which times keep their
+   * order. Throws MeteError. REQUIRES: there is no obstacle.
+   */
+  async upload(entries: readonly TreeEntry[], all = entries): Promise<StoredContent> {
     const totalBytes = bytesOfEntries(entries);
     const total = printRoundBytes(totalBytes);
     const quotaBytes = await this.quotaBytes();
@@ -157,18 +170,18 @@ export class StoreClient {
     }
     sentBytes += await sending;
 
-    const manifest = await manifestOf(parts);
+    const manifest = await manifestOf(parts, printAges(entries, all));
     await this.send(manifest);
     const uri = await this.confirm(manifest.digest);
 
     const files = counted(entries.filter(({ kind }) => kind === 'file').length, 'file');
     if (totalBytes >= REPORTED_BYTES)
       this.options.report(`mete: sent ${printRoundBytes(sentBytes)} for ${files} of ${total}`);
-    return { digest: manifest.digest, bytes: bytesOfParts(parts), uri };
+    return { id: await idOf(manifest, parts), uri };
   }
 
   /** Keeps a content that no job names from being collected, until the result is called. */
-  hold({ digest }: StoredContent): () => void {
+  hold({ id: { digest } }: StoredContent): () => void {
     const renew = (): void => void this.confirm(digest).catch(() => undefined);
     const timer = setInterval(renew, IN_USE_MS / 3).unref();
     return () => clearInterval(timer);
