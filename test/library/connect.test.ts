@@ -41,7 +41,7 @@ test('errors are those that the function threw, with file and line', async () =>
     cluster.run((text: string) => {
       throw new RangeError(text);
     }, 'inline'),
-    (error) => error instanceof RangeError && /\n {4}at test\/library\/connect\.test\.ts:41$/.test(error.stack ?? ''),
+    (error) => error instanceof RangeError && /\n {4}at test\/library\/connect\.test\.ts:42$/.test(error.stack ?? ''),
   );
 });
 
