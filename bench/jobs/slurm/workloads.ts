@@ -32,8 +32,14 @@ export type Sample = Partial<Record<keyof typeof ROWS, number>>;
 
 type Files = Readonly<Record<string, string>>;
 
-/** A job starts Snakemake twice, which keeps a core busy. With a whole node, each has a core of its own. */
+/**
+ * A job starts Snakemake twice, which keeps a core busy. With a whole node, each has a core of its own. This version of
+ * the plugin ignores its flag for the pause before the first check of the jobs, and would wait for 40 s.
+ */
 const snakefileOf = (cpus: number): string => `
+from snakemake_executor_plugin_slurm import common_settings
+common_settings.init_seconds_before_status_checks = 2
+
 rule all:
     input: expand("done/{n}", n=range(${WORKFLOW_JOBS}))
 
@@ -62,8 +68,6 @@ const SNAKEMAKE_FLAGS = [
   '--max-jobs-per-timespan',
   '1000/1s',
   '--seconds-between-status-checks',
-  '2',
-  '--slurm-init-seconds-before-status-checks',
   '2',
 ];
 const NEXTFLOW_CONFIG = "process.executor = 'slurm'\nexecutor { queueSize = 50; pollInterval = '1 sec' }\n";
