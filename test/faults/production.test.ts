@@ -105,7 +105,9 @@ async function followPage(production: Production): Promise<void> {
   for (const master of MASTERS) await production.run(master, 'systemctl start etcd');
   await production.follow(restore!);
   await production.follow(start!);
-  await production.await(stepsOf('Use it')[1]!);
+
+  // Agents are listed in the order of their return.
+  await until(async () => (await production.run(OPERATOR, 'mete agents | grep -cw active || true')) === '2');
   assert.deepEqual(await instancesOf(production), instances);
 
   // Agents that start again have empty caches, so new instances need the restored store.
