@@ -21,6 +21,8 @@ const env = await startSlurm(installed, directory, {
     DefMemPerCPU: String(NODE.mem / NODE.cpus),
     SchedulerParameters: 'batch_sched_delay=0,sched_interval=1',
     ProctrackType: 'proctrack/linuxproc',
+    // Slurm's default; the benchmarks lower it.
+    MinJobAge: '300',
   },
 });
 const { header, cases } = readCases();
