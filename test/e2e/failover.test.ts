@@ -104,7 +104,9 @@ describe('three masters, ZooKeeper, two agents', { skip: NO_ZOOKEEPER, timeout: 
   test('if ZooKeeper is down for longer than a session, the leader exits; later another is elected', async () => {
     const servers = await startZooKeeper(1);
     try {
-      const masters = await startMasters(ground!, { url: servers.url('/mete'), masters: 1, agents: 1 });
+      // No standby is there, so a master must not lose its session to a ZooKeeper that is still starting.
+      const alone = { url: servers.url('/mete'), masters: 1, agents: 1, sessionTimeout: '5secs' };
+      const masters = await startMasters(ground!, alone);
       const leader = await masters.leader();
       await servers.servers[0]!.kill();
       const { code, stderr } = await endOf(leader.running, 'the leader');
