@@ -19,6 +19,7 @@ import { readProcess } from '../../../src/containers/processes/proc.js';
 import { canSwitchUser, findUser, type User } from '../../../src/containers/launch/users.js';
 import { openCgroups } from '../../../src/containers/cgroups/cgroups.js';
 import type { Launch, LaunchedProcess, Launcher } from '../../../src/containers/launch/launcher.js';
+import { until } from '../../wait.js';
 import { NO_CGROUPS } from '../cgroups/no-cgroups.js';
 
 const PATH = '/usr/local/bin:/usr/bin:/bin';
@@ -39,13 +40,24 @@ function checkLog(path: string): void {
   if (existsSync(path)) assert.doesNotMatch(readFileSync(path, 'utf8'), /Sanitizer|runtime error/);
 }
 
+/** False if a file has appeared meanwhile: a launcher outlives its client, and may still rewrite its notes. */
+function isRemoved(path: string): boolean {
+  try {
+    rmSync(path, { recursive: true, force: true });
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOTEMPTY') return false;
+    throw error;
+  }
+}
+
 /** A directory that is removed after the tests, also if a launcher used it or `run` below it. */
 export function temporaryDirectory(): string {
   const path = mkdtempSync(join(tmpdir(), 'mete-launcher-'));
   chmodSync(path, 0o755);
-  atEnd(() => {
+  atEnd(async () => {
     for (const name of ['launcher.log', 'run/launcher.log']) checkLog(join(path, name));
-    rmSync(path, { recursive: true, force: true });
+    await until(() => isRemoved(path));
   });
   return path;
 }
