@@ -17,6 +17,7 @@ import { domainOf } from '../protocol/messages/common.js';
 import type { MasterInfo } from '../protocol/messages/framework.js';
 import type { OperatorEvent } from '../protocol/messages/operator.js';
 import { type Clock, createRealClock } from '../platform/runner/clock.js';
+import { TurnGate } from '../platform/runner/turn-gate.js';
 import { createMemoryRegistrar } from '../platform/storage/memory-registrar.js';
 import { createLoggingLevel, raisedLog } from '../platform/telemetry/logging-level.js';
 import { watchProcess } from '../platform/telemetry/process-metrics.js';
@@ -190,7 +191,12 @@ function admissionOf({ core, access = {} }: MasterOptions): LinkAdmission | unde
   return createLinkAdmission({ credentials: access.credentials ?? new Map(), failures: access.failures });
 }
 
-function listen(options: MasterOptions, handlers: Handlers, onFault: (error: unknown) => void): Promise<Listener> {
+function listen(
+  options: MasterOptions,
+  handlers: Handlers,
+  gate: TurnGate,
+  onFault: (error: unknown) => void,
+): Promise<Listener> {
   const { transport, host, port, limits } = options;
   return transport.listen({
     host,
@@ -204,6 +210,7 @@ function listen(options: MasterOptions, handlers: Handlers, onFault: (error: unk
       options.log('warn', 'connection refused', { remote, reason });
       options.access?.audit?.record(refusedConnection(remote, reason));
     },
+    onConnection: () => gate.noteConnection(),
     onFull: () => options.log('warn', FULL_WARNING),
     onFault,
   });
@@ -295,8 +302,9 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
   const onFault = (error: unknown): void => log('error', 'request handler failed', { error: stackText(error) });
   // No request arrives before the promise of the listener is handled, so these are set in time.
   const handlers: Handlers = {};
-  const listener = (opened.listener = await listen(options, handlers, onFault));
-  const clock = options.clock ?? createRealClock();
+  const gate = new TurnGate(createRealClock());
+  const listener = (opened.listener = await listen(options, handlers, gate, onFault));
+  const clock = options.clock ?? gate;
   const masterInfo = describeMaster(options, listener.port);
   const config = configOf(options, masterInfo, clock.nowMs());
   const state = createMaster(config);

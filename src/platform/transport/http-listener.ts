@@ -91,7 +91,10 @@ export async function openHttpListener(given: HttpListenerOptions): Promise<Http
     keepAliveInitialDelay: PROBE_MS,
   });
   server.maxHeadersCount = MAX_HEADERS + 1;
-  server.on('connection', (socket) => sockets.add(socket));
+  server.on('connection', (socket) => {
+    sockets.add(socket);
+    options.onConnection?.();
+  });
   server.on('request', (message, response) => {
     if (message.socket.writableEnded) return; // the client knows that the connection closes
     pipelines.enter(message, response);

@@ -106,6 +106,8 @@ export interface ListenOptions {
    */
   readonly onUpgrade?: (path: string) => ((socket: Socket) => void) | undefined;
   readonly limits?: Partial<TransportLimits>;
+  /** The HTTP port has accepted a connection. */
+  readonly onConnection?: () => void;
   /** The limit of HTTP connections was reached, for the first time since it was not. */
   readonly onFull?: () => void;
   /** A handler threw an error. Its connection is closed, its HTTP request gets 500; nothing else is affected. */

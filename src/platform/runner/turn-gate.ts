@@ -1,0 +1,71 @@
+/**
+ * Lets sockets go first while cores keep a process busy. A master has a core for itself and one for the jobs of each
+ * principal, and their turns would add up to one long iteration of the event loop. Node also accepts only one connection
+ * in an iteration (libuv 1.45), so the last of a hundred new clients would wait for a hundred turns of each core.
+ *
+ * - After turns of `BUSY_MS` in all, the sockets are served before the next turn.
+ * - A turn waits while each iteration accepts a connection, but for at most `ACCEPT_MS`.
+ * - Every turn runs, in the order of the calls.
+ */
+import type { Clock } from './clock.js';
+
+const BUSY_MS = 20;
+const ACCEPT_MS = 10;
+
+/** A clock whose deferred calls are those turns. */
+export class TurnGate implements Clock {
+  private readonly turns: (() => void)[] = [];
+  /** No turn runs before the next iteration. */
+  private isClosed = false;
+  private busyMs = 0;
+  private hasAccepted = false;
+  /** Since when the next turn waits for connections; null if it does not. */
+  private waitsSinceMs: number | null = null;
+
+  constructor(private readonly clock: Clock) {}
+
+  nowMs(): number {
+    return this.clock.nowMs();
+  }
+
+  wakeAt(atMs: number, callback: () => void): () => void {
+    return this.clock.wakeAt(atMs, callback);
+  }
+
+  defer(turn: () => void): void {
+    this.turns.push(turn);
+    this.clock.defer(this.runNext);
+  }
+
+  /** A connection was accepted, so more may wait. */
+  noteConnection(): void {
+    this.hasAccepted = true;
+  }
+
+  /** One call of this is pending for each turn. */
+  private readonly runNext = (): void => {
+    const beginMs = this.nowMs();
+    if (!this.isClosed && this.areSocketsDue(beginMs)) this.close();
+    if (this.isClosed) return this.clock.defer(this.runNext);
+
+    this.waitsSinceMs = null;
+    this.hasAccepted = false;
+    this.turns.shift()!();
+    this.busyMs += this.nowMs() - beginMs;
+  };
+
+  private areSocketsDue(nowMs: number): boolean {
+    if (this.busyMs >= BUSY_MS) return true;
+    if (!this.hasAccepted) return false;
+
+    this.waitsSinceMs ??= nowMs;
+    return nowMs - this.waitsSinceMs < ACCEPT_MS;
+  }
+
+  private close(): void {
+    this.isClosed = true;
+    this.busyMs = 0;
+    this.hasAccepted = false;
+    this.clock.defer(() => (this.isClosed = false));
+  }
+}
