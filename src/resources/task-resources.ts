@@ -19,6 +19,13 @@ export function amountsFor(resources: Resources, isUsable: (lot: Lot) => boolean
   return amounts;
 }
 
+/** One entry of `amountsFor`, for callers that look at each agent and need no map. */
+export function amountFor({ lots }: Resources, name: string): number {
+  let amount = 0;
+  for (const lot of lots) if (lot.descriptor.name === name && isPlain(lot)) amount += amountOf(lot);
+  return amount;
+}
+
 /**
  * Thousandths of a scalar, or of one of several equal indivisible lots; 1000 for each item of ranges and sets, as in
  * minimum quantities.
@@ -33,6 +40,9 @@ export function amountOf(lot: Lot): number {
  * reserved resources first, since other roles cannot use those.
  */
 export function takeForTask(offered: Resources, needed: Resources): Resources | null {
+  const hasReservations = offered.lots.some(({ descriptor }) => descriptor.reservedRole !== null);
+  if (!hasReservations) return offered.contains(needed) ? needed : null;
+
   const lots = needed.lots.flatMap((lot) => {
     return lot.descriptor.reservedRole === null && isPlain(lot) ? takeReserved(offered, lot) : [lot];
   });

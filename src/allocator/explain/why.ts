@@ -8,17 +8,15 @@ import { NO_LIMITS } from '../../resources/limits.js';
 import { NO_QUANTITIES } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 import { isSelfOrAncestor, topLevelRole } from '../../resources/role-name.js';
-import { isPlain } from '../../resources/task-resources.js';
+import { amountFor, isPlain } from '../../resources/task-resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import type { Reason, Verdict } from '../engine/explaining-visit.js';
 import { AgentBar } from '../engine/opcodes.js';
 import { queuedOf, quotaLoadOf, tryFramework, type Waiting } from './framework-fork.js';
-import { countTasks } from '../demand/demand.js';
 import { findPlaces } from '../demand/gang-places.js';
 import type { Client, FrameworkRecord, RequestRecord } from '../model.js';
 import { attributeValue } from '../filters/constraint-rows.js';
 import type { FilterRecord } from '../filters/offer-filters.js';
-import { plannedAmounts } from '../scheduler/cluster/pools.js';
 import { heldForPlans } from '../scheduler/views/view.js';
 import type { Quota } from '../roles/role-tree.js';
 import { AGENTS_PER_STEP, barsOf, isOfferable, lacksOf } from '../program/send.js';
@@ -112,19 +110,23 @@ export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict
 
   // While a job waits, most agents have too little for it. That needs no engine.
   const [only] = waiting.requestId !== undefined && queued.size === 1 ? queued : [];
-  const lacking = new Set(only && waiting.agents.filter((agent) => hasTooLittle(state, ...only, agent)));
-  const agents = waiting.agents.filter((agent) => !agent.available.isEmpty && !lacking.has(agent));
+  const isLacking = only === undefined ? () => false : lackTest(state, ...only);
+  const lacking = waiting.agents.map(isLacking);
+  const agents = waiting.agents.filter((agent, at) => !lacking[at]! && !agent.available.isEmpty);
   const found = agents.length === 0 ? [] : reasonsOf(state, { ...waiting, agents });
   const byAgent = new Map(agents.map((agent, at) => [agent, found[at]]));
-  for (const agent of lacking) byAgent.set(agent, { client: only![0], reason: 'demand' });
+  const tooLittle: Found | undefined = only && { client: only[0], reason: 'demand' };
 
   const filters = filtersOf(state, waiting);
   const gangs = new Map(waiting.clients.map((client) => [client, unplacedGang(state, client, waiting.requestId)]));
   const isHeld = heldForPlans(state);
-  return waiting.agents.map((agent) => {
+  return waiting.agents.map((agent, at) => {
     // Agents with free resources are not considered at all when no client waits for anything.
     const unseen = agent.available.isEmpty ? 'used' : 'met';
-    const { client, reason } = byAgent.get(agent) ?? { client: waiting.clients[0]!, reason: unseen };
+    const { client, reason } = (lacking[at]! ? tooLittle : byAgent.get(agent)) ?? {
+      client: waiting.clients[0]!,
+      reason: unseen,
+    };
     const gang = gangs.get(client);
     const delayed = gang !== undefined ? 'gang' : reason === 'next' && isHeld(client, agent) ? 'planned' : reason;
     const shown = reason === 'next' ? delayed : reason;
@@ -135,19 +137,22 @@ export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict
   });
 }
 
-/** Whether the client could use all that is free on the agent, and that is too little for each of the requests. */
-function hasTooLittle(
+/** Tests whether the client could use all that is free on an agent, and that is too little for each of the requests. */
+function lackTest(
   state: AllocatorState,
-  client: Client,
+  { framework, role }: Client,
   requests: readonly RequestRecord[],
-  agent: AgentRecord,
-): boolean {
-  const { available } = agent;
-  const isBarred = (barsOf(state, agent) & lacksOf(client.framework, client.role.name)) !== 0;
-  if (available.isEmpty || isBarred || client.framework.constraints !== null) return false;
-  if (!available.lots.every((lot) => isPlain(lot) && lot.descriptor.reservedRole === null)) return false;
+): (agent: AgentRecord) => boolean {
+  const lacks = lacksOf(framework, role.name);
+  const needs = requests.map(({ resources }) => [...resources].map(([name, amount]) => ({ name, amount })));
 
-  return requests.every((request) => countTasks(request, plannedAmounts(available), 1) === 0);
+  return (agent) => {
+    const { available } = agent;
+    if (available.isEmpty || framework.constraints !== null || (barsOf(state, agent) & lacks) !== 0) return false;
+    if (!available.lots.every((lot) => isPlain(lot) && lot.descriptor.reservedRole === null)) return false;
+
+    return needs.every((need) => need.some(({ name, amount }) => amountFor(available, name) < amount));
+  };
 }
 
 /** The gang that the client waits for first, if it does not fit now. */

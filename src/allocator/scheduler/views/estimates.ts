@@ -95,6 +95,18 @@ export class Forecast {
   }
 }
 
+function mostTurns({ rows }: Board): number {
+  return Math.min(MOST_TURNS, Math.ceil(MOST_ROWS / Math.max(1, rows.length)));
+}
+
+/** A quick test for a waiting request: so many of its user come first that `bookInOrder` ends before it. */
+export function isOutOfReach(board: Board, entry: Entry): boolean {
+  const { entries, line } = entry.lane!;
+  const most = mostTurns(board);
+  const beyond = [entries[most], line.queue.lanes[most]?.entries[0]];
+  return claimOf(entry) === null && beyond.some((other) => other !== undefined && isBefore(other, entry));
+}
+
 /** The requests of a user and tier in their order, at most so many. */
 export function firstOfQueue({ lanes }: UserQueue, most: number): Entry[] {
   const entries = lanes.slice(0, most).flatMap((lane) => lane.entries.slice(0, most));
@@ -111,7 +123,7 @@ export function bookInOrder(
   forecast: Forecast,
   isDone: (next: Entry) => boolean,
 ): { readonly starts: Map<number, Estimate>; readonly isReached: boolean } {
-  const most = Math.min(MOST_TURNS, Math.ceil(MOST_ROWS / Math.max(1, board.rows.length)));
+  const most = mostTurns(board);
   const lists = new Map<UserQueue, Entry[]>();
   const turns = new Turns(state, board, (cursor) => {
     const { queue, at } = cursor;

@@ -78,17 +78,18 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   const { clockMs } = state;
   const board = state.plan.board!;
   const lane = entry.lane!;
+  const { rows } = board;
   const { maxPerAgent } = lane;
 
-  const suitable = lane.kinds === null ? [] : board.rows.filter((row) => suits(lane, row));
-  const withPorts = suitable.filter((row) => hasPorts(lane, row));
-  const withModel = withPorts.filter((row) => {
-    return !usesSomeGpus(lane, row) || tasksWithGpus(board, lane, gpusOfModel(lane, row)) > 0;
-  });
-  const possible = withModel.filter((row) => lane.layout === null || !isAboveLimit(board, lane, row));
+  const suitable = (row: Row): boolean => lane.kinds !== null && suits(lane, row);
+  const withPorts = (row: Row): boolean => suitable(row) && hasPorts(lane, row);
+  const withModel = (row: Row): boolean =>
+    withPorts(row) && (!usesSomeGpus(lane, row) || tasksWithGpus(board, lane, gpusOfModel(lane, row)) > 0);
+  const possible = (row: Row): boolean => withModel(row) && (lane.layout === null || !isAboveLimit(board, lane, row));
+  const leastAt = (at: number): number => lane.least[at]!;
 
   // Each agent with enough free resources has the first of these causes that applies.
-  let rest = possible.filter((row) => hasFree(board, lane, row, (at) => lane.least[at]!));
+  let rest = rows.filter((row) => hasFree(board, lane, row, leastAt) && possible(row));
   const take = (applies: (id: string, row: Row) => boolean): string[] => {
     const taken = new Set(rest.filter((row) => applies(row.agent.id, row)));
     rest = rest.filter((row) => !taken.has(row));
@@ -113,9 +114,9 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   const ownClaims = [...entry.places, claimOf(entry) ?? []].flat();
 
   return {
-    exceedsLimit: (hasQuota && exceedsLimit(board, lane)) || (possible.length === 0 && withModel.length > 0),
-    lacksPorts: withPorts.length === 0 && suitable.length > 0,
-    lacksModel: withModel.length === 0 && withPorts.length > 0,
+    exceedsLimit: (hasQuota && exceedsLimit(board, lane)) || (!rows.some(possible) && rows.some(withModel)),
+    lacksPorts: !rows.some(withPorts) && rows.some(suitable),
+    lacksModel: !rows.some(withModel) && rows.some(withPorts),
     lacksQuota,
     quotaHeldFor: quotaClaim === undefined ? null : nameOf(quotaClaim.owner),
     lacksAgents: record.gang === true && maxPerAgent < Infinity && fitsWith(Infinity) && !fitsWith(maxPerAgent),

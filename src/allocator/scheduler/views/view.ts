@@ -7,7 +7,7 @@ import type { AllocatorState } from '../../state.js';
 import { claimOf } from '../claims/claims.js';
 import type { Entry, Estimate } from '../model.js';
 import { withMargin } from '../pass/offers.js';
-import { estimatesOf } from './estimates.js';
+import { estimatesOf, isOutOfReach } from './estimates.js';
 
 export interface PlannedStartView {
   /** When the first tasks start at the latest, on the allocator's clock. */
@@ -52,6 +52,7 @@ export function claimedStartOf(state: AllocatorState, entry: Entry): (Estimate &
 
 export function startOf(state: AllocatorState, entry: Entry): (Estimate & PlannedStartView) | null {
   if ((claimOf(entry)?.parts.length ?? 0) > 0) return claimedStartOf(state, entry);
+  if (isOutOfReach(state.plan.board!, entry)) return null;
 
   const estimate = estimatesOf(state, state.plan.board!).get(entry.serial);
   if (estimate === undefined || !isUsable(state, estimate)) return null;

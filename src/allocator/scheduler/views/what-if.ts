@@ -13,7 +13,7 @@ import type { Board, Entry, Lane, Row } from '../model.js';
 import { isBefore } from '../order.js';
 import { withMargin } from '../pass/offers.js';
 import { isQueued } from '../requests/records.js';
-import { bookInOrder, Forecast } from './estimates.js';
+import { bookInOrder, Forecast, isOutOfReach } from './estimates.js';
 import { entryOf, startOf } from './view.js';
 
 export interface PlanExplanation {
@@ -82,7 +82,7 @@ export function* explainPlan(
   const index = requestsOf(state, client, id)!.indexOf(record);
   const start = explainStart(state, board, subject);
   const { behind, highest } = standingOf(board, subject);
-  const model = modelFor(board, subject.lane!);
+  const model = isOutOfReach(board, subject) ? undefined : modelFor(board, subject.lane!);
 
   /** The first value with which it starts earlier. The request may have started in a pause. */
   function* search<T>(
@@ -118,6 +118,8 @@ export function* explainPlan(
 function gapsFor(board: Board, lane: Lane, nowMs: number): number[] {
   const gaps = new Set<number>();
   for (const row of board.rows) {
+    if (row.parts.length === 0 && row.maintenance === null) continue;
+
     const endsMs = [...row.parts.map(({ claim }) => claim.fromMs), (row.maintenance?.startMs ?? Infinity) - 1];
     for (const durationMs of endsMs.map((endMs) => roundDown(endMs - nowMs))) {
       const isShorter = durationMs > 0 && durationMs < lane.durationMs;

@@ -85,7 +85,12 @@ export async function jobInsteadOfTask(request: MasterClient, text: string, isTa
   if (job === null) return null;
   const isMeant = ({ id, name, state, statuses: [first] }: TaskJson): boolean =>
     [id, name].includes(text) && (!isTerminal(state) || (first?.timestamp ?? 0) > job.created);
-  return (await listTasks(request, { search: text })).some(isMeant) ? null : job;
+
+  // A search costs the master far more than an exact filter, but masters of earlier versions know only that.
+  const found = await Promise.all(
+    ['task_id', 'task_name'].map((key) => listTasks(request, { search: text, [key]: text })),
+  );
+  return found.flat().some(isMeant) ? null : job;
 }
 
 /** The tasks of a job that the master knows and has launched since a time in seconds; the oldest first. */

@@ -6,13 +6,22 @@ import { rangeIdsOf, rangeTaskOf, SUCCESS, succeededIn } from '../../../protocol
 import type { ExecutorId, TaskId } from '../../../protocol/schema/schema.js';
 import type { Framework, RecordedStatus, Task } from '../state.js';
 
+function hasLabels({ labels }: RecordedStatus): boolean {
+  return labels !== undefined;
+}
+
+/** A quick test for long lists: if it is false, the task stands for itself. */
+export function mayBeRange({ framework, statuses }: Task): boolean {
+  return framework.info.runsJobs === true && statuses.some(hasLabels);
+}
+
 /** The indices that a task has started, in order; other tasks stand for themselves. Their times add up to its own. */
 export function indicesOf(task: Task): Task[] {
-  if (task.framework.info.runsJobs !== true) return [task];
-  const sealed = task.statuses.find(({ labels }) => labels !== undefined);
-  const durationsMs = succeededIn(sealed?.labels);
+  if (!mayBeRange(task)) return [task];
+  const sealed = task.statuses.find(hasLabels)!;
+  const durationsMs = succeededIn(sealed.labels);
   const ids = durationsMs === null ? null : rangeIdsOf(task.id);
-  if (sealed === undefined || durationsMs === null || ids === null) return [task];
+  if (durationsMs === null || ids === null) return [task];
   const { labels: _labels, ...running } = sealed;
   const named = (offset: number): Task => {
     const name = `${ids.prefix}${ids.first + offset}`;
@@ -35,7 +44,7 @@ export function indicesOf(task: Task): Task[] {
 
 /** The index that has the state of the task. */
 export function runningIndexOf(task: Task): Task {
-  return indicesOf(task).at(-1) ?? task;
+  return mayBeRange(task) ? indicesOf(task).at(-1)! : task;
 }
 
 /** The indices of the last tasks, until there are at least `count`. */

@@ -8,7 +8,7 @@ import { exitOf, viewExit } from '../../../protocol/messages/command-exit.js';
 import { rangeTaskOf } from '../../../protocol/messages/ranges.js';
 import type { Framework, MasterState, Task } from '../state.js';
 import { agentAddress } from './frameworks.js';
-import { indicesOf, latestIndices, runningIndexOf } from '../tasks/ranges.js';
+import { indicesOf, latestIndices, mayBeRange, runningIndexOf } from '../tasks/ranges.js';
 import { printViews } from './print.js';
 import { type Visibility, visibleItems } from './visibility.js';
 import { endOfTasks, firstOf, viewTask } from './tasks.js';
@@ -29,7 +29,8 @@ function tasksIn(tasks: ReadonlyMap<string, Task>, id: string | undefined): Task
 /** Also the indices that have succeeded in ranges that still run. */
 function completedIn({ info, tasks, unreachableTasks, completedTasks }: Framework): Task[] {
   if (info.runsJobs !== true) return completedTasks.toArray();
-  const succeeded = [...tasks.values(), ...unreachableTasks.values()].flatMap((task) => indicesOf(task).slice(0, -1));
+  const ranges = [...tasks.values(), ...unreachableTasks.values()].filter(mayBeRange);
+  const succeeded = ranges.flatMap((task) => indicesOf(task).slice(0, -1));
   return [...latestIndices(completedTasks.toArray(), completedTasks.capacity), ...succeeded];
 }
 

@@ -3,12 +3,11 @@
  * refines it: why an agent is inactive, and to which framework its resources are offered.
  */
 import type { WaitReason, WaitVerdict } from '../../../../allocator/explain/why.js';
-import { cached } from '../../../../base/cached.js';
 import { insertionPoint } from '../../../../base/insertion-point.js';
 import type { AgentId } from '../../../../protocol/schema/schema.js';
 import type { Quantities } from '../../../../resources/quantities.js';
 import type { Resources } from '../../../../resources/resources.js';
-import { amountsFor } from '../../../../resources/task-resources.js';
+import { amountFor } from '../../../../resources/task-resources.js';
 import { hasMaxExecutors } from '../../offers/offers.js';
 import type { Agent, Framework, MasterState } from '../../state.js';
 
@@ -104,9 +103,9 @@ export class ObstacleCount {
       if (reason === 'offered') for (const { framework } of agent.offers) obstacle.others.add(framework);
 
       if (!OUT_OF_REACH.has(reason)) {
-        // Equal agents share their resources, and mostly follow each other.
-        if (agent.total !== last?.total) keepMost(this.mostTotal, agent.total);
-        if (verdict.free !== last?.free) keepMost(this.mostFree, verdict.free);
+        // Equal agents mostly follow each other.
+        if (last?.total.equals(agent.total) !== true) keepMost(this.mostTotal, agent.total);
+        if (last?.free.equals(verdict.free) !== true) keepMost(this.mostFree, verdict.free);
         last = { total: agent.total, free: verdict.free };
       } else if (this.isNeed && hasAll(agent.total, this.measure)) this.barriers.add(obstacle);
 
@@ -116,8 +115,10 @@ export class ObstacleCount {
 
   /** Of equally close agents, the earlier one comes first. */
   private keepIfNear(candidate: NearAgent): void {
+    if (candidate.score <= (this.near[NEAREST - 1]?.score ?? -Infinity)) return;
+
     const position = insertionPoint(this.near, ({ score }) => score >= candidate.score);
-    if (position < NEAREST) this.near = this.near.toSpliced(position, 0, candidate).slice(0, NEAREST);
+    this.near = this.near.toSpliced(position, 0, candidate).slice(0, NEAREST);
   }
 
   /** Counts agents that the allocator does not know. */
@@ -174,15 +175,17 @@ function noteTime(obstacle: Obstacle, atMs: number): void {
 }
 
 /** Ports count by their number. */
-const amountsOf = cached((resources: Resources): Quantities => {
-  return new Map([...amountsFor(resources), ...resources.scalarQuantities()]);
-});
+function amountIn(resources: Resources, name: string): number {
+  return resources.get(name) || amountFor(resources, name);
+}
 
 function hasAll(resources: Resources, need: Quantities): boolean {
-  const amounts = amountsOf(resources);
-  return [...need].every(([name, milli]) => (amounts.get(name) ?? 0) >= milli);
+  return [...need].every(([name, milli]) => amountIn(resources, name) >= milli);
 }
 
 function keepMost(most: Map<string, number>, resources: Resources): void {
-  for (const [name, milli] of amountsOf(resources)) if (milli > (most.get(name) ?? 0)) most.set(name, milli);
+  for (const { descriptor } of resources.lots) {
+    const milli = amountIn(resources, descriptor.name);
+    if (milli > (most.get(descriptor.name) ?? 0)) most.set(descriptor.name, milli);
+  }
 }
