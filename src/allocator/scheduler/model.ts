@@ -110,12 +110,16 @@ export interface Shape {
 /** Waiting requests of one user and tier with equal shapes, in their order. Only the first, its head, is examined. */
 export interface Lane extends Shape {
   readonly key: string;
+  /** Equal for lanes with equal `kinds` and `least`, whoever their users are. */
+  readonly sizeKey: string;
   readonly line: Line;
   /** Never empty. */
   readonly entries: Entry[];
   /** The ids of agents that it must not use, and of those that it uses only if no other could run it. */
   excluded: ReadonlySet<string>;
   avoided: ReadonlySet<string>;
+  /** Which agents it avoids depends on the rest of the cluster. */
+  mayAvoid: boolean;
   /** Its tasks by the id of their agent, for a service or with `maxPerAgent`; otherwise null. */
   running: Map<string, number> | null;
   /** Whether agents could run it beside their services; null until that is needed. */

@@ -8,7 +8,7 @@ import { roomOn } from './cluster/filters.js';
 import { readQuotas } from './cluster/quotas.js';
 import { addRow, readRow, removeRow } from './cluster/rows.js';
 import type { Board, Row } from './model.js';
-import { mayAvoid, putEntry, removeEntry, reviewLane, statedRequests } from './requests/entries.js';
+import { putEntry, removeEntry, reviewLane, statedRequests } from './requests/entries.js';
 import { keepsPlace, type QueuedRecord } from './requests/records.js';
 
 /** Every task needs these. */
@@ -188,8 +188,8 @@ function updateStated(state: AllocatorState, board: Board, client: Client): void
 
 function reviewLanes(state: AllocatorState, board: Board, reshaped: readonly Row[]): void {
   for (const lane of board.lanes.values()) {
-    if (state.plan.isOutdated || mayAvoid(state, lane)) reviewLane(state, board, lane);
-    else if (lane.hasRoom === true || reshaped.some((row) => roomOn(board, lane, row) > 0)) lane.hasRoom = null;
+    if (state.plan.isOutdated || lane.mayAvoid) reviewLane(state, board, lane);
+    else if (lane.hasRoom !== false || reshaped.some((row) => roomOn(board, lane, row) > 0)) lane.hasRoom = null;
   }
 }
 

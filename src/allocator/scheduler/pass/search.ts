@@ -5,70 +5,9 @@ import { pack, packFirst } from '../cluster/packing.js';
 import { poolsFor } from '../cluster/pools.js';
 import { isShortOf, quotaRoomNow, smallestFirst } from '../cluster/quotas.js';
 import type { Board, Lane, Placement, Row } from '../model.js';
+import { Candidates, freeOf } from './candidates.js';
 
 const NOWHERE: readonly Placement[] = [];
-
-/**
- * Rows in ascending rank, with an upper bound of what one of them has free. The bound rules out most lanes at once. Rows
- * are selected on demand, since on a cluster with room the first one fits.
- */
-class Candidates {
-  /** Those that have been selected so far. */
-  readonly known: Row[] = [];
-  private examined = 0;
-  /** Null: no bound yet. */
-  private most: number[] | null = null;
-  private starts = -1;
-
-  constructor(
-    private readonly kinds: number,
-    private readonly source: readonly Row[],
-    private readonly isSelected: (row: Row) => boolean,
-  ) {}
-
-  get rows(): readonly Row[] {
-    while (this.extend());
-    return this.known;
-  }
-
-  /** Selects one more row; false if none is left. */
-  extend(): boolean {
-    while (this.examined < this.source.length) {
-      const row = this.source[this.examined++]!;
-      if (!this.isSelected(row)) continue;
-
-      this.known.push(row);
-      return true;
-    }
-    return false;
-  }
-
-  /** Computes the bound again if there were starts since. */
-  tighten(starts: number): void {
-    if (starts === this.starts) return;
-
-    this.starts = starts;
-    this.most = new Array<number>(this.kinds).fill(0);
-    for (const { free } of this.rows) {
-      for (let kind = 0; kind < this.kinds; kind++)
-        this.most[kind] = Math.max(this.most[kind]!, freeOf(free, kind, this.kinds));
-    }
-  }
-
-  mayFit({ kinds, least }: Lane): boolean {
-    if (this.most === null) return true;
-
-    for (let i = 0; i < least.length; i++) if (least[i]! > this.most[kinds![i]!]!) return false;
-    return true;
-  }
-}
-
-/** The sum over all pools. */
-function freeOf(free: readonly number[], kind: number, kinds: number): number {
-  let sum = 0;
-  for (let at = kind; at < free.length; at += kinds) sum += free[at]!;
-  return sum;
-}
 
 /** The searches of one round. Within a round nothing becomes free, so a lane never looks at a row twice in vain. */
 export class AgentSearch {
@@ -136,22 +75,23 @@ export class AgentSearch {
     const candidates = lane.isFresh ? this.allFor(lane) : this.opened;
     if (!candidates.mayFit(lane)) return null;
 
-    if (lane.search?.round !== board.round) {
+    const isNew = lane.search?.round !== board.round;
+    if (isNew) {
       const needsOneRow = lane.together === 1 && !lane.isService && board.reservedRows === 0;
-      const rows = needsOneRow ? candidates.known : this.inOrder(lane, candidates);
-      lane.search = { round: board.round, rows, at: 0, extend: () => candidates.extend() };
+      const own = needsOneRow ? candidates.withRoomFor(lane) : candidates;
+      const rows = needsOneRow ? own.known : this.inOrder(lane, own);
+      lane.search = { round: board.round, rows, at: 0, extend: () => own.extend() };
     }
 
-    const { search } = lane;
+    const search = lane.search!;
     const hasNext = (): boolean => search.at < search.rows.length || search.extend();
-    if (!hasNext()) return null;
-
+    const from = search.at;
     for (; hasNext(); search.at++) {
       const row = search.rows[search.at]!;
       if (tasksNow(board, lane, row, nowMs, quotaRoom) > 0) return row;
     }
 
-    candidates.tighten(this.starts);
+    if (isNew || search.at > from) candidates.tighten(this.starts);
     return null;
   }
 

@@ -136,7 +136,10 @@ export function reviewLane(state: AllocatorState, board: Board, lane: Lane): voi
   const failing = [...(state.plan.queues.byClient.get(client)?.failing.keys() ?? [])];
   if (isService || maxPerAgent !== null) lane.running = tasksByAgent(record);
   if (excluded.length + lane.excluded.size > 0) lane.excluded = new Set(excluded);
-  if (failing.length + avoided.length + failedOn.length + lane.avoided.size === 0) return;
+
+  const hasFailures = failing.length + avoided.length + failedOn.length > 0;
+  lane.mayAvoid = hasFailures && !isService;
+  if (!hasFailures && lane.avoided.size === 0) return;
 
   // A service only prefers other agents: it must not lose its place to wait for one.
   lane.avoided = new Set(isService ? [...failing, ...avoided] : []);
@@ -147,15 +150,6 @@ export function reviewLane(state: AllocatorState, board: Board, lane: Lane): voi
     lane.avoided = new Set([...before, ...ids]);
     if (!isEnough(lane, board.rows, (row) => roomOn(board, lane, row))) lane.avoided = before;
   }
-}
-
-/** Whether the agents that a lane avoids depend on the rest of the cluster. */
-export function mayAvoid({ plan }: AllocatorState, { entries, isService, client }: Lane): boolean {
-  const { record } = entries[0]!;
-  if (isService || !isQueued(record)) return false;
-
-  const failing = plan.queues.byClient.get(client)?.failing.size ?? 0;
-  return failing + record.queued.avoided.length + record.queued.failedOn.length > 0;
 }
 
 /** The agents on which the client has declined enough resources for a task of the request. */
