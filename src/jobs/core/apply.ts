@@ -2,6 +2,7 @@
  * Submissions of descriptions. All of a call are planned first, without a change. Then they are carried out in one
  * event, and so in one write, or not at all. A dry run returns the same plans.
  */
+import { withFields } from '../../base/with-fields.js';
 import type { AppliedJob } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { awaitedJobsOf, inputOf, isRecurring } from './after.js';
@@ -78,7 +79,7 @@ export function submit(state: ControllerState, call: Submission, effects: Contro
   for (const spec of specs) {
     const plan = planFor(state, call, spec);
     if ('status' in plan) return plan;
-    plans.push({ ...plan, key });
+    plans.push(withFields(plan, { key }));
   }
   const applied = plans.map((plan) => describe(state, plan));
   if (isDryRun(call)) return applied;

@@ -29,8 +29,15 @@ export interface Placement<Instance> {
 }
 
 export function newPlacement<Instance>(): Placement<Instance> {
-  const avoided = { failures: new Map(), excluded: new Map(), succeededOn: null, expiryMs: Infinity };
-  return { waiting: new Map(), stated: [], takenPorts: new Map(), ...avoided };
+  return {
+    waiting: new Map(),
+    stated: [],
+    failures: new Map(),
+    excluded: new Map(),
+    takenPorts: new Map(),
+    succeededOn: null,
+    expiryMs: Infinity,
+  };
 }
 
 /** A task that is placed on an offer. */

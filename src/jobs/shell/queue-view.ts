@@ -3,6 +3,7 @@ import { requestFromMessage } from '../../allocator/demand/demand-message.js';
 import type { PlannedStartView } from '../../allocator/scheduler/views/view.js';
 import type { LayoutFields } from '../../allocator/scheduler/requests/records.js';
 import { counted } from '../../base/counted.js';
+import { withFields } from '../../base/with-fields.js';
 import { gpusWithModel } from '../../master/core/agents/devices.js';
 import { unmetText } from '../../master/core/frameworks/unmet-demand.js';
 import type { MasterState } from '../../master/core/state.js';
@@ -52,7 +53,7 @@ export class QueueView {
   private compare(role: string, spec: JobSpec): Warning | null {
     const { allocator, agents, recoveredAgents } = this.master;
     const count = spec.gang === true ? Math.max(1, countOf(spec)) : 1;
-    const request = requestFromMessage({ ...requestOf(spec), count });
+    const request = requestFromMessage(withFields(requestOf(spec), { count }));
     const unmet = allocator.queue.compare(role, request);
     if (agents.size === 0 || recoveredAgents.size > 0) return null;
 

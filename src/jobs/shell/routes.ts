@@ -8,6 +8,7 @@ import type { ErrorFacts } from '../../base/error-facts.js';
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
 import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
+import { withFields } from '../../base/with-fields.js';
 import { msOf } from '../../framework/task/core/template.js';
 import { integer, oneOf } from '../../platform/settings/value-types.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
@@ -289,7 +290,7 @@ function changing({ access: { audit }, store = null }: JobRouteOptions, readCall
       const changed = session.find(applied?.[0]?.name ?? namesOf(call)[0] ?? '');
       if (status !== 200) respondRejection(exchange, status, { message, facts: factsOfRefusal(status, call, session) });
       else if (call.type !== 'APPLY_ALL') respondJson(exchange, changed === undefined ? {} : summaryOf(changed, queue));
-      else respondJson(exchange, { jobs: applied?.map((job) => ({ ...job, warning: warnings.get(job.name) })) });
+      else respondJson(exchange, { jobs: applied?.map((job) => withFields(job, { warning: warnings.get(job.name) })) });
     };
     session.call(call, answer, (refusal) => respondRejection(exchange, 403, refusal));
   };

@@ -7,6 +7,7 @@ import { type Audit, type AuditEntry, NO_AUDIT } from '../../base/audit.js';
 import type { LogFields, LogFunction } from '../../base/core.js';
 import { hostOf } from '../../base/failure-limit.js';
 import { RecentMap } from '../../base/recent-map.js';
+import { withFields } from '../../base/with-fields.js';
 import { openAuditFile } from './audit-file.js';
 import { openSyslog } from './syslog.js';
 
@@ -37,8 +38,8 @@ export function openAuditLog(
   if (where === 'none') return { ...NO_AUDIT, close: () => undefined };
   const warn = (text: string, fields: LogFields): void => log('error', text, fields);
   const sink = where === 'log' ? null : where === 'syslog' ? openSyslog(process, warn) : openAuditFile(where, warn);
-  const record = ({ details, ...entry }: AuditEntry): void => {
-    const fields = { ...details, ...entry };
+  const record = ({ details = {}, ...entry }: AuditEntry): void => {
+    const fields = withFields(details, entry);
     if (sink === null) log('info', 'audit', flat(fields));
     else sink.write(`${JSON.stringify({ time: new Date().toISOString(), process, ...fields })}\n`);
   };

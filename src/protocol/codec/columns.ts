@@ -6,6 +6,7 @@
 import type { Type } from 'typebox';
 import { equalExcept } from '../../base/equal-except.js';
 import { equalItems } from '../../base/equal-items.js';
+import { withFields } from '../../base/with-fields.js';
 import type { Message, MessageOf } from '../messages/messages.js';
 import { UUID_BYTES, type TaskStatus } from '../messages/task.js';
 import { isPlainStart } from '../messages/unacknowledged-starts.js';
@@ -104,7 +105,7 @@ export function intoColumns(messages: readonly WithColumns<Message>[]): readonly
     const rows = first.more === undefined ? rowsLike(first, messages, i) : null;
     if (rows !== null) i += rows.length;
     hasColumns ||= rows !== null || first.more !== undefined;
-    joined.push(rows === null ? first : { ...first, more: columnsOf(rows) });
+    joined.push(rows === null ? first : (withFields(first, { more: columnsOf(rows) }) as WithColumns<Message>));
   }
   return hasColumns ? joined : null;
 }

@@ -281,7 +281,8 @@ export function keysOfJobOperation(operation: JobOperation, keysOf: (name: strin
     case 'SET_INSTANCES': {
       const { name, instances, removed } = operation;
       const indices = [...instances.map(({ index }) => index), ...removed];
-      return [...new Set(indices.map((index) => instancesKey(name, index)))];
+      const firsts = new Set(indices.map((index) => index - (index % INSTANCES_PER_ENTRY)));
+      return Array.from(firsts, (index) => instancesKey(name, index));
     }
     case 'SET_JOB_FRAMEWORK':
       return [FRAMEWORKS];

@@ -26,12 +26,12 @@ export function digestOf(key: string, value: Uint8Array): Digest {
   for (let i = 0; i < key.length; i++) {
     const unit = key.charCodeAt(i);
     a = Math.imul(a ^ unit, 0x01000193);
-    b = Math.imul(b ^ unit, 0x85ebca6b) + i;
+    b = (Math.imul(b ^ unit, 0x85ebca6b) + i) | 0;
   }
   for (let i = 0; i < value.length; i++) {
     const byte = value[i]!;
     a = Math.imul(a ^ byte, 0x01000193);
-    b = Math.imul(b ^ byte, 0x85ebca6b) + i;
+    b = (Math.imul(b ^ byte, 0x85ebca6b) + i) | 0;
   }
   return [mix32(a ^ value.length), mix32(b ^ key.length)];
 }

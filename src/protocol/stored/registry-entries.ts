@@ -95,12 +95,14 @@ type Fields = Readonly<Record<string, unknown>>;
 /** Orders the fields of all objects as in the schema. An object that is in order is not copied. */
 function ordered(node: Node, value: unknown): unknown {
   if (node.kind === 'list') return (value as readonly unknown[]).map((item) => ordered(node.item, item));
+  if (isInOrder(node, value)) return value;
+
   if (node.kind === 'map') {
     const items = value as Fields;
     const keys = Object.keys(items).sort();
     return Object.fromEntries(keys.map((key) => [key, ordered(node.value, items[key])]));
   }
-  if (node.kind !== 'object' || isInOrder(node.fields, value as Fields)) return value;
+  if (node.kind !== 'object') return value;
 
   // A job has few of its many fields, and looking up a missing one is slow.
   const record = value as Fields;
@@ -116,16 +118,31 @@ function ordered(node: Node, value: unknown): unknown {
   return out;
 }
 
-/** Most entries are instances, which have no lists or maps. */
-function isInOrder(fields: readonly Field[], record: Fields): boolean {
+function isInOrder(node: Node, value: unknown): boolean {
+  if (value === undefined) return true;
+  if (node.kind === 'list') return (value as readonly unknown[]).every((item) => isInOrder(node.item, item));
+  if (node.kind === 'map') return areKeysInOrder(node.value, value as Fields);
+
+  return node.kind !== 'object' || areFieldsInOrder(node.fields, value as Fields);
+}
+
+function areKeysInOrder(item: Node, items: Fields): boolean {
+  let last = '';
+  for (const key in items) {
+    if (key < last || !isInOrder(item, items[key])) return false;
+    last = key;
+  }
+  return true;
+}
+
+function areFieldsInOrder(fields: readonly Field[], record: Fields): boolean {
   let at = 0;
   for (const name in record) {
     while (at < fields.length && fields[at]!.name !== name) at++;
     if (at === fields.length) return false;
 
-    const { node } = fields[at]!;
-    if (node.kind === 'list' || node.kind === 'map') return false;
-    if (node.kind === 'object' && !isInOrder(node.fields, (record[name] ?? {}) as Fields)) return false;
+    const value = record[name];
+    if (typeof value === 'object' && !isInOrder(fields[at]!.node, value)) return false;
   }
   return true;
 }

@@ -1,6 +1,7 @@
 /** The TaskInfo of a template: a command with its environment, files and health check, or a task of an executor. */
 import { cached } from '../../../base/cached.js';
 import { defined } from '../../../base/defined.js';
+import { withFields } from '../../../base/with-fields.js';
 import { printStoreUri } from '../../../protocol/file-store.js';
 import type { CommandInfo } from '../../../protocol/messages/common.js';
 import type { ContainerInfo, HealthCheck, NetworkInfos } from '../../../protocol/messages/container.js';
@@ -93,13 +94,12 @@ function containerOf(name: string, networkInfos: NetworkInfos = []): ContainerIn
 }
 
 function labelsOf({ priority = 0, preemptible, minRuntime, gpuModel, labels }: TaskTemplate): Record<string, string> {
-  return {
-    ...(priority === 0 ? {} : { [PREEMPTION_LABELS.priority]: String(priority) }),
-    ...(preemptible === false ? { [PREEMPTION_LABELS.preemptible]: 'false' } : {}),
-    ...(minRuntime === undefined ? {} : { [PREEMPTION_LABELS.minRuntime]: String(msOf(minRuntime) / 1000) }),
-    ...(gpuModel === undefined ? {} : { [GPU_MODEL]: gpuModel }),
-    ...labels,
-  };
+  const own: Record<string, string> = {};
+  if (priority !== 0) own[PREEMPTION_LABELS.priority] = String(priority);
+  if (preemptible === false) own[PREEMPTION_LABELS.preemptible] = 'false';
+  if (minRuntime !== undefined) own[PREEMPTION_LABELS.minRuntime] = String(msOf(minRuntime) / 1000);
+  if (gpuModel !== undefined) own[GPU_MODEL] = gpuModel;
+  return { ...own, ...labels };
 }
 
 /** The fields that commands and tasks of executors have in common. */
@@ -107,18 +107,23 @@ const commonFieldsOf = cached((template: TaskTemplate): Partial<TaskInfo> => {
   const { killTimeout } = template;
   const limitMs = timeLimitMsOf(template);
   const labels = Object.entries(labelsOf(template)).map(([key, value]) => ({ key, value }));
-  return {
-    ...(limitMs === null ? {} : { maxCompletionTimeMs: limitMs }),
-    ...(killTimeout === undefined ? {} : { killPolicy: { gracePeriodMs: msOf(killTimeout) } }),
-    ...(labels.length === 0 ? {} : { labels }),
-  };
+
+  const fields: Partial<TaskInfo> = {};
+  if (limitMs !== null) fields.maxCompletionTimeMs = limitMs;
+  if (killTimeout !== undefined) fields.killPolicy = { gracePeriodMs: msOf(killTimeout) };
+  if (labels.length > 0) fields.labels = labels;
+  return fields;
 });
 
 /** The command without its environment, which may differ between tasks. */
 const commandOf = cached((template: TaskTemplate): CommandInfo => {
   const { user, files = [], uris: served = [] } = template;
   const uris = [...files.map(uriOf), ...served];
-  return { ...programOf(template), ...(user === undefined ? {} : { user }), ...(uris.length === 0 ? {} : { uris }) };
+
+  const command = programOf(template);
+  if (user !== undefined) command.user = user;
+  if (uris.length > 0) command.uris = uris;
+  return command;
 });
 
 /** A redirect is healthy as it is: its target may be another server, or need TLS or a login. */
@@ -144,9 +149,10 @@ function healthCheckOf(template: TaskTemplate, ports: readonly number[]): Pick<T
 /** A task that runs the command of a template. A master makes thousands a second, and spreads are slow in Node 20. */
 export function commandTaskOf(template: TaskTemplate, { name, taskId, agentId, share, env = {} }: Launch): TaskInfo {
   const { image, networkInfos, ports: names = [], hasOnlyAddedPorts = false } = template;
-  const ports = names.map((port, i) => [portVariable(port), String(share.ports[i])] as const);
-  if (ports.length > 0 && !hasOnlyAddedPorts) ports.push(['PORT', String(share.ports[0])]);
-  const own = ports.length === 0 ? env : Object.fromEntries([...Object.entries(env), ...ports]);
+  const ports: Record<string, string> = {};
+  names.forEach((port, i) => (ports[portVariable(port)] = String(share.ports[i])));
+  if (names.length > 0 && !hasOnlyAddedPorts) ports['PORT'] = String(share.ports[0]);
+  const own = names.length === 0 ? env : withFields(env, ports);
 
   const command = withEnvironment(commandOf(template), template, own);
   const task: TaskInfo = { name, taskId, agentId, resources: resourcesToMessages(share.resources), command };

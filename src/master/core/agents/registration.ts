@@ -4,6 +4,7 @@
  * it comes from a new agent process without recovered state, which replaces the previous agent.
  */
 import { MeteError } from '../../../base/errors.js';
+import { withFields } from '../../../base/with-fields.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { AgentInfo } from '../../../protocol/messages/framework.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
@@ -108,7 +109,7 @@ export function registerAgent(
     removeAgent(state, known, cause, 'slave_removals/reason_registered', effects);
   }
   const id = `${state.settings.masterInfo.id}-S${state.nextAgent++}` as AgentId;
-  const agentInfo = { ...call.agentInfo, id };
+  const agentInfo = withFields(call.agentInfo, { id });
   state.registering.add(key);
   const continuation = { type: 'admit', agentInfo, link: link.id, call } as const;
   storeInRegistry(state, { type: 'ADMIT_AGENT', agentInfo, ...bindPrincipal(state, link, id) }, continuation, effects);

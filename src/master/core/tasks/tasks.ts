@@ -2,6 +2,7 @@
  * Adding, updating and removing tasks. A terminal state is final and releases the resources immediately. The task is
  * kept until its terminal status is acknowledged.
  */
+import { defined } from '../../../base/defined.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import { isTerminal, type TaskInfo, type TaskState, type TaskStatus } from '../../../protocol/messages/task.js';
 import { resourcesFromMessages } from '../../../resources/message-form.js';
@@ -48,14 +49,7 @@ function extrasOf(source: TaskSource): TaskExtras {
   ) {
     return NO_EXTRAS;
   }
-  return {
-    ...(labels === undefined ? {} : { labels }),
-    ...(discovery === undefined ? {} : { discovery }),
-    ...(container === undefined ? {} : { container }),
-    ...(healthCheck === undefined ? {} : { healthCheck }),
-    ...(killPolicy === undefined ? {} : { killPolicy }),
-    ...(limits === undefined ? {} : { limits }),
-  };
+  return defined({ labels, discovery, container, healthCheck, killPolicy, limits });
 }
 
 const NO_EXTRAS: TaskExtras = Object.freeze({});

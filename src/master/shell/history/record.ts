@@ -1,4 +1,5 @@
 /** A record of the history, and how a task of the master becomes one. */
+import { withFields } from '../../../base/with-fields.js';
 import { type CommandExit, exitOf } from '../../../protocol/messages/command-exit.js';
 import { workNameOf } from '../../../protocol/messages/command-framework.js';
 import type { AgentInfo, FrameworkInfo } from '../../../protocol/messages/framework.js';
@@ -116,7 +117,7 @@ function commonOf(task: Task): Common {
   const framework = cut(info.name, NAME_LENGTH);
   const job = cut(ownJob === '' ? workNameOf(info) : ownJob, NAME_LENGTH);
   const owner = { frameworkId, framework, job, role, principal: info.principal ?? '', user, frameworkUser: info.user };
-  const common = { owner: info.runsJobs === true ? { ...owner, runsJobs: true } : owner, resources };
+  const common = { owner: info.runsJobs === true ? withFields(owner, { runsJobs: true }) : owner, resources };
   byJob.set(key, common);
   return common;
 }
