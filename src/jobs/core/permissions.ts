@@ -42,7 +42,7 @@ const joinedBy = cached((info: FrameworkInfo) => ({
  * again with the roles in use.
  */
 export function joinRoles(state: ControllerState, jobs: Iterable<Job>, effects: ControllerEffects): void {
-  const { scheduler, user, failing } = state;
+  const { scheduler, user } = state;
   const { frameworkInfo: before, frameworkId: id } = scheduler;
   const joined = joinedBy(before);
   const newRoles = rolesInUse(jobs).filter((role) => !joined.roles.has(role));
@@ -54,6 +54,7 @@ export function joinRoles(state: ControllerState, jobs: Iterable<Job>, effects: 
   const frameworkInfo = { ...before, ...(id === null ? {} : { id }), roles, labels };
   call(scheduler, { type: 'UPDATE_FRAMEWORK', frameworkInfo }, effects);
 
-  // A new role needs its queue, with the failing agents, even if no job waits in it. Without one it gets all that is free.
-  if (newRoles.length > 0) failing.isChanged = true;
+  // A role without a stated demand would be offered all that is free.
+  const demand = Object.fromEntries(newRoles.map((role) => [role, []]));
+  if (newRoles.length > 0) call(scheduler, { type: 'REVIVE', demand }, effects);
 }

@@ -1,6 +1,7 @@
 /** The job controller on a simulated cluster: where instances run, and what happens when they are preempted. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { checkJob } from '../../../src/jobs/core/check-job.js';
 import { PREEMPTION_DEFAULTS } from '../../../src/master/core/preemption/settings.js';
 import { ControlledCluster, ends } from './controlled-cluster.js';
 
@@ -67,4 +68,15 @@ test('work without GPUs takes an agent with GPUs last', () => {
   on.create({ name: 'train', restart: 'never', resources: { cpus: 8, gpus: 1 } });
   on.advance(1000);
   assert.deepEqual([spreadOf(on, 'sweep'), spreadOf(on, 'train')], [[8], [1]]);
+});
+
+test('the first job of a role gets one offer, and not all that is free', () => {
+  const on = new ControlledCluster(3);
+  for (const role of ['ads', 'web']) {
+    on.create(checkJob({ name: role, role, command: 'x' }));
+    on.advance(3000);
+  }
+
+  const [{ counters, tasks }] = on.cluster.master.state.frameworks.values();
+  assert.deepEqual([tasks.size, counters.offersSent, counters.offersDeclined], [2, 2, 0]);
 });
