@@ -1,3 +1,4 @@
+/** Estimated starts at the end of a long queue on a large cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';

@@ -1,3 +1,4 @@
+/** The bytes of the entries of the registry. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeEntry } from '../../src/protocol/stored/registry-entries.js';

@@ -1,3 +1,4 @@
+/** How the turns of a master's cores share the event loop with its sockets. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRandom } from '../../../src/base/random.js';
