@@ -32,11 +32,10 @@ function specificFieldsOf(spec: JobSpec): Partial<TaskTemplate> {
 
 export const templateOf = cached((spec: JobSpec): TaskTemplate => {
   const { module, args = [], resources, labels } = spec;
-  const own = {
-    ...(isService(spec) ? { [SERVICE_LABEL]: spec.name } : {}),
-    ...(isService(spec) && !isBound(spec) ? { [MOVES_LABEL.key]: MOVES_LABEL.value } : {}),
-    ...(portsOf(spec).length > 0 ? { [PORTS_LABEL.key]: PORTS_LABEL.value } : {}),
-  };
+  const own: Record<string, string> = {};
+  if (isService(spec)) own[SERVICE_LABEL] = spec.name;
+  if (isService(spec) && !isBound(spec)) own[MOVES_LABEL.key] = MOVES_LABEL.value;
+  if (portsOf(spec).length > 0) own[PORTS_LABEL.key] = PORTS_LABEL.value;
 
   // With spreads, each template would have a hidden class of its own in Node 20, and be ten times slower to read.
   const labelled = Object.assign({}, spec, {

@@ -121,7 +121,11 @@ class Pass {
     this.claimAgainstFrameworks();
 
     const isComplete = !this.isCut && !this.isDeferred;
-    if (!isComplete) for (const row of opened) board.opened.add(row);
+    if (!isComplete) {
+      for (const row of board.opened) opened.add(row);
+      board.opened = opened;
+    }
+
     for (const lane of board.lanes.values())
       lane.isFresh = (lane.isFresh && !isComplete) || this.search.limited.has(lane);
 

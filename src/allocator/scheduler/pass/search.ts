@@ -25,7 +25,6 @@ export class AgentSearch {
   ) {
     const rows = [...opened].sort((a, b) => a.rank - b.rank);
     this.opened = new Candidates(board.names.length, rows, () => true);
-    this.opened.tighten(0);
   }
 
   /** The rows on which some of the lane's scarcest resource is free. */

@@ -1,5 +1,6 @@
 /** Changes of a queue: requests that are stated or removed, and tasks that are offered, come back or end. */
 import { invalid } from '../../../base/errors.js';
+import { withFields } from '../../../base/with-fields.js';
 import { modelPattern } from '../../../resources/devices.js';
 import {
   addQuantities,
@@ -212,7 +213,7 @@ export function noteServed(state: AllocatorState, record: QueuedRecord, offer: O
   queueOf(state, record.client).users.get(record.queued.user)!.servedMs = state.clockMs;
   const at = record.queued.keptOn.indexOf(agentId);
   if (record.queued.keptOn.length === 0) return;
-  record.queued = { ...record.queued, keptOn: record.queued.keptOn.toSpliced(Math.max(0, at), tasks) };
+  record.queued = withFields(record.queued, { keptOn: record.queued.keptOn.toSpliced(Math.max(0, at), tasks) });
 }
 
 /**
