@@ -192,34 +192,60 @@ export function beginPromise(state: AllocatorState, board: Board, lane: Lane, be
   return true;
 }
 
-/** Whether the agents of a claim are no longer enough for it, as after their loss or a start of a higher tier. */
-function isBroken(state: AllocatorState, board: Board, claim: Claim): boolean {
-  const { parts, fromMs, owner, isPromised } = claim;
+/** Whether the agents of a claim have room for it by a time. Their loss or a start of a higher tier may end that. */
+function fitsBy(state: AllocatorState, board: Board, { parts, owner, isPromised }: Claim, byMs: number): boolean {
   const lane = owner.lane!;
   const any = (): boolean => true;
-  const search = { lane, nowMs: state.clockMs, rows: [], usesEstimates: !isPromised, isAllowed: any, isPreferred: any };
+  const search = {
+    lane,
+    nowMs: state.clockMs,
+    rows: [],
+    count: 0,
+    usesEstimates: !isPromised,
+    isAllowed: any,
+    isPreferred: any,
+  };
 
-  return parts.some(({ row, tasks }) => {
-    if (fromMs === Infinity) return roomOn(board, lane, row) < tasks;
+  return parts.every(({ row, tasks }) => {
+    if (byMs === Infinity) return roomOn(board, lane, row) >= tasks;
 
     let inTime = 0;
-    visitSlots(board, { ...search, count: tasks }, row, fromMs, (slot) => {
-      if (slot.startMs <= fromMs) inTime += slot.tasks;
+    search.count = tasks;
+    visitSlots(board, search, row, byMs, (slot) => {
+      if (slot.startMs <= byMs) inTime += slot.tasks;
     });
-    return inTime < tasks;
+    return inTime >= tasks;
   });
 }
 
-/** Chooses the agents of claims again: at once where that is needed, and otherwise once in an allocation interval. */
+/** After an early end on its agents, a claim must not lend them until its former time. Other agents are not searched. */
+function moveUp(state: AllocatorState, board: Board, claim: Claim): void {
+  const { fromMs, revisedMs, parts } = claim;
+  const isLending = fromMs > state.clockMs && fromMs < Infinity;
+  if (!isLending || revisedMs === state.clockMs || !fitsBy(state, board, claim, fromMs - 1)) return;
+
+  const rows = parts.map(({ row }) => row);
+  const choice = choose(state, board, claim, rows);
+  if (choice.fromMs < fromMs) apply(state, board, claim, choice);
+  claim.revisedMs = revisedMs;
+}
+
+/**
+ * Chooses the agents of claims again: at once where that is needed, and otherwise as often as the spare searches of an
+ * allocation interval allow, but at least once in it.
+ */
 export function reviseClaims(state: AllocatorState, board: Board): void {
-  const dueMs = state.clockMs - state.settings.allocationIntervalMs;
-  const due = [...board.claims].filter(({ revisedMs }) => revisedMs > -Infinity && revisedMs <= dueMs);
+  const periodMs = state.settings.allocationIntervalMs * Math.min(1, board.claims.size / spareSearches(board));
+  const due = [...board.claims].filter(
+    ({ revisedMs }) => revisedMs > -Infinity && state.clockMs - revisedMs >= periodMs,
+  );
   const chosen = new Set(due.sort((a, b) => a.revisedMs - b.revisedMs).slice(0, spareSearches(board)));
 
   for (const claim of [...board.claims]) {
-    if (claim.revisedMs > -Infinity && !chosen.has(claim) && !isBroken(state, board, claim)) continue;
-
-    if (mayClaim(state, board, claim.owner.lane!)) apply(state, board, claim, choose(state, board, claim, board.rows));
+    const keepsAgents = claim.revisedMs > -Infinity && !chosen.has(claim) && fitsBy(state, board, claim, claim.fromMs);
+    if (keepsAgents) moveUp(state, board, claim);
+    else if (mayClaim(state, board, claim.owner.lane!))
+      apply(state, board, claim, choose(state, board, claim, board.rows));
     else endClaim(board, claim);
   }
 }
