@@ -37,8 +37,11 @@ export function checkSoon({ uncheckedFollowers }: ControllerState, job: Job): vo
   if (afterInstances !== undefined || stopIfUnmet === true) uncheckedFollowers.add(job);
 }
 
-export function addFollower({ followers }: ControllerState, job: Job): void {
+export function addFollower({ followers, jobs, changedDemand }: ControllerState, job: Job): void {
   for (const name of awaitedJobsOf(latestSpecOf(job))) {
+    // The request of a job says whether others wait for its end.
+    if (!followers.has(name) && jobs.has(name)) changedDemand.add(jobs.get(name)!);
+
     followers.set(name, (followers.get(name) ?? new Set<Job>()).add(job));
   }
 }

@@ -20,6 +20,9 @@ const REQUESTS_PER_CALL = 1000;
 /** A service that has failed at once so often in a row on an agent prefers other ones. */
 const FAILURES_TO_MOVE = 2;
 
+/** Followers wait for the end of a whole array, so only so many of its last tasks keep their places for them. */
+const LAST_TASKS = 100;
+
 /** The users of a role share it fairly. A principal is one user, whatever accounts its jobs name. */
 function shareUserOf({ stored }: Job): string {
   return stored.principal === undefined ? (stored.spec.user ?? '') : '';
@@ -53,7 +56,7 @@ function tasksIn(spec: JobSpec, id: string): DemandRequestMessage {
  * The request with the name of the job counts its running tasks. Instances whose launch is being stored still wait,
  * since their offer is open. A job without waiting or running instances has no request.
  */
-function requestsOf(job: Job): QueuedRequestMessage[] {
+function requestsOf({ followers }: ControllerState, job: Job): QueuedRequestMessage[] {
   const { counts, stored, placement } = job;
   const { spec } = stored;
   const { name } = spec;
@@ -65,7 +68,9 @@ function requestsOf(job: Job): QueuedRequestMessage[] {
   const waitingIds = new Set(ids);
   if (running + runningOn.length > 0) ids.add(name);
   const hasMore = counts.queued > 0 || (maxPerAgent !== undefined && counts.ready > 0);
-  const isLimited = hasMore && isStartable(job) && !isService(spec);
+  const isAwaited = followers.has(name) && counts.ready === 0 && running <= LAST_TASKS;
+  // The end of a task may let more instances or a follower wait. Its place is held until they are in the queue.
+  const isLimited = ((hasMore && isStartable(job)) || isAwaited) && !isService(spec);
   const limit = isService(spec) ? FAILURES_TO_MOVE : Infinity;
   const failing = [...placement.failures].filter(([, { inRow }]) => inRow >= limit).map(([agentId]) => agentId);
   const recent = recentlyFailedOn(job);
@@ -129,7 +134,7 @@ export function stateDemand(state: ControllerState, effects: ControllerEffects):
   const waiting = jobs.filter((job) => job.ready.size > 0 && isStartable(job));
   joinRoles(state, waiting, effects);
   for (const job of jobs) {
-    const own = state.jobs.get(job.stored.spec.name) === job ? requestsOf(job) : [];
+    const own = state.jobs.get(job.stored.spec.name) === job ? requestsOf(state, job) : [];
     const keys = new Set(own.map(({ role, id }) => `${role} ${id}`));
     for (const before of job.placement.stated) if (!keys.has(`${before.role} ${before.id}`)) removed.push(before);
     job.placement.stated = own.map(({ role, id }) => ({ role, id }));
