@@ -754,3 +754,47 @@ test('singletons that are submitted at the same moment run one after the other',
   }
   assert.deepEqual(running, [['1.0', '3.0'], ['2.0'], ['4.0']]);
 });
+
+for (const others of [[], ['whole']]) {
+  test(`after an early end on ${others.length === 0 ? 'its' : 'another'} agent, a claim moves up before a lower priority starts`, () => {
+    // The ends fall into different parts of an allocation interval.
+    for (const endMs of [2100, 2400, 2700]) {
+      const on = new ControlledCluster(1 + others.length, [], { reofferIntervalMs: 5 });
+      on.advance(3000);
+      for (const name of others) submit(on, name, 8, { duration: '5hrs' });
+      submit(on, 'short', 4, { duration: '10mins' });
+      submit(on, 'long', 4, { duration: '10hrs', labels: ends('finish', endMs) });
+      submit(on, 'large', 8, { duration: '1hrs' });
+      submit(on, 'late', 4, { duration: '8hrs', priority: -1 });
+
+      on.advance(3000);
+      assert.equal(on.job('late').running, 0);
+      assert.match(why(on, 'large').plan.text, /^in 1[01]m at the latest/);
+    }
+  });
+}
+
+test('a follower takes its turn in the order for the room of its predecessor', () => {
+  for (const [priority, next] of [
+    [5, 'follower.0'],
+    [-5, 'other.0'],
+  ]) {
+    // As in a real master, freed resources are allocated before the controller learns of the end.
+    const on = new ControlledCluster(1, [], { reofferIntervalMs: 5 });
+    submit(on, 'first', 8, { labels: ends('finish', 2000) });
+    submit(on, 'other', 8);
+    submit(on, 'follower', 8, { priority, after: { first: 'succeeded' } });
+
+    on.advance(3000);
+    assert.deepEqual([...on.tasks().keys()], [next]);
+  }
+});
+
+test('mete why gives the promise of a job without a duration, and no forecast beside it', () => {
+  const on = clusterOf(1);
+  submit(on, 'running', 8, { duration: '1hrs' });
+  submit(on, 'waiting', 1, { role: 'other' });
+
+  const { plan, forecast } = why(on, 'waiting');
+  assert.deepEqual([plan?.promised, plan?.start, forecast], [true, shown(on, 'waiting').planned_start, undefined]);
+});

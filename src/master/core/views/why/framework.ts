@@ -99,11 +99,13 @@ export function* explainFramework(
   if (failing !== null) reasons.push({ reason: 'failing', text: failing });
   const doubt = failing ?? decliningText(framework, count.nearest());
   const plan = impossible === null ? yield* planOf(context, framework, waiting) : null;
+  const planned = plan ?? untimedPlanOf(context, framework, waiting);
+  const isPlanned = plan !== null || planned?.promised === true;
   // A forecast is for any task of the framework.
   const hasForecast =
-    plan === null && cause === null && (named === null || isOnlyRequest(state, framework, waiting, named));
+    !isPlanned && cause === null && (named === null || isOnlyRequest(state, framework, waiting, named));
   const when = hasForecast ? yield* forecastOf(context, framework, waiting, obstacles, refusedUntil, doubt) : {};
-  const start = plan ?? ('forecast' in when ? null : untimedPlanOf(context, framework, waiting));
+  const start = 'forecast' in when ? null : planned;
   const agents = count.nearest().flatMap((near) => {
     const row = agentJson(near, need !== null, nowMs);
     if (cause === null || near.reason !== 'next') return [row];
