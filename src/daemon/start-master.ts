@@ -371,6 +371,9 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
       store?.start();
       revocations.recover(registrar);
       jobs?.recover(registrar);
+
+      // Turns run in order, so the core has the registry after this one.
+      await new Promise<void>((resolve) => gate.defer(resolve));
     },
     isRecovered: () => state.electedMs !== null,
     leave: (reason) => leave(reason, 1),

@@ -3,8 +3,8 @@
  * principal, and their turns would add up to one long iteration of the event loop. Node also accepts only one connection
  * in an iteration (libuv 1.45), so the last of a hundred new clients would wait for a hundred turns of each core.
  *
- * - After turns of `BUSY_MS` in all, the sockets are served before the next turn.
- * - A turn waits while each iteration accepts a connection, but for at most `ACCEPT_MS`.
+ * - After turns of `BUSY_MS` in all, there is a pause in which the sockets are served.
+ * - The pause goes on while each iteration accepts a connection, but for at most `ACCEPT_MS`.
  * - Every turn runs, in the order of the calls.
  */
 import type { Clock } from './clock.js';
@@ -19,8 +19,8 @@ export class TurnGate implements Clock {
   private isClosed = false;
   private busyMs = 0;
   private hasAccepted = false;
-  /** Since when the next turn waits for connections; null if it does not. */
-  private waitsSinceMs: number | null = null;
+  /** Until when the pause may go on; null: there is none. */
+  private pauseEndMs: number | null = null;
 
   constructor(private readonly clock: Clock) {}
 
@@ -45,24 +45,20 @@ export class TurnGate implements Clock {
   /** One call of this is pending for each turn. */
   private readonly runNext = (): void => {
     const beginMs = this.nowMs();
-    if (!this.isClosed && this.areSocketsDue(beginMs)) this.close();
+    if (!this.isClosed && this.areSocketsDue(beginMs)) this.close(beginMs);
     if (this.isClosed) return this.clock.defer(this.runNext);
 
-    this.waitsSinceMs = null;
-    this.hasAccepted = false;
+    this.pauseEndMs = null;
     this.turns.shift()!();
     this.busyMs += this.nowMs() - beginMs;
   };
 
   private areSocketsDue(nowMs: number): boolean {
-    if (this.busyMs >= BUSY_MS) return true;
-    if (!this.hasAccepted) return false;
-
-    this.waitsSinceMs ??= nowMs;
-    return nowMs - this.waitsSinceMs < ACCEPT_MS;
+    return this.pauseEndMs === null ? this.busyMs >= BUSY_MS : this.hasAccepted && nowMs < this.pauseEndMs;
   }
 
-  private close(): void {
+  private close(nowMs: number): void {
+    this.pauseEndMs ??= nowMs + ACCEPT_MS;
     this.isClosed = true;
     this.busyMs = 0;
     this.hasAccepted = false;

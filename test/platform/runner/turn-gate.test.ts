@@ -35,11 +35,12 @@ class Loop {
   }
 }
 
-test('short turns run in the iteration in which they are due', () => {
+test('short turns run in the iteration in which they are due, also beside new connections', () => {
   const loop = new Loop();
   loop.addCore('master', 1, 1);
   loop.addCore('jobs', 1, 1);
 
+  loop.connections = 5;
   loop.iterate();
   assert.equal(loop.turns.length, 2);
   assert.deepEqual(loop.deferred, []);
