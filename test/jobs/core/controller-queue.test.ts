@@ -798,3 +798,38 @@ test('mete why gives the promise of a job without a duration, and no forecast be
   const { plan, forecast } = why(on, 'waiting');
   assert.deepEqual([plan?.promised, plan?.start, forecast], [true, shown(on, 'waiting').planned_start, undefined]);
 });
+
+test('mete why puts the job with the claim before a shorter one of its user', () => {
+  const on = clusterOf(1);
+  submit(on, 'running', 8, { duration: '1hrs' });
+  submit(on, 'long', 8, { duration: '8hrs' });
+  submit(on, 'short', 8, { duration: '10mins' });
+
+  assert.doesNotMatch(JSON.stringify(why(on, 'long')), /before it/);
+  assert.match(JSON.stringify(why(on, 'short')), /before it: 1 job of the same user/);
+});
+
+test('a job behind the claim on a quota is told that, and not of tasks without a time limit', () => {
+  const on = clusterOf(1);
+  on.cluster.operate({ type: 'UPDATE_QUOTA', configs: [{ role: 'lab', limits: { cpus: 2 } }], force: true });
+  on.advance(200);
+  submit(on, 'first', 1, { role: 'lab', user: 'ann', duration: '1hrs' });
+  submit(on, 'large', 2, { role: 'lab', user: 'bob', duration: '1hrs' });
+  submit(on, 'small', 1, { role: 'lab', user: 'eve', duration: '3hrs' });
+
+  assert.equal(why(on, 'small').plan.text, 'none yet: other work gets the quota of its role first');
+});
+
+test('a new leader does not forecast "never" for a job whose agent it awaits', () => {
+  const on = clusterOf(1);
+  on.cluster.addAgent('large', 'cpus:16;mem:4096');
+  on.advance(3000);
+  on.network.cut('master', 'large');
+  on.failOver();
+  on.advance(8000);
+  submit(on, 'wide', 16);
+
+  const { forecast, reasons } = why(on, 'wide');
+  assert.ok(reasons.some(({ reason }) => reason === 'awaited'));
+  assert.equal(forecast, undefined);
+});

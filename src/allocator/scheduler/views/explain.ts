@@ -19,10 +19,9 @@ import { needOn } from '../cluster/needs.js';
 import { poolsFor, sumOf } from '../cluster/pools.js';
 import { claimsOnQuota, exceedsLimit, isShortOf, quotaRoomNow, quotaRoomOf } from '../cluster/quotas.js';
 import type { Board, Entry, Lane, Row } from '../model.js';
-import { isBefore } from '../order.js';
 import { shareOfUser } from '../pass/shares.js';
 import type { QueuedRecord } from '../requests/records.js';
-import { entryOf } from './view.js';
+import { entryOf, startsBefore } from './view.js';
 import { isFeasible } from './what-if.js';
 
 /** Another request, and whose it is. */
@@ -170,7 +169,7 @@ function countBefore(state: AllocatorState, board: Board, entry: Entry): QueueEx
     const jobs = new Set<string | undefined>();
     for (const other of queue.lanes) {
       if (!rows.some((row) => competes(board, other, lane, row))) continue;
-      for (const one of other.entries) if (queue !== own || isBefore(one, entry)) jobs.add(jobOf(one));
+      for (const one of other.entries) if (queue !== own || startsBefore(one, entry)) jobs.add(jobOf(one));
     }
     if (queue.client === entry.client) jobs.delete(jobOf(entry));
     counts[group] += jobs.size;

@@ -6,6 +6,7 @@ import { isOfferable } from '../../program/send.js';
 import type { AllocatorState } from '../../state.js';
 import { claimOf } from '../claims/claims.js';
 import type { Entry, Estimate } from '../model.js';
+import { isBefore } from '../order.js';
 import { withMargin } from '../pass/offers.js';
 import { estimatesOf, isOutOfReach } from './estimates.js';
 
@@ -26,6 +27,13 @@ export function isPlanning({ plan }: AllocatorState): boolean {
 export function entryOf({ plan }: AllocatorState, record: RequestRecord | undefined): Entry | null {
   const entry = record?.identity && record.wanted > 0 ? plan.board?.entries.get(record.identity.serial) : undefined;
   return entry === undefined || entry.lane === null ? null : entry;
+}
+
+/** The order that users are told for waiting requests of one user and tier: the one with the claim leads its line. */
+export function startsBefore(a: Entry, b: Entry): boolean {
+  const { line } = a.lane!;
+  const first = line === b.lane!.line ? line.claim?.owner : undefined;
+  return b !== first && (a === first || isBefore(a, b));
 }
 
 /** An agent may have been lost or deactivated since the last pass. */

@@ -14,7 +14,7 @@ import { isBefore } from '../order.js';
 import { withMargin } from '../pass/offers.js';
 import { isQueued } from '../requests/records.js';
 import { bookInOrder, Forecast, isOutOfReach } from './estimates.js';
-import { entryOf, startOf } from './view.js';
+import { entryOf, startOf, startsBefore } from './view.js';
 
 export interface PlanExplanation {
   /** The position of the request in the demand. */
@@ -198,7 +198,7 @@ function modelFor(board: Board, lane: Lane): Row | undefined {
 function standingOf(board: Board, entry: Entry): { behind: number; highest: number } {
   let behind = 0;
   for (const { entries } of entry.lane!.line.queue.lanes)
-    for (const other of entries) behind += Number(isBefore(other, entry));
+    for (const other of entries) behind += Number(startsBefore(other, entry));
 
   const queues = [...board.queuesOf.get(entry.client.role)!];
   const highest = queues.reduce((most, { lanes }) => Math.max(most, lanes[0]!.sample.priority ?? 0), -Infinity);

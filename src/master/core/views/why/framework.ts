@@ -148,6 +148,9 @@ function* forecastOf(
   // The reasons say when the preempted tasks end.
   if (roles.some((role) => state.preemption?.running.has(claimantKey({ frameworkId: framework.id, role })))) return {};
   const forecast = yield* forecastWait(state, { framework, roles, nowMs, refusedUntil });
+  // A new leader does not know yet what the agents that it awaits can run.
+  if (forecast?.type === 'never' && state.recoveredAgents.size > 0) return {};
+
   return forecast === null ? {} : { forecast: forecastJson(forecast, nowMs, doubt) };
 }
 

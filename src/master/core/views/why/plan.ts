@@ -91,6 +91,8 @@ function noStartText({ allocator }: MasterState, { id }: Framework, role: string
   if (queued !== null && queued.takenPorts.length + queued.otherGpus.length > 0) {
     return 'none yet: it is not known when its port or a GPU of its model is free';
   }
+  if ((queued?.quotaHeldFor ?? null) !== null) return 'none yet: other work gets the quota of its role first';
+
   return 'none yet: it waits for tasks without a time limit, or behind many other requests';
 }
 
