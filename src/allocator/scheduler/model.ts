@@ -110,7 +110,7 @@ export interface Shape {
 /** Waiting requests of one user and tier with equal shapes, in their order. Only the first, its head, is examined. */
 export interface Lane extends Shape {
   readonly key: string;
-  /** Equal for lanes with equal `kinds` and `least`, whoever their users are. */
+  /** The cache key of `kinds` and `least`. Lanes of different users can share it. */
   readonly sizeKey: string;
   readonly line: Line;
   /** Never empty. */

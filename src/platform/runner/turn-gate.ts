@@ -4,7 +4,7 @@
  * in an iteration (libuv 1.45), so the last of a hundred new clients would wait for a hundred turns of each core.
  *
  * - After turns of `BUSY_MS` in all, there is a pause in which the sockets are served.
- * - The pause goes on while each iteration accepts a connection, but for at most `ACCEPT_MS`.
+ * - The pause ends when the accept queue is empty, or after a timeout of `ACCEPT_MS`.
  * - Every turn runs, in the order of the calls.
  */
 import type { Clock } from './clock.js';
@@ -19,7 +19,7 @@ export class TurnGate implements Clock {
   private isClosed = false;
   private busyMs = 0;
   private hasAccepted = false;
-  /** Until when the pause may go on; null: there is none. */
+  /** The deadline of the pause; null: there is none. */
   private pauseEndMs: number | null = null;
 
   constructor(private readonly clock: Clock) {}

@@ -809,7 +809,7 @@ test('mete why puts the job with the claim before a shorter one of its user', ()
   assert.match(JSON.stringify(why(on, 'short')), /before it: 1 job of the same user/);
 });
 
-test('a job behind the claim on a quota is told that, and not of tasks without a time limit', () => {
+test('mete why names a claimed quota as the reason that a job has no planned start', () => {
   const on = clusterOf(1);
   on.cluster.operate({ type: 'UPDATE_QUOTA', configs: [{ role: 'lab', limits: { cpus: 2 } }], force: true });
   on.advance(200);

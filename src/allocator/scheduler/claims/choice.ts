@@ -232,7 +232,7 @@ function moveUp(state: AllocatorState, board: Board, claim: Claim): void {
 
 /**
  * Chooses the agents of claims again: at once where that is needed, and otherwise as often as the spare searches of an
- * allocation interval allow, but at least once in it.
+ * allocation interval allow. With many claims, each is due after one interval, and the longest due come first.
  */
 export function reviseClaims(state: AllocatorState, board: Board): void {
   const periodMs = state.settings.allocationIntervalMs * Math.min(1, board.claims.size / spareSearches(board));
