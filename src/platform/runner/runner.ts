@@ -5,8 +5,8 @@
  *
  * The order of a turn: queued events; due timers, including those that these events set to now; then `perform`. A turn
  * is limited (`turnLimit`, `TURN_MS`); the next turn handles the rest, and sockets are served in between. Timers wait
- * for the rest, too, but not long (`TIMER_DELAY_MS`). With a journal, no effect is performed before its event is
- * recorded.
+ * for the rest, too, but not long (`TIMER_DELAY_MS`), and for one turn after slow events (`SLOW_MS`). With a journal, no
+ * effect is performed before its event is recorded.
  */
 import type { Core, DriverEffect, DriverEvent, LinkId } from '../../base/core.js';
 import type { Clock } from './clock.js';
@@ -105,6 +105,9 @@ const TURN_MS = 30;
  */
 const TIMER_DELAY_MS = 50;
 
+/** Events that take this long, such as a file of a thousand jobs, leave as much work to the timers that they set. */
+const SLOW_MS = 1.5 * TURN_MS;
+
 /** Maximum number of timers in one turn: a timer that sets itself to now must not block the sockets. */
 const TIMERS_PER_TURN = 256;
 
@@ -135,6 +138,8 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
   private current: Event | null = null;
   private scheduled = false;
   private stopped = false;
+  /** The last turn has left its timers to the next one, which fires them however slow its events are. */
+  private areTimersPostponed = false;
   private readonly overloadedAt: number;
   private lastMs = -Infinity;
   private wakeMs = Infinity;
@@ -205,8 +210,12 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
     if (this.stopped) return;
     this.counters.turns++;
     try {
-      this.reduceWaiting();
-      this.fireTimers();
+      const beginMs = this.now();
+      this.reduceWaiting(beginMs + TURN_MS);
+
+      this.areTimersPostponed = !this.areTimersPostponed && this.now() - beginMs >= SLOW_MS;
+      if (!this.areTimersPostponed) this.fireTimers();
+
       this.current = null;
       this.options.journal?.commit(false);
       this.perform();
@@ -217,9 +226,8 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
     this.afterTurn();
   };
 
-  private reduceWaiting(): void {
+  private reduceWaiting(endMs: number): void {
     const end = Math.min(this.queue.length, this.head + this.turnLimit);
-    const endMs = this.now() + TURN_MS;
     while (this.head < end) {
       const event = this.queue[this.head++]!;
       this.load -= this.weightOf(event);
@@ -302,7 +310,7 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
     this.cancelWake = this.options.clock.wakeAt(atMs, () => {
       this.wakeMs = Infinity;
       this.cancelWake = null;
-      if (!this.scheduled && !this.stopped) this.turn();
+      if (!this.scheduled && !this.stopped) this.schedule();
     });
   }
 

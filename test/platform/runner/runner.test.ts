@@ -162,6 +162,34 @@ test('a due timer waits for queued events of further turns, but not long', () =>
   assert.equal(firedAfter(2), 30);
 });
 
+test('after a slow event its timer fires in the next turn, also if that turn is slow', () => {
+  const stepsOf = (count: number): string => {
+    const hand = createHandClock();
+    const steps: string[] = [];
+    let busyMs = 0;
+    const runner = createRunner<null, ToyEvent, ToyEffect, Toy>({
+      core: {
+        reduce(_state, event, effects) {
+          steps.push(event.type === 'TimerFired' ? 'timer' : 'event');
+          if (busyMs === 0) effects.push({ type: 'SetTimer', timer: 'allocate', atMs: event.at });
+          busyMs += 100;
+        },
+      },
+      state: null,
+      clock: { ...hand, nowMs: () => hand.nowMs() + busyMs },
+      perform: () => undefined,
+      onTurn: () => steps.push('|'),
+    });
+
+    for (let i = 0; i < count; i++) runner.push(received(runner.now(), []));
+    hand.settle();
+    return steps.join(' ');
+  };
+
+  assert.equal(stepsOf(1), 'event | timer |');
+  assert.equal(stepsOf(3), 'event | event timer | event |');
+});
+
 test('a turn has a maximum number of events; the next turns handle the rest', () => {
   const { clock, runner, state, batches } = start({ turnLimit: 10 });
   for (let i = 0; i < 95; i++) runner.push(received(runner.now(), [{ type: 'Send', link: i, message: hello }]));
