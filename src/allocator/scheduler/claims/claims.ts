@@ -71,8 +71,11 @@ export function setParts(board: Board, claim: Claim, placements: readonly Placem
 function replaceParts(board: Board, claim: Claim, placements: readonly Placement[]): Row[] {
   // A place has no time, so its parts that stay keep what they have. An agent may have the places of many services.
   const before = claim.parts;
-  const staying = ({ row, tasks }: Placement): ClaimPart | undefined =>
-    claim.kind === 'start' ? undefined : before.find((part) => part.row === row && part.tasks === tasks);
+  const byRow = new Map(claim.kind === 'start' ? [] : before.map((part) => [part.row, part]));
+  const staying = ({ row, tasks }: Placement): ClaimPart | undefined => {
+    const part = byRow.get(row);
+    return part?.tasks === tasks ? part : undefined;
+  };
   claim.parts = placements.map((one) => staying(one) ?? { claim, row: one.row, tasks: one.tasks, kept: [] });
 
   const [old, present] = [new Set(before), new Set(claim.parts)];

@@ -9,6 +9,9 @@ import { Candidates, freeOf } from './candidates.js';
 
 const NOWHERE: readonly Placement[] = [];
 
+/** Below this part of all rows, sorting them is cheaper than selecting them from the sorted rows of the board. */
+const FEW_ROWS = 0.1;
+
 /** The searches of one round. Within a round nothing becomes free, so a lane never looks at a row twice in vain. */
 export class AgentSearch {
   /** The number of starts so far; the caller counts them. */
@@ -23,8 +26,9 @@ export class AgentSearch {
     private readonly nowMs: number,
     opened: ReadonlySet<Row>,
   ) {
-    const rows = [...opened].sort((a, b) => a.rank - b.rank);
-    this.opened = new Candidates(board.names.length, rows, () => true);
+    const isFew = opened.size < FEW_ROWS * board.rows.length;
+    const rows = isFew ? [...opened].sort((a, b) => a.rank - b.rank) : board.rows;
+    this.opened = new Candidates(board.names.length, rows, (row) => opened.has(row));
   }
 
   /** The rows on which some of the lane's scarcest resource is free. */
