@@ -89,7 +89,7 @@ class Play {
       engine,
       seed,
       network: new Network({ world, delayMs: () => 1, timeoutMs: () => 5000, deliveredOnBreak: () => 0 }),
-      master: preemption ? { preemption: { ...PREEMPTION_DEFAULTS, ...times } } : {},
+      master: { reofferIntervalMs: 5, ...(preemption ? { preemption: { ...PREEMPTION_DEFAULTS, ...times } } : {}) },
       storeMs: () => 2,
       executorFate: () => ({ startMs: 5, bootMs: 5, outcome: 'runs' }),
       jobAnswered: () => undefined,

@@ -20,9 +20,6 @@ const REQUESTS_PER_CALL = 1000;
 /** A service that has failed at once so often in a row on an agent prefers other ones. */
 const FAILURES_TO_MOVE = 2;
 
-/** Followers wait for the end of a whole array, so only so many of its last tasks keep their places for them. */
-const LAST_TASKS = 100;
-
 /** The users of a role share it fairly. A principal is one user, whatever accounts its jobs name. */
 function shareUserOf({ stored }: Job): string {
   return stored.principal === undefined ? (stored.spec.user ?? '') : '';
@@ -68,7 +65,7 @@ function requestsOf({ followers }: ControllerState, job: Job): QueuedRequestMess
   const waitingIds = new Set(ids);
   if (running + runningOn.length > 0) ids.add(name);
   const hasMore = counts.queued > 0 || (maxPerAgent !== undefined && counts.ready > 0);
-  const isAwaited = followers.has(name) && counts.ready === 0 && running <= LAST_TASKS;
+  const isAwaited = followers.has(name) && counts.ready === 0;
   // The end of a task may let more instances or a follower wait. Its place is held until they are in the queue.
   const isLimited = ((hasMore && isStartable(job)) || isAwaited) && !isService(spec);
   const limit = isService(spec) ? FAILURES_TO_MOVE : Infinity;

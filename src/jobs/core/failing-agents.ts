@@ -124,3 +124,8 @@ export function expireAvoided(state: ControllerState, job: Job, effects: Control
   placement.expiryMs = Infinity;
   awaitExpiry(job, nextMs, effects);
 }
+
+/** Whether an agent fails, and the master may not have been told yet. */
+export function isNewlyFailing({ failing }: ControllerState, agentId: AgentId): boolean {
+  return failing.isChanged && (failing.agents.get(agentId)?.reason ?? '') !== '';
+}

@@ -9,7 +9,7 @@ import { mayRunOn, type Share } from '../../framework/task/core/template.js';
 import { stateDemand } from './demand.js';
 import { noteAbandonedTask } from './ended-task.js';
 import type { ControllerEffects } from './events.js';
-import { exclude } from './failing-agents.js';
+import { exclude, isNewlyFailing } from './failing-agents.js';
 import { gangVariables, placeGang } from './gang.js';
 import { layoutOf } from './layout.js';
 import type { Launch } from './placement.js';
@@ -131,6 +131,9 @@ function tasksOn(
 ): Launch[] {
   const { spec } = job.stored;
   if (!isStartable(job) || roleOf(job) !== (offer.allocationInfo?.role ?? '*')) return [];
+
+  // The scheduler made this offer before it knew that the agent fails, so it must decide again.
+  if (isNewlyFailing(state, offer.agentId)) return [];
 
   const room = mayRunOn(templateOf(spec), offer) ? Math.min(roomOn(job, offer), TASKS_PER_OFFER) : 0;
   const tasks: Launch[] = [];

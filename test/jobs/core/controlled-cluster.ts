@@ -39,7 +39,14 @@ export class ControlledCluster {
       network: this.network,
       engine,
       seed: 1,
-      master: { agentPingTimeoutMs: 1000, maxAgentPingTimeouts: 3, agentReregisterTimeoutMs: 20_000, ...master },
+      master: {
+        // As in a real master, freed resources are allocated before the controller learns of the end.
+        reofferIntervalMs: 5,
+        agentPingTimeoutMs: 1000,
+        maxAgentPingTimeouts: 3,
+        agentReregisterTimeoutMs: 20_000,
+        ...master,
+      },
       storeMs: () => 5,
       executorFate: () => ({ startMs: 10, bootMs: 20, outcome: 'runs' }),
       jobAnswered: (answer) => void this.answers.set(answer.request, answer),

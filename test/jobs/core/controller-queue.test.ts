@@ -759,7 +759,7 @@ for (const others of [[], ['whole']]) {
   test(`after an early end on ${others.length === 0 ? 'its' : 'another'} agent, a claim moves up before a lower priority starts`, () => {
     // The ends fall into different parts of an allocation interval.
     for (const endMs of [2100, 2400, 2700]) {
-      const on = new ControlledCluster(1 + others.length, [], { reofferIntervalMs: 5 });
+      const on = new ControlledCluster(1 + others.length);
       on.advance(3000);
       for (const name of others) submit(on, name, 8, { duration: '5hrs' });
       submit(on, 'short', 4, { duration: '10mins' });
@@ -779,14 +779,25 @@ test('a follower takes its turn in the order for the room of its predecessor', (
     [5, 'follower.0'],
     [-5, 'other.0'],
   ]) {
-    // As in a real master, freed resources are allocated before the controller learns of the end.
-    const on = new ControlledCluster(1, [], { reofferIntervalMs: 5 });
+    const on = new ControlledCluster(1);
     submit(on, 'first', 8, { labels: ends('finish', 2000) });
     submit(on, 'other', 8);
     submit(on, 'follower', 8, { priority, after: { first: 'succeeded' } });
 
     on.advance(3000);
     assert.deepEqual([...on.tasks().keys()], [next]);
+  }
+});
+
+test('the follower of a large array gets the room of its last tasks', () => {
+  for (const count of [50, 160, 400]) {
+    const on = clusterOf(1);
+    submit(on, 'first', 0.05, { count, priority: 5, labels: ends('finish', 2000) });
+    submit(on, 'other', 8);
+    submit(on, 'follower', 8, { priority: 5, after: { first: 'succeeded' } });
+
+    on.advance(10_000);
+    assert.deepEqual([...on.tasks().keys()], ['follower.0'], `${count} instances`);
   }
 });
 
