@@ -27,6 +27,7 @@ import { openSessionRecords, readSessions } from '../../src/containers/processes
 import { readUsages, type Usage } from '../../src/containers/processes/usage.js';
 import { canSwitchUser, findUser, userToRunAs, type User } from '../../src/containers/launch/users.js';
 import { describeWaitStatus, exitOfWaitStatus } from '../../src/containers/launch/wait-status.js';
+import '../exact-environment.js';
 
 const root = mkdtempSync(join(tmpdir(), 'mete-containers-'));
 after(() => rmSync(root, { recursive: true, force: true }));

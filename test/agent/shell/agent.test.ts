@@ -11,6 +11,7 @@ import { parseResources } from '../../../src/resources/parse-text.js';
 import { until } from '../../wait.js';
 import { CODE, jobTask, partOf, startFramework, type TestFramework } from '../executor/jobs.js';
 import { defaultExecutorOf, executorOf, startCluster, type TestCluster, type TestScheduler } from './cluster.js';
+import '../../exact-environment.js';
 
 let cluster: TestCluster;
 let agent: RunningAgent;

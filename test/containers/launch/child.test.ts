@@ -18,6 +18,7 @@ import { parseMounts } from '../../../src/containers/processes/mounts.js';
 import { startProcess } from '../../../src/containers/launch/process.js';
 import { obstacleTo } from '../../../src/containers/launch/start-failure.js';
 import { canSwitchUser, findUser, type User } from '../../../src/containers/launch/users.js';
+import '../../exact-environment.js';
 
 const root = mkdtempSync(join(tmpdir(), 'mete-child-'));
 chmodSync(root, 0o755);
