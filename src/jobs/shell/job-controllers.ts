@@ -43,6 +43,12 @@ import type { JobPolicy, Submitter } from './policy.js';
 import { type JobCallback, WaitingCalls } from './waiting-calls.js';
 import type { Webhooks } from './webhooks.js';
 
+/**
+ * One event of the master has the updates of many tasks, and each becomes an event here. With the master's limit, a
+ * controller would fall behind in every turn.
+ */
+const EVENTS_PER_TURN = 8192;
+
 export interface JobControllersOptions {
   readonly driver: Pick<MasterDriver, 'open' | 'receive' | 'gone' | 'operate'>;
   readonly state: MasterState;
@@ -334,6 +340,7 @@ class Controllers implements JobControllers {
       core: { reduce: reduceController },
       state: createController({ ...identity, master, timeZones, seed, nowMs: clock.nowMs(), registry: jobs }),
       clock,
+      turnLimit: EVENTS_PER_TURN,
       perform: (batch) => {
         if (mayAct()) this.perform(controller, principal, batch);
       },

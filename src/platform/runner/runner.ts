@@ -237,7 +237,7 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
     if (this.head === this.queue.length) {
       this.queue = [];
       this.head = 0;
-    } else if (this.head > this.turnLimit * 8) {
+    } else if (this.head > this.waiting) {
       this.queue = this.queue.slice(this.head);
       this.head = 0;
     }

@@ -46,17 +46,27 @@ const variablesOf = cached(
   },
 );
 
+/** The variables of the latest task, by position. The tasks of an array differ in few, and share the others. */
+const latest: Variables = [];
+
+function variableAt(position: number, name: string, value: string): Variables[number] {
+  const known = latest[position];
+  if (known?.name !== name || known.value !== value) latest[position] = { name, value };
+  return latest[position]!;
+}
+
 /** Adds the variables of a task to its command. Those of the template take precedence over `own`. */
 function withEnvironment(
   command: CommandInfo,
   template: TaskTemplate,
   own: Readonly<Record<string, string>>,
 ): CommandInfo {
+  const { secrets } = template;
   const { plain, secret } = variablesOf(template);
   const variables: Variables = [];
   for (const name in own) {
-    if (!secret.some((variable) => variable.name === name))
-      variables.push(plain.get(name) ?? { name, value: own[name]! });
+    if (secrets !== undefined && Object.hasOwn(secrets, name)) continue;
+    variables.push(plain.get(name) ?? variableAt(variables.length, name, own[name]!));
   }
   for (const [name, variable] of plain) if (!Object.hasOwn(own, name)) variables.push(variable);
   for (const variable of secret) variables.push(variable);
