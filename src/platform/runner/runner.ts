@@ -310,7 +310,7 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
     this.cancelWake = this.options.clock.wakeAt(atMs, () => {
       this.wakeMs = Infinity;
       this.cancelWake = null;
-      if (!this.scheduled && !this.stopped) this.schedule();
+      if (!this.scheduled && !this.stopped) this.turn();
     });
   }
 

@@ -28,8 +28,9 @@ export class TurnGate implements Clock {
     return this.clock.nowMs();
   }
 
+  /** A timer is not delayed, but the turn that it begins counts towards the next pause. */
   wakeAt(atMs: number, callback: () => void): () => void {
-    return this.clock.wakeAt(atMs, callback);
+    return this.clock.wakeAt(atMs, () => this.run(callback));
   }
 
   defer(turn: () => void): void {
@@ -49,9 +50,14 @@ export class TurnGate implements Clock {
     if (this.isClosed) return this.clock.defer(this.runNext);
 
     this.pauseEndMs = null;
-    this.turns.shift()!();
-    this.busyMs += this.nowMs() - beginMs;
+    this.run(this.turns.shift()!);
   };
+
+  private run(turn: () => void): void {
+    const beginMs = this.nowMs();
+    turn();
+    this.busyMs += this.nowMs() - beginMs;
+  }
 
   private areSocketsDue(nowMs: number): boolean {
     return this.pauseEndMs === null ? this.busyMs >= BUSY_MS : this.hasAccepted && nowMs < this.pauseEndMs;
