@@ -59,7 +59,10 @@ interface Plan {
   readonly key?: string | undefined;
 }
 
-/** Returns what the call does to each job, predecessors first. */
+/**
+ * Returns what the call does to each job, predecessors first. It has no loop statement: V8 would compile that during a
+ * large file, without the code behind it, and Node 20 would then deoptimize in every later call.
+ */
 export function submit(state: ControllerState, call: Submission, effects: ControllerEffects): AppliedJob[] | Refusal {
   const key = call.type === 'CREATE' ? call.key : undefined;
   const { spec: former, stopped = false } = (key === undefined ? undefined : state.byKey.get(key))?.stored ?? {};
@@ -73,17 +76,19 @@ export function submit(state: ControllerState, call: Submission, effects: Contro
     call.type === 'APPLY_ALL' ? call.specs : [afterNamesakes(state, call, named(call.spec))],
   );
   if ('status' in specs) return specs;
+
   // A change must not drop a run that is due.
-  for (const job of specs.flatMap(({ name }) => state.jobs.get(name) ?? [])) runIfDue(state, job, effects);
-  const plans: Plan[] = [];
-  for (const spec of specs) {
-    const plan = planFor(state, call, spec);
-    if ('status' in plan) return plan;
-    plans.push(withFields(plan, { key }));
-  }
+  specs.flatMap(({ name }) => state.jobs.get(name) ?? []).forEach((job) => runIfDue(state, job, effects));
+
+  const outcomes = specs.map((spec) => planFor(state, call, spec));
+  const refusal = outcomes.find((outcome) => 'status' in outcome);
+  if (refusal !== undefined) return refusal;
+
+  const plans = outcomes.filter((outcome) => 'step' in outcome).map((plan) => withFields(plan, { key }));
   const applied = plans.map((plan) => describe(state, plan));
   if (isDryRun(call)) return applied;
-  for (const plan of plans) carryOut(state, plan, effects);
+
+  plans.forEach((plan) => carryOut(state, plan, effects));
   return applied.map((one) => ({ ...one, version: state.jobs.get(one.name)?.stored.version ?? 0 }));
 }
 

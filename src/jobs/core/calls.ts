@@ -41,9 +41,10 @@ export function handleCall(state: ControllerState, event: JobCalled, effects: Co
   const names = call.type === 'CREATE' ? outcome.map((applied) => applied.name) : namesOf(call);
   const name = names[0] ?? '';
   const isSigned = isSubmission(call) ? !isDryRun(call) : credential !== undefined;
-  for (const job of isSigned ? names.flatMap((each) => state.jobs.get(each) ?? []) : []) {
-    if (job.stored.credential !== credential) amend(state, job, { credential });
-  }
+  const signed = isSigned ? names.flatMap((each) => state.jobs.get(each) ?? []) : [];
+
+  // As in `submit`, a loop statement would slow down the calls after a large file.
+  signed.filter((job) => job.stored.credential !== credential).forEach((job) => amend(state, job, { credential }));
   state.continuations.push({ type: 'answer', request, name, applied: outcome });
 }
 
