@@ -211,7 +211,7 @@ export interface ControllerState {
   /** Those of them that have changed since their last step. */
   readonly stale: Set<Job>;
   /** Jobs whose instances have changed in this event. */
-  readonly touched: Set<Job>;
+  touched: Set<Job>;
   /** Jobs that may have ended in this event. */
   readonly ending: Set<Job>;
   /** Names of jobs whose healthy instances have changed in this event. */
@@ -343,7 +343,6 @@ export function isOver(job: Job): boolean {
 
 export function setPhase(state: ControllerState, instance: Instance, phase: Phase): void {
   const { job, phase: before } = instance;
-  const wasChanged = state.changedDemand.has(job);
   job.counts[before]--;
   instance.phase = phase;
   job.counts[phase]++;
@@ -358,7 +357,7 @@ export function setPhase(state: ControllerState, instance: Instance, phase: Phas
   const isLaunch = before === 'ready' && phase === 'storing';
   const isRunning =
     before === 'starting' && (phase === 'starting' || phase === 'running') && (job.rangeSize ?? 1) === 1;
-  if (!wasChanged && (isLaunch || isRunning)) state.changedDemand.delete(job);
+  if (!isLaunch && !isRunning) state.changedDemand.add(job);
 }
 
 /** Records how an instance has ended, in place of its former end. */
@@ -399,7 +398,7 @@ function updateSets(state: ControllerState, instance: Instance, before: Phase | 
   state.touched.add(job);
   if (before !== phase) setOf(before)?.delete(instance);
   setOf(phase)?.add(instance);
-  updateRequest(state, instance);
+  moveToRequest(instance);
 }
 
 export function isStartable({ refusal, isEarly, stored }: Job): boolean {
@@ -423,11 +422,15 @@ export function requestIdOf(instance: Instance): string {
 
 /** Puts an instance into the request in which it waits, or takes it out. */
 export function updateRequest(state: ControllerState, instance: Instance): void {
+  state.changedDemand.add(instance.job);
+  moveToRequest(instance);
+}
+
+function moveToRequest(instance: Instance): void {
   const { job, phase, index, requestId: before } = instance;
   const { waiting } = job.placement;
   const isWaiting = (phase === 'ready' || phase === 'storing') && job.instances.get(index) === instance;
   const id = isWaiting ? requestIdOf(instance) : null;
-  state.changedDemand.add(job);
   if (id === before) return;
   const former = before === null ? undefined : waiting.get(before);
   former?.delete(instance);
@@ -475,6 +478,7 @@ export function addInstance(state: ControllerState, job: Job, at: number, phase:
   job.instances.set(at, instance);
   job.counts[phase]++;
   updateSets(state, instance, null);
+  state.changedDemand.add(job);
   return instance;
 }
 

@@ -18,7 +18,9 @@ export function checkWaiting(state: ControllerState, effects: ControllerEffects)
     else if (job.stored.spec.gang !== true) limitParallelism(state, job);
     if (hasDoubtfulVolume(state, job)) effects.push({ type: 'ListAgents' });
   }
-  state.touched.clear();
+
+  // This runs for each event. `clear` would allocate its new table in the old generation.
+  state.touched = new Set();
 }
 
 /** Notes whether the time of `notBefore` has come, and otherwise waits for it. */
