@@ -330,7 +330,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     driveMaster({
       state,
       config,
-      clock,
+      clock: options.clock ?? gate.ofMaster,
       journal,
       version,
       log,

@@ -5,7 +5,8 @@
  *
  * - After turns of `BUSY_MS` in all, there is a pause in which the sockets are served.
  * - The pause ends when the accept queue is empty, or after a timeout of `ACCEPT_MS`.
- * - Every turn runs, in the order of the calls.
+ * - Every turn runs, in the order of the calls. Only that of the master's own core overtakes others, once it has waited
+ *   for `BUSY_MS`: it answers all other cores, so with one turn in fifty its queue would grow without end.
  */
 import type { Clock } from './clock.js';
 
@@ -21,6 +22,18 @@ export class TurnGate implements Clock {
   private hasAccepted = false;
   /** The deadline of the pause; null: there is none. */
   private pauseEndMs: number | null = null;
+  /** The waiting turn of the master's own core, and how long other turns have run before it. */
+  private masterTurn: { readonly turn: () => void; waitedMs: number } | null = null;
+
+  /** The clock of the master's own core. */
+  readonly ofMaster: Clock = {
+    nowMs: () => this.nowMs(),
+    wakeAt: (atMs, callback) => this.wakeAt(atMs, callback),
+    defer: (turn) => {
+      this.masterTurn = { turn, waitedMs: 0 };
+      this.defer(turn);
+    },
+  };
 
   constructor(private readonly clock: Clock) {}
 
@@ -50,13 +63,26 @@ export class TurnGate implements Clock {
     if (this.isClosed) return this.clock.defer(this.runNext);
 
     this.pauseEndMs = null;
-    this.run(this.turns.shift()!);
+    this.run(this.takeNext());
   };
 
+  private takeNext(): () => void {
+    const { turns, masterTurn } = this;
+    const at = masterTurn !== null && masterTurn.waitedMs >= BUSY_MS ? turns.indexOf(masterTurn.turn) : 0;
+    const turn = turns.splice(at, 1)[0]!;
+
+    if (turn === masterTurn?.turn) this.masterTurn = null;
+    return turn;
+  }
+
   private run(turn: () => void): void {
+    const { masterTurn } = this;
     const beginMs = this.nowMs();
     turn();
-    this.busyMs += this.nowMs() - beginMs;
+
+    const turnMs = this.nowMs() - beginMs;
+    this.busyMs += turnMs;
+    if (masterTurn !== null) masterTurn.waitedMs += turnMs;
   }
 
   private areSocketsDue(nowMs: number): boolean {

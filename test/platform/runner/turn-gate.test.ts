@@ -15,11 +15,11 @@ class Loop {
   gate = new TurnGate({ nowMs: () => this.timeMs, defer: (callback) => this.deferred.push(callback) });
 
   /** A core that asks for its next turn at the end of each. */
-  addCore(name, turnMs, turns) {
-    this.gate.defer(() => {
+  addCore(name, turnMs, turns, clock = this.gate) {
+    clock.defer(() => {
       this.turns.push({ name, turnMs, iteration: this.iteration, beginMs: this.timeMs });
       this.timeMs += turnMs;
-      if (turns > 1) this.addCore(name, turnMs, turns - 1);
+      if (turns > 1) this.addCore(name, turnMs, turns - 1, clock);
     });
   }
 
@@ -75,6 +75,28 @@ test('every turn runs in its order, also in a flood of connections, and long tur
       assert.equal(name, at % cores, `seed ${seed}`);
       assert.ok(busyMs < 20, `seed ${seed}: a turn follows ${busyMs} ms of others`);
       assert.ok(waitMs <= 12, `seed ${seed}: a turn waits for ${waitMs} ms`);
+    });
+  }
+});
+
+test("the master's core overtakes many busy cores, which keep their order and get their time", () => {
+  for (let seed = 1; seed <= 100; seed++) {
+    const random = createRandom(seed);
+    const loop = new Loop();
+    loop.addCore('master', random.pick([0, 5, 60]), 20, loop.gate.ofMaster);
+    for (let name = 0; name < 50; name++) loop.addCore(name, random.whole(1, 10), 10);
+
+    while (loop.deferred.length > 0) loop.iterate();
+
+    const others = loop.turns.filter(({ name }) => name !== 'master');
+    assert.equal(others.length, 500, `seed ${seed}`);
+    others.forEach(({ name }, at) => assert.equal(name, at % 50, `seed ${seed}`));
+
+    const own = loop.turns.filter(({ name }) => name === 'master');
+    assert.equal(own.length, 20, `seed ${seed}`);
+    own.slice(1).forEach(({ beginMs }, at) => {
+      const waitMs = beginMs - own[at].beginMs - own[at].turnMs;
+      assert.ok(waitMs >= 20 && waitMs < 30, `seed ${seed}: the master waits for ${waitMs} ms`);
     });
   }
 });
