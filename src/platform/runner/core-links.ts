@@ -300,7 +300,7 @@ function unexpected(type: MessageType): MeteError {
     field: 'message',
     value: type,
     reason: 'this receiver does not accept the message',
-    hint: 'see docs/reference/protocol.md for the receiver of each message',
+    hint: 'check the address and port',
   });
 }
 

@@ -17,6 +17,9 @@ const CERTS: readonly Example[] = [
   ['mete certs issue m1=10.77.0.1 m2=10.77.0.2 ops', 'two machines and a user'],
   ['scp -r mete-certs/m2 root@10.77.0.2:/etc/mete'],
   ['mete master --config mete-certs/m1/master.json --ip 10.77.0.1'],
+  ['mete agent --config /etc/mete/agent.json --ip 10.77.0.2 --master 10.77.0.1'],
+  ['cd mete-certs/ops; export METE_MASTER=https://10.77.0.1:5050'],
+  ['mete agents --tls-ca ca.crt --tls-cert tls.crt --tls-key tls.key'],
 ];
 
 /** By the words after `mete`. A command that only has subcommands shows the first example of each. */

@@ -58,6 +58,6 @@ export function rejectedError(name: string, { message, facts = {} }: Rejection, 
   const hint =
     facts.acl === 'register_frameworks'
       ? 'choose a role that the ACL register_frameworks permits to your principal'
-      : 'check its role, user and principal';
+      : 'check its role, user and principal; `mete help connection` has the flags for passwords and certificates';
   return new MeteError('FORBIDDEN', { field, value: name, reason: message, hint, facts });
 }
