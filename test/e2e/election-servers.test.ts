@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { parseEnsembleUrl } from '../../src/base/ensemble-url.js';
 import { EtcdClient } from '../../src/platform/ha/etcd-client.js';
-import { NO_ETCD, startEtcdCluster } from '../platform/ha/etcd-server.js';
+import { NO_ETCD, resumeMember, startEtcdCluster } from '../platform/ha/etcd-server.js';
 import { startLossyProxy } from '../platform/ha/lossy-proxy.js';
 import type { ServerProcess } from '../platform/ha/server-process.js';
 import { NO_ZOOKEEPER, OUTLIVES_LEADER_MS, startZooKeeper } from '../platform/ha/zookeeper-servers.js';
@@ -50,7 +50,8 @@ async function survivesFaults(t: TestContext, ensemble: Ensemble, sessionMs: num
     ensemble.servers[index]!.freeze();
     await runJob(`frozen-${index}`);
     await outlast();
-    ensemble.servers[index]!.thaw();
+    if (scheme === 'etcd') await resumeMember(ensemble.servers[index]!);
+    else ensemble.servers[index]!.thaw();
 
     proxy.loseAnswers();
     await runJob(`cut-off-${index}`);

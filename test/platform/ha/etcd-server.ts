@@ -56,6 +56,21 @@ function createMember(
   return createServerProcess(command, () => isHealthy(port));
 }
 
+/** Before 3.4.31 and 3.5.13, a leader that resumes after a freeze may revoke leases that its successor has renewed. */
+async function revokesRenewedLeases(): Promise<boolean> {
+  const { stdout } = await promisify(execFile)('etcd', ['--version']);
+  const [, minor, patch] = /etcd Version: 3\.(\d+)\.(\d+)/.exec(stdout) ?? [];
+  return (minor === '4' && Number(patch) < 31) || (minor === '5' && Number(patch) < 13);
+}
+
+/** Ends the freeze of a member. One that might revoke renewed leases is restarted instead. */
+export async function resumeMember(member: ServerProcess): Promise<void> {
+  if (!(await revokesRenewedLeases())) return member.thaw();
+
+  await member.kill();
+  await member.start();
+}
+
 export interface EtcdCluster {
   readonly servers: readonly ServerProcess[];
   /** Replaces a member by a new one, without data, at the same address. */
