@@ -6,7 +6,7 @@ import { availableParallelism } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { MeteError } from '../../base/errors.js';
-import { canAccess } from '../../platform/system/files.js';
+import { canAccess, namesIn } from '../../platform/system/files.js';
 import type { StartErrorCode } from '../../protocol/messages/command-exit.js';
 import { Semaphore } from '../images/store/concurrency.js';
 import type { Child } from '../launch/child.js';
@@ -176,13 +176,33 @@ export async function forgetContainer({ root, id }: OciContainer, cgroupsPath: s
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') return false;
     }
   }
-  await rm(join(root, id), { recursive: true, force: true });
-  return true;
+
+  try {
+    await rm(join(root, id), { recursive: true, force: true });
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * runc 1.1 mounts its own program into the state of a container, for a moment at each `exec`. If it is killed in that
+ * moment, as a health check is when its task ends, the mount stays, and not even runc can remove the state.
+ */
+async function unmountLeftovers({ root, id }: OciContainer): Promise<void> {
+  const state = join(root, id);
+  const paths = namesIn(state)
+    .filter((name) => name.startsWith('runc.'))
+    .map((name) => join(state, name));
+
+  if (paths.length > 0) await run('umount', ['--lazy', ...paths], { env: { PATH: DEFAULT_PATH } });
 }
 
 /** Removes the container and its control groups, and kills what still runs in it. Never rejects. */
 export async function deleteContainer(container: OciContainer): Promise<void> {
   const { runtime, root, id } = container;
   const limits = { timeout: DELETE_MS, killSignal: 'SIGKILL' } as const;
+
+  await unmountLeftovers(container).catch(() => undefined);
   await RUNTIME_SLOTS.run(() => run(runtime, ['--root', root, 'delete', '--force', id], limits)).catch(() => undefined);
 }

@@ -1,7 +1,8 @@
 /** What containers with images take and free, with networks that only note their calls. */
 import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -9,7 +10,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { Networks } from '../../../src/containers/cni/networks.js';
 import type { ContainerRequest } from '../../../src/containers/containerizer.js';
 import type { ContainerInfo } from '../../../src/protocol/messages/container.js';
-import { storeOf } from './busybox.js';
+import { SKIP as skip, storeOf } from './busybox.js';
 import { openContainers } from './containers.js';
 
 const root = mkdtempSync(join(tmpdir(), 'mete-oci-'));
@@ -40,6 +41,22 @@ test('a container holds its image until it is detached, so that a crash in betwe
   await containers.prepare(requestOf('c1', new AbortController().signal), IMAGE);
   await containers.release('c1');
   assert.deepEqual([held, await images.holders()], [[1], []]);
+});
+
+test('a container is freed although a killed `runc exec` has left a mount in its state', { skip }, async (t) => {
+  const images = storeOf([]);
+  const containers = openContainers(join(root, 'mount'), images, { networks: networksWith({}) });
+  const { oci } = await containers.prepare(requestOf('c3', new AbortController().signal), IMAGE);
+
+  const state = join(oci.root, oci.id);
+  const leftover = join(state, 'runc.4TGo5o');
+  mkdirSync(state, { recursive: true });
+  writeFileSync(leftover, '');
+  execFileSync('mount', ['--bind', '--read-only', oci.runtime, leftover]);
+  t.after(() => spawnSync('umount', [leftover]));
+
+  await containers.release('c3');
+  assert.deepEqual([existsSync(state), existsSync(oci.bundle), await images.holders()], [false, false, []]);
 });
 
 test('a container that is released while it joins a network is detached afterwards', async () => {
