@@ -2,7 +2,15 @@
 import { checkZoneName, parseCron } from '../../base/cron.js';
 import { type ErrorDetail, MeteError } from '../../base/errors.js';
 import { utf8Length } from '../../base/utf8.js';
-import { durationFault, fault, NAME, rangeFault, shapeFault, taskFault } from '../../framework/task/core/check-task.js';
+import {
+  checkAmounts,
+  durationFault,
+  fault,
+  NAME,
+  rangeFault,
+  shapeFault,
+  taskFault,
+} from '../../framework/task/core/check-task.js';
 import { MAX_GANG_COUNT } from '../../protocol/job-limits.js';
 import { type JobSpec, jobSpec } from '../../protocol/messages/job.js';
 import { compileChecks } from '../../protocol/schema/check-compiler.js';
@@ -189,11 +197,15 @@ function checkSpecificResources(spec: JobSpec): ErrorDetail | null {
   if (other !== undefined) return refuse(`the job has \`${other}\`, too`, 'remove one of them');
 
   try {
-    const { lots } = parseResources(text);
+    const exactResources = parseResources(text);
+    const { lots } = exactResources;
     if (!lots.every(isPlain)) return refuse('it has a disk with a source', 'give a `volume`');
 
     const twice = lots.find(({ descriptor: { name, type } }) => type !== 'SCALAR' && Object.hasOwn(resources, name));
-    return twice === undefined ? null : refuse(`\`resources\` has ${twice.descriptor.name}, too`, 'remove one of them');
+    if (twice !== undefined) return refuse(`\`resources\` has ${twice.descriptor.name}, too`, 'remove one of them');
+
+    // The template adds both kinds, so it cannot be made from invalid amounts.
+    return checkAmounts({ resources, exactResources });
   } catch (error) {
     if (!(error instanceof MeteError)) throw error;
     return refuse(error.reason, error.hint);

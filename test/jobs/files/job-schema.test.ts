@@ -168,6 +168,16 @@ test('the schema and apply agree on combinations of fields', () => {
   );
 });
 
+test('the amounts of a job are checked beside its specific resources', () => {
+  const job = { name: 'a', command: 'x', specificResources: 'cpus(db):1' };
+  const refusalWith = (resources: object): string => refusalOf({ ...job, resources }, 'a.json') ?? '';
+
+  assert.match(refusalWith({ ports: 1 }), /resources\.ports.*ports have names/s);
+  assert.match(refusalWith({ mem: -1 }), /resources\.mem/);
+  assert.match(refusalWith({ mem: 0.0001 }), /resources\.mem.*rounded to 0/s);
+  assert.equal(refusalWith({ cpus: 0, mem: 0 }), '');
+});
+
 test('the schema accepts the files of Marathon and Chronos', () => {
   compare({ id: '/web', cmd: 'x' });
   compare([{ name: 'a', command: 'x', schedule: 'R/2030-01-01T02:00:00Z/P1D' }]);

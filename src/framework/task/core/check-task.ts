@@ -149,14 +149,14 @@ function checkHealth({ health, ports = [] }: TaskSpec): ErrorDetail | null {
   return fault('health.path', path, 'it is not a path', 'begin it with /, and escape spaces and non-ASCII as in a URL');
 }
 
-function checkAmounts(template: TaskTemplate): ErrorDetail | null {
+export function checkAmounts(template: TaskTemplate): ErrorDetail | null {
   const { resources = {}, exactResources } = template;
-  if (exactResources !== undefined) return null;
   if (resources['ports'] !== undefined) {
     return fault('resources.ports', resources['ports'], 'ports have names', 'write "ports": ["http"]');
   }
   try {
-    return checkRequested(template, needsOf(template).scalarQuantities());
+    const amounts = needsOf(exactResources === undefined ? template : { resources });
+    return checkRequested(template, amounts.scalarQuantities());
   } catch (error) {
     if (!(error instanceof MeteError)) throw error;
     return fault(`resources.${error.field}`, error.value, error.reason, error.hint);
@@ -164,11 +164,13 @@ function checkAmounts(template: TaskTemplate): ErrorDetail | null {
 }
 
 /** A scheduler states the demand of many tasks together, so the master must not reject the request of one. */
-function checkRequested({ resources = {}, ports = [] }: TaskSpec, needs: Quantities): ErrorDetail | null {
+function checkRequested(template: TaskTemplate, needs: Quantities): ErrorDetail | null {
+  const { resources = {}, ports = [], exactResources } = template;
   const tiny = Object.entries(resources).find(([name, amount]) => amount !== 0 && !needs.has(name));
   if (tiny !== undefined) return fault(`resources.${tiny[0]}`, tiny[1], 'it is rounded to 0', 'give at least 0.001');
   const names = needs.size + Math.sign(ports.length);
-  if (names === 0) return fault('resources', resources, 'all amounts are 0', 'give what a task needs');
+  const isEmpty = names === 0 && exactResources === undefined;
+  if (isEmpty) return fault('resources', resources, 'all amounts are 0', 'give what a task needs');
   return names > MAX_NAMES ? fault('resources', names, `it has more than ${MAX_NAMES} names`, 'name fewer') : null;
 }
 
