@@ -100,9 +100,12 @@ const PIECES = [
 const text = fc.array(fc.constantFrom(...PIECES), { maxLength: 12 }).map((parts) => parts.join(''));
 const numRuns = Number(process.env['METE_FUZZ_RUNS'] ?? 2_000);
 
-function expectMessage(error: unknown): void {
+/** A message may quote what was given, and the pieces can spell NaN. */
+function expectMessage(error: unknown, ...given: string[]): void {
   if (!(error instanceof SlurmError)) throw error;
-  assert.doesNotMatch(error.message, /undefined|NaN/);
+
+  assert.doesNotMatch(error.message, /undefined/);
+  if (!given.some((one) => one.includes('NaN'))) assert.doesNotMatch(error.message, /NaN/);
 }
 
 /** A master without agents, which knows these jobs. */
@@ -158,7 +161,7 @@ test('a random value of any option gives a job or an error with a message', asyn
   await fc.assert(
     fc.asyncProperty(fc.constantFrom(...names), text, async (name, value) => {
       const submission = { options: new Options([[name, value]]), defaultName: 'a', command: 'a', environment: {} };
-      await jobOf(submission, masterWith([])).catch(expectMessage);
+      await jobOf(submission, masterWith([])).catch((error: unknown) => expectMessage(error, value));
     }),
     { numRuns },
   );
@@ -184,7 +187,7 @@ test('random text gives a result or an error with a message', () => {
         try {
           read();
         } catch (error) {
-          expectMessage(error);
+          expectMessage(error, one, other);
         }
       }
     }),
