@@ -108,6 +108,16 @@ function opensSession(host: string, port: number): Promise<boolean> {
   });
 }
 
+/**
+ * A member of an ensemble responds before it has applied the writes that it has missed; a write through it waits for
+ * them. Before 3.9.3, a member that loses its leader in between may keep wrong data (ZOOKEEPER-4712).
+ */
+async function isReady(host: string, port: number, members: number): Promise<boolean> {
+  if ((await roleOf(host, port)) === null) return false;
+
+  return members === 1 || opensSession(host, port);
+}
+
 /** Starts one server or an ensemble on an address of this machine; resolves when they respond. */
 export async function startZooKeeper(
   count = 1,
@@ -132,7 +142,7 @@ export async function startZooKeeper(
     mkdirSync(own);
     writeFileSync(join(own, 'myid'), String(index + 1));
     writeFileSync(join(own, 'zoo.cfg'), configuration(own, host, port, ensemble, settings));
-    const server = createServerProcess(command(join(own, 'zoo.cfg')), async () => (await roleOf(host, port)) !== null);
+    const server = createServerProcess(command(join(own, 'zoo.cfg')), () => isReady(host, port, count));
     return Object.assign(server, { port, role: () => roleOf(host, port) });
   });
   const close = async (): Promise<void> => {
