@@ -22,13 +22,24 @@ const runs = fc.array(
   fc.record({
     kind: fc.constantFrom(...KINDS),
     count: fc.constantFrom(1, 2, 3, 5, 70, 140),
-    differs: fc.constantFrom('id', 'id', 'name', 'data'),
+    differs: fc.constantFrom('id', 'id', 'name', 'data', 'index', 'index'),
     /** The id of the third task: an invalid one, or that of the second task of the first run. */
     third: fc.constantFrom(null, null, 'a/b', '0.1'),
   }),
   { minLength: 1, maxLength: 3 },
 );
 type Runs = typeof runs extends fc.Arbitrary<infer R> ? R : never;
+
+const JOB = { name: 'METE_JOB', value: 'n' };
+
+/** The command of an array. Some indices differ in more: one has another variable, user or program; one is invalid. */
+function commandAt(index: number): NonNullable<TaskInfo['command']> {
+  const variables = [
+    index === 4 ? { ...JOB, value: 'other' } : JOB,
+    { name: 'METE_INDEX', value: String(index), ...(index === 100 && { type: 'SECRET' as const }) },
+  ];
+  return { value: index === 110 ? 'other' : 'run', environment: { variables }, ...(index === 120 && { user: 'ann' }) };
+}
 
 function play(all: Runs, isShared: boolean, isWatched: boolean): { seen: unknown; withColumns: number } {
   const world = new World();
@@ -40,8 +51,14 @@ function play(all: Runs, isShared: boolean, isWatched: boolean): { seen: unknown
   const [offer] = framework.offers();
   const taskInfos = all.flatMap(({ kind: [needs, more], count, differs, third }, run) =>
     Array.from({ length: count }, (_, i) => {
+      const id = (i === 2 ? third : null) ?? `${run}.${i}`;
+      if (differs === 'index') {
+        const one = task(id, offer!, needs, { ...more, name: `n.${i}`, command: commandAt(i) });
+        return isShared ? one : structuredClone(one);
+      }
+
       const own = { name: differs === 'name' ? `n${i}` : 'n', ...(differs === 'data' && { data: Uint8Array.of(i) }) };
-      return structuredClone(task((i === 2 ? third : null) ?? `${run}.${i}`, offer!, needs, { ...more, ...own }));
+      return structuredClone(task(id, offer!, needs, { ...more, ...own }));
     }),
   );
   const operation = { type: 'LAUNCH' as const, launch: { taskInfos } };
@@ -68,6 +85,15 @@ test('equal tasks are launched like single ones', () => {
     { seed: 1, numRuns: 60 },
   );
   assert.ok(withColumns > 15, `${withColumns} launches had columns`);
+});
+
+test('the tasks of an array are launched like single ones, and sent as columns', () => {
+  const all: Runs = [{ kind: KINDS[0]!, count: 140, differs: 'index', third: null }];
+  const [shared, copied] = [play(all, true, false), play(all, false, false)];
+
+  assert.deepEqual(shared.seen, copied.seen);
+  // They begin with the indices 0, 5, 69, 101, 111 and 121.
+  assert.deepEqual([shared.withColumns, copied.withColumns], [6, 0]);
 });
 
 test('a frame has the description of equal tasks once, and every version reads the same tasks', () => {

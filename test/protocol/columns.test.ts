@@ -107,6 +107,41 @@ test('rejects columns that do not match the message before them', () => {
   }
 });
 
+function launchOfIndex(index: number) {
+  const variables = [
+    { name: 'METE_JOB', value: 'a' },
+    { name: 'METE_INDEX', value: String(index) },
+  ];
+  const own = { name: `a.${index}`, taskId: `t${index}` as TaskId };
+  const task = { ...own, agentId, command: { ...command, environment: { variables } } };
+  return { type: 'RUN_TASK', frameworkInfo, task } as const;
+}
+
+const TWO_INDICES = { taskIds: ['t7', 't9'] as TaskId[], names: ['a.7', 'a.9'], indices: ['7', '9'] };
+const ARRAY = { ...launchOfIndex(0), more: TWO_INDICES };
+
+test('each task of an array arrives with its name and index, also at older peers', () => {
+  for (const protocolVersion of [1, 2, 3, 4, 5]) {
+    const frames = encodeFrames([ARRAY], { protocolVersion });
+    assert.deepEqual(frames.flatMap(decodeFrame), [0, 7, 9].map(launchOfIndex));
+    assert.equal(decodeEach(frames[0]!, true).length, protocolVersion === 5 ? 1 : 3);
+  }
+});
+
+test('rejects indices without names, and those of a message that has no index', () => {
+  const { taskIds, names, indices } = TWO_INDICES;
+  for (const [{ type, ...body }, columns] of [
+    [launchOfIndex(0), { taskIds, indices }],
+    [launchOfIndex(0), { taskIds, names }],
+    [launchOfIndex(0), { taskIds, names: ['a.7'], indices: ['7'] }],
+    [messageOf('RUN_TASK', 0), TWO_INDICES],
+    [messageOf('ACKNOWLEDGE', 0), { ...TWO_ROWS, names, indices }],
+  ] as const) {
+    const frame = packr.pack([OPCODES[type], body, COLUMNS_OPCODE, columns]);
+    refuses('INVALID_MESSAGE', () => decodeFrame(frame), 'columns that do not match');
+  }
+});
+
 test('a short frame cannot stand for hundreds of megabytes; senders write such rows in full', () => {
   const longId = 'S'.repeat(2 ** 21) as AgentId;
   const columns = { taskIds: Array<string>(MAX_ROWS).fill('t'), uuids: new Uint8Array(16 * MAX_ROWS) };
@@ -120,7 +155,7 @@ test('a short frame cannot stand for hundreds of megabytes; senders write such r
 });
 
 test('a corrupted frame with columns is rejected, or has only valid rows', () => {
-  const frames = TYPES.map((type) => encodeFrames(many(type, 3))[0]!.slice());
+  const frames = [...TYPES.map((type) => many(type, 3)), [ARRAY]].map((sent) => encodeFrames(sent)[0]!.slice());
   const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 });
   fc.assert(
     fc.property(fc.constantFrom(...frames), changes, (whole, edits) => {

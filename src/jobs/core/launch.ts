@@ -25,7 +25,7 @@ import {
   setPhase,
   setTask,
 } from './state.js';
-import { sizeOf, taskOf, templateOf } from './task.js';
+import { type MadeTask, siblingTaskOf, sizeOf, taskOf, templateOf } from './task.js';
 import { shareWithVolume, withVolume } from './volumes.js';
 
 /** Bounds of one ACCEPT: its tasks, and the characters of their descriptions. The rest is offered again. */
@@ -73,9 +73,11 @@ function launchGang(state: ControllerState, offers: readonly OfferMessage[], eff
   });
   if (ranks === null) return false;
   const variablesOf = gangVariables(job, ranks);
-  const tasks = ranks.map(({ instance, offer, share }) =>
-    newTask(state, instance, offer, share, variablesOf(instance.index)),
-  );
+  const tasks = ranks.map(({ instance, offer, share }) => {
+    const env = variablesOf(instance.index);
+    beginLaunch(state, instance, offer, share);
+    return taskOf(instance, share, state.master, offer.hostname, env);
+  });
   state.continuations.push({ type: 'launch-gang', offerIds: offers.map(({ id }) => id), tasks });
   return true;
 }
@@ -142,6 +144,7 @@ function tasksOn(
   // Instances without ports or volumes take equal shares, and their tasks then have the same objects.
   const isPlain = (templateOf(spec).ports?.length ?? 0) === 0 && spec.volume === undefined && spec.everyAgent !== true;
   let last: ReturnType<typeof shareWithVolume> = null;
+  let made: MadeTask | null = null;
   for (
     let asking = waiting.first(job, offer.request!);
     asking !== undefined;
@@ -160,19 +163,21 @@ function tasksOn(
 
     last = share;
     left = left.minus(share.resources).minus(share.disk);
-    tasks.push(withVolume(state, instance, newTask(state, instance, offer, share), share.disk));
+    beginLaunch(state, instance, offer, share);
+
+    const sibling: TaskInfo | null = isSameShare ? siblingTaskOf(instance, made!) : null;
+    const task: TaskInfo = sibling ?? taskOf(instance, share, state.master, offer.hostname);
+    if (sibling === null) made = { instance, task };
+    tasks.push(withVolume(state, instance, withRange(state, instance, task), share.disk));
   }
   return tasks;
 }
 
-/** Its id is `NAME.INDEX.NUMBER`: the number is the time in milliseconds, or larger, so an id is never reused. */
-function newTask(
-  state: ControllerState,
-  instance: Instance,
-  offer: OfferMessage,
-  share: Share,
-  env?: Record<string, string>,
-): TaskInfo {
+/**
+ * Gives an instance its next task. The id is `NAME.INDEX.NUMBER`: the number is the time in milliseconds, or larger, so
+ * an id is never reused.
+ */
+function beginLaunch(state: ControllerState, instance: Instance, offer: OfferMessage, share: Share): void {
   const { job, index } = instance;
   const { spec, revision } = job.stored;
   state.lastNumber = Math.max(state.lastNumber + 1, Math.floor(state.nowMs));
@@ -188,5 +193,4 @@ function newTask(
   }
   setPhase(state, instance, 'storing');
   state.changedInstances.add(instance);
-  return withRange(state, instance, taskOf(instance, share, state.master, offer.hostname, env));
 }

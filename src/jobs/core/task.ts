@@ -5,6 +5,7 @@ import { commandTaskOf } from '../../framework/task/core/task-info.js';
 import { needsOf, roleOf, type Share, type TaskTemplate } from '../../framework/task/core/template.js';
 import { MOVES_LABEL } from '../../protocol/messages/drain-label.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
+import { siblingOf } from '../../protocol/messages/indexed-tasks.js';
 import { PORTS_LABEL } from '../../protocol/messages/ports-label.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import { parseResources } from '../../resources/parse-text.js';
@@ -67,6 +68,13 @@ export function isHolder({ job, index }: Instance): boolean {
 /** Bytes of the description. */
 export const sizeOf = cached((spec: JobSpec): number => utf8Length(JSON.stringify(spec)));
 
+/** With `indices`: the number of an instance minus its index. */
+function numberBaseOf({ job, index }: Instance): number | null {
+  const { spec, number = 0 } = job.stored;
+  return spec.indices === undefined ? null : number + numberOffsetOf(spec, index) - index;
+}
+
+/** `siblingTaskOf` must know each variable that depends on the instance. */
 function environmentOf(instance: Instance, share: Share, master: string, hostname: string): Record<string, string> {
   const { job, index } = instance;
   const { spec, number = 0 } = job.stored;
@@ -83,11 +91,16 @@ function environmentOf(instance: Instance, share: Share, master: string, hostnam
     METE_HOST: hostname,
     METE_COUNT: String(wantedCount(job)),
   };
-  if (spec.indices !== undefined) env['METE_NUMBER_BASE'] = String(number + numberOffsetOf(spec, index) - index);
+  const numberBase = numberBaseOf(instance);
+  if (numberBase !== null) env['METE_NUMBER_BASE'] = String(numberBase);
   if (instance.size !== null) env['METE_MEM'] = String(Math.floor(instance.size['mem'] ?? 0));
   if (runMs !== undefined) env['METE_SCHEDULED'] = String(Math.floor(runMs / 1000));
   if (spec.module !== undefined) Object.assign(env, { METE_MASTER: master, METE_ROLE: roleOf(spec) });
   return env;
+}
+
+function taskNameOf({ job, index }: Instance): string {
+  return `${job.stored.spec.name}.${index}`;
 }
 
 type Discovery = NonNullable<TaskInfo['discovery']>;
@@ -114,7 +127,7 @@ export function taskOf(
   });
 
   const task = commandTaskOf(isHolder(instance) ? holderTemplateOf(spec) : launchTemplateOf(spec), {
-    name: `${spec.name}.${instance.index}`,
+    name: taskNameOf(instance),
     taskId: instance.taskId!,
     agentId: instance.agentId!,
     share: { resources: share.resources, ports: mappings.map(({ containerPort }) => containerPort) },
@@ -133,4 +146,23 @@ export function taskOf(
     container.volumes = [{ containerPath: volume.path, hostPath: volumeNameOf(volume.path), mode: 'RW' }];
   }
   return task;
+}
+
+/** An instance, and what `taskOf` has returned for it. */
+export interface MadeTask {
+  readonly instance: Instance;
+  readonly task: TaskInfo;
+}
+
+/**
+ * What `taskOf` would return, as a copy of another task; null if they differ in more than id, name and index.
+ * REQUIRES: both have the same job, agent and share, and are not in a gang.
+ */
+export function siblingTaskOf(instance: Instance, { instance: other, task }: MadeTask): TaskInfo | null {
+  const { spec } = instance.job.stored;
+  const { env, secrets } = templateOf(spec);
+  if ((env?.['METE_INDEX'] ?? secrets?.['METE_INDEX']) !== undefined) return null;
+  if (restartsOf(instance) !== restartsOf(other) || numberBaseOf(instance) !== numberBaseOf(other)) return null;
+
+  return siblingOf(task, instance.taskId!, taskNameOf(instance), String(instance.index));
 }

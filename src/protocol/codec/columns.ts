@@ -1,16 +1,18 @@
 /**
  * Columns: consecutive messages of one type that differ only in task id, uuid and timestamp are sent as the first of
  * them and lists of these three. A message with columns means exactly its rows, in their order. The master passes
- * columns of statuses and acknowledgements on without making a message for each task; other receivers get the rows.
+ * columns of statuses and acknowledgements on without making a message for each task, also to and from its controllers
+ * of jobs; other receivers get the rows. The launches of an array also differ in name and index.
  */
 import type { Type } from 'typebox';
 import { equalExcept } from '../../base/equal-except.js';
 import { equalItems } from '../../base/equal-items.js';
 import { withFields } from '../../base/with-fields.js';
+import { indexPositionIn, siblingOf } from '../messages/indexed-tasks.js';
 import type { Message, MessageOf } from '../messages/messages.js';
 import { UUID_BYTES, type TaskStatus } from '../messages/task.js';
 import { isPlainStart } from '../messages/unacknowledged-starts.js';
-import { bytes, list, number, object, optional, taskId, type TaskId } from '../schema/schema.js';
+import { bytes, list, number, object, optional, taskId, type TaskId, text } from '../schema/schema.js';
 
 /** In a frame, columns follow their first message with this opcode. */
 export const COLUMNS_OPCODE = 400;
@@ -23,6 +25,8 @@ export const columnsSchema = object(
     taskIds: list(taskId, 'The task of each row.'),
     uuids: optional(bytes('16 bytes for each row, if the message before has a uuid.')),
     timestamps: optional(list(number('Seconds since 1970.'), 'The time of each row of statuses.')),
+    names: optional(list(text('Name.'), 'With `indices`: the name of each launched task.')),
+    indices: optional(list(text('Index.'), 'The value of METE_INDEX of each launched task.')),
   },
   'Further messages like the one before.',
 );
@@ -97,21 +101,21 @@ function isLikeStatus(a: TaskStatus, b: TaskStatus): boolean {
 }
 
 /** Joins the messages that can be in columns; null if no message has columns then. */
-export function intoColumns(messages: readonly WithColumns<Message>[]): readonly WithColumns<Message>[] | null {
-  const joined: WithColumns<Message>[] = [];
+export function intoColumns<M extends Message>(messages: readonly WithColumns<M>[]): readonly WithColumns<M>[] | null {
+  const joined: WithColumns<M>[] = [];
   let hasColumns = false;
   for (let i = 0; i < messages.length;) {
     const first = messages[i++]!;
     const rows = first.more === undefined ? rowsLike(first, messages, i) : null;
     if (rows !== null) i += rows.length;
     hasColumns ||= rows !== null || first.more !== undefined;
-    joined.push(rows === null ? first : (withFields(first, { more: columnsOf(rows) }) as WithColumns<Message>));
+    joined.push(rows === null ? first : (withFields(first, { more: columnsOf(rows) }) as WithColumns<M>));
   }
   return hasColumns ? joined : null;
 }
 
 /** The rows of the messages from `from` on that are like `first`; null if there are none. */
-function rowsLike(first: Message, messages: readonly WithColumns<Message>[], from: number): Row[] | null {
+function rowsLike<M extends Message>(first: M, messages: readonly WithColumns<M>[], from: number): Row[] | null {
   let rows: Row[] | null = null;
   for (let i = from; i < messages.length && i < from + MAX_ROWS; i++) {
     const next = messages[i]!;
@@ -141,12 +145,18 @@ function uuidsOf(rows: readonly Row[]): Uint8Array {
 }
 
 /** Whether these columns can follow this message. */
-export function canFollow(first: Message, { taskIds: { length }, uuids, timestamps }: Columns): boolean {
+export function canFollow(first: Message, columns: Columns): boolean {
+  const { taskIds, uuids, timestamps, names, indices } = columns;
+  const { length } = taskIds;
   const row = rowOf(first);
+  const isIndexed = indices !== undefined && first.type === 'RUN_TASK' && indexPositionIn(first.task) >= 0;
+
   return (
     row !== null &&
     length > 0 &&
     length <= MAX_ROWS &&
+    indices?.length === (isIndexed ? length : undefined) &&
+    names?.length === indices?.length &&
     uuids?.length === (row.uuid === undefined ? undefined : length * UUID_BYTES) &&
     timestamps?.length === (row.timestamp === undefined ? undefined : length)
   );
@@ -157,9 +167,14 @@ export function appendRows<M extends Message>(out: { push(message: M): unknown }
   for (let i = 0; i < columns.taskIds.length; i++) out.push(messageAt(first, columns, i) as M);
 }
 
-function messageAt(first: Message, { taskIds, uuids, timestamps }: Columns, i: number): Message {
+function messageAt(first: Message, { taskIds, uuids, timestamps, names, indices }: Columns, i: number): Message {
   const id = taskIds[i]!;
-  if (first.type === 'RUN_TASK') return { ...first, task: { ...first.task, taskId: id } };
+  if (first.type === 'RUN_TASK') {
+    const { task } = first;
+    const own = indices === undefined ? { ...task, taskId: id } : siblingOf(task, id, names![i]!, indices[i]!);
+    return { ...first, task: own };
+  }
+
   if (timestamps === undefined) return { ...(first as Acknowledgement), taskId: id, uuid: uuidAt(uuids!, i) };
   const timestamp = timestamps[i]!;
   const own = uuids === undefined ? { timestamp } : { uuid: uuidAt(uuids, i), timestamp };

@@ -138,7 +138,7 @@ function placeTask(
   const info = { name, taskId, agentId, resources, command: sleepCommand(leftMs) };
   const capabilities = [{ type: 'MULTI_ROLE' }];
   const own = { info, frameworkInfo: { ...frameworkInfo, capabilities }, state: 'TASK_RUNNING' as const };
-  agent.tasks.set(taskId, { ...own, id: taskId, first: null });
+  agent.tasks.set(taskId, { ...own, id: taskId, name, first: null });
   framework.tasks.set(taskId, { batch, agentId, launchedMs: 0, runningMs: 0 });
   return taskId;
 }

@@ -1,14 +1,14 @@
 /**
- * The fast path for equal tasks of a LAUNCH: those that differ from a launched one only in id, name and data. A frame
- * has their description once (src/protocol/codec/repeats.ts), so they share its objects. Only their ids and the sum of
- * their resources are validated. The result is that of launching each alone; test/master/equal-launches.test.ts
- * compares the two.
+ * The fast path for equal tasks of a LAUNCH: those that differ from a launched one only in id, name, and either data or
+ * the index in their array. A frame has their description once (src/protocol/codec/repeats.ts), and so has a controller
+ * of jobs, so they share its objects. Only their ids and the sum of their resources are validated. The result is that
+ * of launching each alone; test/master/equal-launches.test.ts compares the two.
  */
 import { equalExcept } from '../../../base/equal-except.js';
-import { addColumns, MAX_ROWS } from '../../../protocol/codec/columns.js';
+import { addColumns, type Columns, MAX_ROWS, type WithColumns } from '../../../protocol/codec/columns.js';
+import { indexOfSibling, siblingOf } from '../../../protocol/messages/indexed-tasks.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
-import type { TaskId } from '../../../protocol/schema/schema.js';
 import { validateId } from '../../../protocol/valid-id.js';
 import { taskAdded } from '../changes.js';
 import type { MasterEffect } from '../events.js';
@@ -18,12 +18,14 @@ import { toAgent } from '../send.js';
 import type { MasterState, Task } from '../state.js';
 import { taskLike } from './tasks.js';
 
+type RunTask = WithColumns<MessageOf<'RUN_TASK'>>;
+
 /** A launched task that started no executor. */
 export interface Launched {
   readonly given: TaskInfo;
   readonly task: Task;
   /** Its message, which is the latest effect. */
-  readonly message: MessageOf<'RUN_TASK'>;
+  readonly message: RunTask;
 }
 
 /** Tasks are compared ahead only this far, so that a long list with invalid tasks takes linear time. */
@@ -42,30 +44,32 @@ export function launchEqual(
   const { framework, agent } = acceptance;
   const { given, task: like } = first;
   const last = Math.min(tasks.length, from + MAX_AHEAD);
+
   let end = from;
   while (end < last && equalExcept(given, tasks[end]!, 'taskId', 'name', 'data')) end++;
+  const indices = end === from ? indicesOfSiblings(given, tasks, from, last) : [];
+  end += indices.length;
+
   const all = end === from ? null : multiplied(like.resources, end - from);
   if (all === null || !acceptance.remaining.contains(all)) return from;
+
   let { message } = first;
-  let rows: TaskId[] = [];
   let at = from;
   for (; at < end; at++) {
-    const { taskId, name, data } = tasks[at]!;
+    const { taskId, name } = tasks[at]!;
     if (validateId(taskId) !== null || framework.tasks.has(taskId)) break;
     if (framework.unreachableTasks.size > 0 && framework.unreachableTasks.has(taskId)) break;
     const task = taskLike(like, taskId, name);
     framework.tasks.set(taskId, task);
     agent.tasks.add(task);
     taskAdded(state, task);
-    if (state.sendsColumns && rows.length < MAX_ROWS && name === message.task.name && data === message.task.data) {
-      if (rows.push(taskId) === 1) addColumns(message, { taskIds: rows });
-      continue;
-    }
-    const { more: _more, ...common } = message as typeof message & { more?: unknown };
-    message = { ...common, task: { ...common.task, taskId, name, ...(data === undefined ? {} : { data }) } };
-    rows = [];
+
+    const index = indices[at - from];
+    if (state.sendsColumns && addRow(message, tasks[at]!, index)) continue;
+    message = messageLike(message, tasks[at]!, index);
     toAgent(agent, message, effects);
   }
+
   const count = at - from;
   if (count === 0) return from;
   framework.counters.live.TASK_STAGING += count;
@@ -73,4 +77,36 @@ export function launchEqual(
   addSums(state.counters.used, like.resources, count);
   acceptance.remaining = acceptance.remaining.minus(at === end ? all : multiplied(like.resources, count)!);
   return at;
+}
+
+/** The indices of the tasks from `from` on, as long as they have the template of `first`. */
+function indicesOfSiblings(first: TaskInfo, tasks: readonly TaskInfo[], from: number, last: number): string[] {
+  const indices: string[] = [];
+  for (let at = from; at < last; at++) {
+    const index = indexOfSibling(first, tasks[at]!);
+    if (index === null) break;
+    indices.push(index);
+  }
+  return indices;
+}
+
+/** Adds a task to the columns of a message; false if it needs its own. REQUIRES: all rows have an index, or none. */
+function addRow(message: RunTask, { taskId, name, data }: TaskInfo, index: string | undefined): boolean {
+  const isIndexed = index !== undefined;
+  if (!isIndexed && (name !== message.task.name || data !== message.task.data)) return false;
+  if (message.more?.taskIds.length === MAX_ROWS) return false;
+
+  const more: Columns = message.more ?? (isIndexed ? { taskIds: [], names: [], indices: [] } : { taskIds: [] });
+  more.taskIds.push(taskId);
+  more.names?.push(name);
+  more.indices?.push(index!);
+  addColumns(message, more);
+  return true;
+}
+
+function messageLike(like: RunTask, { taskId, name, data }: TaskInfo, index: string | undefined): RunTask {
+  const { more: _more, ...common } = like;
+  if (index !== undefined) return { ...common, task: siblingOf(like.task, taskId, name, index) };
+
+  return { ...common, task: { ...like.task, taskId, name, ...(data === undefined ? {} : { data }) } };
 }

@@ -40,7 +40,8 @@ export interface StatusRow {
 
 interface SimulatedTask {
   readonly id: TaskId;
-  /** Equal tasks share it, so its id may be that of another task. */
+  readonly name: string;
+  /** Equal tasks share it, so its id, name and index may be those of another task. */
   readonly info: TaskInfo;
   readonly frameworkInfo: FrameworkInfo;
   state: TaskState;
@@ -132,9 +133,9 @@ export function registration(agent: SimulatedAgent): AgentCall {
 }
 
 function taskMessage(task: SimulatedTask, agentId: AgentId, ordinal: number): ReportedTask {
-  const { id, info, frameworkInfo, state, first } = task;
+  const { id, name, info, frameworkInfo, state, first } = task;
   return {
-    name: info.name,
+    name,
     taskId: id,
     frameworkId: frameworkInfo.id!,
     agentId,
@@ -222,7 +223,8 @@ function runTasks(
   for (let i = -1; i < (more?.taskIds.length ?? 0); i++) {
     const id = i < 0 ? info.taskId : more!.taskIds[i]!;
     if (agent.tasks.has(id)) continue;
-    const task: SimulatedTask = { id, info, frameworkInfo, state: 'TASK_STAGING', first: null };
+    const name = i < 0 ? info.name : (more!.names?.[i] ?? info.name);
+    const task: SimulatedTask = { id, name, info, frameworkInfo, state: 'TASK_STAGING', first: null };
     agent.tasks.set(id, task);
     if (isSentOnce) {
       task.state = 'TASK_RUNNING';
@@ -304,7 +306,7 @@ function dropUnknownTask(
 ): void {
   const info = { name: '', taskId, agentId: agent.id! };
   const frameworkInfo = { id: frameworkId, user: '', name: '' };
-  const task: SimulatedTask = { id: taskId, info, frameworkInfo, state: 'TASK_STAGING', first: null };
+  const task: SimulatedTask = { id: taskId, name: '', info, frameworkInfo, state: 'TASK_STAGING', first: null };
   agent.tasks.set(taskId, task);
   advance(agent, atMs, task, 'TASK_DROPPED', outlet);
 }

@@ -1,0 +1,45 @@
+/** The task of an instance is the same whether it is made from the job, or copied from that of another index. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { needsOf } from '../../../src/framework/task/core/template.js';
+import { siblingTaskOf, taskOf, templateOf } from '../../../src/jobs/core/task.js';
+import { indexOfSibling } from '../../../src/protocol/messages/indexed-tasks.js';
+import type { JobSpec } from '../../../src/protocol/messages/job.js';
+import { ControlledCluster } from './controlled-cluster.js';
+
+/** The indices whose task is a copy of the first one's. `restarted`: an index that has had a task before. */
+function copiedIndices(fields: Partial<JobSpec>, restarted = -1): number[] {
+  const controlled = new ControlledCluster(1);
+  controlled.apply({ name: 'array', command: 'x', ...fields });
+  controlled.advance(1000);
+
+  const job = controlled.cluster.jobs!.state.jobs.get('array')!;
+  const share = { resources: needsOf(templateOf(job.stored.spec)), ports: [] };
+  const made = [...job.instances.values()].map((instance) => {
+    const { index, taskId, agentId } = instance;
+    if (index === restarted) instance.ended = { taskId: taskId!, agentId: agentId!, endedMs: 0 };
+    return { instance, task: taskOf(instance, share, 'master:5050', 'a1') };
+  });
+
+  return made.slice(1).flatMap(({ instance, task }) => {
+    const copy = siblingTaskOf(instance, made[0]!);
+    if (copy === null) return [];
+
+    assert.deepEqual(copy, task);
+    assert.equal(indexOfSibling(made[0]!.task, copy), String(instance.index), 'the master recognizes the copy');
+    return [instance.index];
+  });
+}
+
+test('the tasks of an array are copies of the first', () => {
+  const health = { type: 'command', command: 'true' } as const;
+  for (const fields of [{}, { env: { A: 'b' }, duration: '1hrs' }, { stdout: 'out-%a' }, { health }]) {
+    assert.deepEqual(copiedIndices({ count: 3, ...fields }), [1, 2]);
+  }
+});
+
+test('a task is no copy if other variables differ, or the job sets METE_INDEX', () => {
+  assert.deepEqual(copiedIndices({ count: 3 }, 1), [2]);
+  assert.deepEqual(copiedIndices({ indices: '3-5,9' }), [4, 5]);
+  assert.deepEqual(copiedIndices({ count: 3, env: { METE_INDEX: 'own' } }), []);
+});
