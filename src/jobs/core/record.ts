@@ -7,6 +7,7 @@ import type { ControllerEffects } from './events.js';
 import { gangStored } from './gang.js';
 import { killAfter } from './health.js';
 import { deliver } from './notify.js';
+import type { Launch } from './placement.js';
 import { type ControllerState, forgetTask, type Instance, type Job, setPhase } from './state.js';
 
 export function recordOf(instance: Instance): StoredInstance {
@@ -147,17 +148,21 @@ function launchStored(
   effects: ControllerEffects,
 ): void {
   const { scheduler } = state;
-  const current = launches.filter(({ task }) => state.byTask.get(task.taskId)?.phase === 'storing');
-  const wanted = current.map(({ task }) => task);
   const isOpen = scheduler.offers.has(offerId);
-  for (const { taskId } of wanted) {
-    const instance = state.byTask.get(taskId)!;
+  const current: Launch[] = [];
+  for (const launch of launches) {
+    const instance = state.byTask.get(launch.task.taskId);
+    if (instance?.phase !== 'storing') continue;
+
+    current.push(launch);
     setPhase(state, instance, isOpen ? 'starting' : 'ready');
     if (isOpen) continue;
     forgetTask(state, instance);
     state.changedInstances.add(instance);
   }
   if (!isOpen) return;
+
+  const wanted = current.map(({ task }) => task);
   const offerIds = [offerId];
   // Other instances may need the rest, and the master offers it again only if they do.
   const filters = { refuseSeconds: 0 };

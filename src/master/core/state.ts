@@ -201,9 +201,10 @@ export interface Task extends Listed<Task> {
   readonly resources: Resources;
   readonly user: string | undefined;
   readonly extras: TaskExtras;
-  /** When it was launched, and when it released its resources; 0 until then. */
+  /** When it was launched. */
   startedMs: number;
-  endedMs: number;
+  /** When it released its resources. Not 0 until then: at the first end, V8 would change the layout of all tasks. */
+  endedMs: number | null;
   /** Of a job's task that an agent has reported: its launch by a master's clock, while `startedMs` is by the agent's. */
   launchedMs: number | null;
   /** Null once the history has it. */

@@ -21,17 +21,20 @@ export function printDigest([a, b]: Digest): string {
 
 /** Two FNV-1a hashes with different seeds and a final mix: it detects corruption, not tampering. */
 export function digestOf(key: string, value: Uint8Array): Digest {
-  let a = 0x811c9dc5;
+  // With a seed beyond the signed integers, V8's loop takes half as long again.
+  let a = 0x811c9dc5 | 0;
   let b = 0x2f0b4a95;
   for (let i = 0; i < key.length; i++) {
     const unit = key.charCodeAt(i);
     a = Math.imul(a ^ unit, 0x01000193);
     b = (Math.imul(b ^ unit, 0x85ebca6b) + i) | 0;
   }
-  for (let i = 0; i < value.length; i++) {
+
+  const { length } = value;
+  for (let i = 0; i < length; i++) {
     const byte = value[i]!;
     a = Math.imul(a ^ byte, 0x01000193);
     b = (Math.imul(b ^ byte, 0x85ebca6b) + i) | 0;
   }
-  return [mix32(a ^ value.length), mix32(b ^ key.length)];
+  return [mix32(a ^ length), mix32(b ^ key.length)];
 }

@@ -28,7 +28,7 @@ export function call(state: SchedulerState, made: SchedulerCall, effects: Effect
     return false;
   }
   if (made.type === 'ACCEPT' || made.type === 'DECLINE') for (const id of made.offerIds) state.offers.delete(id);
-  if (made.type === 'ACCEPT') noteLaunched(state, launchedBy(made));
+  if (made.type === 'ACCEPT') for (const tasks of launchedBy(made)) noteLaunched(state, tasks);
   effects.push({ type: 'Send', link, message: made.type === 'ACCEPT' ? withSharedTasks(made) : made });
   return true;
 }
@@ -45,15 +45,17 @@ function withSharedTasks(made: MessageOf<'ACCEPT'>): MessageOf<'ACCEPT'> {
   return made.operations === undefined ? made : { ...made, operations: made.operations.map(shareEqualTasks) };
 }
 
-function launchedBy({ operations = [] }: MessageOf<'ACCEPT'>): readonly TaskInfo[] {
-  return operations.flatMap(({ launch, launchGroup }) => launch?.taskInfos ?? launchGroup?.taskGroup.tasks ?? []);
+/** The tasks of each operation. */
+function launchedBy({ operations = [] }: MessageOf<'ACCEPT'>): (readonly TaskInfo[])[] {
+  return operations.map(({ launch, launchGroup }) => launch?.taskInfos ?? launchGroup?.taskGroup.tasks ?? []);
 }
 
 /** The statuses of the tasks of a dropped call, which would otherwise never get one. */
 export function statusesOfDropped(state: SchedulerState, made: SchedulerCall): Notice[] {
   if (made.type !== 'ACCEPT' || state.phase === 'STOPPED') return [];
   const isAware = hasCapability(state.frameworkInfo, 'PARTITION_AWARE');
-  return launchedBy(made).map(({ taskId, agentId }) => {
+  const tasks = launchedBy(made).flat();
+  return tasks.map(({ taskId, agentId }) => {
     const status: TaskStatus = {
       taskId,
       agentId,

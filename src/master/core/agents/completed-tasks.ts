@@ -115,7 +115,7 @@ function listReceived(state: MasterState): void {
     hasPresumed = framework.isPresumedCompleted = true;
     for (const { startedMs, endedMs } of tasks) {
       framework.reregisteredMs = framework.registeredMs = Math.min(framework.registeredMs, startedMs);
-      framework.unregisteredMs = Math.max(framework.unregisteredMs ?? 0, endedMs);
+      framework.unregisteredMs = Math.max(framework.unregisteredMs ?? 0, endedMs ?? 0);
     }
     completedFrameworks.set(id, framework);
   }
@@ -135,5 +135,5 @@ function mergeTasks(framework: Framework, tasks: readonly Task[]): void {
     if (agentIds.get(task.id) === task.agentId || framework.unreachableTasks.has(task.id)) continue;
     all.push(task.framework === framework ? task : { ...task, framework });
   }
-  framework.completedTasks.replace(all.sort((a, b) => a.endedMs - b.endedMs));
+  framework.completedTasks.replace(all.sort((a, b) => (a.endedMs ?? 0) - (b.endedMs ?? 0)));
 }

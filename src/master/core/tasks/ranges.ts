@@ -29,7 +29,7 @@ export function indicesOf(task: Task): Task[] {
   };
   let startedMs = task.startedMs;
   const succeeded = durationsMs.map((durationMs, offset): Task => {
-    const endedMs = Math.min(startedMs + durationMs, task.endedMs === 0 ? Infinity : task.endedMs);
+    const endedMs = Math.min(startedMs + durationMs, task.endedMs ?? Infinity);
     const statuses: RecordedStatus[] = [
       { ...running, timestamp: startedMs / 1000 },
       { ...running, ...SUCCESS, timestamp: endedMs / 1000 },

@@ -95,7 +95,7 @@ function recordOf(
     user: placement.user,
     extras,
     startedMs,
-    endedMs: 0,
+    endedMs: null,
     launchedMs: null,
     origin: 'launched',
     state,

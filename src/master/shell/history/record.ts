@@ -136,8 +136,8 @@ function haveEqualScalars({ lots: a }: Resources, { lots: b }: Resources): boole
  * When a task ended. The end of a command may reach the master late, as after a restart of the agent, so the time of
  * its status counts. Other executors are programs of users, and could state any time.
  */
-function endOf(task: Task, last: RecordedStatus | undefined): number {
-  const { startedMs, endedMs, executorId, statuses, id, framework } = task;
+function endOf(task: Task, endedMs: number, last: RecordedStatus | undefined): number {
+  const { startedMs, executorId, statuses, id, framework } = task;
   const isCommand = executorId === null || (framework.info.runsJobs === true && rangeTaskOf(id) !== null);
   const first = statuses[0];
   const isStated = isCommand && last?.source === 'SOURCE_EXECUTOR' && first !== last;
@@ -163,7 +163,7 @@ export function recordOf(task: Task, agent: Place, nowMs: number): HistoryRecord
     agent,
     amounts: common.resources.scalarQuantities(),
     startMs: startedMs,
-    endMs: Math.max(startedMs, endedMs === 0 ? nowMs : endOf(task, status)),
+    endMs: Math.max(startedMs, endedMs === null ? nowMs : endOf(task, endedMs, status)),
     state: isSick ? 'TASK_FAILED' : state,
     reason: isSick ? 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED' : (status?.reason ?? ''),
     message: cut(status?.message ?? '', MESSAGE_LENGTH),
