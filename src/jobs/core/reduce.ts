@@ -2,6 +2,7 @@
  * The core of the job controller: a scheduler that keeps the instances of jobs running (docs/run/services.md). The
  * leading master runs it.
  */
+import { intoRows } from '../../protocol/codec/columns.js';
 import type { FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import type { Notice } from '../../framework/driver/core/events.js';
 import { reconcileKnown } from '../../framework/driver/core/reconciliation.js';
@@ -33,7 +34,15 @@ import { awaitBegin, checkWaiting, unplacedTimerFired } from './waiting.js';
 /** A framework that the master rejects subscribes again after this time. */
 const REJECTED_MS = 5_000;
 
+/** A message with columns has the effects of its rows. They are made only now, so that waiting statuses stay small. */
 export function reduceController(state: ControllerState, event: ControllerEvent, effects: ControllerEffect[]): void {
+  if (event.type !== 'MessageReceived') return reduceOne(state, event, effects);
+
+  const { type, at, link } = event;
+  for (const message of intoRows([event.message])) reduceOne(state, { type, at, link, message }, effects);
+}
+
+function reduceOne(state: ControllerState, event: ControllerEvent, effects: ControllerEffect[]): void {
   if (event.at > state.nowMs) state.nowMs = event.at;
   state.scheduler.nowMs = state.nowMs;
   if (event.type === 'JobCalled') handleCall(state, event, effects);
@@ -51,7 +60,7 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
     if (event.type === 'Started') started(state, effects);
     const isIdle = event.type === 'Started' && state.jobs.size === 0;
     const notices = isIdle ? [] : stepScheduler(state.scheduler, event, effects);
-    for (const notice of notices) handleNotice(state, notice, effects);
+    for (const notice of notices) handleNotice(state, notice, event.at, effects);
   }
   do {
     checkFollowers(state);
@@ -183,7 +192,7 @@ function timerFired(state: ControllerState, timer: string, effects: ControllerEf
   }
 }
 
-function handleNotice(state: ControllerState, notice: Notice, effects: ControllerEffects): void {
+function handleNotice(state: ControllerState, notice: Notice, receivedMs: number, effects: ControllerEffects): void {
   switch (notice.type) {
     case 'SUBSCRIBED':
       state.rejection = '';
@@ -195,7 +204,7 @@ function handleNotice(state: ControllerState, notice: Notice, effects: Controlle
       matchOffers(state, notice.offers, effects);
       break;
     case 'UPDATE':
-      handleStatus(state, notice.status, effects);
+      handleStatus(state, notice.status, receivedMs, effects);
       break;
     case 'ERROR':
       if (notice.facts?.kind === 'FRAMEWORK_REMOVED') {

@@ -40,7 +40,13 @@ const RECOVERED_MS = 3_600_000;
 /** An instance that has lost so many tasks in a row, each soon after its start, is reported like a failing one. */
 const MAX_LOSSES = 5;
 
-export function handleStatus(state: ControllerState, status: TaskStatus, effects: ControllerEffects): void {
+/** `receivedMs` is seconds before `state.nowMs` if many events wait, as those of a large array do. */
+export function handleStatus(
+  state: ControllerState,
+  status: TaskStatus,
+  receivedMs: number,
+  effects: ControllerEffects,
+): void {
   const { taskId } = status;
   const instance = state.byTask.get(taskId);
   if (instance === undefined) {
@@ -58,11 +64,11 @@ export function handleStatus(state: ControllerState, status: TaskStatus, effects
     state.continuations.push({ type: 'acknowledge', status });
   } else if (instance.followers !== undefined && splitsRange(status)) {
     const end = (index: Instance, success: TaskStatus): void => taskEnded(state, index, success, effects);
-    isAlive(state, splitRange(state, instance, status, end), status, effects);
+    isAlive(state, splitRange(state, instance, status, end), status, receivedMs, effects);
     state.continuations.push({ type: 'acknowledge', status });
   } else {
     if (outcomeOf(status) === 'unreachable') unreachable(state, instance);
-    else isAlive(state, instance, status, effects);
+    else isAlive(state, instance, status, receivedMs, effects);
     acknowledge(state.scheduler, status, effects);
   }
   continueUpdateSoon(state, instance.job, effects);
@@ -76,7 +82,13 @@ function killUnknown(state: ControllerState, status: TaskStatus, effects: Contro
   call(state.scheduler, message, effects);
 }
 
-function isAlive(state: ControllerState, instance: Instance, status: TaskStatus, effects: ControllerEffects): void {
+function isAlive(
+  state: ControllerState,
+  instance: Instance,
+  status: TaskStatus,
+  receivedMs: number,
+  effects: ControllerEffects,
+): void {
   if (instance.phase === 'stopping') {
     // The KILL may have been lost.
     if (status.state !== 'TASK_KILLING') killIfDue(state, instance, effects);
@@ -84,7 +96,7 @@ function isAlive(state: ControllerState, instance: Instance, status: TaskStatus,
   }
   if (status.state === 'TASK_RUNNING') {
     instance.runningMs ??= state.nowMs;
-    instance.startedMs ??= state.nowMs;
+    instance.startedMs ??= receivedMs;
     if (instance.phase !== 'running') setPhase(state, instance, 'running');
     noteHealth(state, instance, status, effects);
   } else if (status.state === 'TASK_KILLING') {

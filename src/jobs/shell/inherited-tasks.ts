@@ -17,13 +17,17 @@ export class InheritedTasks {
     host.handedOver.add(taskId);
   }
 
+  get isEmpty(): boolean {
+    return this.hosts.size === 0;
+  }
+
   has(taskId: TaskId): boolean {
     return this.hosts.has(taskId);
   }
 
   /** Sends the parts of a call that are about inherited tasks to their hosts. Returns the rest; null: nothing. */
   divert(call: SchedulerCall, send: (host: ControllerState, call: SchedulerCall) => void): SchedulerCall | null {
-    if (this.hosts.size === 0) return call;
+    if (this.isEmpty) return call;
 
     if (call.type === 'RECONCILE' && call.tasks !== undefined && call.tasks.length > 0) {
       const own = call.tasks.filter((task) => {

@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { LinkId, LogFunction } from '../../base/core.js';
+import { intoColumns, intoRows } from '../../protocol/codec/columns.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import { AGENT_POLL_MS, type AgentList, watchAgents } from '../core/agent-watch.js';
 import { createController } from '../core/create.js';
@@ -44,13 +45,13 @@ import { type JobCallback, WaitingCalls } from './waiting-calls.js';
 import type { Webhooks } from './webhooks.js';
 
 /**
- * One event of the master has the updates of many tasks, and each becomes an event here. With the master's limit, a
+ * One event of the master may lead to many events here, such as the loss of an agent. With the master's limit, a
  * controller would fall behind in every turn.
  */
 const EVENTS_PER_TURN = 8192;
 
 export interface JobControllersOptions {
-  readonly driver: Pick<MasterDriver, 'open' | 'receive' | 'gone' | 'operate'>;
+  readonly driver: Pick<MasterDriver, 'open' | 'receive' | 'takesColumns' | 'gone' | 'operate'>;
   readonly state: MasterState;
   readonly clock: Clock;
   /** The time of day, if it can differ from `clock`: after it was set, or the machine was suspended. */
@@ -263,13 +264,17 @@ class Controllers implements JobControllers {
     return true;
   }
 
-  /** Sends a call of a controller; one about an inherited task on the connection of its host. */
-  private send(link: LinkId, call: SchedulerCall): void {
+  /** Sends the calls of a controller; one about an inherited task on the connection of its host. */
+  private send(link: LinkId, calls: readonly SchedulerCall[]): void {
     const { driver } = this.options;
-    const own = this.inherited.divert(call, ({ scheduler }, diverted) => {
-      if (scheduler.link !== null && scheduler.phase === 'SUBSCRIBED') driver.receive(scheduler.link, diverted);
-    });
-    if (own !== null) driver.receive(link, own);
+    const toHost = ({ scheduler }: ControllerState, call: SchedulerCall): void => {
+      if (scheduler.link !== null && scheduler.phase === 'SUBSCRIBED') driver.receive(scheduler.link, call);
+    };
+    const own = calls.map((call) => this.inherited.divert(call, toHost)).filter((call) => call !== null);
+
+    // As single events, the acknowledgements of a large array would fill the master's queue and delay its launches.
+    const joined = driver.takesColumns ? intoColumns(own) : null;
+    for (const call of joined ?? own) driver.receive(link, call);
   }
 
   /** Why the registry has no room for a call; null if it has. A repeated submission needs none. */
@@ -421,7 +426,7 @@ class Controllers implements JobControllers {
 
   private perform(controller: Controller, principal: string | null, { sends, rest }: Batch): void {
     const { driver, log, webhooks } = this.options;
-    for (const { link, messages } of sends) for (const message of messages) this.send(link, message);
+    for (const { link, messages } of sends) this.send(link, messages);
     for (const effect of rest) {
       if (effect.type === 'ConnectMaster') this.connect(controller, principal);
       else if (effect.type === 'ListAgents') this.reportAgents(true);
@@ -429,7 +434,8 @@ class Controllers implements JobControllers {
       else if (effect.type === 'Log') log(effect.level, effect.text, { ...effect.fields, principal: principal ?? '' });
       else if (effect.type === 'StoreJobs') {
         const { write, operations } = effect;
-        const stored = (): void => void controller.push({ type: 'JobsStored', at: controller.now(), write });
+        // The stored launches of a large array would otherwise wait until all its other offers are matched.
+        const stored = (): void => controller.pushAhead({ type: 'JobsStored', at: controller.now(), write });
         this.registrar!.store([...this.takeOver(controller, operations), ...operations], stored);
       } else if (effect.type === 'ArchiveJobs') {
         const { state } = controller;
@@ -454,8 +460,12 @@ class Controllers implements JobControllers {
   private connect(controller: Controller, principal: string | null): void {
     const own = {
       remote: JOBS_REMOTE,
+      takesColumns: true,
       send: (messages: readonly unknown[]): void => {
-        for (const message of messages as readonly SchedulerEvent[]) {
+        const events = messages as readonly SchedulerEvent[];
+
+        // The rows of one message may belong to several controllers.
+        for (const message of this.inherited.isEmpty ? events : intoRows(events)) {
           if (this.relay(controller, message)) continue;
           controller.push({ type: 'MessageReceived', at: controller.now(), link, message });
         }

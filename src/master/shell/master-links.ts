@@ -101,15 +101,20 @@ function reportLimit(links: MasterLinks, event: Incoming, result: Entered): Push
   return 'accepted';
 }
 
+/** Journals and rate limits have one entry for each message. */
+export function takesColumns({ journal, messageLimit }: MasterLinkOptions): boolean {
+  return journal === undefined && messageLimit === undefined;
+}
+
 export function createLinks(
-  { log, journal, messageLimit }: MasterLinkOptions,
+  options: MasterLinkOptions,
   runner: MasterRunner,
   enter: (event: Incoming) => Entered,
 ): MasterLinks {
+  const { log } = options;
   const links: MasterLinks = new CoreLinks<SchedulerCall | AgentCall>({
     accepts: ACCEPTED_TYPES,
-    // Journals and rate limits have one entry for each message.
-    takesColumns: journal === undefined && messageLimit === undefined,
+    takesColumns: takesColumns(options),
     now: () => runner.now(),
     push: (event) => reportLimit(links, event, enter(event)),
     pressure: () => backpressureOf(runner),

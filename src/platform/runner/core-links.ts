@@ -73,6 +73,8 @@ export interface MessageLink {
   readonly remote: string;
   /** The messages of one turn, in order. */
   send(messages: readonly Message[]): void;
+  /** The messages for `send` may have columns. */
+  readonly takesColumns?: boolean;
   close(reason: string): void;
   /** Buffered bytes because of a slow receiver; absent: none. */
   readonly waitingBytes?: number;
@@ -153,7 +155,8 @@ export class CoreLinks<M extends Message> {
   send(id: LinkId, messages: readonly WithColumns<Message>[]): void {
     const link = this.links.get(id);
     if (link === undefined) {
-      this.messageLinks.get(id)?.send(intoRows(messages));
+      const other = this.messageLinks.get(id);
+      other?.send(other.takesColumns === true ? messages : intoRows(messages));
       return;
     }
     const { counters, options } = this;

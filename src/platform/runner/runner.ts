@@ -73,6 +73,8 @@ export interface Runner<State, Event> {
   /** The time for new events; never goes back. */
   now(): number;
   push(event: Event): PushResult;
+  /** Queues an event before all that `push` has queued: one that completes work, which should not wait behind new work. */
+  pushAhead(event: Event): void;
   /** Number of queued events. */
   readonly waiting: number;
   /** Sum of their weights. */
@@ -134,6 +136,8 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
   private queue: Event[] = [];
   /** Position of the next event in the queue. */
   private head = 0;
+  /** So many events from there on are those of `pushAhead`. */
+  private ahead = 0;
   private effects: Effect[] = [];
   private current: Event | null = null;
   private scheduled = false;
@@ -177,6 +181,14 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
     if (load < this.overloadedAt) return 'accepted';
     this.isOverloaded = true;
     return 'overloaded';
+  }
+
+  pushAhead(event: Event): void {
+    if (this.push(event) === 'refused') return;
+
+    this.queue.pop();
+    this.queue.splice(this.head + this.ahead, 0, event);
+    this.ahead++;
   }
 
   stop(): void {
@@ -230,6 +242,7 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
     const end = Math.min(this.queue.length, this.head + this.turnLimit);
     while (this.head < end) {
       const event = this.queue[this.head++]!;
+      if (this.ahead > 0) this.ahead--;
       this.load -= this.weightOf(event);
       this.reduce(event);
       if (this.now() >= endMs) break;

@@ -29,7 +29,7 @@ function endedWith(spec: Partial<JobSpec>, fields: Partial<TaskStatus>): Control
 
   const { state, job } = found(on);
   const taskId = job.instances.get(job.instances.size - 1)!.taskId!;
-  handleStatus(state, { taskId, state: 'TASK_FAILED', ...fields }, []);
+  handleStatus(state, { taskId, state: 'TASK_FAILED', ...fields }, state.nowMs, []);
   return on;
 }
 
@@ -63,7 +63,12 @@ test('a gang names the instance that has failed, also under a new leader', () =>
   on.advance(3000);
   const { state, job } = found(on);
   const message = 'it was stopped with its gang, or so it claims';
-  handleStatus(state, { taskId: job.instances.get(1)!.taskId!, state: 'TASK_FAILED', message, exitCode: 3 }, []);
+  handleStatus(
+    state,
+    { taskId: job.instances.get(1)!.taskId!, state: 'TASK_FAILED', message, exitCode: 3 },
+    state.nowMs,
+    [],
+  );
 
   for (const step of [() => undefined, () => on.failOver()]) {
     step();

@@ -78,6 +78,22 @@ test('[B7] messages are reduced one by one, in order; effects follow the turn, s
   assert.equal(runner.counters.turns, 1);
 });
 
+test('events that are pushed ahead overtake the others, but not each other', () => {
+  const { clock, runner, batches } = start({ turnLimit: 1 });
+  const named = (text: string): ToyEvent => received(runner.now(), [{ type: 'Log', level: 'info', text }]);
+
+  for (const round of ['first', 'second']) {
+    runner.push(named('c'));
+    runner.pushAhead(named('a'));
+    runner.push(named('d'));
+    runner.pushAhead(named('b'));
+    clock.settle();
+
+    const order = batches.splice(0).flatMap(({ rest }) => rest.map((effect) => 'text' in effect && effect.text));
+    assert.deepEqual([order, runner.load], [['a', 'b', 'c', 'd'], 0], round);
+  }
+});
+
 test('drops messages for a closed connection, but not those sent before the close', () => {
   const { clock, runner, batches } = start();
   runner.push(

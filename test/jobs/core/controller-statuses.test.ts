@@ -1,0 +1,59 @@
+/** Statuses as a busy controller gets them: late, and in columns. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ControllerEffect } from '../../../src/jobs/core/events.js';
+import { reduceController } from '../../../src/jobs/core/reduce.js';
+import { intoColumns } from '../../../src/protocol/codec/columns.js';
+import { ControlledCluster } from './controlled-cluster.js';
+
+/** An array whose three tasks are launched on one agent, and their statuses, which the controller has not got yet. */
+function launchArray() {
+  const controlled = new ControlledCluster(1);
+  controlled.cluster.callJobs({ type: 'CREATE', spec: { name: 'array', command: 'x', count: 3 } });
+
+  const { state } = controlled.cluster.jobs!;
+  for (let ms = 0; state.jobs.get('array')?.counts.starting !== 3; ms++) {
+    assert.ok(ms < 10_000, 'the tasks are launched');
+    controlled.advance(1);
+  }
+
+  const instances = [...state.jobs.get('array')!.instances.values()];
+  const updates = (taskState: 'TASK_RUNNING' | 'TASK_FINISHED', atMs: number) =>
+    instances.map(({ taskId, agentId, index }) => {
+      const uuid = new Uint8Array(16).fill(index);
+      const status = { taskId: taskId!, agentId: agentId!, state: taskState, timestamp: atMs / 1000, uuid };
+      return { type: 'UPDATE', status } as const;
+    });
+  const receive = (messages: readonly ReturnType<typeof updates>[number][], at: number) => {
+    const link = state.scheduler.link!;
+    const effects: ControllerEffect[] = [];
+    for (const message of messages) reduceController(state, { type: 'MessageReceived', at, link, message }, effects);
+    return effects;
+  };
+  return { state, instances, updates, receive };
+}
+
+test('statuses in columns have the effects of their rows', () => {
+  const [single, joined] = [launchArray(), launchArray()];
+
+  for (const taskState of ['TASK_RUNNING', 'TASK_FINISHED'] as const) {
+    const atMs = single.state.nowMs + 3000;
+    const columns = intoColumns(joined.updates(taskState, atMs))!;
+    assert.equal(columns.length, 1);
+    assert.deepEqual(joined.receive(columns, atMs), single.receive(single.updates(taskState, atMs), atMs));
+  }
+  assert.equal(joined.state.jobs.get('array')!.counts.succeeded, 3);
+});
+
+test('the run time of an instance does not shrink by the time that its start has waited for the controller', () => {
+  const { state, instances, updates, receive } = launchArray();
+  const startMs = state.nowMs;
+  const endMs = startMs + 3000;
+
+  // Timers and confirmed writes overtake waiting statuses, and advance the clock.
+  reduceController(state, { type: 'JobsStored', at: startMs + 2500, write: -1 }, []);
+  receive(updates('TASK_RUNNING', startMs), startMs);
+  receive(updates('TASK_FINISHED', endMs), endMs);
+
+  for (const { ended } of instances) assert.deepEqual([ended?.startedMs, ended?.endedMs], [startMs, endMs]);
+});
