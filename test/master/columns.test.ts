@@ -45,7 +45,7 @@ function play(all: readonly Step[], usesColumns: boolean): { seen: unknown; with
   const uuids = new Map<string, Uint8Array>();
   const send = (peer: Peer, messages: readonly (AgentCall | SchedulerCall)[]): void => {
     const joined = (usesColumns ? intoColumns(messages) : null) ?? messages;
-    for (const message of joined) peer.send(message as AgentCall | SchedulerCall);
+    for (const message of joined) peer.send(message);
   };
   for (const step of all) {
     if (step.kind === 'update') {

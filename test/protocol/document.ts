@@ -201,11 +201,12 @@ ${MAX_REPEATED_TEXT} characters, numbers, and objects, lists and maps of up to $
 repeated. In full, the repeated values of a frame take at most ${MAX_REPEATED_FRAME_BYTES} bytes; a text or number
 counts as ${MAX_REPEATED_TEXT}. So a hundred status updates of one agent take a third of the space.
 
-**Columns.** Between peers of version 3, the opcode ${COLUMNS_OPCODE} may follow a STATUS_UPDATE, UPDATE, ACKNOWLEDGE,
+**Columns.** Between peers of the same version, from 3 on, the opcode ${COLUMNS_OPCODE} may follow a STATUS_UPDATE, UPDATE, ACKNOWLEDGE,
 STATUS_UPDATE_ACKNOWLEDGEMENT or RUN_TASK. Its body stands for up to ${MAX_ROWS} more messages that equal the one
 before, except for the task id, uuid and timestamp. It has the list \`taskIds\`; for statuses and acknowledgements
-\`uuids\`, 16 bytes for each; and for statuses the list \`timestamps\`. Each of these messages
-counts as a repeated value.
+\`uuids\`, 16 bytes for each; and for statuses the list \`timestamps\`. From version 5, those of a RUN_TASK may also differ
+in the task's name and in the value of its variable \`METE_INDEX\`: the lists \`names\` and \`indices\` have these texts.
+Each of these messages counts as a repeated value.
 
 | Limit | |
 | --- | --- |
