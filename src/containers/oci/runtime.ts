@@ -22,7 +22,7 @@ export interface OciRuntime {
 const USUAL = ['runc', 'crun'];
 const VERSION_MS = 20_000;
 /** A runtime that hangs must not keep others from running. */
-const DELETE_MS = 120_000;
+const DELETE_LIMITS = { timeout: 120_000, killSignal: 'SIGKILL' } as const;
 
 const run = promisify(execFile);
 
@@ -195,14 +195,14 @@ async function unmountLeftovers({ root, id }: OciContainer): Promise<void> {
     .filter((name) => name.startsWith('runc.'))
     .map((name) => join(state, name));
 
-  if (paths.length > 0) await run('umount', ['--lazy', ...paths], { env: { PATH: DEFAULT_PATH } });
+  if (paths.length > 0) await run('umount', ['--lazy', ...paths], { ...DELETE_LIMITS, env: { PATH: DEFAULT_PATH } });
 }
 
 /** Removes the container and its control groups, and kills what still runs in it. Never rejects. */
 export async function deleteContainer(container: OciContainer): Promise<void> {
   const { runtime, root, id } = container;
-  const limits = { timeout: DELETE_MS, killSignal: 'SIGKILL' } as const;
+  const words = ['--root', root, 'delete', '--force', id];
 
   await unmountLeftovers(container).catch(() => undefined);
-  await RUNTIME_SLOTS.run(() => run(runtime, ['--root', root, 'delete', '--force', id], limits)).catch(() => undefined);
+  await RUNTIME_SLOTS.run(() => run(runtime, words, DELETE_LIMITS)).catch(() => undefined);
 }

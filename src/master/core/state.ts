@@ -203,7 +203,7 @@ export interface Task extends Listed<Task> {
   readonly extras: TaskExtras;
   /** When it was launched. */
   startedMs: number;
-  /** When it released its resources. Not 0 until then: at the first end, V8 would change the layout of all tasks. */
+  /** When it released its resources. Null until then: with 0, the first end makes V8 convert all task records. */
   endedMs: number | null;
   /** Of a job's task that an agent has reported: its launch by a master's clock, while `startedMs` is by the agent's. */
   launchedMs: number | null;

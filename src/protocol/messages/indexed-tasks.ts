@@ -29,7 +29,7 @@ export function indexOfSibling(task: TaskInfo, other: TaskInfo): string | null {
   return equalExcept(own[at]!, index, 'value') ? (index.value ?? null) : null;
 }
 
-/** Another task with the template of `task`. REQUIRES: that has an index. */
+/** Another task with the template of `task`. REQUIRES: `task` has an index. */
 export function siblingOf(task: TaskInfo, taskId: TaskId, name: string, index: string): TaskInfo {
   const at = indexPositionIn(task);
   const variables = task.command!.environment!.variables.slice();

@@ -1,4 +1,4 @@
-/** The error of every registry backend for a conflict with another writer. */
+/** The error of every registry backend when the stored version is not the expected one. */
 import { MeteError } from '../../base/errors.js';
 
 export function conflict(location: string, expectedVersion: number, version: number): MeteError {

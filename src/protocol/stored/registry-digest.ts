@@ -21,7 +21,7 @@ export function printDigest([a, b]: Digest): string {
 
 /** Two FNV-1a hashes with different seeds and a final mix: it detects corruption, not tampering. */
 export function digestOf(key: string, value: Uint8Array): Digest {
-  // With a seed beyond the signed integers, V8's loop takes half as long again.
+  // The signed seed and the constant length below make the loop faster in V8.
   let a = 0x811c9dc5 | 0;
   let b = 0x2f0b4a95;
   for (let i = 0; i < key.length; i++) {
