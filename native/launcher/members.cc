@@ -26,6 +26,19 @@ void eachVariable(const std::string& environment, Take take) {
   }
 }
 
+/** A process and its descendants, parents first, without those in `seen`. Adds them to `seen`. */
+std::vector<pid_t> unseenTree(pid_t root, std::unordered_set<pid_t>& seen) {
+  std::vector<pid_t> tree;
+  std::vector<pid_t> found{root};
+  for (size_t at = 0; at < found.size(); at++) {
+    if (!seen.insert(found[at]).second) continue;
+
+    tree.push_back(found[at]);
+    appendChildren(found[at], found);
+  }
+  return tree;
+}
+
 }  // namespace
 
 Members::Members() {
@@ -54,13 +67,25 @@ bool Members::hasAny(const Command& command) {
 }
 
 void Members::signal(const Command& command, int number) {
-  for (const pid_t pid : of(command)) ::kill(pid, number);
+  const std::vector<pid_t> ordered = of(command);
+  const std::unordered_set<pid_t> members(ordered.begin(), ordered.end());
+  std::unordered_set<pid_t> signalledGroups;
+
+  for (const pid_t pid : ordered) {
+    // A group whose leader is no member may have the processes of others.
+    const pid_t group = getpgid(pid);
+    if (!members.contains(group)) {
+      ::kill(pid, number);
+    } else if (signalledGroups.insert(group).second) {
+      killpg(group, number);
+    }
+  }
 }
 
 void Members::kill(const Command& command) {
   std::unordered_set<pid_t> stopped;
   for (int round = 0; round < MAX_ROUNDS; round++) {
-    const std::unordered_set<pid_t> members = of(command);
+    const std::vector<pid_t> members = of(command);
     const size_t before = stopped.size();
     for (const pid_t pid : members) {
       if (stopped.insert(pid).second) ::kill(pid, SIGSTOP);
@@ -76,16 +101,20 @@ void Members::killUnowned() {
   for (auto orphan = first; orphan != last; orphan++) ::kill(orphan->second, SIGKILL);
 }
 
-std::unordered_set<pid_t> Members::of(const Command& command) {
-  std::vector<pid_t> found;
-  if (!command.hasEnded) found.push_back(command.pid);
+std::vector<pid_t> Members::of(const Command& command) {
+  std::vector<pid_t> roots;
   const auto [first, last] = orphansOf(&command).byOwner.equal_range(&command);
-  for (auto orphan = first; orphan != last; orphan++) found.push_back(orphan->second);
-  std::unordered_set<pid_t> members;
-  for (size_t at = 0; at < found.size(); at++) {
-    if (members.insert(found[at]).second) appendChildren(found[at], found);
+  for (auto orphan = first; orphan != last; orphan++) roots.push_back(orphan->second);
+  if (!command.hasEnded) roots.push_back(command.pid);
+
+  // A scan of all processes may list a child before its parent, so the tree of a later root goes to the front.
+  std::vector<pid_t> reversed;
+  std::unordered_set<pid_t> seen;
+  for (const pid_t root : roots) {
+    const std::vector<pid_t> tree = unseenTree(root, seen);
+    reversed.insert(reversed.end(), tree.rbegin(), tree.rend());
   }
-  return members;
+  return {reversed.rbegin(), reversed.rend()};
 }
 
 const Members::Orphans& Members::orphansOf(const Command* command) {

@@ -36,6 +36,10 @@ class Members {
   void refresh() { children_.isFresh = all_.isFresh = false; }
 
   bool hasAny(const Command& command);
+  /**
+   * Signals a process group at once, and parents before their children. A shell that saw its child end before its own
+   * signal would run the next line of its script.
+   */
   void signal(const Command& command, int number);
   /** Stops all members first, so that none can start others meanwhile. */
   void kill(const Command& command);
@@ -57,7 +61,8 @@ class Members {
     uint64_t leaderTicks = 0;
   };
 
-  std::unordered_set<pid_t> of(const Command& command);
+  /** Each member once, and parents before their children. */
+  std::vector<pid_t> of(const Command& command);
   /** The list that contains the orphans of a command. */
   const Orphans& orphansOf(const Command* command);
   void list(Orphans& orphans, const std::vector<pid_t>& candidates);

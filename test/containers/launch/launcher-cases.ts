@@ -24,6 +24,7 @@ import { NO_CGROUPS } from '../cgroups/no-cgroups.js';
 
 const PATH = '/usr/local/bin:/usr/bin:/bin';
 const KILLED = 9;
+const TERMINATED = 15;
 
 const cleanups: (() => void | Promise<void>)[] = [];
 after(async () => {
@@ -241,6 +242,28 @@ export function launcherCases(name: string, open: (directory: string) => Promise
       assert.equal(await started.ended, KILLED);
       started.acknowledge();
     });
+
+    for (const [child, where] of [
+      ['sh', 'its group'],
+      ['setsid sh', 'another session'],
+    ]) {
+      test(`a terminated script does not continue after its child in ${where}`, async () => {
+        // The further processes would widen a gap between the signals for the child and the script.
+        const others = 'for n in $(seq 40); do sleep 600 & done';
+
+        for (let round = 0; round < 10; round++) {
+          const launch = place.shell(`${others}; ${child} -c 'echo ready; exec sleep 600'; echo continued`);
+          const started = await launcher.start(launch);
+          await untilPrinted(launch, /ready\n/);
+
+          started.signal('SIGTERM');
+          assert.equal(await started.ended, TERMINATED);
+          await started.gone;
+          assert.equal(outputOf(launch), 'ready\n');
+          started.acknowledge();
+        }
+      });
+    }
 
     test('kills orphans in all sessions', async () => {
       const text =
