@@ -4,6 +4,7 @@ import type { EndCause } from '../../protocol/job-records.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { EndedTask } from '../../protocol/stored/jobs.js';
+import { endMsOf } from './run-times.js';
 import { type ControllerState, type Instance, isWanted } from './state.js';
 
 /** Undefined if the task has ended by itself, or was killed. */
@@ -35,10 +36,9 @@ export function isRequeued({ job, index, phase, isCancelled }: Instance): boolea
 
 /** REQUIRES: the instance still has the phase that it had with this task. */
 export function noteEndedTask(state: ControllerState, instance: Instance, agentId: AgentId, status: TaskStatus): void {
-  const { taskId, timestamp = Infinity } = status;
+  const { taskId } = status;
   const startedMs = instance.startedMs ?? undefined;
-  // A status may be delivered long after the end of its task, such as after a failover.
-  const endedMs = Math.max(startedMs ?? 0, Math.min(state.nowMs, Math.round(timestamp * 1000)));
+  const endedMs = endMsOf(instance, status, state.nowMs);
   const cause = isRequeued(instance) ? 'requeued' : causeOf(status);
   const hostname = state.hostnames.get(agentId);
   const restarts = restartsOf(instance);

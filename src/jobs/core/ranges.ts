@@ -17,6 +17,7 @@ import { msOf } from '../../framework/task/core/template.js';
 import { noteEndedTask, restartsOf } from './ended-task.js';
 import { stopTask } from './health.js';
 import { countOf, hasIndex, isService } from './policies.js';
+import { endMsOf } from './run-times.js';
 import {
   addInstance,
   type ControllerState,
@@ -117,10 +118,12 @@ export function recoverFollowers(state: ControllerState, job: Job, { index, foll
 }
 
 /** The task of a single index has ended: after a short one the next task has two indices. */
-export function noteRunTime({ nowMs }: ControllerState, instance: Instance, { state }: TaskStatus): void {
-  const { job, runningMs, followers } = instance;
-  const isShort = runningMs !== null && nowMs - runningMs <= TARGET_MS / 2;
-  if (state === 'TASK_FINISHED' && followers === undefined && isShort) job.rangeSize = Math.max(job.rangeSize ?? 1, 2);
+export function noteRunTime({ nowMs }: ControllerState, instance: Instance, status: TaskStatus): void {
+  const { job, startedMs, followers } = instance;
+  if (status.state !== 'TASK_FINISHED' || followers !== undefined || startedMs === null) return;
+
+  const runMs = endMsOf(instance, status, nowMs) - startedMs;
+  if (runMs <= TARGET_MS / 2) job.rangeSize = Math.max(job.rangeSize ?? 1, 2);
 }
 
 /** At most twice the indices that the last range has started. */
@@ -176,7 +179,7 @@ export function splitRange(
   for (const [i, instance] of succeeded.entries()) {
     const endedMs = startedMs + (succeededMs[i] ?? 0);
     const success = { taskId: idInRange(taskId, instance.index), ...SUCCESS, timestamp: endedMs / 1000 };
-    Object.assign(instance, { startedMs, runningMs: null });
+    Object.assign(instance, { startedMs, clockOffsetMs: 0, runningMs: null });
     if (job.stored.stopped === true && hasIndex(job.stored.spec, instance.index)) {
       noteEndedTask(state, instance, agentId, success);
       keepResult(state, instance);

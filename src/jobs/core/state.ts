@@ -57,6 +57,10 @@ export interface Instance {
   /** The resources of its present or last task, if its job has a layout (layout.ts). */
   size: Readonly<Record<string, number>> | null;
   runningMs: number | null;
+  /** When it got its task. */
+  launchedMs: number;
+  /** Added to the times that the agent of its task reports (run-times.ts). */
+  clockOffsetMs: number;
   /** When its task began to run; if that was under a former leader, when it was launched. */
   startedMs: number | null;
   /** Its last task that has ended. */
@@ -450,6 +454,8 @@ export function addInstance(state: ControllerState, job: Job, at: number, phase:
     address: null,
     size: null,
     runningMs: null,
+    launchedMs: 0,
+    clockOffsetMs: 0,
     startedMs: null,
     ended: null,
     isChecked: false,
@@ -504,6 +510,8 @@ export function setTask(state: ControllerState, instance: Instance, taskId: Task
   instance.agentId = agentId;
   instance.keptOn = null;
   instance.runningMs = null;
+  instance.launchedMs = state.nowMs;
+  instance.clockOffsetMs = 0;
   instance.startedMs = null;
   instance.healthyMs = null;
   instance.healthError = '';

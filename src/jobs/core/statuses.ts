@@ -14,6 +14,7 @@ import { killIfDue, noteHealth } from './health.js';
 import { notifyFailing } from './notify.js';
 import { isService, restartOf, waitsForAgents } from './policies.js';
 import { endOfIndex, noteRunTime, splitRange, splitsRange } from './ranges.js';
+import { noteStart } from './run-times.js';
 import {
   type ControllerState,
   describeEnd,
@@ -96,7 +97,7 @@ function isAlive(
   }
   if (status.state === 'TASK_RUNNING') {
     instance.runningMs ??= state.nowMs;
-    instance.startedMs ??= receivedMs;
+    noteStart(instance, status, receivedMs);
     if (instance.phase !== 'running') setPhase(state, instance, 'running');
     noteHealth(state, instance, status, effects);
   } else if (status.state === 'TASK_KILLING') {

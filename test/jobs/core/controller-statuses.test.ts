@@ -57,3 +57,29 @@ test('the run time of an instance does not shrink by the time that its start has
 
   for (const { ended } of instances) assert.deepEqual([ended?.startedMs, ended?.endedMs], [startMs, endMs]);
 });
+
+test('a start that arrives together with its end keeps its time, and the command does not count as short', () => {
+  const { state, instances, updates, receive } = launchArray();
+  const startMs = state.nowMs + 10;
+  const endMs = startMs + 200;
+
+  receive([...updates('TASK_RUNNING', startMs), ...updates('TASK_FINISHED', endMs)], endMs + 500);
+
+  for (const { ended } of instances) assert.deepEqual([ended?.startedMs, ended?.endedMs], [startMs, endMs]);
+  assert.equal(state.jobs.get('array')!.rangeSize ?? 1, 1);
+});
+
+for (const skewMs of [-40_000, 40_000]) {
+  test(`the times of an instance are those of the master if its agent's clock is off by ${skewMs} ms`, () => {
+    const { state, instances, updates, receive } = launchArray();
+    const arrivalMs = state.nowMs;
+
+    receive(updates('TASK_RUNNING', arrivalMs + skewMs), arrivalMs);
+    receive(updates('TASK_FINISHED', arrivalMs + 3000 + skewMs), arrivalMs + 3500);
+
+    for (const { ended, launchedMs } of instances) {
+      const startMs = skewMs < 0 ? launchedMs : arrivalMs;
+      assert.deepEqual([ended?.startedMs, ended?.endedMs], [startMs, startMs + 3000]);
+    }
+  });
+}
