@@ -95,7 +95,7 @@ const PORT = 5051;
 /**
  * Other frameworks on the same master get offers of these agents, too; their tasks must fail instead of appearing done.
  */
-const FAILURE_MESSAGE = 'This agent is simulated by a load test and runs nothing but sleep';
+const FAILURE_MESSAGE = 'This agent is simulated by a load test and cannot run this command';
 
 const CAPABILITIES = ['MULTI_ROLE', 'HIERARCHICAL_ROLE', 'RESERVATION_REFINEMENT'];
 
