@@ -41,6 +41,7 @@ function newAgent(config: AgentConfig, recoveryErrors: number): AgentState {
     resourceVersion: uuidText(makeUuid(random)),
     frameworks: new Map(),
     completedFrameworks: new Map(),
+    evictedTasks: [],
     containers: new Map(),
     links: new Map(),
     devices: { all: resolved.devices, holders: new Map(), waiting: new Set(), isReported: false },

@@ -7,7 +7,7 @@ import type { AgentExecutors, AgentFrameworks, AgentTasks } from '../../protocol
 import type { OperationRecord } from '../../protocol/messages/operator-shapes.js';
 import { redactExecutor } from '../../protocol/messages/redact-command.js';
 import type { TaskMessage } from '../../protocol/messages/task.js';
-import { taskMessage } from './registration.js';
+import { taskMessage } from './task-reports.js';
 import { type AgentState, allFrameworks, type Executor, type Framework, type Task } from './state.js';
 
 export function describeFrameworks(state: AgentState): AgentFrameworks {

@@ -8,10 +8,9 @@
  */
 import { nextBackoffMs } from '../../base/backoff.js';
 import type { LinkId } from '../../base/core.js';
-import { defined } from '../../base/defined.js';
 import type { ReportedTask } from '../../protocol/messages/agent.js';
 import type { AgentCall, MessageOf } from '../../protocol/messages/messages.js';
-import { isTerminal, type TaskMessage } from '../../protocol/messages/task.js';
+import { isTerminal } from '../../protocol/messages/task.js';
 import { resourcesToMessages } from '../../resources/message-form.js';
 import { checkpointAgent } from './checkpoint.js';
 import { workingResources } from './device-state.js';
@@ -20,8 +19,9 @@ import type { Effects, EventOf } from './events.js';
 import { forwardUpdates, storeAndForward } from './forwarding.js';
 import { resumeOperations } from './operation-statuses.js';
 import { dropMessage, log, sendToMaster } from './send.js';
-import { type AgentState, droppedState, type Framework, type Task, TIMERS, waitingContainers } from './state.js';
-import { findStream, pauseStreams, resumeStreams } from './status-updates.js';
+import { type AgentState, droppedState, type Framework, TIMERS, waitingContainers } from './state.js';
+import { pauseStreams, resumeStreams } from './status-updates.js';
+import { reportOf } from './task-reports.js';
 import { makeStatus } from './task-status.js';
 import { defaultUsersOf } from './task-users.js';
 
@@ -140,41 +140,6 @@ function registration(state: AgentState): AgentCall {
 }
 
 /**
- * A task in a registration. As in Mesos, command tasks have no executor id. The latest state is sent with the state
- * being delivered, so that the master does not skip pending updates.
- */
-export function taskMessage(state: AgentState, framework: Framework, task: Task): TaskMessage {
-  const { info, executor } = task;
-  const { labels, discovery, container, healthCheck, killPolicy } = info;
-  const delivering = task.forwarded ?? firstPending(state, framework, task);
-  const user = info.command?.user ?? info.executor?.command?.user;
-  return {
-    name: info.name,
-    taskId: task.id,
-    frameworkId: framework.id,
-    agentId: info.agentId,
-    state: task.state,
-    ...(executor.generated ? {} : { executorId: executor.id }),
-    ...(info.resources === undefined ? {} : { resources: info.resources }),
-    ...(task.statuses.length === 0 ? {} : { statuses: [...task.statuses] }),
-    ...(delivering === null ? {} : { statusUpdateState: delivering.state, statusUpdateUuid: delivering.uuid }),
-    ...defined({ labels, discovery, container, healthCheck, killPolicy, user }),
-  };
-}
-
-/** A task with its times. */
-export function reportOf(state: AgentState, task: Task): ReportedTask {
-  const {
-    executor,
-    launchedMs,
-    endedMs,
-    info: { maxCompletionTimeMs: limitMs },
-  } = task;
-  const end = endedMs !== null ? { endedMs } : limitMs === undefined ? {} : { limitMs };
-  return { ...taskMessage(state, executor.framework, task), launchedMs, ...end };
-}
-
-/**
  * Tasks without an executor that have an unacknowledged terminal update. Without them a new master would report such a
  * task as gone before it receives the update.
  */
@@ -188,12 +153,6 @@ function endedTasks(state: AgentState, { id: frameworkId, tasks }: Framework): R
     const endedMs = pending.at(-1)!.timestamp * 1000;
     return [{ name: taskId, taskId, frameworkId, agentId, state: last.state, ...delivering, endedMs }];
   });
-}
-
-/** The update that is sent first after the registration. */
-function firstPending(state: AgentState, framework: Framework, task: Task): Task['forwarded'] {
-  const update = findStream(state.streams, framework.id, task.id)?.pending[0];
-  return update === undefined ? null : { state: update.status.state, uuid: update.uuid! };
 }
 
 export function registered(state: AgentState, message: MessageOf<'AGENT_REGISTERED'>, effects: Effects): void {

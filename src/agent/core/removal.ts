@@ -1,5 +1,6 @@
 /** Moves finished tasks, executors and frameworks to bounded histories, and exits the agent when it is done. */
 import { checkpoint, forgetExecutor, forgetFramework, KEYS } from './checkpoint.js';
+import { completedOf, keepReports, tasksOfEnded } from './completed-tasks.js';
 import type { Effects } from './events.js';
 import { log } from './send.js';
 import {
@@ -19,7 +20,9 @@ export function completeTask(state: AgentState, framework: Framework, task: Task
   executor.terminated.delete(task.id);
   framework.tasks.delete(task.id);
   executor.completed.push(task);
-  if (executor.completed.length > state.config.maxCompletedTasksPerExecutor) executor.completed.shift();
+  if (executor.completed.length > state.config.maxCompletedTasksPerExecutor) {
+    keepReports(state, [executor.completed.shift()!]);
+  }
 }
 
 /** Ignores further messages on the connections of an executor. */
@@ -49,7 +52,7 @@ export function removeExecutor(state: AgentState, executor: Executor, effects: E
   }
   framework.completedExecutors.push(executor);
   if (framework.completedExecutors.length > state.config.maxCompletedExecutorsPerFramework) {
-    framework.completedExecutors.shift();
+    keepReports(state, tasksOfEnded(framework.completedExecutors.shift()!));
   }
 }
 
@@ -65,9 +68,10 @@ export function removeFrameworkIfIdle(state: AgentState, framework: Framework, e
   forgetFramework(framework, effects);
   state.frameworks.delete(framework.id);
   state.completedFrameworks.set(framework.id, framework);
-  for (const oldest of state.completedFrameworks.keys()) {
+  for (const oldest of state.completedFrameworks.values()) {
     if (state.completedFrameworks.size <= state.config.maxCompletedFrameworks) break;
-    state.completedFrameworks.delete(oldest);
+    state.completedFrameworks.delete(oldest.id);
+    keepReports(state, completedOf(oldest));
   }
   log(effects, 'info', 'removed a framework', { frameworkId: framework.id });
   endDrain(state, effects);

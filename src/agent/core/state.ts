@@ -6,7 +6,7 @@
  * and in `state.containers` until it is removed. `state.links` maps current and former connections to executors.
  */
 import type { LinkId } from '../../base/core.js';
-import type { AgentOperation } from '../../protocol/messages/agent.js';
+import type { AgentOperation, ReportedTask } from '../../protocol/messages/agent.js';
 import type { AgentInfo, FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { DrainConfig } from '../../protocol/messages/operator-shapes.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
@@ -118,6 +118,12 @@ export interface Framework {
   completedExecutors: Executor[];
 }
 
+/** What a new master gets to know of a completed task. */
+export interface CompletedTask {
+  readonly frameworkInfo: FrameworkInfo;
+  readonly report: ReportedTask;
+}
+
 export const INITIAL_COUNTERS = {
   executorsTerminated: 0,
   validStatusUpdates: 0,
@@ -181,6 +187,8 @@ export interface AgentState {
   readonly frameworks: Map<FrameworkId, Framework>;
   /** History, bounded, oldest first. */
   readonly completedFrameworks: Map<FrameworkId, Framework>;
+  /** Tasks that the histories no longer have; bounded, oldest first. */
+  readonly evictedTasks: CompletedTask[];
   readonly containers: Map<ContainerId, Executor>;
   readonly links: Map<LinkId, Executor>;
   readonly devices: DeviceState;

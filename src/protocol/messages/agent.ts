@@ -57,6 +57,9 @@ export const agentOperation = object(
 );
 export type AgentOperation = Type.Static<typeof agentOperation>;
 
+/** The most tasks in one COMPLETED_TASKS. */
+export const MAX_COMPLETED_TASKS = 2000;
+
 /** A task with the times that the history needs. Executors choose the timestamps of statuses; the agent sets these. */
 export const reportedTask = object(
   {

@@ -1,6 +1,7 @@
 /** An agent reports its completed tasks to a new master. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { MAX_COMPLETED_TASKS } from '../../../src/protocol/messages/agent.js';
 import type { MessageOf } from '../../../src/protocol/messages/messages.js';
 import { FRAMEWORK, Harness, sent, START_MS, task, uuid } from './harness.js';
 
@@ -8,6 +9,16 @@ function report(agent: Harness, limit: number): MessageOf<'COMPLETED_TASKS'> {
   agent.take();
   agent.fromMaster({ type: 'LIST_COMPLETED_TASKS', limit });
   return sent(agent.take(), 'COMPLETED_TASKS')[0]!;
+}
+
+/** Finishes the running task `t0`, and then further ones of its executor. */
+function finishTasks(agent: Harness, link: ReturnType<Harness['running']>, count: number): void {
+  for (let i = 0; i < count; i++) {
+    if (i > 0) agent.run(task(`t${i}`));
+    agent.advance(1);
+    agent.update(link, `t${i}`, 'TASK_FINISHED', i);
+    agent.acknowledge(`t${i}`, i);
+  }
 }
 
 test('[C48] reports the latest completed tasks with the times of the agent, not those of the executor', () => {
@@ -50,4 +61,31 @@ test('[C48] reports tasks that ended with their framework as killed', () => {
   );
   assert.equal(killed!.state, 'TASK_KILLED');
   assert.ok(killed!.endedMs! >= START_MS + 100);
+});
+
+for (const bound of ['maxCompletedTasksPerExecutor', 'maxCompletedExecutorsPerFramework', 'maxCompletedFrameworks']) {
+  test(`[C48] the report is the same if ${bound} has evicted its tasks`, () => {
+    const [whole, evicted] = [{}, { [bound]: 0 }].map((config) => {
+      const agent = Harness.registered(config);
+      const link = agent.running('t0');
+      finishTasks(agent, link, 3);
+      agent.exit();
+      return report(agent, 10);
+    });
+
+    assert.equal(whole!.tasks.length, 3);
+    assert.deepEqual(evicted, whole);
+  });
+}
+
+test('[C48] keeps the reports of as many tasks as a master may request', () => {
+  const agent = Harness.registered();
+  finishTasks(agent, agent.running('t0'), 2500);
+
+  const ids = report(agent, MAX_COMPLETED_TASKS).tasks.map(({ taskId }) => taskId);
+  assert.deepEqual(
+    ids,
+    Array.from({ length: 2000 }, (_, i) => `t${2499 - i}`),
+  );
+  assert.equal(agent.state.evictedTasks.length, MAX_COMPLETED_TASKS);
 });

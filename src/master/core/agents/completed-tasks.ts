@@ -4,6 +4,7 @@
  * few agents at a time, and divides `maxReportedTasks` among the agents: the failover itself takes no longer.
  */
 import { withRunsJobs } from '../../../protocol/legacy-text.js';
+import { MAX_COMPLETED_TASKS } from '../../../protocol/messages/agent.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
@@ -23,7 +24,7 @@ const PAUSE_MS = 1000;
 
 /** Time between two steps, and the tasks that are requested in one. */
 const STEP_MS = 50;
-const TASKS_PER_STEP = 2000;
+const TASKS_PER_STEP = MAX_COMPLETED_TASKS;
 
 function setTimer(state: MasterState, afterMs: number, effects: MasterEffect[]): void {
   state.reports.isTimerSet = true;
