@@ -17,8 +17,9 @@ export function memoryOf(
   const liveOf = ({ liveTasks = 0, masterRssBytes }: Row): number => (masterRssBytes === undefined ? 0 : liveTasks);
   const fullest = rows.reduce<Row>((most, { figures }) => (liveOf(figures) > liveOf(most) ? figures : most), {});
   const taskBytes = (fullest['masterRssBytes'] ?? joinedBytes) - joinedBytes;
+  // A master that has not grown has reused the memory of earlier work, so its need is unknown.
   const each = (bytes: number, count: number, least: number): number | null =>
-    count < least ? null : Math.max(0, Math.round(bytes / count));
+    count < least || bytes <= 0 ? null : Math.round(bytes / count);
   return {
     bytesPerAgent: each(joinedBytes - beforeBytes, agents, MIN_AGENTS),
     bytesPerTask: each(taskBytes, liveOf(fullest), MIN_TASKS),
