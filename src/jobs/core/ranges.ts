@@ -206,6 +206,11 @@ function keepResult(state: ControllerState, instance: Instance): void {
   state.changedInstances.add(instance);
 }
 
+/** Whether the master has repeated a status: in its own words, or as the agent sent it but without the uuid. */
+function isRepeated({ source, reason, uuid }: TaskStatus): boolean {
+  return reason === 'REASON_RECONCILIATION' || (source !== 'SOURCE_MASTER' && uuid === undefined);
+}
+
 /**
  * The end of a task as that of its instance. If a range ends without a split, no index has started, or its agent is
  * gone. Then the master may repeat the state of any index, and the range counts as lost.
@@ -213,6 +218,6 @@ function keepResult(state: ControllerState, instance: Instance): void {
 export function endOfIndex(instance: Instance, status: TaskStatus): TaskStatus {
   if (instance.followers === undefined) return status;
   if (!hasFollowers(instance)) return { ...status, taskId: idInRange(status.taskId, instance.index) };
-  const isOfAnyIndex = status.state === 'TASK_FINISHED' || status.reason === 'REASON_RECONCILIATION';
+  const isOfAnyIndex = status.state === 'TASK_FINISHED' || isRepeated(status);
   return isOfAnyIndex ? { ...status, state: 'TASK_LOST' } : status;
 }

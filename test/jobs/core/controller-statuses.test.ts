@@ -3,8 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ControllerEffect } from '../../../src/jobs/core/events.js';
 import { reduceController } from '../../../src/jobs/core/reduce.js';
+import type { MasterEffect } from '../../../src/master/core/events.js';
+import { reconcile } from '../../../src/master/core/tasks/reconcile.js';
 import { intoColumns } from '../../../src/protocol/codec/columns.js';
-import { ControlledCluster } from './controlled-cluster.js';
+import { ControlledCluster, ends } from './controlled-cluster.js';
 
 /** An array whose three tasks are launched on one agent, and their statuses, which the controller has not got yet. */
 function launchArray() {
@@ -83,3 +85,46 @@ for (const skewMs of [-40_000, 40_000]) {
     }
   });
 }
+
+for (const [how, spec] of [
+  ['finishes', { labels: ends('finish', 2000) }],
+  ['fails', { labels: ends('fail', 2000) }],
+] as const) {
+  test(`a task that ${how} while the master is down has the same end as without the crash`, () => {
+    const [undisturbed, crashed] = [false, true].map((crashes) => {
+      const controlled = new ControlledCluster(1);
+      controlled.create({ restart: 'never', ...spec });
+      controlled.advance(1000);
+      if (crashes) controlled.failOver(5000);
+      controlled.advance(30_000);
+
+      // The second failover reads what the first has stored.
+      controlled.failOver();
+      controlled.advance(10_000);
+      const { ended, message, exit } = controlled.cluster.jobs!.state.jobs.get('web')!.instances.get(0)!;
+      return { endedMs: ended!.endedMs, message, exit };
+    });
+
+    assert.deepEqual(crashed, undisturbed);
+  });
+}
+
+test('a reconciliation gives the controller the time and the message of an end that it has not acknowledged', () => {
+  const controlled = new ControlledCluster(1);
+  controlled.create({ restart: 'never', labels: ends('fail', 2000) });
+  controlled.advance(1000);
+
+  const state = controlled.cluster.master.state;
+  const framework = [...state.frameworks.values()][0]!;
+  const task = [...framework.tasks.values()][0]!;
+  for (let ms = 0; task.updateState !== 'TASK_FAILED'; ms++) {
+    assert.ok(ms < 10_000, 'the task ends');
+    controlled.advance(1);
+  }
+
+  const effects: MasterEffect[] = [];
+  reconcile({ ...state, nowMs: state.nowMs + 5000 }, framework, { type: 'RECONCILE' }, effects);
+
+  const sent = effects.map((effect) => 'message' in effect && effect.message);
+  assert.deepEqual(sent, [{ type: 'UPDATE', status: { ...task.statuses.at(-1), taskId: task.id } }]);
+});

@@ -17,7 +17,7 @@ import { addExecutor, executorOf, removeExecutor } from '../tasks/executors.js';
 import { toAgent, toFramework } from '../send.js';
 import type { Agent, Executor, Framework, MasterState, Task } from '../state.js';
 import { awaitAcknowledgement, statusUpdate } from '../tasks/status-updates.js';
-import { masterStatus, forwardedState } from '../tasks/master-statuses.js';
+import { masterStatus, forwardedState, repeatedStatus } from '../tasks/master-statuses.js';
 import {
   addTask,
   hasReleasedResources,
@@ -158,11 +158,8 @@ export function missingTasks(state: MasterState, agent: Agent, call: Call, effec
 
 /** Sends the known terminal state of an unreported task and removes the task. */
 function endMissingTask(state: MasterState, task: Task, effects: MasterEffect[]): void {
-  const { id: taskId, framework, agentId, executorId, statuses } = task;
-  const message = 'Reconciliation: task has ended';
-  const place = { agentId, executorId, latest: statuses.at(-1) };
-  const detail = { taskId, state: task.state, reason: 'REASON_RECONCILIATION', message, ...place } as const;
-  toFramework(framework, { type: 'UPDATE', status: masterStatus(state, detail) }, effects);
+  const status = repeatedStatus(state, task, task.state, 'Reconciliation: task has ended');
+  toFramework(task.framework, { type: 'UPDATE', status }, effects);
   removeTask(state, task);
 }
 

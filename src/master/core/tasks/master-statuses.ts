@@ -6,6 +6,7 @@ import { defined } from '../../../base/defined.js';
 import type { AgentId, ExecutorId, TaskId } from '../../../protocol/schema/schema.js';
 import {
   type EndFields,
+  isTerminal,
   type Reason,
   shortMessage,
   type TaskState,
@@ -46,6 +47,20 @@ export function masterStatus(state: MasterState, detail: StatusDetail): TaskStat
     ...(unreachableTimeMs === undefined ? {} : { unreachableTimeMs }),
     ...(latest?.state === detail.state ? endFieldsOf(latest) : {}),
   };
+}
+
+/**
+ * The state of a known task, for a reconciliation. A job's controller stores the first end that it gets, so it gets the
+ * agent's own status, with the time and the cause.
+ */
+export function repeatedStatus(state: MasterState, task: Task, taskState: TaskState, message: string): TaskStatus {
+  const { id: taskId, framework, agentId, executorId, statuses } = task;
+  const latest = statuses.at(-1);
+  const isEndOfJob = framework.info.runsJobs === true && isTerminal(taskState);
+  if (isEndOfJob && latest?.state === taskState) return { ...latest, taskId, agentId };
+
+  const reason = 'REASON_RECONCILIATION';
+  return masterStatus(state, { taskId, state: taskState, reason, message, agentId, executorId, latest });
 }
 
 /** A framework may learn of an end by reconciliation, before the agent has sent its own update again. */

@@ -4,13 +4,14 @@
  * registry.
  */
 import type { MessageOf } from '../../../protocol/messages/messages.js';
+import type { TaskStatus } from '../../../protocol/messages/task.js';
 import { isStart } from '../../../protocol/messages/unacknowledged-starts.js';
 import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
 import { isChanging } from '../agents/transitions.js';
 import type { MasterEffect } from '../events.js';
 import { toFramework } from '../send.js';
 import type { Framework, MasterState, Task } from '../state.js';
-import { lossState, masterStatus, forwardedState, type StatusDetail } from './master-statuses.js';
+import { lossState, masterStatus, forwardedState, repeatedStatus, type StatusDetail } from './master-statuses.js';
 
 const REASON = 'REASON_RECONCILIATION';
 
@@ -22,12 +23,12 @@ export function reconcile(
 ): void {
   state.counters.plain.messages_reconcile_tasks++;
   const wanted = call.tasks ?? [];
-  const details =
+  const statuses =
     wanted.length === 0
-      ? [...framework.tasks.values()].map(latestOf)
+      ? [...framework.tasks.values()].map((task) => latestOf(state, task))
       : wanted.map(({ taskId, agentId }) => statusOf(state, framework, taskId, agentId));
-  for (const detail of details) {
-    if (detail !== null) toFramework(framework, { type: 'UPDATE', status: masterStatus(state, detail) }, effects);
+  for (const status of statuses) {
+    if (status !== null) toFramework(framework, { type: 'UPDATE', status }, effects);
   }
 }
 
@@ -35,20 +36,12 @@ export function reconcile(
 export function repeatStarts(state: MasterState, tasks: Iterable<Task>, effects: MasterEffect[]): void {
   for (const task of tasks) {
     if (task.framework.link === null || !isStart(forwardedState(task))) continue;
-    toFramework(task.framework, { type: 'UPDATE', status: masterStatus(state, latestOf(task)) }, effects);
+    toFramework(task.framework, { type: 'UPDATE', status: latestOf(state, task) }, effects);
   }
 }
 
-function latestOf(task: Task): StatusDetail {
-  return {
-    taskId: task.id,
-    state: forwardedState(task),
-    reason: REASON,
-    message: 'Reconciliation: Latest task state',
-    agentId: task.agentId,
-    executorId: task.executorId,
-    latest: task.statuses.at(-1),
-  };
+function latestOf(state: MasterState, task: Task): TaskStatus {
+  return repeatedStatus(state, task, forwardedState(task), 'Reconciliation: Latest task state');
 }
 
 /** The response for one task; null: no response. */
@@ -56,10 +49,21 @@ function statusOf(
   state: MasterState,
   framework: Framework,
   taskId: TaskId,
+  agentId: AgentId | undefined,
+): TaskStatus | null {
+  const task = framework.tasks.get(taskId);
+  if (task !== undefined) return latestOf(state, task);
+
+  const detail = detailOfUnknown(state, framework, taskId, agentId);
+  return detail === null ? null : masterStatus(state, detail);
+}
+
+function detailOfUnknown(
+  state: MasterState,
+  framework: Framework,
+  taskId: TaskId,
   givenAgentId: AgentId | undefined,
 ): StatusDetail | null {
-  const task = framework.tasks.get(taskId);
-  if (task !== undefined) return latestOf(task);
   const agentId = givenAgentId ?? framework.unreachableTasks.get(taskId)?.agentId;
   const detail = { taskId, agentId, reason: REASON } as const;
   if (isInTransition(state, agentId)) return null;
