@@ -130,8 +130,8 @@ function cycle(state: AllocatorState, candidates: AgentSet | null, due: Due, off
   sendTotals(state);
   if (state.rerankedRoles.size > 0) sendRanks(state);
   if (state.awaitingKinds.size > 0) sendAwaiting(state);
-  const { plan } = state;
-  const isDeferred = (plan.clients.size > 0 || plan.board !== null) && offerPlanned(state, offers, true);
+  const { scheduler } = state;
+  const isDeferred = (scheduler.clients.size > 0 || scheduler.board !== null) && offerPlanned(state, offers, true);
   // Planned offers may have met the requests of a priority.
   if (state.rerankedRoles.size > 0) sendRanks(state);
   const isAll = candidates === null || candidates.size === state.agents.size;
@@ -152,7 +152,7 @@ function cycle(state: AllocatorState, candidates: AgentSet | null, due: Due, off
   state.pendingAll = false;
   state.pendingAgents.clear();
   for (const index of rest) triggerAgent(state, { index });
-  if (state.gangs.queue.size > 0 || state.gangs.isMoreOpen) returnPieces(state);
+  if (state.gangs.queue.size > 0 || state.needsAnotherRun) returnPieces(state);
   if (startedMs !== undefined) noteTimes(state, startedMs, stopwatch!());
 }
 

@@ -115,7 +115,9 @@ export interface AllocatorState {
   readonly minimums: MinimumTable;
   constraints: ConstraintTable;
   readonly gangs: GangTable;
-  readonly plan: SchedulerTable;
+  readonly scheduler: SchedulerTable;
+  /** The current run has left requests unexamined, such as those behind a gang. Another run then follows at once. */
+  needsAnotherRun: boolean;
   /** Roles in which priorities have changed since the last run. */
   readonly rerankedRoles: Set<RoleClients>;
   /** Clients that wait for resources that no agent has, with the number of kinds when their demand was sent. */
@@ -277,7 +279,8 @@ export function createState(options: AllocatorOptions): AllocatorState {
     minimums: { sets: [settings.minAllocatable], numbers: new Map() },
     constraints: noConstraints(),
     gangs: noGangs(),
-    plan: new SchedulerTable(),
+    scheduler: new SchedulerTable(),
+    needsAnotherRun: false,
     rerankedRoles: new Set(),
     awaitingKinds: new Map(),
     totals: new ClusterTotals(),
@@ -302,7 +305,7 @@ export function createState(options: AllocatorOptions): AllocatorState {
   };
   sendSettings(state);
   state.roleTree.onReserved = (role, quantities, sign) => {
-    state.plan.outdate();
+    state.scheduler.outdate();
     const vector = state.encoding.vector(quantities).map((amount) => sign * amount);
     state.program.consume(state.encoding.role(role), vector);
   };

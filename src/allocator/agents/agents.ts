@@ -59,7 +59,7 @@ export function removeAgent(state: AllocatorState, id: string): void {
   state.agentIds.giveBack(agent.index);
   state.pendingAgents.delete(agent.index);
   state.inMaintenance.delete(agent);
-  state.plan.forget(agent.index);
+  state.scheduler.forget(agent.index);
 }
 
 function dropFiltersOf(state: AllocatorState, agent: AgentRecord): void {
@@ -79,7 +79,7 @@ export function replaceTotal(state: AllocatorState, agent: AgentRef, total: Reso
   state.totals.change(before.scalarQuantities(), total.scalarQuantities());
   agents.setTotal(index, total);
   // Only GPUs change what an agent requires.
-  if (isGrowth && added.get('gpus') === 0) state.plan.touchAgent(index);
+  if (isGrowth && added.get('gpus') === 0) state.scheduler.touchAgent(index);
   else sendAgent(state, agent);
   if (!isGrowth || agents.overcommitted[index] === 1) recountAvailable(state, agent);
   else setAvailable(state, agent, arithmetic.plus(agents.availableOf(index), added));
@@ -237,6 +237,6 @@ export function updateUnavailability(state: AllocatorState, id: string, unavaila
   agent.maintenance = maintenanceOf(unavailability);
   if (unavailability === null) state.inMaintenance.delete(agent);
   else state.inMaintenance.add(agent);
-  state.plan.touchAgent(agent.index);
+  state.scheduler.touchAgent(agent.index);
   triggerAgent(state, agent);
 }

@@ -15,7 +15,7 @@ export function replaceDemand(state: AllocatorState, client: Client, demand: rea
   dropQueue(state, client);
   if (before === null && demand === null) return;
   assignIdentities(state, client, demand ?? []);
-  if (demand?.some(({ identity }) => identity !== undefined) === true) state.plan.clients.add(client);
+  if (demand?.some(({ identity }) => identity !== undefined) === true) state.scheduler.clients.add(client);
   client.demand = demand;
   state.clients.refresh(client);
   refreshGang(state, client);
@@ -45,7 +45,7 @@ export function wantAgain(
   if (client.demand === null) return;
   const agent = state.agents.get(agentId);
   const left = amountsFor(resources);
-  const queued = planned && state.plan.queues.byClient.get(client)?.bySerial.get(planned.serial);
+  const queued = planned && state.scheduler.queues.byClient.get(client)?.bySerial.get(planned.serial);
   if (queued !== undefined) {
     countOffer(state, queued, agentId, -countTasks(queued, left, queued.offered.get(agentId) ?? 0));
     return;

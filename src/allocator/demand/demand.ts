@@ -22,7 +22,7 @@ export function isPlanned({ identity }: RequestRecord): boolean {
 
 /** After a change of a client's demand. */
 export function sendDemand(state: AllocatorState, client: Client): void {
-  state.plan.touchClient(client);
+  state.scheduler.touchClient(client);
   sendRequests(state, client);
 }
 
@@ -92,8 +92,8 @@ export function stateOf(record: RequestRecord): DemandState {
 }
 
 /** The number of tasks for which a client waits; null if it states no demand. */
-export function wantedTasksOf({ plan }: AllocatorState, client: Client): number | null {
-  const requests = plan.queues.byClient.get(client)?.byId.values() ?? client.demand;
+export function wantedTasksOf({ scheduler }: AllocatorState, client: Client): number | null {
+  const requests = scheduler.queues.byClient.get(client)?.byId.values() ?? client.demand;
   if (requests === null) return null;
 
   let sum = 0;
@@ -102,13 +102,17 @@ export function wantedTasksOf({ plan }: AllocatorState, client: Client): number 
 }
 
 /** The request at a position of the demand, or with this serial number in a queue. */
-export function requestAt({ plan }: AllocatorState, client: Client, index: number): RequestRecord {
-  return plan.queues.byClient.get(client)?.bySerial.get(index) ?? client.demand![index]!;
+export function requestAt({ scheduler }: AllocatorState, client: Client, index: number): RequestRecord {
+  return scheduler.queues.byClient.get(client)?.bySerial.get(index) ?? client.demand![index]!;
 }
 
 /** The stated requests of a client, or those of its queue that have tasks, the highest priority first. `id` selects one of a queue. */
-export function requestsOf({ plan }: AllocatorState, client: Client, id?: string): readonly RequestRecord[] | null {
-  const queue = plan.queues.byClient.get(client);
+export function requestsOf(
+  { scheduler }: AllocatorState,
+  client: Client,
+  id?: string,
+): readonly RequestRecord[] | null {
+  const queue = scheduler.queues.byClient.get(client);
   if (queue === undefined) return client.demand;
 
   const records = id === undefined ? [...queue.byId.values()] : [queue.byId.get(id) ?? []].flat();

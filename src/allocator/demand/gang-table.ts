@@ -10,10 +10,8 @@ export interface GangTable {
   restUntilMs: number;
   /** Number of gangs offered so far. */
   offered: number;
-  /** Whether the last run has met a gang, or all tasks of a priority, with requests behind it. */
-  isMoreOpen: boolean;
 }
 
 export function noGangs(): GangTable {
-  return { queue: new Set(), gathering: null, restUntilMs: 0, offered: 0, isMoreOpen: false };
+  return { queue: new Set(), gathering: null, restUntilMs: 0, offered: 0 };
 }

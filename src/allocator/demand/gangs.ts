@@ -143,7 +143,7 @@ function offerGang(state: AllocatorState, gang: Gang): Offer[] {
   gang.collects = false;
   refreshGang(state, client);
   sendDemand(state, client);
-  if (client.demand!.some(({ wanted }) => wanted > 0)) state.gangs.isMoreOpen = true;
+  if (client.demand!.some(({ wanted }) => wanted > 0)) state.needsAnotherRun = true;
   return offers;
 }
 
@@ -153,8 +153,8 @@ function offerGang(state: AllocatorState, gang: Gang): Offer[] {
  */
 export function returnPieces(state: AllocatorState): void {
   const { gangs } = state;
-  let isMore = gangs.isMoreOpen;
-  gangs.isMoreOpen = false;
+  let isMore = state.needsAnotherRun;
+  state.needsAnotherRun = false;
   for (const gang of [...gangs.queue]) {
     if (gang.collects && gangs.gathering?.gang !== gang) stopGang(state, gang);
     if (gang.isDue && isActive(gang.client)) isMore = true;

@@ -162,8 +162,12 @@ function demandsFor(copy: AllocatorState, waiting: Waiting): (ProgramRequest[] |
 const SAMPLED_REQUESTS = 10;
 
 /** The requests of a client's queue that are evaluated; null if it has no queue. */
-export function queuedOf({ plan }: AllocatorState, client: Client, id: string | undefined): RequestRecord[] | null {
-  const queue = plan.queues.byClient.get(client);
+export function queuedOf(
+  { scheduler }: AllocatorState,
+  client: Client,
+  id: string | undefined,
+): RequestRecord[] | null {
+  const queue = scheduler.queues.byClient.get(client);
   if (queue === undefined) return null;
   const named = id === undefined ? undefined : queue.byId.get(id);
   if (named !== undefined && named.wanted > 0) return [named];

@@ -61,12 +61,12 @@ export function recoverResources(
   }
   const subscribed = framework.roles.has(role);
   if (isUnused) wantAgain(state, client, agentId, resources, planned);
-  if (planned !== undefined) removeEnd(state.plan, agent, client, resources, planned.endMs);
+  if (planned !== undefined) removeEnd(state.scheduler, agent, client, resources, planned.endMs);
   release(state, client, agent, resources);
   const deadlineMs = subscribed ? filterDeadlineMs(state, filters) : 0;
   if (deadlineMs === 0) return;
   state.filters.add(client, agent, resources, deadlineMs, state.generation);
-  state.plan.touchClient(client);
+  state.scheduler.touchClient(client);
 }
 
 /** The conversions that change the agent's total; it already includes added copies of shared lots. */
@@ -104,8 +104,8 @@ export function updateAllocation(
   if (!updated.isEmpty) addHeld(agent, client, updated);
   countHeld(state, client, agent, updated, 1, 0);
   countHeld(state, client, agent, offered, -1, 0);
-  trimEnds(state.plan, agent, client);
-  state.plan.touchAgent(agent.index);
+  trimEnds(state.scheduler, agent, client);
+  state.scheduler.touchAgent(agent.index);
   moveTotal(state, agent, total, onTotal);
   refreshShared(state, agent, conversions);
   if (!framework.roles.has(role)) untrackClient(state, client);

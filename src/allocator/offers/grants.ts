@@ -56,8 +56,8 @@ function takeWholeAgents(
   end: number,
   offers: OfferColumns,
 ): number {
-  const { agents, inMaintenance, plan, windows } = state;
-  if (inMaintenance.size > 0 || plan.withheld.size > 0) return start;
+  const { agents, inMaintenance, scheduler, windows } = state;
+  if (inMaintenance.size > 0 || scheduler.withheld.size > 0) return start;
   const firstRow = offers.count;
   const stop = grantWholeAgents(state, grants, start, end, offers);
   const count = firstRow + (stop - start) / GRANT_STRIDE;
@@ -66,7 +66,7 @@ function takeWholeAgents(
   gather(offers.values, agents.available, offers.agents, firstRow, count);
   offers.count = count;
   offers.wholeRun = firstRow === 0 ? state.run : null;
-  plan.touchAgents(offers.agents, firstRow, count);
+  scheduler.touchAgents(offers.agents, firstRow, count);
   if (windows.isAnyOpen) for (let row = firstRow; row < count; row++) useRoom(offers.clients[row]!);
   return stop;
 }
@@ -105,10 +105,10 @@ function useRoom(client: Client): void {
 
 /** Moves the resources of the grant at this position from the agent to the client, and returns them. */
 function book(state: AllocatorState, client: Client, index: number, at: number): Resources {
-  const { agents, plan } = state;
+  const { agents, scheduler } = state;
   const { grants, amounts } = state.program.engine;
   const before = agents.availableOf(index);
-  plan.touchAgent(index);
+  scheduler.touchAgent(index);
   useRoom(client);
   if (grants[at + 2] !== GRANT_WHOLE) {
     const sent = agents.sent[index]!;
@@ -118,8 +118,8 @@ function book(state: AllocatorState, client: Client, index: number, at: number):
     agents.grant(index, client.index, resources);
     return resources;
   }
-  if (plan.withheld.size > 0 && plan.withheld.has(index)) {
-    const resources = before.minus(plan.withheld.get(index)!);
+  if (scheduler.withheld.size > 0 && scheduler.withheld.has(index)) {
+    const resources = before.minus(scheduler.withheld.get(index)!);
     agents.setAvailable(index, before.minus(resources));
     agents.hold(index, client.index, resources);
     return resources;
@@ -157,7 +157,7 @@ function mergeOffer(
 function openLowerPriority(state: AllocatorState, client: Client): void {
   if (priorityOf(client) === client.priority) return;
   sendDemand(state, client);
-  if (client.demand!.some(({ wanted }) => wanted > 0)) state.gangs.isMoreOpen = true;
+  if (client.demand!.some(({ wanted }) => wanted > 0)) state.needsAnotherRun = true;
 }
 
 /** The position of the numbers of tasks in the amounts of a partial grant. */

@@ -1,5 +1,5 @@
 /**
- * Claims: resources that frameworks already hold when they, or their agents, are added.
+ * Resources that frameworks already hold when they, or their agents, are added.
  *
  * Agents may report resources of frameworks that are not yet known; frameworks may report the same resources again, and
  * more. All entries of one framework, role and agent are one holding and one grant.
@@ -13,7 +13,7 @@ import type { Used, UsedOnAgent } from '../model.js';
 import type { AllocatorState } from '../state.js';
 
 /** What a framework holds on an agent in a role. */
-export interface Claim {
+export interface PriorHolding {
   readonly agent: AgentRecord;
   readonly role: string;
   readonly resources: Resources;
@@ -40,7 +40,11 @@ export function mergeUsed(used: readonly Used[]): readonly Used[] {
  * All resources that a new framework holds: reported by agents, and by the framework beyond that on known agents.
  * Throws MeteError (INVALID_ARGUMENT) if the latter are not free.
  */
-export function claimsOf(state: AllocatorState, frameworkId: string, used: readonly UsedOnAgent[]): Claim[] {
+export function priorHoldingsOf(
+  state: AllocatorState,
+  frameworkId: string,
+  used: readonly UsedOnAgent[],
+): PriorHolding[] {
   const byAgent = new Map<AgentRecord, Map<string, Resources>>();
   for (const agent of state.unclaimed.get(frameworkId) ?? []) byAgent.set(agent, reportedByAgent(agent, frameworkId));
   for (const [agent, own] of reportedByFramework(state, used)) {

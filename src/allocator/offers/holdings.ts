@@ -95,10 +95,10 @@ export function setAvailable(state: AllocatorState, agent: AgentRef, available: 
 
 /** Gives other agents the available resources that one agent has just been given. */
 export function copyAvailable(state: AllocatorState, from: number, indexes: readonly number[]): void {
-  const { agents, plan } = state;
+  const { agents, scheduler } = state;
   agents.copyAvailable(from, indexes);
-  plan.touchAgents(indexes, 0, indexes.length);
-  if (plan.withheld.size === 0) state.program.copyAvailable(from, indexes);
+  scheduler.touchAgents(indexes, 0, indexes.length);
+  if (scheduler.withheld.size === 0) state.program.copyAvailable(from, indexes);
   else for (const index of indexes) sendAvailable(state, { index });
 }
 
@@ -149,8 +149,8 @@ function isAllThatWasSent(agent: AgentRecord, resources: Resources): boolean {
 export function release(state: AllocatorState, client: Client, agent: AgentRecord, resources: Resources): void {
   if (!agent.columns.takeBack(agent.index, client.index, resources)) removeHeld(agent, client, resources);
   countHeld(state, client, agent, resources, -1, 0);
-  if (state.plan.ends.size > 0) trimEnds(state.plan, agent, client);
-  state.plan.touchAgent(agent.index);
+  if (state.scheduler.ends.size > 0) trimEnds(state.scheduler, agent, client);
+  state.scheduler.touchAgent(agent.index);
   if (agent.overcommitted) recountAvailable(state, agent);
   else if (isAllThatWasSent(agent, resources)) setAvailable(state, agent, resources);
   else setAvailable(state, agent, agent.available.plus(resources.nonShared()));

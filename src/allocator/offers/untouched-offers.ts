@@ -111,11 +111,11 @@ function sortByAgent({ count, agents, clients, refusals: byAgent }: Declines, ca
   }
 }
 
-function recoverDeclines({ declines, filters, generation, plan, program }: AllocatorState): void {
+function recoverDeclines({ declines, filters, generation, scheduler, program }: AllocatorState): void {
   const { count, agents, clients, refusals } = declines;
   if (declines.deadlineMs > 0) filters.recordAll(declines, generation);
   else refusals.fill(NONE, 0, count);
-  plan.touchAgents(agents, 0, count);
+  scheduler.touchAgents(agents, 0, count);
   program.recoverAll(clients, agents, refusals, count);
   declines.count = 0;
 }

@@ -76,7 +76,7 @@ export class PreemptionCalls {
   waiting({ frameworkId, role }: ClientName): WaitingRequest[] {
     const client = this.state.frameworks.get(frameworkId)?.clients.get(role);
     if (client?.role.frameworks.isActive(frameworkId) !== true) return [];
-    if (this.state.plan.queues.byClient.has(client)) return this.queued(client);
+    if (this.state.scheduler.queues.byClient.has(client)) return this.queued(client);
     return (client.demand ?? []).flatMap((request, index) => {
       if (request.wanted === 0) return [];
       // What a gang has gathered goes back before it gets room. A gang that was launched in part wants only the rest.
@@ -88,7 +88,7 @@ export class PreemptionCalls {
   /** The request of a queue with this serial number; null if it does not wait, undefined if there is no queue. */
   queuedRequest({ frameworkId, role }: ClientName, serial: number): WaitingRequest | null | undefined {
     const client = this.state.frameworks.get(frameworkId)?.clients.get(role);
-    const queue = client && this.state.plan.queues.byClient.get(client);
+    const queue = client && this.state.scheduler.queues.byClient.get(client);
     if (queue === undefined) return undefined;
     const record = queue.bySerial.get(serial);
     return record === undefined || record.wanted === 0 || !queue.isActive ? null : waitingRequestOf(this.state, record);
@@ -97,13 +97,13 @@ export class PreemptionCalls {
   /** The waiting requests of a queue in higher tiers than this one, the highest first; none without a queue. */
   above(name: ClientName, serial: number): WaitingRequest[] {
     const client = this.clientOf(name);
-    const record = this.state.plan.queues.byClient.get(client)?.bySerial.get(serial);
+    const record = this.state.scheduler.queues.byClient.get(client)?.bySerial.get(serial);
     return record === undefined ? [] : this.queued(client, tierOf(record));
   }
 
   /** Without requests that no agent could run. */
   private queued(client: Client, aboveTier = -Infinity): WaitingRequest[] {
-    const { board } = this.state.plan;
+    const { board } = this.state.scheduler;
     const ofRole = [...(board?.queuesOf.get(client.role) ?? [])];
     const lanes = ofRole.flatMap((one) => (one.client === client && one.tier > aboveTier ? one.lanes : []));
     const entries = lanes.flatMap((lane) => (isFeasible(board!, lane) ? lane.entries : []));
@@ -216,7 +216,7 @@ export class PreemptionCalls {
       this.hold(name, offer.agentId, offer.resources);
       if (planned === undefined) return offer;
       const amounts = plannedAmounts(offer.resources);
-      addEnd(state.plan, state.agents.get(offer.agentId)!, { client, endMs, isEstimate: false, amounts });
+      addEnd(state.scheduler, state.agents.get(offer.agentId)!, { client, endMs, isEstimate: false, amounts });
       return { ...offer, planned };
     });
     if (!isQueued(request)) request.wanted -= result.tasks;
@@ -229,7 +229,7 @@ export class PreemptionCalls {
   /** The priority of the request for which the plan has made an offer; undefined if it is no longer stated. */
   plannedPriority({ frameworkId, role }: ClientName, { serial }: PlannedOffer): number | undefined {
     const client = this.state.frameworks.get(frameworkId)?.clients.get(role);
-    const queued = client && this.state.plan.queues.byClient.get(client)?.bySerial.get(serial);
+    const queued = client && this.state.scheduler.queues.byClient.get(client)?.bySerial.get(serial);
     const request = queued ?? client?.demand?.find(({ identity }) => identity?.serial === serial);
     return request && (request.priority ?? 0);
   }

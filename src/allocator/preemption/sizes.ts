@@ -29,7 +29,7 @@ const ANY_AGENTS = { min: 1, max: Infinity };
 
 /** Null unless the request has a layout or a model of GPUs, and agents have all its resources. */
 function resolvedShapeOf(state: AllocatorState, record: RequestRecord): Shape | null {
-  const { board } = state.plan;
+  const { board } = state.scheduler;
   if (board === null || !isQueued(record) || (record.queued.layout ?? record.queued.gpuModel) === undefined)
     return null;
 
@@ -46,7 +46,7 @@ export function averageOf(state: AllocatorState, record: RequestRecord): Quantit
   const shape = resolvedShapeOf(state, record);
   if (shape === null || shape.layout === null) return record.resources;
 
-  const board = state.plan.board!;
+  const board = state.scheduler.board!;
   const amounts = startAmounts(board, shape).map((amount) => Math.ceil(amount / shape.together));
   return named(board, shape, amounts);
 }
@@ -64,7 +64,7 @@ export function sizesOf(state: AllocatorState, record: RequestRecord): Sizes {
   if (shape === null) return { ...plain, gpusOn: () => null };
 
   // An agent that has joined since the last pass has no row yet.
-  const board = state.plan.board!;
+  const board = state.scheduler.board!;
   const rowOf = (agentId: string): Row | undefined => board.rowOf.get(state.agents.indexOf(agentId));
   const { layout, gpuModel, amounts, least } = shape;
 

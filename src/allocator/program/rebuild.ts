@@ -112,9 +112,9 @@ export function rebuildEngine(state: AllocatorState, kinds: number): void {
   state.minimums.numbers.clear();
   state.constraints = noConstraints();
   // The plan does not change by this.
-  const { isStale } = state.plan;
+  const { isStale } = state.scheduler;
   resend(state);
-  state.plan.isStale = isStale;
+  state.scheduler.isStale = isStale;
   restoreContents(state, contents);
   state.builtSize = sizeOf(state);
   old.engine.close();

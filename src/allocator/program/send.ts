@@ -59,7 +59,7 @@ export function sendAgents(state: AllocatorState, indexes: readonly number[]): v
   } = state;
   const profile = profiles[indexes[0]!]!;
   const bars = barsOf(state, profile);
-  state.plan.touchAgents(indexes, 0, indexes.length);
+  state.scheduler.touchAgents(indexes, 0, indexes.length);
   if (whitelist === null) program.setAgents(indexes, ordinals, profile.active, bars);
   else for (const index of indexes) program.setAgent(index, ordinals[index]!, isOfferable(state, { index }), bars);
 }
@@ -73,7 +73,7 @@ export function sendTotals({ totals, program, encoding }: AllocatorState): void 
 
 /** Sends the available resources of the agent. */
 export function sendAvailable(state: AllocatorState, agent: AgentRef): void {
-  state.plan.touchAgent(agent.index);
+  state.scheduler.touchAgent(agent.index);
   sendOfferable(state, agent);
 }
 
@@ -83,7 +83,7 @@ export function sendOfferable(state: AllocatorState, { index }: AgentRef): void 
     agents,
     encoding,
     program,
-    plan: { withheld },
+    scheduler: { withheld },
   } = state;
   const available = agents.availableOf(index);
   let sent = agents.sent[index] ?? null;

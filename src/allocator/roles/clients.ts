@@ -110,7 +110,7 @@ export function activateClient(state: AllocatorState, client: Client): void {
 function setClientActive(state: AllocatorState, client: Client, active: boolean): void {
   const { framework, role } = client;
   if (role.frameworks.isActive(framework.id) === active) return;
-  state.plan.touchClient(client);
+  state.scheduler.touchClient(client);
   if (!active) state.windows.close(client, state.program);
   role.frameworks.setActive(framework.id, active);
   state.clients.refresh(client);

@@ -4,7 +4,7 @@
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Quantities } from '../../resources/quantities.js';
 import { agentOf, alreadyExists, checkId, checkRoleNames, checkRoles, frameworkOf } from '../checks/checks.js';
-import { type Claim, claimsOf } from '../offers/held-resources.js';
+import { type PriorHolding, priorHoldingsOf } from '../offers/held-resources.js';
 import { activateClient, trackClient, untrackClient } from './clients.js';
 import { replaceDemand } from '../demand/demand-changes.js';
 import { checkDemand } from '../demand/demand-checks.js';
@@ -107,7 +107,7 @@ export function addFramework(state: AllocatorState, options: FrameworkOptions): 
   const used = options.used ?? [];
   const checked = checkUpdate(state, options);
   const demands = checkDemands(state, options);
-  const claims = claimsOf(state, options.id, used);
+  const holdings = priorHoldingsOf(state, options.id, used);
   ensureKinds(state, 'used', kindNamesOf(used, checked));
   const framework: FrameworkRecord = {
     id: options.id,
@@ -122,18 +122,18 @@ export function addFramework(state: AllocatorState, options: FrameworkOptions): 
     const client = trackClient(state, framework, role);
     replaceDemand(state, client, demands.get(role) ?? null);
   }
-  claim(state, framework, claims);
+  trackHoldings(state, framework, holdings);
   if (framework.active) triggerAll(state);
 }
 
 /** Tracks the holdings of a new framework; they are no longer unclaimed. */
-function claim(state: AllocatorState, framework: FrameworkRecord, claims: readonly Claim[]): void {
-  for (const { agent, role, resources } of claims) {
+function trackHoldings(state: AllocatorState, framework: FrameworkRecord, holdings: readonly PriorHolding[]): void {
+  for (const { agent, role, resources } of holdings) {
     agent.unclaimed = agent.unclaimed.filter((used) => used.frameworkId !== framework.id);
     trackUsed(state, framework, agent, { frameworkId: framework.id, role, resources });
   }
   state.unclaimed.delete(framework.id);
-  for (const agent of new Set(claims.map((one) => one.agent))) recountAvailable(state, agent);
+  for (const agent of new Set(holdings.map((one) => one.agent))) recountAvailable(state, agent);
 }
 
 export function removeFramework(state: AllocatorState, id: string): void {

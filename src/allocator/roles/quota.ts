@@ -48,7 +48,7 @@ export function checkQuotas(state: AllocatorState, quotas: ReadonlyMap<string, Q
 export function updateQuota(state: AllocatorState, role: string, quota: Quota): void {
   checkQuotas(state, new Map([[role, quota]]));
   state.roleTree.updateQuota(role, { guarantees: new Map(quota.guarantees), limits: new Map(quota.limits) });
-  state.plan.outdate();
+  state.scheduler.outdate();
   sendQuota(state, role, quota.guarantees, quota.limits);
 }
 
@@ -117,7 +117,7 @@ export function updateWeights(
   for (const { role, weight } of weights) {
     state.roleTree.updateWeight(role, weight);
     state.roleSorter.setWeight(role, weight);
-    state.plan.isStale = true;
+    state.scheduler.isStale = true;
   }
 }
 

@@ -10,8 +10,8 @@ function check(holds: boolean, reason: string): void {
 }
 
 /** Throws MeteError (INTERNAL). */
-export function checkSchedulerInvariants({ plan, agents }: AllocatorState): void {
-  for (const { byId, bySerial, users } of plan.queues.byClient.values()) {
+export function checkSchedulerInvariants({ scheduler, agents }: AllocatorState): void {
+  for (const { byId, bySerial, users } of scheduler.queues.byClient.values()) {
     check(byId.size === bySerial.size, 'a queue has different requests by id and by serial number');
 
     const counted = [...users.values()].reduce((sum, { records }) => sum + records, 0);
@@ -23,14 +23,14 @@ export function checkSchedulerInvariants({ plan, agents }: AllocatorState): void
     }
   }
 
-  for (const [index, ends] of plan.ends) {
+  for (const [index, ends] of scheduler.ends) {
     const isValid = ends.length > 0 && ends.every(({ endMs, amounts }) => endMs < Infinity && amounts.size > 0);
     check(isValid && agents.has(agents.ids[index]!), 'a known end is empty, or on an agent that is gone');
   }
 
-  if (plan.board === null) return;
-  checkLanes(plan.board);
-  checkRows(plan.board);
+  if (scheduler.board === null) return;
+  checkLanes(scheduler.board);
+  checkRows(scheduler.board);
 }
 
 function checkLanes({ queues, lanes, claims, entries }: Board): void {

@@ -37,7 +37,7 @@ export class QueueCalls {
     open: readonly OpenOffer[],
   ): boolean {
     const isSame = putRequest(this.state, this.clientOf(name)!, request, fields, open);
-    if (request.count > 0 || this.state.plan.withheld.size > 0) triggerAll(this.state);
+    if (request.count > 0 || this.state.scheduler.withheld.size > 0) triggerAll(this.state);
     return isSame;
   }
 
@@ -61,7 +61,7 @@ export class QueueCalls {
     const record = this.find(name)?.byId.get(id);
     if (record === undefined) return;
     removeRecord(this.state, record);
-    if (this.state.plan.queues.waiting.has(record)) triggerAll(this.state);
+    if (this.state.scheduler.queues.waiting.has(record)) triggerAll(this.state);
   }
 
   /** Sets the agents that all requests of a client avoid, each with the reason. */
@@ -70,13 +70,13 @@ export class QueueCalls {
     const isSame = failing.size === queue.failing.size && [...failing.keys()].every((id) => queue.failing.has(id));
     queue.failing = failing;
     if (isSame) return;
-    this.state.plan.outdate();
+    this.state.scheduler.outdate();
     triggerAll(this.state);
   }
 
   /** Why a queue avoids the agent; null if none does. */
   failureOf(agentId: string): string | null {
-    for (const { failing } of this.state.plan.queues.byClient.values()) {
+    for (const { failing } of this.state.scheduler.queues.byClient.values()) {
       if (failing.has(agentId)) return failing.get(agentId)!;
     }
     return null;
@@ -84,15 +84,15 @@ export class QueueCalls {
 
   /** Sets the GPUs of an agent as it has reported them. They matter only if they are of several models. */
   setGpus(agentId: string, gpus: readonly Gpu[]): void {
-    const { plan, agents } = this.state;
+    const { scheduler, agents } = this.state;
     const index = agents.indexOf(agentId);
     const isMixed = gpus.some(({ model }) => model !== gpus[0]!.model);
-    if (!isMixed && !plan.gpus.has(index)) return;
+    if (!isMixed && !scheduler.gpus.has(index)) return;
 
-    if (isMixed) plan.gpus.set(index, gpus);
-    else plan.gpus.delete(index);
-    plan.touchAgent(index);
-    if (plan.queues.waiting.size > 0) triggerAll(this.state);
+    if (isMixed) scheduler.gpus.set(index, gpus);
+    else scheduler.gpus.delete(index);
+    scheduler.touchAgent(index);
+    if (scheduler.queues.waiting.size > 0) triggerAll(this.state);
   }
 
   taskEnded(name: ClientName, taskName: string, agentId: string): void {
@@ -145,6 +145,6 @@ export class QueueCalls {
 
   private find(name: ClientName): Queue | undefined {
     const client = this.clientOf(name);
-    return client && this.state.plan.queues.byClient.get(client);
+    return client && this.state.scheduler.queues.byClient.get(client);
   }
 }

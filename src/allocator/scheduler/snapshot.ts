@@ -10,7 +10,7 @@ import { restoreQueue, takeQueues } from './requests/queue-snapshot.js';
 
 /** Undefined if there was no request with a duration yet, and no end is known. */
 export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
-  const { nextSerial, passedMs, promisedMs, searchesLeft, isStale, cooldowns, ends, queues, gpus } = state.plan;
+  const { nextSerial, passedMs, promisedMs, searchesLeft, isStale, cooldowns, ends, queues, gpus } = state.scheduler;
   if (nextSerial === 1 && ends.size + gpus.size === 0) return undefined;
 
   return {
@@ -48,7 +48,7 @@ function claimsOfRelease({ starts, queues = [] }: PlanSnapshot, nowMs: number): 
 
 /** REQUIRES: frameworks with their demand, agents with what is held on them. */
 export function restorePlan(state: AllocatorState, snapshot: PlanSnapshot): void {
-  const { plan, agents, frameworks } = state;
+  const { scheduler, agents, frameworks } = state;
   const unknown = (id: string): never => {
     throw invalid('plan', id, 'it refers to something that is not in the snapshot', 'take a new snapshot');
   };
@@ -57,8 +57,8 @@ export function restorePlan(state: AllocatorState, snapshot: PlanSnapshot): void
   for (const { frameworkId, role, agentId, resources, endMs, isEstimate } of snapshot.ends) {
     const client = frameworks.get(frameworkId)?.clients.get(role) ?? unknown(frameworkId);
     const amounts = quantitiesFromRecord(resources, 'plan.ends');
-    addEnd(plan, agentOf(agentId), { client, endMs, isEstimate, amounts });
-    trimEnds(plan, agentOf(agentId), client);
+    addEnd(scheduler, agentOf(agentId), { client, endMs, isEstimate, amounts });
+    trimEnds(scheduler, agentOf(agentId), client);
   }
 
   for (const queue of snapshot.queues ?? []) {
@@ -66,12 +66,12 @@ export function restorePlan(state: AllocatorState, snapshot: PlanSnapshot): void
     restoreQueue(state, frameworks.get(frameworkId)?.clients.get(role) ?? unknown(frameworkId), queue);
   }
 
-  for (const { agentId, gpus } of snapshot.gpus ?? []) plan.gpus.set(agentOf(agentId).index, gpus);
-  for (const { role, untilMs } of snapshot.rests) plan.cooldowns.set(role, untilMs);
-  plan.savedClaims = snapshot.claims ?? claimsOfRelease(snapshot, state.clockMs);
-  plan.nextSerial = snapshot.nextSerial;
-  plan.promisedMs = snapshot.plannedMs;
-  plan.passedMs = snapshot.passedMs ?? null;
-  plan.searchesLeft = snapshot.searchesLeft ?? 0;
-  plan.isStale = snapshot.isStale;
+  for (const { agentId, gpus } of snapshot.gpus ?? []) scheduler.gpus.set(agentOf(agentId).index, gpus);
+  for (const { role, untilMs } of snapshot.rests) scheduler.cooldowns.set(role, untilMs);
+  scheduler.savedClaims = snapshot.claims ?? claimsOfRelease(snapshot, state.clockMs);
+  scheduler.nextSerial = snapshot.nextSerial;
+  scheduler.promisedMs = snapshot.plannedMs;
+  scheduler.passedMs = snapshot.passedMs ?? null;
+  scheduler.searchesLeft = snapshot.searchesLeft ?? 0;
+  scheduler.isStale = snapshot.isStale;
 }

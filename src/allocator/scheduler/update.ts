@@ -19,50 +19,51 @@ const KEEP_MS = 60_000;
 
 /** The current board; null if no request has waited lately. */
 export function updateBoard(state: AllocatorState): Board | null {
-  const { plan, encoding, settings, clockMs } = state;
+  const { scheduler, encoding, settings, clockMs } = state;
   const clients = takeClients(state);
   const records = takeRecords(state);
-  const isWaiting = plan.queues.waiting.size > 0 || clients.some((client) => statedRequests(client).length > 0);
+  const isWaiting = scheduler.queues.waiting.size > 0 || clients.some((client) => statedRequests(client).length > 0);
 
-  if (plan.board?.entries.size === 0 && !isWaiting && clockMs - (plan.passedMs ?? 0) > KEEP_MS) plan.board = null;
+  if (scheduler.board?.entries.size === 0 && !isWaiting && clockMs - (scheduler.passedMs ?? 0) > KEEP_MS)
+    scheduler.board = null;
 
-  const names = plan.board?.names ?? [];
+  const names = scheduler.board?.names ?? [];
   const hasSameKinds =
     names.length === encoding.kindCount && names.every((name) => encoding.kindIfKnown(name) !== undefined);
-  if (plan.board !== null && !(hasSameKinds && settings.incremental)) {
-    plan.savedClaims = saveClaims(state);
-    plan.board = newBoard(state);
-  } else if (plan.board !== null) applyChanges(state, plan.board, clients, records);
-  else if (isWaiting) plan.board = newBoard(state);
+  if (scheduler.board !== null && !(hasSameKinds && settings.incremental)) {
+    scheduler.savedClaims = saveClaims(state);
+    scheduler.board = newBoard(state);
+  } else if (scheduler.board !== null) applyChanges(state, scheduler.board, clients, records);
+  else if (isWaiting) scheduler.board = newBoard(state);
 
-  for (const row of plan.board?.undivided ?? []) updateKept(plan.board!, row);
-  plan.board?.undivided.clear();
+  for (const row of scheduler.board?.undivided ?? []) updateKept(scheduler.board!, row);
+  scheduler.board?.undivided.clear();
 
-  plan.savedClaims = [];
-  plan.changedAgents.clear();
-  plan.isOutdated = false;
-  return plan.board;
+  scheduler.savedClaims = [];
+  scheduler.changedAgents.clear();
+  scheduler.isOutdated = false;
+  return scheduler.board;
 }
 
 /** The clients that have changed. One with filters stays among them, since the end of a filter is not reported. */
 function takeClients(state: AllocatorState): Client[] {
-  const { plan } = state;
-  const clients = [...plan.changedClients];
-  plan.changedClients.clear();
+  const { scheduler } = state;
+  const clients = [...scheduler.changedClients];
+  scheduler.changedClients.clear();
 
   for (const client of clients) {
     const isTimed = client.demand?.some(isPlanned) ?? false;
-    if (isTimed && client.demand!.every(isPlanned)) plan.onlyPlanned.add(client);
-    else plan.onlyPlanned.delete(client);
+    if (isTimed && client.demand!.every(isPlanned)) scheduler.onlyPlanned.add(client);
+    else scheduler.onlyPlanned.delete(client);
 
-    if (!isTimed && !plan.queues.byClient.has(client)) plan.clients.delete(client);
-    if (statedRequests(client).length > 0 && state.clients.mayHaveFilters(client)) plan.changedClients.add(client);
+    if (!isTimed && !scheduler.queues.byClient.has(client)) scheduler.clients.delete(client);
+    if (statedRequests(client).length > 0 && state.clients.mayHaveFilters(client)) scheduler.changedClients.add(client);
   }
   return clients;
 }
 
 /** The records of queues that have changed, also through their framework. */
-function takeRecords({ plan: { queues } }: AllocatorState): QueuedRecord[] {
+function takeRecords({ scheduler: { queues } }: AllocatorState): QueuedRecord[] {
   for (const [{ role, framework }, queue] of queues.byClient) {
     const isActive = role.frameworks.isActive(framework.id);
     if (isActive === queue.isActive && framework.capabilities === queue.capabilities) continue;
@@ -86,7 +87,7 @@ function takeRecords({ plan: { queues } }: AllocatorState): QueuedRecord[] {
 }
 
 function newBoard(state: AllocatorState): Board {
-  const { plan, agents, encoding } = state;
+  const { scheduler, agents, encoding } = state;
   const names = encoding.kindNames();
   const board: Board = {
     names,
@@ -113,18 +114,18 @@ function newBoard(state: AllocatorState): Board {
 
   readQuotas(state, board);
   for (const agent of agents.values()) readRow(state, board, addRow(board, agent));
-  for (const index of plan.withheld.keys()) board.unsettled.add(board.rowOf.get(index)!);
+  for (const index of scheduler.withheld.keys()) board.unsettled.add(board.rowOf.get(index)!);
 
-  for (const client of plan.clients) updateStated(state, board, client);
-  for (const record of plan.queues.waiting) putEntry(state, board, record.client, record);
-  restoreClaims(state, board, plan.savedClaims);
+  for (const client of scheduler.clients) updateStated(state, board, client);
+  for (const record of scheduler.queues.waiting) putEntry(state, board, record.client, record);
+  restoreClaims(state, board, scheduler.savedClaims);
   return board;
 }
 
 function applyChanges(state: AllocatorState, board: Board, clients: Client[], records: QueuedRecord[]): void {
-  const { plan } = state;
-  if (plan.isOutdated && readQuotas(state, board))
-    for (const index of board.rowOf.keys()) plan.changedAgents.add(index);
+  const { scheduler } = state;
+  if (scheduler.isOutdated && readQuotas(state, board))
+    for (const index of board.rowOf.keys()) scheduler.changedAgents.add(index);
 
   const { reshaped, changedIds } = updateRows(state, board);
   for (const client of clients) updateStated(state, board, client);
@@ -133,15 +134,15 @@ function applyChanges(state: AllocatorState, board: Board, clients: Client[], re
   const keepers =
     changedIds.size === 0
       ? []
-      : [...plan.queues.keepers].filter(({ queued }) =>
+      : [...scheduler.queues.keepers].filter(({ queued }) =>
           [...queued.keptOn, ...queued.endedOn].some((id) => changedIds.has(id)),
         );
   for (const record of new Set([...records, ...keepers])) {
-    if (plan.queues.waiting.has(record)) putEntry(state, board, record.client, record);
+    if (scheduler.queues.waiting.has(record)) putEntry(state, board, record.client, record);
     else removeEntry(board, record.identity.serial);
   }
 
-  if (reshaped.length > 0 || plan.isOutdated) reviewLanes(state, board, reshaped);
+  if (reshaped.length > 0 || scheduler.isOutdated) reviewLanes(state, board, reshaped);
   openAfterMaintenance(state, board);
 }
 
@@ -150,11 +151,11 @@ function applyChanges(state: AllocatorState, board: Board, clients: Client[], re
  * got other services.
  */
 function updateRows(state: AllocatorState, board: Board): { reshaped: Row[]; changedIds: Set<string> } {
-  const { agents, plan } = state;
+  const { agents, scheduler } = state;
   const reshaped: Row[] = [];
   const changedIds = new Set<string>();
 
-  for (const index of plan.changedAgents) {
+  for (const index of scheduler.changedAgents) {
     const agent = agents.get(agents.ids[index]!);
     const known = board.rowOf.get(index);
     if (known !== undefined && known.agent !== agent) {
@@ -188,15 +189,15 @@ function updateStated(state: AllocatorState, board: Board, client: Client): void
 
 function reviewLanes(state: AllocatorState, board: Board, reshaped: readonly Row[]): void {
   for (const lane of board.lanes.values()) {
-    if (state.plan.isOutdated || lane.mayAvoid) reviewLane(state, board, lane);
+    if (state.scheduler.isOutdated || lane.mayAvoid) reviewLane(state, board, lane);
     else if (lane.hasRoom !== false || reshaped.some((row) => roomOn(board, lane, row) > 0)) lane.hasRoom = null;
   }
 }
 
-function openAfterMaintenance({ inMaintenance, plan, clockMs }: AllocatorState, board: Board): void {
+function openAfterMaintenance({ inMaintenance, scheduler, clockMs }: AllocatorState, board: Board): void {
   for (const { index, maintenance } of inMaintenance) {
     const { startMs, durationMs = Infinity } = maintenance!.unavailability;
     const endMs = startMs + durationMs;
-    if (endMs <= clockMs && endMs > (plan.passedMs ?? 0)) board.opened.add(board.rowOf.get(index)!);
+    if (endMs <= clockMs && endMs > (scheduler.passedMs ?? 0)) board.opened.add(board.rowOf.get(index)!);
   }
 }

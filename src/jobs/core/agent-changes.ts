@@ -36,25 +36,21 @@ function unlistAbsent(state: ControllerState, { agents }: AgentList): void {
 }
 
 /** If their agent returns, they do not wait for the next reconciliation, which may be a minute away by then. */
-function relistReturned(
-  { byTask, scheduler }: ControllerState,
-  { tasks }: AgentList,
-  effects: ControllerEffects,
-): void {
+function relistReturned({ byTask, driver }: ControllerState, { tasks }: AgentList, effects: ControllerEffects): void {
   for (const { taskId, agentId } of tasks) {
     const instance = byTask.get(taskId);
     const isUnlisted = instance?.phase === 'starting' && instance.healthyMs !== null && !instance.isHealthy;
-    if (isUnlisted) call(scheduler, { type: 'RECONCILE', tasks: [{ taskId, agentId }] }, effects);
+    if (isUnlisted) call(driver, { type: 'RECONCILE', tasks: [{ taskId, agentId }] }, effects);
   }
 }
 
 /** After the restore of a backup, agents have tasks that the registry does not know. */
 function killUnknownTasks(state: ControllerState, { tasks }: AgentList, effects: ControllerEffects): void {
-  const { scheduler, byTask, storedFramework } = state;
+  const { driver, byTask, storedFramework } = state;
   for (const { frameworkId, agentId, taskId } of tasks) {
     if (frameworkId !== storedFramework || byTask.has(taskId) || state.handedOver.has(taskId)) continue;
     // If the call is lost, reconciliation reports the task again.
-    scheduler.tasks.set(taskId, { agentId, lastStatusMs: 0 });
-    call(scheduler, { type: 'KILL', taskId, agentId }, effects);
+    driver.tasks.set(taskId, { agentId, lastStatusMs: 0 });
+    call(driver, { type: 'KILL', taskId, agentId }, effects);
   }
 }

@@ -80,7 +80,7 @@ export function createController(options: ControllerOptions): ControllerState {
     user,
     refusalOf: options.refusalOf ?? (() => ''),
     principal,
-    scheduler: schedulerFor(options, null, []),
+    driver: schedulerFor(options, null, []),
     nowMs,
     clockOffsetMs: 0,
     rejection: '',
@@ -122,15 +122,15 @@ export function createController(options: ControllerOptions): ControllerState {
   };
   for (const entry of entries) recoverJob(state, entry);
   for (const job of state.jobs.values()) migrateInputs(state, job);
-  state.scheduler = schedulerFor(state, state.storedFramework, [...state.jobs.values()]);
+  state.driver = schedulerFor(state, state.storedFramework, [...state.jobs.values()]);
   reconcileTasks(state);
   return state;
 }
 
 /** The scheduler asks the master for the tasks that may run. */
-export function reconcileTasks({ scheduler, byTask }: ControllerState): void {
+export function reconcileTasks({ driver, byTask }: ControllerState): void {
   for (const [taskId, { agentId }] of byTask) {
-    if (agentId !== null) scheduler.tasks.set(taskId, { agentId, lastStatusMs: 0 });
+    if (agentId !== null) driver.tasks.set(taskId, { agentId, lastStatusMs: 0 });
   }
 }
 

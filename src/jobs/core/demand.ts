@@ -114,18 +114,18 @@ export function restateDemand(state: ControllerState): void {
   state.failing.isChanged = true;
 }
 
-export function hasDemandToState({ changedDemand, failing, scheduler }: ControllerState): boolean {
-  return changedDemand.size > 0 || (failing.isChanged && scheduler.phase === 'SUBSCRIBED');
+export function hasDemandToState({ changedDemand, failing, driver }: ControllerState): boolean {
+  return changedDemand.size > 0 || (failing.isChanged && driver.phase === 'SUBSCRIBED');
 }
 
 /** Sends the requests of the jobs that have changed. */
 export function stateDemand(state: ControllerState, effects: ControllerEffects): void {
-  const { scheduler, changedDemand, failing } = state;
+  const { driver, changedDemand, failing } = state;
   if (changedDemand.size === 0 && !failing.isChanged) return;
   // Equally old jobs, as those of one file, start in the order of their requests, also after a failover.
   const jobs = [...changedDemand].sort((a, b) => (a.stored.number ?? 0) - (b.stored.number ?? 0));
   changedDemand.clear();
-  if (scheduler.phase !== 'SUBSCRIBED') return;
+  if (driver.phase !== 'SUBSCRIBED') return;
   const requests: QueuedRequestMessage[] = [];
   const removed: { role: string; id: string }[] = [];
   const waiting = jobs.filter((job) => job.ready.size > 0 && isStartable(job));
@@ -143,6 +143,6 @@ export function stateDemand(state: ControllerState, effects: ControllerEffects):
   for (let at = 0; at === 0 || at < Math.max(requests.length, removed.length); at += REQUESTS_PER_CALL) {
     const part = <T>(list: readonly T[]): T[] => list.slice(at, at + REQUESTS_PER_CALL);
     const queue = { removed: part(removed), requests: part(requests), failing: agents };
-    call(scheduler, { type: 'REQUEST', requests: [], queue }, effects);
+    call(driver, { type: 'REQUEST', requests: [], queue }, effects);
   }
 }

@@ -211,17 +211,17 @@ export function gangStored(
   tasks: readonly TaskInfo[],
   effects: ControllerEffects,
 ): void {
-  const { scheduler } = state;
+  const { driver } = state;
   const known = tasks.flatMap(({ taskId }) => state.byTask.get(taskId) ?? []);
   const storing = known.filter(({ phase }) => phase === 'storing');
-  const open = offerIds.filter((id) => scheduler.offers.has(id));
+  const open = offerIds.filter((id) => driver.offers.has(id));
   const filters = { refuseSeconds: 0 };
   if (storing.length === tasks.length && open.length === offerIds.length) {
     for (const instance of storing) setPhase(state, instance, 'starting');
     const operations = [{ type: 'LAUNCH' as const, launch: { taskInfos: [...tasks] } }];
-    call(scheduler, { type: 'ACCEPT', offerIds: open, operations, filters }, effects);
+    call(driver, { type: 'ACCEPT', offerIds: open, operations, filters }, effects);
     return;
   }
   for (const instance of storing) change(state, instance, 'ready');
-  if (open.length > 0) call(scheduler, { type: 'DECLINE', offerIds: open, filters }, effects);
+  if (open.length > 0) call(driver, { type: 'DECLINE', offerIds: open, filters }, effects);
 }

@@ -74,5 +74,5 @@ export function killIfDue(state: ControllerState, instance: Instance, effects: C
   if (taskId === null || phase !== 'stopping' || state.nowMs < killMs) return;
   // Its task may run another index by now.
   if (instance.isCancelled && (instance.followers?.length ?? 0) > 0) return;
-  call(state.scheduler, { type: 'KILL', taskId, ...(agentId === null ? {} : { agentId }) }, effects);
+  call(state.driver, { type: 'KILL', taskId, ...(agentId === null ? {} : { agentId }) }, effects);
 }

@@ -117,7 +117,7 @@ export function requeue(state: ControllerState, job: Job, indices: Indices | und
 
 /** Like other framework messages, a signal is lost if its agent is disconnected. */
 export function sendSignal(
-  { scheduler }: ControllerState,
+  { driver }: ControllerState,
   job: Job,
   { indices, ...signal }: TaskSignal & { readonly indices?: Indices },
   effects: ControllerEffects,
@@ -132,7 +132,7 @@ export function sendSignal(
     if (taskId === null || agentId === null) continue;
     const data = new TextEncoder().encode(signalText(isHolder(instance) ? signalForHolder(signal) : signal));
     // The executor of a command has the id of its task.
-    call(scheduler, { type: 'MESSAGE', agentId, executorId: taskId as string as ExecutorId, data }, effects);
+    call(driver, { type: 'MESSAGE', agentId, executorId: taskId as string as ExecutorId, data }, effects);
   }
   return null;
 }

@@ -57,7 +57,7 @@ export function matchOffers(state: ControllerState, offers: readonly OfferMessag
   if (unused.length === 0) return;
   // First the agents that jobs could not use, so that they are not offered again.
   stateDemand(state, effects);
-  call(state.scheduler, { type: 'DECLINE', offerIds: unused, filters: { refuseSeconds: 0 } }, effects);
+  call(state.driver, { type: 'DECLINE', offerIds: unused, filters: { refuseSeconds: 0 } }, effects);
 }
 
 /** Launches all instances of a job on the offers of a gang. Returns false if it launches none. */

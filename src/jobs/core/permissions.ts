@@ -42,8 +42,8 @@ const joinedBy = cached((info: FrameworkInfo) => ({
  * again with the roles in use.
  */
 export function joinRoles(state: ControllerState, jobs: Iterable<Job>, effects: ControllerEffects): void {
-  const { scheduler, user } = state;
-  const { frameworkInfo: before, frameworkId: id } = scheduler;
+  const { driver, user } = state;
+  const { frameworkInfo: before, frameworkId: id } = driver;
   const joined = joinedBy(before);
   const newRoles = rolesInUse(jobs).filter((role) => !joined.roles.has(role));
   const newUsers = usersOf(jobs, user).filter((name) => !joined.users.has(name));
@@ -52,9 +52,9 @@ export function joinRoles(state: ControllerState, jobs: Iterable<Job>, effects: 
   const roles = [...joined.roles, ...newRoles];
   const labels = labelsOfUsers(new Set([...joined.users, ...newUsers]));
   const frameworkInfo = { ...before, ...(id === null ? {} : { id }), roles, labels };
-  call(scheduler, { type: 'UPDATE_FRAMEWORK', frameworkInfo }, effects);
+  call(driver, { type: 'UPDATE_FRAMEWORK', frameworkInfo }, effects);
 
   // A role without a stated demand would be offered all that is free.
   const demand = Object.fromEntries(newRoles.map((role) => [role, []]));
-  if (newRoles.length > 0) call(scheduler, { type: 'REVIVE', demand }, effects);
+  if (newRoles.length > 0) call(driver, { type: 'REVIVE', demand }, effects);
 }

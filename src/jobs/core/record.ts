@@ -42,9 +42,9 @@ export function recordOf(instance: Instance): StoredInstance {
 
 /** Collects the changes since the last write. */
 function takeOperations(state: ControllerState): JobOperation[] {
-  const { changedJobs, removedJobs, changedInstances, principal, scheduler } = state;
+  const { changedJobs, removedJobs, changedInstances, principal, driver } = state;
   const operations: JobOperation[] = [];
-  const { frameworkId } = scheduler;
+  const { frameworkId } = driver;
   if (frameworkId !== null && frameworkId !== state.storedFramework) {
     state.storedFramework = frameworkId;
     operations.push({ type: 'SET_JOB_FRAMEWORK', principal: principal ?? '', frameworkId });
@@ -82,9 +82,9 @@ function takeOperations(state: ControllerState): JobOperation[] {
 }
 
 export function hasChangesToStore(state: ControllerState): boolean {
-  const { changedJobs, removedJobs, changedInstances, continuations, forgotten, scheduler } = state;
+  const { changedJobs, removedJobs, changedInstances, continuations, forgotten, driver } = state;
   const changes = changedJobs.size + removedJobs.size + changedInstances.size + continuations.length + forgotten.length;
-  const isNewFramework = scheduler.frameworkId !== null && scheduler.frameworkId !== state.storedFramework;
+  const isNewFramework = driver.frameworkId !== null && driver.frameworkId !== state.storedFramework;
   return changes + state.usedNumber > 0 || isNewFramework;
 }
 
@@ -113,7 +113,7 @@ export function jobsStored(state: ControllerState, write: number, effects: Contr
 }
 
 function proceed(state: ControllerState, continuation: Continuation, effects: ControllerEffects): void {
-  const { scheduler } = state;
+  const { driver } = state;
   switch (continuation.type) {
     case 'answer': {
       const { request, name, applied } = continuation;
@@ -122,7 +122,7 @@ function proceed(state: ControllerState, continuation: Continuation, effects: Co
     }
     case 'acknowledge':
       state.recording.delete(continuation.status.taskId);
-      acknowledge(scheduler, continuation.status, effects);
+      acknowledge(driver, continuation.status, effects);
       break;
     case 'kill':
       killAfter(state, continuation.taskId, continuation.delayMs, effects);
@@ -147,8 +147,8 @@ function launchStored(
   { offerId, launches }: Extract<Continuation, { type: 'launch' }>,
   effects: ControllerEffects,
 ): void {
-  const { scheduler } = state;
-  const isOpen = scheduler.offers.has(offerId);
+  const { driver } = state;
+  const isOpen = driver.offers.has(offerId);
   const current: Launch[] = [];
   for (const launch of launches) {
     const instance = state.byTask.get(launch.task.taskId);
@@ -168,6 +168,6 @@ function launchStored(
   const filters = { refuseSeconds: 0 };
   const launch = { type: 'LAUNCH' as const, launch: { taskInfos: wanted } };
   const operations = [...current.flatMap(({ before }) => before), launch];
-  if (wanted.length === 0) call(scheduler, { type: 'DECLINE', offerIds, filters }, effects);
-  else call(scheduler, { type: 'ACCEPT', offerIds, operations, filters }, effects);
+  if (wanted.length === 0) call(driver, { type: 'DECLINE', offerIds, filters }, effects);
+  else call(driver, { type: 'ACCEPT', offerIds, operations, filters }, effects);
 }

@@ -44,7 +44,7 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
 
 function reduceOne(state: ControllerState, event: ControllerEvent, effects: ControllerEffect[]): void {
   if (event.at > state.nowMs) state.nowMs = event.at;
-  state.scheduler.nowMs = state.nowMs;
+  state.driver.nowMs = state.nowMs;
   if (event.type === 'JobCalled') handleCall(state, event, effects);
   else if (event.type === 'PermissionsChanged') permissionsChanged(state, effects);
   else if (event.type === 'JobTakenOver') forgetJob(state, event.name);
@@ -59,7 +59,7 @@ function reduceOne(state: ControllerState, event: ControllerEvent, effects: Cont
     if (event.type === 'TimerFired') timerFired(state, event.timer, effects);
     if (event.type === 'Started') started(state, effects);
     const isIdle = event.type === 'Started' && state.jobs.size === 0;
-    const notices = isIdle ? [] : stepScheduler(state.scheduler, event, effects);
+    const notices = isIdle ? [] : stepScheduler(state.driver, event, effects);
     for (const notice of notices) handleNotice(state, notice, event.at, effects);
   }
   do {
@@ -130,15 +130,15 @@ function inherited(state: ControllerState, names: readonly string[], effects: Co
   awaitRetry(state, effects);
   effects.push({ type: 'ListAgents' });
   for (const job of names.flatMap((name) => state.jobs.get(name) ?? [])) resume(state, job, effects);
-  if (state.scheduler.phase === 'SUBSCRIBED') reconcileKnown(state.scheduler, effects);
+  if (state.driver.phase === 'SUBSCRIBED') reconcileKnown(state.driver, effects);
 }
 
 /** Without jobs there is no framework. */
 function subscribeIfNeeded(state: ControllerState, effects: ControllerEffects): void {
-  const { scheduler, jobs, nowMs } = state;
-  scheduler.nowMs = nowMs;
-  if (jobs.size + state.handedOver.size === 0 || scheduler.phase !== 'DISCONNECTED' || scheduler.attempts > 0) return;
-  stepScheduler(scheduler, { type: 'Started', at: nowMs }, effects);
+  const { driver, jobs, nowMs } = state;
+  driver.nowMs = nowMs;
+  if (jobs.size + state.handedOver.size === 0 || driver.phase !== 'DISCONNECTED' || driver.attempts > 0) return;
+  stepScheduler(driver, { type: 'Started', at: nowMs }, effects);
 }
 
 type Handler<Owner> = (state: ControllerState, owner: Owner, effects: ControllerEffects) => void;
@@ -183,7 +183,7 @@ function timerFired(state: ControllerState, timer: string, effects: ControllerEf
       continueUpdates(state, effects);
       break;
     case TIMERS.subscribe:
-      subscribeAgain(state, state.scheduler.frameworkId);
+      subscribeAgain(state, state.driver.frameworkId);
       break;
     default: {
       const [kind, id = ''] = timer.split(':');
@@ -233,8 +233,8 @@ function frameworkRemoved(state: ControllerState): void {
 
 /** After an error of the master, which has ended the subscription. `id` null: as a new framework. */
 function subscribeAgain(state: ControllerState, id: FrameworkId | null): void {
-  const { scheduler } = state;
-  if (scheduler.phase !== 'STOPPED') return;
-  state.scheduler = schedulerFor(state, id, [...state.jobs.values()]);
+  const { driver } = state;
+  if (driver.phase !== 'STOPPED') return;
+  state.driver = schedulerFor(state, id, [...state.jobs.values()]);
   reconcileTasks(state);
 }

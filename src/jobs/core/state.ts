@@ -171,7 +171,7 @@ export interface ControllerState {
   readonly refusalOf: (job: StoredJob) => string;
   /** The principal of the jobs; null without authentication. */
   readonly principal: string | null;
-  scheduler: SchedulerState;
+  driver: SchedulerState;
   nowMs: number;
   /** The time of day minus `nowMs`. */
   clockOffsetMs: number;

@@ -55,7 +55,7 @@ export function handleStatus(
     if (state.handedOver.has(taskId)) return; // the new owner acknowledges it when it is sent again
 
     killUnknown(state, status, effects);
-    acknowledge(state.scheduler, status, effects);
+    acknowledge(state.driver, status, effects);
     return;
   }
   if (hasEnded(status)) {
@@ -70,7 +70,7 @@ export function handleStatus(
   } else {
     if (outcomeOf(status) === 'unreachable') unreachable(state, instance);
     else isAlive(state, instance, status, receivedMs, effects);
-    acknowledge(state.scheduler, status, effects);
+    acknowledge(state.driver, status, effects);
   }
   continueUpdateSoon(state, instance.job, effects);
 }
@@ -80,7 +80,7 @@ function killUnknown(state: ControllerState, status: TaskStatus, effects: Contro
   if (!needsKill(status)) return;
   const { taskId, agentId } = status;
   const message = { type: 'KILL', taskId, ...(agentId === undefined ? {} : { agentId }) } as const;
-  call(state.scheduler, message, effects);
+  call(state.driver, message, effects);
 }
 
 function isAlive(

@@ -90,9 +90,9 @@ export function handOver({ state: from, job }: ForeignJob, to: ControllerState, 
   from.forgotten.pop();
   for (const { taskId, agentId } of tasks) {
     from.handedOver.add(taskId);
-    from.scheduler.tasks.delete(taskId);
+    from.driver.tasks.delete(taskId);
     to.handedOver.delete(taskId);
-    to.scheduler.tasks.set(taskId, { agentId, lastStatusMs: 0 });
+    to.driver.tasks.set(taskId, { agentId, lastStatusMs: 0 });
   }
 
   const foreign = tasks.filter(({ host }) => host !== (to.principal ?? ''));

@@ -40,7 +40,7 @@ export function sendLimit(state: ControllerState, job: Job, effects: ControllerE
     if (agentId === null || phase !== 'running') continue;
 
     // The executor of a command has the id of its task.
-    call(state.scheduler, { type: 'MESSAGE', agentId, executorId: taskId as string as ExecutorId, data }, effects);
+    call(state.driver, { type: 'MESSAGE', agentId, executorId: taskId as string as ExecutorId, data }, effects);
   }
 
   if (job.withFormerLimit === undefined || job.withFormerLimit.size === 0) return;

@@ -262,7 +262,7 @@ export function viewJob(state: ControllerState, job: Job, limit: number, indices
   return {
     ...summarizeJob(state, job),
     request_id: [...job.placement.waiting.keys()][0] ?? stored.spec.name,
-    framework_id: state.scheduler.frameworkId,
+    framework_id: state.driver.frameworkId,
     spec: stored.spec,
     previous: previousOf(job)?.spec ?? null,
     instances: sorted.slice(0, limit).map(viewInstance),

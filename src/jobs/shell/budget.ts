@@ -15,7 +15,7 @@ export const DEFAULT_JOB_BUDGET: JobBudget = { totalBytes: 384 * MIB, principalB
 const FOR_CHANGES = 1.1;
 
 /** A submission, with those that are accepted but not stored yet. */
-export interface Claim {
+export interface SpaceRequest {
   readonly principal: string | null;
   readonly bytes: number;
   /** The part of `bytes` that is of this principal. */
@@ -48,19 +48,19 @@ export interface Excess {
 }
 
 /** Null if the submission fits. */
-export function budgetExcess(budget: JobBudget, space: RegistrySpace, claim: Claim): Excess | null {
+export function budgetExcess(budget: JobBudget, space: RegistrySpace, request: SpaceRequest): Excess | null {
   if (space.isFull) {
     const message = 'the storage of the registry is full; an operator must free space, see the log of the master';
     return { message, bytes: 0, isOwn: false };
   }
 
-  const factor = claim.addsJobs ? 1 : FOR_CHANGES;
+  const factor = request.addsJobs ? 1 : FOR_CHANGES;
   const totalBytes = totalBudgetBytes(budget, space);
-  const check = (isOwn: boolean, usedBytes: number, claimedBytes: number, limitBytes: number): Excess | null => {
-    const bytes = usedBytes + claimedBytes - factor * limitBytes;
+  const check = (isOwn: boolean, usedBytes: number, requestedBytes: number, limitBytes: number): Excess | null => {
+    const bytes = usedBytes + requestedBytes - factor * limitBytes;
     if (bytes <= 0) return null;
 
-    const who = isOwn ? `the jobs of ${claim.principal}` : 'jobs';
+    const who = isOwn ? `the jobs of ${request.principal}` : 'jobs';
     const flag = isOwn ? '--jobs-max-size-per-principal' : '--jobs-max-size';
     const limit = totalBytes < budget.totalBytes ? "etcd's --quota-backend-bytes" : flag;
     const message =
@@ -69,8 +69,8 @@ export function budgetExcess(budget: JobBudget, space: RegistrySpace, claim: Cla
     return { message, bytes: bytes > usedBytes ? 0 : bytes, isOwn };
   };
 
-  const { principal, ownBytes } = claim;
+  const { principal, ownBytes } = request;
   const own =
     principal === null ? null : check(true, space.bytesOf(principal), ownBytes, principalBudgetBytes(budget, space));
-  return own ?? check(false, space.usedBytes, claim.bytes, totalBytes);
+  return own ?? check(false, space.usedBytes, request.bytes, totalBytes);
 }

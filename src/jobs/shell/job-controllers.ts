@@ -257,7 +257,7 @@ class Controllers implements JobControllers {
     }
 
     const controller = this.controllerOf(owner.principal);
-    const { link, phase } = owner.scheduler;
+    const { link, phase } = owner.driver;
     // Otherwise the owner reconciles the task when it has subscribed.
     if (link !== null && phase === 'SUBSCRIBED')
       controller.push({ type: 'MessageReceived', at: controller.now(), link, message });
@@ -267,8 +267,8 @@ class Controllers implements JobControllers {
   /** Sends the calls of a controller; one about an inherited task on the connection of its host. */
   private send(link: LinkId, calls: readonly SchedulerCall[]): void {
     const { driver } = this.options;
-    const toHost = ({ scheduler }: ControllerState, call: SchedulerCall): void => {
-      if (scheduler.link !== null && scheduler.phase === 'SUBSCRIBED') driver.receive(scheduler.link, call);
+    const toHost = ({ driver: own }: ControllerState, call: SchedulerCall): void => {
+      if (own.link !== null && own.phase === 'SUBSCRIBED') driver.receive(own.link, call);
     };
     const own = calls.map((call) => this.inherited.divert(call, toHost)).filter((call) => call !== null);
 

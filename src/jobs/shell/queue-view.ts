@@ -164,7 +164,7 @@ export class QueueView {
   }
 
   private startOf({ state, job }: FoundJob): readonly [id?: string, start?: PlannedStartView] {
-    const client = { frameworkId: state.scheduler.frameworkId ?? '', role: roleOf(job) };
+    const client = { frameworkId: state.driver.frameworkId ?? '', role: roleOf(job) };
     const own = job.placement.stated.flatMap(({ id }) => {
       const start = this.master.allocator.queue.plannedStart(client, id, !this.hasEstimates);
       return start === null ? [] : [[id, start] as const];

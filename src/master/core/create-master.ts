@@ -72,7 +72,7 @@ export function createMaster(config: MasterConfig): MasterState {
     reofferAtMs: Infinity,
     allocatedMs: -Infinity,
     offersAtMs: Infinity,
-    plan: { gapsEndMs: Infinity, expectEndsAtMs: -Infinity, offers: new Map() },
+    scheduled: { gapsEndMs: Infinity, expectEndsAtMs: -Infinity, offers: new Map() },
   };
   // A getter in the literal would make V8 keep all fields of the state in a hash table.
   const allocatorField = { get: () => batches.flushed(), enumerable: true };

@@ -365,7 +365,7 @@ export interface MasterState {
   allocatedMs: number;
   offersAtMs: number;
   /** When the first offer of a lent gap may end, and when the plan may get new estimates of the ends of tasks. */
-  readonly plan: {
+  readonly scheduled: {
     gapsEndMs: number;
     expectEndsAtMs: number;
     /** The open offers of the scheduler, by the serial number of their request. No set is empty. */

@@ -31,7 +31,7 @@ export class RecordedLaunches {
 
   readonly reduce = (state: MasterState, event: MasterEvent, effects: MasterEffect[]): void => {
     reduceMaster(state, this.withRecordedOffers(state, event, effects), effects);
-    this.hasScheduled ||= state.plan.offers.size > 0 || state.allocator.isPlanning;
+    this.hasScheduled ||= state.scheduled.offers.size > 0 || state.allocator.isPlanning;
   };
 
   private withRecordedOffers(state: MasterState, event: MasterEvent, effects: MasterEffect[]): MasterEvent {

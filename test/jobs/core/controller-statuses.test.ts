@@ -27,7 +27,7 @@ function launchArray() {
       return { type: 'UPDATE', status } as const;
     });
   const receive = (messages: readonly ReturnType<typeof updates>[number][], at: number) => {
-    const link = state.scheduler.link!;
+    const link = state.driver.link!;
     const effects: ControllerEffect[] = [];
     for (const message of messages) reduceController(state, { type: 'MessageReceived', at, link, message }, effects);
     return effects;

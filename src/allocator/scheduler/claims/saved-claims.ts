@@ -10,10 +10,10 @@ function finiteOrNull(ms: number): number | null {
 }
 
 /** The claims for starts, in their order. Places follow from their requests. */
-export function saveClaims({ plan }: AllocatorState): readonly ClaimSnapshot[] {
-  if (plan.board === null) return plan.savedClaims;
+export function saveClaims({ scheduler }: AllocatorState): readonly ClaimSnapshot[] {
+  if (scheduler.board === null) return scheduler.savedClaims;
 
-  return [...plan.board.claims].map(({ owner, sinceMs, parts, fromMs, isPromised, lacksQuota, revisedMs }) => ({
+  return [...scheduler.board.claims].map(({ owner, sinceMs, parts, fromMs, isPromised, lacksQuota, revisedMs }) => ({
     serial: owner.serial,
     sinceMs,
     parts: parts.map(({ row, tasks }) => ({ agentId: row.agent.id, tasks })),

@@ -10,46 +10,46 @@ import type { AllocatorState } from '../../state.js';
 import { plannedAmounts } from './pools.js';
 import type { KnownEnd, SchedulerTable } from '../table.js';
 
-export function addEnd(plan: SchedulerTable, { index }: AgentRecord, end: KnownEnd): void {
+export function addEnd(scheduler: SchedulerTable, { index }: AgentRecord, end: KnownEnd): void {
   if (end.amounts.size === 0 || end.endMs === Infinity) return;
-  plan.touchAgent(index);
-  const ends = plan.ends.get(index);
+  scheduler.touchAgent(index);
+  const ends = scheduler.ends.get(index);
   const same = ends?.find(({ client, endMs, isEstimate }) => {
     return endMs === end.endMs && client === end.client && isEstimate === end.isEstimate;
   });
   if (same !== undefined) same.amounts = addQuantities(same.amounts, end.amounts);
-  else if (ends === undefined) plan.ends.set(index, [end]);
+  else if (ends === undefined) scheduler.ends.set(index, [end]);
   else ends.push(end);
 }
 
 /** The end of these resources is no longer `endMs`. */
 export function removeEnd(
-  plan: SchedulerTable,
+  scheduler: SchedulerTable,
   agent: AgentRecord,
   client: Client,
   of: Resources,
   endMs: number,
 ): void {
-  const ends = plan.ends.get(agent.index) ?? [];
+  const ends = scheduler.ends.get(agent.index) ?? [];
   const end = ends.find((one) => one.endMs === endMs && one.client === client && !one.isEstimate);
   if (end === undefined) return;
   end.amounts = subtractQuantities(end.amounts, plannedAmounts(of));
-  keepEnds(plan, agent.index, ({ amounts }) => amounts.size > 0);
+  keepEnds(scheduler, agent.index, ({ amounts }) => amounts.size > 0);
 }
 
-function keepEnds(plan: SchedulerTable, index: number, isKept: (end: KnownEnd) => boolean): void {
-  const kept = plan.ends.get(index)!.filter(isKept);
-  if (kept.length > 0) plan.ends.set(index, kept);
-  else plan.ends.delete(index);
-  plan.touchAgent(index);
+function keepEnds(scheduler: SchedulerTable, index: number, isKept: (end: KnownEnd) => boolean): void {
+  const kept = scheduler.ends.get(index)!.filter(isKept);
+  if (kept.length > 0) scheduler.ends.set(index, kept);
+  else scheduler.ends.delete(index);
+  scheduler.touchAgent(index);
 }
 
 /**
  * Cuts the known ends of a client on an agent to what it holds. Estimates go first, then the earliest ends: if it is
  * not known which task has ended, no end becomes earlier than it is.
  */
-export function trimEnds(plan: SchedulerTable, agent: AgentRecord, client: Client): void {
-  const own = plan.ends.get(agent.index)?.filter((end) => end.client === client) ?? [];
+export function trimEnds(scheduler: SchedulerTable, agent: AgentRecord, client: Client): void {
+  const own = scheduler.ends.get(agent.index)?.filter((end) => end.client === client) ?? [];
   if (own.length === 0) return;
   const holding = agent.holdings[agent.holders.indexOf(client)];
   const held = holding === undefined ? NO_QUANTITIES : plannedAmounts(holding);
@@ -63,7 +63,7 @@ export function trimEnds(plan: SchedulerTable, agent: AgentRecord, client: Clien
     end.amounts = subtractQuantities(amounts, excess);
     excess = subtractQuantities(excess, amounts);
   }
-  keepEnds(plan, agent.index, ({ amounts }) => amounts.size > 0);
+  keepEnds(scheduler, agent.index, ({ amounts }) => amounts.size > 0);
 }
 
 function partiesOf(state: AllocatorState, held: HeldResources): readonly [AgentRecord, Client] | null {
@@ -77,28 +77,29 @@ export function moveEnd(state: AllocatorState, held: HeldResources, fromMs: numb
   const parties = partiesOf(state, held);
   if (parties === null) return;
   const [agent, client] = parties;
-  const { plan } = state;
-  if (fromMs < Infinity) removeEnd(plan, agent, client, held.resources, fromMs);
+  const { scheduler } = state;
+  if (fromMs < Infinity) removeEnd(scheduler, agent, client, held.resources, fromMs);
   if (toMs === Infinity) return;
-  addEnd(plan, agent, { client, endMs: toMs, isEstimate: false, amounts: plannedAmounts(held.resources) });
-  trimEnds(plan, agent, client);
+  addEnd(scheduler, agent, { client, endMs: toMs, isEstimate: false, amounts: plannedAmounts(held.resources) });
+  trimEnds(scheduler, agent, client);
 }
 
 /** Replaces all estimates. */
 export function expectEnds(state: AllocatorState, expected: readonly ExpectedEnd[]): void {
-  const { plan } = state;
-  for (const [index, ends] of plan.ends) {
-    if (ends.some(({ isEstimate }) => isEstimate)) keepEnds(plan, index, ({ isEstimate }) => !isEstimate);
+  const { scheduler } = state;
+  for (const [index, ends] of scheduler.ends) {
+    if (ends.some(({ isEstimate }) => isEstimate)) keepEnds(scheduler, index, ({ isEstimate }) => !isEstimate);
   }
   const changed = new Set<AgentRecord>();
   for (const held of expected) {
     const parties = partiesOf(state, held);
     if (parties === null) continue;
     const [agent, client] = parties;
-    addEnd(plan, agent, { client, endMs: held.endMs, isEstimate: true, amounts: plannedAmounts(held.resources) });
+    addEnd(scheduler, agent, { client, endMs: held.endMs, isEstimate: true, amounts: plannedAmounts(held.resources) });
     changed.add(agent);
   }
   for (const agent of changed) {
-    for (const client of new Set(plan.ends.get(agent.index)?.map((end) => end.client))) trimEnds(plan, agent, client);
+    for (const client of new Set(scheduler.ends.get(agent.index)?.map((end) => end.client)))
+      trimEnds(scheduler, agent, client);
   }
 }

@@ -197,12 +197,12 @@ function reservedFor(board: Board, shape: Shape, kind: number): number {
 }
 
 /** Whether limit and guarantees leave enough for a start when all work has ended, except services. */
-export function fitsQuotaBesideServices({ plan }: AllocatorState, board: Board, shape: Shape): boolean {
+export function fitsQuotaBesideServices({ scheduler }: AllocatorState, board: Board, shape: Shape): boolean {
   const { quotaRole, kinds } = shape;
   if (board.quotas.size === 0 || kinds === null) return true;
 
   const needs = startAmounts(board, shape);
-  const queues = [...plan.queues.byClient].filter(([{ role }]) => topLevelRole(role.name) === quotaRole);
+  const queues = [...scheduler.queues.byClient].filter(([{ role }]) => topLevelRole(role.name) === quotaRole);
   return kinds.every((kind, at) => {
     const services = queues.reduce((sum, [, queue]) => sum + (queue.services.get(board.names[kind]!) ?? 0), 0);
     const limit = board.quotas.get(quotaRole)?.limits[kind] ?? Infinity;

@@ -71,11 +71,11 @@ function readShape(state: AllocatorState, board: Board, row: Row): RowChange {
   const profile = state.agents.profiles[agent.index]!;
   const maintenance = agent.maintenance?.unavailability ?? null;
   const mayBeOffered = isOfferable(state, agent);
-  const services = state.plan.queues.services.get(agent.id);
+  const services = state.scheduler.queues.services.get(agent.id);
 
   const isSameAgent = profile === row.profile && agent.hostname === row.hostname && mayBeOffered === row.isOfferable;
   const hasSameServices = board.names.every((name, kind) => (services?.get(name) ?? 0) === row.services[kind]);
-  const gpus = state.plan.gpus.get(agent.index) ?? null;
+  const gpus = state.scheduler.gpus.get(agent.index) ?? null;
   const hasSameModels = gpus === row.gpus || modelsOf(gpus) === modelsOf(row.gpus);
   row.gpus = gpus;
   if (!hasSameServices) row.services = board.names.map((name) => services?.get(name) ?? 0);
@@ -132,9 +132,9 @@ function quotaOf({ quotas }: Board, { role }: Client): QuotaUse | null {
   return quotas.size === 0 ? null : (quotas.get(topLevelRole(role.name)) ?? null);
 }
 
-function endsOf({ plan }: AllocatorState, board: Board, row: Row): RowEnd[] {
+function endsOf({ scheduler }: AllocatorState, board: Board, row: Row): RowEnd[] {
   // On an agent that has shrunk, what ends may not become free.
-  const known = row.agent.overcommitted ? undefined : plan.ends.get(row.agent.index);
+  const known = row.agent.overcommitted ? undefined : scheduler.ends.get(row.agent.index);
   if (known === undefined) return [];
 
   const ends = known.map(({ endMs, isEstimate, amounts, client }) => {

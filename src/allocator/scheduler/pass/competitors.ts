@@ -42,7 +42,7 @@ export class Competitors {
     this.found = new Set();
     for (const client of state.clients.records) {
       if (client === undefined || client.node.state !== NodeState.ACTIVE) continue;
-      if (state.plan.onlyPlanned.has(client)) continue;
+      if (state.scheduler.onlyPlanned.has(client)) continue;
       if (client.demand?.some((request) => request.wanted > 0 && !isPlanned(request)) === false) continue;
 
       this.partyOf(client.node, client);

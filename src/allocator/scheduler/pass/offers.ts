@@ -79,8 +79,8 @@ export class Starts {
 
     if (parts.includes(null)) {
       this.isAnyLeft = true;
-      for (const { row } of starts) state.plan.touchAgent(row.agent.index);
-      if (isQueued(record)) state.plan.queues.changed.add(record);
+      for (const { row } of starts) state.scheduler.touchAgent(row.agent.index);
+      if (isQueued(record)) state.scheduler.queues.changed.add(record);
       if (record.gang === true) return;
     }
 
@@ -94,7 +94,7 @@ export class Starts {
       addHeld(agent, client, resources);
       countHeld(state, client, agent, resources, 1, 1);
       setAvailable(state, agent, agent.available.minus(resources));
-      addEnd(state.plan, agent, { client, endMs, isEstimate: false, amounts: plannedAmounts(resources) });
+      addEnd(state.scheduler, agent, { client, endMs, isEstimate: false, amounts: plannedAmounts(resources) });
 
       const offer = offerOf(entry, row, resources, endMs);
       this.offers.push(gang === undefined ? offer : { ...offer, gang });
@@ -108,18 +108,18 @@ export class Starts {
   finish(): void {
     const { state } = this;
     for (const client of this.clients) {
-      if (state.plan.queues.byClient.has(client)) continue;
+      if (state.scheduler.queues.byClient.has(client)) continue;
 
-      if (state.plan.onlyPlanned.has(client)) {
+      if (state.scheduler.onlyPlanned.has(client)) {
         // The engine has nothing to offer it, before and after.
         updatePriority(state, client);
-        state.plan.touchClient(client);
+        state.scheduler.touchClient(client);
         continue;
       }
 
       refreshGang(state, client);
       sendDemand(state, client);
-      if (client.demand!.some((request) => request.wanted > 0 && !isPlanned(request))) state.gangs.isMoreOpen = true;
+      if (client.demand!.some((request) => request.wanted > 0 && !isPlanned(request))) state.needsAnotherRun = true;
     }
   }
 

@@ -33,16 +33,16 @@ const OVERTAKE_MS = 10_000;
 
 /** Adds the offers of the requests that start. With `isFirst`, some may wait for the cycle; returns whether any do. */
 export function runPass(state: AllocatorState, offers: Offer[], isFirst: boolean): boolean {
-  const { plan, clockMs, settings } = state;
+  const { scheduler, clockMs, settings } = state;
   const isIntervalOver = (sinceMs: number | null): boolean =>
     clockMs - (sinceMs ?? -Infinity) >= settings.allocationIntervalMs;
-  const isDue = plan.isStale || isIntervalOver(plan.promisedMs);
-  if (!isDue && plan.savedClaims.length + plan.queues.changed.size === 0) return false;
+  const isDue = scheduler.isStale || isIntervalOver(scheduler.promisedMs);
+  if (!isDue && scheduler.savedClaims.length + scheduler.queues.changed.size === 0) return false;
 
   const board = updateBoard(state);
   if (board === null || board.entries.size === 0) {
     withholdNothing(state);
-    plan.isStale = false;
+    scheduler.isStale = false;
     return false;
   }
 
@@ -52,11 +52,11 @@ export function runPass(state: AllocatorState, offers: Offer[], isFirst: boolean
     return false;
   }
 
-  for (const [role, untilMs] of plan.cooldowns) if (untilMs <= clockMs) plan.cooldowns.delete(role);
+  for (const [role, untilMs] of scheduler.cooldowns) if (untilMs <= clockMs) scheduler.cooldowns.delete(role);
 
-  if (isIntervalOver(plan.promisedMs)) {
-    plan.promisedMs = clockMs;
-    plan.searchesLeft = spareSearches(board);
+  if (isIntervalOver(scheduler.promisedMs)) {
+    scheduler.promisedMs = clockMs;
+    scheduler.searchesLeft = spareSearches(board);
   }
 
   const pass = new Pass(state, board, offers, isFirst);
@@ -64,9 +64,9 @@ export function runPass(state: AllocatorState, offers: Offer[], isFirst: boolean
   pass.starts.finish();
   withhold(state, board);
 
-  plan.passedMs = clockMs;
-  plan.isStale = pass.isCut || pass.isDeferred || pass.starts.isAnyLeft;
-  if (pass.isCut) state.gangs.isMoreOpen = true;
+  scheduler.passedMs = clockMs;
+  scheduler.isStale = pass.isCut || pass.isDeferred || pass.starts.isAnyLeft;
+  if (pass.isCut) state.needsAnotherRun = true;
   return pass.isDeferred;
 }
 
@@ -182,12 +182,12 @@ class Pass {
 
     const head = lane.entries[0]!;
     const isRunning = lane.sample.gang !== true && (head.record.identity!.servedUntilMs ?? 0) > nowMs;
-    const isCoolingDown = (state.plan.cooldowns.get(lane.client.role.name) ?? 0) > nowMs;
+    const isCoolingDown = (state.scheduler.cooldowns.get(lane.client.role.name) ?? 0) > nowMs;
     const isEntitled = !isBehind && !isRunning && !isCoolingDown && isOldEnough(state.settings.planOrder, head, nowMs);
-    const mayBeKnown = state.plan.ends.size + state.inMaintenance.size + this.tasks > 0;
+    const mayBeKnown = state.scheduler.ends.size + state.inMaintenance.size + this.tasks > 0;
 
-    if (isEntitled && mayBeKnown && state.plan.searchesLeft > 0) {
-      state.plan.searchesLeft--;
+    if (isEntitled && mayBeKnown && state.scheduler.searchesLeft > 0) {
+      state.scheduler.searchesLeft--;
       const claimForOthers = (): void => this.claimFor((other) => this.isProtected(other, head));
       if (beginPromise(state, board, lane, claimForOthers)) return;
     }
@@ -304,7 +304,7 @@ class Pass {
 
     // The claim has come before a framework with no larger share. The role gets no promise for as long as it has held.
     if (this.competitors.deficitAfter(entry, share) > 0) {
-      state.plan.cooldowns.set(entry.client.role.name, nowMs + (nowMs - claim.sinceMs));
+      state.scheduler.cooldowns.set(entry.client.role.name, nowMs + (nowMs - claim.sinceMs));
     }
 
     for (const { row } of claim.parts) row.closedIn = board.round;

@@ -54,11 +54,11 @@ export function shareOfStart(
 export function shareOfUser(state: AllocatorState, { client, user }: UserQueue): number {
   if (user === null) return withoutRank(shareOfNode(state, client.node), client);
 
-  const held = state.plan.queues.byClient.get(client)?.users.get(user)?.held;
+  const held = state.scheduler.queues.byClient.get(client)?.users.get(user)?.held;
   return held === undefined ? 0 : dominantShare(state, held);
 }
 
 /** When a task of the user last started or ended. */
-export function servedMsOf({ plan }: AllocatorState, { client, user }: UserQueue): number {
-  return (user === null ? undefined : plan.queues.byClient.get(client)?.users.get(user)?.servedMs) ?? -Infinity;
+export function servedMsOf({ scheduler }: AllocatorState, { client, user }: UserQueue): number {
+  return (user === null ? undefined : scheduler.queues.byClient.get(client)?.users.get(user)?.servedMs) ?? -Infinity;
 }

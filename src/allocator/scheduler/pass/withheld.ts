@@ -38,11 +38,11 @@ function keptOn({ names }: Board, { parts, pools, agent }: Row, surplus: number[
 }
 
 export function withholdNothing(state: AllocatorState): void {
-  for (const index of state.plan.withheld.keys()) setWithheld(state, state.agents.at(index), Resources.EMPTY);
+  for (const index of state.scheduler.withheld.keys()) setWithheld(state, state.agents.at(index), Resources.EMPTY);
 }
 
 function setWithheld(state: AllocatorState, agent: AgentRecord, resources: Resources): void {
-  const { withheld } = state.plan;
+  const { withheld } = state.scheduler;
   if (resources.equals(withheld.get(agent.index) ?? Resources.EMPTY)) return;
   if (resources.isEmpty) withheld.delete(agent.index);
   else withheld.set(agent.index, resources);

@@ -25,8 +25,8 @@ export interface OpenOffer {
   readonly resources: Resources;
 }
 
-export function queueOf({ plan }: AllocatorState, client: Client): Queue {
-  let queue = plan.queues.byClient.get(client);
+export function queueOf({ scheduler }: AllocatorState, client: Client): Queue {
+  let queue = scheduler.queues.byClient.get(client);
   if (queue === undefined) {
     const { capabilities } = client.framework;
     const assumed = { isActive: true, capabilities };
@@ -38,8 +38,8 @@ export function queueOf({ plan }: AllocatorState, client: Client): Queue {
       failing: new Map(),
       ...assumed,
     };
-    plan.queues.byClient.set(client, queue);
-    plan.clients.add(client);
+    scheduler.queues.byClient.set(client, queue);
+    scheduler.clients.add(client);
   }
   return queue;
 }
@@ -94,7 +94,7 @@ export function putRequest(
     JSON.stringify(record.queued.layout) === JSON.stringify(queued.layout);
   if (record === undefined || !isSame) {
     if (record !== undefined) removeRecord(state, record);
-    const identity = { serial: state.plan.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
+    const identity = { serial: state.scheduler.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
     record = addRecord(state, client, checked, identity, queued);
   }
   const {
@@ -163,18 +163,18 @@ export function removeRecord(state: AllocatorState, record: QueuedRecord): void 
 
 /** A client that states another demand, or is removed, has no queue. */
 export function dropQueue(state: AllocatorState, client: Client): void {
-  const { byClient } = state.plan.queues;
+  const { byClient } = state.scheduler.queues;
   for (const record of byClient.get(client)?.byId.values() ?? []) removeRecord(state, record);
-  if (byClient.delete(client)) state.plan.touchClient(client);
+  if (byClient.delete(client)) state.scheduler.touchClient(client);
 }
 
 export function setFields(state: AllocatorState, record: QueuedRecord, fields: QueueFields): void {
-  const { plan } = state;
-  const { services } = plan.queues;
+  const { scheduler } = state;
+  const { services } = scheduler.queues;
   const count = (agents: readonly string[], sign: 1 | -1): void => {
     addTimes(queueOf(state, record.client).services, record.resources, sign * agents.length);
     for (const agentId of agents) {
-      if (state.agents.has(agentId)) plan.touchAgent(state.agents.indexOf(agentId));
+      if (state.agents.has(agentId)) scheduler.touchAgent(state.agents.indexOf(agentId));
       const used = services.get(agentId) ?? new Map<string, number>();
       addTimes(used, record.resources, sign);
       if (used.size === 0) services.delete(agentId);
@@ -255,6 +255,6 @@ export function recount(state: AllocatorState, record: QueuedRecord): void {
   record.chargedSurplus = queued.surplus === undefined ? null : quantitiesFromRecord(queued.surplus);
   if (record.chargedSurplus !== null) addTimes(held, record.chargedSurplus, 1);
 
-  state.plan.queues.changed.add(record);
-  state.plan.isStale = true;
+  state.scheduler.queues.changed.add(record);
+  state.scheduler.isStale = true;
 }

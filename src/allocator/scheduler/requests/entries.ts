@@ -133,7 +133,7 @@ export function reviewLane(state: AllocatorState, board: Board, lane: Lane): voi
   }
 
   const { excluded, avoided, failedOn, isService, maxPerAgent } = record.queued;
-  const failing = [...(state.plan.queues.byClient.get(client)?.failing.keys() ?? [])];
+  const failing = [...(state.scheduler.queues.byClient.get(client)?.failing.keys() ?? [])];
   if (isService || maxPerAgent !== null) lane.running = tasksByAgent(record);
   if (excluded.length + lane.excluded.size > 0) lane.excluded = new Set(excluded);
 

@@ -8,7 +8,7 @@ import type { AllocatorState } from '../../state.js';
 
 /** Gives each request with a duration an identity: that of the request before with its id, or with equal tasks. */
 export function assignIdentities(state: AllocatorState, client: Client, demand: readonly RequestRecord[]): void {
-  const { plan, clockMs } = state;
+  const { scheduler, clockMs } = state;
   /** By id; '' has those without one. */
   let before: Map<string, RequestRecord[]> | undefined;
   for (const request of demand) {
@@ -19,7 +19,7 @@ export function assignIdentities(state: AllocatorState, client: Client, demand: 
     const [same] = at < 0 ? [] : candidates.splice(at, 1);
     if (same === undefined) {
       const sinceMs = (request.id === undefined ? undefined : candidates[0]?.identity!.sinceMs) ?? clockMs;
-      request.identity = { serial: plan.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
+      request.identity = { serial: scheduler.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
     } else {
       // Without an id, a request that was met stands for other tasks now.
       const isAgain = request.id === undefined && same.wanted === 0;

@@ -8,8 +8,8 @@ import type { QueueSnapshot } from '../../snapshot/snapshot-format.js';
 import type { AllocatorState } from '../../state.js';
 import { addRecord, queueOf, recount, setFields } from './changes.js';
 
-export function takeQueues({ plan }: AllocatorState): QueueSnapshot[] {
-  return [...plan.queues.byClient].map(([{ framework, role }, { byId, users, failing }]) => ({
+export function takeQueues({ scheduler }: AllocatorState): QueueSnapshot[] {
+  return [...scheduler.queues.byClient].map(([{ framework, role }, { byId, users, failing }]) => ({
     frameworkId: framework.id,
     role: role.name,
     failing: [...failing],

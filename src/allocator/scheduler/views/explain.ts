@@ -75,7 +75,7 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   if (entry === null) return null;
 
   const { clockMs } = state;
-  const board = state.plan.board!;
+  const board = state.scheduler.board!;
   const lane = entry.lane!;
   const { rows } = board;
   const { maxPerAgent } = lane;

@@ -18,14 +18,15 @@ export interface PlannedStartView {
 }
 
 /** Whether a request with a duration waits. */
-export function isPlanning({ plan }: AllocatorState): boolean {
-  for (const { durationMs } of plan.board?.lanes.values() ?? []) if (durationMs < Infinity) return true;
+export function isPlanning({ scheduler }: AllocatorState): boolean {
+  for (const { durationMs } of scheduler.board?.lanes.values() ?? []) if (durationMs < Infinity) return true;
   return false;
 }
 
 /** The entry of a request that waited in the last pass, and still does. */
-export function entryOf({ plan }: AllocatorState, record: RequestRecord | undefined): Entry | null {
-  const entry = record?.identity && record.wanted > 0 ? plan.board?.entries.get(record.identity.serial) : undefined;
+export function entryOf({ scheduler }: AllocatorState, record: RequestRecord | undefined): Entry | null {
+  const entry =
+    record?.identity && record.wanted > 0 ? scheduler.board?.entries.get(record.identity.serial) : undefined;
   return entry === undefined || entry.lane === null ? null : entry;
 }
 
@@ -60,9 +61,9 @@ export function claimedStartOf(state: AllocatorState, entry: Entry): (Estimate &
 
 export function startOf(state: AllocatorState, entry: Entry): (Estimate & PlannedStartView) | null {
   if ((claimOf(entry)?.parts.length ?? 0) > 0) return claimedStartOf(state, entry);
-  if (isOutOfReach(state.plan.board!, entry)) return null;
+  if (isOutOfReach(state.scheduler.board!, entry)) return null;
 
-  const estimate = estimatesOf(state, state.plan.board!).get(entry.serial);
+  const estimate = estimatesOf(state, state.scheduler.board!).get(entry.serial);
   if (estimate === undefined || !isUsable(state, estimate)) return null;
 
   return { ...estimate, startMs: withMargin({ fromMs: estimate.startMs }), isPromised: false };
@@ -81,7 +82,7 @@ export function viewOf(
 
 /** The earliest start of the client's waiting requests, or of the one at `index`; null if none has one. */
 export function plannedStartOf(state: AllocatorState, client: Client, index?: number): PlannedStartView | null {
-  if (!state.plan.clients.has(client)) return null;
+  if (!state.scheduler.clients.has(client)) return null;
 
   const all = requestsOf(state, client) ?? [];
   const starts = (index === undefined ? all : all.slice(index, index + 1)).flatMap((one) => viewOf(state, one) ?? []);
@@ -89,9 +90,9 @@ export function plannedStartOf(state: AllocatorState, client: Client, index?: nu
 }
 
 /** Whether claims keep free resources of an agent from a client. */
-export function heldForPlans({ plan }: AllocatorState): (client: Client, agent: AgentRecord) => boolean {
+export function heldForPlans({ scheduler }: AllocatorState): (client: Client, agent: AgentRecord) => boolean {
   return (client, { index }) => {
-    const hasClaims = (plan.board?.rowOf.get(index)?.parts.length ?? 0) > 0;
-    return plan.withheld.has(index) || (hasClaims && plan.clients.has(client));
+    const hasClaims = (scheduler.board?.rowOf.get(index)?.parts.length ?? 0) > 0;
+    return scheduler.withheld.has(index) || (hasClaims && scheduler.clients.has(client));
   };
 }

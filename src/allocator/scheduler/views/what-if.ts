@@ -57,7 +57,7 @@ function subjectOf(state: AllocatorState, client: Client, id: string | undefined
     if (first === null || entry.tier > first.tier || (entry.tier === first.tier && isBefore(entry, first)))
       first = entry;
   }
-  return first !== null && (!isQueued(first.record) || isFeasible(state.plan.board!, first.lane!)) ? first : null;
+  return first !== null && (!isQueued(first.record) || isFeasible(state.scheduler.board!, first.lane!)) ? first : null;
 }
 
 /** Whether the empty cluster could run it. */
@@ -78,7 +78,7 @@ export function* explainPlan(
   if (subject === null) return null;
 
   const { record } = subject;
-  const board = state.plan.board!;
+  const board = state.scheduler.board!;
   const index = requestsOf(state, client, id)!.indexOf(record);
   const start = explainStart(state, board, subject);
   const { behind, highest } = standingOf(board, subject);
@@ -146,7 +146,7 @@ interface Trial {
 
 function trialOf(state: AllocatorState, record: RequestRecord): Trial | null {
   const entry = entryOf(state, record);
-  return entry && { state, board: state.plan.board!, entry, lane: { ...entry.lane!, entries: [entry] } };
+  return entry && { state, board: state.scheduler.board!, entry, lane: { ...entry.lane!, entries: [entry] } };
 }
 
 /** A shorter request may fit into the gap before a claim. */
@@ -211,7 +211,9 @@ function explainStart(state: AllocatorState, board: Board, entry: Entry): Explai
 
   const { startMs, isPromised, tasks, rows, isAfterOthers } = start;
   const last = new Map<string, ExplainedStart['waitsFor'][number]>();
-  for (const { client, endMs, isEstimate } of rows.flatMap(({ agent }) => state.plan.ends.get(agent.index) ?? [])) {
+  for (const { client, endMs, isEstimate } of rows.flatMap(
+    ({ agent }) => state.scheduler.ends.get(agent.index) ?? [],
+  )) {
     const frameworkId = client.framework.id;
     const isLater = endMs > (last.get(frameworkId)?.endMs ?? -Infinity);
     if (endMs <= startMs && isLater) last.set(frameworkId, { frameworkId, endMs, isEstimate });

@@ -22,13 +22,13 @@ const LONGEST_MS = 3_600_000;
 /** Gives the allocator new estimates if requests with a duration wait and the last ones are old. */
 export function renewExpectedEnds(state: MasterState): void {
   const { allocator, nowMs } = state;
-  if (state.plan.expectEndsAtMs > nowMs || !allocator.isPlanning) return;
+  if (state.scheduled.expectEndsAtMs > nowMs || !allocator.isPlanning) return;
 
   // Requests behind the tasks of a queue get claims, which need no estimate.
   const running = [...state.frameworks.values()]
     .flatMap(({ tasks, usesQueue }) => (usesQueue ? [] : [...tasks.values()]))
     .filter((task) => task.latestEndMs === undefined && !hasReleasedResources(task.state));
-  state.plan.expectEndsAtMs = nowMs + RENEW_MS + running.length;
+  state.scheduled.expectEndsAtMs = nowMs + RENEW_MS + running.length;
   allocator.expectEnds(running.length === 0 ? [] : expectedEnds(state, running));
 }
 

@@ -34,7 +34,7 @@ export function changeQueue(
 
   const offersFor = (role: string, id: string): Offer[] => {
     const serial = queue.serialOf({ frameworkId, role }, id);
-    return serial === undefined ? [] : [...(state.plan.offers.get(serial) ?? [])];
+    return serial === undefined ? [] : [...(state.scheduled.offers.get(serial) ?? [])];
   };
   const remove = (role: string, id: string): void => {
     const offers = offersFor(role, id);

@@ -30,7 +30,7 @@ export function allocate(state: MasterState, effects: MasterEffect[]): void {
   const hasReturns = state.reofferAtMs <= nowMs;
   if (hasReturns) state.reofferAtMs = Infinity;
   state.allocatedMs = nowMs;
-  if (state.plan.gapsEndMs <= nowMs) rescindEndedGaps(state, effects);
+  if (state.scheduled.gapsEndMs <= nowMs) rescindEndedGaps(state, effects);
   renewExpectedEnds(state);
   const awaited = awaitedFrameworks(state);
   sendRows(state, hasReturns ? allocator.allocateRows(nowMs, awaited) : allocator.runRows(nowMs, awaited), effects);
@@ -120,9 +120,9 @@ function makeOffer(
     planned,
   };
   if (planned !== undefined) {
-    const { plan } = state;
-    plan.gapsEndMs = Math.min(plan.gapsEndMs, planned.untilMs ?? Infinity);
-    plan.offers.set(planned.serial, (plan.offers.get(planned.serial) ?? new Set<Offer>()).add(offer));
+    const { scheduled } = state;
+    scheduled.gapsEndMs = Math.min(scheduled.gapsEndMs, planned.untilMs ?? Infinity);
+    scheduled.offers.set(planned.serial, (scheduled.offers.get(planned.serial) ?? new Set<Offer>()).add(offer));
   }
   if (number !== undefined && gang !== null) gangs.set(number, gang);
   gang?.offers.add(offer);
@@ -165,11 +165,11 @@ function endOfGap({ unavailability }: Agent, untilMs: number): UnavailabilityMes
 
 /** Rescinds the offers of lent gaps that are over: a promised start needs their resources. */
 function rescindEndedGaps(state: MasterState, effects: MasterEffect[]): void {
-  state.plan.gapsEndMs = Infinity;
+  state.scheduled.gapsEndMs = Infinity;
   for (const offer of state.offers.values()) {
     const untilMs = offer.planned?.untilMs ?? Infinity;
     if (untilMs <= state.nowMs) rescindOffer(state, offer, effects);
-    else state.plan.gapsEndMs = Math.min(state.plan.gapsEndMs, untilMs);
+    else state.scheduled.gapsEndMs = Math.min(state.scheduled.gapsEndMs, untilMs);
   }
 }
 
@@ -188,9 +188,9 @@ export function removeOffer(state: MasterState, offer: Offer): void {
   offer.gang?.offers.delete(offer);
   if (offer.planned === undefined) return;
 
-  const ofRequest = state.plan.offers.get(offer.planned.serial);
+  const ofRequest = state.scheduled.offers.get(offer.planned.serial);
   ofRequest?.delete(offer);
-  if (ofRequest?.size === 0) state.plan.offers.delete(offer.planned.serial);
+  if (ofRequest?.size === 0) state.scheduled.offers.delete(offer.planned.serial);
 }
 
 /** Recovers an offer's resources without notifying the framework. */
