@@ -384,7 +384,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
   const close = async (): Promise<void> => {
     jobs?.stop();
     driver.stop();
-    await history?.close();
+    await Promise.all([history?.close(), archive?.close()]);
     await registrar?.close?.();
     await leadership.close();
     await listener.close('master shutting down');

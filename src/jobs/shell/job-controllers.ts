@@ -436,7 +436,10 @@ class Controllers implements JobControllers {
         const { write, operations } = effect;
         // The stored launches of a large array would otherwise wait until all its other offers are matched.
         const stored = (): void => controller.pushAhead({ type: 'JobsStored', at: controller.now(), write });
-        this.registrar!.store([...this.takeOver(controller, operations), ...operations], stored);
+        const all = [...this.takeOver(controller, operations), ...operations];
+        const store = (): void => this.registrar!.store(all, stored);
+        if (this.archive === undefined) store();
+        else this.archive.afterWrites(store);
       } else if (effect.type === 'ArchiveJobs') {
         const { state } = controller;
         const ended = (job: Job): EndedJob => [

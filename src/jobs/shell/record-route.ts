@@ -4,14 +4,11 @@ import { printItems, printWithLists } from '../../master/core/views/print.js';
 import { respondPieces } from '../../platform/http/json-stream.js';
 import { gather } from '../../platform/http/time-slices.js';
 import { summarizeJob } from '../core/view.js';
-import type { ListedJob } from './archive.js';
-import { filterIn, type JobFacts, type JobFilter } from './job-filter.js';
+import { keyOf, type ListedJob } from './archive.js';
+import { filterIn, type JobFilter } from './job-filter.js';
 import { recordOf } from './job-record.js';
 import type { QueueView } from './queue-view.js';
 import type { JobSession } from './session.js';
-
-/** Jobs that an older master has accepted have no number. */
-const keyOf = ({ first, name, created }: JobFacts): string => (first === 0 ? `${name} ${created}` : String(first));
 
 /** Null for jobs that do not match, so that a long search has pauses, too. */
 function* presentJobs(session: JobSession, filter: JobFilter, queue: QueueView): Generator<ListedJob | null> {

@@ -2,9 +2,9 @@
  * Watches the whitelist file: hostnames in lines or separated by commas, and comments after `#`. It is read every 5
  * seconds. If it cannot be read, the previous whitelist stays in effect. An empty file allows no host, `*` allows all.
  */
-import { readFile } from 'node:fs/promises';
 import { errorMessage } from '../../base/errors.js';
 import { decodeText } from '../../base/text-decoder.js';
+import { FileThread } from '../../platform/system/file-thread.js';
 
 const INTERVAL_MS = 5000;
 
@@ -30,11 +30,12 @@ export function watchWhitelist(
   onError: (text: string) => void,
   intervalMs: number = INTERVAL_MS,
 ): { stop(): void } {
+  const disk = new FileThread();
   let last: string | undefined;
   const reload = async (): Promise<void> => {
     let hosts: string[] | null;
     try {
-      hosts = parseWhitelist(decodeText(await readFile(path), { field: '--whitelist', value: path }));
+      hosts = parseWhitelist(decodeText(await disk.call('read', path), { field: '--whitelist', value: path }));
     } catch (error) {
       onError(errorMessage(error));
       return;

@@ -8,14 +8,17 @@
  * the size of the file before, as its master read it: a former leader may complete a write later, when the new one has
  * recorded the same tasks.
  */
-import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { flushData, flushDirectory } from '../../../platform/storage/flush-file.js';
+import { MeteError } from '../../../base/errors.js';
+import { asBuffer, DiskTimeout, FileThread } from '../../../platform/system/file-thread.js';
 import { type Block, NO_TIMES, type Times } from './block.js';
 import type { Gap } from './record.js';
 
 /** Raise it if older versions would misread a change. They leave such files alone. */
 export const HISTORY_FORMAT = 1;
+
+/** For all calls in the directory, which masters may share. */
+const disk = new FileThread();
 
 const NAME = /^(\d{1,15})(?:\.tasks|-(\d{1,15})\.totals(\.new)?)$/;
 
@@ -57,18 +60,18 @@ export function newFile(directory: string, kind: HistoryFile['kind'], first: num
 
 /** The files, oldest first. Removes what a crash has left: unfinished totals, and files that totals have replaced. */
 export async function listFiles(directory: string): Promise<HistoryFile[]> {
-  await mkdir(directory, { recursive: true, mode: 0o700 });
+  await disk.call('makeDirectory', directory);
   const found: HistoryFile[] = [];
-  for (const name of await readdir(directory)) {
+  for (const name of await disk.call('list', directory)) {
     const [, first, last, unfinished] = NAME.exec(name) ?? [];
     if (first === undefined) continue;
-    if (unfinished !== undefined) await rm(join(directory, name), { force: true });
+    if (unfinished !== undefined) await removeFile(join(directory, name));
     else found.push(newFile(directory, last === undefined ? 'tasks' : 'totals', Number(first), Number(last ?? first)));
   }
   found.sort((a, b) => a.first - b.first || b.last - a.last || (a.kind === 'totals' ? -1 : 1));
   const files: HistoryFile[] = [];
   for (const file of found) {
-    if (file.last <= (files.at(-1)?.last ?? -1)) await rm(file.path, { force: true });
+    if (file.last <= (files.at(-1)?.last ?? -1)) await removeFile(file.path);
     else files.push(await withHead(file));
   }
   files.forEach((file, i) => {
@@ -80,35 +83,27 @@ export async function listFiles(directory: string): Promise<HistoryFile[]> {
 
 /** An error is left to the reading of the whole file, which reports it. */
 async function withHead(file: HistoryFile): Promise<HistoryFile> {
-  const { size: bytes } = await stat(file.path);
+  const { size: bytes } = await disk.call('stat', file.path);
   try {
-    const handle = await open(file.path, 'r');
-    const { buffer } = await handle.read(Buffer.alloc(MAX_HEAD_BYTES)).finally(() => handle.close());
+    const buffer = asBuffer(await disk.call('readPart', file.path, 0, MAX_HEAD_BYTES));
     const { format, master, follows } = JSON.parse(buffer.toString('utf8', 0, buffer.indexOf('\n'))) as Head;
     return { ...file, bytes, head: { format, master, follows: Array.isArray(follows) ? follows : undefined } };
-  } catch {
+  } catch (error) {
+    if (error instanceof DiskTimeout) throw error;
     return { ...file, bytes };
   }
 }
 
 /** The bytes after the first line, and whether some of them are missing. */
 export async function readBody({ path, bytes, head }: HistoryFile): Promise<{ body: Buffer; isTruncated: boolean }> {
-  const all = await readFile(path);
+  const all = asBuffer(await disk.call('read', path));
   return { body: all.subarray(head === NO_HEAD ? 0 : all.indexOf('\n') + 1, bytes), isTruncated: all.length < bytes };
 }
 
 /** Writes at an offset and flushes. After a failure the same call overwrites whatever was written. */
-async function writeAt(path: string, flags: 'w' | 'r+', at: number, pieces: readonly Buffer[]): Promise<number> {
+async function writeAt(path: string, at: number, pieces: readonly Buffer[]): Promise<number> {
   const bytes = Buffer.concat(pieces);
-  const handle = await open(path, flags, 0o600);
-  try {
-    for (let done = 0; done < bytes.length;) {
-      done += (await handle.write(bytes, done, bytes.length - done, at + done)).bytesWritten;
-    }
-    await flushData(handle);
-  } finally {
-    await handle.close();
-  }
+  await disk.call('writeAndFlush', path, at, bytes);
   return at + bytes.length;
 }
 
@@ -119,11 +114,11 @@ function firstLine({ head }: HistoryFile): Buffer {
 /** Appends to a file of tasks, or creates it. Returns its size. */
 export async function appendBlocks(file: HistoryFile, blocks: readonly Block[]): Promise<number> {
   const pieces = blocks.map(({ bytes }) => bytes);
-  if (file.bytes > 0) return writeAt(file.path, 'r+', file.bytes, pieces);
+  if (file.bytes > 0) return writeAt(file.path, file.bytes, pieces);
   const directory = dirname(file.path);
-  await mkdir(directory, { recursive: true, mode: 0o700 });
-  const bytes = await writeAt(file.path, 'w', 0, [firstLine(file), ...pieces]);
-  await flushDirectory(directory);
+  await disk.call('makeDirectory', directory);
+  const bytes = await writeAt(file.path, 0, [firstLine(file), ...pieces]);
+  await disk.call('flushDirectory', directory);
   return bytes;
 }
 
@@ -132,11 +127,24 @@ export async function writeTotals(file: HistoryFile, blocks: readonly Block[]): 
   const { path } = file;
   const unfinished = `${path}.new`;
   try {
-    const size = await writeAt(unfinished, 'w', 0, [firstLine(file), ...blocks.map(({ bytes }) => bytes)]);
-    await rename(unfinished, path);
-    await flushDirectory(dirname(path));
+    const size = await writeAt(unfinished, 0, [firstLine(file), ...blocks.map(({ bytes }) => bytes)]);
+    await disk.call('rename', unfinished, path);
+    await disk.call('flushDirectory', dirname(path));
     return size;
   } finally {
-    await rm(unfinished, { force: true });
+    await removeFile(unfinished);
   }
+}
+
+export function removeFile(path: string): Promise<void> {
+  return disk.call('remove', path);
+}
+
+/** For a query that has failed: an error of the disk becomes MeteError UNAVAILABLE. */
+export function queryError(directory: string, cause: unknown): unknown {
+  if (!(cause instanceof Error && 'syscall' in cause)) return cause;
+
+  const reason = `it cannot be read: ${cause.message}`;
+  const hint = 'check the directory on the master';
+  return new MeteError('UNAVAILABLE', { field: '--history-dir', value: directory, reason, hint, cause });
 }

@@ -7,6 +7,7 @@ import type { Prices } from '../../../platform/settings/prices.js';
 import type { MasterState, Task } from '../../core/state.js';
 import { indicesOf } from '../../core/tasks/ranges.js';
 import type { Times } from './block.js';
+import { queryError } from './files.js';
 import { type Gap, type HistoryRecord, type Place, recordOf } from './record.js';
 import { addReported, LostTasks, type Reported } from './reported.js';
 import { scan, Slices } from './scan.js';
@@ -105,18 +106,15 @@ export class TaskHistory {
     try {
       return await this.inTurn(() => this.readNow(begin, isWanted));
     } catch (cause) {
-      if (!(cause instanceof Error && 'syscall' in cause)) throw cause;
-      const reason = `it cannot be read: ${cause.message}`;
-      const hint = 'check the directory on the master';
-      const value = this.options.directory;
-      throw new MeteError('UNAVAILABLE', { field: '--history-dir', value, reason, hint, cause });
+      throw queryError(this.options.directory, cause);
     } finally {
       this.queries--;
     }
   }
 
   metrics(): Record<string, number> {
-    return { 'history/bytes': this.store.bytes, 'history/write_failing': this.store.failure === null ? 0 : 1 };
+    const isFailing = this.store.failure !== null || (!this.isLoaded && this.lastFailure !== '');
+    return { 'history/bytes': this.store.bytes, 'history/write_failing': isFailing ? 1 : 0 };
   }
 
   /** Writes what is new and enforces the bounds. Never rejects. */

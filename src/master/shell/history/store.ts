@@ -4,12 +4,20 @@
  *
  * Appending may overlap with everything. Of `load`, `trim` and the scans of snapshots, only one may run at a time.
  */
-import { rm } from 'node:fs/promises';
 import type { LogFunction } from '../../../base/core.js';
 import { isMissing } from '../../../base/errors.js';
 import { MIB } from '../../../base/size.js';
+import { DiskTimeout } from '../../../platform/system/file-thread.js';
 import { type Block, BlockWriter, joinTimes, NO_TIMES } from './block.js';
-import { appendBlocks, HISTORY_FORMAT, type HistoryFile, listFiles, newFile, writeTotals } from './files.js';
+import {
+  appendBlocks,
+  HISTORY_FORMAT,
+  type HistoryFile,
+  listFiles,
+  newFile,
+  removeFile,
+  writeTotals,
+} from './files.js';
 import type { Gap, HistoryRecord } from './record.js';
 import { readBlocks, scan, Slices, type Snapshot } from './scan.js';
 import { HOUR_MS, Totals } from './totals.js';
@@ -69,7 +77,8 @@ export class HistoryStore {
   /** The period of the records that did not fit into memory. */
   private dropped: Gap | null = null;
   private writing: Promise<void> = Promise.resolve();
-  private isListed = false;
+  /** The files of earlier masters, and how many of them are read; null until the directory has been listed. */
+  private earlier: { readonly listed: HistoryFile[]; readonly startMs: number; loaded: number } | null = null;
   /** Why the latest write failed; null if it did not. */
   failure: string | null = null;
 
@@ -125,17 +134,25 @@ export class HistoryStore {
 
   /**
    * Reads the files of earlier masters once, for their times, and passes their blocks to `visit`. `previousLeader` is
-   * the id of the master that led before this one, if any. Rejects if the directory cannot be listed.
+   * the id of the master that led before this one, if any. Rejects if the directory cannot be listed, or does
+   * not respond; the next call continues.
    */
   async load(previousLeader: string | null, visit: (block: Block) => void): Promise<void> {
     const { directory, nowMs, log } = this.options;
-    const listed = await listFiles(directory);
-    const startMs = nowMs();
-    this.files = [...listed];
-    this.lastNumber = listed.at(-1)?.last ?? 0;
-    this.isListed = true;
+    if (this.earlier === null) {
+      this.files = await listFiles(directory);
+      this.lastNumber = this.files.at(-1)?.last ?? 0;
+      this.earlier = { listed: [...this.files], startMs: nowMs(), loaded: 0 };
+    }
     await this.flush();
-    for (const [i, file] of listed.entries()) await this.loadFile(file, listed[i + 1]?.first ?? startMs, visit);
+
+    const { earlier } = this;
+    const { listed, startMs } = earlier;
+    for (const file of listed.slice(earlier.loaded)) {
+      await this.loadFile(file, listed[earlier.loaded + 1]?.first ?? startMs, visit);
+      earlier.loaded++;
+    }
+
     const latest = listed.at(-1);
     if (previousLeader === null || previousLeader === latest?.head.master) return;
     if (latest === undefined && this.options.hasStandbys !== true) return;
@@ -180,6 +197,7 @@ export class HistoryStore {
     const slices = new Slices();
     file.closedMs = nextMs;
     const blocks = await readBlocks(file, slices).catch((error: Error) => error);
+    if (blocks instanceof DiskTimeout) throw blocks;
     if (blocks instanceof Error) return skip(blocks.message);
     const { corrupted, path } = file;
     if (corrupted.length > 0) this.options.log('warn', 'skipping corrupted records of the history', { path });
@@ -209,7 +227,8 @@ export class HistoryStore {
     this.seal();
     try {
       // Every leader leaves a file, also without tasks: the next one looks for it.
-      while (this.isListed && mayAct() && (this.unwritten.length > 0 || this.needsFile())) await this.writeSome();
+      while (this.earlier !== null && mayAct() && (this.unwritten.length > 0 || this.needsFile()))
+        await this.writeSome();
     } catch (error) {
       const { message } = error as Error;
       if (this.failure === null) log('error', `failed to write the history, retrying: ${message}`, { directory });
@@ -287,7 +306,7 @@ export class HistoryStore {
   /** `old` are neighbours. */
   private async replace(old: readonly HistoryFile[], others: readonly HistoryFile[]): Promise<void> {
     this.files.splice(this.files.indexOf(old[0]!), old.length, ...others);
-    for (const { path } of old) await rm(path, { force: true });
+    for (const { path } of old) await removeFile(path);
   }
 }
 
