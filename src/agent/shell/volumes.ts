@@ -13,8 +13,12 @@ type Change<Type extends AgentEffect['type']> = Extract<AgentEffect, { readonly 
 
 /** Links volumes into the sandbox of a running executor. In a container with an image it cannot get more of them. */
 export function addVolumes({ workDir, log }: Options, { executor, directory, volumes }: Change<'LinkVolumes'>): void {
+  if (hasImage(executor.container)) return;
+
   try {
-    if (!hasImage(executor.container)) linkVolumes(openVolumes(workDir.path, volumes, directory), directory);
+    for (const path of linkVolumes(openVolumes(workDir.path, volumes, directory), directory, true)) {
+      log('warn', 'a persistent volume is not linked: the executor has a file at its path', { directory, path });
+    }
   } catch (error) {
     log('warn', 'failed to link a persistent volume', { error: (error as Error).message });
   }

@@ -6,6 +6,7 @@
  * Writing and removing thousands of files takes far longer than most indices run. So a copy that an ended task has not
  * changed at all moves on to a later task that needs the same files.
  */
+import { rmSync } from 'node:fs';
 import { lstat, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nameOf } from '../../base/file-names.js';
@@ -148,6 +149,11 @@ export class ContentCopies {
     if (isUnchanged) await runTool('sh', ['-c', DISCARD, 'sh', ...names.map((name) => `./${name}`)], tool);
     return null;
   }
+}
+
+/** Exempts a sandbox from the removal of fetched files, because some of their paths now lead into a volume. */
+export function keepFetchedFiles(sandbox: string): void {
+  rmSync(join(sandbox, LIST_FILE), { force: true, recursive: true });
 }
 
 /** Whether no top entry has changed, except by the moves of a range. */

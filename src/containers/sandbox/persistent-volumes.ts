@@ -2,11 +2,12 @@
  * The directories of persistent volumes. They outlive tasks and restarts, and are removed with their volume. Paths are
  * those of Mesos: `volumes/roles/<role>/<id>` in the work directory, or on the disk of the volume.
  */
-import { chownSync, mkdirSync, statSync } from 'node:fs';
+import { chownSync, lstatSync, mkdirSync, renameSync, statSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize, relative, resolve } from 'node:path';
 import type { Resource } from '../../protocol/messages/common.js';
 import { changeOwnerBelow } from './change-owner.js';
+import { keepFetchedFiles } from './content-copies.js';
 import { guardShared } from './guards.js';
 import { linkInSandbox } from './sandbox-links.js';
 
@@ -89,13 +90,33 @@ export function pathInSandbox(sandbox: string, path: string, volumes: readonly P
   return { directory: sandbox, path, isReadOnly: false };
 }
 
-/** Links volumes into the sandbox of a plain process. Existing files stay. */
-export function linkVolumes(volumes: readonly PersistentVolume[], sandbox: string): void {
+/**
+ * Links volumes into the sandbox of a plain process, after its files were fetched. A fetched file or folder at the path
+ * of a volume is renamed: the task would otherwise write its data into the sandbox, and lose it. `isInUse`: an executor
+ * runs in the sandbox, so its files stay. Returns the paths that are not linked for that reason.
+ */
+export function linkVolumes(volumes: readonly PersistentVolume[], sandbox: string, isInUse = false): string[] {
+  const taken: string[] = [];
   for (const { path, containerPath } of volumes) {
     const name = normalize(containerPath);
     if (isAbsolute(name) || name === '.' || name === '..' || name.startsWith('../')) continue;
+    if (linkInSandbox(sandbox, name, path)) continue;
+    if (isInUse) {
+      taken.push(name);
+      continue;
+    }
+
+    keepFetchedFiles(sandbox);
+    moveAside(resolve(sandbox, name));
     linkInSandbox(sandbox, name, path);
   }
+  return taken;
+}
+
+function moveAside(path: string): void {
+  let aside = `${path}.sent`;
+  for (let n = 2; lstatSync(aside, { throwIfNoEntry: false }) !== undefined; n++) aside = `${path}.sent${n}`;
+  renameSync(path, aside);
 }
 
 /** Deletes the data of destroyed volumes. The directory of a MOUNT disk stays. */
