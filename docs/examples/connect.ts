@@ -7,7 +7,7 @@ const cluster = await connect({ local: true });
 console.log(await cluster.run(resize, 'cat.jpg', { memMb: 100, timeout: '1m' }));
 for await (const small of cluster.map(resize, ['dog.jpg', 'cow.jpg'])) console.log(small);
 
-const { stdout, exitCode } = await cluster.exec('wc -l < resize.mjs', { files: ['docs/examples/resize.mjs'] });
+const { stdout, exitCode } = await cluster.exec('wc -l < docs/examples/resize.mjs', { files: ['docs/examples'] });
 console.log(`${stdout.trim()} lines, exit code ${exitCode}`);
 
 await cluster.close();

@@ -40,3 +40,20 @@ export function pathOf(name: string): string | Buffer {
 export function shownAs(name: string): string {
   return name.replace(/[\udc80-\udcff]/gu, REPLACEMENT);
 }
+
+/**
+ * A name as valid Unicode from which `unquoteName` restores it, for JSON and URLs. A byte that is not UTF-8 becomes the
+ * replacement character and `%E9`. Other names stay as they are, unless they contain such a sequence.
+ */
+export function quoteName(name: string): string {
+  const quote = (byte: number): string => `${REPLACEMENT}%${byte.toString(16).toUpperCase()}`;
+  return name.replace(/[\udc80-\udcff]|\ufffd(?=%[89A-F][\dA-F])/gu, (text) =>
+    [...Buffer.from(pathOf(text))].map(quote).join(''),
+  );
+}
+
+/** Only bytes above 127 are quoted, so this adds no slash or dot to a path. */
+export function unquoteName(text: string): string {
+  const unquote = (_all: string, hex: string): string => String.fromCharCode(FIRST + parseInt(hex, 16));
+  return nameOf(pathOf(text.replace(/\ufffd%([89A-F][\dA-F])/g, unquote)));
+}

@@ -1,7 +1,8 @@
 /** Names of files whose bytes are not UTF-8. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nameOf, pathOf } from '../../src/base/file-names.js';
+import { nameOf, pathOf, quoteName, unquoteName } from '../../src/base/file-names.js';
+import fc from '../property.js';
 
 test('any bytes become text and the same bytes again', () => {
   assert.equal(nameOf(Buffer.from('café 日本 😀')), 'café 日本 😀');
@@ -17,4 +18,13 @@ test('any bytes become text and the same bytes again', () => {
     const bytes = Buffer.concat(parts);
     assert.deepEqual(Buffer.from(pathOf(nameOf(bytes))), bytes, bytes.toString('hex'));
   }
+});
+
+test('a quoted name is valid Unicode, and gives the same name back', () => {
+  const piece = fc.constantFrom('\udce9', '\udcc3', '\udca9', '\ufffd', '%E9', '%2F', '%', 'é', '\u{1f480}');
+  const isRestored = fc.property(fc.array(piece), (pieces) => {
+    const name = nameOf(pathOf(pieces.join('')));
+    assert.equal(unquoteName(Buffer.from(quoteName(name)).toString()), name);
+  });
+  fc.assert(isRestored, { numRuns: 1000 });
 });

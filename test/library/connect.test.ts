@@ -93,6 +93,12 @@ test('exec copies folders with their modes and links, and without what is ignore
   assert.equal(stdout, 'ran\nrun\nempty large link run\nendpackage.json\n');
 });
 
+test('exec keeps the paths of files, and a base name that only one has', async () => {
+  const files = ['docs/README.md', 'bench/README.md', 'docs/run/files.md'];
+  const { stdout } = await cluster.exec('cmp files.md docs/run/files.md && echo *.md */*.md', { files });
+  assert.equal(stdout, 'files.md bench/README.md docs/README.md\n');
+});
+
 test('exec runs commands with files, and returns output and exit code', async () => {
   const options = { files: ['package.json'], environment: { GREETING: 'hello' } };
   const ended = await cluster.exec('echo $GREETING; head -c 1 package.json; echo oops >&2; exit 3', options);

@@ -10,7 +10,7 @@ import type { FileServer } from '../../framework/task/shell/file-server.js';
 import type { ClientOptions } from '../../framework/task/shell/run-one-task.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
 import type { Cluster, ExecOptions, ExecResult } from './cluster-types.js';
-import { sentFiles, withSharedFiles } from './exec-files.js';
+import { filesOfCommand, withSharedFiles } from './exec-files.js';
 import { templateOf } from './task-options.js';
 
 export type Command = Parameters<Cluster['exec']>[0];
@@ -56,7 +56,7 @@ export async function execCommand(command: Command, options: ExecOptions, place:
   const program = typeof command === 'string' ? { command } : { args: words };
   const output = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
   let lost: string | null = null;
-  const last = await withSharedFiles(place.server, sentFiles(files), (uris) =>
+  const last = await withSharedFiles(place.server, filesOfCommand(files), (uris) =>
     executeCommand({
       ...place.client,
       name: `exec-${randomBytes(6).toString('hex')}`,

@@ -5,7 +5,7 @@
 import { constants } from 'node:fs';
 import { type FileHandle, lstat, open, readdir, readlink, realpath } from 'node:fs/promises';
 import { join, sep } from 'node:path';
-import { nameOf, pathOf, REPLACEMENT, shownAs } from '../../base/file-names.js';
+import { nameOf, pathOf, quoteName, REPLACEMENT, shownAs, unquoteName } from '../../base/file-names.js';
 import type { FileInfo } from '../../protocol/messages/operator-shapes.js';
 import { pathOfOpenFile } from '../system/system.js';
 
@@ -141,7 +141,7 @@ async function* partsOf(
     names.sort();
     for (let at = 0; at < names.length; at += BATCH) {
       const batch = names.slice(at, at + BATCH).map((name) => {
-        return infoOf(join(real, name), join(path, shownAs(name)), places);
+        return infoOf(join(real, name), join(path, quoteName(name)), places);
       });
       yield (await Promise.all(batch)).filter((info) => info !== null);
     }
@@ -158,11 +158,11 @@ async function realOf(path: string): Promise<string> {
   return nameOf(await realpath(pathOf(path), 'buffer'));
 }
 
-/** The path of a file below a directory. Names that are not UTF-8 are found by the text that `list` shows for them. */
+/** The path of a file below a directory. A name that is not UTF-8 is also found as a terminal shows it. */
 async function withNames(directory: string, shown: string): Promise<string> {
   if (!shown.includes(REPLACEMENT)) return join(directory, shown);
   let path = directory;
-  for (const part of shown.split('/')) {
+  for (const part of unquoteName(shown).split('/')) {
     const names = part.includes(REPLACEMENT) ? await namesIn(path) : [part];
     path = join(path, names.includes(part) ? part : (names.find((name) => shownAs(name) === part) ?? part));
   }

@@ -45,11 +45,11 @@ test('lists and reads files whose names are not UTF-8', async (t) => {
   const files = createFiles(fixedRoots(new Map([['/x', root]])));
   assert.deepEqual(
     (await files.list('/x')).map(({ path }) => path),
-    ['/x/caf\ufffd'],
+    ['/x/caf\ufffd%E9'],
   );
   assert.deepEqual(
     (await files.list('/x/caf\ufffd')).map(({ path }) => path),
-    ['/x/caf\ufffd/\ufffd'],
+    ['/x/caf\ufffd/\ufffd%FC'],
   );
   assert.equal(Buffer.from((await files.read('/x/caf\ufffd/\ufffd', 0)).data).toString(), 'hello');
   await assert.rejects(files.read('/x/caf\ufffd/a', 0), FileRefusal);

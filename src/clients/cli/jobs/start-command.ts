@@ -21,6 +21,7 @@ import type { PackedFile } from './detached/package.js';
 import { saveInput } from './files/command-input.js';
 import { type LocalFiles, localFiles, MAX_EMBEDDED_BYTES, tooLarge, withFiles } from './files/local-files.js';
 import { INPUT_FILE } from '../../../framework/task/shell/local-tree.js';
+import { missingPackages } from '../../../framework/task/shell/node-packages.js';
 import { scriptOf } from './files/script-of.js';
 import {
   checkFields,
@@ -47,12 +48,16 @@ export interface CommandRequest {
 type TaskWithFiles = Task & { readonly files: LocalFiles };
 
 /** Adds what the flags of commands say. */
-function withFlags({ task, flags }: CommandRequest): TaskWithFiles {
+function withFlags({ task, flags }: CommandRequest, { err }: CommandContext): TaskWithFiles {
   const { command, args = [], image, timeout } = task.template;
   const words = command?.trim().split(/\s+/) ?? args;
   const runsInSandbox = image === undefined && flags.task.chdir === undefined && flags.fields['script'] !== true;
   const paths = [...flags.files, ...(runsInSandbox ? scriptOf(words) : [])];
-  const files = localFiles(paths.map((path) => ({ field: '--file', path, base: '.' })));
+  const sources = paths.map((path) => ({ field: '--file', path, base: '.' }));
+  const files = localFiles(sources, (text) => err(`mete: ${text}`));
+  const missing = missingPackages(files.entries);
+  if (missing !== null) err(`mete: warning: ${missing}`);
+
   const { resources = {}, ...fields } = flags.task;
   const exactResources = needsOf(task.template).plus(Resources.fromScalars(resources));
   const template = { ...task.template, ...fields, exactResources };
@@ -162,7 +167,7 @@ async function submit(
 
 /** Returns the exit code. */
 export async function startCommand(request: CommandRequest, context: CommandContext): Promise<number> {
-  const task = withFlags(request);
+  const task = withFlags(request, context);
   if (request.driver === null && Object.keys(request.flags.fields).length === 0) return runTask(task, context);
   return withTemporaryDirectory('mete-input-', (directory) => submit(request, task, directory, context));
 }

@@ -3,6 +3,7 @@ import { closeSync, existsSync, mkdirSync, openSync, rmSync, writeFileSync } fro
 import { dirname, join, posix } from 'node:path';
 import { counted } from '../../../base/counted.js';
 import { MeteError } from '../../../base/errors.js';
+import { pathOf, quoteName, unquoteName } from '../../../base/file-names.js';
 import { printableCell } from '../../../base/printable.js';
 import { printRoundBytes } from '../../../base/size.js';
 import type { AgentFiles } from './agent-files.js';
@@ -35,7 +36,7 @@ export class DownloadReport {
   /** `path`: where its copy would be. */
   skip(path: string, reason: string): void {
     this.skipped++;
-    this.print(printableCell(`mete: skipped ${path}: ${reason}`));
+    this.print(printableCell(`mete: skipped ${quoteName(path)}: ${reason}`));
   }
 
   /** `origin`: words that follow the number of files. */
@@ -52,11 +53,16 @@ export interface Transfer {
   readonly hasLostSentFiles?: () => Promise<boolean>;
 }
 
+/** The file systems of macOS and Windows take only Unicode, so other names stay quoted there. */
+function localName(listed: string): string {
+  return ['darwin', 'win32'].includes(process.platform) ? listed : unquoteName(listed);
+}
+
 /** Node's recursive mkdir never returns where an existing parent answers ENOENT, as /proc does. */
 function makeDirectories(path: string): void {
-  if (existsSync(path)) return;
+  if (existsSync(pathOf(path))) return;
   if (dirname(path) !== path) makeDirectories(dirname(path));
-  mkdirSync(path);
+  mkdirSync(pathOf(path));
 }
 
 /** The bits of a mode such as `-rw-r-----`. The owner of a copy can always read and replace it. */
@@ -68,8 +74,8 @@ function permissionsOf(mode: string): number {
 async function copyFile({ files, report }: Transfer, from: string, to: string, mode: string): Promise<void> {
   makeDirectories(dirname(to));
   // An existing link is replaced, not followed.
-  rmSync(to, { force: true });
-  const file = openSync(to, 'wx', permissionsOf(mode));
+  rmSync(pathOf(to), { force: true });
+  const file = openSync(pathOf(to), 'wx', permissionsOf(mode));
   let failure: Error | undefined;
   try {
     await files.read(from, { from: 0 }, (bytes) => {
@@ -82,7 +88,7 @@ async function copyFile({ files, report }: Transfer, from: string, to: string, m
     });
     report.addFile();
   } catch (error) {
-    rmSync(to, { force: true });
+    rmSync(pathOf(to), { force: true });
     // The reader would blame the agent for a full disk here.
     throw failure ?? error;
   } finally {
@@ -108,11 +114,19 @@ async function copyDirectory(transfer: Transfer, from: string, to: string, above
   if (above.includes(listing)) return report.skip(to, 'it is a link to a directory around it');
 
   makeDirectories(to);
+  const seen = new Set<string>();
   for (const { path: name, mode } of entries) {
     if (['', '.', '..'].includes(name)) continue;
 
     const source = `${from}/${name}`;
-    const target = join(to, name);
+    const target = join(to, localName(name));
+    if (seen.has(name)) {
+      report.isComplete = false;
+      report.skip(target, 'its name is not UTF-8, and its agent, an older release, lists another file under it');
+      continue;
+    }
+
+    seen.add(name);
     if (process.platform === 'win32' && /[\\:]/.test(name)) report.skip(target, 'Windows does not allow its name');
     else if (mode.startsWith('d')) await copyDirectory(transfer, source, target, [...above, listing]);
     else if (mode.startsWith('-')) await copyFile(transfer, source, target, mode);
@@ -125,7 +139,7 @@ async function copyDirectory(transfer: Transfer, from: string, to: string, above
 export async function download(transfer: Transfer, sandbox: string, path: string, to: string): Promise<void> {
   const { files } = transfer;
   const source = posix.join(sandbox, path);
-  const target = join(to, path);
+  const target = join(to, localName(path));
   try {
     if (path !== '' && (await files.size(source)) !== null) {
       const listed = (await files.list(posix.dirname(source)))?.find(

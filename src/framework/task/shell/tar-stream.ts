@@ -2,11 +2,12 @@
  * Writes entries as a tar archive in GNU's format. It has no owners and one fixed time, so equal files give equal bytes
  * on every machine.
  */
-import { closeSync, openSync, readSync } from 'node:fs';
-import { errorMessage, invalid } from '../../../base/errors.js';
-import { pathOf, shownAs } from '../../../base/file-names.js';
+import { closeSync, constants, fstatSync, openSync } from 'node:fs';
+import { errorMessage } from '../../../base/errors.js';
+import { pathOf } from '../../../base/file-names.js';
 import { MIB } from '../../../base/size.js';
-import type { TreeEntry } from './local-tree.js';
+import { readAt } from '../../../platform/system/files.js';
+import { skipOrThrow, type TreeEntry, Unsendable } from './tree-entry.js';
 
 const BLOCK_BYTES = 512;
 const NAME_BYTES = 100;
@@ -62,35 +63,52 @@ function longName(type: 'L' | 'K', name: Buffer): Buffer[] {
   return [headerOf(Buffer.from('././@LongLink'), type, 0o644, bytes), name, Buffer.of(0), paddingAfter(bytes)];
 }
 
-/** A file that has grown since it was listed, such as a log, is sent as long as it was then. */
-function* contentOf({ path, bytes }: TreeEntry): Generator<Uint8Array> {
-  const piece = Buffer.allocUnsafe(Math.min(bytes, PIECE_BYTES));
-  let file: number | null = null;
+function headersOf({ kind, mode, ...entry }: TreeEntry, bytes: number): Buffer[] {
+  const name = Buffer.from(pathOf(kind === 'folder' ? `${entry.name}/` : entry.name));
+  const target = Buffer.from(pathOf(entry.target ?? ''));
+  return [...longName('K', target), ...longName('L', name), headerOf(name, TYPES[kind], mode, bytes, target)];
+}
+
+/** A file may have changed since it was listed. It is sent as long as it is when its first piece is read. */
+function* tarFile(entry: TreeEntry): Generator<Uint8Array> {
+  const file = openSync(pathOf(entry.path), constants.O_RDONLY | constants.O_NONBLOCK);
+  let hasBegun = false;
 
   try {
-    file = openSync(pathOf(path), 'r');
-    for (let at = 0; at < bytes;) {
-      const length = readSync(file, piece, 0, Math.min(piece.length, bytes - at), at);
-      if (length === 0) throw new Error('it was truncated while it was read');
-      at += length;
-      yield piece.subarray(0, length);
+    const found = fstatSync(file);
+    if (!found.isFile()) throw new Unsendable('it is not a regular file');
+
+    const first = readAt(file, 0, Math.min(found.size, PIECE_BYTES));
+    const bytes = first.length < PIECE_BYTES ? first.length : found.size;
+    hasBegun = true;
+    yield* [...headersOf(entry, bytes), first];
+
+    for (let at = first.length; at < bytes;) {
+      const piece = readAt(file, at, Math.min(bytes - at, PIECE_BYTES));
+      if (piece.length === 0) throw new Error('it was truncated while it was read');
+      at += piece.length;
+      yield piece;
     }
-  } catch (error) {
-    throw invalid('file', shownAs(path), errorMessage(error), 'try again, or leave it out with .meteignore', error);
+    yield paddingAfter(bytes);
+  } catch (cause) {
+    // Without its code, the error is no reason to skip the file, of which the archive already has a part.
+    throw hasBegun ? new Error(errorMessage(cause), { cause }) : cause;
   } finally {
-    if (file !== null) closeSync(file);
+    closeSync(file);
   }
 }
 
-/** The bytes of one entry. A piece is valid until the next one is taken. Throws MeteError INVALID_ARGUMENT. */
+/** The bytes of one entry; none if it is skipped. Throws MeteError INVALID_ARGUMENT. */
 export function* tarEntry(entry: TreeEntry): Generator<Uint8Array> {
-  const { kind, mode, bytes } = entry;
-  const name = Buffer.from(pathOf(kind === 'folder' ? `${entry.name}/` : entry.name));
-  const target = Buffer.from(pathOf(entry.target ?? ''));
+  try {
+    yield* entry.kind === 'file' ? tarFile(entry) : headersOf(entry, 0);
+  } catch (error) {
+    skipOrThrow(entry, error);
+  }
+}
 
-  yield* longName('K', target);
-  yield* longName('L', name);
-  yield headerOf(name, TYPES[kind], mode, bytes, target);
-  if (bytes > 0) yield* contentOf(entry);
-  yield paddingAfter(bytes);
+/** Throws MeteError INVALID_ARGUMENT. */
+export function* archiveOf(entries: readonly TreeEntry[]): Generator<Uint8Array> {
+  for (const entry of entries) yield* tarEntry(entry);
+  yield END_OF_ARCHIVE;
 }

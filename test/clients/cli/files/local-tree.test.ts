@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { partsOf } from '../../../../src/clients/cli/jobs/files/content-parts.js';
 import { readTree } from '../../../../src/framework/task/shell/local-tree.js';
+import { missingPackages } from '../../../../src/framework/task/shell/node-packages.js';
 import { contentIdOf } from '../../../../src/clients/cli/jobs/files/store-client.js';
 import { MAX_OBJECT_BYTES } from '../../../../src/protocol/file-store.js';
 import { temporaryFolder } from '../../../jobs/shell/store/stores.js';
@@ -80,19 +81,75 @@ test('links within the folder stay links, and links that leave it are followed',
   assert.deepEqual(namesOf(join(folder, 'app'), './modules/bin', 'around/a', '.'), [...expected, ...followed, 'out']);
 });
 
-test('a link that leaves the folder and has no target is refused by its name, unless it is left out', (t) => {
-  const folder = temporaryFolder(t);
-  write(folder, { 'app/a': '' });
-  fs.symlinkSync('../gone', join(folder, 'app/python'));
+test('what cannot be sent is skipped and named, unless it is ignored; a named path is an error', (t) => {
+  const base = temporaryFolder(t);
+  write(base, { 'app/a': '', 'app/stdout/x': '', '.env': '', '.meteignore': '.env\nquiet' });
+  const links = { 'app/python': '../gone', 'app/config': '../.env', 'app/round': '../loop', loop: 'loop' };
+  for (const [name, target] of Object.entries(links)) fs.symlinkSync(target, join(base, name));
+  execFileSync('mkfifo', ['app/pipe', 'app/quiet'], { cwd: base });
 
-  for (const path of ['app', 'app/python']) {
-    assert.throws(
-      () => treeOf(folder, path),
-      /app\/python is a link to \.\.\/gone, which does not exist.*\.meteignore/,
-    );
+  const warnings: string[] = [];
+  const tree = [
+    ...readTree([{ field: 'files', path: 'app', name: '.', base }], { warn: (text) => warnings.push(text) }),
+  ];
+  assert.equal(tree.map(({ name }) => name).join(), 'a');
+  assert.deepEqual(warnings, [
+    `skipped config: it is a link to ${fs.realpathSync(base)}/.env, which is ignored`,
+    'skipped pipe: it is not a regular file',
+    'skipped python: it is a link to ../gone, which does not exist',
+    'skipped round: its links form a loop',
+    'skipped stdout: the sandbox has another file called stdout',
+  ]);
+  assert.throws(() => treeOf(base, 'app/python'), /app\/python.*a link to \.\.\/gone, which does not exist/);
+});
+
+test('files that change after the listing are sent as they are then, and a vanished one is skipped', async (t) => {
+  const base = temporaryFolder(t);
+  write(base, { gone: '1', longer: '1', shorter: '123' });
+  fs.utimesSync(join(base, 'gone'), 5, 5);
+  const warnings: string[] = [];
+  const listed = [...readTree([{ field: 'files', path: '.', base }], { warn: (text) => warnings.push(text) })];
+  const named = treeOf(base, 'gone');
+
+  fs.rmSync(join(base, 'gone'));
+  write(base, { longer: 'abc', shorter: 'd' });
+  assert.equal(execFileSync('tar', ['-xOf', '-'], { input: Buffer.concat([...partsOf(listed)]) }).toString(), 'abcd');
+  assert.deepEqual(warnings, ['skipped gone: it has vanished']);
+  assert.deepEqual(await contentIdOf(listed), await contentIdOf(listed.slice(1)));
+  assert.throws(() => [...partsOf(named)], { reason: /ENOENT/ });
+});
+
+test('an app of a pnpm workspace runs, with each package once; hoisted packages are named', (t) => {
+  const [root, to] = [temporaryFolder(t), temporaryFolder(t)];
+  const [outer, inner] = ['node_modules/.pnpm/@s+outer@1/node_modules', 'node_modules/.pnpm/inner@1/node_modules'];
+  write(root, {
+    [`${outer}/@s/outer/index.js`]: 'module.exports = require("inner")',
+    [`${inner}/inner/index.js`]: 'module.exports = {}',
+    'node_modules/hoisted/index.js': '',
+    'lib/index.js': 'module.exports = require("inner")',
+    'lib/.env': '',
+    '.meteignore': '/lib/.env',
+    'app/index.js': 'console.log(require("@s/outer") === require("lib"))',
+    'app/package.json': JSON.stringify({ dependencies: { '@s/outer': '1', lib: '1', hoisted: '1', absent: '1' } }),
+  });
+  const links = {
+    [`${outer}/inner`]: `${inner}/inner`,
+    [`${inner}/@s/outer`]: `${outer}/@s/outer`,
+    'lib/node_modules/inner': `${inner}/inner`,
+    'app/node_modules/@s/outer': `${outer}/@s/outer`,
+    'app/node_modules/lib': 'lib',
+  };
+  for (const [name, target] of Object.entries(links)) {
+    fs.mkdirSync(dirname(join(root, name)), { recursive: true });
+    fs.symlinkSync(join(root, target), join(root, name));
   }
-  write(folder, { 'app/.meteignore': 'python' });
-  assert.deepEqual(namesOf(folder, 'app'), ['app', 'app/.meteignore', 'app/a']);
+
+  const tree = treeOf(join(root, 'app'), '.');
+  assert.match(missingPackages(tree)!, /workspace \(hoisted\)/);
+  assert.equal(missingPackages(treeOf(root, '.')), null);
+  execFileSync('tar', ['-xf', '-'], { cwd: to, input: Buffer.concat([...partsOf(tree)]) });
+  assert.equal(execFileSync(process.execPath, ['index.js'], { cwd: to }).toString(), 'true\n');
+  assert.ok(!fs.existsSync(join(to, 'node_modules/lib/.env')));
 });
 
 test('.git and what .meteignore names are left out, unless the user names it; .gitignore is not read', (t) => {
@@ -106,22 +163,12 @@ test('.git and what .meteignore names are left out, unless the user names it; .g
   assert.deepEqual(namesOf(folder, 'dist', 'a.log'), ['dist', 'dist/b', 'a.log']);
 });
 
-test('names that collide, and files that cannot be sent, are errors of the flag', (t) => {
+test('names that collide are errors of the flag', (t) => {
   const folder = temporaryFolder(t);
   write(folder, { 'a/x': '', 'b/x': '', 'c/stdout': '' });
-  fs.symlinkSync('/no/such/file', join(folder, 'b/broken'));
 
   assert.throws(() => treeOf(join(folder, 'a'), 'x', '../b/x'), { field: '--file', reason: /another file called x/ });
-  assert.throws(() => treeOf(join(folder, 'c'), '.'), { reason: /another file called stdout/ });
-  assert.throws(() => treeOf(folder, 'b'), {
-    reason: /broken is a link to \/no\/such\/file, which does not exist/,
-    hint: /\.meteignore/,
-  });
-
-  write(folder, { 'a/x': 'long' });
-  const listed = treeOf(folder, 'a');
-  write(folder, { 'a/x': '' });
-  assert.throws(() => [...partsOf(listed)], { reason: /truncated/ });
+  assert.throws(() => treeOf(join(folder, 'c'), 'stdout'), { reason: /another file called stdout/ });
 });
 
 test('the digest depends on names, modes and bytes, not on the place or time', async (t) => {

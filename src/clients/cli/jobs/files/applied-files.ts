@@ -18,7 +18,9 @@ import {
   PENDING_DIGEST,
   tooLarge,
 } from './local-files.js';
-import { modeOf, type TreeEntry } from '../../../../framework/task/shell/local-tree.js';
+import { modeOf } from '../../../../framework/task/shell/local-tree.js';
+import { missingPackages } from '../../../../framework/task/shell/node-packages.js';
+import type { TreeEntry } from '../../../../framework/task/shell/tree-entry.js';
 import { type ContentId, contentIdOf, type StoreClient, type StoreObstacle } from './store-client.js';
 
 /** A URL that only agents can reach must not hold the command up for long. */
@@ -31,10 +33,14 @@ const FILLED_FIELDS: readonly string[] = ['user', 'count', 'hold', 'suspend'];
 const pending = new WeakMap<JobFile, LocalFiles>();
 
 /** The items for a path of a job file, which is in `base`. Throws Error. */
-export function readLocal({ path, name, executable, extract = false }: LocalFile, base: string): JobFile[] {
+export function readLocal(
+  { path, name, executable, extract = false }: LocalFile,
+  base: string,
+  warn?: SendOptions['warn'],
+): JobFile[] {
   const read = (source: Pick<LocalFile, 'path' | 'name'>): LocalFiles => {
     try {
-      return localFiles([{ ...source, field: 'path', base, executable: extract ? false : executable }]);
+      return localFiles([{ ...source, field: 'path', base, executable: extract ? false : executable }], warn);
     } catch (error) {
       throw error instanceof MeteError ? new Error(error.reason, { cause: error }) : error;
     }
@@ -172,6 +178,9 @@ export async function withSentFiles(spec: JobSpec, options: SendOptions): Promis
   const { files: items = [] } = spec;
   const entries = items.flatMap((item) => pending.get(item)?.entries ?? []);
   checkOverlaps(entries);
+
+  const missing = missingPackages(entries);
+  if (missing !== null) options.warn(missing);
 
   const small = areSmall({ entries }) && !items.some(isRemote) ? withEmbeddedFiles(spec) : null;
   if (small !== null) return small;

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { MAX_OBJECT_BYTES } from '../../../../protocol/file-store.js';
-import type { TreeEntry } from '../../../../framework/task/shell/local-tree.js';
+import type { TreeEntry } from '../../../../framework/task/shell/tree-entry.js';
 import { END_OF_ARCHIVE, tarEntry } from '../../../../framework/task/shell/tar-stream.js';
 
 /** From this size on, one byte in 2 ** 19 ends a part. So parts have about 1 MiB. */
@@ -56,14 +56,17 @@ function hashOf(text: string): Buffer {
   return createHash('sha256').update(text).digest();
 }
 
-/** Throws MeteError INVALID_ARGUMENT if a file cannot be read. */
-export function* partsOf(entries: readonly TreeEntry[]): Generator<Buffer> {
+/** Adds the entries that are not skipped to `sent`. Throws MeteError INVALID_ARGUMENT if a file cannot be read. */
+export function* partsOf(entries: readonly TreeEntry[], sent = new Set<TreeEntry>()): Generator<Buffer> {
   const cutter = new Cutter();
 
   for (const entry of entries) {
     // One name in 256 begins a part, since files with repetitive bytes have no cuts of their own.
     if (hashOf(entry.name)[0] === 0) yield* cutter.cut();
-    for (const piece of tarEntry(entry)) yield* cutter.add(piece);
+    for (const piece of tarEntry(entry)) {
+      sent.add(entry);
+      yield* cutter.add(piece);
+    }
   }
 
   yield* cutter.add(END_OF_ARCHIVE);

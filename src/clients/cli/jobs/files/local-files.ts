@@ -1,6 +1,6 @@
 /**
- * The files of this machine for a task, and their form in its description: a digest of the store. Only a few small
- * files are written into the description, and all files if the cluster has no store.
+ * The files of this machine for a task, and their form in its description: a digest of the store. Only small files
+ * that arrive alike either way are written into the description, and all files if the cluster has no store.
  */
 import { isUtf8 } from 'node:buffer';
 import { readFileSync, statSync } from 'node:fs';
@@ -11,7 +11,8 @@ import { pathOf } from '../../../../base/file-names.js';
 import { MIB } from '../../../../base/size.js';
 import type { JobFile } from '../../../../protocol/messages/task-spec.js';
 import type { PackedFile } from '../detached/package.js';
-import { type FileSource, modeOf, readTree, type TreeEntry } from '../../../../framework/task/shell/local-tree.js';
+import { type FileSource, modeOf, readTree } from '../../../../framework/task/shell/local-tree.js';
+import { skipOrThrow, type TreeEntry } from '../../../../framework/task/shell/tree-entry.js';
 import type { StoreClient, StoreObstacle } from './store-client.js';
 
 /** Without the store, the agent copies each file with processes of its own. */
@@ -21,16 +22,16 @@ export const MAX_EMBEDDED_BYTES = 16 * MIB;
 
 const SMALL_FILES = 4;
 const SMALL_BYTES = 4096;
-/** The programs that read these files compare times, whose order only the store keeps. */
-const BUILD_FILE = /(^|\/)((gnu)?makefile|snakefile|rakefile)$|\.(mk|ninja)$/i;
 
 /** Stands for a content until it is uploaded, so that a description can be validated before. */
 export const PENDING_DIGEST = `sha256:${'0'.repeat(64)}`;
 
+type SingleFile = PackedFile & Pick<TreeEntry, 'skip'>;
+
 export interface LocalFiles {
   readonly entries: readonly TreeEntry[];
   /** For clusters without a store: only the regular files, with all links followed; null if they are too many. */
-  singleFiles(): PackedFile[] | null;
+  singleFiles(): SingleFile[] | null;
 }
 
 export function packed(path: string, name: string): PackedFile {
@@ -39,16 +40,23 @@ export function packed(path: string, name: string): PackedFile {
 }
 
 /** Throws MeteError INVALID_ARGUMENT. */
-export function localFiles(sources: readonly FileSource[]): LocalFiles {
-  const singleFiles = (): PackedFile[] | null => {
-    const files: PackedFile[] = [];
-    for (const { kind, path, name, mode } of readTree(sources, false)) {
-      if (kind === 'file') files.push({ ...packed(path, name), isExecutable: (mode & 0o100) !== 0 });
+export function localFiles(sources: readonly FileSource[], print?: (text: string) => void): LocalFiles {
+  // The sources may be listed several times.
+  const printed = new Set<string>();
+  const warn = (text: string): void => {
+    if (!printed.has(text)) print?.(text);
+    printed.add(text);
+  };
+
+  const singleFiles = (): SingleFile[] | null => {
+    const files: SingleFile[] = [];
+    for (const { kind, path, name, mode, bytes, mtimeMs = 0, skip } of readTree(sources, { keepsLinks: false, warn })) {
+      if (kind === 'file') files.push({ name, path, bytes, mtimeMs, isExecutable: (mode & 0o100) !== 0, skip });
       if (files.length > MAX_SINGLE_FILES) return null;
     }
     return files;
   };
-  return { entries: [...readTree(sources)], singleFiles };
+  return { entries: [...readTree(sources, { warn })], singleFiles };
 }
 
 /** Adds files that mete has made or found itself. */
@@ -56,11 +64,20 @@ export function withFiles(local: LocalFiles, more: readonly PackedFile[]): Local
   const added = more.map(({ name, path, bytes, isExecutable = false }): TreeEntry => {
     return { kind: 'file', name, path, bytes, mode: modeOf(isExecutable) };
   });
-  const singleFiles = (): PackedFile[] | null => {
+  const singleFiles = (): SingleFile[] | null => {
     const files = local.singleFiles()?.concat(more) ?? null;
     return files === null || files.length > MAX_SINGLE_FILES ? null : files;
   };
   return { entries: [...local.entries, ...added], singleFiles };
+}
+
+function readUnlessSkipped(file: SingleFile): Buffer | null {
+  try {
+    return readFileSync(pathOf(file.path));
+  } catch (error) {
+    skipOrThrow(file, error);
+    return null;
+  }
 }
 
 /** The files as parts of a description; null if they are far too large or many. Agents extract no executable. */
@@ -69,8 +86,11 @@ export function embedded(local: LocalFiles, mayCompress = true): JobFile[] | nul
   if (files === null || files.reduce((sum, { bytes }) => sum + bytes, 0) > MAX_EMBEDDED_BYTES) return null;
 
   const names = new Set(files.map(({ name }) => name));
-  return files.map(({ name, path, isExecutable = false }) => {
-    const bytes = readFileSync(pathOf(path));
+  return files.flatMap((file): JobFile | [] => {
+    const { name, isExecutable = false } = file;
+    const bytes = readUnlessSkipped(file);
+    if (bytes === null) return [];
+
     if (mayCompress && bytes.length > SMALL_BYTES && !isExecutable && !names.has(`${name}.gz`)) {
       return { name: `${name}.gz`, base64: gzipSync(bytes).toString('base64'), extract: true };
     }
@@ -84,7 +104,9 @@ export function embedded(local: LocalFiles, mayCompress = true): JobFile[] | nul
 export function areSmall({ entries }: Pick<LocalFiles, 'entries'>): boolean {
   const isPlain = ({ kind, name, mode, bytes }: TreeEntry): boolean =>
     kind === 'file' && bytes <= SMALL_BYTES && mode === modeOf((mode & 0o100) !== 0) && /^[ -~]{1,255}$/.test(name);
-  return entries.length <= SMALL_FILES && entries.every(isPlain) && !entries.some(({ name }) => BUILD_FILE.test(name));
+  // Only the store keeps the order of times.
+  const hasOrder = entries.filter(({ mtimeMs }) => mtimeMs !== undefined).length > 1;
+  return entries.length <= SMALL_FILES && entries.every(isPlain) && !hasOrder;
 }
 
 /** The name of a content in a description: that of its only file or folder, or `.` for the sandbox. */

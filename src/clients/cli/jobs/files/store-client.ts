@@ -17,7 +17,7 @@ import {
 } from '../../../../protocol/file-store.js';
 import { type MasterClient, RateLimitError, unlessNotFound } from '../../master-client.js';
 import { partsOf } from './content-parts.js';
-import type { TreeEntry } from '../../../../framework/task/shell/local-tree.js';
+import type { TreeEntry } from '../../../../framework/task/shell/tree-entry.js';
 
 /** For the `MasterClient` of uploads: a request carries up to 4 MiB. */
 export const UPLOAD_TIMEOUT_MS = 120_000;
@@ -73,9 +73,9 @@ export function bytesOfEntries(entries: readonly Pick<TreeEntry, 'bytes'>[]): nu
   return entries.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-async function* batchesOf(entries: readonly TreeEntry[]): AsyncGenerator<HashedPart[]> {
+async function* batchesOf(entries: readonly TreeEntry[], sent: Set<TreeEntry>): AsyncGenerator<HashedPart[]> {
   let batch: Promise<HashedPart>[] = [];
-  for (const content of partsOf(entries)) {
+  for (const content of partsOf(entries, sent)) {
     batch.push(digestOf(content).then((digest) => ({ digest, content })));
     if (batch.length < PARTS_PER_QUERY) continue;
 
@@ -106,8 +106,9 @@ async function idOf(manifest: HashedPart, parts: readonly Part[]): Promise<Conte
 /** What an upload would return. */
 export async function contentIdOf(entries: readonly TreeEntry[], all = entries): Promise<ContentId> {
   const parts: Part[] = [];
-  for await (const batch of batchesOf(entries)) parts.push(...batch.map(describe));
-  return idOf(await manifestOf(parts, printAges(entries, all)), parts);
+  const sent = new Set<TreeEntry>();
+  for await (const batch of batchesOf(entries, sent)) parts.push(...batch.map(describe));
+  return idOf(await manifestOf(parts, printAges([...sent], all)), parts);
 }
 
 export class StoreClient {
@@ -152,10 +153,11 @@ export class StoreClient {
     }
 
     const parts: Part[] = [];
+    const sent = new Set<TreeEntry>();
     let sentBytes = 0;
     let reportedMs = performance.now();
     let sending = Promise.resolve(0);
-    for await (const batch of batchesOf(entries)) {
+    for await (const batch of batchesOf(entries, sent)) {
       // The next batch is read while this one is sent.
       sentBytes += await sending;
       sending = this.sendMissing(batch);
@@ -170,11 +172,11 @@ export class StoreClient {
     }
     sentBytes += await sending;
 
-    const manifest = await manifestOf(parts, printAges(entries, all));
+    const manifest = await manifestOf(parts, printAges([...sent], all));
     await this.send(manifest);
     const uri = await this.confirm(manifest.digest);
 
-    const files = counted(entries.filter(({ kind }) => kind === 'file').length, 'file');
+    const files = counted([...sent].filter(({ kind }) => kind === 'file').length, 'file');
     if (totalBytes >= REPORTED_BYTES)
       this.options.report(`mete: sent ${printRoundBytes(sentBytes)} for ${files} of ${total}`);
     return { id: await idOf(manifest, parts), uri };

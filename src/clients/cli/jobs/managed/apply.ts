@@ -162,7 +162,8 @@ async function confirm(context: CommandContext): Promise<boolean> {
 /** Returns whether the file is applied; false if the user has declined. */
 export async function applyFile(path: string, flags: ApplyFlags, context: CommandContext): Promise<boolean> {
   const role = context.environment['METE_ROLE'];
-  const { jobs: given, remarks } = await readJobFile(path, readLocal, role);
+  const warn = (text: string): void => context.err(`mete: ${text}`);
+  const { jobs: given, remarks } = await readJobFile(path, (local, base) => readLocal(local, base, warn), role);
   reportRemarks(path, remarks, flags, context);
   if (flags.convert === true) {
     const converted = await Promise.all(given.map(withOwnFiles));

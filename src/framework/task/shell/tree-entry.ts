@@ -1,0 +1,44 @@
+/** A file, folder or link of this machine that a sandbox gets, and the reasons to skip one. */
+import { errorMessage, invalid } from '../../../base/errors.js';
+import { shownAs } from '../../../base/file-names.js';
+
+export interface TreeEntry {
+  readonly kind: 'file' | 'folder' | 'link';
+  /** Its path in the sandbox, with slashes. */
+  readonly name: string;
+  /** Its absolute path on this machine. */
+  readonly path: string;
+  readonly mode: number;
+  /** When it was listed. */
+  readonly bytes: number;
+  /** Of a file or folder that the user has sent. */
+  readonly mtimeMs?: number;
+  /** Of a link; relative. */
+  readonly target?: string;
+  /** Reports that it cannot be sent after all. Absent if that is an error, as for a path that the user has named. */
+  readonly skip?: ((name: string, reason: string) => void) | undefined;
+}
+
+export class Unsendable extends Error {}
+
+const REASONS: Readonly<Record<string, string>> = {
+  ENOENT: 'it has vanished',
+  ENOTDIR: 'it has vanished',
+  ESTALE: 'it has vanished',
+  EACCES: 'you may not read it',
+  EPERM: 'you may not read it',
+  EBUSY: 'another program has locked it',
+  ELOOP: 'its links form a loop',
+};
+
+/** Null for errors that must stop the upload, such as those of a failing disk. */
+export function whyUnsendable(error: unknown): string | null {
+  return error instanceof Unsendable ? error.message : (REASONS[(error as NodeJS.ErrnoException).code ?? ''] ?? null);
+}
+
+/** Handles an error in reading a file that is listed. Throws MeteError INVALID_ARGUMENT unless it can be skipped. */
+export function skipOrThrow({ name, path, skip }: Pick<TreeEntry, 'name' | 'path' | 'skip'>, error: unknown): void {
+  const reason = whyUnsendable(error);
+  if (reason !== null && skip !== undefined) return skip(name, reason);
+  throw invalid('file', shownAs(path), errorMessage(error), 'try again, or leave it out with .meteignore', error);
+}
