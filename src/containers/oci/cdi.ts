@@ -7,24 +7,35 @@ import { join } from 'node:path';
 import { MeteError } from '../../base/errors.js';
 import { namesIn } from '../../platform/system/files.js';
 import type { Device } from '../../resources/devices.js';
-import { numbersOf, readDataFile } from '../devices/machine-files.js';
-import type { DeviceRule, Hook, Mount, OciDevice, OciSpec } from './spec.js';
+import { readDataFile } from '../devices/machine-files.js';
+import type { Hook, OciDevice } from './spec.js';
 
-interface DeviceNode {
+export interface DeviceNode {
   readonly path: string;
   readonly hostPath?: string;
-  readonly type?: string;
+  readonly type?: OciDevice['type'];
   readonly major?: number;
   readonly minor?: number;
+  readonly fileMode?: number;
+  readonly uid?: number;
+  readonly gid?: number;
+  /** Letters of `rwm`, or `none`; empty: all. */
   readonly permissions?: string;
 }
 
-interface Edits {
+export interface CdiMount {
+  readonly hostPath: string;
+  readonly containerPath: string;
+  readonly type?: string;
+  readonly options?: readonly string[];
+}
+
+export interface Edits {
   readonly additionalGids?: readonly number[];
   readonly env?: readonly string[];
   readonly deviceNodes?: readonly DeviceNode[];
-  readonly mounts?: readonly { hostPath: string; containerPath: string; options?: readonly string[] }[];
-  readonly hooks?: readonly { hookName: string; path: string; args?: readonly string[]; env?: readonly string[] }[];
+  readonly mounts?: readonly CdiMount[];
+  readonly hooks?: readonly (Hook & { readonly hookName: string })[];
 }
 
 interface CdiFile {
@@ -169,57 +180,4 @@ export async function describeDevice(device: Device, directories = CDI_DIRECTORI
 
   const editsFor = (paths: readonly string[]): Edits => ({ deviceNodes: paths.map((path) => ({ path })) });
   return { name: id, aliases: [], edits: [editsFor(driverNodes), editsFor(nodes)] };
-}
-
-/** A device with its numbers, which files may leave out. */
-function deviceOf({ path, hostPath = path, type, major, minor }: DeviceNode): OciDevice {
-  if (major !== undefined && minor !== undefined) return { path, type: type === 'b' ? 'b' : 'c', major, minor };
-  const numbers = numbersOf(hostPath);
-  if (numbers === null) throw new Error(`The device ${hostPath} does not exist`);
-  return { path, ...numbers, fileMode: 0o666 };
-}
-
-function mountsOf({ mounts = [] }: Edits): Mount[] {
-  return mounts.map(({ hostPath, containerPath, options = ['rbind', 'ro', 'nosuid', 'nodev'] }) => {
-    return { destination: containerPath, source: hostPath, options };
-  });
-}
-
-function hooksOf(all: readonly Edits[]): Readonly<Record<string, readonly Hook[]>> {
-  const hooks: Record<string, Hook[]> = {};
-  for (const { hookName, ...hook } of all.flatMap((edits) => edits.hooks ?? [])) (hooks[hookName] ??= []).push(hook);
-  return hooks;
-}
-
-/** All edits; devices of one file share some. */
-function editsOf(devices: readonly CdiDevice[]): readonly Edits[] {
-  const edits = devices.flatMap((device) => device.edits);
-  return [...new Map(edits.map((one) => [JSON.stringify(one), one])).values()];
-}
-
-/** `NAME=value` */
-export function variablesFor(devices: readonly CdiDevice[]): string[] {
-  return editsOf(devices).flatMap(({ env = [] }) => env);
-}
-
-/** Gives a container the devices with the files that they need. */
-export function withDevices(spec: OciSpec, devices: readonly CdiDevice[]): OciSpec {
-  if (devices.length === 0) return spec;
-  const edits = editsOf(devices);
-  const nodes = [...new Map(edits.flatMap(({ deviceNodes = [] }) => deviceNodes).map((n) => [n.path, n])).values()];
-  const found = nodes.map(deviceOf);
-  const rules = found.map(({ type, major, minor }, i): DeviceRule => {
-    return { allow: true, type, major, minor, access: nodes[i]!.permissions ?? 'rwm' };
-  });
-  const { resources } = spec.linux;
-  const { user } = spec.process;
-  // The specification says to ignore the group 0.
-  const gids = edits.flatMap(({ additionalGids = [] }) => additionalGids).filter((gid) => gid !== 0);
-  return {
-    ...spec,
-    process: { ...spec.process, user: { ...user, additionalGids: [...new Set([...user.additionalGids, ...gids])] } },
-    mounts: [...spec.mounts, ...edits.flatMap(mountsOf)],
-    hooks: hooksOf(edits),
-    linux: { ...spec.linux, devices: found, resources: { ...resources, devices: [...resources.devices, ...rules] } },
-  };
 }

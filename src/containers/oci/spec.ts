@@ -43,10 +43,12 @@ export interface DeviceRule {
 
 export interface OciDevice {
   readonly path: string;
-  readonly type: 'b' | 'c';
+  readonly type: 'b' | 'c' | 'u' | 'p';
   readonly major: number;
   readonly minor: number;
-  readonly fileMode?: number;
+  readonly fileMode: number;
+  readonly uid: number;
+  readonly gid: number;
 }
 
 /** A program that the runtime runs while it creates a container. */

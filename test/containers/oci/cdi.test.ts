@@ -4,7 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { describeDevice, readCdiDevices, variablesFor, withDevices } from '../../../src/containers/oci/cdi.js';
+import { describeDevice, readCdiDevices } from '../../../src/containers/oci/cdi.js';
+import { variablesFor, withDevices } from '../../../src/containers/oci/cdi-edits.js';
 import type { OciSpec } from '../../../src/containers/oci/spec.js';
 import type { Device } from '../../../src/resources/devices.js';
 
@@ -70,7 +71,9 @@ test('[C88] a container gets certain GPUs with the files and groups that they ne
   const taken = devices.slice(0, 1);
   const { linux, mounts, hooks, process } = withDevices(WITHOUT_DEVICES, taken);
   // /dev/null is 1:3.
-  assert.deepEqual(linux.devices, [{ path: '/dev/gpu0', type: 'c', major: 1, minor: 3, fileMode: 0o666 }]);
+  assert.deepEqual(linux.devices, [
+    { path: '/dev/gpu0', type: 'c', major: 1, minor: 3, fileMode: 0o666, uid: 0, gid: 0 },
+  ]);
   assert.deepEqual(linux.resources.devices, [{ allow: true, type: 'c', major: 1, minor: 3, access: 'rwm' }]);
   assert.deepEqual(
     mounts.map(({ destination }) => destination),
@@ -140,4 +143,38 @@ test('a launch fails if the container would lack the driver, or get the GPUs of 
   const mounts = [{ hostPath: '/missing/libcuda.so.550', containerPath: '/usr/lib/libcuda.so.550' }];
   await assert.rejects(launchWith({ 1: ['/dev/nvidia1'] }, GPU, { mounts }), /libcuda.so.550, which does not exist/);
   assert.equal(await launchWith({}, { ...GPU, needsCdi: false }), 'GPU-b');
+});
+
+function edited(edits) {
+  const process = { ...WITHOUT_DEVICES.process, user: { uid: 1000, gid: 100, additionalGids: [] } };
+  return withDevices({ ...WITHOUT_DEVICES, process }, [{ name: 'any', aliases: [], edits: [edits] }]);
+}
+
+test('a node has the type, mode, owner and permissions that its description gives it', () => {
+  const { linux } = edited({
+    deviceNodes: [
+      { path: '/dev/a', hostPath: '/dev/null', fileMode: 0o20640, uid: 0, gid: 44, permissions: 'r' },
+      { path: '/dev/b', type: 'b', major: 240, fileMode: 0o600, permissions: 'none' },
+      { path: '/dev/c', type: 'p' },
+    ],
+  });
+  assert.deepEqual(linux.devices, [
+    { path: '/dev/a', type: 'c', major: 1, minor: 3, fileMode: 0o640, uid: 0, gid: 44 },
+    { path: '/dev/b', type: 'b', major: 240, minor: 0, fileMode: 0o600, uid: 1000, gid: 100 },
+    { path: '/dev/c', type: 'p', major: 0, minor: 0, fileMode: 0o666, uid: 1000, gid: 100 },
+  ]);
+  assert.deepEqual(linux.resources.devices, [{ allow: true, type: 'c', major: 1, minor: 3, access: 'r' }]);
+});
+
+test('a mount keeps its type, and does not hide the mounts below it', () => {
+  const { mounts } = edited({
+    mounts: [
+      { hostPath: '/usr/lib/x.so', containerPath: '/scratch/x.so', options: ['bind'] },
+      { hostPath: 'tmpfs', containerPath: '/scratch', type: 'tmpfs' },
+    ],
+  });
+  assert.deepEqual(mounts, [
+    { destination: '/scratch', source: 'tmpfs', type: 'tmpfs', options: [] },
+    { destination: '/scratch/x.so', source: '/usr/lib/x.so', options: ['bind'] },
+  ]);
 });
