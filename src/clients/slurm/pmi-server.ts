@@ -79,6 +79,8 @@ export class PmiServer {
   private readonly ports = new Map<string, string>();
   private readonly inBarrier = new Map<number, Request>();
   private readonly awaitingAttribute = new Set<Request>();
+  /** The ranks between `MPI_Init` and `MPI_Finalize`. */
+  private readonly initialized = new Set<number>();
   private firstEnded: number | undefined;
 
   constructor(private readonly options: PmiOptions) {
@@ -110,9 +112,13 @@ export class PmiServer {
     }
   }
 
-  taskEnded(rank: number): void {
+  /** Ranks exchange messages without this server, so it must assume that others wait for one that has not finalized. */
+  taskEnded(rank: number, status: number): void {
     this.firstEnded ??= rank;
-    this.checkBarrier();
+
+    const isMissed = this.initialized.delete(rank) && this.initialized.size > 0;
+    if (isMissed) this.options.abort(`task ${rank} has ended without MPI_Finalize, so the step is killed`, status || 1);
+    else this.checkWaiting();
   }
 
   private handle(request: Request): void {
@@ -171,6 +177,7 @@ export class PmiServer {
         return this.respond(request, message.version === 1 ? { port } : { port, value: port, found: 'TRUE' });
       }
       case 'finalize':
+        this.initialized.delete(rank);
         return this.respond(request);
       case 'abort':
         return this.abort(request);
@@ -183,6 +190,7 @@ export class PmiServer {
     const version = request.message.fields.get('pmi_version') ?? '';
     if (version !== '1' && version !== '2') throw new PmiError(`srun does not support version ${printValue(version)}`);
 
+    this.initialized.add(request.rank);
     this.respond(request, { pmi_version: version, pmi_subversion: version === '1' ? 1 : 0 });
   }
 
@@ -195,21 +203,28 @@ export class PmiServer {
   private getNodeAttribute(request: Request): void {
     const value = this.nodeAttributes.get(`${this.options.nodes[request.rank]} ${request.key}`);
     const waits = request.message.fields.get('wait')?.toUpperCase() === 'TRUE';
-    if (value === undefined && waits) return void this.awaitingAttribute.add(request);
+    if (value === undefined && waits) {
+      this.awaitingAttribute.add(request);
+      return this.checkWaiting();
+    }
 
     this.awaitingAttribute.delete(request);
     this.respondValue(request, value);
   }
 
   private checkBarrier(): void {
-    if (this.inBarrier.size === this.options.nodes.length) {
-      const requests = [...this.inBarrier.values()];
-      this.inBarrier.clear();
-      for (const request of requests) this.respond(request);
-    } else if (this.inBarrier.size > 0 && this.firstEnded !== undefined) {
-      const hint = 'if the tasks are not one MPI program, use --mpi=none';
-      this.options.abort(`task ${this.firstEnded} has ended, and other tasks wait for it in MPI; ${hint}`);
-    }
+    if (this.inBarrier.size < this.options.nodes.length) return this.checkWaiting();
+
+    const requests = [...this.inBarrier.values()];
+    this.inBarrier.clear();
+    for (const request of requests) this.respond(request);
+  }
+
+  private checkWaiting(): void {
+    if (this.firstEnded === undefined || this.inBarrier.size + this.awaitingAttribute.size === 0) return;
+
+    const hint = 'if the tasks are not one MPI program, use --mpi=none';
+    this.options.abort(`task ${this.firstEnded} has ended, and other tasks wait for it in MPI; ${hint}`);
   }
 
   private respondValue(request: Request, value: string | undefined): void {

@@ -28,7 +28,7 @@ const RUN_TEXT = SHELL.length > 1 ? ['/bin/bash', '--norc', '-p', '-c'] : [...SH
 const PROLOGUE = `cd "$1" 2> /dev/null || { printf 'srun: error: cannot enter %s\\n' "$1" >&2; exit 1; }
 export SLURM_TASK_PID=$$
 unset SLURM_STEP_GPUS
-[ -z "$3" ] || export SLURM_STEP_GPUS="$(echo "$CUDA_VISIBLE_DEVICES" | cut -d, -f"$3")"
+[ -z "$3" ] || export SLURM_STEP_GPUS="$(echo "\${METE_ASSIGNED_GPUS_NUMBERS:-$CUDA_VISIBLE_DEVICES}" | cut -d, -f"$3")"
 for _name in \${2:+CUDA_VISIBLE_DEVICES ROCR_VISIBLE_DEVICES HIP_VISIBLE_DEVICES}; do
   _all=$(printenv $_name) && export $_name="$([ "$2" = none ] || echo "$_all" | cut -d, -f"$2")"
 done
@@ -125,8 +125,10 @@ class RunningStep {
   }
 
   private servePmi(): PmiServer {
+    // MPICH 5 names its shared memory after the store. A requeued job would join what its killed run has left behind.
+    const unique = Math.floor(Math.random() * 2 ** 52).toString(36);
     return new PmiServer({
-      name: `${this.step.job['SLURM_JOB_ID']}.${this.step.id}`,
+      name: `${this.step.job['SLURM_JOB_ID']}.${this.step.id}.${unique}`,
       nodes: this.tasks.map(({ at }) => at),
       send: (rank, data) => this.running[rank]!.send({ type: 'pmi', data }),
       abort: (reason, status) => this.abort(reason, status),
@@ -189,7 +191,7 @@ class RunningStep {
       const killsOthers = (options.get('kill-on-bad-exit') ?? '0') !== '0';
       if (++this.failed === 1 && killsOthers) this.endAfter(0);
     }
-    this.pmi?.taskEnded(rank);
+    this.pmi?.taskEnded(rank, status);
   }
 
   private signal(signal: NodeJS.Signals): void {

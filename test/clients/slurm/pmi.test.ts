@@ -57,7 +57,7 @@ test('the process mapping describes even, uneven and cyclic layouts', () => {
 
 test('a barrier that a rank can no longer reach aborts the step', () => {
   const { server, send, aborts } = serve([0, 0]);
-  server.taskEnded(1);
+  server.taskEnded(1, 0);
   assert.equal(aborts.length, 0);
 
   send(0, 'cmd=barrier_in\n');
@@ -79,4 +79,23 @@ test('what the server lacks or cannot parse aborts the step with a message that 
     send(1, text);
     assert.match(aborts[0]![0], /^task 1: PMI: .*mpirun$/, text);
   }
+});
+
+test('a rank that ends without MPI_Finalize aborts the step with its status', () => {
+  const { server, send, aborts } = serve([0, 0, 0]);
+  for (const rank of [0, 1, 2]) send(rank, 'cmd=init pmi_version=1\n');
+
+  send(0, 'cmd=finalize\n');
+  server.taskEnded(0, 3);
+  assert.deepEqual(aborts, []);
+
+  server.taskEnded(1, 139);
+  assert.deepEqual(aborts, [['task 1 has ended without MPI_Finalize, so the step is killed', 139]]);
+});
+
+test('a rank does not wait for an attribute from a rank that has ended', () => {
+  const { server, send, aborts } = serve([0, 0]);
+  server.taskEnded(0, 1);
+  send(1, framed('cmd=info-getnodeattr;key=k;wait=TRUE;'));
+  assert.match(aborts[0]![0], /task 0 has ended/);
 });
