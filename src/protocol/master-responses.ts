@@ -153,6 +153,8 @@ export interface AwaitedAgentJson {
   readonly port: number;
   readonly attributes: Readonly<Record<string, string | number>>;
   readonly domain?: DomainJson;
+  /** Absent from older masters. */
+  readonly resources?: ResourceMap;
 }
 
 export interface DomainJson {
@@ -204,11 +206,9 @@ export interface AgentJson extends AwaitedAgentJson {
   readonly offered_resources_full: readonly unknown[];
 }
 
-export interface UnreachableAgentJson {
+/** The description may be absent if a former leader marked the agent. */
+export interface UnreachableAgentJson extends Partial<AwaitedAgentJson> {
   readonly id: string;
-  /** Absent if a former leader marked the agent. */
-  readonly hostname?: string;
-  readonly port?: number | undefined;
   readonly unreachable_time: number;
 }
 

@@ -14,7 +14,7 @@ export interface Node {
   readonly state: 'idle' | 'mixed' | 'allocated' | 'draining' | 'drained' | 'down' | 'unknown';
   /** Why it takes no jobs; else empty. */
   readonly reason: string;
-  /** Null while a new leader waits for the agent. */
+  /** Null if the agent is not registered, and the master does not know what it had. */
   readonly total: Amounts | null;
   readonly used: Amounts;
 }
@@ -36,10 +36,18 @@ function stateOf({
   return { state: cpus === 0 ? 'idle' : cpus < Number(resources['cpus']) ? 'mixed' : 'allocated', reason: '' };
 }
 
+function addressOf({ hostname, port }: Partial<AwaitedAgentJson>): string {
+  return `${hostname}:${port}`;
+}
+
 /** By name, with numbers in their natural order. */
 export async function readNodes(request: MasterClient): Promise<Node[]> {
   const listed = (await request('/slaves')) as AgentListJson;
   const awaited = listed.recovered_slaves ?? [];
+
+  // An agent that has returned with a new id is still listed as unreachable with its former one.
+  const addresses = new Set([...listed.slaves, ...awaited].map(addressOf));
+  const lost = (listed.unreachable_agents ?? []).filter((agent) => !addresses.has(addressOf(agent)));
   const nodes = [
     ...listed.slaves.map((agent): Node => ({
       name: agent.hostname,
@@ -48,10 +56,10 @@ export async function readNodes(request: MasterClient): Promise<Node[]> {
       used: amountsOf(agent.used_resources),
       ...stateOf(agent),
     })),
-    ...[...awaited, ...(listed.unreachable_agents ?? [])].map((agent, i): Node => ({
+    ...[...awaited, ...lost].map((agent, i): Node => ({
       name: agent.hostname ?? agent.id,
-      attributes: 'attributes' in agent ? agent.attributes : {},
-      total: null,
+      attributes: agent.attributes ?? {},
+      total: agent.resources === undefined ? null : amountsOf(agent.resources),
       used: {},
       state: i < awaited.length ? 'unknown' : 'down',
       reason: 'not registered',

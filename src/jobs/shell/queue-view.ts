@@ -46,8 +46,15 @@ export class QueueView {
     const { role = '*' } = spec;
     const gang = spec.gang === true && [spec.count, spec.maxPerAgent, spec.tasks];
     const key = JSON.stringify([role, requestOf(spec), spec.hostPorts, gang, layoutOf(spec)]);
-    if (!this.warnings.has(key)) this.warnings.set(key, this.compare(role, spec));
+    if (!this.warnings.has(key)) this.warnings.set(key, this.withUnreachable(this.compare(role, spec)));
     return this.warnings.get(key) ?? null;
+  }
+
+  /** Only registered agents are compared, but the job may be meant for one that reboots. */
+  private withUnreachable(warning: Warning | null): Warning | null {
+    const { size } = this.master.unreachableAgents;
+    if (warning === null || size === 0 || warning.exceedsQuota === true) return warning;
+    return { ...warning, text: `${warning.text} (not counting ${counted(size, 'unreachable agent')})` };
   }
 
   private compare(role: string, spec: JobSpec): Warning | null {

@@ -38,7 +38,7 @@ export function createMaster(config: MasterConfig): MasterState {
     agentPrincipals: new Map(),
     recoveredCount: 0,
     unreachableAgents: new Map(),
-    unreachableHosts: new Map(),
+    unreachableInfos: new Map(),
     unreachableOwners: new Map(),
     goneAgents: new Map(),
     deactivatedAgents: new Set(),
@@ -93,6 +93,7 @@ export function loadRegistry(state: MasterState, registry: Registry): string[] {
   fill(state.agentPrincipals, registry.principals);
   state.recoveredCount = registry.agents.size;
   fill(state.unreachableAgents, registry.unreachable);
+  fill(state.unreachableInfos, registry.unreachableInfos);
   fill(state.goneAgents, registry.gone);
   for (const id of registry.deactivated) state.deactivatedAgents.add(id);
   for (const [id, info] of registry.draining) state.draining.set(id, { info, startedMs: null, storing: false });

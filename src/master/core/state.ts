@@ -306,8 +306,8 @@ export interface MasterState {
   /** The principals to which the ids of agents belong. */
   readonly agentPrincipals: Map<AgentId, string>;
   readonly unreachableAgents: Map<AgentId, number>;
-  /** Of agents in `unreachableAgents`. The registry does not store addresses, so a new leader does not know all. */
-  readonly unreachableHosts: Map<AgentId, { readonly hostname: string; readonly port: number | undefined }>;
+  /** The last descriptions of the agents in `unreachableAgents`. A new leader has only those of the registry. */
+  readonly unreachableInfos: Map<AgentId, AgentInfo>;
   /** Frameworks with tasks on unreachable agents. */
   readonly unreachableOwners: Map<AgentId, Set<FrameworkId>>;
   /** Agents marked gone by an operator; bounded. */

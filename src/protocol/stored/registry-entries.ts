@@ -27,6 +27,7 @@ const agentEntry = object(
     info: optional(agentInfo),
     principal: since(3, optional(text('The principal that registered the agent.'))),
     unreachableTimeMs: optional(timeMs('Unreachable since.', 'timestamp')),
+    unreachableInfo: since(6, optional(agentInfo)),
     goneTimeMs: optional(timeMs('Gone since.', 'timestamp')),
     deactivated: optional(flag('Not offered.')),
     draining: optional(drainInfo),

@@ -261,12 +261,13 @@ export class RegistryForm {
   }
 
   private agentAt(id: AgentId): Uint8Array | null {
-    const { agents, principals, unreachable, gone, deactivated, draining } = this.registry;
+    const { agents, principals, unreachable, unreachableInfos, gone, deactivated, draining } = this.registry;
     const info = agents.get(id);
     const known = {
       info: info === undefined ? undefined : storedAgentInfo(info),
       principal: principals.get(id),
       unreachableTimeMs: unreachable.get(id),
+      unreachableInfo: unreachableInfos.get(id),
       goneTimeMs: gone.get(id),
       deactivated: deactivated.has(id) ? true : undefined,
       draining: draining.get(id),
@@ -487,6 +488,7 @@ function enterAgent(
   }
   if (entry.principal !== undefined) registry.principals.set(id, entry.principal);
   if (entry.unreachableTimeMs !== undefined) registry.unreachable.set(id, entry.unreachableTimeMs);
+  if (entry.unreachableInfo !== undefined) registry.unreachableInfos.set(id, entry.unreachableInfo);
   if (entry.goneTimeMs !== undefined) registry.gone.set(id, entry.goneTimeMs);
   if (entry.deactivated === true) registry.deactivated.add(id);
   if (entry.draining !== undefined) registry.draining.set(id, entry.draining);

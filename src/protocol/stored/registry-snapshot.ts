@@ -26,6 +26,7 @@ export const registrySnapshot = object(
         'Unreachable agents, oldest first.',
       ),
     ),
+    unreachableInfos: since(6, optional(longList(agentInfo, 'The last descriptions of unreachable agents.'))),
     gone: optional(
       longList(
         object({ agentId, goneTimeMs: timeMs('Since when.', 'timestamp') }, 'An agent.'),
@@ -55,6 +56,7 @@ export function snapshotRegistry(registry: Registry): RegistrySnapshot {
   const lists = {
     principals: [...principals].map(([id, principal]) => ({ agentId: id, principal })),
     unreachable: [...unreachable].map(([id, unreachableTimeMs]) => ({ agentId: id, unreachableTimeMs })),
+    unreachableInfos: [...registry.unreachableInfos.values()],
     gone: [...gone].map(([id, goneTimeMs]) => ({ agentId: id, goneTimeMs })),
     deactivated: [...deactivated],
     draining: [...draining].map(([id, info]) => ({ agentId: id, info })),
@@ -92,6 +94,9 @@ export function restoreRegistry(snapshot: unknown): Registry {
   for (const { agentId: id, principal } of rest.principals ?? []) registry.principals.set(id, principal);
   for (const { agentId: id, unreachableTimeMs } of rest.unreachable ?? []) {
     registry.unreachable.set(id, unreachableTimeMs);
+  }
+  for (const info of rest.unreachableInfos ?? []) {
+    if (info.id !== undefined) registry.unreachableInfos.set(info.id, info);
   }
   for (const { agentId: id, goneTimeMs } of rest.gone ?? []) registry.gone.set(id, goneTimeMs);
   for (const id of rest.deactivated ?? []) registry.deactivated.add(id);

@@ -31,6 +31,11 @@ export interface Registry {
   readonly principals: Map<AgentId, string>;
   /** Agents that became unreachable, with the time. */
   readonly unreachable: Map<AgentId, number>;
+  /**
+   * The last descriptions of unreachable agents that have attributes, by which jobs still select them. Others are not
+   * kept, since masters before 0.3.0 cannot read a registry with such a description.
+   */
+  readonly unreachableInfos: Map<AgentId, AgentInfo>;
   /** Agents that were marked gone, with the time. */
   readonly gone: Map<AgentId, number>;
   /** Deactivated agents, including draining ones. */
@@ -120,6 +125,7 @@ export function emptyRegistry(): Registry {
     agents: new Map(),
     principals: new Map(),
     unreachable: new Map(),
+    unreachableInfos: new Map(),
     gone: new Map(),
     deactivated: new Set(),
     draining: new Map(),
@@ -141,9 +147,7 @@ export function applyToRegistry(registry: Registry, operation: RegistryOperation
     case 'UPDATE_AGENT':
       return bound(registry, operation, update(registry, operation.agentInfo));
     case 'MARK_AGENT_UNREACHABLE':
-      if (!registry.agents.delete(operation.agentId)) return NOT_ADMITTED;
-      registry.unreachable.set(operation.agentId, operation.unreachableTimeMs);
-      return CHANGED;
+      return markUnreachable(registry, operation.agentId, operation.unreachableTimeMs);
     case 'MARK_AGENT_REACHABLE':
       return bound(registry, operation, markReachable(registry, operation.agentInfo));
     case 'REMOVE_AGENT':
@@ -242,7 +246,7 @@ function noteCapabilities({ deactivated, draining, quotas, minimumCapabilities }
 function prune(registry: Registry, unreachable: readonly AgentId[], gone: readonly AgentId[]): RegistryOutcome {
   let changed = false;
   for (const id of unreachable) {
-    if (!registry.unreachable.delete(id)) continue;
+    if (!forgetUnreachable(registry, id)) continue;
     changed = true;
     registry.principals.delete(id);
     registry.deactivated.delete(id);
@@ -266,11 +270,27 @@ function remove(registry: Registry, id: AgentId): RegistryOutcome {
   return CHANGED;
 }
 
+function markUnreachable(registry: Registry, id: AgentId, sinceMs: number): RegistryOutcome {
+  const info = registry.agents.get(id);
+  if (info === undefined) return NOT_ADMITTED;
+
+  registry.agents.delete(id);
+  registry.unreachable.set(id, sinceMs);
+  if ((info.attributes ?? []).length > 0) registry.unreachableInfos.set(id, info);
+  return CHANGED;
+}
+
+/** Returns whether the agent was unreachable. */
+function forgetUnreachable({ unreachable, unreachableInfos }: Registry, id: AgentId): boolean {
+  unreachableInfos.delete(id);
+  return unreachable.delete(id);
+}
+
 function markGone(registry: Registry, id: AgentId, goneTimeMs: number): RegistryOutcome {
   if (registry.gone.has(id)) return { ok: false, refusal: 'Agent already marked as gone' };
   if (!isKnown(registry, id)) return { ok: false, refusal: 'Agent to be marked gone is not known' };
   registry.agents.delete(id);
-  registry.unreachable.delete(id);
+  forgetUnreachable(registry, id);
   registry.principals.delete(id);
   registry.deactivated.delete(id);
   registry.draining.delete(id);
@@ -300,7 +320,7 @@ function admit(registry: Registry, info: AgentInfo): RegistryOutcome {
   const id = idOf(info);
   if (registry.agents.has(id)) return { ok: false, refusal: 'Agent already admitted' };
   if (registry.gone.has(id)) return GONE;
-  registry.unreachable.delete(id);
+  forgetUnreachable(registry, id);
   registry.agents.set(id, info);
   return CHANGED;
 }
@@ -319,7 +339,7 @@ function markReachable(registry: Registry, info: AgentInfo): RegistryOutcome {
   const id = idOf(info);
   if (registry.agents.has(id)) return UNCHANGED;
   if (registry.gone.has(id)) return GONE;
-  registry.unreachable.delete(id);
+  forgetUnreachable(registry, id);
   registry.agents.set(id, info);
   return CHANGED;
 }

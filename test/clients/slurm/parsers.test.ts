@@ -207,3 +207,17 @@ test('a node that a new leader waits for is unknown, and an unreachable one is d
     ['unknown', 'down'],
   );
 });
+
+test('a node that is down keeps its partition and size, and is listed once after it has returned', async () => {
+  const agent = { hostname: 'a', port: 5051, attributes: { partition: 'big' }, resources: { cpus: 4, mem: 64_000 } };
+  const nodesWith = (slaves) => readNodes(() => Promise.resolve({ slaves, unreachable_agents: [agent] }));
+
+  const [down] = await nodesWith([]);
+  assert.deepEqual([down.state, down.attributes, down.total], ['down', agent.attributes, agent.resources]);
+
+  const returned = await nodesWith([{ ...agent, connected: true, used_resources: {} }]);
+  assert.deepEqual(
+    returned.map(({ state }) => state),
+    ['idle'],
+  );
+});

@@ -374,3 +374,20 @@ test('a write that was under way when the process was suspended gets its time ag
   slow.commits[1]!.finish();
   assert.equal(await stored, true);
 });
+
+test('an unreachable agent keeps its attributes in the registry and in a backup, until it returns', async () => {
+  const kept = emptyStore();
+  const { registrar } = await open(createMemoryBackend(kept));
+  const agentInfo = { id: id('a'), hostname: 'a', attributes: [{ name: 'partition', type: 'TEXT', text: 'big' }] };
+  const described = () => {
+    const { registry } = readRegistry([...kept.entries], 'memory');
+    return [...restoreRegistry(snapshotRegistry(registry)).unreachableInfos.values()];
+  };
+
+  await store(registrar, { type: 'ADMIT_AGENT', agentInfo });
+  await store(registrar, { type: 'MARK_AGENT_UNREACHABLE', agentId: id('a'), unreachableTimeMs: 5 });
+  assert.deepEqual(described(), [agentInfo]);
+
+  await store(registrar, { type: 'MARK_AGENT_REACHABLE', agentInfo });
+  assert.deepEqual(described(), []);
+});

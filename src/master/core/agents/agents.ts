@@ -122,7 +122,7 @@ export function addAgent(state: MasterState, agent: Agent, link: LinkRecord | nu
   addSums(state.counters.total, agent.total, 1);
   indexAddress(state, agent);
   state.unreachableAgents.delete(agent.id);
-  state.unreachableHosts.delete(agent.id);
+  state.unreachableInfos.delete(agent.id);
   state.recoveredAgents.delete(agent.id);
   state.batches.addAgent(agent.id, allocatorAgent(agent), allocationsOf(agent));
   awaitDevices(state, agent);

@@ -182,7 +182,7 @@ export function goneStored(
   state.recoveredAgents.delete(id);
   state.agentPrincipals.delete(id);
   state.unreachableAgents.delete(id);
-  state.unreachableHosts.delete(id);
+  state.unreachableInfos.delete(id);
   const agent = state.agents.get(id);
   if (agent === undefined) endUnreachableTasks(state, id, effects);
   else removeGoneAgent(state, agent, effects);

@@ -52,7 +52,7 @@ export function unreachableStored(
   scheduleRegistryGc(state, effects);
   const agent = state.agents.get(id);
   const known = agent?.info ?? state.recoveredAgents.get(id);
-  if (known !== undefined) state.unreachableHosts.set(id, { hostname: known.hostname, port: known.port });
+  if (known !== undefined) state.unreachableInfos.set(id, known);
   if (agent === undefined) {
     if (state.recoveredAgents.delete(id)) state.counters.plain.recovery_slave_removals++;
     agentLost(state, id, effects);

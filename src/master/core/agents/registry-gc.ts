@@ -51,7 +51,7 @@ export function pruned(
   for (const id of gone) state.goneAgents.delete(id);
   for (const id of [...forgotten, ...gone]) state.agentPrincipals.delete(id);
   for (const id of forgotten) {
-    state.unreachableHosts.delete(id);
+    state.unreachableInfos.delete(id);
     state.deactivatedAgents.delete(id);
     state.draining.delete(id);
     for (const task of takeUnreachableTasks(state, id)) task.framework.unreachableTasks.delete(task.id);

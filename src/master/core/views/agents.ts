@@ -10,7 +10,7 @@ import type {
 import type { AgentInfo } from '../../../protocol/messages/framework.js';
 import { drainInfo } from '../../../protocol/messages/operator-shapes.js';
 import { toV1Json } from '../../../protocol/v1/json.js';
-import { attributesFromMessages } from '../../../resources/message-form.js';
+import { attributesFromMessages, resourcesFromMessages } from '../../../resources/message-form.js';
 import { resourceModel } from '../../../resources/print-model.js';
 import { printRanges } from '../../../resources/print-text.js';
 import type { Resources } from '../../../resources/resources.js';
@@ -40,6 +40,11 @@ export function viewInfo(info: AgentInfo): AwaitedAgentJson {
     attributes: attributeMap(info),
     ...(info.domain === undefined ? {} : { domain: toV1Json(domainInfo, info.domain) as DomainJson }),
   };
+}
+
+/** An agent that is not registered, with the resources that it had. */
+function viewAbsent(info: AgentInfo): AwaitedAgentJson {
+  return { ...viewInfo(info), resources: resourceModel(resourcesFromMessages(info.resources ?? [])) };
 }
 
 function byReservedRole(resources: Resources): [role: string, resources: Resources][] {
@@ -126,12 +131,13 @@ function selected<T>(agents: Iterable<T>, { id, text, limit }: AgentSearch, of: 
   return found;
 }
 
-/** Unreachable agents as JSON; hostname and port are missing if a former leader marked them. */
+/** Unreachable agents as JSON; the description may be missing if a former leader marked them. */
 export function printUnreachable(state: MasterState, search: AgentSearch = {}): Pieces {
-  const { unreachableAgents, unreachableHosts } = state;
-  const agents = selected(unreachableAgents, search, ([id]) => ({ id, ...unreachableHosts.get(id) }));
+  const { unreachableAgents, unreachableInfos } = state;
+  const agents = selected(unreachableAgents, search, ([id]) => ({ id, ...unreachableInfos.get(id) }));
   return printViews(agents, ([id, sinceMs]): UnreachableAgentJson => {
-    return { id, ...unreachableHosts.get(id), unreachable_time: seconds(sinceMs) };
+    const info = unreachableInfos.get(id);
+    return { ...(info && viewAbsent(info)), id, unreachable_time: seconds(sinceMs) };
   });
 }
 
@@ -145,6 +151,6 @@ export function printAgents(
   const recovered = selected(state.recoveredAgents.values(), search, (info) => info);
   return {
     slaves: printViews(agents, (agent) => viewAgent(state, agent, visibility)),
-    recovered_slaves: printViews(recovered, viewInfo),
+    recovered_slaves: printViews(recovered, viewAbsent),
   };
 }
