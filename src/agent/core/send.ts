@@ -33,7 +33,10 @@ export function sendToExecutor(executor: Executor, message: ExecutorEvent, effec
 export function sendKill(task: Task, effects: Effects): void {
   const killPolicy = task.kill?.policy;
   const policy = killPolicy === undefined ? {} : { killPolicy };
-  const why = task.preemption !== undefined && warningIn(task.info.labels) !== null ? { preempted: true } : {};
+
+  // Mesos has no such field, so a custom executor gets it only if its task has asked for a warning.
+  const readsCause = task.executor.generated || warningIn(task.info.labels) !== null;
+  const why = task.preemption !== undefined && readsCause ? { preempted: true } : {};
   sendToExecutor(task.executor, { type: 'EXECUTOR_KILL', taskId: task.id, ...policy, ...why }, effects);
 }
 

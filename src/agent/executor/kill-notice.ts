@@ -9,6 +9,9 @@ import type { TaskHandle } from './task-handle.js';
 /** The file may be on a file system that hangs. */
 const MAX_NOTICE_MS = 1000;
 
+/** The notice of a task without one of its own. Its user has not asked for the kill, and would suspect a crash. */
+const PREEMPTED = 'echo "mete: this task was preempted at $(date +%FT%T)" >>"$MESOS_SANDBOX/stderr"';
+
 export interface NoticedTask {
   readonly info: TaskInfo;
   readonly handle: TaskHandle | null;
@@ -19,7 +22,7 @@ export interface NoticedTask {
 /** The notice goes first, since the container of a task ends with its command. Its time is part of the grace period. */
 export function killAfterNotice(task: NoticedTask, graceMs: number, cause: KillCause): void {
   const { info, noticePlace: place } = task;
-  const value = labelValue(info.labels, KILL_NOTICE_LABEL);
+  const value = labelValue(info.labels, KILL_NOTICE_LABEL) ?? (cause === 'preemption' ? PREEMPTED : undefined);
   task.noticePlace = null;
   if (value === undefined || place === null || graceMs === 0) return task.handle?.kill(graceMs);
 

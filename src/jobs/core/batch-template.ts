@@ -23,7 +23,7 @@ export function interpreterOf(script: string): string[] {
 function exportsOf(spec: JobSpec): string[] {
   return Object.entries(spec.envPatterns ?? {}).flatMap(([name, pattern]) => [
     `export ${name}=${wordOf(pattern, spec)}`,
-    ...(/^%[RGg]$/.test(pattern) ? [`[ -n "$${name}" ] || unset ${name}`] : []),
+    ...(/^%[RIGg]$/.test(pattern) ? [`[ -n "$${name}" ] || unset ${name}`] : []),
   ]);
 }
 
@@ -70,6 +70,14 @@ export function batchFieldsOf(spec: JobSpec): Partial<TaskTemplate> {
     args: [...interpreter.slice(0, 1), ...args],
     files: [...files, { name: SCRIPT_FILE, text: script, executable: true }],
   };
+}
+
+/** The template of a start after a preemption. That start truncates the user's file, and with it the kill notice. */
+export function afterPreemption({ stdout, stderr = stdout }: JobSpec, template: TaskTemplate): TaskTemplate {
+  if (stderr === undefined) return template;
+
+  const line = 'echo "mete: this job was preempted, and starts again at $(date +%FT%T)" >&2';
+  return { ...template, setup: [...(template.setup ?? []), line] };
 }
 
 /** The template of the instances that only hold resources, from that of the first. */

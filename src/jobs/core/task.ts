@@ -9,7 +9,7 @@ import { siblingOf } from '../../protocol/messages/indexed-tasks.js';
 import { PORTS_LABEL } from '../../protocol/messages/ports-label.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import { parseResources } from '../../resources/parse-text.js';
-import { batchFieldsOf, holderOf, killNoticeLabels, warningLabels } from './batch-template.js';
+import { afterPreemption, batchFieldsOf, holderOf, killNoticeLabels, warningLabels } from './batch-template.js';
 import { restartsOf } from './ended-task.js';
 import { isBound, isService, numberOffsetOf, portsOf, volumeNameOf } from './policies.js';
 import { SERVICE_LABEL } from '../../protocol/messages/service-label.js';
@@ -63,6 +63,16 @@ const holderTemplateOf = cached((spec: JobSpec): TaskTemplate => holderOf(spec, 
 /** Whether an instance runs no command, and only holds resources for that of the first. */
 export function isHolder({ job, index }: Instance): boolean {
   return job.stored.spec.firstOnly === true && index > 0;
+}
+
+function wasPreempted({ ended }: Instance): boolean {
+  return ended?.cause === 'preempted';
+}
+
+function templateFor(instance: Instance): TaskTemplate {
+  const { spec } = instance.job.stored;
+  if (isHolder(instance)) return holderTemplateOf(spec);
+  return wasPreempted(instance) ? afterPreemption(spec, launchTemplateOf(spec)) : launchTemplateOf(spec);
 }
 
 /** Bytes of the description. */
@@ -126,7 +136,7 @@ export function taskOf(
     return { hostPort, containerPort: isMapped ? containerPorts[names[i]!]! : hostPort };
   });
 
-  const task = commandTaskOf(isHolder(instance) ? holderTemplateOf(spec) : launchTemplateOf(spec), {
+  const task = commandTaskOf(templateFor(instance), {
     name: taskNameOf(instance),
     taskId: instance.taskId!,
     agentId: instance.agentId!,
@@ -163,6 +173,7 @@ export function siblingTaskOf(instance: Instance, { instance: other, task }: Mad
   const { env, secrets } = templateOf(spec);
   if ((env?.['METE_INDEX'] ?? secrets?.['METE_INDEX']) !== undefined) return null;
   if (restartsOf(instance) !== restartsOf(other) || numberBaseOf(instance) !== numberBaseOf(other)) return null;
+  if (wasPreempted(instance) !== wasPreempted(other)) return null;
 
   return siblingOf(task, instance.taskId!, taskNameOf(instance), String(instance.index));
 }
