@@ -49,6 +49,12 @@ function selectorOf(device: Device, position: number, view: DeviceView, isAnyLos
   return view === 'some' && uuid !== undefined ? uuid : String(position);
 }
 
+/** Numbers that are unique on the machine: those of the driver, or positions if some devices lack or share them. */
+function numbersById(devices: readonly Device[]): Map<string, number> {
+  const areUnique = new Set(devices.flatMap(({ index }) => index ?? [])).size === devices.length;
+  return new Map(devices.map(({ id, index }, position) => [id, areUnique ? index! : position]));
+}
+
 const ASSIGNED = 'METE_ASSIGNED_';
 
 /** The variables of a task with the devices `own` of `all`. Without devices they are empty, since unset means all. */
@@ -61,7 +67,10 @@ export function deviceVariables(
   const isAnyLost = all.some(({ isLost }) => isLost === true);
   for (const resource of new Set(all.map((device) => device.resource))) {
     const ids = own.filter((device) => device.resource === resource).map(({ id }) => id);
-    variables[ASSIGNED + resource.toUpperCase().replace(/\W/g, '_')] = ids.join(',');
+    const numbers = numbersById(all.filter((device) => device.resource === resource));
+    const name = ASSIGNED + resource.toUpperCase().replace(/\W/g, '_');
+    variables[name] = ids.join(',');
+    variables[`${name}_NUMBERS`] = ids.map((id) => numbers.get(id)).join(',');
   }
   for (const variable of new Set(all.flatMap((device) => device.variable ?? []))) {
     const listed = own.filter((device) => device.variable === variable);

@@ -169,7 +169,7 @@ forEachSetup((setup) => {
     assert.equal((await update('TimeLimit=+30')).code, 0);
     assert.equal((await records(`number=${number}`))[0]!.time_limit, 5400);
     assert.match((await update('TimeLimit-=2:00:00')).stderr, /no time would be left/);
-    assert.match((await update('Partition=other')).stderr, /write update JobId=JOB TimeLimit=TIME/);
+    assert.match((await update('Partition=other')).stderr, /only TimeLimit, Nice, .* can change/);
 
     await json(`/jobs/${number}/duration`, { duration: '1secs' });
     const record = await ended(number);
@@ -207,7 +207,24 @@ forEachSetup((setup) => {
     const number = await submit({ ...whole, script, warning: { signal: 'USR2' } });
     await written(out, 'start');
     await submit({ ...whole, command: 'echo urgent', priority: 10 });
-    assert.deepEqual([(await ended(number)).state, textOf(out)], ['SUCCEEDED', 'start\nsaved\nurgent\nstart\n']);
+    assert.equal((await ended(number)).state, 'SUCCEEDED');
+    assert.match(textOf(out), /^start\nsaved\nurgent\nmete: this job was preempted, and starts again at \S+\nstart\n$/);
+  });
+
+  test('the output of a preempted job says so, in its file or in its sandbox', async () => {
+    const out = join(sharedDirectory(ground), 'out');
+    const victim = { exclusive: true, requeue: false };
+    const urgent = { exclusive: true, command: 'true', priority: 10 };
+
+    await submit({ ...victim, stdout: out, command: 'echo first; sleep 600' });
+    await written(out, 'first');
+    await ended(await submit(urgent));
+    assert.match(textOf(out), /CANCELLED AT \S+ DUE TO PREEMPTION/);
+
+    await submit({ ...victim, command: `echo $MESOS_SANDBOX second > ${out}; sleep 600` });
+    await written(out, 'second');
+    await ended(await submit(urgent));
+    assert.match(textOf(join(textOf(out).split(' ')[0]!, 'stderr')), /^mete: this task was preempted at /);
   });
 
   test('a gang with firstOnly ends with its first instance, and the steps of the others get SIGTERM', async () => {

@@ -17,7 +17,7 @@ export function checkInvariants(state: MasterState): void {
   assert.equal(new Set(ids).size, ids.length, 'an agent is in one state');
   for (const id of state.draining.keys()) assert.ok(deactivatedAgents.has(id), `${id} drains and is deactivated`);
   for (const id of deactivatedAgents) assert.ok(ids.includes(id) && !goneAgents.has(id), `${id} is deactivated`);
-  for (const id of state.unreachableHosts.keys()) assert.ok(unreachableAgents.has(id), `${id} is unreachable`);
+  for (const id of state.unreachableInfos.keys()) assert.ok(unreachableAgents.has(id), `${id} is unreachable`);
   for (const id of state.removals.waiting.keys()) assert.ok(present.has(id) || recoveredAgents.has(id), `${id} waits`);
   for (const id of state.agentPrincipals.keys()) {
     // It is known before the registry has admitted the agent.

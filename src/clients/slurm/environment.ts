@@ -1,12 +1,12 @@
 /** The environment of a job or step: that of the caller as far as `--export` says, and Slurm's variables. */
-import { hostname } from 'node:os';
+import { getPriority, hostname } from 'node:os';
 import { printCounts } from '../../base/run-lengths.js';
 import { defined } from '../../base/defined.js';
 import { REPLACEMENT } from '../../base/file-names.js';
 import { ownUser } from '../../base/own-user.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { callerEnvironment } from '../cli/jobs/caller-environment.js';
-import type { Allocation } from './allocation.js';
+import { type Allocation, gpusOf } from './allocation.js';
 import { CLUSTER_NAME } from './cluster.js';
 import { MEMORY_OPTIONS, type Options } from './options.js';
 import { sizeOf, spread } from './values.js';
@@ -54,7 +54,7 @@ export function warningsAbout(env: Environment = {}): string[] {
 /** A job that is submitted by a job must not inherit the description of that one. */
 const OF_OTHER_JOB = new RegExp(
   '^SLURM_(?:ARRAY_|JOB_|STEP|MEM_PER_|GPU|CPUS_|NTASKS|LAUNCH_NODE_|SRUN_COMM_|' +
-    '(?:NPROCS|TASK_PID|DISTRIBUTION|OVERCOMMIT|EXPORT_ENV|RESTART_COUNT|THREADS_PER_CORE)$)',
+    '(?:NPROCS|TASK_PID|DISTRIBUTION|OVERCOMMIT|EXPORT_ENV|RESTART_COUNT|THREADS_PER_CORE|TRES_PER_TASK|NETWORK|PROFILE)$)',
 );
 
 /** Options that have a variable only if they are given. Programs take `SLURM_NTASKS` as the sign of a parallel job. */
@@ -67,6 +67,9 @@ const WITH_VARIABLE = [
   'gpus-per-node',
   'gpus-per-task',
   'gpu-bind',
+  'gpu-freq',
+  'network',
+  'profile',
   'distribution',
   'ntasks-per-core',
   'ntasks-per-socket',
@@ -110,6 +113,22 @@ function memoryVariable(options: Options, fields: Allocation['fields']): Record<
   return { SLURM_MEM_PER_CPU: mem === undefined ? undefined : Math.floor(mem / cpus) };
 }
 
+/** Such as `cpu=2,gres/gpu:a100=1`. */
+function tresPerTask(options: Options): string | undefined {
+  const cpus = options.get('cpus-per-task');
+  const gpus = gpusOf(options, 'gpus-per-task');
+
+  const items = cpus === undefined ? [] : [`cpu=${cpus}`];
+  if (gpus !== undefined) items.push(`gres/gpu${gpus.model === undefined ? '' : `:${gpus.model}`}=${gpus.count}`);
+  return items.join(',') || undefined;
+}
+
+/** The patterns of `jobEnvironment` for a master before 0.3.0, which refuses `%S`, `%E`, `%P` and `%I`. */
+export function formerPatterns(patterns: JobSpec['envPatterns'] = {}): Record<string, string> {
+  const known = Object.entries(patterns).filter(([, pattern]) => !['%S', '%E', '%P'].includes(pattern));
+  return Object.fromEntries(known.map(([name, pattern]) => [name, pattern === '%I' ? '%G' : pattern]));
+}
+
 /** `indices`: those of an array. */
 export function jobEnvironment(
   options: Options,
@@ -143,6 +162,9 @@ export function jobEnvironment(
     ...memoryVariable(options, fields),
     SLURM_OVERCOMMIT: options.has('overcommit') ? 1 : undefined,
     SLURM_JOB_DEPENDENCY: options.get('dependency'),
+    SLURM_EXPORT_ENV: options.get('export')?.toUpperCase() === 'ALL' ? undefined : options.get('export'),
+    SLURM_TRES_PER_TASK: tresPerTask(options),
+    SLURM_PRIO_PROCESS: getPriority(),
     SLURM_PROCID: 0,
     SLURM_LOCALID: 0,
     SLURM_NODEID: 0,
@@ -150,7 +172,7 @@ export function jobEnvironment(
   };
   const envPatterns = asText({
     ...(indices === null ? {} : arrayVariables(indices)),
-    ...('gpus' in resources || options.has('exclusive') ? { SLURM_JOB_GPUS: '%G', SLURM_GPUS_ON_NODE: '%g' } : {}),
+    ...('gpus' in resources || options.has('exclusive') ? { SLURM_JOB_GPUS: '%I', SLURM_GPUS_ON_NODE: '%g' } : {}),
     ...(isOpen ? { SLURM_JOB_NUM_NODES: '%D', SLURM_NNODES: '%D' } : {}),
     ...(hasOneNode && fields.allMemory === true && !hasStatedMemory(options) ? { SLURM_MEM_PER_NODE: '%m' } : {}),
     SLURM_JOB_ID: '%j',
@@ -163,6 +185,9 @@ export function jobEnvironment(
     SLURM_JOB_CPUS_PER_NODE: cpus,
     SLURM_TASKS_PER_NODE: isOpen ? '%T' : hasTaskPerCpu ? cpus : printCounts(spread(tasks ?? nodes, nodes)),
     SLURM_RESTART_COUNT: '%R',
+    SLURM_JOB_START_TIME: '%S',
+    SLURM_JOB_END_TIME: '%E',
+    SLURM_TASK_PID: '%P',
   });
   const exported = exportedBy(options.get('export'), Object.fromEntries(inherited));
   return { env: { ...exported, ...asText(constant) }, envPatterns };

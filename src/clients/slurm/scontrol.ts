@@ -16,11 +16,12 @@ import { actOn, isWhole } from './scancel.js';
 import { printFeatures, totalOf, usedOf } from './sinfo.js';
 import { endOf, fieldOfJob, MIN_JOB_AGE_SECONDS, NONE, startOf } from './squeue.js';
 import { SCONTROL_OPTIONS, SCONTROL_VARIABLES } from './scontrol-options.js';
-import { durationOf, KILL_WAIT_SECONDS } from './submit.js';
-import { printSpan, readTimeLimit } from './values.js';
+import { readUpdate } from './scontrol-update.js';
+import { KILL_WAIT_SECONDS } from './submit.js';
+import { printSpan } from './values.js';
 
 const REQUESTS =
-  'show job|node|partition|config|hostnames|hostlist, hold|release|requeue JOB, update JobId=JOB TimeLimit=TIME, ping';
+  'show job|node|partition|config|hostnames|hostlist, hold|release|requeue JOB, update JobId=JOB FIELD=VALUE…, ping';
 
 const SETTINGS = {
   ClusterName: CLUSTER_NAME,
@@ -161,34 +162,17 @@ async function change(action: string, words: readonly string[], context: Command
   }
 }
 
-/** Reads `TimeLimit=TIME`, `TimeLimit=+TIME` and `TimeLimit+=TIME`, also with a minus. */
-function changedDuration(sign: string, text: string, seconds: number | null): string | null {
-  if (sign === '') return durationOf('TimeLimit', text);
-
-  const step = readTimeLimit(text, 'TimeLimit');
-  if (seconds === null || step === null)
-    throw refused('TimeLimit', sign + text, 'the job has no limit to change by that');
-
-  const left = seconds + (sign === '+' ? step : -step);
-  if (left <= 0) throw refused('TimeLimit', sign + text, 'no time would be left; scancel ends the job');
-  return `${left}secs`;
-}
-
 async function update(words: readonly string[], context: CommandContext): Promise<void> {
-  const [, id] = words.map((word) => /^job(?:id)?=(.*)$/i.exec(word)).find(Boolean) ?? [];
-  const others = words.filter((word) => !/^job(?:id)?=/i.test(word));
-  const [, before = '', after = '', time] = /^timelimit([+-]?)=([+-]?)(.+)$/i.exec(others.join(' ')) ?? [];
-  if (id === undefined || time === undefined || others.length > 1) {
-    throw refused('request', `update ${words.join(' ')}`, 'write update JobId=JOB TimeLimit=TIME');
-  }
-
+  const { id, changesFor } = readUpdate(words);
   const request = connect(context);
   for (const [job, rows] of await rowsByJob(request, readJobIds([id]))) {
     const number = String(job.number);
     if (!rows.some(isActive)) throw refused('job', number, 'it has ended');
     if (!isWhole(job, rows)) throw refused('job', number, 'update takes only the whole array');
 
-    await request(`/jobs/${number}/duration`, { duration: changedDuration(before || after, time, job.time_limit) });
+    // A master of 0.2.0 has only the route for the duration.
+    const changes = changesFor(job);
+    await request(`/jobs/${number}/${Object.keys(changes).join() === 'duration' ? 'duration' : 'adjust'}`, changes);
   }
 }
 

@@ -160,7 +160,7 @@ export const SRUN_VARIABLES: VariableSpecs<typeof SRUN_OPTIONS> = {
   SLURM_THREADS_PER_CORE: { outsideJob: 'threads-per-core' },
   SLURM_TIMELIMIT: 'time',
   SLURM_TRES_BIND: 'tres-bind',
-  SLURM_TRES_PER_TASK: 'tres-per-task',
+  SLURM_TRES_PER_TASK: { outsideJob: 'tres-per-task' },
   SLURM_UNBUFFEREDIO: 'unbuffered',
   SLURM_WAIT: 'wait',
   SLURM_WCKEY: 'wckey',

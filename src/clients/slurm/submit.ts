@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { MAX_DURATION_MS } from '../../allocator/demand/demand-checks.js';
 import { defined } from '../../base/defined.js';
+import { MeteError } from '../../base/errors.js';
 import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
 import type { JobSummary } from '../../protocol/job-responses.js';
 import { withShortage } from '../../protocol/legacy-text.js';
@@ -10,7 +11,7 @@ import type { MasterClient } from '../cli/master-client.js';
 import { type Allocation, allocationOf } from './allocation.js';
 import { checkClusters } from './cluster.js';
 import { dependenciesOf, type Follower, isSingleton } from './dependencies.js';
-import { asText, type Environment, jobEnvironment, jobRole, jobUser } from './environment.js';
+import { asText, type Environment, formerPatterns, jobEnvironment, jobRole, jobUser } from './environment.js';
 import { malformed, refused, SlurmError } from './errors.js';
 import { PROCESSOR_OPTIONS } from './job-options.js';
 import { readMoment } from './moments.js';
@@ -56,8 +57,8 @@ function warningOf(text: string): NonNullable<JobSpec['warning']> {
   return { signal: readSignal(signal), before: `${seconds}secs`, target: /b/i.test(flags) ? 'command' : 'steps' };
 }
 
-function priorityOf(nice: string): number {
-  if (!/^-?\d{0,9}$/.test(nice)) throw malformed('--nice', nice, 'write a whole number');
+export function priorityOf(nice: string, option = '--nice'): number {
+  if (!/^-?\d{0,9}$/.test(nice)) throw malformed(option, nice, 'write a whole number');
   return 0 - Number(nice || DEFAULT_NICE);
 }
 
@@ -176,7 +177,12 @@ export async function submit(
 ): Promise<JobSummary & { number: number }> {
   const key = [Date.now(), process.pid, Math.floor(Math.random() * 2 ** 52)].map((part) => part.toString(36)).join('-');
   const singleton = isSingleton(options.get('dependency') ?? '') ? '&singleton' : '';
-  const summary = (await request(`/jobs?key=${key}${singleton}`, job)) as JobSummary & { number: number };
+  const path = `/jobs?key=${key}${singleton}`;
+  const summary = (await request(path, job).catch((error: unknown) => {
+    if (!(error instanceof MeteError) || error.code !== 'INVALID_ARGUMENT') throw error;
+    return request(path, { ...job, envPatterns: formerPatterns(job.envPatterns) });
+  })) as JobSummary & { number: number };
+
   // The instances of the job are its nodes, and a user of Slurm has not set maxPerAgent.
   const { shortage = null } = withShortage(summary);
   if (shortage === null) return summary;

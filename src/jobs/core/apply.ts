@@ -4,6 +4,7 @@
  */
 import { withFields } from '../../base/with-fields.js';
 import type { AppliedJob } from '../../protocol/job-responses.js';
+import { LIVE_FIELDS } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { awaitedJobsOf, inputOf, isRecurring } from './after.js';
 import { changedFields } from './changed-fields.js';
@@ -26,22 +27,6 @@ import { amend, type ControllerState, hasTasks, isIdle, isOver, type Job, latest
 import { announceLimit, keepFormerLimit } from './time-limits.js';
 import { continueUpdateSoon } from './update.js';
 import { changeSpec, isCompatible, nextVersion } from './versions.js';
-
-/** Fields that running instances need not be replaced for. */
-const LIVE_FIELDS: ReadonlySet<string> = new Set<keyof JobSpec>([
-  'count',
-  'priority',
-  'parallelism',
-  'unreachable',
-  'update',
-  'shutdownDelay',
-  'notify',
-  'retries',
-  'hold',
-  'notBefore',
-  'requeue',
-  'stopIfUnmet',
-]);
 
 /**
  * `create`: a new job. `rerun`: the job starts afresh. `adjust`: only live fields change. `redescribe`: the instances

@@ -1,4 +1,5 @@
 /** The calls of users. A change takes effect at once, and is answered when it is stored. */
+import { type JobChanges, withChanges } from '../../protocol/live-fields.js';
 import { unmetCondition } from './after.js';
 import { adjust, redescribe, submit } from './apply.js';
 import { countFault } from './check-job.js';
@@ -62,7 +63,9 @@ function change(state: ControllerState, call: Change, effects: ControllerEffects
     case 'CANCEL':
       return cancel(state, job, call.indices);
     case 'DURATION':
-      return setDuration(state, job, call.duration, effects);
+      return setFields(state, job, { duration: call.duration }, effects);
+    case 'ADJUST':
+      return setFields(state, job, call.changes, effects);
     case 'HOLD':
     case 'RELEASE':
       return setHold(state, job, call.type === 'HOLD', effects);
@@ -97,17 +100,16 @@ function scale(state: ControllerState, job: Job, count: number, effects: Control
   return null;
 }
 
-function setDuration(
-  state: ControllerState,
-  job: Job,
-  duration: string | null,
-  effects: ControllerEffects,
-): Refusal | null {
-  const { duration: _former, ...spec } = job.stored.spec;
+function setFields(state: ControllerState, job: Job, changes: JobChanges, effects: ControllerEffects): Refusal | null {
+  const spec = withChanges(job.stored.spec, changes);
   if (!isBatch(spec)) return badRequest(`job ${spec.name} is a service or has a schedule; change it with mete apply`);
   if (isOver(job)) return badRequest(`job ${spec.name} has ended`);
 
-  adjust(state, job, duration === null ? spec : { ...spec, duration }, effects);
+  // The job keeps its owner, who may have fewer permissions than the caller.
+  const refusal = state.refusalOf({ ...job.stored, spec });
+  if (refusal !== '' && job.refusal === '') return badRequest(`job ${spec.name} could no longer start: ${refusal}`);
+
+  adjust(state, job, spec, effects);
   return null;
 }
 

@@ -6,6 +6,7 @@
  * `PostWebhook` gets a `WebhookPosted`. `AgentsChanged` follows each change of the agents, and each `ListAgents`.
  */
 import type { AppliedJob } from '../../protocol/job-responses.js';
+import type { JobChanges } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { TaskSignal } from '../../protocol/messages/task-signals.js';
 import type { JobOperation, StoredNotification } from '../../protocol/stored/jobs.js';
@@ -41,6 +42,8 @@ export type Change =
   | { readonly type: 'CANCEL'; readonly name: string; readonly indices: readonly number[] }
   /** Changes the duration of a job that waits or runs; null removes it. */
   | { readonly type: 'DURATION'; readonly name: string; readonly duration: string | null }
+  /** Changes the duration and live fields of a job that waits or runs. */
+  | { readonly type: 'ADJUST'; readonly name: string; readonly changes: JobChanges }
   | { readonly type: 'HOLD'; readonly name: string }
   | { readonly type: 'RELEASE'; readonly name: string }
   /** Starts instances again that run or have ended; by default all. */

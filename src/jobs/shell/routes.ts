@@ -11,6 +11,7 @@ import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
 import { withFields } from '../../base/with-fields.js';
 import { msOf } from '../../framework/task/core/template.js';
 import { integer, oneOf } from '../../platform/settings/value-types.js';
+import { type JobChanges, LIVE_FIELDS } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { SIGNAL_TARGETS, SIGNALS, type TaskSignal } from '../../protocol/messages/task-signals.js';
 import { checkJob } from '../core/check-job.js';
@@ -87,6 +88,20 @@ function durationIn({ duration }: Body): string | null {
   const checked = checkJob({ name: 'any', command: 'true', duration }).duration!;
   if (msOf(checked) <= MAX_DURATION_MS) return checked;
   throw invalid('duration', duration, 'it is too long', 'give at most 365 days, or null for none');
+}
+
+/** The count has its own route, and a webhook needs the checks of a submission. */
+const ADJUSTABLE = ['duration', ...LIVE_FIELDS].filter((field) => field !== 'count' && field !== 'notify');
+
+/** The session checks the values, together with the other fields of the job. */
+function changesIn(body: Body): JobChanges {
+  const hint = `send one of ${ADJUSTABLE.join(', ')}, or use mete apply`;
+  const fields = Object.keys(body);
+  if (fields.length === 0) throw invalid('body', body, 'it names no field', hint);
+
+  const fixed = fields.find((field) => !ADJUSTABLE.includes(field));
+  if (fixed !== undefined) throw invalid(fixed, body[fixed], 'this route cannot change it', hint);
+  return 'duration' in body ? { ...body, duration: durationIn(body) } : body;
 }
 
 function parameterIn({ request }: Exchange, name: string): string | null {
@@ -202,6 +217,11 @@ const CHANGES: Readonly<Record<string, ReadCall>> = {
     type: 'DURATION',
     name,
     duration: durationIn(await bodyOf(exchange)),
+  }),
+  '/jobs/:name/adjust': async (exchange, name) => ({
+    type: 'ADJUST',
+    name,
+    changes: changesIn(await bodyOf(exchange)),
   }),
   '/jobs/:name/hold': (_exchange, name) => ({ type: 'HOLD', name }),
   '/jobs/:name/release': (_exchange, name) => ({ type: 'RELEASE', name }),

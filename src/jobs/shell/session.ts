@@ -3,6 +3,7 @@
  * job service, so they cannot omit a check; a new kind of call does not compile without a rule in `callRefusal`.
  */
 import { aclDenial, type Rejection } from '../../base/error-facts.js';
+import { checkJob } from '../core/check-job.js';
 import { type Change, isSubmission, type JobCall, namesOf, specsOf } from '../core/events.js';
 import { countOf } from '../core/policies.js';
 import { roleOf } from '../core/state.js';
@@ -10,6 +11,7 @@ import { previousOf } from '../core/versions.js';
 import { mayViewPart } from '../../authorizer/viewing.js';
 import type { Authorizer } from '../../platform/http/access.js';
 import type { AppliedJob } from '../../protocol/job-responses.js';
+import { withChanges } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { ListedJob } from './archive.js';
 import type { FoundJob } from './found-job.js';
@@ -211,7 +213,7 @@ export class JobSession {
   }
 }
 
-/** The description of which a call may start instances; null if it starts none. */
+/** The description of which a call may start instances; null if it starts none. Throws MeteError if it is invalid. */
 function startedSpec(call: Change, { job }: FoundJob): JobSpec | null {
   const { spec } = job.stored;
   switch (call.type) {
@@ -223,6 +225,8 @@ function startedSpec(call: Change, { job }: FoundJob): JobSpec | null {
       return null;
     case 'SCALE':
       return call.count <= countOf(spec) ? null : spec;
+    case 'ADJUST':
+      return checkJob(withChanges(spec, call.changes));
     case 'DURATION':
     case 'RESTART':
     case 'RETRY':

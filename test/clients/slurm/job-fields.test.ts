@@ -31,6 +31,24 @@ $ touch go; recorded $J COMPLETED; sacct -XnP -j $J -o Timelimit | xargs; scontr
 00:05:00 00:09:00 00:09:00
 TimeLimit=00:05:00`,
 
+  'scontrol update changes what can change in place': `$ submit -a 0-2%1 -b now+1hour --wrap 'sleep 100'
+$ scontrol update JobId=$J Nice=10 Requeue=0 ArrayTaskThrottle=2 StartTime=now; await \${J}_1 %T RUNNING
+$ squeue -h -r -j $J -S i -o '%K %T %y' | tail -n 2; scontrol show job \${J}_1 | pick Requeue
+1 RUNNING 10
+2 PENDING 10
+Requeue=0
+$ scontrol update job $J ArrayTaskThrottle=0; await \${J}_2 %T RUNNING
+$ for word in Requeue=2 NumCPUs=2; do scontrol update JobId=$J $word 2>&1 | cut -d, -f1; done; scancel $J
+scontrol: error: Requeue "2": write 0 or 1
+scontrol: error: update "NumCPUs=2": only TimeLimit`,
+
+  'a script has the variables of newer versions of Slurm': `$ inside() { sbatch -QW -o out $1 --wrap "$2"; cat out; }
+$ inside -t10 'echo $((SLURM_JOB_END_TIME - SLURM_JOB_START_TIME)) $((SLURM_JOB_START_TIME <= $(date +%s))) $((SLURM_TASK_PID - $$))'
+600 1 0
+$ inside '-c2 --export=NONE' 'echo $SLURM_TRES_PER_TASK $SLURM_EXPORT_ENV; A=1 srun printenv A 2> /dev/null || echo unset'
+cpu=2 NONE
+unset`,
+
   'a job that its dependency has cancelled says so': `$ submit -H -a 0-1 --wrap 'exit $SLURM_ARRAY_TASK_ID'; A=$J; follow() { submit --kill-on-invalid-dep=yes "$@" --wrap true; }
 $ follow -d afterok:$A; B=$J; follow -a 0-1 -d aftercorr:$A; C=$J; follow -d afterok:$A; scancel $J
 $ scontrol release $A; await $B %T CANCELLED; await \${C}_0 %T COMPLETED; await \${C}_1 %T CANCELLED

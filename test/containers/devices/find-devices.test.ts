@@ -32,11 +32,15 @@ test('[C19] nvidia-smi: GPUs are numbered by their bus, and have the nodes of th
   ]);
   assert.deepEqual(deviceVariables(found, found.slice(1), 'all'), {
     METE_ASSIGNED_GPUS: 'GPU-B1',
+    METE_ASSIGNED_GPUS_NUMBERS: '1',
     CUDA_VISIBLE_DEVICES: '1',
     CUDA_DEVICE_ORDER: 'PCI_BUS_ID',
   });
   const byUuid = await find(machine, { gpuUuids: true });
   assert.equal(deviceVariables(byUuid, byUuid, 'own')['CUDA_VISIBLE_DEVICES'], 'GPU-3B,GPU-B1');
+  for (const all of [found, byUuid]) {
+    assert.equal(deviceVariables(all, all.slice(1), 'own')['METE_ASSIGNED_GPUS_NUMBERS'], '1', 'also in a cgroup');
+  }
   assert.deepEqual(await find(machine, { devices: 'none' }), []);
 });
 
@@ -186,7 +190,11 @@ test('[C19] AMD GPUs are found in the topology of KFD, unless the machine has th
     'GPU-fffffffffffffffe 0 AMD Instinct MI210 gfx90a 65520 /dev/dri/renderD128',
     'renderD129 1 AMD gfx90a /dev/dri/renderD129',
   ]);
-  assert.deepEqual(deviceVariables(found, [], 'all'), { METE_ASSIGNED_GPUS: '', ROCR_VISIBLE_DEVICES: '' });
+  assert.deepEqual(deviceVariables(found, [], 'all'), {
+    METE_ASSIGNED_GPUS: '',
+    METE_ASSIGNED_GPUS_NUMBERS: '',
+    ROCR_VISIBLE_DEVICES: '',
+  });
   const forRay = await find(madeUpMachine(t, files), { gpuVariable: 'HIP_VISIBLE_DEVICES' });
   assert.equal(deviceVariables(forRay, forRay.slice(1), 'all')['HIP_VISIBLE_DEVICES'], '1');
   assert.deepEqual(brief(await find(madeUpMachine(t, { ...files, ...procFile('3B', 0) }))), ['GPU-3B 0 Tesla T4']);
