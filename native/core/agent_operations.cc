@@ -2,8 +2,6 @@
  * Operations on agents, their available resources, refusals and exclusions (see opcodes.h). Twin of
  * src/allocator/engine/agent-operations.ts.
  */
-#include <algorithm>
-
 #include "core/operands.h"
 
 namespace mete {
@@ -89,27 +87,49 @@ void setRefused(Operands& p) {
   if (!refused) p.tables.agents.openAgent(p.tables.refusals.agent(refusal));
 }
 
-void setExcluded(Operands& p) {
-  std::vector<std::vector<uint8_t>>& excluded = p.tables.excluded;
+/** Reads the number of a row of exclusions; the next free number adds a row. */
+AgentSet& readExclusions(Operands& p) {
+  Exclusions& excluded = p.tables.excluded;
   const size_t constraint = p.smallInteger(0, static_cast<int>(excluded.size()) + 1);
-  const int agent = p.agent();
-  const bool exclude = p.smallInteger(0, 2) == 1;
   if (constraint == excluded.size()) excluded.emplace_back();
-  std::vector<uint8_t>& row = excluded[constraint];
-  if (static_cast<size_t>(agent) >= row.size()) row.resize(std::max(64, agent * 2), 0);
-  row[agent] = exclude ? 1 : 0;
-  if (!exclude) p.tables.agents.openAgent(agent);
+  return excluded[constraint];
+}
+
+void setExcluded(Operands& p) {
+  AgentSet& row = readExclusions(p);
+  const int agent = p.agent();
+  if (p.smallInteger(0, 2) == 1) {
+    row.add(agent);
+  } else if (row.has(agent)) {
+    row.remove(agent);
+    p.tables.agents.openAgent(agent);
+  }
+}
+
+void excludeAll(Operands& p) {
+  readExclusions(p) = p.tables.agents.all;
 }
 
 void nameAgent(Operands& p) {
-  p.tables.agents.nameAgent(p.agent());
+  p.tables.agents.named.add(p.agent());
+}
+
+void nameAgents(Operands& p) {
+  AgentTable& agents = p.tables.agents;
+  const int word = p.smallInteger(0, agents.capacity() / static_cast<int>(AgentSet::WORD_BITS) + 1);
+  agents.named.addWord(word, p.word());
+}
+
+void setMaxHashed(Operands& p) {
+  p.cycle.maxHashed = p.idOrNone();
 }
 
 constexpr Operation AGENT_OPERATIONS[] = {
     {Op::SET_AGENT, setAgent},           {Op::REMOVE_AGENT, removeAgent}, {Op::SET_AVAILABLE, setAvailable},
     {Op::COPY_AVAILABLE, copyAvailable}, {Op::ADD_REFUSAL, addRefusal},   {Op::REMOVE_REFUSAL, removeRefusal},
     {Op::SET_REFUSED, setRefused},       {Op::SET_EXCLUDED, setExcluded}, {Op::NAME_AGENT, nameAgent},
-    {Op::DEFINE_VALUE, defineValue},
+    {Op::DEFINE_VALUE, defineValue},     {Op::NAME_AGENTS, nameAgents},   {Op::EXCLUDE_ALL, excludeAll},
+    {Op::SET_MAX_HASHED, setMaxHashed},
 };
 
 }  // namespace

@@ -1,9 +1,8 @@
-/** Agents, their available resources, and the lists of open and named agents. */
+/** Agents, their available resources, and which of them are open. */
 #include "core/agent_table.h"
 
 #include <algorithm>
 #include <cstddef>
-#include <numeric>
 
 namespace mete {
 
@@ -36,6 +35,9 @@ void AgentTable::reserve(int agent) {
 void AgentTable::setAgent(int agent, uint32_t ordinal, bool offerable, int bars) {
   reserve(agent);
   Agent& a = agents[agent];
+  const bool keepsRank = a.known && a.ordinal == ordinal && ((a.bars ^ bars) & GPU_BAR) == 0;
+  if (a.known && !keepsRank) ranks[groupOf(agent)].remove(agent);
+
   if (!a.known) {
     a.known = true;
     a.uniform = true;
@@ -43,12 +45,14 @@ void AgentTable::setAgent(int agent, uint32_t ordinal, bool offerable, int bars)
     a.indivisible = false;
     a.hasScalarLots = false;
     a.taken = false;
-    a.heldInStage1 = false;
+    all.add(agent);
   }
   a.ordinal = ordinal;
   a.offerable = offerable;
   a.bars = static_cast<uint8_t>(bars);
-  openAgent(agent);
+
+  if (!keepsRank) ranks[groupOf(agent)].add(agent, ordinal);
+  restock(agent);
 }
 
 void AgentTable::removeAgent(int agent) {
@@ -57,6 +61,19 @@ void AgentTable::removeAgent(int agent) {
   agents[agent].lots = nullptr;
   std::fill_n(plain(agent), kinds, 0.0);
   for (std::vector<double>& column : free_) column[agent] = 0;
+
+  ranks[groupOf(agent)].remove(agent);
+  for (AgentSet* set : {&all, &heldInStage1, &special}) set->remove(agent);
+  unstock(agent);
+}
+
+void AgentTable::setUniform(int agent, bool isUniform) {
+  agents[agent].uniform = isUniform;
+  if (isUniform) {
+    special.remove(agent);
+  } else {
+    special.add(agent);
+  }
 }
 
 void AgentTable::countLotsInHeadroom(int agent, double sign) {
@@ -90,13 +107,17 @@ void AgentTable::setAvailable(int agent, const double* vector, const Lots& newLo
   for (const EngineLot& lot : newLots) {
     free(lot.kind, agent) += lot.amount;
     flags |= lot.flags;
-    if ((lot.flags & LotFlag::NON_SCALAR) == 0) a.hasScalarLots = true;
+    if ((lot.flags & LotFlag::NON_SCALAR) == 0) {
+      a.hasScalarLots = true;
+    } else {
+      isNonScalar[lot.kind] = 1;
+    }
     if (!isQuotaLot(lot)) continue;
     if ((lot.flags & LotFlag::INDIVISIBLE) != 0) a.indivisible = true;
   }
-  a.uniform = (flags & NOT_UNIFORM) == 0;
+  setUniform(agent, (flags & NOT_UNIFORM) == 0);
   countHeadroom(agent, 1);
-  openAgent(agent);
+  restock(agent);
 }
 
 void AgentTable::copyAvailable(int from, int agent) {
@@ -107,12 +128,12 @@ void AgentTable::copyAvailable(int from, int agent) {
   for (const EngineLot& lot : lots(from)) free(lot.kind, agent) += lot.amount;
   const Agent& source = agents[from];
   a.lots = source.lots;
-  a.uniform = source.uniform;
+  setUniform(agent, source.uniform);
   a.indivisible = source.indivisible;
   a.hasScalarLots = source.hasScalarLots;
   a.taken = false;
   countHeadroom(agent, 1);
-  openAgent(agent);
+  restock(agent);
 }
 
 void AgentTable::take(int agent, const std::vector<double>& plainAmounts, const std::vector<double>& lotAmounts) {
@@ -129,72 +150,40 @@ void AgentTable::take(int agent, const std::vector<double>& plainAmounts, const 
     free(lot.kind, agent) -= lotAmounts[l];
     if (isQuotaLot(lot)) headroom[lot.kind] -= lotAmounts[l];
   }
+  if (!hasAnything(agent)) unstock(agent);
 }
 
-void AgentTable::sumLots(int agent, double sign, std::vector<double>& all, std::vector<double>& governed) const {
+void AgentTable::sumLots(int agent, double sign, std::vector<double>& scalars, std::vector<double>& governed) const {
   for (const EngineLot& lot : lots(agent)) {
     if ((lot.flags & LotFlag::NON_SCALAR) != 0) continue;
-    all[lot.kind] += sign * lot.amount;
+    scalars[lot.kind] += sign * lot.amount;
     if (isQuotaLot(lot)) governed[lot.kind] += sign * lot.amount;
   }
 }
 
 void AgentTable::openAll() {
-  for (int agent = 0; agent < rows(); agent++) {
-    const Agent& a = agents[agent];
-    if (a.known && (!a.open || a.forSurplus) && hasAnything(agent)) openAgent(agent);
-  }
+  if (open.size() < stocked.size()) open = stocked;
+  if (hasSkipped()) openInStage1 = stocked;
 }
 
 void AgentTable::openForSurplus() {
-  for (int agent = 0; agent < rows(); agent++) {
-    Agent& a = agents[agent];
-    if (a.heldInStage1 && a.known) {
-      a.heldInStage1 = false;
-      openAgent(agent);
-    } else if (isIdle(agent)) {
-      openAgent(agent);
-      a.forSurplus = true;
-    }
+  open = stocked;
+  heldInStage1.forEach([this](int agent) { openAgent(agent); });
+  heldInStage1.clear();
+}
+
+int AgentTable::scarcestKind(const std::vector<double>& least) const {
+  int scarcest = -1;
+  for (int k = 0; k < kinds; k++) {
+    if (least[k] <= 0 || isNonScalar[k] != 0) continue;
+    if (scarcest < 0 || headroom[k] / least[k] < headroom[scarcest] / least[scarcest]) scarcest = k;
   }
+  return scarcest;
 }
 
-bool AgentTable::hasSkipped() const {
-  for (int agent = 0; agent < rows(); agent++) {
-    if (isIdle(agent) || agents[agent].forSurplus) return true;
-  }
-  return false;
-}
-
-void AgentTable::closedWith(const std::vector<double>& least, bool allAgents, std::vector<int32_t>& list) {
-  const bool needsAny = std::ranges::any_of(least, [](double amount) { return amount > 0; });
-  const size_t count = allAgents ? findWith(least) : named.size();
-  for (size_t i = 0; i < count; i++) {
-    const int agent = allAgents ? found_[i] : named[i];
-    if (!isClosedCandidate(agent)) continue;
-    if (needsAny ? hasAtLeast(agent, least) : hasAnything(agent)) list.push_back(agent);
-  }
-}
-
-/** Fills `found_` with the agents that have enough of the first kind that is needed; returns their number. */
-size_t AgentTable::findWith(const std::vector<double>& least) {
-  const size_t length = agents.size();
-  if (found_.size() < length) found_.resize(length);
-  const auto kind = std::ranges::find_if(least, [](double amount) { return amount > 0; });
-  if (kind == least.end()) {
-    std::iota(found_.begin(), found_.begin() + static_cast<std::ptrdiff_t>(length), 0);
-    return length;
-  }
-  return findAtLeast(free_[kind - least.begin()].data(), length, *kind, found_.data());
-}
-
-void AgentTable::compactOpen() {
-  std::erase_if(open, [this](int32_t agent) { return !agents[agent].open; });
-}
-
-void AgentTable::clearNamed() {
-  for (const int32_t agent : named) agents[agent].named = false;
-  named.clear();
+std::span<const int32_t> AgentTable::findWith(int kind, double amount) {
+  if (found_.size() < agents.size()) found_.resize(agents.size());
+  return {found_.data(), findAtLeast(free_[kind].data(), agents.size(), amount, found_.data())};
 }
 
 }  // namespace mete

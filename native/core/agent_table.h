@@ -7,16 +7,20 @@
  * only for fresh clients. `headroom` is the sum over all agents of unreserved non-revocable scalars that are neither
  * offered nor allocated.
  *
- * Invariants between cycles: `open` lists exactly the agents marked open, `named` exactly those marked named, each
- * once; an agent that does not exist has no available resources.
+ * Invariant between cycles: `openInStage1` is a subset of `open`, that of `stocked`, and that of `all`.
+ * An agent that does not exist has no available resources.
  */
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <vector>
 
+#include "core/agent_ranks.h"
+#include "core/agent_set.h"
 #include "core/cache_aligned.h"
 #include "core/opcodes.h"
 #include "core/prefetch.h"
@@ -29,6 +33,11 @@ inline constexpr int OUTSIDE_QUOTA = LotFlag::NON_SCALAR | LotFlag::RESERVED | L
 
 /** Flags that make what an agent offers depend on the role or the client. */
 inline constexpr int NOT_UNIFORM = LotFlag::RESERVED | LotFlag::REVOCABLE | LotFlag::SHARED | LotFlag::REFINED;
+
+/** A stage visits the agents without GPUs first, then those with GPUs. */
+inline constexpr int GROUPS = 2;
+/** `AgentBar.GPU` of opcodes.ts. */
+inline constexpr int GPU_BAR = 1;
 
 struct EngineLot {
   /** In thousandths; ranges and sets have 1000 for each item. 0 if the lot was granted. */
@@ -60,8 +69,6 @@ struct alignas(CACHE_LINE / 2) Agent {
   uint8_t bars = 0;
   /** Whether one grant took all resources. The table keeps their amounts for `recover`. */
   bool taken = false;
-  bool open = false;
-  bool named : 1 = false;
   bool known : 1 = false;
   bool offerable : 1 = false;
   /** Whether the offer would be the same for every client of every role. */
@@ -70,15 +77,11 @@ struct alignas(CACHE_LINE / 2) Agent {
   bool indivisible : 1 = false;
   /** Whether any lot is a scalar, which counts for shares. */
   bool hasScalarLots : 1 = false;
-  /** Open, but it counts as closed in stage 1. */
-  bool forSurplus : 1 = false;
-  /** Whether headroom has reduced an offer for a guarantee since the surplus last grew. */
-  bool heldInStage1 : 1 = false;
 };
 
 class AgentTable {
  public:
-  explicit AgentTable(int kinds) : kinds(kinds), headroom(kinds, 0.0), free_(kinds) {}
+  explicit AgentTable(int kinds) : kinds(kinds), headroom(kinds, 0.0), isNonScalar(kinds, 0), free_(kinds) {}
 
   AgentTable(const AgentTable&) = delete;
   AgentTable& operator=(const AgentTable&) = delete;
@@ -86,8 +89,21 @@ class AgentTable {
   const int kinds;
   std::vector<Agent> agents;
   std::vector<double> headroom;
-  std::vector<int32_t> open;
-  std::vector<int32_t> named;
+  /** For each kind, whether an agent ever had it as ranges or a set. */
+  std::vector<uint8_t> isNonScalar;
+  AgentSet all;
+  /** The agents that may be offered and have something. */
+  AgentSet stocked;
+  AgentSet open;
+  /** Without the agents that were opened only because the surplus grew. */
+  AgentSet openInStage1;
+  /** Those on which headroom has reduced an offer for a guarantee since the surplus last grew. */
+  AgentSet heldInStage1;
+  /** Those that are not uniform. */
+  AgentSet special;
+  /** The candidates of the next cycle over named agents. */
+  AgentSet named;
+  std::array<AgentRanks, GROUPS> ranks;
 
   /** The capacity of the twin, which limits new ids. */
   int capacity() const { return capacity_; }
@@ -96,6 +112,8 @@ class AgentTable {
   int rows() const { return static_cast<int>(agents.size()); }
 
   bool exists(int agent) const { return agent >= 0 && agent < rows() && agents[agent].known; }
+
+  int groupOf(int agent) const { return (agents[agent].bars & GPU_BAR) == 0 ? 0 : 1; }
 
   /** The agent's `kinds` plain amounts. */
   double* plain(int agent) { return plain_.data() + index(agent); }
@@ -134,6 +152,7 @@ class AgentTable {
   void takeAll(int agent) {
     countHeadroom(agent, -1);
     agents[agent].taken = true;
+    unstock(agent);
   }
 
   /** Makes available what `takeAll` removed; false if it removed nothing. */
@@ -141,15 +160,15 @@ class AgentTable {
     if (!agents[agent].taken) return false;
     agents[agent].taken = false;
     countHeadroom(agent, 1);
-    openAgent(agent);
+    restock(agent);
     return true;
   }
 
   /** Writes `sign` times the scalars of an agent without shared lots, and the part of them under quota. */
-  void sum(int agent, double sign, std::vector<double>& all, std::vector<double>& governed) const {
-    copyAmounts(all.data(), plain(agent), kinds, sign);
+  void sum(int agent, double sign, std::vector<double>& scalars, std::vector<double>& governed) const {
+    copyAmounts(scalars.data(), plain(agent), kinds, sign);
     copyAmounts(governed.data(), plain(agent), kinds, sign);
-    if (agents[agent].hasScalarLots) sumLots(agent, sign, all, governed);
+    if (agents[agent].hasScalarLots) sumLots(agent, sign, scalars, governed);
   }
 
   bool hasAnything(int agent) const {
@@ -171,30 +190,20 @@ class AgentTable {
     return true;
   }
 
+  /** The scalar kind of which the cluster has the fewest multiples of `least`; -1 if none is needed. */
+  int scarcestKind(const std::vector<double>& least) const;
+
+  /** The agents that have at least this amount of a kind; valid until the next call. */
+  std::span<const int32_t> findWith(int kind, double amount);
+
   void openAgent(int agent) {
-    Agent& a = agents[agent];
-    if (a.open) {
-      a.forSurplus = false;
-      return;
-    }
-    a.open = true;
-    open.push_back(agent);
+    if (!stocked.has(agent)) return;
+    open.add(agent);
+    openInStage1.add(agent);
   }
-
-  /** Whether the agent is closed, may be offered, and is not taken. */
-  bool isClosedCandidate(int agent) const {
-    const Agent& a = agents[agent];
-    return !a.open && a.known && a.offerable && !a.taken;
-  }
-
-  /** Whether it also has something. */
-  bool isIdle(int agent) const { return isClosedCandidate(agent) && hasAnything(agent); }
 
   /** Whether a stage would skip an agent that has something. */
-  bool hasSkipped() const;
-
-  /** Lists the idle agents that have at least these amounts: all of them, or the named ones. */
-  void closedWith(const std::vector<double>& least, bool allAgents, std::vector<int32_t>& list);
+  bool hasSkipped() const { return openInStage1.size() < stocked.size(); }
 
   /** Opens all agents after a change that could let any client accept more. */
   void openAll();
@@ -202,22 +211,30 @@ class AgentTable {
   /** Opens all agents after the surplus has grown; for stage 1 only those where it has reduced an offer. */
   void openForSurplus();
 
-  /** Marks the agent closed; `compactOpen` removes it from the list. */
   void closeAgent(int agent) {
-    agents[agent].open = false;
-    agents[agent].forSurplus = false;
+    open.remove(agent);
+    openInStage1.remove(agent);
   }
 
-  void compactOpen();
-
-  void nameAgent(int agent) {
-    if (agents[agent].named) return;
-    agents[agent].named = true;
-    named.push_back(agent);
+  void closeAll() {
+    open.clear();
+    openInStage1.clear();
   }
-  void clearNamed();
 
  private:
+  /** Opens an agent that has changed, if it has something to offer. */
+  void restock(int agent) {
+    if (!agents[agent].offerable || !hasAnything(agent)) return unstock(agent);
+    stocked.add(agent);
+    openAgent(agent);
+  }
+
+  void unstock(int agent) {
+    stocked.remove(agent);
+    closeAgent(agent);
+  }
+
+  void setUniform(int agent, bool isUniform);
   size_t index(int agent) const { return static_cast<size_t>(agent) * static_cast<size_t>(kinds); }
   void reserve(int agent);
   void countHeadroom(int agent, double sign) {
@@ -225,8 +242,7 @@ class AgentTable {
     if (agents[agent].hasScalarLots) countLotsInHeadroom(agent, sign);
   }
   void countLotsInHeadroom(int agent, double sign);
-  void sumLots(int agent, double sign, std::vector<double>& all, std::vector<double>& governed) const;
-  size_t findWith(const std::vector<double>& least);
+  void sumLots(int agent, double sign, std::vector<double>& scalars, std::vector<double>& governed) const;
 
   const Lots noLots_;
   int capacity_ = 0;

@@ -49,10 +49,7 @@ void addConsumption(Operands& p, int role, const double* vector) {
   addAmounts(roles.consumed.data() + roles.index(top), vector, p.kinds);
   if (!governed) return;
   p.cycle.quotaMoved = true;
-  if (std::any_of(vector, vector + p.kinds, [](double amount) { return amount < 0; })) {
-    roles.roles[top].relaxed = true;
-    roles.isAnyRelaxed = true;
-  }
+  if (std::any_of(vector, vector + p.kinds, [](double amount) { return amount < 0; })) roles.relax(role);
 }
 
 void consume(Operands& p) {
@@ -103,7 +100,9 @@ void setDemand(Operands& p) {
 
 void setRoom(Operands& p) {
   const int client = p.client();
-  p.tables.roles.setRoom(client, p.idOrNone());
+  const int room = p.idOrNone();
+  if (p.tables.roles.clients[client].room == 0) p.tables.demands.addFresh(client);
+  p.tables.roles.setRoom(client, room);
 }
 
 void setMostGrants(Operands& p) {

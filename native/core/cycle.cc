@@ -13,6 +13,11 @@ constexpr size_t FAR = 12;
 constexpr size_t MIDDLE = 8;
 constexpr size_t NEAR = 4;
 
+/** The candidates are narrowed after so many visits in a row without a grant, then after twice as many. */
+constexpr size_t VAIN_VISITS = 8;
+/** Narrowing reads all agents, 32 at a time. It does not pay if fewer than one in so many are candidates. */
+constexpr size_t WORTH_NARROWING = 64;
+
 }  // namespace
 
 Cycle::Cycle(EngineTables& tables, const EngineOptions& options, EngineCounters& counters)
@@ -20,28 +25,26 @@ Cycle::Cycle(EngineTables& tables, const EngineOptions& options, EngineCounters&
       options_(options),
       counters_(counters),
       visit_(tables, options, counters),
-      least_(options.kinds, 0.0) {}
+      candidates_(tables, visit_),
+      order_(tables.agents, candidates_) {}
 
 void Cycle::start(double run, bool allAgents) {
   AgentTable& agents = tables_.agents;
   counters_.cycles++;
   tables_.grants.clear();
   reopen();
-  findClosed(allAgents);
+  candidates_.beginCycle(allAgents);
 
-  const std::vector<int32_t>& list = allAgents ? agents.open : agents.named;
-  visit_.wanting = list.empty() && closed_.empty() ? 0 : countWanting();
-  // Without a client that can get a grant, the open agents are not visited.
-  const bool isComplete = allAgents && (visit_.wanting > 0 || list.empty());
-  if (visit_.wanting > 0) {
-    gather(list);
-  } else {
-    candidates_.clear();
+  if (candidates_.atMost() > 0) runStages(run);
+
+  // Unless `mostGrants` has ended the cycle, the agents that it skipped have nothing for any client.
+  if (allAgents && !isFull()) {
+    agents.closeAll();
+    tables_.demands.clearFresh();
   }
-  agents.clearNamed();
-
-  if (!candidates_.empty() || !closed_.empty()) runStages(run);
-  if (isComplete) tables_.demands.clearFresh();
+  for (const int32_t agent : reopened_) agents.openAgent(agent);
+  reopened_.clear();
+  agents.named.clear();
 }
 
 /** Opens agents, or makes clients fresh, for the changes since the last cycle. */
@@ -68,7 +71,7 @@ void Cycle::reopen() {
   tables_.roles.forgetRelaxed();
 }
 
-/** Makes the clients fresh whose roles consume less of their quota. Others can only get less. */
+/** Makes the clients fresh whose roles were activated or consume less of their quota. Others can only get less. */
 void Cycle::refreshRelaxed() {
   SorterForest& forest = tables_.forest;
   const RoleTable& roles = tables_.roles;
@@ -82,33 +85,20 @@ void Cycle::refreshRelaxed() {
   }
 }
 
-/** Finds the closed agents on which a fresh client may get something. */
-void Cycle::findClosed(bool allAgents) {
-  DemandTable& demands = tables_.demands;
-  const RoleTable& roles = tables_.roles;
-  demands.filterFresh([&](int client) {
-    const int node = roles.clients[client].node;
-    return node >= 0 && tables_.forest.state(node) == NodeState::ACTIVE;
-  });
-  for (size_t i = 0; i < demands.fresh.size(); i++) demands.keepLeast(demands.fresh[i], least_, i == 0);
-
-  visit_.newWaiting = static_cast<int>(demands.fresh.size());
-  closed_.clear();
-  if (!demands.fresh.empty()) tables_.agents.closedWith(least_, allAgents, closed_);
-}
-
 void Cycle::runStages(double run) {
   QuotaLedger& ledger = tables_.ledger;
+  visit_.wanting = countWanting();
+  if (visit_.wanting == 0) return;
+
   ledger.begin();
   if (ledger.requiredAny) runStage(run, 1);
   runStage(run, 2);
   ledger.end();
   // Stage 2 may have met guarantees that `required` still counts, so check again.
   quotaMoved = ledger.heldBack > 0;
-  close(run);
 }
 
-/** The number of clients that can be offered something. At 0 all agents stay open. */
+/** The number of clients that can be offered something. */
 int Cycle::countWanting() {
   SorterForest& forest = tables_.forest;
   const RoleTable& roles = tables_.roles;
@@ -136,51 +126,53 @@ int Cycle::countWanting() {
   return wanting;
 }
 
-/** Collects the agents to visit. Closes those that cannot be offered; the next change opens them again. */
-METE_FLATTEN void Cycle::gather(const std::vector<int32_t>& list) {
+METE_NOINLINE METE_FLATTEN void Cycle::runStage(double run, int stage) {
+  // Math.imul takes a run modulo 2^32, too.
+  const uint32_t salt = stageSalt(options_.seed, static_cast<uint32_t>(static_cast<uint64_t>(run)), stage);
+  if (isOver(stage) || !visit_.beginStage(run, stage, salt)) return;
+
+  candidates_.beginStage(stage);
+  order_.start(salt, isPermuted());
+  tables_.grants.records.reserve(candidates_.open().size() * GRANT_STRIDE);
+  size_t vainVisits = 0;
+  size_t narrowAt = VAIN_VISITS;
+  while (!isOver(stage)) {
+    const int agent = order_.next();
+    if (agent < 0) return;
+
+    prefetchLater();
+    vainVisits = visitAgent(agent, run, stage) ? 0 : vainVisits + 1;
+    if (vainVisits < narrowAt || !options_.incremental) continue;
+
+    if (candidates_.atMost() * WORTH_NARROWING > tables_.agents.all.size()) candidates_.narrow();
+    narrowAt *= 2;
+  }
+}
+
+/** Visits an agent, and closes it for the stage. Returns whether there was a grant. */
+bool Cycle::visitAgent(int agent, double run, int stage) {
   AgentTable& agents = tables_.agents;
-  candidates_.clear();
-  candidates_.reserve(list.size());
-  for (size_t i = 0; i < list.size(); i++) {
-    if (i + FAR < list.size()) agents.prefetchAgent(list[i + FAR]);
-    const int32_t agent = list[i];
-    if (!agents.agents[agent].open) continue;
-    const bool offerable = agents.exists(agent) && agents.agents[agent].offerable;
-    if (offerable && agents.hasAnything(agent)) {
-      candidates_.push_back(agent);
+  const uint64_t before = counters_.grants;
+  visit_.visit(agent, !candidates_.open().has(agent));
+
+  if (agents.stocked.has(agent)) {
+    if (stage == 1) {
+      agents.openInStage1.remove(agent);
     } else {
       agents.closeAgent(agent);
     }
+    if (mayInterest(agent, run)) reopened_.push_back(agent);
   }
-  if (candidates_.empty()) agents.compactOpen();
+  return counters_.grants > before;
 }
 
-void Cycle::runStage(double run, int stage) {
-  // Math.imul takes a run modulo 2^32, too.
-  const uint32_t salt = stageSalt(options_.seed, static_cast<uint32_t>(static_cast<uint64_t>(run)), stage);
-  if (!visit_.beginStage(run, stage, salt)) return;
+bool Cycle::isPermuted() const {
+  const bool isLimited = mostGrants > 0 || tables_.roles.boundedCount > 0 || tables_.demands.count > 0;
+  return isLimited && maxHashed >= 0 && tables_.agents.all.size() > static_cast<size_t>(maxHashed);
+}
 
-  AgentTable& agents = tables_.agents;
-  order_.start(candidates_, closed_, agents.agents, salt);
-  size_t open = candidates_.size();
-  tables_.grants.records.reserve(open * GRANT_STRIDE);
-  for (int agent = order_.next(); agent >= 0; agent = order_.next()) {
-    if (stage == 1 && !tables_.ledger.requiredAny) return;
-    if (visit_.wanting == 0 || isFull()) {
-      keepOpen(run, agent);
-      return;
-    }
-    prefetchLater();
-    if (agents.agents[agent].open) {
-      open--;
-      visit_.visit(agent, stage == 1 && agents.agents[agent].forSurplus);
-    } else if (visit_.newWaiting > 0) {
-      visit_.visit(agent, true);
-      if (mayInterest(agent, run)) reopened_.push_back(agent);
-    } else if (open == 0) {
-      return;
-    }
-  }
+bool Cycle::isOver(int stage) const {
+  return visit_.wanting == 0 || isFull() || (stage == 1 && !tables_.ledger.requiredAny);
 }
 
 /** Agents are visited in random order: without this, each visit would wait for memory. */
@@ -194,37 +186,10 @@ void Cycle::prefetchLater() const {
   refusals.prefetchClients(refusals.latest(order_.ahead(NEAR)));
 }
 
-/** The cycle ends early: the agents from `first` on stay open. */
-void Cycle::keepOpen(double run, int first) {
-  if (isAllMet()) return;
-  for (int agent = first; agent >= 0; agent = order_.next()) {
-    tables_.agents.agents[agent].grantedRun = run;
-    tables_.agents.openAgent(agent);
-  }
-}
-
 /** Whether the next visit of a visited agent may grant something, even if nothing opens it. */
 bool Cycle::mayInterest(int agent, double run) const {
   const Agent& a = tables_.agents.agents[agent];
   return a.grantedRun == run || (a.indivisible && (tables_.roles.limitedCount > 0 || tables_.ledger.requiredAny));
-}
-
-/** Closes the visited agents without a grant. Those that were not fully visited stay open. */
-METE_FLATTEN void Cycle::close(double run) {
-  AgentTable& agents = tables_.agents;
-  const bool allMet = isAllMet();
-  for (const int32_t agent : candidates_) {
-    if (allMet || !mayInterest(agent, run) || !agents.hasAnything(agent)) {
-      agents.closeAgent(agent);
-    } else {
-      agents.openAgent(agent);
-    }
-  }
-  agents.compactOpen();
-  if (!allMet) {
-    for (const int32_t agent : reopened_) agents.openAgent(agent);
-  }
-  reopened_.clear();
 }
 
 }  // namespace mete

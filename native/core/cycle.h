@@ -2,14 +2,15 @@
  * One allocation cycle over the open candidates: stage 1 for unmet guarantees, stage 2 for all clients. Twin of
  * src/allocator/engine/cycle.ts.
  *
- * Skipping is exact: an agent is closed only when a complete visit granted nothing, and every change that could create
- * demand opens it again (docs/internals/allocator.md, section 13). With no open agents a cycle does nothing.
+ * Skipping is exact: an agent is closed only when a visit would grant nothing, and every change that could create
+ * demand opens it again or makes a client fresh (docs/internals/allocator/incremental.md).
  */
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
+#include "core/candidates.h"
 #include "core/visit.h"
 #include "core/visit_order.h"
 
@@ -25,36 +26,33 @@ class Cycle {
   bool relaxed = true;
   /** Maximum number of grants in a cycle; 0: unlimited. */
   size_t mostGrants = 0;
+  /** With more agents than this, cycles with a limit on grants use the permuted order; -1: never. */
+  int maxHashed = -1;
 
   /** Runs the cycle numbered `run`; the grants are in the grant list afterwards. */
   void start(double run, bool allAgents);
 
  private:
   int countWanting();
-  void gather(const std::vector<int32_t>& list);
   void reopen();
   void refreshRelaxed();
-  void findClosed(bool allAgents);
   void runStages(double run);
   void runStage(double run, int stage);
+  bool visitAgent(int agent, double run, int stage);
   void prefetchLater() const;
   bool isFull() const { return mostGrants > 0 && tables_.grants.count() >= mostGrants; }
-  /** Whether no client waits for anything. Then every agent can be closed: later demand is new. */
-  bool isAllMet() const { return visit_.wanting == 0 && tables_.roles.boundedCount == 0; }
-  void keepOpen(double run, int first);
+  bool isPermuted() const;
+  bool isOver(int stage) const;
   bool mayInterest(int agent, double run) const;
-  void close(double run);
 
   EngineTables& tables_;
   const EngineOptions& options_;
   EngineCounters& counters_;
   Visit visit_;
+  Candidates candidates_;
   VisitOrder order_;
-  std::vector<int32_t> candidates_;
-  /** Agents that are visited only for fresh clients, and those of them that must be opened. */
-  std::vector<int32_t> closed_;
+  /** Visited agents that are opened again after the cycle. */
   std::vector<int32_t> reopened_;
-  std::vector<double> least_;
 };
 
 }  // namespace mete

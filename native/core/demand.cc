@@ -52,6 +52,13 @@ bool DemandTable::isWaiting(int client) const {
   return std::ranges::any_of(requests, [](const TaskRequest& request) { return request.wanted > 0; });
 }
 
+bool DemandTable::takes(int client, int kind) const {
+  if (!states(client)) return true;
+  return std::ranges::any_of(rows_[client].requests, [kind](const TaskRequest& request) {
+    return request.wanted > 0 && std::ranges::count(request.entries, kind, &TaskEntry::kind) > 0;
+  });
+}
+
 bool DemandTable::isMixed(int client) const {
   const std::vector<TaskRequest>& requests = rows_[client].requests;
   return std::ranges::count_if(requests, [](const TaskRequest& request) { return request.wanted > 0; }) > 1;

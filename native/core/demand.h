@@ -28,14 +28,13 @@ struct TaskRequest {
   std::vector<TaskEntry> entries;
 };
 
-/** For each constraint, a flag for each agent that it excludes. */
-using Exclusions = std::vector<std::vector<uint8_t>>;
+/** For each constraint, the agents that it excludes. */
+using Exclusions = std::vector<AgentSet>;
 
 /** Whether a constraint (-1: none) excludes the agent. */
 inline bool isExcludedBy(const Exclusions& excluded, int constraint, int agent) {
   if (constraint < 0 || static_cast<size_t>(constraint) >= excluded.size()) return false;
-  const std::vector<uint8_t>& row = excluded[constraint];
-  return static_cast<size_t>(agent) < row.size() && row[agent] == 1;
+  return excluded[constraint].has(agent);
 }
 
 class DemandTable {
@@ -51,8 +50,8 @@ class DemandTable {
   void set(int client, std::vector<TaskRequest> requests);
 
   /**
-   * Clients that may now accept agents that are closed: their demand grew, they became active, or their role consumes
-   * less of its quota. They remain fresh until a cycle over all agents.
+   * Clients that may now accept agents that are closed: their demand or their room grew, they became active, or their
+   * role consumes less of its quota. They remain fresh until a complete cycle over all agents.
    */
   std::vector<int32_t> fresh;
 
@@ -65,11 +64,11 @@ class DemandTable {
 
   bool isFresh(int client) const { return static_cast<size_t>(client) < rows_.size() && rows_[client].isFresh; }
 
-  /** Keeps those clients fresh that wait and satisfy `isActive`. */
+  /** Keeps those clients fresh that satisfy `isWanting`. */
   template <typename Predicate>
-  void filterFresh(Predicate isActive) {
+  void filterFresh(Predicate isWanting) {
     std::erase_if(fresh, [&](int32_t client) {
-      if (isActive(client) && isWaiting(client)) return false;
+      if (isWanting(client)) return false;
       rows_[client].isFresh = false;
       return true;
     });
@@ -88,6 +87,9 @@ class DemandTable {
 
   /** Whether the client waits for anything; true if it states nothing. */
   bool isWaiting(int client) const;
+
+  /** Whether the client waits for a task that needs this kind; true if it states nothing. */
+  bool takes(int client, int kind) const;
 
   /** Whether the client waits for different tasks, so that a smaller offer may contain others. */
   bool isMixed(int client) const;

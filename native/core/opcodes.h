@@ -45,8 +45,11 @@ struct Op {
     SET_DEMAND = 33,
     RECOVER = 34,
     COPY_AVAILABLE = 35,
+    NAME_AGENTS = 36,
+    EXCLUDE_ALL = 37,
+    SET_MAX_HASHED = 38,
     /** One more than the last code. */
-    END = 36,
+    END = 39,
   };
 };
 

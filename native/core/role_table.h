@@ -29,7 +29,7 @@ struct Role {
   bool known = false;
   bool hasGuarantees = false;
   bool hasLimits = false;
-  /** Of a top-level role with quota: its consumption has decreased since the last cycle. */
+  /** Of a top-level role: `relax` was called since the last cycle. */
   bool relaxed = false;
 };
 
@@ -93,6 +93,12 @@ class RoleTable {
 
   /** Where a role's vectors of `kinds` amounts begin. */
   size_t index(int role) const { return static_cast<size_t>(role) * static_cast<size_t>(kinds); }
+
+  /** The clients below the role's top-level role may accept more than in the last cycle. */
+  void relax(int role) {
+    roles[roles[role].topRole].relaxed = true;
+    isAnyRelaxed = true;
+  }
 
   void forgetRelaxed() {
     if (!isAnyRelaxed) return;

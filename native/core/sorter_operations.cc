@@ -51,8 +51,11 @@ void setNodeState(Operands& p) {
   p.tables.forest.setState(node, state);
   if (state == NodeState::INACTIVE) return;
   const int client = p.tables.roles.clientAt(node);
-  if (client >= 0 && p.tables.demands.states(client)) {
+  const int role = p.tables.roles.roleAt(node);
+  if (client >= 0) {
     p.tables.demands.addFresh(client);
+  } else if (role >= 0) {
+    p.tables.roles.relax(role);
   } else {
     p.cycle.relaxed = true;
   }

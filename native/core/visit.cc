@@ -76,12 +76,11 @@ METE_FLATTEN void Visit::visit(int agent, bool isClosed) {
     }
     if (mayBeSpent && !isAnyRoleWalked_) ledger.noteSpent(agent);
   }
-  if (stage_ == 1 && ledger.heldBack != heldBack) tables_.agents.agents[agent].heldInStage1 = true;
+  if (stage_ == 1 && ledger.heldBack != heldBack) tables_.agents.heldInStage1.add(agent);
 }
 
 /** Whether a walk over all roles is known to grant nothing. */
 bool Visit::isInVain(bool isClosed) {
-  if (isClosed && newWaiting == 0) return true;
   if (hasGranted_ || !options_.incremental) return false;
 
   const bool isGoverned = stage_ == 2 && tables_.ledger.requiredAny && !tables_.agents.agents[agent_].indivisible;
@@ -288,11 +287,9 @@ METE_NOINLINE bool Visit::isRefused(int client) const {
   return false;
 }
 
-/** Whether the client has used up its grants for now. The agent stays open for it. */
-bool Visit::hasNoRoom(int client) {
-  if (tables_.roles.clients[client].room != 0) return false;
-  tables_.agents.agents[agent_].grantedRun = run_;
-  return true;
+/** Whether the client has used up its grants for now. */
+bool Visit::hasNoRoom(int client) const {
+  return tables_.roles.clients[client].room == 0;
 }
 
 bool Visit::isExcluded(int client) const {
@@ -307,9 +304,12 @@ bool Visit::usesUp(int client) {
     const std::span<TaskRequest> requests = tables_.demands.of(client);
     for (size_t r = 0; r < requests.size(); r++) requests[r].wanted -= taskCut_.tasks[r];
   }
-  if (tables_.demands.isWaiting(client)) return c.room == 0;
+
+  const bool isWaiting = tables_.demands.isWaiting(client);
+  if (isWaiting && c.room != 0) return false;
+
   if (tables_.demands.isFresh(client)) newWaiting--;
-  waitingOf[c.role]--;
+  if (!isWaiting) waitingOf[c.role]--;
   return true;
 }
 

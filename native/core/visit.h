@@ -73,7 +73,7 @@ class Visit {
 
   /** Number of active clients that can get a grant. At 0 the cycle ends. */
   int wanting = 0;
-  /** Number of fresh clients that still wait. At 0 only open agents are visited. */
+  /** Number of fresh clients that can get a grant. At 0 only open agents are visited. */
   int newWaiting = 0;
   /** For each role, the number of active clients whose demand is not met. Empty if no client states one. */
   std::vector<int32_t> waitingOf;
@@ -111,7 +111,7 @@ class Visit {
   bool shapeFor(int role, int client);
   bool fitsDemand(int client);
   bool isRefused(int client) const;
-  bool hasNoRoom(int client);
+  bool hasNoRoom(int client) const;
   bool isExcluded(int client) const;
   bool usesUp(int client);
   void grant(int client);

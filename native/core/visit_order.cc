@@ -1,8 +1,8 @@
-/** Sorts candidates by their mixed ordinals. */
+/** Walks the permuted order, and lists candidates by their keys. */
 #include "core/visit_order.h"
 
-#include <array>
-#include <utility>
+#include <algorithm>
+#include <span>
 
 #include "core/inlining.h"
 #include "core/mix32.h"
@@ -11,67 +11,87 @@ namespace mete {
 
 namespace {
 
-constexpr int DIGIT_BITS = 11;
-constexpr uint32_t DIGIT_VALUES = 1U << DIGIT_BITS;
-constexpr int DIGITS = 3;
-/** Up to this number all agents are sorted at once; of more agents, about half this number. */
-constexpr size_t FEW_AGENTS = 64;
-/** `AgentBar.GPU` of opcodes.ts. */
-constexpr int GPU_BAR = 1;
-constexpr double KEYS = 4294967296.0;
+/** A walk pays while about one in so many positions has a candidate. */
+constexpr size_t SPARSE = 32;
+/** A walk may also waste one position for so many agents that a list would have to consider. */
+constexpr size_t LISTED_PER_POSITION = 1024;
+/** A walk cannot prefetch. After this position and one in SPARSE of all, a list is faster. The twin walks on. */
+constexpr uint32_t LONG_WALK = 8192;
 
 }  // namespace
 
-METE_FLATTEN void VisitOrder::start(const std::vector<int32_t>& candidates, const std::vector<int32_t>& others,
-                                    const std::vector<Agent>& agents, uint32_t salt) {
-  sorted_.clear();
-  rest_.clear();
-  last_.clear();
-  at_ = 0;
-  const size_t count = candidates.size() + others.size();
-  rest_.reserve(count);
-  const double limit = count <= FEW_AGENTS ? KEYS : FEW_AGENTS / 2 * KEYS / static_cast<double>(count);
-  for (const std::vector<int32_t>* list : {&candidates, &others}) {
-    for (const int32_t agent : *list) {
-      const uint32_t key = mix32(agents[agent].ordinal ^ salt);
-      const bool hasGpus = (agents[agent].bars & GPU_BAR) != 0;
-      (hasGpus ? last_ : key < limit ? sorted_ : rest_).push_back({key, agent});
-    }
+METE_NOINLINE void VisitOrder::start(uint32_t salt, bool isPermuted) {
+  salt_ = salt;
+  isPermuted_ = isPermuted;
+  isWalking_ = isPermuted;
+  group_ = 0;
+  position_ = 0;
+  if (!isPermuted) return listRest();
+
+  for (int group = 0; group < GROUPS; group++) {
+    agents_.ranks[group].refresh([this](int agent) { return agents_.agents[agent].ordinal; });
+    permutations_[group].choose(agents_.ranks[group].size(), salt);
   }
-  insertionSort();
+  credit_ = 2 * SPARSE + candidates_.atMost() / LISTED_PER_POSITION;
 }
 
-void VisitOrder::insertionSort() {
-  for (size_t i = 1; i < sorted_.size(); i++) {
-    const Entry entry = sorted_[i];
-    size_t at = i;
-    for (; at > 0 && sorted_[at - 1].key > entry.key; at--) sorted_[at] = sorted_[at - 1];
-    sorted_[at] = entry;
+int VisitOrder::next() {
+  while (group_ < GROUPS) {
+    const int agent = isWalking_ ? walk() : lists_[group_].next();
+    if (agent < 0) {
+      group_++;
+      position_ = 0;
+    } else if (candidates_.has(agent)) {
+      return agent;
+    } else if (candidates_.atMost() == 0) {
+      break;
+    }
+  }
+  return -1;
+}
+
+/** The next candidate of the group, or -1. */
+METE_NOINLINE int VisitOrder::walk() {
+  const AgentRanks& ranks = agents_.ranks[group_];
+  const Permutation& permutation = permutations_[group_];
+  const bool isLong = position_ > LONG_WALK && position_ * SPARSE > permutation.length();
+  if (isLong || candidates_.atMost() * SPARSE < ranks.size()) credit_ = 0;
+
+  for (; credit_ > 0; credit_--) {
+    if (position_ == permutation.length()) return -1;
+    const uint32_t rank = permutation.rankAt(position_++);
+    if (rank >= ranks.size() || !candidates_.has(ranks.agentAt[rank])) continue;
+
+    credit_ += SPARSE;
+    return ranks.agentAt[rank];
+  }
+
+  listRest();
+  return lists_[group_].next();
+}
+
+/** Lists the candidates that the walk has not passed. */
+METE_NOINLINE METE_FLATTEN void VisitOrder::listRest() {
+  const std::span<const int32_t> listed = candidates_.list();
+  isWalking_ = false;
+  for (int group = 0; group < GROUPS; group++)
+    lists_[group].start(std::min(listed.size(), agents_.ranks[group].size()));
+
+  for (const int32_t agent : listed) {
+    const int group = agents_.groupOf(agent);
+    if (isPermuted_) {
+      addByPosition(agent, group);
+    } else {
+      lists_[group].add(mix32(agents_.agents[agent].ordinal ^ salt_), agent);
+    }
   }
 }
 
-/** Sorts the rest by radix; it becomes the current part. */
-void VisitOrder::sortRest() {
-  std::array<std::array<uint32_t, DIGIT_VALUES>, DIGITS> places{};
-  for (const Entry& entry : rest_) {
-    for (int pass = 0; pass < DIGITS; pass++) places[pass][(entry.key >> (pass * DIGIT_BITS)) & (DIGIT_VALUES - 1)]++;
-  }
-  sorted_.resize(rest_.size());
-  for (int pass = 0; pass < DIGITS; pass++) {
-    uint32_t sum = 0;
-    for (uint32_t& place : places[pass]) {
-      const uint32_t size = place;
-      place = sum;
-      sum += size;
-    }
-    for (const Entry& entry : rest_) {
-      sorted_[places[pass][(entry.key >> (pass * DIGIT_BITS)) & (DIGIT_VALUES - 1)]++] = entry;
-    }
-    std::swap(sorted_, rest_);
-  }
-  std::swap(sorted_, rest_);
-  rest_.clear();
-  at_ = 0;
+void VisitOrder::addByPosition(int agent, int group) {
+  const Permutation& permutation = permutations_[group];
+  const uint32_t position = permutation.positionOf(agents_.ranks[group].rankOf[agent]);
+  const uint32_t passed = group == group_ ? position_ : 0;
+  if (position >= passed) lists_[group].add((position - passed) << (32 - permutation.bits()), agent);
 }
 
 }  // namespace mete

@@ -1,54 +1,52 @@
 /**
- * The order in which a stage visits its candidates: ascending `mix32(ordinal ^ salt)`, agents with GPUs after all
- * others. Twin of src/allocator/engine/visit-order.ts. Distinct ordinals have distinct keys, so a subset of the
- * candidates has the same order as in the whole. Candidates with equal ordinals keep their order.
+ * The order in which a stage visits its candidates (docs/internals/allocator/cycle.md). Twin of
+ * src/allocator/engine/visit-order.ts. Agents with GPUs are a second group, which follows the others.
  *
- * Most cycles end after a few agents, so the first ones are sorted at once, the rest only if it is needed.
+ * The hashed order ascends by `mix32(ordinal ^ salt)`, so it must list the candidates. The permuted order ascends by
+ * the position of the agent's rank in a permutation, so it can walk from position to position. If few of these have a
+ * candidate, it lists the remaining candidates instead; the order is the same.
  */
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <vector>
 
 #include "core/agent_table.h"
+#include "core/candidates.h"
+#include "core/key_order.h"
+#include "core/permutation.h"
 
 namespace mete {
 
 class VisitOrder {
  public:
-  /** Starts the order of `candidates` and `others` together; `next` returns them. */
-  void start(const std::vector<int32_t>& candidates, const std::vector<int32_t>& others,
-             const std::vector<Agent>& agents, uint32_t salt);
+  VisitOrder(AgentTable& agents, Candidates& candidates) : agents_(agents), candidates_(candidates) {}
 
-  /** The next agent, or -1 after the last one. */
-  int next() {
-    if (at_ == sorted_.size()) {
-      if (rest_.empty()) rest_.swap(last_);
-      if (rest_.empty()) return -1;
-      sortRest();
-    }
-    return sorted_[at_++].agent;
-  }
+  void start(uint32_t salt, bool isPermuted);
 
-  /** The agent that `next` returns after `steps` others, or -1 if that is not known yet. */
-  int ahead(size_t steps) const { return at_ + steps < sorted_.size() ? sorted_[at_ + steps].agent : -1; }
+  /** The next candidate, or -1 after the last one. */
+  int next();
+
+  /** The agent that probably comes after `steps` others, or -1. REQUIRES: `next` has returned an agent. */
+  int ahead(size_t steps) const { return isWalking_ ? -1 : lists_[group_].ahead(steps); }
 
  private:
-  struct Entry {
-    uint32_t key;
-    int32_t agent;
-  };
+  int walk();
+  void listRest();
+  void addByPosition(int agent, int group);
 
-  void insertionSort();
-  void sortRest();
-
-  /** The current part in order, and all that comes after it. */
-  std::vector<Entry> sorted_;
-  std::vector<Entry> rest_;
-  /** The agents with GPUs, which follow the rest. */
-  std::vector<Entry> last_;
-  size_t at_ = 0;
+  AgentTable& agents_;
+  Candidates& candidates_;
+  std::array<Permutation, GROUPS> permutations_;
+  std::array<KeyOrder, GROUPS> lists_;
+  uint32_t salt_ = 0;
+  bool isPermuted_ = false;
+  bool isWalking_ = false;
+  int group_ = 0;
+  uint32_t position_ = 0;
+  /** The number of positions that the walk may still try. Each candidate adds to it. */
+  size_t credit_ = 0;
 };
 
 }  // namespace mete

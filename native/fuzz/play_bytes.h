@@ -189,6 +189,10 @@ class BytePlayer {
         write(2);
         writeNumbers(2, 0);
         break;
+      case Op::NAME_AGENTS:
+        write(below(4));
+        write(byte() * 0x01010101U);
+        break;
       case Op::SET_ROOM:
       case Op::COPY_NODE:
         writeNumbers(2, 0);

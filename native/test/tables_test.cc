@@ -1,18 +1,15 @@
 /** Unit tests of the engine's tables. */
-#include <algorithm>
 #include <limits>
 #include <vector>
 
 #include <gtest/gtest.h>
 
 #include "core/grants.h"
-#include "core/mix32.h"
 #include "core/quota_ledger.h"
 #include "core/refusals.h"
 #include "core/role_table.h"
 #include "core/shared_holds.h"
 #include "core/value_table.h"
-#include "core/visit_order.h"
 
 namespace mete {
 namespace {
@@ -150,21 +147,24 @@ TEST(AgentTable, RemembersWhatWasTakenAsAWhole) {
   EXPECT_EQ(agents.headroom, (std::vector<double>{15, 20}));
 }
 
-TEST(AgentTable, OpenAndNamedListEachAgentOnce) {
+TEST(AgentTable, OnlyAgentsWithSomethingToOfferAreOpen) {
   AgentTable agents(1);
-  for (int agent = 0; agent < 3; agent++) agents.setAgent(agent, 1, true, 0);
-  agents.openAgent(1);
-  EXPECT_EQ(agents.open, (std::vector<int32_t>{0, 1, 2}));
-  agents.closeAgent(1);
-  agents.compactOpen();
-  EXPECT_EQ(agents.open, (std::vector<int32_t>{0, 2}));
+  const double plain[] = {1};
+  for (int agent = 0; agent < 4; agent++) agents.setAgent(agent, agent, agent != 2, 0);
+  for (int agent = 0; agent < 3; agent++) agents.setAvailable(agent, plain, {});
+  EXPECT_EQ(agents.open.size(), 2U);
+
+  agents.closeAll();
+  agents.heldInStage1.add(1);
+  agents.openForSurplus();
+  EXPECT_EQ(agents.open.size(), 2U);
+  EXPECT_FALSE(agents.openInStage1.has(0));
+  EXPECT_TRUE(agents.openInStage1.has(1));
+
+  agents.takeAll(1);
   agents.openAll();
-  EXPECT_EQ(agents.open.size(), 2U) << "an agent without anything stays closed";
-  agents.nameAgent(2);
-  agents.nameAgent(2);
-  EXPECT_EQ(agents.named, (std::vector<int32_t>{2}));
-  agents.clearNamed();
-  EXPECT_TRUE(agents.named.empty());
+  EXPECT_EQ(agents.open.size(), 1U);
+  EXPECT_FALSE(agents.hasSkipped());
 }
 
 TEST(ValueTable, ContainsRangesAndItself) {
@@ -306,28 +306,6 @@ TEST(QuotaLedger, SurplusIsWhatNoGuaranteeNeeds) {
   EXPECT_TRUE(ledger.hasRelaxed());
   agents.headroom[0] = -1;
   EXPECT_EQ(ledger.surplus(0), 0);
-}
-
-TEST(VisitOrder, AscendsByTheMixedOrdinal) {
-  VisitOrder order;
-  for (const int count : {0, 1, 64, 65, 3000}) {
-    std::vector<Agent> agents(count);
-    std::vector<int32_t> all;
-    std::vector<int32_t> candidates;
-    std::vector<int32_t> others;
-    for (int agent = 0; agent < count; agent++) {
-      agents[agent].ordinal = static_cast<uint32_t>(agent / 2 * 3);
-      all.push_back(agent);
-      (agent < count / 3 ? candidates : others).push_back(agent);
-    }
-    const auto key = [&agents](int32_t agent) { return mix32(agents[agent].ordinal ^ 12345U); };
-    std::vector<int32_t> expected = all;
-    std::stable_sort(expected.begin(), expected.end(), [&key](int32_t a, int32_t b) { return key(a) < key(b); });
-    order.start(candidates, others, agents, 12345U);
-    std::vector<int32_t> actual;
-    for (int agent = order.next(); agent >= 0; agent = order.next()) actual.push_back(agent);
-    EXPECT_EQ(actual, expected);
-  }
 }
 
 }  // namespace

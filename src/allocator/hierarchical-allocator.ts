@@ -73,7 +73,7 @@ import { recoverOffers, recoverRows } from './offers/returned-offers.js';
 import { beginDeclines, takeBack, untouchedAgent } from './offers/untouched-offers.js';
 import * as runs from './run.js';
 import type { AllocatorSnapshot } from './snapshot/snapshot-format.js';
-import { restoreInto } from './snapshot/snapshot.js';
+import { optionsFor, restoreInto } from './snapshot/snapshot.js';
 import { type AllocatorOptions, createState } from './state.js';
 import type { OfferedResources } from './demand/unanswered-offers.js';
 import { setUsage } from './roles/usage.js';
@@ -383,7 +383,7 @@ export class HierarchicalAllocator extends AllocatorQueries {
 
   /** Restores a snapshot. `options` must be as before, except engine and stopwatch. Throws INVALID_SNAPSHOT. */
   static restore(snapshot: AllocatorSnapshot, options: AllocatorOptions): HierarchicalAllocator {
-    const allocator = new HierarchicalAllocator(options);
+    const allocator = new HierarchicalAllocator(optionsFor(snapshot, options));
     restoreInto(allocator.state, snapshot);
     return allocator;
   }

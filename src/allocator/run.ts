@@ -5,7 +5,7 @@
  * pending event-driven run was triggered before the clock moved, so it runs first, at the old time.
  */
 import { invalid } from '../base/errors.js';
-import type { AgentSet } from './agents/agent-set.js';
+import type { AgentSet } from './engine/agent-set.js';
 import { checkTime } from './checks/checks.js';
 import { sendAwaiting } from './demand/demand.js';
 import { completeGangs, expireGathering, makeGangsDue, returnPieces, startGangs } from './demand/gangs.js';
@@ -18,7 +18,7 @@ import { sendRanks } from './demand/priorities.js';
 import { compactIfWorthwhile } from './program/rebuild.js';
 import { sendTotals } from './program/send.js';
 import type { AllocatorState } from './state.js';
-import { triggerAgent, triggerAll } from './triggers.js';
+import { triggerAgents, triggerAll } from './triggers.js';
 import { advanceUsage } from './roles/usage.js';
 import type { AwaitedFrameworks, Due } from './filters/windows.js';
 
@@ -136,7 +136,7 @@ function cycle(state: AllocatorState, candidates: AgentSet | null, due: Due, off
   if (state.rerankedRoles.size > 0) sendRanks(state);
   const isAll = candidates === null || candidates.size === state.agents.size;
   if (isAll) startGangs(state);
-  else for (const index of candidates.indexes()) program.nameAgent(index);
+  else program.nameAgents(candidates);
   program.flush();
   const grants = program.engine.cycle(state.run, isAll);
   const firstRow = offers.count;
@@ -148,19 +148,19 @@ function cycle(state: AllocatorState, candidates: AgentSet | null, due: Due, off
     offers.inverseOffers = offers.inverseOffers.concat(makeInverseOffers(state, candidates, due.dueMs, due.generation));
   }
   state.windows.begin(state);
-  const rest = offered === null ? [] : withoutOffer(state, candidates, offered);
   state.pendingAll = false;
-  state.pendingAgents.clear();
-  for (const index of rest) triggerAgent(state, { index });
+  if (offered === null) state.pendingAgents.clear();
+  else leaveRest(state, candidates === null, offered);
   if (state.gangs.queue.size > 0 || state.needsAnotherRun) returnPieces(state);
   if (startedMs !== undefined) noteTimes(state, startedMs, stopwatch!());
 }
 
-/** Candidates without an offer in this run: a run that ended early leaves them to the next one. */
-function withoutOffer({ agents }: AllocatorState, candidates: AgentSet | null, offered: readonly string[]): number[] {
-  const hasOffer = new Uint8Array(agents.capacity);
-  for (const id of offered) hasOffer[agents.indexOf(id)] = 1;
-  return [...(candidates ?? agents).indexes()].filter((index) => hasOffer[index] === 0);
+/** A run that ended early leaves its candidates without an offer to the next one. */
+function leaveRest(state: AllocatorState, hadAllAgents: boolean, offered: readonly string[]): void {
+  const { agents, pendingAgents } = state;
+  if (hadAllAgents) pendingAgents.assign(agents.all);
+  for (const id of offered) pendingAgents.delete(agents.indexOf(id));
+  if (pendingAgents.size > 0) triggerAgents(state, []);
 }
 
 /** As `runPass`. */

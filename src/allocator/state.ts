@@ -4,7 +4,7 @@ import { quantitiesFromRecord, type Quantities } from '../resources/quantities.j
 import { CapabilitySets } from './agents/agent-fields.js';
 import { AgentColumns } from './agents/agent-columns.js';
 import type { AgentRecord } from './agents/agent-record.js';
-import { AgentSet } from './agents/agent-set.js';
+import { AgentSet } from './engine/agent-set.js';
 import { CachedArithmetic } from './agents/cached-arithmetic.js';
 import { Encoding } from './program/encoding.js';
 import type { EngineFactory } from './engine/engine.js';
@@ -46,6 +46,11 @@ export interface AllocatorOptions {
    * processed in between. Absent: unlimited.
    */
   readonly offersPerRun?: number;
+  /**
+   * With more agents than this, runs with a limit on offers or with stated demand use a random order whose cost does
+   * not grow with the cluster. Default: 64 with `firstOffers` or `offersPerRun`; otherwise Infinity, the order of 0.2.
+   */
+  readonly maxHashedAgents?: number;
   readonly fairSharingExcludedResourceNames?: readonly string[];
   /** Whether agents with gpus are offered only to frameworks with GPU_RESOURCES. */
   readonly filterGpuResources?: boolean;
@@ -83,6 +88,9 @@ export const MIN_HALF_LIFE_MS = 60_000;
 export const MAX_HALF_LIFE_MS = 365 * DAY_MS;
 
 const FIRST_KINDS = 4;
+
+/** So few agents are sorted as fast as a permutation is walked, and a permutation of few bits is less even. */
+const MAX_HASHED_AGENTS = 64;
 
 /** Durations of the latest runs, bounded. */
 export interface RunTimes {
@@ -159,16 +167,18 @@ export interface MinimumTable {
 export interface ConstraintTable {
   readonly ids: Ids;
   readonly rows: (((agent: AgentRecord) => boolean) | undefined)[];
-  /** Those of offer constraints. */
-  readonly numbers: Map<Client, number>;
+  /** Those of offer constraints, with the JSON of the constraints that were sent. */
+  readonly numbers: Map<Client, { readonly number: number; readonly source: string }>;
   /** Those of requests; requests with equal constraints share a row. */
   readonly shared: Map<string, { readonly number: number; readonly users: Set<RequestRecord> }>;
   /** The row of each request, by its key in `shared`. */
   readonly keys: Map<RequestRecord, string>;
+  /** The keys of rows in `shared` without a request, oldest first. */
+  readonly unused: Set<string>;
 }
 
 export function noConstraints(): ConstraintTable {
-  return { ids: new Ids(), rows: [], numbers: new Map(), shared: new Map(), keys: new Map() };
+  return { ids: new Ids(), rows: [], numbers: new Map(), shared: new Map(), keys: new Map(), unused: new Set() };
 }
 
 function checkSorter(field: string, value: string, known: readonly string[]): void {
@@ -178,11 +188,13 @@ function checkSorter(field: string, value: string, known: readonly string[]): vo
 
 export function settingsOf(options: AllocatorOptions): Settings {
   checkOptions(options);
+  const hasLimit = Number.isFinite(options.firstOffers) || Number.isFinite(options.offersPerRun);
   const settings: Settings = {
     allocationIntervalMs: options.allocationIntervalMs ?? 1000,
     minAllocatable: options.minAllocatable ?? DEFAULT_MINIMUM,
     firstOffers: options.firstOffers ?? Infinity,
     offersPerRun: options.offersPerRun ?? Infinity,
+    maxHashedAgents: options.maxHashedAgents ?? (hasLimit ? MAX_HASHED_AGENTS : Infinity),
     fairSharingExcludedResourceNames: options.fairSharingExcludedResourceNames ?? [],
     filterGpuResources: options.filterGpuResources ?? true,
     roleSorter: options.roleSorter ?? 'drf',
@@ -205,6 +217,7 @@ export function settingsOf(options: AllocatorOptions): Settings {
   if (!Number.isInteger(settings.seed)) throw invalid('seed', options.seed, 'it is not an integer', 'give an integer');
   checkCount('firstOffers', settings.firstOffers);
   checkCount('offersPerRun', settings.offersPerRun);
+  checkCount('maxHashedAgents', settings.maxHashedAgents);
   const factor = settings.agentRecoveryFactor;
   if (!(factor >= 0 && factor <= 1)) throw invalid('agentRecoveryFactor', factor, 'it is out of range', 'give 0 to 1');
   checkSorter('roleSorter', settings.roleSorter, ROLE_SORTERS);
@@ -319,6 +332,7 @@ export function sendSettings(state: AllocatorState): void {
   for (const name of settings.fairSharingExcludedResourceNames) unfair[encoding.kind(name)] = 1;
   program.setUnfairKinds(unfair);
   program.setMostGrants(settings.offersPerRun === Infinity ? 0 : settings.offersPerRun);
+  program.setMaxHashed(settings.maxHashedAgents === Infinity ? -1 : settings.maxHashedAgents);
   for (let number = 0; number < state.minimums.sets.length; number++) sendMinimum(state, number);
 }
 

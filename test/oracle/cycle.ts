@@ -4,10 +4,11 @@
  * Stage 1 allocates to roles with unmet guarantees, stage 2 the rest to all roles. Roles are sorted once per agent, and
  * frameworks once per role; grants only affect later orders.
  */
-import { drawSalt, mix32, nameSalt, stageSalt } from '../../src/base/mix32.js';
+import { drawSalt, nameSalt, stageSalt } from '../../src/base/mix32.js';
 import { Resources } from '../../src/resources/resources.js';
 import { isSelfOrAncestor, topLevelRole } from '../../src/resources/role-name.js';
 import type { OracleAgent } from './agent.js';
+import { shuffledAgents } from './agent-order.js';
 import { limitsMinus, minus, NOTHING, plus, type Amounts } from './amounts.js';
 import { cutToLimits, cutToQuantities } from './chop.js';
 import { cutToDemand, firstUnmet, openTasks } from './demand.js';
@@ -202,11 +203,9 @@ export function allocationCycle(state: OracleState): { readonly offers: Offer[];
   return { offers: cycle.offers, isCutShort: cycle.grants >= state.settings.offersPerRun };
 }
 
-/** Offerable candidates in random order, which depends only on seed, run, stage and ordinal. GPUs come last. */
+/** Offerable candidates in the order of the stage. */
 function agentsToVisit(state: OracleState, salt: number): OracleAgent[] {
-  const isLast = (agent: OracleAgent): number => Number(state.settings.filterGpuResources && agent.hasGpus);
-  return state
-    .agentsInOrder()
+  return shuffledAgents(state, salt)
     .filter((agent) => state.candidates.has(agent.id))
     .filter((agent) => {
       if (!agent.activated) state.note('agent deactivated');
@@ -216,8 +215,7 @@ function agentsToVisit(state: OracleState, salt: number): OracleAgent[] {
       const listed = state.isWhitelisted(agent);
       if (!listed) state.note('agent not whitelisted');
       return listed;
-    })
-    .sort((a, b) => isLast(a) - isLast(b) || mix32(a.ordinal ^ salt) - mix32(b.ordinal ^ salt));
+    });
 }
 
 /** The unmet guarantees of the role. */

@@ -28,6 +28,7 @@ export interface Settings {
   readonly minAllocatable: readonly Amounts[];
   readonly firstOffers: number;
   readonly offersPerRun: number;
+  readonly maxHashedAgents: number;
   readonly excludedNames: readonly string[];
   readonly filterGpuResources: boolean;
   readonly roleSorter: 'drf' | 'hdrf' | 'usage' | 'random';
@@ -46,6 +47,8 @@ export function settingsFrom(options: OracleOptions): Settings {
     minAllocatable: options.minAllocatable ?? MIN_ALLOCATABLE,
     firstOffers: options.firstOffers ?? Infinity,
     offersPerRun: options.offersPerRun ?? Infinity,
+    maxHashedAgents:
+      options.maxHashedAgents ?? ([options.firstOffers, options.offersPerRun].some(Number.isFinite) ? 64 : Infinity),
     excludedNames: options.fairSharingExcludedResourceNames ?? [],
     filterGpuResources: options.filterGpuResources ?? true,
     roleSorter: options.roleSorter ?? 'drf',

@@ -17,6 +17,7 @@ export interface OracleOptions {
   readonly firstOffers?: number;
   /** The maximum number of grants in a run, which then triggers another one. */
   readonly offersPerRun?: number;
+  readonly maxHashedAgents?: number;
   readonly fairSharingExcludedResourceNames?: readonly string[];
   readonly filterGpuResources?: boolean;
   readonly roleSorter?: 'drf' | 'hdrf' | 'usage' | 'random';

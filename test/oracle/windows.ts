@@ -46,6 +46,10 @@ export class OracleWindows {
     }
   }
 
+  hasAny(framework: OracleFramework): boolean {
+    return this.of(framework).size > 0;
+  }
+
   hasRoom(framework: OracleFramework, role: string): boolean {
     return this.of(framework).get(role)?.room !== 0;
   }

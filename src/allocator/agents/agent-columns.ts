@@ -6,6 +6,7 @@
  * record only when a caller asks for it, or when the columns cannot hold its state. Clients are given by number.
  */
 import { Resources } from '../../resources/resources.js';
+import { AgentSet } from '../engine/agent-set.js';
 import { grown } from '../engine/grown.js';
 import type { AgentBatch } from '../model.js';
 import type { EncodedResources } from '../program/encoding.js';
@@ -29,6 +30,8 @@ export class AgentColumns {
   removals = 0;
   /** The numbers by id, in order of addition. */
   private readonly numbers = new Map<string, number>();
+  /** The numbers in use. */
+  readonly all = new AgentSet();
   /** Empty if the number is free. */
   readonly ids: string[] = [];
   readonly hostnames: string[] = [];
@@ -167,12 +170,14 @@ export class AgentColumns {
       this.hostnames[index] = hostnames[row]!;
       this.profiles[index] = profile;
       this.ordinals[index] = ordinal + row;
+      this.all.add(index);
     }
   }
 
   /** Leaves the row as `reserve` makes it. */
   remove(index: number): void {
     this.numbers.delete(this.ids[index]!);
+    this.all.delete(index);
     this.removals++;
     this.noteOffers([], []);
     this.ids[index] = '';

@@ -2,6 +2,7 @@
  * Operations on agents, their available resources, refusals and exclusions (see `opcodes.ts`). Twin of
  * native/core/agent_operations.
  */
+import { AgentSet, WORD_BITS } from './agent-set.js';
 import type { EngineLot } from './agent-table.js';
 import { Op } from './opcodes.js';
 import type { Handlers, Operands } from './operands.js';
@@ -87,24 +88,40 @@ function setRefused(p: Operands): void {
   if (refused === 0) agents.openAgent(refusals.agent[refusal]!);
 }
 
-function setExcluded(p: Operands): void {
-  const { excluded, agents } = p.tables;
+/** Reads the number of a row of exclusions; the next free number adds a row. */
+function readExclusions(p: Operands): AgentSet {
+  const { excluded } = p.tables;
   const constraint = p.integer(0, excluded.length + 1);
+  return (excluded[constraint] ??= new AgentSet());
+}
+
+function setExcluded(p: Operands): void {
+  const row = readExclusions(p);
   const agent = p.agent();
-  const exclude = p.integer(0, 2);
-  const row = excluded[constraint] ?? new Uint8Array(0);
-  excluded[constraint] = row;
-  if (agent >= row.length) {
-    const wider = new Uint8Array(Math.max(64, agent * 2));
-    wider.set(row);
-    excluded[constraint] = wider;
+  if (p.integer(0, 2) === 1) {
+    row.add(agent);
+  } else if (row.has(agent)) {
+    row.delete(agent);
+    p.tables.agents.openAgent(agent);
   }
-  excluded[constraint][agent] = exclude;
-  if (exclude === 0) agents.openAgent(agent);
+}
+
+function excludeAll(p: Operands): void {
+  readExclusions(p).assign(p.tables.agents.all);
 }
 
 function nameAgent(p: Operands): void {
-  p.tables.agents.nameAgent(p.agent());
+  p.tables.agents.named.add(p.agent());
+}
+
+function nameAgents(p: Operands): void {
+  const { agents } = p.tables;
+  const word = p.integer(0, Math.floor(agents.capacity / WORD_BITS) + 1);
+  agents.named.addWord(word, p.integer(0, 2 ** 32));
+}
+
+function setMaxHashed(p: Operands): void {
+  p.cycle.maxHashed = p.idOrNone();
 }
 
 export const AGENT_OPERATIONS: Handlers = [
@@ -118,4 +135,7 @@ export const AGENT_OPERATIONS: Handlers = [
   [Op.SET_EXCLUDED, setExcluded],
   [Op.NAME_AGENT, nameAgent],
   [Op.DEFINE_VALUE, defineValue],
+  [Op.NAME_AGENTS, nameAgents],
+  [Op.EXCLUDE_ALL, excludeAll],
+  [Op.SET_MAX_HASHED, setMaxHashed],
 ];

@@ -6,8 +6,12 @@
  * lot. An agent is open if something changed since a visit without a grant; a cycle visits open agents, and closed ones
  * only for fresh clients. `headroom` is the sum over all agents of unreserved non-revocable scalars that are neither
  * offered nor allocated.
+ *
+ * Invariant between cycles: `openInStage1` is a subset of `open`, that of `stocked`, and that of `all`.
  */
-import { LotFlag } from './opcodes.js';
+import { AgentRanks } from './agent-ranks.js';
+import { AgentSet } from './agent-set.js';
+import { AgentBar, LotFlag } from './opcodes.js';
 import { grown } from './grown.js';
 
 export interface EngineLot {
@@ -23,10 +27,8 @@ export interface EngineLot {
   offeredRun: number;
 }
 
-/** Values of `openFlag`. An agent that is open for the surplus counts as closed in stage 1. */
-const CLOSED = 0;
-const OPEN = 1;
-const OPEN_FOR_SURPLUS = 2;
+/** A stage visits the agents without GPUs first, then those with GPUs. */
+export const GROUPS = 2;
 
 const NO_LOTS: EngineLot[] = [];
 
@@ -54,7 +56,6 @@ export class AgentTable {
   plain = new Float64Array(0);
   /** For each kind, the sum of the plain amount and all lots of each agent: one column is read fast. */
   readonly free: Float64Array[] = [];
-  private found = new Int32Array(0);
   lots: EngineLot[][] = [];
   /** The last run with a grant on the agent. */
   grantedRun = new Float64Array(0);
@@ -67,16 +68,26 @@ export class AgentTable {
   /** Whether one grant took all resources. The table keeps their amounts for `recover`. */
   taken = new Uint8Array(0);
   readonly headroom: Float64Array;
-  /** Whether headroom has reduced an offer for a guarantee since the surplus last grew. */
-  heldInStage1 = new Uint8Array(0);
-  private openFlag = new Uint8Array(0);
-  open: number[] = [];
-  named: number[] = [];
-  private namedFlag = new Uint8Array(0);
+  /** For each kind, whether an agent ever had it as ranges or a set. */
+  readonly isNonScalar: Uint8Array;
+  readonly all = new AgentSet();
+  /** The agents that may be offered and have something. */
+  readonly stocked = new AgentSet();
+  readonly open = new AgentSet();
+  /** Without the agents that were opened only because the surplus grew. */
+  readonly openInStage1 = new AgentSet();
+  /** Those on which headroom has reduced an offer for a guarantee since the surplus last grew. */
+  readonly heldInStage1 = new AgentSet();
+  /** Those that are not uniform. */
+  readonly special = new AgentSet();
+  /** The candidates of the next cycle over named agents. */
+  readonly named = new AgentSet();
+  readonly ranks = Array.from({ length: GROUPS }, () => new AgentRanks());
 
   constructor(kinds: number) {
     this.kinds = kinds;
     this.headroom = new Float64Array(kinds);
+    this.isNonScalar = new Uint8Array(kinds);
     for (let k = 0; k < kinds; k++) this.free.push(new Float64Array(0));
   }
 
@@ -87,6 +98,10 @@ export class AgentTable {
 
   exists(agent: number): boolean {
     return agent >= 0 && agent < this.known.length && this.known[agent] === 1;
+  }
+
+  groupOf(agent: number): number {
+    return (this.bars[agent]! & AgentBar.GPU) === 0 ? 0 : 1;
   }
 
   private reserve(agent: number): void {
@@ -104,27 +119,30 @@ export class AgentTable {
     this.indivisible = grown(Uint8Array, this.indivisible, size);
     this.hasScalarLots = grown(Uint8Array, this.hasScalarLots, size);
     this.taken = grown(Uint8Array, this.taken, size);
-    this.heldInStage1 = grown(Uint8Array, this.heldInStage1, size);
-    this.openFlag = grown(Uint8Array, this.openFlag, size);
-    this.namedFlag = grown(Uint8Array, this.namedFlag, size);
     for (let i = old; i < size; i++) this.lots.push(NO_LOTS);
   }
 
   setAgent(agent: number, ordinal: number, offerable: number, bars: number): void {
     this.reserve(agent);
-    if (this.known[agent] === 0) {
+    const isKnown = this.known[agent] === 1;
+    const keepsRank = isKnown && this.ordinal[agent] === ordinal && ((this.bars[agent]! ^ bars) & AgentBar.GPU) === 0;
+    if (isKnown && !keepsRank) this.ranks[this.groupOf(agent)]!.remove(agent);
+
+    if (!isKnown) {
       this.known[agent] = 1;
       this.uniform[agent] = 1;
       this.grantedRun[agent] = 0;
       this.indivisible[agent] = 0;
       this.hasScalarLots[agent] = 0;
       this.taken[agent] = 0;
-      this.heldInStage1[agent] = 0;
+      this.all.add(agent);
     }
     this.ordinal[agent] = ordinal;
     this.offerable[agent] = offerable;
     this.bars[agent] = bars;
-    this.openAgent(agent);
+
+    if (!keepsRank) this.ranks[this.groupOf(agent)]!.add(agent, ordinal);
+    this.restock(agent);
   }
 
   removeAgent(agent: number): void {
@@ -133,6 +151,10 @@ export class AgentTable {
     this.lots[agent] = NO_LOTS;
     this.plain.fill(0, agent * this.kinds, (agent + 1) * this.kinds);
     for (const column of this.free) column[agent] = 0;
+
+    this.ranks[this.groupOf(agent)]!.remove(agent);
+    for (const set of [this.all, this.heldInStage1, this.special]) set.delete(agent);
+    this.unstock(agent);
   }
 
   private countHeadroom(agent: number, sign: number): void {
@@ -156,14 +178,17 @@ export class AgentTable {
       this.free[lot.kind]![agent]! += lot.amount;
       flags |= lot.flags;
       if ((lot.flags & LotFlag.NON_SCALAR) === 0) hasScalarLots = 1;
+      else this.isNonScalar[lot.kind] = 1;
       if (isQuotaLot(lot) && (lot.flags & LotFlag.INDIVISIBLE) !== 0) indivisible = 1;
     }
     this.uniform[agent] = (flags & NOT_UNIFORM) === 0 ? 1 : 0;
+    if (this.uniform[agent] === 1) this.special.delete(agent);
+    else this.special.add(agent);
     this.indivisible[agent] = indivisible;
     this.hasScalarLots[agent] = hasScalarLots;
     this.taken[agent] = 0;
     this.countHeadroom(agent, 1);
-    this.openAgent(agent);
+    this.restock(agent);
   }
 
   /** Gives the agent what `from` has available, or had before `takeAll`. */
@@ -186,12 +211,14 @@ export class AgentTable {
       this.free[lot.kind]![agent]! -= lotAmounts[l]!;
       if (isQuotaLot(lot)) this.headroom[lot.kind]! -= lotAmounts[l]!;
     }
+    if (!this.hasAnything(agent)) this.unstock(agent);
   }
 
   /** Removes all available resources until `recover` or `setAvailable`. REQUIRES: there are no shared lots. */
   takeAll(agent: number): void {
     this.countHeadroom(agent, -1);
     this.taken[agent] = 1;
+    this.unstock(agent);
   }
 
   /** Makes available what `takeAll` removed; false if it removed nothing. */
@@ -199,7 +226,7 @@ export class AgentTable {
     if (this.taken[agent] === 0) return false;
     this.taken[agent] = 0;
     this.countHeadroom(agent, 1);
-    this.openAgent(agent);
+    this.restock(agent);
     return true;
   }
 
@@ -234,105 +261,72 @@ export class AgentTable {
     return true;
   }
 
+  /** The scalar kind of which the cluster has the fewest multiples of `least`; -1 if none is needed. */
+  scarcestKind(least: Float64Array): number {
+    const { headroom } = this;
+    let scarcest = -1;
+    for (let k = 0; k < this.kinds; k++) {
+      if (least[k]! <= 0 || this.isNonScalar[k] === 1) continue;
+      if (scarcest < 0 || headroom[k]! / least[k]! < headroom[scarcest]! / least[scarcest]!) scarcest = k;
+    }
+    return scarcest;
+  }
+
+  /** Writes the agents that have at least this amount of a kind from `start` on; returns their end. */
+  findWith(kind: number, amount: number, found: Int32Array, start: number): number {
+    const column = this.free[kind]!;
+    let end = start;
+    for (let agent = 0; agent < column.length; agent++) {
+      // Without a branch: which agents have enough cannot be predicted.
+      found[end] = agent;
+      end += Number(column[agent]! >= amount);
+    }
+    return end;
+  }
+
   openAgent(agent: number): void {
-    if (this.openFlag[agent] === CLOSED) this.open.push(agent);
-    this.openFlag[agent] = OPEN;
-  }
-
-  /** Whether the agent is closed, may be offered, and is not taken. */
-  private isClosedCandidate(agent: number): boolean {
-    if (this.openFlag[agent] !== CLOSED || this.known[agent] === 0) return false;
-    return this.offerable[agent] === 1 && this.taken[agent] === 0;
-  }
-
-  /** Whether it also has something. */
-  private isIdle(agent: number): boolean {
-    return this.isClosedCandidate(agent) && this.hasAnything(agent);
+    if (!this.stocked.has(agent)) return;
+    this.open.add(agent);
+    this.openInStage1.add(agent);
   }
 
   /** Whether a stage would skip an agent that has something. */
   hasSkipped(): boolean {
-    for (let agent = 0; agent < this.known.length; agent++)
-      if (this.isIdle(agent) || this.isOpenForSurplus(agent)) return true;
-    return false;
-  }
-
-  /** Lists the idle agents that have at least these amounts: all of them, or the named ones. */
-  closedWith(least: Float64Array, allAgents: boolean, list: number[]): void {
-    const needsAny = least.some((amount) => amount > 0);
-    const count = allAgents ? this.findWith(least) : this.named.length;
-    for (let i = 0; i < count; i++) {
-      const agent = allAgents ? this.found[i]! : this.named[i]!;
-      if (!this.isClosedCandidate(agent)) continue;
-      if (needsAny ? this.hasAtLeast(agent, least) : this.hasAnything(agent)) list.push(agent);
-    }
-  }
-
-  /** Fills `found` with the agents that have enough of the first kind that is needed; returns their number. */
-  private findWith(least: Float64Array): number {
-    if (this.found.length < this.known.length) this.found = new Int32Array(this.known.length);
-    const { found, known } = this;
-    const kind = least.findIndex((amount) => amount > 0);
-    const column = this.free[kind < 0 ? 0 : kind] ?? known;
-    const amount = kind < 0 ? -Infinity : least[kind]!;
-    let count = 0;
-    for (let agent = 0; agent < known.length; agent++) {
-      // Without a branch: which agents have enough cannot be predicted.
-      found[count] = agent;
-      count += Number(column[agent]! >= amount);
-    }
-    return count;
+    return this.openInStage1.size < this.stocked.size;
   }
 
   /** Opens all agents after a change that could let any client accept more. */
   openAll(): void {
-    for (let agent = 0; agent < this.known.length; agent++) {
-      if (this.known[agent] === 1 && this.openFlag[agent] !== OPEN && this.hasAnything(agent)) this.openAgent(agent);
-    }
+    if (this.open.size < this.stocked.size) this.open.assign(this.stocked);
+    if (this.hasSkipped()) this.openInStage1.assign(this.stocked);
   }
 
   /** Opens all agents after the surplus has grown; for stage 1 only those where it has reduced an offer. */
   openForSurplus(): void {
-    for (let agent = 0; agent < this.known.length; agent++) {
-      if (this.heldInStage1[agent] === 1 && this.known[agent] === 1) {
-        this.heldInStage1[agent] = 0;
-        this.openAgent(agent);
-      } else if (this.isIdle(agent)) {
-        this.openFlag[agent] = OPEN_FOR_SURPLUS;
-        this.open.push(agent);
-      }
-    }
+    this.open.assign(this.stocked);
+    for (const agent of this.heldInStage1.members()) this.openAgent(agent);
+    this.heldInStage1.clear();
   }
 
-  isOpen(agent: number): boolean {
-    return this.openFlag[agent] !== CLOSED;
-  }
-
-  isOpenForSurplus(agent: number): boolean {
-    return this.openFlag[agent] === OPEN_FOR_SURPLUS;
-  }
-
-  /** Marks the agent closed; `compactOpen` removes it from the list. */
   closeAgent(agent: number): void {
-    this.openFlag[agent] = CLOSED;
+    this.open.delete(agent);
+    this.openInStage1.delete(agent);
   }
 
-  compactOpen(): void {
-    let length = 0;
-    for (const agent of this.open) {
-      if (this.openFlag[agent] !== CLOSED) this.open[length++] = agent;
-    }
-    this.open.length = length;
+  closeAll(): void {
+    this.open.clear();
+    this.openInStage1.clear();
   }
 
-  nameAgent(agent: number): void {
-    if (this.namedFlag[agent] === 1) return;
-    this.namedFlag[agent] = 1;
-    this.named.push(agent);
+  /** Opens an agent that has changed, if it has something to offer. */
+  private restock(agent: number): void {
+    if (this.offerable[agent] === 0 || !this.hasAnything(agent)) return this.unstock(agent);
+    this.stocked.add(agent);
+    this.openAgent(agent);
   }
 
-  clearNamed(): void {
-    for (const agent of this.named) this.namedFlag[agent] = 0;
-    this.named.length = 0;
+  private unstock(agent: number): void {
+    this.stocked.delete(agent);
+    this.closeAgent(agent);
   }
 }

@@ -44,10 +44,7 @@ function addConsumption(p: Operands, role: number, vector: Float64Array, at: num
   for (let k = 0, i = top * p.kinds; k < p.kinds; k++, i++) {
     const amount = vector[at + k]!;
     roles.consumed[i]! += amount;
-    if (amount < 0 && governed) {
-      roles.relaxed[top] = 1;
-      roles.isAnyRelaxed = true;
-    }
+    if (amount < 0 && governed) roles.relax(role);
   }
   if (governed) p.cycle.quotaMoved = true;
 }
@@ -88,7 +85,9 @@ function setDemand(p: Operands): void {
 
 function setRoom(p: Operands): void {
   const client = p.client();
-  p.tables.roles.setRoom(client, p.idOrNone());
+  const room = p.idOrNone();
+  if (p.tables.roles.clientRoom[client] === 0) p.tables.demands.fresh.add(client);
+  p.tables.roles.setRoom(client, room);
 }
 
 function setMostGrants(p: Operands): void {

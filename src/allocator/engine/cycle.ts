@@ -2,14 +2,19 @@
  * One allocation cycle over the open candidates: stage 1 for unmet guarantees, stage 2 for all clients. Twin of
  * native/core/cycle.
  *
- * Skipping is exact: an agent is closed only when a complete visit granted nothing, and every change that could create
- * demand opens it again (docs/internals/allocator.md, section 13). With no open agents a cycle does nothing.
+ * Skipping is exact: an agent is closed only when a visit would grant nothing, and every change that could create
+ * demand opens it again or makes a client fresh (docs/internals/allocator/incremental.md).
  */
 import { stageSalt } from '../../base/mix32.js';
+import { Candidates } from './candidates.js';
 import type { EngineCounters, EngineOptions } from './engine.js';
-import { NodeState } from './opcodes.js';
 import { VisitOrder } from './visit-order.js';
 import type { EngineTables, Visit, VisitMaker } from './visit.js';
+
+/** The candidates are narrowed after so many visits in a row without a grant, then after twice as many. */
+const VAIN_VISITS = 8;
+/** Narrowing reads all agents, 32 at a time. It does not pay if fewer than one in so many are candidates. */
+const WORTH_NARROWING = 64;
 
 export class Cycle {
   /** Set when quota, consumption or headroom may have moved since the last cycle. */
@@ -18,13 +23,13 @@ export class Cycle {
   relaxed = true;
   /** Maximum number of grants in a cycle; 0: unlimited. */
   mostGrants = 0;
+  /** With more agents than this, cycles with a limit on grants use the permuted order; -1: never. */
+  maxHashed = -1;
   private readonly visit: Visit;
-  private readonly order = new VisitOrder();
-  private readonly candidates: number[] = [];
-  /** Agents that are visited only for fresh clients, and those of them that must be opened. */
-  private readonly closed: number[] = [];
+  private readonly candidates: Candidates;
+  private readonly order: VisitOrder;
+  /** Visited agents that are opened again after the cycle. */
   private readonly reopened: number[] = [];
-  private readonly least: Float64Array;
 
   constructor(
     private readonly tables: EngineTables,
@@ -33,7 +38,8 @@ export class Cycle {
     makeVisit: VisitMaker,
   ) {
     this.visit = makeVisit(tables, options, counters);
-    this.least = new Float64Array(options.kinds);
+    this.candidates = new Candidates(tables, this.visit);
+    this.order = new VisitOrder(tables.agents, this.candidates);
   }
 
   /** Runs the cycle numbered `run`; the grants are in the grant list afterwards. */
@@ -42,18 +48,17 @@ export class Cycle {
     this.counters.cycles++;
     grants.clear();
     this.reopen();
-    this.findClosed(allAgents);
+    this.candidates.beginCycle(allAgents);
 
-    const list = allAgents ? agents.open : agents.named;
-    this.visit.wanting = list.length + this.closed.length > 0 ? this.countWanting() : 0;
-    // Without a client that can get a grant, the open agents are not visited.
-    const isComplete = allAgents && (this.visit.wanting > 0 || list.length === 0);
-    if (this.visit.wanting > 0) this.gather(list);
-    else this.candidates.length = 0;
-    agents.clearNamed();
+    if (this.candidates.atMost() > 0) this.runStages(run);
 
-    if (this.candidates.length + this.closed.length > 0) this.runStages(run);
-    if (isComplete) demands.fresh.clear();
+    // Unless `mostGrants` has ended the cycle, the agents that it skipped have nothing for any client.
+    if (allAgents && !this.isFull()) {
+      agents.closeAll();
+      if (demands.fresh.size > 0) demands.fresh.clear();
+    }
+    while (this.reopened.length > 0) agents.openAgent(this.reopened.pop()!);
+    agents.named.clear();
   }
 
   /** Opens agents, or makes clients fresh, for the changes since the last cycle. */
@@ -79,7 +84,7 @@ export class Cycle {
     roles.forgetRelaxed();
   }
 
-  /** Makes the clients fresh whose roles consume less of their quota. Others can only get less. */
+  /** Makes the clients fresh whose roles were activated or consume less of their quota. Others can only get less. */
   private refreshRelaxed(): void {
     const { demands, forest, roles } = this.tables;
     for (let role = 0; role < roles.capacity; role++) {
@@ -95,33 +100,20 @@ export class Cycle {
     }
   }
 
-  /** Finds the closed agents on which a fresh client may get something. */
-  private findClosed(allAgents: boolean): void {
-    const { agents, demands, forest, roles } = this.tables;
-    let waiting = 0;
-    for (const client of demands.fresh) {
-      const isActive = forest.state[roles.clientNode[client]!] === NodeState.ACTIVE;
-      if (!isActive || !demands.isWaiting(client)) demands.fresh.delete(client);
-      else demands.keepLeast(client, this.least, waiting++ === 0);
-    }
-
-    this.visit.newWaiting = waiting;
-    this.closed.length = 0;
-    if (waiting > 0) agents.closedWith(this.least, allAgents, this.closed);
-  }
-
   private runStages(run: number): void {
     const { ledger } = this.tables;
+    this.visit.wanting = this.countWanting();
+    if (this.visit.wanting === 0) return;
+
     ledger.begin();
     if (ledger.requiredAny) this.runStage(run, 1);
     this.runStage(run, 2);
     ledger.end();
     // Stage 2 may have met guarantees that `required` still counts, so check again.
     this.quotaMoved = ledger.heldBack > 0;
-    this.close(run);
   }
 
-  /** The number of clients that can be offered something. At 0 all agents stay open. */
+  /** The number of clients that can be offered something. */
   private countWanting(): number {
     const { forest, roles, demands } = this.tables;
     const { visit } = this;
@@ -151,62 +143,53 @@ export class Cycle {
     return wanting;
   }
 
-  /** Collects the agents to visit. Closes those that cannot be offered; the next change opens them again. */
-  private gather(list: readonly number[]): void {
-    const { agents } = this.tables;
-    this.candidates.length = 0;
-    for (const agent of list) {
-      if (!agents.isOpen(agent)) continue;
-      const offerable = agents.exists(agent) && agents.offerable[agent] === 1;
-      if (offerable && agents.hasAnything(agent)) this.candidates.push(agent);
-      else agents.closeAgent(agent);
+  private runStage(run: number, stage: number): void {
+    const { candidates, order, visit } = this;
+    const salt = stageSalt(this.options.seed, run, stage);
+    if (this.isOver(stage) || !visit.beginStage(run, stage, salt)) return;
+
+    candidates.beginStage(stage);
+    order.start(salt, this.isPermuted());
+    let vainVisits = 0;
+    let narrowAt = VAIN_VISITS;
+    while (!this.isOver(stage)) {
+      const agent = order.next();
+      if (agent < 0) return;
+
+      vainVisits = this.visitAgent(agent, run, stage) ? 0 : vainVisits + 1;
+      if (vainVisits < narrowAt || !this.options.incremental) continue;
+
+      if (candidates.atMost() * WORTH_NARROWING > this.tables.agents.all.size) candidates.narrow();
+      narrowAt *= 2;
     }
-    if (this.candidates.length === 0) agents.compactOpen();
   }
 
-  private runStage(run: number, stage: number): void {
-    const { agents, ledger } = this.tables;
-    const { order, visit } = this;
-    const salt = stageSalt(this.options.seed, run, stage);
-    if (!visit.beginStage(run, stage, salt)) return;
+  /** Visits an agent, and closes it for the stage. Returns whether there was a grant. */
+  private visitAgent(agent: number, run: number, stage: number): boolean {
+    const { agents, grants } = this.tables;
+    const before = grants.count;
+    this.visit.visit(agent, !this.candidates.open.has(agent));
 
-    order.start(this.candidates, this.closed, agents, salt);
-    let open = this.candidates.length;
-    for (let agent = order.next(); agent >= 0; agent = order.next()) {
-      if (stage === 1 && !ledger.requiredAny) return;
-      if (visit.wanting === 0 || this.isFull()) {
-        this.keepOpen(run, agent);
-        return;
-      }
-      if (agents.isOpen(agent)) {
-        open--;
-        visit.visit(agent, stage === 1 && agents.isOpenForSurplus(agent));
-      } else if (visit.newWaiting > 0) {
-        visit.visit(agent, true);
-        if (this.mayInterest(agent, run)) this.reopened.push(agent);
-      } else if (open === 0) {
-        return;
-      }
+    if (agents.stocked.has(agent)) {
+      if (stage === 1) agents.openInStage1.delete(agent);
+      else agents.closeAgent(agent);
+      if (this.mayInterest(agent, run)) this.reopened.push(agent);
     }
+    return grants.count > before;
+  }
+
+  private isPermuted(): boolean {
+    const { agents, demands, roles } = this.tables;
+    const isLimited = this.mostGrants > 0 || roles.boundedCount > 0 || demands.count > 0;
+    return isLimited && this.maxHashed >= 0 && agents.all.size > this.maxHashed;
+  }
+
+  private isOver(stage: number): boolean {
+    return this.visit.wanting === 0 || this.isFull() || (stage === 1 && !this.tables.ledger.requiredAny);
   }
 
   private isFull(): boolean {
     return this.mostGrants > 0 && this.tables.grants.count >= this.mostGrants;
-  }
-
-  /** Whether no client waits for anything. Then every agent can be closed: later demand is new. */
-  private isAllMet(): boolean {
-    return this.visit.wanting === 0 && this.tables.roles.boundedCount === 0;
-  }
-
-  /** The cycle ends early: the agents from `first` on stay open. */
-  private keepOpen(run: number, first: number): void {
-    if (this.isAllMet()) return;
-    const { agents } = this.tables;
-    for (let agent = first; agent >= 0; agent = this.order.next()) {
-      agents.grantedRun[agent] = run;
-      agents.openAgent(agent);
-    }
   }
 
   /** Whether the next visit of a visited agent may grant something, even if nothing opens it. */
@@ -214,18 +197,5 @@ export class Cycle {
     const { agents, roles, ledger } = this.tables;
     if (agents.grantedRun[agent] === run) return true;
     return agents.indivisible[agent] === 1 && (roles.limitedCount > 0 || ledger.requiredAny);
-  }
-
-  /** Closes the visited agents without a grant. Those that were not fully visited stay open. */
-  private close(run: number): void {
-    const { agents } = this.tables;
-    const isAllMet = this.isAllMet();
-    for (const agent of this.candidates) {
-      if (isAllMet || !agents.hasAnything(agent) || !this.mayInterest(agent, run)) agents.closeAgent(agent);
-      else agents.openAgent(agent);
-    }
-    agents.compactOpen();
-    if (!isAllMet) for (const agent of this.reopened) agents.openAgent(agent);
-    this.reopened.length = 0;
   }
 }

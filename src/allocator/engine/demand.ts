@@ -2,6 +2,7 @@
  * Stated demand: the tasks that clients wait for, and the part of an offer into which they fit. Twin of
  * native/core/demand.
  */
+import type { AgentSet } from './agent-set.js';
 import type { EngineLot } from './agent-table.js';
 import { LotFlag } from './opcodes.js';
 
@@ -25,8 +26,8 @@ export class DemandTable {
   /** Number of clients that state a demand. */
   count = 0;
   /**
-   * Clients that may now accept agents that are closed: their demand grew, they became active, or their role consumes
-   * less of its quota. They remain fresh until a cycle over all agents.
+   * Clients that may now accept agents that are closed: their demand or their room grew, they became active, or their
+   * role consumes less of its quota. They remain fresh until a complete cycle over all agents.
    */
   readonly fresh = new Set<number>();
 
@@ -54,6 +55,12 @@ export class DemandTable {
     if (requests === undefined) return true;
     for (const { wanted } of requests) if (wanted > 0) return true;
     return false;
+  }
+
+  /** Whether the client waits for a task that needs this kind; true if it states nothing. */
+  takes(client: number, kind: number): boolean {
+    if (!this.states(client)) return true;
+    return this.of(client).some(({ wanted, entries }) => wanted > 0 && entries.some((entry) => entry.kind === kind));
   }
 
   /** Reduces `least` to what the wanted tasks of the client need at least; `isFirst`: starts it. */
@@ -90,7 +97,7 @@ export class TaskCut {
 
   constructor(
     private readonly kinds: number,
-    private readonly excluded: readonly Uint8Array[],
+    private readonly excluded: readonly AgentSet[],
   ) {
     this.left = new Float64Array(kinds);
     this.needed = new Float64Array(kinds);
@@ -157,6 +164,6 @@ export class TaskCut {
   }
 
   private isExcluded(constraint: number, agent: number): boolean {
-    return constraint >= 0 && this.excluded[constraint]?.[agent] === 1;
+    return constraint >= 0 && this.excluded[constraint]?.has(agent) === true;
   }
 }

@@ -88,6 +88,12 @@ export const Op = {
   RECOVER: 34,
   /** from, agents, then each agent: gives them what `from` has available, or had before a grant of all resources. */
   COPY_AVAILABLE: 35,
+  /** word, 32 bits: as NAME_AGENT for the agent `32 * word + i` of each bit i. Unknown agents have no effect. */
+  NAME_AGENTS: 36,
+  /** constraint: it excludes all agents that exist now. */
+  EXCLUDE_ALL: 37,
+  /** agents (-1, as in a new engine: any number): with more, cycles with a limit on grants use the permuted order. */
+  SET_MAX_HASHED: 38,
 } as const;
 
 /** States of a sorter node. */

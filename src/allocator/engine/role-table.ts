@@ -30,7 +30,7 @@ export class RoleTable {
   /** Roles with guarantees, in no particular order. */
   readonly guaranteed: number[] = [];
   limitedCount = 0;
-  /** Top-level roles with quota whose consumption has decreased since the last cycle, and whether there are any. */
+  /** Top-level roles for which `relax` was called since the last cycle, and whether there are any. */
   relaxed = new Uint8Array(0);
   isAnyRelaxed = false;
 
@@ -147,6 +147,12 @@ export class RoleTable {
     this.parentRole[role] = parentRole;
     this.topRole[role] = parentRole < 0 ? role : this.topRole[parentRole]!;
     this.treeSalt[role] = treeSalt;
+  }
+
+  /** The clients below the role's top-level role may accept more than in the last cycle. */
+  relax(role: number): void {
+    this.relaxed[this.topRole[role]!] = 1;
+    this.isAnyRelaxed = true;
   }
 
   forgetRelaxed(): void {

@@ -50,7 +50,9 @@ function setNodeState(p: Operands): void {
   forest.setState(node, state);
   if (state === NodeState.INACTIVE) return;
   const client = roles.clientAt(node);
-  if (client >= 0 && demands.states(client)) demands.fresh.add(client);
+  const role = roles.roleAt(node);
+  if (client >= 0) demands.fresh.add(client);
+  else if (role >= 0) roles.relax(role);
   else p.cycle.relaxed = true;
 }
 

@@ -1,136 +1,110 @@
 /**
- * The order in which a stage visits its candidates: ascending `mix32(ordinal ^ salt)`, agents with GPUs after all
- * others. Twin of native/core/visit_order. Distinct ordinals have distinct keys, so a subset of the candidates has the
- * same order as in the whole.
+ * The order in which a stage visits its candidates (docs/internals/allocator/cycle.md). Twin of
+ * native/core/visit_order. Agents with GPUs are a second group, which follows the others.
  *
- * Most cycles end after a few agents, so the first ones are sorted at once, the rest only if it is needed.
+ * The hashed order ascends by `mix32(ordinal ^ salt)`, so it must list the candidates. The permuted order ascends by
+ * the position of the agent's rank in a permutation, so it can walk from position to position. If few of these have a
+ * candidate, it lists the remaining candidates instead; the order is the same.
  */
 import { mix32 } from '../../base/mix32.js';
-import type { AgentTable } from './agent-table.js';
-import { AgentBar } from './opcodes.js';
+import { type AgentTable, GROUPS } from './agent-table.js';
+import type { Candidates } from './candidates.js';
+import { KeyOrder } from './key-order.js';
+import { Permutation } from './permutation.js';
 
-const RADIX_BITS = 11;
-const BUCKETS = 1 << RADIX_BITS;
-const PASSES = 3;
-/** Up to this number all agents are sorted at once; of more agents, about half this number. */
-const SMALL = 64;
+/** A walk pays while about one in so many positions has a candidate. */
+const SPARSE = 32;
+/** A walk may also waste one position for so many agents that a list would have to consider. */
+const LISTED_PER_POSITION = 1024;
 
 export class VisitOrder {
-  private keys = new Uint32Array(0);
-  private agents = new Int32Array(0);
-  private otherKeys = new Uint32Array(0);
-  private otherAgents = new Int32Array(0);
-  private readonly counts = new Uint32Array(BUCKETS);
-  private count = 0;
-  private at = 0;
-  /** The end of the sorted part. */
-  private sorted = 0;
-  /** Numbers of agents below and above the limit. */
-  private low = 0;
-  private high = 0;
-  /** Pairs of key and agent of those with GPUs. */
-  private readonly last: number[] = [];
+  private readonly permutations = Array.from({ length: GROUPS }, () => new Permutation());
+  private readonly lists = Array.from({ length: GROUPS }, () => new KeyOrder());
+  private salt = 0;
+  private isPermuted = false;
+  private isWalking = false;
+  private group = 0;
+  private position = 0;
+  /** The number of positions that the walk may still try. Each candidate adds to it. */
+  private credit = 0;
 
-  /** Starts the order of `candidates` and `others` together; `next` returns them. */
-  start(candidates: readonly number[], others: readonly number[], table: AgentTable, salt: number): void {
-    const count = candidates.length + others.length;
-    this.at = 0;
-    if (this.agents.length < count) {
-      const size = Math.max(count, this.agents.length * 2);
-      this.keys = new Uint32Array(size);
-      this.otherKeys = new Uint32Array(size);
-      this.agents = new Int32Array(size);
-      this.otherAgents = new Int32Array(size);
+  constructor(
+    private readonly agents: AgentTable,
+    private readonly candidates: Candidates,
+  ) {}
+
+  start(salt: number, isPermuted: boolean): void {
+    const { agents } = this;
+    this.salt = salt;
+    this.isPermuted = isPermuted;
+    this.isWalking = isPermuted;
+    this.group = 0;
+    this.position = 0;
+    if (!isPermuted) return this.listRest();
+
+    for (let group = 0; group < GROUPS; group++) {
+      agents.ranks[group]!.refresh(agents.ordinal);
+      this.permutations[group]!.choose(agents.ranks[group]!.size, salt);
     }
-    const limit = count <= SMALL ? 2 ** 32 : ((SMALL / 2) * 2 ** 32) / count;
-    this.low = 0;
-    this.high = 0;
-    this.last.length = 0;
-    this.split(candidates, table, salt, limit);
-    this.split(others, table, salt, limit);
-    this.count = this.low + this.high;
-    this.insertionSort(this.low);
-    this.sorted = this.low;
+    this.credit = 2 * SPARSE + Math.floor(this.candidates.atMost() / LISTED_PER_POSITION);
   }
 
-  /** The next agent, or -1 after the last one. */
+  /** The next candidate, or -1 after the last one. */
   next(): number {
-    if (this.at === this.count) {
-      if (this.last.length === 0) return -1;
-      this.takeLast();
-    }
-    if (this.at === this.sorted) {
-      this.keys.set(this.otherKeys.subarray(0, this.high), this.low);
-      this.agents.set(this.otherAgents.subarray(0, this.high), this.low);
-      for (let pass = 0; pass < PASSES; pass++) this.radixPass(this.sorted, pass * RADIX_BITS);
-      this.sorted = this.count;
-    }
-    return this.agents[this.at++]!;
-  }
-
-  /** The agents with GPUs become the rest. */
-  private takeLast(): void {
-    const { last } = this;
-    this.low = this.count;
-    this.high = last.length / 2;
-    this.count += this.high;
-    for (let i = 0; i < this.high; i++) {
-      this.otherKeys[i] = last[2 * i]!;
-      this.otherAgents[i] = last[2 * i + 1]!;
-    }
-    last.length = 0;
-    this.sorted = this.at;
-  }
-
-  /** Separates agents with keys below the limit, which are sorted first, from the others. */
-  private split(list: readonly number[], { ordinal, bars }: AgentTable, salt: number, limit: number): void {
-    const { keys, agents, otherKeys, otherAgents } = this;
-    for (const agent of list) {
-      const key = mix32(ordinal[agent]! ^ salt);
-      if ((bars[agent]! & AgentBar.GPU) !== 0) this.last.push(key, agent);
-      else if (key < limit) {
-        keys[this.low] = key;
-        agents[this.low++] = agent;
-      } else {
-        otherKeys[this.high] = key;
-        otherAgents[this.high++] = agent;
+    const { candidates } = this;
+    while (this.group < GROUPS) {
+      const agent = this.isWalking ? this.walk() : this.lists[this.group]!.next();
+      if (agent < 0) {
+        this.group++;
+        this.position = 0;
+      } else if (candidates.has(agent)) {
+        return agent;
+      } else if (candidates.atMost() === 0) {
+        break;
       }
     }
+    return -1;
   }
 
-  private insertionSort(count: number): void {
-    const { keys, agents } = this;
-    for (let i = 1; i < count; i++) {
-      const key = keys[i]!;
-      const agent = agents[i]!;
-      let at = i;
-      for (; at > 0 && keys[at - 1]! > key; at--) {
-        keys[at] = keys[at - 1]!;
-        agents[at] = agents[at - 1]!;
-      }
-      keys[at] = key;
-      agents[at] = agent;
+  /** The next candidate of the group, or -1. */
+  private walk(): number {
+    const { agents, candidates, group } = this;
+    const { agentAt, size } = agents.ranks[group]!;
+    const permutation = this.permutations[group]!;
+    if (candidates.atMost() * SPARSE < size) this.credit = 0;
+
+    for (; this.credit > 0; this.credit--) {
+      if (this.position === permutation.length) return -1;
+      const rank = permutation.rankAt(this.position++);
+      if (rank >= size || !candidates.has(agentAt[rank]!)) continue;
+
+      this.credit += SPARSE;
+      return agentAt[rank]!;
+    }
+
+    this.listRest();
+    return this.lists[group]!.next();
+  }
+
+  /** Lists the candidates that the walk has not passed. */
+  private listRest(): void {
+    const { agents, candidates, lists, salt } = this;
+    const count = candidates.list();
+    this.isWalking = false;
+    for (let group = 0; group < GROUPS; group++) lists[group]!.start(Math.min(count, agents.ranks[group]!.size));
+
+    for (let at = 0; at < count; at++) {
+      const agent = candidates.listed[at]!;
+      const group = agents.groupOf(agent);
+      if (this.isPermuted) this.addByPosition(agent, group);
+      else lists[group]!.add(mix32(agents.ordinal[agent]! ^ salt), agent);
     }
   }
 
-  private radixPass(from: number, shift: number): void {
-    const { keys, agents, otherKeys, otherAgents, counts, count } = this;
-    counts.fill(0);
-    for (let i = from; i < count; i++) counts[(keys[i]! >>> shift) & (BUCKETS - 1)]!++;
-    let sum = from;
-    for (let bucket = 0; bucket < BUCKETS; bucket++) {
-      const size = counts[bucket]!;
-      counts[bucket] = sum;
-      sum += size;
-    }
-    for (let i = from; i < count; i++) {
-      const to = counts[(keys[i]! >>> shift) & (BUCKETS - 1)]!++;
-      otherKeys[to] = keys[i]!;
-      otherAgents[to] = agents[i]!;
-    }
-    this.keys = otherKeys;
-    this.otherKeys = keys;
-    this.agents = otherAgents;
-    this.otherAgents = agents;
+  private addByPosition(agent: number, group: number): void {
+    const permutation = this.permutations[group]!;
+    const position = permutation.positionOf(this.agents.ranks[group]!.rankOf[agent]!);
+    const distance = group === this.group ? position - this.position : position;
+    if (distance >= 0) this.lists[group]!.add((distance << (32 - permutation.bits)) >>> 0, agent);
   }
 }

@@ -6,6 +6,7 @@
  * the order.
  */
 import { drawSalt } from '../../base/mix32.js';
+import type { AgentSet } from './agent-set.js';
 import type { AgentTable } from './agent-table.js';
 import { type DemandTable, TaskCut } from './demand.js';
 import type { EngineCounters, EngineOptions } from './engine.js';
@@ -30,8 +31,8 @@ export interface EngineTables {
   readonly holds: SharedHolds;
   readonly ledger: QuotaLedger;
   readonly grants: GrantList;
-  /** For each constraint, a flag for each agent that it excludes. */
-  readonly excluded: Uint8Array[];
+  /** For each constraint, the agents that it excludes. */
+  readonly excluded: AgentSet[];
 }
 
 /** Creates the visits of an engine; explaining-visit.ts creates those for explanations. */
@@ -48,7 +49,7 @@ export class Visit {
   private anythingLeft = false;
   /** Number of active clients that can get a grant. At 0 the cycle ends. */
   wanting = Infinity;
-  /** Number of fresh clients that still wait. At 0 only open agents are visited. */
+  /** Number of fresh clients that can get a grant. At 0 only open agents are visited. */
   newWaiting = 0;
   /** For each role, the number of active clients whose demand is not met. Empty if no client states one. */
   readonly waitingOf: number[] = [];
@@ -138,12 +139,11 @@ export class Visit {
       else this.walkRoles(0);
       if (mayBeSpent && !this.isAnyRoleWalked) ledger.noteSpent(agent);
     }
-    if (this.stage === 1 && ledger.heldBack !== heldBack) agents.heldInStage1[agent] = 1;
+    if (this.stage === 1 && ledger.heldBack !== heldBack) agents.heldInStage1.add(agent);
   }
 
   /** Whether a walk over all roles is known to grant nothing. */
   private isInVain(isClosed: boolean): boolean {
-    if (isClosed && this.newWaiting === 0) return true;
     if (this.hasGranted || !this.options.incremental) return false;
 
     const { agents, demands, ledger, roles } = this.tables;
@@ -346,17 +346,15 @@ export class Visit {
     return false;
   }
 
-  /** Whether the client has used up its grants for now. The agent stays open for it. */
+  /** Whether the client has used up its grants for now. */
   protected hasNoRoom(client: number): boolean {
-    if (this.tables.roles.clientRoom[client] !== 0) return false;
-    this.tables.agents.grantedRun[this.agent] = this.run;
-    return true;
+    return this.tables.roles.clientRoom[client] === 0;
   }
 
   protected isExcluded(client: number): boolean {
     const constraint = this.tables.roles.clientConstraint[client]!;
     if (constraint < 0) return false;
-    return this.tables.excluded[constraint]?.[this.agent] === 1;
+    return this.tables.excluded[constraint]?.has(this.agent) === true;
   }
 
   /** Counts a grant in the client's window and demand; returns whether it can get no more. */
@@ -365,9 +363,12 @@ export class Visit {
     if (roles.clientRoom[client]! > 0) roles.clientRoom[client]!--;
     const requests = demands.of(client);
     for (let r = 0; r < requests.length; r++) requests[r]!.wanted -= this.taskCut.tasks[r]!;
-    if (demands.isWaiting(client)) return roles.clientRoom[client] === 0;
+
+    const isWaiting = demands.isWaiting(client);
+    if (isWaiting && roles.clientRoom[client] !== 0) return false;
+
     if (demands.fresh.has(client)) this.newWaiting--;
-    this.waitingOf[roles.clientRole[client]!]!--;
+    if (!isWaiting) this.waitingOf[roles.clientRole[client]!]!--;
     return true;
   }
 

@@ -89,7 +89,8 @@ export interface ForkOptions {
 export function forkFor(state: AllocatorState, waiting: Waiting, options: ForkOptions): AllocatorState {
   const { engine, freeOf = (agent) => agent.available, ordinalOf = (agent) => agent.ordinal, changed } = options;
   const sorters = { roleSorter: 'drf', frameworkSorter: 'drf' } as const;
-  const settings = { ...state.settings, ...sorters, engine, incremental: false, offersPerRun: Infinity };
+  const unlimited = { offersPerRun: Infinity, maxHashedAgents: Infinity };
+  const settings = { ...state.settings, ...sorters, ...unlimited, engine, incremental: false };
   const program = newProgram(settings, state.encoding.kinds);
   const encoding = new Encoding(program);
   // The same numbers as in the allocator's encoding, for the vectors of the load.

@@ -6,6 +6,9 @@ import type { AgentRecord } from '../agents/agent-record.js';
 import type { Client, RequestRecord } from '../model.js';
 import type { AllocatorState } from '../state.js';
 
+/** So many rows outlive their requests: the same constraints often return, and a new row evaluates every agent. */
+const UNUSED_ROWS = 64;
+
 /** Adds a row and returns its number. */
 function addRow({ constraints }: AllocatorState, excludes: (agent: AgentRecord) => boolean): number {
   const number = constraints.ids.take();
@@ -13,10 +16,13 @@ function addRow({ constraints }: AllocatorState, excludes: (agent: AgentRecord) 
   return number;
 }
 
-/** Sends the exclusions of all agents in a row. */
-function sendRow({ constraints, agents, program }: AllocatorState, number: number): void {
+/** Sends the exclusions of all agents in a row. With `agentId`, it admits no other agent. */
+function sendRow({ constraints, agents, program }: AllocatorState, number: number, agentId?: string): void {
   const excludes = constraints.rows[number]!;
-  for (const agent of agents.values()) program.setExcluded(number, agent.index, excludes(agent));
+  program.excludeAll(number);
+  for (const agent of agentId === undefined ? agents.values() : [agents.get(agentId)]) {
+    if (agent !== undefined && !excludes(agent)) program.setExcluded(number, agent.index, false);
+  }
 }
 
 function dropRow({ constraints }: AllocatorState, number: number): void {
@@ -28,7 +34,7 @@ export function isExcluded(client: Client, agent: AgentRecord): boolean {
   return client.framework.constraints!.isAgentExcluded(client.role.name, agent);
 }
 
-/** The row of the client's offer constraints, which is sent again; -1 without constraints. */
+/** The row of the client's offer constraints, which is sent if they have changed; -1 without constraints. */
 export function sendClientRow(state: AllocatorState, client: Client): number {
   const { numbers } = state.constraints;
   const { framework, role } = client;
@@ -36,17 +42,17 @@ export function sendClientRow(state: AllocatorState, client: Client): number {
     releaseClientRow(state, client);
     return -1;
   }
-  let number = numbers.get(client);
-  if (number === undefined) {
-    number = addRow(state, (agent) => isExcluded(client, agent));
-    numbers.set(client, number);
-  }
-  sendRow(state, number);
+
+  const known = numbers.get(client);
+  const source = JSON.stringify(framework.constraintsSource);
+  const number = known?.number ?? addRow(state, (agent) => isExcluded(client, agent));
+  numbers.set(client, { number, source });
+  if (known?.source !== source) sendRow(state, number);
   return number;
 }
 
 export function releaseClientRow(state: AllocatorState, client: Client): void {
-  const number = state.constraints.numbers.get(client);
+  const number = state.constraints.numbers.get(client)?.number;
   if (number === undefined) return;
   state.constraints.numbers.delete(client);
   dropRow(state, number);
@@ -67,23 +73,30 @@ export function rowOfRequest(state: AllocatorState, request: RequestRecord, valu
     const isAway = (agent: AgentRecord): boolean => near !== undefined && attributeValue(agent, near) !== value;
     row = { number: addRow(state, (agent) => excludes?.(agent) === true || isAway(agent)), users: new Set() };
     shared.set(key, row);
-    sendRow(state, row.number);
+    sendRow(state, row.number, agentId);
   }
+  state.constraints.unused.delete(key);
   row.users.add(request);
   state.constraints.keys.set(request, key);
   return row.number;
 }
 
 export function releaseRequestRow(state: AllocatorState, request: RequestRecord): void {
-  const { shared, keys } = state.constraints;
+  const { shared, keys, unused } = state.constraints;
   const key = keys.get(request);
   if (key === undefined) return;
   keys.delete(request);
   const row = shared.get(key)!;
   row.users.delete(request);
   if (row.users.size > 0) return;
-  shared.delete(key);
-  dropRow(state, row.number);
+
+  unused.add(key);
+  for (const oldest of unused) {
+    if (unused.size <= UNUSED_ROWS) return;
+    dropRow(state, shared.get(oldest)!.number);
+    shared.delete(oldest);
+    unused.delete(oldest);
+  }
 }
 
 /** The value of an agent's attribute as text; null if it has none. `hostname` is its host by default. */

@@ -5,7 +5,7 @@
 import { invalid } from '../../base/errors.js';
 import { compareUtf8 } from '../../base/utf8.js';
 import type { AgentRecord } from '../agents/agent-record.js';
-import type { AgentSet } from '../agents/agent-set.js';
+import type { AgentSet } from '../engine/agent-set.js';
 import { agentOf, frameworkOf } from '../checks/checks.js';
 import type { Filters, FrameworkRecord, InverseOffer, InverseOfferResponse } from '../model.js';
 import { refuseMs } from './allocated-resources.js';

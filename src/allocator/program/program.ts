@@ -3,6 +3,7 @@
  * result is needed. The only module of the allocator that knows the layout of operations (engine/opcodes.ts).
  */
 import { MeteError } from '../../base/errors.js';
+import type { AgentSet } from '../engine/agent-set.js';
 import type { AllocationEngine } from '../engine/engine.js';
 import { Op } from '../engine/opcodes.js';
 
@@ -236,6 +237,11 @@ export class EngineProgram {
     this.write(Op.SET_MOST_GRANTS, grants);
   }
 
+  /** With more agents than this, cycles with a limit on grants use the permuted order; -1: never. */
+  setMaxHashed(agents: number): void {
+    this.write(Op.SET_MAX_HASHED, agents);
+  }
+
   removeClient(client: number): void {
     this.write(Op.REMOVE_CLIENT, client);
   }
@@ -265,6 +271,15 @@ export class EngineProgram {
     const ops = this.begin(2);
     ops[this.at++] = Op.NAME_AGENT;
     ops[this.at++] = agent;
+  }
+
+  nameAgents(agents: AgentSet): void {
+    agents.forEachWord((word, bits) => {
+      const ops = this.begin(3);
+      ops[this.at++] = Op.NAME_AGENTS;
+      ops[this.at++] = word;
+      ops[this.at++] = bits >>> 0;
+    });
   }
 
   setAvailable(agent: number, plain: Vector, lots: readonly ProgramLot[]): void {
@@ -338,6 +353,10 @@ export class EngineProgram {
       for (const [kind, amount] of alternative) operands.push(kind, amount);
     }
     this.write(Op.SET_MINIMUM, ...operands);
+  }
+
+  excludeAll(constraint: number): void {
+    this.write(Op.EXCLUDE_ALL, constraint);
   }
 
   setExcluded(constraint: number, agent: number, excluded: boolean): void {

@@ -140,11 +140,14 @@ export function removeFramework(state: AllocatorState, id: string): void {
   const framework = frameworkOf(state, id);
   for (const client of framework.clients.values()) replaceDemand(state, client, null);
   framework.roles = new Set();
-  for (const agent of state.agents.values()) {
-    for (const client of [...framework.clients.values()]) {
+  for (const client of [...framework.clients.values()]) {
+    for (const agent of state.agents.values()) {
+      if (state.clients.holdings[client.index] === 0) break;
       const held = heldBy(agent, client);
       if (held !== undefined) release(state, client, agent, held);
     }
+  }
+  for (const agent of state.inMaintenance) {
     agent.maintenance?.outstanding.delete(id);
     agent.maintenance?.statuses.delete(id);
   }

@@ -248,6 +248,7 @@ const checkShape = objectOf({
 /** Throws MeteError for an incomplete snapshot. */
 export function checkSnapshot(snapshot: AllocatorSnapshot): void {
   checkShape('snapshot', snapshot);
+  if (snapshot.permutesAgents !== undefined) checkFlag('snapshot.permutesAgents', snapshot.permutesAgents);
   if (snapshot.usage !== undefined) checkRoleUsages('snapshot.usage', snapshot.usage);
   if (snapshot.gangs !== undefined) checkGangs('snapshot.gangs', snapshot.gangs);
   if (snapshot.plan !== undefined) checkPlan('snapshot.plan', snapshot.plan);

@@ -168,6 +168,8 @@ export interface AllocatorSnapshot {
   pending: boolean;
   pendingAll: boolean;
   pendingAgents: string[];
+  /** Absent if all runs use the hashed order of agents, as in 0.2 and earlier. */
+  permutesAgents?: boolean;
   whitelist: string[] | null;
   weights: { role: string; weight: number }[];
   quotas: { role: string; guarantees: Amounts; limits: Amounts }[];

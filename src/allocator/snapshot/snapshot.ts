@@ -11,6 +11,7 @@ import type { Resources } from '../../resources/resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { updateWhitelist } from '../agents/agents.js';
 import { insertAgent } from '../agents/new-agents.js';
+import { checkOptions } from '../checks/input-checks.js';
 import { trackClient } from '../roles/clients.js';
 import { replaceDemand } from '../demand/demand-changes.js';
 import { checkDemand } from '../demand/demand-checks.js';
@@ -39,7 +40,7 @@ import {
 } from './snapshot-format.js';
 import { unshared } from './unshared.js';
 import type { SorterTree } from '../roles/sorter-tree.js';
-import type { AllocatorState } from '../state.js';
+import type { AllocatorOptions, AllocatorState } from '../state.js';
 import { setUsage, usageOfRoles } from '../roles/usage.js';
 
 /** Sorts by name where the order has no meaning, so that snapshots of equal states are equal. */
@@ -69,7 +70,8 @@ export function takeSnapshot(state: AllocatorState): AllocatorSnapshot {
     expectedAgents: state.expectedAgents,
     pending: state.pending,
     pendingAll: state.pendingAll,
-    pendingAgents: state.pendingAgents.indexes().map((index) => state.agents.ids[index]!),
+    pendingAgents: [...state.agents.keys()].filter((id) => state.pendingAgents.has(state.agents.indexOf(id))),
+    ...(state.settings.maxHashedAgents === Infinity ? {} : { permutesAgents: true }),
     whitelist: state.whitelist === null ? null : [...state.whitelist],
     weights: roles.filter((role) => role.weight !== 1).map((role) => ({ role: role.name, weight: role.weight })),
     quotas: roles
@@ -191,9 +193,16 @@ function checkFormat(snapshot: AllocatorSnapshot): void {
   });
 }
 
-/** Fills an empty state. Throws MeteError (INVALID_SNAPSHOT) if the snapshot has another format or is incomplete. */
-export function restoreInto(state: AllocatorState, snapshot: AllocatorSnapshot): void {
+/** The options for restoring a snapshot. One of 0.2 or earlier keeps its order of agents, unless they choose one. */
+export function optionsFor(snapshot: AllocatorSnapshot, options: AllocatorOptions): AllocatorOptions {
+  checkOptions(options);
   checkFormat(snapshot);
+  if (snapshot.permutesAgents === true) return options;
+  return { ...options, maxHashedAgents: options.maxHashedAgents ?? Infinity };
+}
+
+/** Fills an empty state. Throws MeteError (INVALID_SNAPSHOT) if the snapshot is incomplete. */
+export function restoreInto(state: AllocatorState, snapshot: AllocatorSnapshot): void {
   try {
     checkSnapshot(snapshot);
     restoreContent(state, snapshot);

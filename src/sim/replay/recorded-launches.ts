@@ -1,7 +1,7 @@
 /**
- * Journals of 0.1 were written with another scheduler for jobs. A journal has only the inputs of the master, so a replay
- * makes the offers itself, and they may differ from those that the recorded calls accept. Then the replay makes an offer
- * for the recorded tasks, and logs that. So it shows every task that was launched.
+ * Journals of 0.1 and 0.2 were written with other rules for jobs. A journal has only the inputs of the master, so a
+ * replay makes the offers itself, and they may differ from those that the recorded calls accept. Then the replay makes
+ * an offer for the recorded tasks, and logs that. So it shows every task that was launched.
  */
 import type { Offer as AllocatorOffer } from '../../allocator/model.js';
 import { requestOfTask } from '../../allocator/scheduler/requests/records.js';
@@ -19,8 +19,8 @@ import { resourcesFromMessages } from '../../resources/message-form.js';
 import { addQuantities, containsQuantities, NO_QUANTITIES, type Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 
-/** The first version of journals that were written with today's scheduler. */
-export const SCHEDULER_SINCE_VERSION = 5;
+/** The first version of journals that were written with today's scheduler and order of agents. */
+export const RULES_SINCE_VERSION = 6;
 
 /** Reduces the events of one journal. */
 export class RecordedLaunches {

@@ -7,7 +7,7 @@ import { createMaster } from '../../master/core/create-master.js';
 import type { MasterState, Task } from '../../master/core/state.js';
 import type { JournalHeader } from '../../platform/runner/journal-format.js';
 import type { ReplayTarget } from '../../platform/runner/replay.js';
-import { RecordedLaunches, SCHEDULER_SINCE_VERSION } from './recorded-launches.js';
+import { RecordedLaunches, RULES_SINCE_VERSION } from './recorded-launches.js';
 
 /** The state of a master as plain values: the whole allocator, other objects by id. */
 export function snapshotMaster(state: MasterState): unknown {
@@ -32,14 +32,15 @@ export function snapshotMaster(state: MasterState): unknown {
 }
 
 export interface MasterTarget extends ReplayTarget<MasterState, MasterEvent, MasterEffect> {
-  /** Null unless the journal was written with another scheduler. */
+  /** Null unless the journal was written by a version with other rules. */
   readonly launches: RecordedLaunches | null;
 }
 
 /** Creates a master from the header of its journal. */
 export function masterTarget({ config, version }: JournalHeader, engine: EngineFactory): MasterTarget {
   const recorded = config as MasterConfig;
-  const state = createMaster({ ...recorded, allocator: { ...recorded.allocator, engine } });
-  const launches = version < SCHEDULER_SINCE_VERSION ? new RecordedLaunches() : null;
+  const order = version < RULES_SINCE_VERSION ? { maxHashedAgents: Infinity } : {};
+  const state = createMaster({ ...recorded, allocator: { ...recorded.allocator, ...order, engine } });
+  const launches = version < RULES_SINCE_VERSION ? new RecordedLaunches() : null;
   return { core: { reduce: launches?.reduce ?? reduceMaster }, state, snapshot: snapshotMaster, launches };
 }

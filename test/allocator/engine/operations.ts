@@ -110,6 +110,12 @@ function setExcluded(world: World, agent: number): void {
   world.write(Op.SET_EXCLUDED, constraint, agent, world.choices.chance(65) ? 1 : 0);
 }
 
+function excludeAll(world: World): void {
+  const constraint = world.choices.below(world.constraints + 1);
+  if (constraint === world.constraints) world.constraints++;
+  world.write(Op.EXCLUDE_ALL, constraint);
+}
+
 function setQuota(world: World, role: WorldRole): void {
   if (role.parent !== null) return;
   const guarantees = world.choices.chance(70) ? world.amounts(12) : world.amounts(0);
@@ -174,6 +180,9 @@ const CALM: Table = [
   [4, onClient((world, client) => world.write(Op.SET_ROOM, client.id, world.choices.below(5) - 1))],
   [7, onClient(setDemand)],
   [2, (world) => world.write(Op.SET_MOST_GRANTS, world.choices.below(8))],
+  [2, (world) => world.write(Op.SET_MAX_HASHED, world.choices.below(4) - 1)],
+  [2, (world) => world.write(Op.NAME_AGENTS, 0, world.choices.below(2 ** 32))],
+  [1, excludeAll],
 ];
 
 const ALL: Table = [

@@ -30,6 +30,7 @@ function optionsOf(seed: number): PlainOptions {
     ...decide.partly({ offersPerRun: decide.pick([1, 3, 10]) }, 0.3),
     ...decide.partly({ firstOffers: decide.pick([1, 1, 2, 5]) }, 0.6),
     ...(decide.chance(0.2) ? { roleSorter: 'usage', usageHalfLifeMs: 60_000 } : {}),
+    ...decide.partly({ maxHashedAgents: decide.pick([1, 1, 3]) }, 0.5),
   };
 }
 

@@ -1,0 +1,108 @@
+/**
+ * The agents on which some clients may still get a grant in a stage, judged by quota and constraints alone. Twin of
+ * native/core/reach. Without it, a client at its limit would be tried on every agent of the cluster.
+ *
+ * The reach may contain agents without a grant, but never lacks one with a grant. Grants only reduce what quota leaves,
+ * so it is valid until the end of the stage.
+ */
+import { AgentSet } from './agent-set.js';
+import type { EngineRequest } from './demand.js';
+import type { EngineTables } from './visit.js';
+
+export class Reach {
+  isEverywhere = true;
+  /** The agents, unless the reach is everywhere. */
+  readonly agents = new AgentSet();
+  private hasSpecial = false;
+  /** The rows of exclusions whose admitted agents were added. */
+  private readonly constraints = new Set<number>();
+  /** The most of each kind that a uniform agent could offer to the current client, without and with headroom. */
+  private readonly withinLimits: Float64Array;
+  private readonly withinSurplus: Float64Array;
+
+  constructor(private readonly tables: EngineTables) {
+    this.withinLimits = new Float64Array(tables.roles.kinds);
+    this.withinSurplus = new Float64Array(tables.roles.kinds);
+  }
+
+  has(agent: number): boolean {
+    return this.isEverywhere || this.agents.has(agent);
+  }
+
+  clear(): void {
+    this.isEverywhere = false;
+    this.hasSpecial = false;
+    this.agents.clear();
+    this.constraints.clear();
+  }
+
+  addClient(client: number, stage: number): void {
+    const { demands, roles } = this.tables;
+    if (this.isEverywhere || (stage === 1 && !this.mayServeGuarantee(client))) return;
+
+    this.findBounds(roles.clientRole[client]!, stage);
+    if (!demands.states(client)) this.addRequest(client, null);
+    for (const request of demands.of(client)) if (request.wanted > 0) this.addRequest(client, request);
+  }
+
+  /** Whether the client takes a kind that is free somewhere, and of which its role has less than the guarantee. */
+  private mayServeGuarantee(client: number): boolean {
+    const { agents, demands, roles } = this.tables;
+    for (let k = 0, i = roles.clientRole[client]! * roles.kinds; k < roles.kinds; k++, i++) {
+      if (roles.guarantees[i]! > roles.consumed[i]! && agents.headroom[k]! > 0 && demands.takes(client, k)) return true;
+    }
+    return false;
+  }
+
+  private findBounds(role: number, stage: number): void {
+    const { agents, ledger, roles } = this.tables;
+    const top = roles.topRole[role]!;
+    for (let k = 0, i = top * roles.kinds; k < roles.kinds; k++, i++) {
+      const limit = stage === 1 && roles.guarantees[i]! > roles.limits[i]! ? roles.guarantees[i]! : roles.limits[i]!;
+      const left = limit - roles.consumed[i]!;
+      let most = agents.headroom[k]!;
+      if (roles.hasLimits[top] === 1 && left < most) most = left > 0 ? left : 0;
+
+      const isGoverned = agents.isNonScalar[k] === 0;
+      const isCut = isGoverned && stage === 2 && ledger.requiredAny && ledger.surplus(k) < most;
+      this.withinLimits[k] = isGoverned ? most : Infinity;
+      this.withinSurplus[k] = isCut ? ledger.surplus(k) : this.withinLimits[k]!;
+    }
+  }
+
+  /** `request` is null for a client that states no demand. */
+  private addRequest(client: number, request: EngineRequest | null): void {
+    const { agents, ledger, roles } = this.tables;
+    const { withinLimits, withinSurplus } = this;
+    if (this.isEnough(withinSurplus, client, request)) {
+      const own = request?.constraint ?? -1;
+      this.addAdmitted(own >= 0 ? own : roles.clientConstraint[client]!);
+      return;
+    }
+
+    // Quota does not cut reserved, revocable or shared resources.
+    if (!this.hasSpecial) this.agents.addAll(agents.special);
+    this.hasSpecial = true;
+
+    // If only headroom is in the way, the skipped agents must be opened when the surplus grows.
+    if (!this.isEnough(withinLimits, client, request)) return;
+    for (let k = 0; k < roles.kinds; k++) if (withinSurplus[k]! < withinLimits[k]!) ledger.holdBack(k);
+  }
+
+  private isEnough(amounts: Float64Array, client: number, request: EngineRequest | null): boolean {
+    const { roles } = this.tables;
+    if (!roles.reachesMinimum(roles.clientMinimum[client]!, amounts, 0)) return false;
+    if (request === null) return amounts.some((amount) => amount > 0);
+    return request.entries.every(({ kind, amount }) => amounts[kind]! >= amount);
+  }
+
+  private addAdmitted(constraint: number): void {
+    const { agents, excluded } = this.tables;
+    if (constraint < 0 || constraint >= excluded.length) {
+      this.isEverywhere = true;
+    } else if (!this.constraints.has(constraint)) {
+      this.constraints.add(constraint);
+      this.agents.addAll(agents.stocked, excluded[constraint]);
+    }
+  }
+}
