@@ -96,6 +96,7 @@ export const LONG = [
   'e2e/secrets',
   'e2e/strict-agents',
   'e2e/task-groups',
+  'e2e/team-permissions',
   'e2e/unauthenticated',
   'e2e/what-if',
   'e2e/word-count-inputs',

@@ -1,12 +1,13 @@
 /**
  * Parses access control lists (ACLs) in Mesos' JSON format. Each action has a list of rules, each with `principals` and
  * objects; `permissive` is the default when no rule matches. Unknown names are rejected: a misspelled rule would forbid
- * nothing.
+ * nothing. `teams` and `operators` are additions of mete.
  */
 import { closestName } from '../base/closest-name.js';
 import { invalid } from '../base/errors.js';
 import { type Fields, isObject } from '../base/fields.js';
 import { ACTIONS, AUTHORIZABLE_PATHS, type ListName, type ObjectKind, RANGE } from './actions.js';
+import { readNames, readTeams, type Teams } from './teams.js';
 
 /** The principals or objects that a rule matches: any, none, or a list of names. */
 export type Entity = { readonly type: 'ANY' | 'NONE' } | { readonly type: 'SOME'; readonly values: readonly string[] };
@@ -19,6 +20,9 @@ export interface Rule {
 export interface Acls {
   readonly permissive: boolean;
   readonly lists: { readonly [L in ListName]?: readonly Rule[] };
+  readonly teams?: Teams;
+  /** Principals that may do everything. */
+  readonly operators?: readonly string[];
 }
 
 interface ListForm {
@@ -87,9 +91,15 @@ function readRule(value: unknown, field: string, { objects, kind }: ListForm): R
 
 /** Parses ACLs. `source` is the field name in errors. Throws MeteError (INVALID_ARGUMENT). */
 export function readAcls(json: unknown, source = 'acls'): Acls {
-  const fields = objectFields(json, source);
+  const { teams, operators, ...fields } = objectFields(json, source);
+  const people = {
+    ...(operators === undefined ? {} : { operators: readNames(operators, `${source}.operators`) }),
+    ...(teams === undefined ? {} : { teams: readTeams(teams, `${source}.teams`) }),
+  };
+
   const lists: Record<string, Rule[]> = {};
-  let permissive = true;
+  // Teams and operators would mean nothing if all others could do the same.
+  let permissive = teams === undefined && operators === undefined;
   for (const [name, value] of Object.entries(fields)) {
     const field = `${source}.${name}`;
     if (name === 'permissive') {
@@ -99,14 +109,14 @@ export function readAcls(json: unknown, source = 'acls'): Acls {
     }
     const form = LISTS.get(name);
     if (form === undefined) {
-      const like = closestName(name, LISTS.keys());
+      const like = closestName(name, [...LISTS.keys(), 'teams', 'operators']);
       const hint = like === null ? 'remove it' : `did you mean ${like}?`;
       reject(source, name, 'unknown ACL', hint);
     } else if (Array.isArray(value)) {
       lists[name] = value.map((rule, i) => readRule(rule, `${field}[${i}]`, form));
     } else reject(field, value, 'it is not a list', 'write [{"principals": …}, …]');
   }
-  return { permissive, lists };
+  return { permissive, lists, ...people };
 }
 
 function entityJson(entity: Entity): object {
@@ -114,7 +124,7 @@ function entityJson(entity: Entity): object {
 }
 
 /** Converts ACLs back to JSON; defaults are written out. */
-export function aclsToJson({ permissive, lists }: Acls): object {
+export function aclsToJson({ permissive, lists, ...people }: Acls): object {
   const all = Object.entries(lists).map(([name, rules = []]) => {
     const { objects } = LISTS.get(name)!;
     const json = (rule: Rule): object => {
@@ -122,5 +132,5 @@ export function aclsToJson({ permissive, lists }: Acls): object {
     };
     return [name, rules.map(json)];
   });
-  return { permissive, ...(Object.fromEntries(all) as object) };
+  return { permissive, ...people, ...(Object.fromEntries(all) as object) };
 }

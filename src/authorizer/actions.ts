@@ -96,10 +96,17 @@ export const ACTIONS = {
   MANAGE_JOBS: row('manage_jobs', 'roles', 'role'),
   /** Not in Mesos: roles whose jobs a principal may see with their tasks, history and sandboxes. */
   READ_JOBS: row('read_jobs', 'roles', 'role'),
+  /** Not in Mesos: roles in which the two lists above also cover frameworks, volumes and `mete exec`. */
+  SHARE_ROLE: row('share_roles', 'roles', 'role'),
 } as const;
 
 export type Action = keyof typeof ACTIONS;
 export type ListName = (typeof ACTIONS)[Action]['list'];
+
+export const ALL_ACTIONS = Object.keys(ACTIONS) as readonly Action[];
+
+/** `permissive` does not grant these, so that ACLs from before their lists permit nothing new. */
+export const ONLY_BY_RULE: ReadonlySet<Action> = new Set(['MANAGE_JOBS', 'READ_JOBS', 'SHARE_ROLE'] as const);
 
 /**
  * The action whose rules decide about another one that has none. So a command that an operator runs on an agent needs

@@ -5,8 +5,9 @@
  * A request without a principal or object matches only rules with ANY (allowed) or NONE (forbidden). Executors
  * authenticate by a token with claims instead of a principal: they are authorized only for containers below their own.
  */
-import type { Acls, Entity, Rule } from './acls.js';
-import { type Action, ACTIONS, INSTEAD, type ObjectKind, RANGE } from './actions.js';
+import type { Acls, Entity } from './acls.js';
+import { type Action, ACTIONS, ALL_ACTIONS, type ObjectKind, ONLY_BY_RULE, RANGE } from './actions.js';
+import { rulesOf, type SourcedRule } from './rules.js';
 
 /** The claims of an executor's token, used instead of a principal. */
 export interface Claims {
@@ -24,8 +25,17 @@ export interface Authorizer {
   readonly approves: (subject: Subject, action: Action, object?: string, container?: string) => boolean;
 }
 
+interface Decision extends Pick<SourcedRule, 'source'> {
+  readonly allows: boolean;
+}
+
+export interface RuleAuthorizer extends Authorizer {
+  /** The first rule that matches; undefined if none does. */
+  readonly decide: (principal: string | null, action: Action, object?: string) => Decision | undefined;
+}
+
 /** A rule in a form that is fast to match. */
-interface CompiledRule {
+interface CompiledRule extends Decision {
   readonly principals: ReadonlySet<string> | 'ANY' | 'NONE';
   readonly objects: ReadonlySet<string> | 'ANY' | 'NONE';
   /** Matches the roles of `a/%` or the numbers of a range; null if `objects` is used. */
@@ -49,30 +59,31 @@ export function bothApprove(one: Authorizer, other: Authorizer): Authorizer {
   return { approves: (...request) => one.approves(...request) && other.approves(...request) };
 }
 
-export function createAuthorizer({ permissive, lists }: Acls): Authorizer {
-  const rules = new Map<Action, readonly CompiledRule[]>();
-  for (const action of Object.keys(ACTIONS) as Action[]) {
-    const instead = INSTEAD[action];
-    const hasRules = instead === undefined || lists[ACTIONS[action].list] !== undefined;
-    const { list, kind } = ACTIONS[hasRules ? action : instead];
-    rules.set(
-      action,
-      (lists[list] ?? []).flatMap((rule) => compileRule(rule, kind)),
-    );
-  }
+/** Whether the subject may change all that is in a role, as the members of its team may, and not only its jobs. */
+export function managesRole({ approves }: Authorizer, subject: Subject, role: string): boolean {
+  return approves(subject, 'SHARE_ROLE', role) && approves(subject, 'MANAGE_JOBS', role);
+}
+
+export function createAuthorizer(acls: Acls): RuleAuthorizer {
+  const compile = (action: Action): CompiledRule[] =>
+    rulesOf(acls, action).flatMap((rule) => compileRule(rule, ACTIONS[action].kind));
+  const rules = new Map(ALL_ACTIONS.map((action) => [action, compile(action)]));
+
+  const decide: RuleAuthorizer['decide'] = (principal, action, object) => {
+    const about = ACTIONS[action].kind === 'any' ? undefined : object;
+    for (const rule of rules.get(action)!) {
+      const { principals, objects, pattern } = rule;
+      if (!matches(principals, principal ?? undefined)) continue;
+      if (pattern === null ? matches(objects, about) : about !== undefined && pattern(about)) return rule;
+    }
+    return undefined;
+  };
+
   return {
+    decide,
     approves(subject, action, object, container) {
       if (subject !== null && typeof subject !== 'string') return approvesExecutor(subject, action, container);
-      const about = ACTIONS[action].kind === 'any' ? undefined : object;
-      for (const rule of rules.get(action)!) {
-        const { principals, objects, pattern } = rule;
-        if (!matches(principals, subject ?? undefined)) continue;
-        if (pattern === null) {
-          if (matches(objects, about)) return principals !== 'NONE' && objects !== 'NONE';
-        } else if (about !== undefined && pattern(about)) return principals !== 'NONE';
-      }
-      // Only a rule grants these, so that ACLs from before their lists permit nothing new.
-      return permissive && action !== 'MANAGE_JOBS' && action !== 'READ_JOBS';
+      return decide(subject, action, object)?.allows ?? (acls.permissive && !ONLY_BY_RULE.has(action));
     },
   };
 }
@@ -88,17 +99,18 @@ function matches(entity: CompiledRule['objects'], value: string | undefined): bo
 }
 
 /** Compiles a rule. Wildcard roles (`a/%`) and ranges become separate rules, placed before the exact names. */
-function compileRule({ principals, objects }: Rule, kind: ObjectKind): CompiledRule[] {
-  const subjects = compileEntity(principals);
-  if (objects.type !== 'SOME') return [{ principals: subjects, objects: objects.type, pattern: null }];
+function compileRule({ principals, objects, source }: SourcedRule, kind: ObjectKind): CompiledRule[] {
+  const allows = principals.type !== 'NONE' && objects.type !== 'NONE';
+  const common = { principals: compileEntity(principals), allows, source };
+  if (objects.type !== 'SOME') return [{ ...common, objects: objects.type, pattern: null }];
   const compiled: CompiledRule[] = [];
   const plain = new Set<string>();
   for (const value of objects.values) {
     const pattern = patternOf(value, kind);
     if (pattern === null) plain.add(value);
-    else compiled.push({ principals: subjects, objects: new Set(), pattern });
+    else compiled.push({ ...common, objects: new Set(), pattern });
   }
-  return [...compiled, { principals: subjects, objects: plain, pattern: null }];
+  return [...compiled, { ...common, objects: plain, pattern: null }];
 }
 
 function patternOf(value: string, kind: ObjectKind): CompiledRule['pattern'] {
@@ -113,10 +125,10 @@ function compileEntity(entity: Entity): CompiledRule['objects'] {
 }
 
 /** An authorizer whose ACLs a reload replaces. */
-export class LiveAuthorizer implements Authorizer {
+export class LiveAuthorizer implements RuleAuthorizer {
   /** Counts the changes. */
   generation = 0;
-  private current: Authorizer;
+  private current: RuleAuthorizer;
 
   constructor(public acls: Acls) {
     this.current = createAuthorizer(acls);
@@ -124,6 +136,8 @@ export class LiveAuthorizer implements Authorizer {
 
   readonly approves: Authorizer['approves'] = (subject, action, object, container) =>
     this.current.approves(subject, action, object, container);
+
+  readonly decide: RuleAuthorizer['decide'] = (...request) => this.current.decide(...request);
 
   replace(acls: Acls): void {
     this.acls = acls;

@@ -4,7 +4,7 @@
  *
  * - `mete-task` in a rule stands for the principal's own work that runs as root, or as the user that replaces root.
  * - The framework of jobs has several users. A principal sees its own jobs; for others, each job counts as a framework.
- * - `read_jobs` shows the jobs of a role, whatever their user is.
+ * - `read_jobs` shows the jobs of a role, whatever their user is. With `share_roles`, it shows all work of the role.
  */
 import { usersInLabels } from '../protocol/job-identity.js';
 import type { FrameworkInfo } from '../protocol/messages/framework.js';
@@ -14,7 +14,7 @@ import type { Authorizer, Subject } from './authorizer.js';
 export type ViewAction =
   'VIEW_FRAMEWORK' | 'VIEW_TASK' | 'VIEW_EXECUTOR' | 'VIEW_CONTAINER' | 'ACCESS_SANDBOX' | 'ATTACH_CONTAINER_INPUT';
 
-export type ViewedFramework = Pick<FrameworkInfo, 'runsJobs' | 'user' | 'principal' | 'labels' | 'roles'>;
+export type ViewedFramework = Pick<FrameworkInfo, 'runsJobs' | 'user' | 'principal' | 'labels' | 'role' | 'roles'>;
 
 /** Whether `read_jobs` shows the subject a part of a framework that runs in this role. */
 export function mayReadJobs(
@@ -23,7 +23,8 @@ export function mayReadJobs(
   { runsJobs }: Pick<ViewedFramework, 'runsJobs'>,
   role: string | undefined,
 ): boolean {
-  return runsJobs === true && role !== undefined && approves(subject, 'READ_JOBS', role);
+  if (role === undefined || !approves(subject, 'READ_JOBS', role)) return false;
+  return runsJobs === true || approves(subject, 'SHARE_ROLE', role);
 }
 
 /** Whether the subject may view a part of a framework that runs as the user `named`. */
@@ -46,7 +47,9 @@ export function mayViewPart(
 }
 
 export function mayViewFramework(authorizer: Authorizer, subject: Subject, framework: ViewedFramework): boolean {
-  if (framework.roles?.some((role) => mayReadJobs(authorizer, subject, framework, role)) === true) return true;
+  const { roles = [] } = framework;
+  const used = roles.length === 0 ? [framework.role] : roles;
+  if (used.some((role) => mayReadJobs(authorizer, subject, framework, role))) return true;
 
   const users = framework.runsJobs === true ? usersInLabels(framework) : [];
   if (users.length === 0) return mayViewPart(authorizer, subject, 'VIEW_FRAMEWORK', framework);

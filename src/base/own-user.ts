@@ -11,3 +11,9 @@ export function accountName(): string | null {
 export function ownUser(): string {
   return accountName() ?? (process.env['MESOS_SANDBOX'] === undefined ? 'nobody' : 'root');
 }
+
+/** The user of a framework. If none is named, the master may replace the login by the principal's task user. */
+export function frameworkUser(named?: string): { readonly user: string; readonly userIsLogin?: boolean } {
+  const user = named ?? ownUser();
+  return named !== undefined || user === 'root' ? { user } : { user, userIsLogin: true };
+}

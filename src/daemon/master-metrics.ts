@@ -1,4 +1,4 @@
-/** The metrics of a master at `/metrics`. A standby has those of its process, and `mete_master_leading`. */
+/** The metrics of a master at `/metrics`. A standby has those of its process, and of its part in the election. */
 import { JOB_METRICS, type JobFigures } from '../jobs/shell/metrics.js';
 import type { MasterState } from '../master/core/state.js';
 import type { RegistrySpace } from '../platform/storage/registrar.js';
@@ -11,11 +11,15 @@ import {
   type ProcessFigures,
   type Sample,
 } from '../platform/telemetry/typed-metrics.js';
+import type { MasterJson } from '../protocol/master-responses.js';
 import { fromMilli } from '../resources/amount.js';
 
 export interface MasterFigures extends ProcessFigures {
   /** Null unless the master leads. */
   readonly state: MasterState | null;
+  readonly isContending: boolean;
+  /** Empty unless the master has won an election. */
+  readonly masters: readonly MasterJson[];
   readonly jobs: JobFigures;
   readonly registry: (RegistrySpace & { readonly budgetBytes: number; readonly principalBudgetBytes: number }) | null;
 }
@@ -42,6 +46,15 @@ function amounts(of: 'total' | 'used'): Read {
 
 export const MASTER_METRICS: readonly Metric<MasterFigures>[] = [
   gauge('mete_master_leading', '1 if this master leads.', [], ({ state }) => Number(state !== null)),
+  gauge('mete_master_contending', '1 if this master is in the election.', [], ({ isContending }) =>
+    Number(isContending),
+  ),
+  gauge('mete_master_standbys', 'Masters that could take over; only with --zk.', [], ({ masters }) =>
+    masters.length === 0 ? [] : masters.filter(({ state }) => state === 'standby').length,
+  ),
+  gauge('mete_master_acls_differ', "1 if the ACLs of a master differ from the leader's.", ['master'], ({ masters }) =>
+    masters.map(({ address, same_acls: isSame }) => [Number(isSame === false), address]),
+  ),
   gauge(
     'mete_agents',
     'Agents by state: connected, disconnected, awaited (not back since the failover) or unreachable.',

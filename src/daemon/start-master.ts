@@ -58,6 +58,7 @@ import { type HistorySettings, TaskHistory } from '../master/shell/history/histo
 import { MESOS_VERSION } from '../protocol/mesos-version.js';
 import { Leadership } from '../master/shell/leadership.js';
 import type { LeadershipStatus } from '../master/shell/leadership-status.js';
+import { MasterRoster, requestReport } from '../master/shell/master-roster.js';
 import { MessageLimit } from '../master/shell/message-limit.js';
 import { watchRecentUse } from '../master/shell/recent-use.js';
 import { Revocations } from '../master/shell/revocations.js';
@@ -310,6 +311,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
   const state = createMaster(config);
   /** Stops the driver, so that no effect is performed after the exit. */
   const leave = (reason: string, code: number): void => {
+    roster.stop();
     jobs?.stop();
     driver.stop();
     onExit(reason, code);
@@ -379,9 +381,20 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     leave: (reason) => leave(reason, 1),
   });
   Object.assign(handlers, { driver, leadership, tokens });
+  const roster = new MasterRoster({
+    self: masterInfo,
+    version,
+    acls: () => state.authorizer?.acls,
+    isLeading: () => leadership.isElected,
+    candidates: async () => (await options.election?.candidates?.()) ?? [],
+    requestReport: (address, signal) => requestReport(options.tls ?? null, address, signal),
+    nowMs,
+    log,
+  });
   const metrics = watchProcess();
   const recentUse = watchRecentUse(state, nowMs);
   const close = async (): Promise<void> => {
+    roster.stop();
     jobs?.stop();
     driver.stop();
     await Promise.all([history?.close(), archive?.close()]);
@@ -400,6 +413,8 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
       tls,
       reloadFailures: options.reloadFailures,
       state: leadershipStatus().type === 'leading' ? state : null,
+      isContending: leadership.isContending,
+      masters: hasStandbys && leadership.isElected ? roster.list() : [],
       jobs: jobFiguresOf(jobs?.list() ?? [], nowMs()),
       registry:
         space === undefined
@@ -416,6 +431,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     ...served,
     ...routeOptions(options),
     leadershipStatus,
+    roster,
     jobRoutes: (access) => jobRoutes({ state, access, leadershipStatus, jobs, store }),
   });
   log('info', 'master listening', { address: masterInfo.pid, id: masterInfo.id, engine: state.allocator.engineName });
@@ -428,6 +444,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     await close();
     throw failure.error;
   }
+  if (hasStandbys) void roster.watch();
   const whitelist = options.whitelist === undefined ? null : watchHosts(options.whitelist, driver, log);
   const stop = async (): Promise<void> => {
     whitelist?.stop();

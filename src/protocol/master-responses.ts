@@ -437,3 +437,17 @@ export interface FileJson {
   readonly uid: string;
   readonly gid: string;
 }
+
+/** An entry of `/masters`. */
+export interface MasterJson {
+  readonly address: string;
+  readonly hostname: string;
+  /** `missing`: it has left the election within the last day. */
+  readonly state: 'leading' | 'standby' | 'missing';
+  /** Null: it has not responded. */
+  readonly release: string | null;
+  /** Whether it has the ACLs of the leader. Null: it has not responded, or is older than 0.3.0. */
+  readonly same_acls: boolean | null;
+  /** When it was last in the election. */
+  readonly seen_time: number;
+}

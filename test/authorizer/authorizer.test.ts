@@ -90,7 +90,7 @@ test('[B91] without ACLs for an action `permissive` decides; the default is true
     // Only a rule grants the jobs of others.
     assert.equal(
       createAuthorizer(readAcls({})).approves('ops', action, 'x'),
-      !['MANAGE_JOBS', 'READ_JOBS'].includes(action),
+      !['MANAGE_JOBS', 'READ_JOBS', 'SHARE_ROLE'].includes(action),
     );
     assert.equal(createAuthorizer(readAcls({ permissive: false })).approves('ops', action, 'x'), false);
   }
@@ -98,7 +98,7 @@ test('[B91] without ACLs for an action `permissive` decides; the default is true
 
 test('[B92] every action has its own ACL, whose rules apply only to it', () => {
   assert.equal(new Set(ALL.map((action) => ACTIONS[action].list)).size, ALL.length);
-  assert.equal(ALL.length, 59);
+  assert.equal(ALL.length, 60);
   for (const action of ALL) {
     const { kind } = ACTIONS[action];
     const what = kind === 'path' ? '/metrics/snapshot' : '7';
@@ -132,7 +132,7 @@ test('[B92] every action has its own ACL, whose rules apply only to it', () => {
 
 test('[B92] a/% matches roles at any depth below a, but not a itself', () => {
   const roles = ALL.filter((action) => ACTIONS[action].kind === 'role');
-  assert.equal(roles.length, 17);
+  assert.equal(roles.length, 18);
   for (const action of roles) {
     const rules = [{ principals: some('ops'), objects: some('eng/%') }];
     const { approves } = createAuthorizer(readAcls(aclsOf(action, rules, false)));

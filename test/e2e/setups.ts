@@ -24,19 +24,22 @@ export interface Setup {
   readonly name: 'open' | 'secured';
   /** The role in which the usual user may run work. Commands get it by METE_ROLE; job files must name it. */
   readonly role: string;
+  /** The file of ACLs in docs/examples; default: acls.json. */
+  readonly acls?: string;
   /** Why the setup is unavailable. */
   readonly missing: string | false;
 }
 
 export const OPEN: Setup = { name: 'open', role: '*', missing: false };
 export const SECURED: Setup = { name: 'secured', role: 'ads', missing: !canSwitchUser() && 'it needs root' };
+export const SECURED_TEAMS: Setup = { ...SECURED, acls: 'teams.json' };
 
 /** Defines tests once for each setup. */
 export function forEachSetup(define: (setup: Setup) => void): void {
   for (const setup of [OPEN, SECURED]) void describe(setup.name, { skip: setup.missing }, () => define(setup));
 }
 
-const ROLES = { alice: 'ads', bob: 'web', ops: '*' } as const;
+const ROLES = { alice: 'ads', carol: 'ads', bob: 'web', ops: '*' } as const;
 export type Person = keyof typeof ROLES;
 
 /** Stands in for the account `mete`; every Linux has it. */
@@ -81,7 +84,8 @@ export async function prepareSite(ground: Ground, setup: Setup, masterFlags: rea
   const certs = join(ground.directory, 'mete-certs');
   const etc = join(ground.directory, 'etc');
   cpSync(join(certs, 'm1'), etc, { recursive: true });
-  cpSync(join(ROOT, 'docs/examples/acls.json'), join(etc, 'acls.json'));
+  const acls = readFileSync(join(ROOT, 'docs/examples', setup.acls ?? 'acls.json'), 'utf8');
+  writeFileSync(join(etc, 'acls.json'), acls.replace('["a1", "a2"]', '["m2", "m3"]'));
   const config = join(etc, 'master.json');
   writeFileSync(config, JSON.stringify({ ...(JSON.parse(readFileSync(config, 'utf8')) as object), acls: 'acls.json' }));
   const { uid, gid } = findUser(SERVICE_ACCOUNT);

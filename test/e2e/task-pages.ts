@@ -19,7 +19,7 @@ export const CASES = [
   ...inFolder(
     'operate',
     `agents audit-log authentication authorization backup deploy load-balancers monitoring quotas reload task-users tls
-    upgrade`,
+    teams upgrade`,
   ),
 ];
 export const CASES_WITH_IMAGES = inFolder('run', 'containers images networks');

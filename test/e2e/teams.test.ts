@@ -157,7 +157,7 @@ describe('two teams', { skip: SECURED.missing }, () => {
     for (const args of refused) assert.equal((await mete('bob', 'run', ...args)).code, 64, args.join(' '));
     const detached = await mete('bob', 'run', '-d', '--user', 'daemon', '--', 'id');
     assert.deepEqual([detached.code, detached.stderr.includes('as user daemon (ACL run_tasks)')], [64, true]);
-    assert.equal((await mete('ops', 'exec', 'shop', '--', 'true')).code, 64);
+    assert.equal((await mete('ops', 'exec', 'shop', '--', 'true')).code, 0);
     const denied = (action: string): RegExp => new RegExp(`"action":"${action}","principal":"bob".*"result":"denied"`);
     const audit = (): string => readFileSync(join(ground.directory, 'audit'), 'utf8');
     await waitFor('the entries', () => denied('SUBSCRIBE').test(audit()) && denied('LAUNCH_TASK').test(audit()), audit);

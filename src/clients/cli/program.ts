@@ -75,7 +75,7 @@ export const GROUPS: readonly Group[] = [
   },
   {
     heading: CLUSTER,
-    commands: ['state', 'agents', 'frameworks', 'tasks', 'offers', 'roles'],
+    commands: ['state', 'agents', 'frameworks', 'tasks', 'offers', 'masters', 'roles'],
     load: async () => (await import('./views/commands.js')).addViewCommands,
   },
   {
@@ -95,7 +95,7 @@ export const GROUPS: readonly Group[] = [
   },
   {
     heading: OPERATORS,
-    commands: ['quota', 'weight', 'maintenance', 'reserve', 'volume'],
+    commands: ['quota', 'weight', 'maintenance', 'reserve', 'volume', 'permissions'],
     load: async () => (await import('./operators/commands.js')).addOperatorCommands,
   },
   {

@@ -1,9 +1,11 @@
 /** Requests to the master. They are repeated while it does not respond, since clients take an error for a lost job. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MeteError } from '../../base/errors.js';
+import { ownUser } from '../../base/own-user.js';
 import type { JobRecord, JobRecordsJson } from '../../protocol/job-records.js';
 import { clientOf, contextOf } from '../cli/client-flags.js';
 import type { CommandContext } from '../cli/context.js';
+import { defaultUser } from '../cli/default-user.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { refused, SlurmError, UNKNOWN_JOB } from './errors.js';
 import type { Options } from './options.js';
@@ -40,6 +42,17 @@ export function connect(context: CommandContext, retryMs = RETRY_MS, signal?: Ab
     }
     return null;
   };
+}
+
+/** The environment with METE_USER, if the cluster does not run the caller's jobs under the caller's login. */
+export async function withJobUser(
+  request: MasterClient,
+  environment: CommandContext['environment'],
+): Promise<CommandContext['environment']> {
+  if (environment['METE_USER']) return environment;
+
+  const user = await defaultUser(request);
+  return user === ownUser() ? environment : { ...environment, METE_USER: user };
 }
 
 /** `--clusters` may only name this one. Throws SlurmError. */

@@ -2,7 +2,7 @@
 import { ownUser } from '../../base/own-user.js';
 import { printableCell } from '../../base/printable.js';
 import { submitterOf } from '../../protocol/job-records.js';
-import { CLUSTER_NAME, connect, readJobs } from './cluster.js';
+import { CLUSTER_NAME, connect, readJobs, withJobUser } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import { refused } from './errors.js';
 import type { FieldValue } from './formats.js';
@@ -223,7 +223,7 @@ export const sacct: SlurmCommand = {
     const jobs = await readJobs(connect(context), {
       number: ids?.map(({ number }) => number),
       name: options.list('name'),
-      user: usersOf(options, context.environment, !isOfAll),
+      user: usersOf(options, await withJobUser(connect(context), context.environment), !isOfAll),
       role: options.list('accounts'),
       since,
       until: until === Infinity ? undefined : until,

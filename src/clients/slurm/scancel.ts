@@ -5,7 +5,7 @@ import { groupBy } from '../../base/group-by.js';
 import type { JobRecord } from '../../protocol/job-records.js';
 import type { TaskSignal } from '../../protocol/messages/task-signals.js';
 import type { MasterClient } from '../cli/master-client.js';
-import { connect, NUMBERS_PER_REQUEST, readJobs } from './cluster.js';
+import { connect, NUMBERS_PER_REQUEST, readJobs, withJobUser } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import type { Environment } from './environment.js';
 import { refused, SlurmError, UNKNOWN_JOB } from './errors.js';
@@ -65,7 +65,7 @@ async function selectRows(
     number: ids?.map(({ number }) => number),
     // Unlike squeue, it takes one name, which may have commas.
     name: options.has('name') ? [options.get('name')!] : undefined,
-    user: usersOf(options, environment),
+    user: usersOf(options, await withJobUser(request, environment)),
     role: options.list('account'),
     active: true,
   });

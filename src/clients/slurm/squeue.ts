@@ -1,6 +1,6 @@
 /** squeue: lists waiting and running jobs, and on request those that have ended lately. */
 import { submitterOf } from '../../protocol/job-records.js';
-import { CLUSTER_NAME, connect, readJobs } from './cluster.js';
+import { CLUSTER_NAME, connect, readJobs, withJobUser } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import { printDependency } from './dependencies.js';
 import { UNKNOWN_JOB } from './errors.js';
@@ -158,7 +158,7 @@ export const squeue: SlurmCommand = {
     const states: readonly State[] = readStates(words);
     const hasEnded = states.some((state) => !isActive({ state }));
     const since = Date.now() / 1000 - MIN_JOB_AGE_SECONDS;
-    const user = usersOf(options, context.environment);
+    const user = usersOf(options, await withJobUser(connect(context), context.environment));
     const filters = { name: options.list('name'), user, role: options.list('account') };
     const period = ids !== undefined ? {} : hasEnded ? { since } : { active: true as const };
     const number = ids?.map((id) => id.number);

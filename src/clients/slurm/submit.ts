@@ -9,7 +9,7 @@ import { withShortage } from '../../protocol/legacy-text.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { type Allocation, allocationOf } from './allocation.js';
-import { checkClusters } from './cluster.js';
+import { checkClusters, withJobUser } from './cluster.js';
 import { dependenciesOf, type Follower, isSingleton } from './dependencies.js';
 import { asText, type Environment, formerPatterns, jobEnvironment, jobRole, jobUser } from './environment.js';
 import { malformed, refused, SlurmError } from './errors.js';
@@ -141,9 +141,10 @@ export interface Submission {
 
 /** The job without its program and output. Throws SlurmError. */
 export async function jobOf(submission: Submission, request: MasterClient): Promise<NewJob> {
-  const { defaultName, command, environment } = submission;
+  const { defaultName, command } = submission;
   const options = withImpliedTasks(submission.options);
   checkClusters(options);
+  const environment = await withJobUser(request, submission.environment);
   const plain = plainFieldsOf(options, environment);
   const displayName = options.get('job-name') || defaultName;
   const array = options.has('array') ? arrayOf(options.get('array')!) : null;

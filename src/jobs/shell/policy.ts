@@ -4,7 +4,7 @@
  */
 import { type Action, TASK_USER } from '../../authorizer/actions.js';
 import { aclDenial, plainRejection, type Rejection } from '../../base/error-facts.js';
-import { priorityRefusal } from '../../master/core/authorization.js';
+import { isPermitted, type Permission, priorityRefusal } from '../../master/core/authorization.js';
 import type { MasterState } from '../../master/core/state.js';
 import { generationOf } from '../../platform/tls/live-credentials.js';
 import type { Credentials } from '../../platform/tls/password-hash.js';
@@ -78,6 +78,10 @@ export class JobPolicy {
       this.state.authorizer?.generation,
     ].join();
     if (before !== `${this.defaultUsers.join()} ${this.accessVersion}`) this.generation++;
+  }
+
+  permits({ principal }: Submitter, needed: Permission): boolean {
+    return isPermitted(this.state, principal, needed);
   }
 
   /** Why the submitter may not run this job; null if it may. */

@@ -99,7 +99,7 @@ export class JobSession {
   /** Whether the client may destroy the volumes of a job and release their disk. Their maker's ACLs apply. */
   mayDeleteVolumes(found: FoundJob): boolean {
     const approves = (action: 'DESTROY_VOLUME' | 'UNRESERVE_RESOURCES', maker: string): boolean =>
-      this.authorizer?.approves(this.client.principal, action, maker) ?? true;
+      this.policy.permits(this.client, { action, object: maker, roles: [roleOf(found.job)] });
     const { volumes = [] } = found.job.stored;
     if (volumes.length === 0) return approves('DESTROY_VOLUME', ownerOf(found) ?? '');
 

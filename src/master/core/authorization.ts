@@ -3,8 +3,10 @@
  * Without ACLs each check is one comparison. Facts: `ActionObject` and its uses in Mesos' master.
  */
 import { type Acls, aclsToJson } from '../../authorizer/acls.js';
-import type { Action } from '../../authorizer/actions.js';
-import type { Subject } from '../../authorizer/authorizer.js';
+import { type Action, TASK_USER } from '../../authorizer/actions.js';
+import { createAuthorizer, managesRole } from '../../authorizer/authorizer.js';
+import { asLists } from '../../authorizer/rules.js';
+import { cached } from '../../base/cached.js';
 import { aclDenial, type Rejection } from '../../base/error-facts.js';
 import { type Purpose, purposeRefusal } from '../../base/peer-certificate.js';
 import { hasImage } from '../../protocol/container-images.js';
@@ -28,11 +30,18 @@ interface AclTexts {
 
 const texts = new WeakMap<Acls, AclTexts>();
 
-/** Agents of earlier releases reject lists that they do not know. Of those, agents check only `read_jobs`. */
-function textsOf(acls: Acls): AclTexts {
-  const { set_priorities: _priorities, manage_jobs: _jobs, read_jobs: readJobs, ...lists } = acls.lists;
+/** Agents before 0.2.0 reject lists that they do not know; later ones ignore them. No agent needs to know teams. */
+function textsOf(written: Acls): AclTexts {
+  const acls = asLists(written);
+  const {
+    set_priorities: _priorities,
+    manage_jobs: _jobs,
+    read_jobs: read,
+    share_roles: shared,
+    ...lists
+  } = acls.lists;
   const released = { acls: JSON.stringify(aclsToJson({ ...acls, lists })) };
-  return readJobs === undefined ? released : { ...released, fullAcls: JSON.stringify(aclsToJson(acls)) };
+  return (read ?? shared) === undefined ? released : { ...released, fullAcls: JSON.stringify(aclsToJson(acls)) };
 }
 
 /** The ACLs and revocations in a message to an agent, which applies them, too. */
@@ -54,6 +63,39 @@ export interface Permission {
   readonly object?: string;
   /** The resource shown in error texts. */
   readonly resource?: Resource;
+  /** If `object` is the principal that owns a volume, reservation or framework: the roles of that thing. */
+  readonly roles?: readonly string[];
+}
+
+/** What a member has made in the roles of a team belongs to the whole team, unless a rule denies the action. */
+export function isPermittedByTeam(
+  { authorizer }: MasterState,
+  principal: string | null,
+  { action, object, roles = [] }: Permission,
+): boolean {
+  if (authorizer === null || roles.length === 0) return false;
+  if (authorizer.decide(principal, action, object)?.allows === false) return false;
+  return roles.every((role) => managesRole(authorizer, principal, role));
+}
+
+export function isPermitted(state: MasterState, principal: string | null, needed: Permission): boolean {
+  const isListed = state.authorizer?.approves(principal, needed.action, needed.object) ?? true;
+  return isListed || isPermittedByTeam(state, principal, needed);
+}
+
+const authorizerOfLists = cached(({ permissive, lists }: Acls) => createAuthorizer({ permissive, lists }));
+
+/**
+ * Whether work runs as the principal's task user, if its client names no user and has only sent its login. That login is
+ * an account of the client's machine: agents are expected to have it only if `run_tasks` permits it. Where that list
+ * permits root, nothing is replaced, because the work could then run as root without having asked for it.
+ */
+export function replacesLogin({ authorizer, settings }: MasterState, principal: string | null, login: string): boolean {
+  if (authorizer === null || settings.rootSubmissions === false) return false;
+
+  const { approves } = authorizerOfLists(authorizer.acls);
+  if (approves(principal, 'RUN_TASK', login) || approves(principal, 'RUN_TASK', 'root')) return false;
+  return authorizer.approves(principal, 'RUN_TASK', TASK_USER);
 }
 
 export function userOfTask({ command, executor }: TaskInfo, frameworkInfo: FrameworkInfo): string {
@@ -216,24 +258,14 @@ export function agentAccessRefusal(
 
 /** Why a framework is not authorized to perform an operation on resources. */
 export function operationRefusal(
-  { authorizer }: MasterState,
+  state: MasterState,
   { info: { principal } }: Framework,
   operation: OperationMessage,
 ): Refusal {
-  if (authorizer === null) return null;
+  if (state.authorizer === null) return null;
   const permissions = requiredPermissions(operation);
-  const refused = permissions.find(({ action, object }) => !isApproved(authorizer, principal, action, object));
+  const refused = permissions.find((needed) => !isPermitted(state, principal ?? null, needed));
   return refused === undefined ? null : `Principal '${principal ?? ''}' no authorized to ${printPermission(refused)}`;
-}
-
-function isApproved(
-  authorizer: NonNullable<MasterState['authorizer']>,
-  principal: string | undefined,
-  action: Action,
-  object: string | undefined,
-): boolean {
-  const subject: Subject = principal ?? null;
-  return authorizer.approves(subject, action, object);
 }
 
 function printPermission({ action, object, resource }: Permission): string {
@@ -318,9 +350,9 @@ function unreservePermissions(
   const permissions: Permission[] = [];
   let hasUnsigned = false;
   for (const resource of resources) {
-    const object = reservationOf(resource)?.principal;
+    const { principal: object, role = '*' } = reservationOf(resource) ?? {};
     if (object === undefined) hasUnsigned = true;
-    else permissions.push({ action: 'UNRESERVE_RESOURCES', object, resource });
+    else permissions.push({ action: 'UNRESERVE_RESOURCES', object, resource, roles: [role] });
   }
   return hasUnsigned ? [...permissions, { action: 'UNRESERVE_RESOURCES' }] : permissions;
 }
@@ -329,6 +361,7 @@ function destroyPermissions(volumes: readonly Resource[]): Permission[] {
   const persistent = volumes.filter(({ disk }) => disk?.persistence !== undefined);
   if (persistent.length === 0) return [{ action: 'DESTROY_VOLUME' }];
   return persistent.map((resource) => {
-    return { action: 'DESTROY_VOLUME', object: resource.disk?.persistence?.principal ?? '', resource };
+    const object = resource.disk?.persistence?.principal ?? '';
+    return { action: 'DESTROY_VOLUME', object, resource, roles: [reservedRole(resource)] };
   });
 }

@@ -47,6 +47,11 @@ export class Leadership {
     return done;
   }
 
+  /** Whether this master is in the election, and so leads or could take over. */
+  get isContending(): boolean {
+    return this.candidacy?.isCertain() === true;
+  }
+
   status(): LeadershipStatus {
     const { leader } = this;
     if (this.isElected) {

@@ -6,11 +6,12 @@ import { auditable } from '../../base/audit.js';
 import type { Exchange } from '../../base/exchange.js';
 import { respondText } from '../../platform/http/responses.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
-import { type Permission, requiredPermissions } from '../core/authorization.js';
+import { isPermittedByTeam, type Permission, requiredPermissions } from '../core/authorization.js';
 import type { ExternalCall, OperatorCall } from '../core/events.js';
 import { refusalOf } from '../core/operators/operator-calls.js';
 import { operationOf, type ResourceCall } from '../core/operators/resources.js';
 import type { MasterState } from '../core/state.js';
+import { frameworkRoles } from '../core/validation/index.js';
 import type { Access, Action } from '../../platform/http/access.js';
 import type { MasterDriver } from './drive-master.js';
 
@@ -29,17 +30,31 @@ const resourcePermissions = (call: ResourceCall): Permission[] => requiredPermis
 
 const only = (action: Action) => (): Permission[] => [{ action }];
 
-/** Killing a task requires the permission to tear down its framework. A principal may always end its own jobs. */
+/** A principal may always end its own jobs. Their framework is no team's: it may also have jobs of former roles. */
 function overFramework(call: { frameworkId: FrameworkId }, state: MasterState, principal: string | null): Permission[] {
   const info = state.frameworks.get(call.frameworkId)?.info;
   if (info?.runsJobs === true && info.principal === principal) return [];
-  return [{ action: 'TEARDOWN_FRAMEWORK', object: info?.principal ?? '' }];
+
+  const roles = info === undefined || info.runsJobs === true ? [] : [...frameworkRoles(info)];
+  return [{ action: 'TEARDOWN_FRAMEWORK', object: info?.principal ?? '', roles }];
 }
+
+/** Killing a task requires the permission to stop its job, or to tear down its framework. */
+const overTask: PermissionsOf<'KILL_TASK'> = (call, state, principal) => {
+  const whole = overFramework(call, state, principal);
+  const framework = state.frameworks.get(call.frameworkId);
+  const role = (framework?.tasks.get(call.taskId) ?? framework?.unreachableTasks.get(call.taskId))?.role;
+  if (role === undefined) return whole;
+
+  if (framework?.info.runsJobs === true && state.authorizer?.approves(principal, 'MANAGE_JOBS', role) === true)
+    return [];
+  return whole.map((needed) => ({ ...needed, roles: [role] }));
+};
 
 /** A new call does not compile without its permissions. */
 const PERMISSIONS: { readonly [T in ExternalCall['type']]: PermissionsOf<T> } = {
   TEARDOWN: overFramework,
-  KILL_TASK: overFramework,
+  KILL_TASK: overTask,
   UPDATE_WEIGHTS: ({ weights }) => weights.map(({ role }) => ({ action: 'UPDATE_WEIGHT', object: role.trim() })),
   UPDATE_QUOTA: ({ configs }) => configs.map(({ role }) => ({ action: 'UPDATE_QUOTA', object: role })),
   SET_QUOTA: ({ role }) => [{ action: 'UPDATE_QUOTA', object: role }],
@@ -78,7 +93,10 @@ export function createOperatorRequests(state: MasterState, driver: MasterDriver,
       const permissionsOf = PERMISSIONS[call.type] as PermissionsOf<OperatorCall['type']>;
       const permissions = permissionsOf(call, state, principal);
       // Every permission is checked, even after a failure.
-      const approvals = permissions.map((needed) => access.approves(principal, needed.action, needed.object));
+      const approvals = permissions.map(
+        (needed) =>
+          access.approves(principal, needed.action, needed.object) || isPermittedByTeam(state, principal, needed),
+      );
       const isAllowed = approvals.every(Boolean);
       if (!isAllowed) {
         const invalid = AUTHORIZE_FIRST.has(call.type) ? null : refusalOf(state, call);

@@ -2,6 +2,7 @@
  * The read-only endpoints of Mesos' older API. State is served by the leader only; health, version, flags and metrics
  * by every master. Large responses are generated in chunks, so that the master is not blocked.
  */
+import { permissionsOf } from '../../authorizer/permissions.js';
 import { defined } from '../../base/defined.js';
 import { parseDuration } from '../../base/duration.js';
 import { invalid, MeteError } from '../../base/errors.js';
@@ -36,8 +37,12 @@ import {
 import { isLeading, type LeadershipStatus } from './leadership-status.js';
 import type { RecentUse } from './recent-use.js';
 import { quotaStatusOf, type ReadContext, scheduleOf, statusOf, weightsOf } from './v1/operator-reads.js';
+import { replacesLogin } from '../core/authorization.js';
+import type { MasterRoster } from './master-roster.js';
 
 export interface ReadOptions {
+  /** Absent: no masters are listed, as in a replay. */
+  readonly roster?: MasterRoster | undefined;
   readonly context: ReadContext;
   readonly leadershipStatus: () => LeadershipStatus;
   /** Metrics that are cheap for any cluster size: process, connections, queue, usage, allocator. */
@@ -223,10 +228,35 @@ export function readRoutes(options: ReadOptions): Route[] {
       READ_WRITE,
     ),
     json('/maintenance/status', (_query, principal) => [printV1Json(clusterStatus, statusOf(context, principal))]),
+    json('/permissions/user', (query, principal) => {
+      const login = query.get('login') ?? 'root';
+      return whole({ user: replacesLogin(state, principal, login) ? 'root' : login });
+    }),
+    json('/masters', () => whole({ masters: options.roster?.list() ?? [] })),
+    json('/masters/self', () => whole(options.roster?.ownReport() ?? {}), PUBLIC),
+    permissionsRoute(context, leadershipStatus),
     ...metricsRoutes(context, quickMetrics, json),
     ...(options.printMetrics === undefined ? [] : [typedMetricsRoute(context, options.printMetrics)]),
     { method: '*', path: '/redirect', handle: (exchange) => redirect(exchange, context, leadershipStatus()) },
   ];
+}
+
+/** The permissions of other principals reveal the ACLs, as `/flags` does. */
+function permissionsRoute({ access, state }: ReadContext, leadershipStatus: () => LeadershipStatus): Route {
+  return {
+    method: 'GET',
+    path: '/permissions',
+    async handle(exchange) {
+      const client = authenticatePrincipal(access, exchange, 'readonly');
+      if (client === REFUSED || !isLeading(exchange, leadershipStatus())) return;
+
+      const principal = new URLSearchParams(exchange.request.query).get('principal') ?? client;
+      if (principal !== client && !access.approves(client, 'VIEW_FLAGS')) {
+        return respondText(exchange, 403, `${FORBIDDEN} You may see only your own permissions (ACL view_flags)`);
+      }
+      await respondPieces(exchange, [JSON.stringify(permissionsOf(state.authorizer?.acls ?? null, principal))]);
+    },
+  };
 }
 
 function typedMetricsRoute({ access }: ReadContext, print: () => Promise<string>): Route {

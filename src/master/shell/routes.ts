@@ -27,6 +27,7 @@ import { agentTokenRoute } from './agent-keys.js';
 import type { MasterDriver } from './drive-master.js';
 import type { TaskHistory } from './history/history.js';
 import { historyRoutes } from './history/routes.js';
+import type { MasterRoster } from './master-roster.js';
 import { createOperatorRequests } from './operator-requests.js';
 import type { RecentUse } from './recent-use.js';
 import { readRoutes } from './routes-read.js';
@@ -53,6 +54,7 @@ export interface RouteOptions {
   readonly history?: TaskHistory | undefined;
   /** The leadership status; absent: a master without an election. */
   readonly leadershipStatus?: () => LeadershipStatus;
+  readonly roster?: MasterRoster;
   readonly access?: AccessOptions;
   /** Files and directories that can be read over HTTP, by their virtual paths. */
   readonly files?: ReadonlyMap<string, string>;
@@ -116,6 +118,7 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
       quickMetrics,
       nowMs,
       version,
+      roster: options.roster,
       recentUse: options.recentUse,
       printMetrics: options.printMetrics,
     }),

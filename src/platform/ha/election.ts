@@ -28,6 +28,8 @@ export interface Election {
    * stops this.
    */
   watch(listener: (leader: MasterInfo | null) => void): () => void;
+  /** The masters that contend now. Throws if the servers do not respond. Absent: there are no other masters. */
+  candidates?(): Promise<MasterInfo[]>;
   /** Closes the session, which ends all candidacies at once. */
   close(): Promise<void>;
 }

@@ -63,6 +63,11 @@ export class EtcdElection implements Election {
     return unwatch;
   }
 
+  async candidates(): Promise<MasterInfo[]> {
+    const { kvs } = await this.client.retry(this.callTimeoutMs, (api) => api.getAll().prefix(this.prefix).exec());
+    return kvs.map(({ key, value }) => parseMasterEntry({ name: key.toString(), form: 'json' }, value));
+  }
+
   private async detectLeader(): Promise<void> {
     try {
       await this.readLeader();

@@ -72,6 +72,17 @@ export class ZooKeeperElection implements Election {
     return unwatch;
   }
 
+  async candidates(): Promise<MasterInfo[]> {
+    const { path } = this.options.url;
+    const names = (await this.session.children(path)) ?? [];
+    const masters: MasterInfo[] = [];
+    for (const entry of names.flatMap((name) => masterEntryOf(name) ?? [])) {
+      const found = await this.session.read(`${path}/${entry.name}`);
+      if (found !== null) masters.push(parseMasterEntry(entry, found.data));
+    }
+    return masters;
+  }
+
   private async detectLeader(): Promise<void> {
     const { session } = this;
     try {

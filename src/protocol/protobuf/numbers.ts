@@ -315,6 +315,7 @@ const INFOS: readonly SchemaNumbers[] = [
       roles: 12,
       offer_filters: [13, { min_allocatable_resources: [1, { quantities: 1 }] }],
       runs_jobs: 100,
+      user_is_login: 101,
     },
   ],
   [

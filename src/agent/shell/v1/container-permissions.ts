@@ -4,6 +4,7 @@
  * may only use containers below its own, as its own user or one of its tasks.
  */
 import { ACTIONS, INSTEAD } from '../../../authorizer/actions.js';
+import { managesRole } from '../../../authorizer/authorizer.js';
 import { aclDenial, type Rejection } from '../../../base/error-facts.js';
 import { ownerOf } from '../../../containers/container-names.js';
 import { canSwitchUser, currentUser } from '../../../containers/launch/users.js';
@@ -49,7 +50,21 @@ function nameFor(subject: Subject, role: string, user: string): string {
   return typeof subject === 'string' && isOwnUser(user, { principal: subject, role }) ? TASK_USER : user;
 }
 
-/** Whether an action is permitted for the user of an executor: by its name, or as the subject's own user. */
+/**
+ * As `nameFor`, in the container of an executor: a colleague's task user counts as the subject's own there. That of a
+ * principal that may run as root does not, because its other tasks may hold an operator's credentials.
+ */
+function nameIn(access: Access, subject: Subject, parent: ParentContainer, user: string): string {
+  const role = roleOfExecutor(parent);
+  const { principal } = parent.framework.info;
+  const isOfColleague =
+    isOwnUser(user, { principal, role }) &&
+    managesRole(access, subject, role) &&
+    !access.approves(principal ?? null, 'RUN_TASK', 'root');
+  return isOfColleague ? TASK_USER : nameFor(subject, role, user);
+}
+
+/** Whether an action is permitted for the user of an executor: by its name, or as work of the subject or its team. */
 function approvesParent(
   access: Access,
   subject: Subject,
@@ -58,7 +73,8 @@ function approvesParent(
   id: string | undefined,
 ): boolean {
   const user = userOf(parent);
-  const names = [user, nameFor(subject, roleOfExecutor(parent), user)];
+  const role = roleOfExecutor(parent);
+  const names = [user, managesRole(access, subject, role) ? TASK_USER : nameFor(subject, role, user)];
   return names.some((name) => access.approves(subject, action, name, id));
 }
 
@@ -101,7 +117,7 @@ export function mayAttach(
   if (action !== 'ATTACH_CONTAINER_INPUT') return true;
   // The input of a shell is a command.
   const role = roleOfExecutor(executor);
-  const runsAs = nameFor(subject, role, user ?? userOf(executor));
+  const runsAs = nameIn(access, subject, executor, user ?? userOf(executor));
   return (
     access.approves(subject, 'LAUNCH_NESTED_CONTAINER_SESSION_AS_USER', runsAs, containerId) &&
     access.approves(subject, 'RUN_COMMAND', role, containerId)
@@ -137,7 +153,7 @@ export function nestedRefusal(
     return isExecutor(subject) ? OWN_ONLY : denialOf(action);
   }
   const role = roleOfExecutor(executor);
-  if (!access.approves(subject, `${action}_AS_USER`, nameFor(subject, role, runsAs), containerId)) {
+  if (!access.approves(subject, `${action}_AS_USER`, nameIn(access, subject, executor, runsAs), containerId)) {
     return denialOf(`${action}_AS_USER`, `the user ${runsAs}`);
   }
   return access.approves(subject, 'RUN_COMMAND', role, containerId) ? null : denialOf('RUN_COMMAND', role);

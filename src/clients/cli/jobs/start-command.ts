@@ -34,6 +34,7 @@ import {
   userOfJob,
 } from './managed/submit.js';
 import { runTask, type Task } from './run-task.js';
+import { defaultUser } from '../default-user.js';
 
 export interface CommandRequest {
   readonly flags: Omit<SplitFlags, 'others'>;
@@ -142,7 +143,10 @@ async function submit(
   }
 
   const local = withFiles(task.files, input === null ? [] : [input]);
-  const describe = () => specOf({ ...given, stdin: input?.name }, local, client);
+  const describe = async () => {
+    const user = userOfJob(task.template.user ?? (await defaultUser(client.request)));
+    return specOf({ ...given, user, stdin: input?.name }, local, client);
+  };
   if (isAsked || driver === null) {
     return submitJob(await describe(), client, driver !== null, context, { arrayOutput: flags.arrayOutput });
   }

@@ -1,4 +1,4 @@
-/** `mete quota`, `mete weight`, `mete maintenance`, `mete reserve` and `mete volume`. */
+/** `mete quota`, `mete weight`, `mete maintenance`, `mete reserve`, `mete volume` and `mete permissions`. */
 import type { Command } from 'commander';
 import { AMOUNTS } from '../../../daemon/settings/cluster-types.js';
 import { duration, number } from '../../../platform/settings/value-types.js';
@@ -9,6 +9,7 @@ import { withOutput } from '../output-format.js';
 import { flagReader } from '../settings-flags.js';
 import { addReserveCommands, addVolumeCommands } from './resource-commands.js';
 import type { ScheduleFlags } from './maintenance.js';
+import type { PermissionFlags } from './permissions.js';
 import type { QuotaFlags } from './roles.js';
 
 const DRY_RUN = ['--dry-run', 'print what would be done'] as const;
@@ -104,10 +105,21 @@ function addMaintenanceCommands(program: Command, context: CommandContext): void
   );
 }
 
+function addPermissionsCommand(program: Command, context: CommandContext): void {
+  withOutput(withClientFlags(program.command('permissions')), context)
+    .description('show what a principal may do, and by which rule')
+    .argument('[principal]', 'default: your own')
+    .option('--acls <path>', "read this file instead of the master's ACLs")
+    .action(async (name: string | undefined, flags: PermissionFlags) => {
+      await (await import('./permissions.js')).showPermissions(name, flags, context);
+    });
+}
+
 export function addOperatorCommands(program: Command, context: CommandContext): void {
   addQuotaCommands(program, context);
   addWeightCommands(program, context);
   addMaintenanceCommands(program, context);
   addReserveCommands(program, context);
   addVolumeCommands(program, context);
+  addPermissionsCommand(program, context);
 }

@@ -1,4 +1,4 @@
-/** `mete state|agents|frameworks|tasks|offers|roles`: tables of the state of a cluster. */
+/** `mete state|agents|frameworks|tasks|offers|masters|roles`: tables of the state of a cluster. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { ERRORS, MeteError } from '../../../base/errors.js';

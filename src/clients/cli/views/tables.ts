@@ -4,10 +4,11 @@
  */
 import type { Fields } from '../../../base/fields.js';
 import { FRAMEWORK_COLUMNS, FRAMEWORK_LISTS, type FrameworkRow } from '../../columns/frameworks.js';
+import { MASTER_COLUMNS, MASTER_LIST } from '../../columns/masters.js';
 import { OFFER_COLUMNS, OFFER_LISTS } from '../../columns/offers.js';
 import { ROLE_COLUMNS, ROLE_LISTS, type RoleRow } from '../../columns/roles.js';
 import { TASK_COLUMNS, TASK_LISTS } from '../../columns/tasks.js';
-import type { AgentListJson, OfferJson, TaskJson } from '../../../protocol/master-responses.js';
+import type { AgentListJson, MasterJson, OfferJson, TaskJson } from '../../../protocol/master-responses.js';
 import type { TerminalSize } from '../table.js';
 import { agentRows, agentTable } from './agent-list.js';
 import { type Rows, scriptTable } from './columns.js';
@@ -90,6 +91,12 @@ export const VIEWS: readonly View[] = [
     path: '/frameworks',
     shortPath: '/offers',
     table: (response) => scriptTable(OFFER_COLUMNS, OFFER_LISTS.script, offersOf(response)),
+  },
+  {
+    name: 'masters',
+    summary: 'list the leader and the standby masters',
+    path: '/masters',
+    table: ({ masters }) => scriptTable(MASTER_COLUMNS, MASTER_LIST, list<MasterJson>(masters)),
   },
   {
     name: 'roles',

@@ -8,7 +8,7 @@ import { rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { defined } from '../../../base/defined.js';
 import { invalid, MeteError } from '../../../base/errors.js';
-import { ownUser } from '../../../base/own-user.js';
+import { frameworkUser } from '../../../base/own-user.js';
 import type { AnyModule, InputFile, OptionValue, Work } from '../../../modules/definition.js';
 import { readOptions } from '../../../modules/check-module.js';
 import type { ModuleTask } from '../../../modules/module-task.js';
@@ -227,7 +227,7 @@ function frameworkInfo(given: RunModuleOptions, module: AnyModule, task: TaskSpe
   const least = { quantities: quantitiesToRecord(needsOf(task).scalarQuantities()) };
   const principal = given.principal ?? given.credential?.principal;
   return {
-    user: given.task?.user ?? ownUser(),
+    ...frameworkUser(given.task?.user),
     name: given.name ?? `mete ${module.name}`,
     failoverTimeoutSeconds: failoverSecondsOf(given),
     checkpoint: given.checkpoint ?? true,

@@ -2,7 +2,7 @@
 import { defined } from '../../../base/defined.js';
 import { MeteError } from '../../../base/errors.js';
 import { UI_HEADER } from '../../../base/exchange.js';
-import { ownUser } from '../../../base/own-user.js';
+import { frameworkUser } from '../../../base/own-user.js';
 import { INPUT_VARIABLE } from '../../../containers/launch/command-variables.js';
 import { basicAuthorization } from '../../../platform/settings/credentials.js';
 import { sendRequest } from '../../../platform/tls/fetch.js';
@@ -44,7 +44,7 @@ export interface ExecuteOptions extends ClientOptions {
 export async function executeCommand(options: ExecuteOptions): Promise<TaskStatus | null> {
   const { name, onStatus, onOutputLost, input = null } = options;
   // The user is that of the framework, so that the master may choose another one for root.
-  const { user = ownUser(), ...template } = options.task;
+  const { user, ...template } = options.task;
   let last: TaskStatus | null = null;
   let output = null as TaskOutput | null;
   const task: OneTask = {
@@ -72,10 +72,10 @@ export async function executeCommand(options: ExecuteOptions): Promise<TaskStatu
   }
 }
 
-function frameworkInfoOf(options: ExecuteOptions, user: string): FrameworkInfo {
+function frameworkInfoOf(options: ExecuteOptions, user: string | undefined): FrameworkInfo {
   const { name, task, principal, credential, frameworkId } = options;
   return {
-    user,
+    ...frameworkUser(user),
     ...commandFramework(name),
     roles: [roleOf(task)],
     capabilities: CLIENT_CAPABILITIES,

@@ -5,7 +5,7 @@
 import type { LogFunction } from '../../../base/core.js';
 import type { ErrorFacts } from '../../../base/error-facts.js';
 import { MeteError } from '../../../base/errors.js';
-import { ownUser } from '../../../base/own-user.js';
+import { frameworkUser } from '../../../base/own-user.js';
 import { CLIENT_CAPABILITIES } from '../../../framework/driver/core/calls.js';
 import { type Scheduler, SchedulerDriver } from '../../../framework/driver/shell/scheduler-driver.js';
 import type { SchedulerDriverOptions } from '../../../framework/driver/shell/scheduler-options.js';
@@ -69,7 +69,7 @@ export class RoleFramework {
     const { role, connection, events, log } = this;
     const principal = connection.credential?.principal;
     const frameworkInfo = {
-      user: ownUser(),
+      ...frameworkUser(),
       name: `${process.title} ${process.pid}`,
       roles: [role],
       capabilities: CLIENT_CAPABILITIES,

@@ -12,7 +12,7 @@ import { hasUnacknowledgedStarts } from '../../../protocol/messages/unacknowledg
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import { NO_DEMAND, stateDemand, validateDemand } from './stated-demand.js';
 import { checkDemandSoon } from './unmet-demand.js';
-import { identityRefusal, isOfJobs, registrationRefusal } from '../authorization.js';
+import { identityRefusal, isOfJobs, registrationRefusal, replacesLogin } from '../authorization.js';
 import { frameworkUpdated } from '../changes.js';
 import { repeatStarts } from '../tasks/reconcile.js';
 import type { MasterEffect } from '../events.js';
@@ -86,7 +86,7 @@ export function subscribe(
   given: MessageOf<'SUBSCRIBE'>,
   effects: MasterEffect[],
 ): void {
-  const call = withIdentity(link, given);
+  const call = withIdentity(state, link, given);
   const { frameworkInfo } = call;
   const id = frameworkInfo.id ?? call.frameworkId;
   const isNew = id === undefined || id === '';
@@ -119,11 +119,12 @@ export function subscribe(
  * Sets what follows from the connection. An authenticated framework may omit its principal. Only the master's own job
  * controllers run jobs, whatever a call claims.
  */
-function withIdentity<C extends Subscription>(link: LinkRecord | undefined, call: C): C {
-  const { runsJobs: _claimed, ...given } = call.frameworkInfo;
+function withIdentity<C extends Subscription>(state: MasterState, link: LinkRecord | undefined, call: C): C {
+  const { runsJobs: _claimed, userIsLogin = false, ...given } = call.frameworkInfo;
   const principal = given.principal ?? link?.principal ?? undefined;
   const own = isOfJobs(link) ? { runsJobs: true } : { name: nameOfOutsider(given.name) };
-  return { ...call, frameworkInfo: { ...given, ...defined({ principal }), ...own } };
+  const user = userIsLogin && replacesLogin(state, principal ?? null, given.user) ? 'root' : given.user;
+  return { ...call, frameworkInfo: { ...given, user, ...defined({ principal }), ...own } };
 }
 
 function subscribeNew(
@@ -238,7 +239,7 @@ export function replaceInfo(
   effects: MasterEffect[],
 ): { readonly status: number; readonly rejection: Rejection } | null {
   const link = framework.link === null ? undefined : state.links.get(framework.link);
-  const call = withIdentity(link, given);
+  const call = withIdentity(state, link, given);
   const refusal = updateRefusal(state, framework, call);
   if (refusal !== null) return { status: 400, rejection: { message: refusal } };
   const forbidden = registrationRefusal(state, call.frameworkInfo, link);

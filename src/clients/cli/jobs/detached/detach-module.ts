@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import type { MasterLocator } from '../../../../base/ensemble-url.js';
 import { MeteError } from '../../../../base/errors.js';
 import type { Fields } from '../../../../base/fields.js';
-import { ownUser } from '../../../../base/own-user.js';
 import { RESOURCES } from '../../../../daemon/settings/cluster-types.js';
 import { loadConfig } from '../../../../daemon/settings/config.js';
 import { RUN_SETTINGS, type RunConfiguration } from '../../../../daemon/settings/run-settings.js';
@@ -46,6 +45,7 @@ import type { ModuleRequest } from '../run-module.js';
 import { detach, mastersFor, refuseAttached, settingFlags } from './detach.js';
 import { fetchOut, outInSandbox, packInputNames, packInputs } from './module-files.js';
 import type { PackedFile } from './package.js';
+import { defaultUser } from '../../default-user.js';
 
 export interface DetachedRequest {
   readonly request: Required<ModuleRequest>;
@@ -92,9 +92,14 @@ export function masterVariable(master: MasterLocator | undefined): Record<string
 }
 
 /** `inputs`: their paths on the driver's machine. */
-function fieldsOf(given: DetachedRequest, { name, code, flags }: Packed, inputs: readonly string[]): Fields {
+async function fieldsOf(
+  given: DetachedRequest,
+  { name, code, flags }: Packed,
+  inputs: readonly string[],
+  client: JobClient,
+): Promise<Fields> {
   const { request, rest, config, driverResources, fields } = given;
-  const { master, user = ownUser() } = config;
+  const { master, user = await defaultUser(client.request) } = config;
   const usual = settingFlags({ settings: RUN_SETTINGS, config: loadConfig(RUN_SETTINGS, {}, {}, undefined) });
   const settings = settingFlags({ settings: RUN_SETTINGS, config }).filter((flag) => !usual.includes(flag));
   const leading = taskArguments(request.flags);
@@ -135,7 +140,7 @@ async function specWithInputs(given: DetachedRequest, module: Packed, client: Jo
   const list = inputs.length > MAX_INPUT_FLAGS ? [await packInputNames(inputs, module.directory)] : [];
   const flagged = list.length > 0 ? [] : inputs.map(({ name }) => name);
   const files = [...(await codeFiles(module, client)), ...list, ...inputs];
-  return specOf(fieldsOf(given, module, flagged), withFiles(localFiles([]), files), client);
+  return specOf(await fieldsOf(given, module, flagged, client), withFiles(localFiles([]), files), client);
 }
 
 /** Inputs that neither the store nor the job can take may be on a shared file system. Throws MeteError. */
@@ -157,7 +162,7 @@ async function specOfModule(
 
     const paths = inputs.map(({ path }) => path);
     const files = withFiles(localFiles([]), await codeFiles(module, client));
-    const spec = await specOf(fieldsOf(given, module, paths), files, client);
+    const spec = await specOf(await fieldsOf(given, module, paths, client), files, client);
     err(`mete: agents need the inputs at the same paths: ${error.reason}; ${error.hint}`);
     return spec;
   }

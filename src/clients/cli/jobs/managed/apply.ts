@@ -18,6 +18,7 @@ import { changeLines, printWarning } from './describe.js';
 import { listJobs } from '../../lookup/job-list.js';
 import { checkPermitted, findJob, type JobSummary } from './requests.js';
 import { userOfJob } from './submit.js';
+import { defaultUser } from '../../default-user.js';
 
 export interface ApplyFlags extends ChangeFlags {
   readonly yes?: boolean;
@@ -39,11 +40,6 @@ function reportRemarks(path: string, remarks: readonly Remark[], flags: ApplyFla
 }
 
 type Apply = (versions: Readonly<Record<string, number>> | null) => Promise<readonly AppliedJob[]>;
-
-/** The user of jobs that name none, as for `mete run`. */
-function defaultUser({ environment: { METE_USER: user } }: CommandContext): string | undefined {
-  return userOfJob(user === '' ? undefined : user);
-}
 
 /** So many jobs are read one by one, because the master's list may be long. */
 const FEW_JOBS = 20;
@@ -71,6 +67,7 @@ async function withRoles(request: MasterClient, jobs: readonly JobSpec[], role =
 /** Sends the files of the jobs. The plan needs their digests, so this precedes the question. */
 async function withFiles(
   jobs: readonly JobSpec[],
+  user: string | undefined,
   request: MasterClient,
   flags: ApplyFlags,
   context: CommandContext,
@@ -81,7 +78,7 @@ async function withFiles(
     store: new StoreClient({ request, upload, report: context.err }),
     isDryRun: flags.dryRun === true,
     currentSpec: async (name: string) => (await findJob(request, name))?.spec ?? null,
-    checkPermitted: () => (checking ??= checkPermitted(request, jobs, defaultUser(context))),
+    checkPermitted: () => (checking ??= checkPermitted(request, jobs, user)),
     warn: (text: string) => context.err(`mete: warning: ${text}`),
   };
 
@@ -91,10 +88,15 @@ async function withFiles(
 }
 
 /** Returns a function that applies the jobs if they still have these versions; with null it only plans. */
-function applying(request: MasterClient, jobs: readonly JobSpec[], context: CommandContext): Apply {
+function applying(
+  request: MasterClient,
+  jobs: readonly JobSpec[],
+  user: string | undefined,
+  context: CommandContext,
+): Apply {
   const { err } = context;
   return async (versions) => {
-    const body = { jobs, user: defaultUser(context), ...(versions === null ? { dry_run: true } : { versions }) };
+    const body = { jobs, user, ...(versions === null ? { dry_run: true } : { versions }) };
     try {
       return ((await request('/apply', body)) as { readonly jobs: readonly AppliedJob[] }).jobs;
     } catch (error) {
@@ -126,11 +128,11 @@ async function applyEach(
   return applied;
 }
 
-function planLines(plan: AppliedJob, given: JobSpec, context: CommandContext): string[] {
+function planLines(plan: AppliedJob, given: JobSpec, usualUser: string | undefined): string[] {
   const { name, action, fields, before, count, stopped, was_stopped: wasStopped } = plan;
   const stays = stopped && wasStopped ? `; it stays stopped until mete restart ${name}` : '';
   if (action === 'unchanged') return [`${name}: unchanged${stays}`];
-  const user = given.user ?? defaultUser(context);
+  const user = given.user ?? usualUser;
   const spec = { ...given, ...(count === null ? {} : { count }), ...(user === undefined ? {} : { user }) };
   const state = stopped === wasStopped ? [] : [stopped ? '  it is stopped' : '  it is resumed'];
   if (plan.unblocks === true) state.push('  it may start instances again');
@@ -172,13 +174,14 @@ export async function applyFile(path: string, flags: ApplyFlags, context: Comman
   }
   if (given.length === 0) context.err('mete: the file has no jobs');
   const request = clientOf(flags, context);
-  const jobs = await withFiles(await withRoles(request, given, role), request, flags, context);
-  const apply = applying(request, jobs, context);
+  const user = userOfJob(context.environment['METE_USER'] || (await defaultUser(request)));
+  const jobs = await withFiles(await withRoles(request, given, role), user, request, flags, context);
+  const apply = applying(request, jobs, user, context);
   const specs = new Map(jobs.map((spec) => [spec.name, spec]));
   let isApplied = true;
   await reportChanges(flags, context, async (report) => {
     const plans = await apply(null);
-    for (const plan of plans) for (const line of planLines(plan, specs.get(plan.name)!, context)) report(line);
+    for (const plan of plans) for (const line of planLines(plan, specs.get(plan.name)!, user)) report(line);
     for (const plan of plans) printWarning(plan, context);
     const isDryRun = flags.dryRun === true;
     if (plans.some(({ action }) => action !== 'unchanged') && !isDryRun && flags.yes !== true) {

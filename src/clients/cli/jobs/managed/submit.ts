@@ -3,7 +3,6 @@ import type { MasterLocator } from '../../../../base/ensemble-url.js';
 import { invalid, MeteError } from '../../../../base/errors.js';
 import type { Fields } from '../../../../base/fields.js';
 import { DEFAULT_MASTER } from '../../../../base/mesos-defaults.js';
-import { ownUser } from '../../../../base/own-user.js';
 import { hasEnded } from '../../../columns/jobs.js';
 import { credentialOfClient } from '../../../../platform/settings/credentials.js';
 import type { RunConfiguration } from '../../../../daemon/settings/run-settings.js';
@@ -74,7 +73,7 @@ export async function connectJobs(config: ClientSettings, { environment, err }: 
 }
 
 /** A job without a user runs as a framework of root does, so agents replace that user as for attached commands. */
-export function userOfJob(user = ownUser()): string | undefined {
+export function userOfJob(user: string | undefined): string | undefined {
   return user === 'root' ? undefined : user;
 }
 

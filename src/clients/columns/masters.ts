@@ -1,0 +1,19 @@
+/** The columns of masters, for `mete masters` and the web UI. */
+import type { MasterJson } from '../../protocol/master-responses.js';
+import type { SharedColumn } from './column.js';
+
+function aclsText({ state, same_acls: isSame }: MasterJson): string {
+  if (state === 'leading') return 'in force';
+  if (isSame === null) return 'unknown';
+  return isSame ? 'same' : 'DIFFERENT';
+}
+
+export const MASTER_LIST = ['address', 'host', 'state', 'version', 'acls'] as const;
+
+export const MASTER_COLUMNS: Readonly<Record<(typeof MASTER_LIST)[number], SharedColumn<MasterJson>>> = {
+  address: { title: 'Address', value: ({ address }) => address },
+  host: { title: 'Host', value: ({ hostname }) => hostname },
+  state: { title: 'State', value: ({ state }) => state },
+  version: { title: 'Version', value: ({ release }) => release ?? 'unknown' },
+  acls: { title: 'ACLs', value: aclsText },
+};
