@@ -1,4 +1,4 @@
-/** Follows docs/operate/production.md on six machines, with a failover and a restore after the loss of all data. */
+/** Follows docs/operate/production.md on six machines, with a new authority, a failover and a restore after the loss of all data. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ensureDist } from '../../scripts/lib/dist.mjs';
@@ -62,6 +62,34 @@ async function replaceMaster(production: Production): Promise<void> {
   await until(async () => (await pagesOf(production)) === 'hello\nhello');
 }
 
+/** Each stage leaves the leader and the instances as they are. In the end, masters and etcd reject old certificates. */
+async function replaceAuthority(production: Production): Promise<void> {
+  const instances = await instancesOf(production);
+  const leader = await leaderOf(production);
+  await production.run(OPERATOR, 'mete certs revoke carol; cp -r mete-certs old');
+
+  const [trust, restart, issue, finish] = stepsOf('Replace the authority');
+  for (const step of [trust, restart, issue, finish, restart]) {
+    await production.follow(step!);
+    await production.await(stepsOf('Failover')[0]!);
+    assert.equal(await leaderOf(production), leader);
+  }
+
+  const [prometheus, targets] = stepsOf('Monitoring');
+  await production.follow(prometheus!);
+  await production.await(targets!);
+
+  await production.run(OPERATOR, 'for name in ops m2; do cp mete-certs/ca.crt old/$name; done');
+  await production.run(OPERATOR, `! ${curlWith('old/ops')} -f https://10.77.0.1:5050/jobs`);
+  await production.run(OPERATOR, `! ${curlWith('old/m2')} https://10.77.0.1:2379/version`);
+  await production.run(OPERATOR, `! ${curlAs('carol')} -f https://10.77.0.1:5050/jobs`);
+
+  // The instances have started under the old authority, and must still outlive a restart of their agent.
+  for (const agent of AGENTS) await production.run(agent, 'systemctl restart mete-agent');
+  await until(async () => (await production.run(OPERATOR, 'mete exec site.0 -- echo in || true')) === 'in');
+  assert.deepEqual(await instancesOf(production), instances);
+}
+
 async function followPage(production: Production): Promise<void> {
   await setUp(production);
   await until(async () => (await pagesOf(production)) === 'hello\nhello');
@@ -81,6 +109,7 @@ async function followPage(production: Production): Promise<void> {
     `curl -sf --cacert mete-certs/ca.crt -u admin:${password} https://10.77.0.1:5050/jobs`,
   );
 
+  await replaceAuthority(production);
   await replaceMaster(production);
 
   // The leader's machine is lost, with its member of etcd.

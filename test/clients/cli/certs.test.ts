@@ -308,3 +308,42 @@ test('[B95] invalid uses of --etcd and --set are rejected before anything is wri
   for (const [args, expected] of cases) assert.match((await certs('issue', ...args)).err, expected);
   assert.deepEqual(readdirSync(dir), before);
 });
+
+test('a new authority takes three stages, in which certificates keep their names, ends and revocations', async (t) => {
+  const { dir, certs } = certsIn(t);
+  const certificateOf = (name: string) => new X509Certificate(readFileSync(join(dir, name, 'tls.crt')));
+  const trust = (file = 'm1/ca.crt') => new Tls({ ca: join(dir, file) });
+  const accepts = (one: X509Certificate): boolean[] =>
+    [trust(), trust('m1/etcd-ca.crt')].map(({ material }) =>
+      material.ca.some((pem) => one.verify(new X509Certificate(pem).publicKey)),
+    );
+
+  await certs('init');
+  await certs('issue', '--etcd', 'm1=10.77.0.1');
+  await certs('issue', 'guest', 'leaver', '--days', '7');
+  const old = { m1: certificateOf('m1'), guest: certificateOf('guest'), leaver: certificateOf('leaver') };
+  assert.match((await certs('rotate', 'issue')).err, /the next stage is trust/);
+
+  assert.match((await certs('rotate', 'trust')).out, /restart etcd/);
+  const both = trust().material.ca;
+  await certs('rotate', 'trust');
+  await certs('revoke', 'leaver');
+  assert.deepEqual([trust().material.ca, trust().material.crl.length], [both, 2]);
+  assert.match((await certs('rotate', 'finish')).err, /the next stage is issue/);
+
+  assert.match((await certs('rotate', 'issue')).out, /not renewed.*leaver/);
+  assert.deepEqual([old.m1, certificateOf('m1')].flatMap(accepts), [true, true, true, true]);
+  assert.equal(certificateOf('m1').subjectAltName, old.m1.subjectAltName);
+  assert.equal(
+    Math.round((Date.parse(certificateOf('guest').validTo) - Date.parse(old.guest.validTo)) / 86_400_000),
+    0,
+  );
+
+  await certs('rotate', 'finish');
+  await certs('issue', 'later');
+  assert.deepEqual([old.m1, certificateOf('later')].flatMap(accepts), [false, false, true, true]);
+
+  // Jobs have the id of the certificate that submitted them.
+  await certs('revoke', 'guest');
+  for (const one of [old.leaver, old.guest, certificateOf('guest')]) assert.ok(trust().revoked.has(certificateId(one)));
+});

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { MeteError } from '../../../base/errors.js';
 import { PURPOSES, type Purpose } from '../../../base/peer-certificate.js';
 import { rejectValue } from '../../../platform/settings/setting.js';
-import { readJsonFile, readTextFile } from '../../../platform/settings/text-file.js';
+import { readJsonFile } from '../../../platform/settings/text-file.js';
 import { integer, oneOf } from '../../../platform/settings/value-types.js';
 import {
   type Certificate,
@@ -17,10 +17,17 @@ import {
   issueCertificate,
   peerOf,
   type Revocation,
-  revocationList,
 } from '../../../platform/tls/certificates.js';
 import type { CommandContext } from '../context.js';
 import { isNameOfPurpose } from '../../../platform/tls/purposes.js';
+import {
+  AUTHORITY_KEY,
+  readAuthority,
+  revocationsIn,
+  writeEtcdTrust,
+  writeRevocations,
+  writeTrust,
+} from './authority.js';
 import {
   addSettings,
   configurationsFor,
@@ -29,7 +36,7 @@ import {
   givenSettings,
   isGenerated,
 } from './configuration.js';
-import { environmentOf, membersIn, settingsOfCluster, withMembers, writeMembers, writeTrust } from './etcd.js';
+import { environmentOf, membersIn, settingsOfCluster, withMembers, writeMembers } from './etcd.js';
 import { hashedCredentials, hasPassword, randomPassword } from './passwords.js';
 import { writeFile as write } from './write-file.js';
 
@@ -51,19 +58,17 @@ export interface IssueFlags {
   readonly set?: readonly string[];
 }
 
-const DAYS = integer({ min: 1, max: 36_500 });
+export const DAYS = integer({ min: 1, max: 36_500 });
 
 const PURPOSE = oneOf(PURPOSES);
 
-const AUTHORITY_KEY = 'ca.key';
-const REVOKED = 'revoked.json';
 /**
  * Lists every issued certificate, because one stays valid after it is renewed or its directory is removed. Earlier
  * releases listed only renewed ones, hence the name of the file.
  */
 const ISSUED = 'renewed.json';
 
-const DAY_MS = 24 * 3600 * 1000;
+export const DAY_MS = 24 * 3600 * 1000;
 
 /** Every machine can use its certificate for itself. */
 const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
@@ -89,14 +94,6 @@ export function initAuthority({ dir, name, days }: InitFlags, { out }: CommandCo
   out(`next: mete certs issue NAME=HOST …${dir === 'mete-certs' ? '' : ` --dir ${dir}`}`);
 }
 
-function readAuthority(dir: string): Certificate {
-  const hint = 'run mete certs init first, or set --dir';
-  return {
-    cert: readTextFile(join(dir, FILES.ca), '--dir', hint),
-    key: readTextFile(join(dir, AUTHORITY_KEY), '--dir', hint),
-  };
-}
-
 interface Wanted {
   readonly name: string;
   readonly hosts: readonly string[];
@@ -117,20 +114,20 @@ function wantedOf(text: string): Wanted {
 }
 
 /** The hosts of an existing certificate. */
-function hostsIn(certificate: X509Certificate): string[] {
+export function hostsIn(certificate: X509Certificate): string[] {
   const names = certificate.subjectAltName?.split(', ') ?? [];
   const hosts = names.map((entry) => entry.replace(/^(DNS|IP Address):/, '')).filter((host) => !isNameOfPurpose(host));
   return hosts.map((host) => (isIP(host) === 6 ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host));
 }
 
 /** The certificates of a directory, by name. */
-function certificatesIn(dir: string): Map<string, X509Certificate> {
+export function certificatesIn(dir: string): Map<string, X509Certificate> {
   const names = readdirSync(dir).filter((name) => existsSync(join(dir, name, FILES.cert)));
   return new Map(names.map((name) => [name, new X509Certificate(readFileSync(join(dir, name, FILES.cert)))]));
 }
 
 /** The purpose that a certificate states; null: none, as those of earlier versions. */
-function purposeIn(certificate: X509Certificate): Purpose | null {
+export function purposeIn(certificate: X509Certificate): Purpose | null {
   return peerOf(certificate)?.purposes?.[0] ?? null;
 }
 
@@ -185,7 +182,7 @@ function daysLeftOf(authority: Certificate, dir: string): number {
   const { validTo } = new X509Certificate(authority.cert);
   const days = (Date.parse(validTo) - Date.now()) / DAY_MS;
   if (days > 0) return days;
-  return rejectValue('--dir', dir, `its authority expired on ${validTo}`, 'run mete certs init with another --dir');
+  return rejectValue('--dir', dir, `its authority expired on ${validTo}`, 'replace it with mete certs rotate');
 }
 
 const TEXTS = { master: 'a master', agent: 'an agent', user: 'a user', any: 'any purpose' } as const;
@@ -233,7 +230,7 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
     issued.push([name, new X509Certificate(made.cert).serialNumber, purpose]);
     return { ...plan, settings, made };
   });
-  write(join(dir, ISSUED), `${JSON.stringify(issued)}\n`);
+  writeIssued(dir, issued);
   if (etcd) writeMembers(dir, members);
 
   for (const certificate of certificates) {
@@ -256,7 +253,7 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
     const member = etcd ? members.find((other) => other.name === name) : undefined;
     if (member !== undefined) {
       write(join(place, FILES.etcdEnvironment), environmentOf(member, members));
-      writeTrust(place, authority, revocationsIn(dir));
+      writeEtcdTrust(dir, name);
     }
 
     out(`${place}: for ${[TEXTS[purpose ?? 'any'], ...hosts].join(', ')}, ${Math.round(days)} days`);
@@ -270,12 +267,16 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
 type Issued = readonly [name: string, serialNumber: string, purpose?: Purpose | null];
 
 /** The listed certificates, and those in the directory that an earlier release has not listed. */
-function issuedIn(dir: string, known: ReadonlyMap<string, X509Certificate>): Issued[] {
+export function issuedIn(dir: string, known: ReadonlyMap<string, X509Certificate>): Issued[] {
   const path = join(dir, ISSUED);
   const listed = existsSync(path) ? (readJsonFile(path, '--dir') as Issued[]) : [];
   const keys = new Set(listed.map(([name, serialNumber]) => `${name}/${serialNumber}`));
   const unlisted = [...known].filter(([name, { serialNumber }]) => !keys.has(`${name}/${serialNumber}`));
   return [...listed, ...unlisted.map(([name, found]): Issued => [name, found.serialNumber, purposeIn(found)])];
+}
+
+export function writeIssued(dir: string, issued: readonly Issued[]): void {
+  write(join(dir, ISSUED), `${JSON.stringify(issued)}\n`);
 }
 
 /** Makes a key once, and returns it. */
@@ -301,21 +302,12 @@ function writeConfiguration(dir: string, place: string, purpose: Purpose | null,
   }
 }
 
-/** The first certificate of `ca.crt` and its revocation list. Other authorities and their lists may follow. */
-const OWN_AUTHORITY =
-  /(-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----)\s*(?:-----BEGIN X509 CRL[\s\S]*?END X509 CRL-----\s*)?/;
-
-function revocationsIn(dir: string): Revocation[] {
-  const path = join(dir, REVOKED);
-  return existsSync(path) ? (readJsonFile(path, '--dir') as Revocation[]) : [];
-}
-
 export function revokeCertificates(
   names: readonly string[],
   { dir }: { readonly dir: string },
   { out }: CommandContext,
 ): void {
-  const authority = readAuthority(dir);
+  readAuthority(dir); // fails with a hint if the directory has none
   const atMs = Date.now();
   const removal = (name: string): string => `mete certs password ${name} --remove`;
   const issued = issuedIn(dir, certificatesIn(dir));
@@ -329,14 +321,11 @@ export function revokeCertificates(
   const before = revocationsIn(dir);
   const known = new Set(before.map(({ serialNumber }) => serialNumber));
   const all = [...before, ...revoked.filter(({ serialNumber }) => !known.has(serialNumber))];
-  write(join(dir, REVOKED), `${JSON.stringify(all, null, 2)}\n`);
-  const ca = authority.cert.replace(OWN_AUTHORITY, (_, own: string) => `${own}\n${revocationList(authority, all)}`);
-  const places = readdirSync(dir).filter((name) => existsSync(join(dir, name, FILES.ca)));
-  for (const place of ['.', ...places]) write(join(dir, place, FILES.ca), ca);
+  writeRevocations(dir, all);
+  writeTrust(dir);
   out(`revoked ${names.join(', ')}; copy ${join(dir, FILES.ca)} to all machines, which read it within a second`);
 
   const members = membersIn(dir).filter(({ name }) => existsSync(join(dir, name)));
-  for (const { name } of members) writeTrust(join(dir, name), authority, all);
   const hasMaster = issued.some(([name, , purpose]) => purpose === 'master' && names.includes(name));
   if (hasMaster && members.length > 0) {
     out(

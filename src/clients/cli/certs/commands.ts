@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import type { CommandContext } from '../context.js';
 import type { InitFlags, IssueFlags } from './certs.js';
 import type { HashFlags, PasswordFlags } from './passwords.js';
+import type { RotateFlags } from './rotate.js';
 
 const DIRECTORY = ['--dir <path>', 'directory of the authority', 'mete-certs'] as const;
 
@@ -47,6 +48,15 @@ export function addCertsCommands(program: Command, context: CommandContext): voi
     .option(...DIRECTORY)
     .action(async (names: string[], flags: { readonly dir: string }) => {
       (await import('./certs.js')).revokeCertificates(names, flags, context);
+    });
+  group
+    .command('rotate')
+    .description('replace the authority of a running cluster in three stages; each says what to copy and restart')
+    .argument('<stage>', 'trust, then issue, then finish')
+    .option(...DIRECTORY)
+    .option('--days <n>', 'lifetime of the new authority in days', '3650')
+    .action(async (stage: string, flags: RotateFlags) => {
+      (await import('./rotate.js')).rotateAuthority(stage, flags, context);
     });
   addPasswordCommands(group, context);
 }

@@ -3,14 +3,12 @@
  * also the server, peer and client certificate of its member. etcd accepts only certificates with the purpose `master`,
  * so it needs no users or passwords; agents and clients find the leader by the addresses of the masters.
  */
-import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { hostPort } from '../../../base/host-port.js';
 import { rejectValue } from '../../../platform/settings/setting.js';
 import { readJsonFile } from '../../../platform/settings/text-file.js';
-import { type Certificate, type Revocation, revocationListInDer } from '../../../platform/tls/certificates.js';
 import { namesOfPurposes } from '../../../platform/tls/purposes.js';
 import { FILES, type MachineSettings } from './configuration.js';
 import { writeFile } from './write-file.js';
@@ -98,10 +96,4 @@ export function environmentOf({ name, ip }: Member, members: readonly Member[]):
   return Object.entries(variables)
     .map(([variable, value]) => `ETCD_${variable}=${value}\n`)
     .join('');
-}
-
-/** Writes the authority and its revocation list as two files: etcd cannot read a `ca.crt` that has both. */
-export function writeTrust(place: string, authority: Certificate, revoked: readonly Revocation[]): void {
-  writeFile(join(place, FILES.etcdAuthority), new X509Certificate(authority.cert).toString());
-  writeFile(join(place, FILES.etcdRevocations), revocationListInDer(authority, revoked));
 }

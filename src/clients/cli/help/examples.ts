@@ -133,6 +133,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'certs init': CERTS,
   'certs issue': CERTS,
   'certs revoke': [['mete certs revoke ops']],
+  'certs rotate': [['mete certs rotate trust', 'the first stage']],
   'certs password': [['mete certs password admin']],
   'certs hash': [['mete certs hash ops', 'asks for the password']],
   'registry show': [['mete registry show --work-dir /var/lib/mete']],
