@@ -26,7 +26,7 @@ import { NOT_CANONICAL, type Read } from './frame-reader.js';
 import { countFrame, mayExceed } from './frame-scan.js';
 import type { FrameWriter } from './frame-writer.js';
 import { type Message, MESSAGES, type MessageType, OPCODES } from '../messages/messages.js';
-import { messageNodesAt, readableBy } from './older-peers.js';
+import { areReadableBy, messageNodesAt, readableBy } from './older-peers.js';
 import { pack } from './pack.js';
 import { compileReads } from './read-compiler.js';
 import { MAX_REPEATED_FRAME_BYTES, withoutRepeats } from './repeats.js';
@@ -105,11 +105,14 @@ export function encodeFrame(messages: readonly Message[], version = PROTOCOL_VER
   return writer.end();
 }
 
-/** A frame with columns (columns.ts); null if there are none, or if the frame would exceed a limit. */
-function encodeColumns(messages: readonly WithColumns<Message>[]): Uint8Array | null {
+/** The first protocol version whose peers understand all kinds of columns. */
+const COLUMNS_VERSION = 5;
+
+/** A frame with columns (columns.ts); null if there are none, if it would exceed a limit, or must be converted. */
+function encodeColumns(messages: readonly WithColumns<Message>[], version: number): Uint8Array | null {
   const joined = intoColumns(messages);
-  if (joined === null) return null;
-  const { writer, writes, writeColumns } = OWN_FORM;
+  if (joined === null || !areReadableBy(version, joined)) return null;
+  const { writer, writes, writeColumns } = formAt(version);
   writer.begin(true);
   writer.list(joined.reduce((items, { more }) => items + (more === undefined ? 2 : 4), 0));
   try {
@@ -164,11 +167,11 @@ export interface Peer {
 /** Encodes messages as frames, in order; a single long message gets its own frame. Throws like `encodeFrame`. */
 export function encodeFrames(given: readonly WithColumns<Message>[], peer: Peer = {}): Uint8Array[] {
   const version = commonVersion(peer.protocolVersion);
-  const frame = version === PROTOCOL_VERSION ? encodeColumns(given) : null;
+  const frame = version >= COLUMNS_VERSION ? encodeColumns(given, version) : null;
   if (frame !== null) return [frame];
   const { onLong = ({ message }) => message, onUnreadable = () => undefined } = peer;
   const messages = intoRows(given);
-  if (version === PROTOCOL_VERSION) return framesOf(messages, version, onLong);
+  if (areReadableBy(version, messages)) return framesOf(messages, version, onLong);
   const others: Message[] = [];
   const readable = readableBy(version, messages, (message, error) => {
     const instead = onLong({ message, bytes: 0, reason: error.message });

@@ -167,7 +167,8 @@ export function appendRows<M extends Message>(out: { push(message: M): unknown }
   for (let i = 0; i < columns.taskIds.length; i++) out.push(messageAt(first, columns, i) as M);
 }
 
-function messageAt(first: Message, { taskIds, uuids, timestamps, names, indices }: Columns, i: number): Message {
+function messageAt(first: Message, columns: Columns, i: number): Message {
+  const { taskIds, uuids, timestamps, names, indices } = columns;
   const id = taskIds[i]!;
   if (first.type === 'RUN_TASK') {
     const { task } = first;
@@ -176,11 +177,20 @@ function messageAt(first: Message, { taskIds, uuids, timestamps, names, indices 
   }
 
   if (timestamps === undefined) return { ...(first as Acknowledgement), taskId: id, uuid: uuidAt(uuids!, i) };
-  const timestamp = timestamps[i]!;
-  const own = uuids === undefined ? { timestamp } : { uuid: uuidAt(uuids, i), timestamp };
-  if (first.type === 'UPDATE') return { type: 'UPDATE', status: { ...first.status, taskId: id, ...own } };
-  const { update } = first as MessageOf<'STATUS_UPDATE'>;
-  return { type: 'STATUS_UPDATE', update: { ...update, status: { ...update.status, taskId: id, ...own }, ...own } };
+  if (first.type === 'UPDATE') return { type: 'UPDATE', status: statusAt(first.status, columns, i) };
+
+  const { update: like } = first as MessageOf<'STATUS_UPDATE'>;
+  const status = statusAt(like.status, columns, i);
+  const update = { ...like, status, timestamp: timestamps[i]! };
+  if (status.uuid !== undefined) update.uuid = status.uuid;
+  return { type: 'STATUS_UPDATE', update };
+}
+
+/** The status of a row that follows `first`. */
+export function statusAt(first: TaskStatus, { taskIds, uuids, timestamps }: Columns, row: number): TaskStatus {
+  const status = { ...first, taskId: taskIds[row]!, timestamp: timestamps![row]! };
+  if (uuids !== undefined) status.uuid = uuidAt(uuids, row);
+  return status;
 }
 
 function uuidAt(uuids: Uint8Array, row: number): Uint8Array {

@@ -8,12 +8,14 @@ import { type Check, compileChecks } from '../schema/check-compiler.js';
 import { type Message, MESSAGES, type MessageType } from '../messages/messages.js';
 import { findFault } from '../schema/refusal.js';
 import { type Node, nodeOf, sinceOf } from '../schema/shape.js';
-import { nodesAt } from '../versions.js';
+import { nodesAt, PROTOCOL_VERSION } from '../versions.js';
 
 /** Schemas and checks of a protocol version. */
 interface Dialect {
   readonly nodes: ReadonlyMap<MessageType, Node>;
   readonly checks: ReadonlyMap<MessageType, Check>;
+  /** Messages that differ at most by newer fields. The encoder omits these, so the messages need no check. */
+  readonly compatible: ReadonlySet<MessageType>;
 }
 
 const dialects = new Map<number, Dialect>();
@@ -30,9 +32,43 @@ function dialectAt(version: number): Dialect {
   const types = (Object.keys(MESSAGES) as MessageType[]).filter((type) => sinceOf(MESSAGES[type]) <= version);
   const nodes = new Map(types.map((type) => [type, at(nodeOf(MESSAGES[type]))] as const));
   const checks = new Map(compileChecks([...nodes.values()], { open: true }).map((check, i) => [types[i]!, check]));
-  const dialect = { nodes, checks };
+  const compatible = new Set(types.filter((type) => takesAllValues(nodes.get(type)!, nodeOf(MESSAGES[type]))));
+  const dialect = { nodes, checks, compatible };
   dialects.set(version, dialect);
   return dialect;
+}
+
+/** Whether a node of an older version has all words and limits of the current one, in the fields that it knows. */
+function takesAllValues(older: Node, current: Node): boolean {
+  switch (older.kind) {
+    case 'text':
+    case 'bytes':
+      return older.maxLength >= (current as typeof older).maxLength;
+    case 'word':
+      return older.words.length === (current as typeof older).words.length;
+    case 'list': {
+      const { maxLength, item } = current as typeof older;
+      return older.maxLength >= maxLength && takesAllValues(older.item, item);
+    }
+    case 'map': {
+      const { maxKeyLength, maxEntries, value } = current as typeof older;
+      return older.maxKeyLength >= maxKeyLength && older.maxEntries >= maxEntries && takesAllValues(older.value, value);
+    }
+    case 'object': {
+      const fields = new Map((current as typeof older).fields.map(({ name, node }) => [name, node]));
+      return older.fields.every(({ name, node }) => takesAllValues(node, fields.get(name)!));
+    }
+    default:
+      return true;
+  }
+}
+
+/** Whether a peer can decode these valid messages without a conversion. */
+export function areReadableBy(version: number, messages: readonly Message[]): boolean {
+  if (version >= PROTOCOL_VERSION) return true;
+
+  const { checks, compatible } = dialectAt(version);
+  return messages.every((message) => compatible.has(message.type) || checks.get(message.type)?.(message) === true);
 }
 
 /** Returns the messages that a peer can decode, in order; calls `onUnreadable` for the others. */
@@ -41,8 +77,9 @@ export function readableBy(
   messages: readonly Message[],
   onUnreadable: (message: Message, error: MeteError) => void,
 ): readonly Message[] {
+  if (areReadableBy(version, messages)) return messages;
+
   const { nodes, checks } = dialectAt(version);
-  if (messages.every((message) => checks.get(message.type)?.(message) === true)) return messages;
   return messages.flatMap((message) => {
     const node = nodes.get(message.type);
     const check = checks.get(message.type);
