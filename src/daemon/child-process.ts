@@ -13,13 +13,6 @@ import { isReadyMessage, isStartFailedMessage } from './lifecycle.js';
 const START_MS = 30_000;
 const STOP_MS = 15_000;
 
-/**
- * Size of V8's young generation, in MB, for masters and load generators. Their objects live as long as a task takes and
- * would be promoted at the default of 16. It grows only as needed.
- */
-const BUSY_FLAGS = ['--max-semi-space-size=64'];
-const BUSY_COMMANDS: readonly (string | undefined)[] = ['master', 'load-part'];
-
 export interface ChildDaemon {
   readonly name: string;
   readonly child: ChildProcess;
@@ -41,8 +34,7 @@ export function startChild(
   const log = logPath(workDir, name);
   const file = openSync(log, 'a');
   // In a process group of its own, so that Ctrl-C reaches only the parent, which stops its children in order.
-  const flags = BUSY_COMMANDS.includes(args[0]) ? BUSY_FLAGS : [];
-  const child = spawn(self.execPath, [...flags, ...self.args, ...args], {
+  const child = spawn(self.execPath, [...self.args, ...args], {
     stdio: ['ignore', file, file, 'ipc'],
     env: environment,
     detached: true,

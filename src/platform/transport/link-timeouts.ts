@@ -10,9 +10,19 @@ import type { TransportLimits } from './transport.js';
 /** Checks within the shorter of the two timeouts. */
 const SWEEPS = 4;
 
+/**
+ * Each ping is a system call, and 5,000 in a row would pause a master for 100 ms. So the pings of a check are sent in
+ * slices, over the first half of the time until the next check.
+ */
+const SLICE_MS = 20;
+const MIN_SLICE = 16;
+
 export class LinkTimeouts {
   readonly links = new Set<LinkEnd>();
   private timer: NodeJS.Timeout | null = null;
+  /** Quiet connections that the last check has yet to ping. */
+  private unpinged: LinkEnd[] = [];
+  private sliceTimer: NodeJS.Timeout | undefined;
   private readonly sweepMs: number;
   private readonly idleSweeps: number;
   private readonly firstSweeps: number;
@@ -38,6 +48,8 @@ export class LinkTimeouts {
     if (this.links.size > 0 || this.timer === null) return;
     clearInterval(this.timer);
     this.timer = null;
+    clearTimeout(this.sliceTimer);
+    this.unpinged = [];
   }
 
   /** Closes all connections. */
@@ -46,6 +58,9 @@ export class LinkTimeouts {
   }
 
   private sweep(): void {
+    // A busy process may be behind with the slices.
+    this.pingInSlices(Infinity);
+
     for (const link of this.links) {
       link.quietSweeps++;
       link.sweeps++;
@@ -57,8 +72,20 @@ export class LinkTimeouts {
         link.hasTimedOut = true;
         link.end(CLOSE.POLICY_VIOLATION, `idle timeout: nothing received for ${this.limits.idleTimeoutMs} ms`);
       } else if (link.quietSweeps * 2 >= this.idleSweeps) {
-        link.ping();
+        this.unpinged.push(link);
       }
     }
+
+    const slices = this.sweepMs / 2 / SLICE_MS;
+    this.pingInSlices(Math.max(MIN_SLICE, Math.ceil(this.unpinged.length / slices)));
+  }
+
+  private pingInSlices(size: number): void {
+    clearTimeout(this.sliceTimer);
+    for (const link of this.unpinged.splice(-size)) {
+      if (link.quietSweeps > 0 && this.links.has(link)) link.ping();
+    }
+
+    if (this.unpinged.length > 0) this.sliceTimer = setTimeout(() => this.pingInSlices(size), SLICE_MS).unref();
   }
 }

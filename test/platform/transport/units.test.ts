@@ -150,3 +150,22 @@ test('a native port that cannot be reached is done without', async (t) => {
 function acceptKey(key: string): string {
   return createHash('sha1').update(`${key}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`).digest('base64');
 }
+
+test('thousands of quiet connections are pinged a few at a time, each once before the next check', (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout', 'setInterval'] });
+  const watch = new LinkTimeouts({ ...DEFAULT_LIMITS, idleTimeoutMs: 40_000 }, false);
+  const pinged: number[] = [];
+  const links = Array.from({ length: 5000 }, (_, i) => ({ quietSweeps: 1, sweeps: 0, ping: () => pinged.push(i) }));
+  for (const link of links) watch.add(link);
+
+  t.mock.timers.tick(10_000);
+  watch.delete(links[0]);
+  links[1].quietSweeps = 0;
+  for (let ms = 0, before = 0; ms < 9000; ms += 20) {
+    assert.ok(pinged.length - before <= 20);
+    before = pinged.length;
+    t.mock.timers.tick(20);
+  }
+
+  assert.deepEqual([pinged.length, new Set(pinged).size, Math.min(...pinged)], [4998, 4998, 2]);
+});
