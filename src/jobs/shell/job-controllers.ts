@@ -51,7 +51,7 @@ import type { Webhooks } from './webhooks.js';
 const EVENTS_PER_TURN = 8192;
 
 export interface JobControllersOptions {
-  readonly driver: Pick<MasterDriver, 'open' | 'receive' | 'takesColumns' | 'gone' | 'operate'>;
+  readonly driver: Pick<MasterDriver, 'open' | 'receive' | 'gone' | 'operate'>;
   readonly state: MasterState;
   readonly clock: Clock;
   /** The time of day, if it can differ from `clock`: after it was set, or the machine was suspended. */
@@ -273,8 +273,7 @@ class Controllers implements JobControllers {
     const own = calls.map((call) => this.inherited.divert(call, toHost)).filter((call) => call !== null);
 
     // As single events, the acknowledgements of a large array would fill the master's queue and delay its launches.
-    const joined = driver.takesColumns ? intoColumns(own) : null;
-    for (const call of joined ?? own) driver.receive(link, call);
+    for (const call of intoColumns(own) ?? own) driver.receive(link, call);
   }
 
   /** Why the registry has no room for a call; null if it has. A repeated submission needs none. */

@@ -3,6 +3,7 @@ import type { Audit } from '../../base/audit.js';
 import type { LinkId, LogFunction } from '../../base/core.js';
 import type { FailureLimit } from '../../base/failure-limit.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
+import { intoRows, type WithColumns } from '../../protocol/codec/columns.js';
 import { AGENT_CALLS } from '../../protocol/messages/agent.js';
 import { hideSecrets } from '../../protocol/messages/hidden-secrets.js';
 import { type AgentCall, type MessageType, OPCODES, type SchedulerCall } from '../../protocol/messages/messages.js';
@@ -68,25 +69,39 @@ type Incoming = LinkEvent<SchedulerCall | AgentCall>;
 /** An object: a rate limit with this capacity has dropped the event. */
 type Entered = PushResult | { readonly capacity: number };
 
+/** One event for each row of a message with columns: journals and rate limits count single messages. */
+export function eventsOfRows(event: MasterEvent): MasterEvent[] {
+  if (event.type !== 'MessageReceived') return [event];
+
+  const batch: WithColumns<SchedulerCall | AgentCall> = event.message;
+  return batch.more === undefined
+    ? [event]
+    : intoRows<SchedulerCall | AgentCall>([batch]).map((message) => ({ ...event, message }));
+}
+
 /** Passes events of connections to the core, those of frameworks with a rate limit later. */
 export function entryOf(
   { state, messageLimit: limit }: MasterLinkOptions,
   runner: MasterRunner,
   agentKeys: AgentKeys,
 ): (event: Incoming) => Entered {
+  const push = (event: MasterEvent): void => void runner.push({ ...event, at: runner.now() });
+
   return (event) => {
     if (event.type === 'MessageReceived') hideSecrets(event.message);
     agentKeys.take(event);
     if (limit === undefined) return runner.push(event);
     const { link } = event;
-    const later = (): void => void runner.push({ ...event, at: runner.now() });
     const owner = state.links.get(link)?.owner;
-    if (event.type === 'LinkClosed') limit.after(link, later);
+    if (event.type === 'LinkClosed') limit.after(link, () => push(event));
     else if (owner?.type !== 'framework') return runner.push(event);
     else {
-      const capacity = limit.enter(link, owner.framework.info.principal ?? '', later);
-      if (capacity !== null) return { capacity };
-      if (limit.hasWaiting(link)) runner.push({ type: 'CallDelayed', at: runner.now(), link });
+      const principal = owner.framework.info.principal ?? '';
+      for (const one of limit.appliesTo(principal) ? eventsOfRows(event) : [event]) {
+        const capacity = limit.enter(link, principal, () => push(one));
+        if (capacity !== null) return { capacity };
+        if (limit.hasWaiting(link)) runner.push({ type: 'CallDelayed', at: runner.now(), link });
+      }
     }
     return 'accepted';
   };
@@ -101,11 +116,6 @@ function reportLimit(links: MasterLinks, event: Incoming, result: Entered): Push
   return 'accepted';
 }
 
-/** Journals and rate limits have one entry for each message. */
-export function takesColumns({ journal, messageLimit }: MasterLinkOptions): boolean {
-  return journal === undefined && messageLimit === undefined;
-}
-
 export function createLinks(
   options: MasterLinkOptions,
   runner: MasterRunner,
@@ -114,7 +124,7 @@ export function createLinks(
   const { log } = options;
   const links: MasterLinks = new CoreLinks<SchedulerCall | AgentCall>({
     accepts: ACCEPTED_TYPES,
-    takesColumns: takesColumns(options),
+    takesColumns: true,
     now: () => runner.now(),
     push: (event) => reportLimit(links, event, enter(event)),
     pressure: () => backpressureOf(runner),

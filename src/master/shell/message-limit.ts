@@ -30,6 +30,10 @@ export class MessageLimit {
     private readonly nowMs: () => number,
   ) {}
 
+  appliesTo(principal: string): boolean {
+    return limitOf(this.limits, principal) !== null;
+  }
+
   /** Runs `run` now or later. Returns the capacity if it is exceeded: the message is dropped. */
   enter(link: LinkId, principal: string, run: () => void): number | null {
     const found = limitOf(this.limits, principal);

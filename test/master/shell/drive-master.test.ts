@@ -1,5 +1,8 @@
 /** The driver of the master: frameworks while agents reregister, and event streams that start in a busy turn. */
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Link, LinkHandlers } from '../../../src/base/link.js';
 import { createEngineFactory } from '../../../src/allocator/native/create-engine.js';
@@ -11,6 +14,10 @@ import type { Message } from '../../../src/protocol/messages/messages.js';
 import type { AgentId, FrameworkId, TaskId } from '../../../src/protocol/schema/schema.js';
 import { applyToRegistry, emptyRegistry } from '../../../src/protocol/stored/registry.js';
 import { type Clock, createRealClock } from '../../../src/platform/runner/clock.js';
+import { RATE_LIMITS } from '../../../src/daemon/settings/rate-types.js';
+import { MessageLimit } from '../../../src/master/shell/message-limit.js';
+import { openJournal } from '../../../src/platform/runner/journal-reader.js';
+import { until } from '../../wait.js';
 import { createHandClock } from '../../platform/runner/fixtures.js';
 
 const AGENTS = 200;
@@ -21,7 +28,7 @@ function agentInfo(i: number) {
 }
 
 /** A new leader that has recovered the agents from its registry. */
-function startLeader(clock: Clock = createRealClock()) {
+function startLeader(clock: Clock = createRealClock(), options = {}) {
   const config: MasterConfig = {
     masterInfo: { id: 'm', ip: 0x0100007f, port: 5050, hostname: 'm' },
     startMs: clock.nowMs(),
@@ -32,7 +39,7 @@ function startLeader(clock: Clock = createRealClock()) {
   const failed = (error: unknown): never => assert.fail(String(error));
   const version = '1.0.0';
   const handlers = { log: () => undefined, onDefect: failed, onExit: failed, mayAct: () => true };
-  const driver = driveMaster({ state, config, clock, version, ...handlers });
+  const driver = driveMaster({ state, config, clock, version, ...handlers, ...options });
   const registry = emptyRegistry();
   for (let i = 0; i < AGENTS; i++) applyToRegistry(registry, { type: 'ADMIT_AGENT', agentInfo: agentInfo(i) });
   driver.recover({ registry, store: () => assert.fail('nothing has changed') });
@@ -142,4 +149,36 @@ test('a busy master forwards each status update in the turn in which it arrives'
     clock.settle();
     assert.equal(finished.at(-1), taskId);
   }
+});
+
+/** Subscribes a framework, which then sends three acknowledgements in one batch. */
+async function acknowledgeThree(driver: MasterDriver, principal: string): Promise<void> {
+  let link = 0;
+  await new Promise((send) => {
+    link = driver.open({ remote: '10.0.0.1:1', send, close: () => undefined }, principal);
+    driver.receive(link, { type: 'SUBSCRIBE', frameworkInfo: { user: 'nobody', name: 'f', principal } });
+  });
+
+  const more = { taskIds: ['b', 'c'], uuids: new Uint8Array(32) };
+  driver.receive(link, { type: 'ACKNOWLEDGE', agentId: 'S0', taskId: 'a', uuid: new Uint8Array(16), more });
+}
+
+test('a rate limit counts each message of a batch, and a journal records each', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'mete-batches-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const journal = join(folder, 'journal');
+  const limits = RATE_LIMITS.read('{"limits": [{"principal": "slow", "qps": 1}]}', '--rate-limits');
+  const messageLimit = new MessageLimit(limits, () => 1000);
+  const { state, driver } = startLeader(createRealClock(), { journal, messageLimit });
+  t.after(() => driver.stop());
+
+  await acknowledgeThree(driver, 'slow');
+  await acknowledgeThree(driver, 'free');
+  await until(() => state.counters.plain.messages_status_update_acknowledgement === 4);
+  assert.equal(messageLimit.counters.delayed, 2);
+
+  const reader = openJournal(journal);
+  t.after(() => reader.close());
+  const recorded = [...reader.turns()].flat().flatMap(({ message }) => message?.taskId ?? []);
+  assert.deepEqual(recorded, ['a', 'a', 'b', 'c']);
 });
