@@ -70,6 +70,7 @@ import * as quota from './roles/quota.js';
 import type { Quota } from './roles/role-tree.js';
 import { OfferColumns } from './offers/offer-rows.js';
 import { recoverOffers, recoverRows } from './offers/returned-offers.js';
+import { SteeringCalls } from './offers/steering-calls.js';
 import { beginDeclines, takeBack, untouchedAgent } from './offers/untouched-offers.js';
 import * as runs from './run.js';
 import type { AllocatorSnapshot } from './snapshot/snapshot-format.js';
@@ -91,12 +92,15 @@ export class HierarchicalAllocator extends AllocatorQueries {
   readonly checks: CallChecks;
   /** For the master's preemption; not part of the library's interface. */
   readonly preemption: PreemptionCalls;
+  /** For the master's offers; not part of the library's interface. */
+  readonly steering: SteeringCalls;
 
   /** Throws MeteError (INVALID_ARGUMENT) for options out of range. */
   constructor(options: AllocatorOptions) {
     super(createState(options));
     this.checks = new CallChecks(() => this.state);
     this.preemption = new PreemptionCalls(() => this.state);
+    this.steering = new SteeringCalls(() => this.state);
   }
 
   /** Processes what is due at `atMs`: a pending event-driven run, expired filters, the batch. Time never goes back. */

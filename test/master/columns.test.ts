@@ -5,6 +5,7 @@ import fc from '../property.js';
 import { intoColumns, intoRows } from '../../src/protocol/codec/columns.js';
 import type { AgentCall, SchedulerCall } from '../../src/protocol/messages/messages.js';
 import type { TaskStatus } from '../../src/protocol/messages/task.js';
+import { PREEMPTION_DEFAULTS } from '../../src/master/core/preemption/settings.js';
 import { asAgent, asExecutor, asTask, type Peer, stateOf, task, World } from './harness.js';
 
 const LAUNCHED = ['a', 'b', 'c', 'd'];
@@ -34,9 +35,9 @@ const steps = fc.oneof(
 );
 type Step = typeof steps extends fc.Arbitrary<infer S> ? S : never;
 
-/** Plays the steps; returns all that can be observed, and the number of messages that were forwarded with columns. */
-function play(all: readonly Step[], usesColumns: boolean): { seen: unknown; withColumns: number } {
-  const world = new World();
+/** Plays the steps; returns all that can be observed, and the number of statuses that were forwarded with columns. */
+function play(all: readonly Step[], usesColumns: boolean, config = {}): { seen: unknown; withColumns: number } {
+  const world = new World(config);
   const agent = world.agent();
   const framework = world.framework({ failoverTimeoutSeconds: 1000, checkpoint: true });
   world.settle();
@@ -87,19 +88,25 @@ function play(all: readonly Step[], usesColumns: boolean): { seen: unknown; with
     state: stateOf(world),
     counters: [world.state.counters.plain, world.state.frameworks.get(framework.id)?.counters],
   };
-  return { seen, withColumns: received.flat().filter((message) => 'more' in message).length };
+  return { seen, withColumns: received[1].filter((message) => 'more' in message).length };
 }
 
-test('columns have the same effect as their rows', () => {
-  let withColumns = 0;
-  fc.assert(
-    fc.property(fc.array(steps, { maxLength: 10 }), (all) => {
-      const [columns, rows] = [play(all, true), play(all, false)];
-      assert.deepEqual(columns.seen, rows.seen);
-      assert.equal(rows.withColumns, 0);
-      withColumns += columns.withColumns;
-    }),
-    { seed: 1, numRuns: 150 },
-  );
-  assert.ok(withColumns > 50, `${withColumns} messages were forwarded with columns`);
-});
+for (const [name, first, config] of [
+  ['', [], {}],
+  [' for a subscriber of operator events', [{ kind: 'watch' }], {}],
+  [' with preemption', [], { preemption: PREEMPTION_DEFAULTS }],
+] as const) {
+  test(`columns have the same effect as their rows${name}`, () => {
+    let withColumns = 0;
+    fc.assert(
+      fc.property(fc.array(steps, { maxLength: 10 }), (all) => {
+        const [columns, rows] = [true, false].map((usesColumns) => play([...first, ...all], usesColumns, config));
+        assert.deepEqual(columns.seen, rows.seen);
+        assert.equal(rows.withColumns, 0);
+        withColumns += columns.withColumns;
+      }),
+      { seed: 1, numRuns: 150 },
+    );
+    assert.ok(withColumns > 50, `${withColumns} statuses were forwarded with columns`);
+  });
+}

@@ -25,6 +25,8 @@ export function checkInvariants(state: MasterState): void {
   }
   for (const agent of state.agentsByAddress.values()) assert.equal(present.get(agent.id), agent);
   assert.equal(state.drainCandidates.size, 0, 'drains are continued at the end of the event');
+  for (const id of state.awaited) assert.ok(state.awaitedSince.has(id), `${id} is awaited since some time`);
+  for (const { id, active } of state.takers) assert.ok(active, `${id} may take offers, so it is active`);
   for (const id of state.awaitedSince.keys()) assert.ok(state.frameworks.get(id)!.offers.size > 0, `${id} has offers`);
   for (const [id, framework] of state.completedFrameworks) {
     assert.ok(!state.frameworks.has(id) && framework.unregisteredMs !== null, `${id} is completed`);

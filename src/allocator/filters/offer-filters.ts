@@ -58,6 +58,31 @@ export class OfferFilters {
     this.program.setRefused(refusal, client.index, true);
   }
 
+  /** As `add`, but a filter that the client has for these resources is kept or replaced, whichever lasts longer. */
+  extend(client: Client, agent: AgentRef, resources: Resources, deadlineMs: number, generation: number): void {
+    const { pool, refusals } = this;
+    const refusal = refusals.find(agent.index, resources);
+    for (const row of pool.chain(Chain.REFUSAL, refusal < 0 ? -1 : refusals.firstFilter[refusal]!)) {
+      if (pool.clientOf(row) !== client.index) continue;
+      if (this.deadlines.bucket(pool.bucketOf(row)).deadlineMs >= deadlineMs) return;
+
+      this.end(row, false);
+      break;
+    }
+    this.add(client, agent, resources, deadlineMs, generation);
+  }
+
+  /** The numbers of the clients with a filter that covers these resources of an agent. */
+  clientsRefusing({ index }: AgentRef, resources: Resources): Set<number> {
+    const { pool, refusals } = this;
+    const clients = new Set<number>();
+    for (const refusal of refusals.listOf(index)) {
+      if (!refusals.resources(refusal).contains(resources)) continue;
+      for (const row of pool.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) clients.add(pool.clientOf(row));
+    }
+    return clients;
+  }
+
   /**
    * As `add` for offers of all that their agents have available. Writes the column of refusals; the caller sends the
    * clients to the engine. REQUIRES: there is an offer.

@@ -78,7 +78,26 @@ export class OfferWindows<Client extends WindowedClient> {
   open(client: Client, program: EngineProgram): void {
     if (this.first === Infinity) return;
     if (client.windowSize === 0) this.fresh.add(client);
-    this.give(client, client.windowSize === 0 ? this.first : client.windowSize, program);
+    this.give(client, Math.max(this.first, client.windowSize), program);
+  }
+
+  /** Reduces a window that is unused and has its initial size. Returns whether it did. It grows like a full one. */
+  narrow(client: Client, size: number, program: EngineProgram): boolean {
+    if (size >= this.first || client.windowSize !== this.first || client.room !== this.first) return false;
+
+    this.give(client, size, program);
+    return true;
+  }
+
+  /** Adds what `narrow` has taken. Returns whether the client had used up its window. */
+  widen(client: Client, program: EngineProgram): boolean {
+    const { windowSize, room } = client;
+    if (windowSize === 0 || windowSize >= this.first) return false;
+
+    client.windowSize = this.first;
+    client.room += this.first - windowSize;
+    this.send(client, program);
+    return room === 0;
   }
 
   /** Closes the window of a client without demand. */
@@ -118,7 +137,8 @@ export class OfferWindows<Client extends WindowedClient> {
         continue;
       }
       any ||= client.room === 0;
-      const size = now.clockMs - due.deadlineMs < LATE_MS ? client.windowSize * GROWTH : Infinity;
+      const isInTime = now.clockMs - due.deadlineMs < LATE_MS;
+      const size = isInTime ? Math.max(this.first, client.windowSize) * GROWTH : Infinity;
       if (size >= this.first * END) {
         this.drop(client, now.program);
       } else {

@@ -23,6 +23,11 @@ export interface MasterConfig {
    * after the previous allocation. Absent: with the next batch allocation, as in Mesos.
    */
   readonly reofferIntervalMs?: number;
+  /**
+   * Whether first windows follow a framework's use, and declined agents move on at once. Default: true. The journals of
+   * 0.2.0 and before are replayed without it.
+   */
+  readonly adaptiveOffers?: boolean;
   /** Absent: no task is preempted. */
   readonly preemption?: PreemptionSettings;
   readonly agentPingTimeoutMs?: number;
@@ -96,6 +101,7 @@ const WEEK = 7 * 24 * 60 * MINUTE;
 /** Also the defaults of the flags of `mete master`. */
 export const MASTER_DEFAULTS = {
   awaitsRegistry: false,
+  adaptiveOffers: true,
   agentPingTimeoutMs: PING_TIMEOUT_MS,
   maxAgentPingTimeouts: MAX_PING_TIMEOUTS,
   agentReregisterTimeoutMs: 10 * MINUTE,

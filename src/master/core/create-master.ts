@@ -57,6 +57,8 @@ export function createMaster(config: MasterConfig): MasterState {
     offers: new Map(),
     inverseOffers: new Map(),
     awaitedSince: new Map(),
+    awaited: new Set(),
+    takers: new Set(),
     counters: createCounters(),
     demandChecks: noDemandChecks(),
     preemption: settings.preemption === undefined ? null : createPreemptionState(settings.preemption),

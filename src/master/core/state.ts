@@ -27,8 +27,10 @@ import type { DemandChecks } from './demand-checks.js';
 import type { History } from './history.js';
 import type { AllocatorBatches } from './allocator-batches.js';
 import type { RecordOfLink } from './link-record.js';
+import type { OfferUse, Round } from './offers/offer-use.js';
 import type { PreemptionState } from './preemption/records.js';
 import type { Listed, TaskList } from './tasks/task-list.js';
+import type { UpdateUuid } from './tasks/update-uuid.js';
 
 /** The framework or agent of a connection. */
 export type LinkOwner =
@@ -70,6 +72,7 @@ export interface Framework {
   readonly offers: Set<Offer>;
   /** Time of the latest offer; null before the first one of this master. */
   lastOfferMs: number | null;
+  readonly offerUse: OfferUse;
   /** Time of its latest call, and the number of its calls that wait for its rate limit. */
   lastCallMs: number;
   delayedCalls: number;
@@ -117,6 +120,8 @@ export interface Agent {
   /** Number of consecutive missed pings, and whether the last ping is unanswered. */
   pingTimeouts: number;
   pinged: boolean;
+  /** Its latest round among decliners (offers/passing-on.ts); null since an offer of it was used. */
+  round: Round | null;
   /** For its offers; computed on first use. */
   url: NonNullable<OfferMessage['url']> | null;
 }
@@ -189,7 +194,7 @@ export type RecordedStatus = Omit<TaskStatus, 'data' | 'uuid' | 'taskId'>;
 /** Fields of a task that only views use. */
 export type TaskExtras = Pick<TaskInfo, 'labels' | 'discovery' | 'container' | 'healthCheck' | 'killPolicy' | 'limits'>;
 
-export interface Task extends Listed<Task> {
+export interface Task extends Listed<Task>, UpdateUuid {
   readonly id: TaskId;
   readonly name: string;
   readonly framework: Framework;
@@ -213,9 +218,8 @@ export interface Task extends Listed<Task> {
   state: TaskState;
   /** One for each change of state, bounded. */
   statuses: readonly RecordedStatus[];
-  /** State and uuid (as four words) of the last forwarded status, if it needs an acknowledgement. */
+  /** State of the last forwarded status, if it needs an acknowledgement. */
   updateState: TaskState | null;
-  updateUuid: [number, number, number, number] | null;
   /** Set when a framework kills the task, to resend the kill when the agent reregisters. */
   kill: { readonly policy: KillPolicy | undefined; readonly preemption?: string } | null;
   /** When its `max_completion_time` is over, while it holds resources. */
@@ -343,6 +347,10 @@ export interface MasterState {
   readonly inverseOffers: Map<OfferId, InverseOffer>;
   /** Frameworks that have not responded to their latest offers, and since when. All of them have offers. */
   readonly awaitedSince: Map<FrameworkId, number>;
+  /** Those of them whose time for a response had not ended at the last allocation, the oldest first. */
+  readonly awaited: Set<FrameworkId>;
+  /** Active frameworks, among them all that may want a declined agent (offers/passing-on.ts). */
+  readonly takers: Set<Framework>;
   readonly counters: Counters;
   readonly demandChecks: DemandChecks<Framework>;
   /** Null: preemption is off. */

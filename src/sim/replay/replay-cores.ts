@@ -40,7 +40,8 @@ export interface MasterTarget extends ReplayTarget<MasterState, MasterEvent, Mas
 export function masterTarget({ config, version }: JournalHeader, engine: EngineFactory): MasterTarget {
   const recorded = config as MasterConfig;
   const order = version < RULES_SINCE_VERSION ? { maxHashedAgents: Infinity } : {};
-  const state = createMaster({ ...recorded, allocator: { ...recorded.allocator, ...order, engine } });
+  const adaptiveOffers = version >= RULES_SINCE_VERSION;
+  const state = createMaster({ adaptiveOffers, ...recorded, allocator: { ...recorded.allocator, ...order, engine } });
   const launches = version < RULES_SINCE_VERSION ? new RecordedLaunches() : null;
   return { core: { reduce: launches?.reduce ?? reduceMaster }, state, snapshot: snapshotMaster, launches };
 }

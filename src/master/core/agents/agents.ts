@@ -90,6 +90,7 @@ export function newAgent(state: MasterState, id: AgentId, call: Registration, li
     offers: new Set(),
     inverseOffers: new Set(),
     operations: new Map(),
+    round: null,
     pingTimeouts: 0,
     pinged: false,
     url: null,

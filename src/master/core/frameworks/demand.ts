@@ -4,6 +4,7 @@ import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { demandOfRequests } from '../../../protocol/v1/demand-requests.js';
 import { roleRefusal } from '../../../resources/role-name.js';
 import type { MasterEffect } from '../events.js';
+import { narrowWindow, noteSuppress } from '../offers/first-window.js';
 import { auditFrameworkDenial, drop, toFramework } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
 import { changeQueue } from './queue.js';
@@ -38,6 +39,7 @@ export function suppress(
   const roles = [...new Set(call.roles)];
   state.allocator.suppressOffers(framework.id, roles);
   framework.suppressedRoles = roles.length === 0 ? framework.roles : new Set([...framework.suppressedRoles, ...roles]);
+  noteSuppress(state, framework, effects);
 }
 
 export function revive(
@@ -60,6 +62,8 @@ export function revive(
     stateDemand(state, framework, roles.length > 0 ? roles : framework.roles, demand, requests);
   }
   resume(state, framework, roles);
+  framework.offerUse.hasDeclined = false;
+  narrowWindow(state, framework, effects);
   if (call.demand !== undefined) checkDemandSoon(state, framework, effects);
 }
 

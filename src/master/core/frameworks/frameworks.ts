@@ -18,6 +18,8 @@ import { createFrameworkCounters } from '../counters.js';
 import type { MasterEffect } from '../events.js';
 import { removeExecutor } from '../tasks/executors.js';
 import { History } from '../history.js';
+import { cancelWidening } from '../offers/first-window.js';
+import { noOfferUse } from '../offers/offer-use.js';
 import { discardOffer, removeInverseOffer, rescindOffer, withdrawInverseOffer } from '../offers/offers.js';
 import { checkSilence, stopWatchingSilence } from '../offers/silence.js';
 import { removeFrameworkOperations } from '../operations/feedback.js';
@@ -93,6 +95,7 @@ export function newFramework(
     executors: new Set(),
     offers: new Set(),
     lastOfferMs: null,
+    offerUse: noOfferUse(),
     lastCallMs: state.nowMs,
     delayedCalls: 0,
     silenceAtMs: Infinity,
@@ -176,6 +179,8 @@ export function deactivateFramework(
   state.allocator.deactivateFramework(framework.id);
   withdrawOffers(state, framework, rescind, effects);
   stopWatchingSilence(framework, effects);
+  cancelWidening(framework, effects);
+  state.takers.delete(framework);
 }
 
 export function silenceTimerFired(state: MasterState, id: FrameworkId, effects: MasterEffect[]): void {

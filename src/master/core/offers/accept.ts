@@ -6,20 +6,21 @@
 import type { Filters } from '../../../allocator/model.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { OperationMessage } from '../../../protocol/messages/offer.js';
-import type { OfferId } from '../../../protocol/schema/schema.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import { Resources } from '../../../resources/resources.js';
 import type { Acceptance } from './acceptance.js';
 import type { MasterEffect } from '../events.js';
 import { launch, launchGroup } from '../tasks/launch.js';
 import { claimVolumes } from './claimed-volumes.js';
+import { countNeeded, widenAfterResponse } from './first-window.js';
 import { discardOffer, removeOffer } from './offers.js';
+import { passOnDeclined, passOnRest } from './passing-on.js';
 import { feedbackRefusal } from '../operations/feedback.js';
 import { applyResourceOperation, dropOperation } from '../operations/resource-operations.js';
 import { warn } from '../send.js';
 import { responded } from './responses.js';
 import { limitOf, reportEnds, returnPlanned, withLimits } from './time-limits.js';
-import type { Framework, MasterState } from '../state.js';
+import type { Framework, MasterState, Offer } from '../state.js';
 import { lossState, refuseTask } from '../tasks/master-statuses.js';
 import { validateOffers, validateOperationForm, validateOperationId } from '../validation/index.js';
 
@@ -40,11 +41,26 @@ export function accept(
     refuseAll(state, framework, call, refusal, effects);
     return;
   }
-  const acceptance = mergeOffers(state, framework, call.offerIds);
+
+  const offers = call.offerIds.map((id) => state.offers.get(id)!);
+  const acceptance = mergeOffers(state, framework, offers);
   const valid = rejectMalformed(state, acceptance, operations, effects);
   claimVolumes(state, acceptance, valid, effects);
   for (const operation of valid) apply(state, acceptance, operation, effects);
-  recoverRemaining(state, acceptance, call.filters ?? {});
+
+  const filters = call.filters ?? {};
+  recoverRemaining(state, acceptance, filters);
+
+  const { agent, role, remaining: resources } = acceptance;
+  const rest = { frameworkId: framework.id, agentId: agent.id, agent, role, resources, madeMs: offers[0]!.madeMs };
+  // Mesos' older drivers decline an offer by launching no tasks on it.
+  const isDecline = operations.every((operation) => operation.type === 'LAUNCH' && tasksOf(operation).length === 0);
+  if (isDecline) passOnDeclined(state, framework, [rest], filters);
+  else {
+    offers.forEach(countNeeded);
+    passOnRest(state, framework, rest, filters);
+  }
+  widenAfterResponse(state, framework, effects);
 }
 
 /** The offers are invalid: recovers the existing ones and rejects all operations. */
@@ -81,8 +97,7 @@ export function tasksOf(operation: OperationMessage): readonly TaskInfo[] {
 }
 
 /** Removes offers of one agent and role, and makes a pool of their resources. */
-export function mergeOffers(state: MasterState, framework: Framework, offerIds: readonly OfferId[]): Acceptance {
-  const offers = offerIds.map((id) => state.offers.get(id)!);
+export function mergeOffers(state: MasterState, framework: Framework, offers: readonly Offer[]): Acceptance {
   const first = offers[0]!;
   let offered = Resources.EMPTY;
   for (const offer of offers) {
@@ -90,7 +105,7 @@ export function mergeOffers(state: MasterState, framework: Framework, offerIds: 
     removeOffer(state, offer);
     responded(state, offer);
   }
-  framework.counters.offersAccepted += offerIds.length;
+  framework.counters.offersAccepted += offers.length;
   return {
     framework,
     agent: first.agent,

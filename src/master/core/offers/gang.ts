@@ -52,7 +52,7 @@ function acceptGang(
   state.counters.plain.messages_launch_tasks++;
   const tasks = (call.operations ?? []).flatMap(tasksOf);
   const parts = offers.map((offer) => ({
-    acceptance: mergeOffers(state, framework, [offer.id]),
+    acceptance: mergeOffers(state, framework, [offer]),
     tasks: tasks.filter(({ agentId }) => agentId === offer.agentId),
   }));
   const [invalid] = parts.flatMap((part) => launchRefusalOf(state, part.acceptance, part.tasks) ?? []);

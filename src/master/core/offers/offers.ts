@@ -16,7 +16,9 @@ import { renewExpectedEnds } from '../forecast/expected-ends.js';
 import { toFramework, warn } from '../send.js';
 import type { Agent, Framework, Gang, InverseOffer, MasterState, Offer } from '../state.js';
 import { validateInverseOffers } from '../validation/index.js';
-import { awaitedFrameworks, offersSent, responded } from './responses.js';
+import { widenAfterResponse } from './first-window.js';
+import { passOnDeclined } from './passing-on.js';
+import { awaitedFrameworks, offersSent, responded, stopAwaiting } from './responses.js';
 import { watchSilence } from './silence.js';
 
 export function newOfferId(state: MasterState): OfferId {
@@ -57,7 +59,7 @@ function sendRows(state: MasterState, rows: OfferRows, effects: MasterEffect[]):
   }
   for (const [framework, offers] of byFramework) {
     framework.counters.offersSent += offers.length;
-    offersSent(state, framework);
+    offersSent(state, framework, offers.length);
     watchSilence(state, framework, effects);
     toFramework(framework, { type: 'OFFERS', offers }, effects);
   }
@@ -183,7 +185,7 @@ export function removeOffer(state: MasterState, offer: Offer): void {
   state.offers.delete(offer.id);
   const { framework } = offer;
   framework.offers.delete(offer);
-  if (framework.offers.size === 0) state.awaitedSince.delete(framework.id);
+  if (framework.offers.size === 0) stopAwaiting(state, framework);
   offer.agent.offers.delete(offer);
   offer.gang?.offers.delete(offer);
   if (offer.planned === undefined) return;
@@ -238,6 +240,9 @@ export function decline(
   }
   recoverDeclined(state, declined, filters);
   for (const offer of declined) rescindGang(state, offer, effects);
+
+  passOnDeclined(state, framework, declined, filters);
+  widenAfterResponse(state, framework, effects);
 }
 
 /** Consecutive offers of the same run are recovered in one call. */

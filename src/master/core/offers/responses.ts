@@ -4,13 +4,26 @@
  */
 import type { AwaitedFrameworks } from '../../../allocator/filters/windows.js';
 import type { Framework, MasterState, Offer } from '../state.js';
+import { countOffers } from './first-window.js';
 
 /** A framework that has not responded to its latest offers for this time holds them, and may wait for more. */
 const RESPONSE_MS = 1000;
 
-export function offersSent({ awaitedSince, nowMs }: MasterState, framework: Framework): void {
+/** The rest of a narrow window is not awaited: the window must grow as soon as it would have without narrowing. */
+export function offersSent({ awaitedSince, awaited, nowMs }: MasterState, framework: Framework, count: number): void {
   framework.lastOfferMs = nowMs;
-  if (!awaitedSince.has(framework.id)) awaitedSince.set(framework.id, nowMs);
+  const isRest = countOffers(framework, count);
+  if (isRest) return;
+
+  framework.offerUse.awaitedOfferMs = nowMs;
+  if (awaitedSince.has(framework.id)) return;
+
+  awaitedSince.set(framework.id, nowMs);
+  awaited.add(framework.id);
+}
+
+export function stopAwaiting({ awaitedSince, awaited }: MasterState, { id }: Framework): void {
+  if (awaitedSince.delete(id)) awaited.delete(id);
 }
 
 /**
@@ -18,12 +31,14 @@ export function offersSent({ awaitedSince, nowMs }: MasterState, framework: Fram
  * Otherwise it stays awaited, but the time does not start again: with constant offers in one role, a framework may
  * never respond to the latest, and another role still waits for offers.
  */
-export function responded({ awaitedSince }: MasterState, { framework, madeMs }: Offer): void {
-  if (madeMs === framework.lastOfferMs) awaitedSince.delete(framework.id);
+export function responded(state: MasterState, { framework, madeMs }: Offer): void {
+  if (madeMs >= framework.offerUse.awaitedOfferMs) stopAwaiting(state, framework);
 }
 
-export function awaitedFrameworks({ awaitedSince, nowMs }: MasterState): AwaitedFrameworks {
-  const awaited = new Set<string>();
-  for (const [id, sinceMs] of awaitedSince) if (nowMs - sinceMs < RESPONSE_MS) awaited.add(id);
+export function awaitedFrameworks({ awaitedSince, awaited, nowMs }: MasterState): AwaitedFrameworks {
+  for (const id of awaited) {
+    if (nowMs - awaitedSince.get(id)! < RESPONSE_MS) break;
+    awaited.delete(id);
+  }
   return awaited;
 }

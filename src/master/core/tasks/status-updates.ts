@@ -5,7 +5,7 @@
  * Both messages may have columns (src/protocol/codec/columns.ts). They have the same effect as their rows, and are
  * forwarded as columns; test/master/columns.test.ts compares the two.
  */
-import { addColumns, type Columns, intoRows, type WithColumns } from '../../../protocol/codec/columns.js';
+import { addColumns, type Columns, intoRows, statusAt, type WithColumns } from '../../../protocol/codec/columns.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import {
   isTerminal,
@@ -15,6 +15,7 @@ import {
   UUID_BYTES,
 } from '../../../protocol/messages/task.js';
 import { isStart } from '../../../protocol/messages/unacknowledged-starts.js';
+import { taskUpdated } from '../changes.js';
 import type { MasterEffect } from '../events.js';
 import { isRemovedFramework } from '../frameworks/removed.js';
 import { observeStatus } from '../preemption/endings.js';
@@ -22,26 +23,12 @@ import { toAgent, toFramework, warn } from '../send.js';
 import type { Agent, Framework, MasterState, Task } from '../state.js';
 import { forwardedState } from './master-statuses.js';
 import { countUpdates, recordedStatus, removeTask, setState, updateTask, withStatus } from './tasks.js';
+import { hasUpdateUuid, isUpdateUuid, setUpdateUuid } from './update-uuid.js';
 
-type Words = readonly [number, number, number, number];
-
-/**
- * Records a status that needs an acknowledgement, with its uuid as four 32-bit words: the bytes would keep the whole
- * frame in memory. `at`: where the uuid begins.
- */
+/** Records a status that needs an acknowledgement. `at`: where its uuid begins. */
 export function awaitAcknowledgement(task: Task, state: TaskState, uuid: Uint8Array, at = 0): void {
   task.updateState = state;
-  const words = (task.updateUuid ??= [0, 0, 0, 0]);
-  for (let i = 0; i < 4; i++) words[i] = wordAt(uuid, at + 4 * i);
-}
-
-function wordAt(bytes: Uint8Array, at: number): number {
-  return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
-}
-
-function isSameUuid(words: Words, uuid: Uint8Array, at: number): boolean {
-  for (let i = 0; i < 4; i++) if (words[i] !== wordAt(uuid, at + 4 * i)) return false;
-  return true;
+  setUpdateUuid(task, uuid, at);
 }
 
 /** The status, completed by the fields of the update; usually it is complete. */
@@ -113,7 +100,7 @@ export function statusUpdate(
   if (task !== undefined) updateTask(state, task, status, update.latestState);
   if (task !== undefined && isForwarded) plain.valid_status_updates++;
   else plain.invalid_status_updates++;
-  if (more !== undefined) updateRows(state, agent, framework!, update, more, task?.nextOnAgent ?? null);
+  if (more !== undefined) updateRows(state, agent, framework!, update, more, task?.nextOnAgent ?? null, effects);
 }
 
 /** Whether statuses like this one need nothing but `updateRows`: they are valid, and are forwarded unchanged. */
@@ -123,9 +110,7 @@ function isRoutine(state: MasterState, agent: Agent, { frameworkId, executorId, 
     status.agentId === agent.id &&
     status.labels === undefined &&
     (status.executorId !== undefined || executorId === undefined) &&
-    (state.frameworks.get(frameworkId)?.link ?? null) !== null &&
-    state.changes === null &&
-    state.preemption === null
+    (state.frameworks.get(frameworkId)?.link ?? null) !== null
   );
 }
 
@@ -138,9 +123,12 @@ function updateRows(
   agent: Agent,
   framework: Framework,
   first: StatusUpdate,
-  { taskIds, uuids, timestamps }: Columns,
+  columns: Columns,
   expected: Task | null,
+  effects: MasterEffect[],
 ): void {
+  const { taskIds, uuids, timestamps } = columns;
+  const { preemption, changes } = state;
   const { plain } = state.counters;
   let status = recordedStatus(first.status);
   const next = first.latestState ?? status.state;
@@ -160,12 +148,17 @@ function updateRows(
       run = { task, before: task.state, count: 0 };
     }
     run.count++;
+
+    // Preemption reads only what the rows have in common, and changes no routine status.
+    if (preemption !== null) observeStatus(state, preemption, task, first.status, effects);
+    setState(state, task, next);
+    if (changes !== null) taskUpdated(state, task, statusAt(first.status, columns, i));
+
     if (status.timestamp !== timestamps![i]) [status, lists] = [{ ...status, timestamp: timestamps![i]! }, undefined];
     if (lists?.before !== task.statuses) lists = { before: task.statuses, after: withStatus(task.statuses, status) };
     task.statuses = lists.after;
     if (uuids === undefined) task.updateState = status.state;
     else awaitAcknowledgement(task, status.state, uuids, i * UUID_BYTES);
-    setState(state, task, next);
     plain.valid_status_updates++;
   }
   if (run !== undefined) countUpdates(state, run.task, run.before, next, status, run.count);
@@ -215,13 +208,13 @@ function takeAcknowledgement(
 ): boolean {
   const { plain } = state.counters;
   if (task !== undefined) {
-    if (task.updateState === null || task.updateUuid === null) {
+    if (task.updateState === null || !hasUpdateUuid(task)) {
       // This master has not forwarded the update; the agent will resend it.
       plain.invalid_status_update_acknowledgements++;
       warn(effects, 'ignoring acknowledgement of an update not sent by this master', { task: task.id });
       return false;
     }
-    if (isTerminal(task.updateState) && isSameUuid(task.updateUuid, uuid, at)) removeTask(state, task);
+    if (isTerminal(task.updateState) && isUpdateUuid(task, uuid, at)) removeTask(state, task);
   }
   plain.valid_status_update_acknowledgements++;
   return true;

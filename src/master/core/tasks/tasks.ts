@@ -12,10 +12,12 @@ import { countReason } from '../counters.js';
 import { recordEnd } from '../ended-tasks.js';
 import { hasReleasedResources } from '../usage.js';
 import { evictOldest } from '../history.js';
+import { noteLaunch } from '../offers/passing-on.js';
 import { forgetEnd } from '../offers/time-limits.js';
 import type { Agent, Framework, RecordedStatus, MasterState, Task, TaskExtras } from '../state.js';
 import { reoffer } from '../send.js';
 import { countTerminated } from './master-statuses.js';
+import { clearUpdateUuid } from './update-uuid.js';
 import { addSums } from '../resource-sums.js';
 import { toResources } from '../validation/resources.js';
 
@@ -101,7 +103,10 @@ function recordOf(
     state,
     statuses: NO_STATUSES,
     updateState: null,
-    updateUuid: null,
+    uuidWord0: null,
+    uuidWord1: 0,
+    uuidWord2: 0,
+    uuidWord3: 0,
     previousOnAgent: null,
     nextOnAgent: null,
     kill: null,
@@ -120,6 +125,7 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
   framework.tasks.set(task.id, task);
   agent.tasks.add(task);
   framework.counters.live[state]++;
+  noteLaunch(master, framework);
   if (!hasReleasedResources(state)) addSums(master.counters.used, task.resources, 1);
   return task;
 }
@@ -236,7 +242,7 @@ export function restoreTask(task: Task, agent: Agent): void {
   const { framework } = task;
   task.agent = agent;
   task.updateState = null;
-  task.updateUuid = null;
+  clearUpdateUuid(task);
   agent.tasks.add(task);
   framework.tasks.set(task.id, task);
   framework.counters.live[task.state]++;

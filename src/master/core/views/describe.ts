@@ -12,6 +12,7 @@ import { resourcesToMessages } from '../../../resources/message-form.js';
 import type { Resources } from '../../../resources/resources.js';
 import { urlOf } from '../offers/offers.js';
 import type { Agent, Executor, Framework, InverseOffer, MasterState, Task } from '../state.js';
+import { hasUpdateUuid, updateUuidOf } from '../tasks/update-uuid.js';
 import { offeredOf, usedOf, usedOnAgent } from '../usage.js';
 
 /** Resources with the older fields: `role`, and `reservation` if it is dynamic. */
@@ -49,7 +50,7 @@ export function describeTask(task: Task): TaskMessage {
     resources: resourcesToMessages(task.resources, task.role),
     statuses: task.statuses.map((status) => ({ taskId: task.id, ...status })),
     ...(task.updateState === null ? {} : { statusUpdateState: task.updateState }),
-    ...(task.updateUuid === null ? {} : { statusUpdateUuid: uuidOf(task.updateUuid) }),
+    ...(hasUpdateUuid(task) ? { statusUpdateUuid: updateUuidOf(task) } : {}),
     ...(labels === undefined ? {} : { labels }),
     ...(discovery === undefined ? {} : { discovery }),
     ...(container === undefined ? {} : { container }),
@@ -58,14 +59,6 @@ export function describeTask(task: Task): TaskMessage {
     ...(task.user === undefined ? {} : { user: task.user }),
     ...(limits === undefined ? {} : { limits }),
   };
-}
-
-/** Converts a uuid from four words to bytes. */
-function uuidOf(words: readonly number[]): Uint8Array {
-  const bytes = new Uint8Array(16);
-  const view = new DataView(bytes.buffer);
-  words.forEach((word, i) => view.setInt32(4 * i, word, true));
-  return bytes;
 }
 
 export function describeExecutor({ info, agent }: Executor): OperatorExecutor {

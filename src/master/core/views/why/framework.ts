@@ -4,15 +4,27 @@ import type { ExplanationJson, ReasonJson, ResourceMap } from '../../../../proto
 import { type Quantities, quantitiesFromRecord, quantitiesToRecord } from '../../../../resources/quantities.js';
 import { isSilent } from '../../agents/pings.js';
 import { forecastWait } from '../../forecast/index.js';
+import { isBusy, passesOn } from '../../offers/passing-on.js';
 import { claimantKey } from '../../preemption/model.js';
 import { preemptionReasons } from '../../preemption/views.js';
 import type { Framework, MasterState } from '../../state.js';
 import { demandFields } from '../demand.js';
 import { seconds } from '../json.js';
 import type { Visibility } from '../visibility.js';
+import { declinersText } from './decliners.js';
 import { demandMet, isOnlyRequest, statedNeed } from './demand.js';
 import { mainObstacle, type NearAgent, type Obstacle, ObstacleCount } from './obstacles.js';
-import { amountText, bareAmountText, cutName, nameOf, obstacleText, shortText, type TextContext } from './text.js';
+import {
+  amountText,
+  bareAmountText,
+  cutName,
+  declinedText,
+  nameOf,
+  namesText,
+  obstacleText,
+  shortText,
+  type TextContext,
+} from './text.js';
 import { decliningText, failingText } from './past.js';
 import { planOf, untimedPlanOf } from './plan.js';
 import { jobOfRequest, queueReasons } from './queue.js';
@@ -30,9 +42,6 @@ export interface WhyContext {
 
 /** Offers and subscriptions are new for this time. */
 const JUST_NOW_MS = 2_000;
-
-/** Maximum number of roles named in a sentence. */
-const MAX_NAMED = 3;
 
 /** The queue knows these better than the allocation cycle. */
 const QUEUE_OBSTACLES: ReadonlySet<string> = new Set(['next', 'planned', 'limit']);
@@ -74,7 +83,10 @@ export function* explainFramework(
   const obstacles = count.obstacles();
   const total = obstacles.reduce((sum, { agents }) => sum + agents, 0);
   const isVisible = (other: Framework): boolean => visibility === null || visibility.framework(other);
-  const texts = { total, nowMs, isVisible, isJob: job !== undefined };
+  const basics = { total, nowMs, isVisible, isJob: job !== undefined };
+  const isAnyFree = obstacles.some(({ reason }) => reason === 'next' || reason === 'offered');
+  const decliners = isAnyFree ? declinersText(state, framework, waiting, basics) : null;
+  const texts = { ...basics, decliners };
   const isLacking = need !== null && total > 0;
   const impossible = stated?.impossible ?? null;
   // The allocator counts `near` as a constraint, but the user has named none.
@@ -92,19 +104,26 @@ export function* explainFramework(
   // The allocation cycle, which gives the obstacles, does not know the rules of the queue.
   const shown = obstacles.filter(({ reason }) => cause === null || !QUEUE_OBSTACLES.has(reason));
   const reasons = [...(queued?.reasons ?? []), ...shown.map((obstacle) => reasonJson(obstacle, texts))];
+  if (decliners !== null && !obstacles.some(({ reason }) => reason === 'next')) {
+    reasons.push({ reason: 'declined', text: declinedText('free resources', decliners) });
+  }
   if (isContended) reasons.push(...fairness(context, framework, waiting));
   reasons.push(...preemptionReasons(state, framework, waiting, nowMs, named), ...silentAgents(state));
   // The tasks of the framework are those of all jobs.
   const failing = job === undefined ? failingText(framework) : null;
   if (failing !== null) reasons.push({ reason: 'failing', text: failing });
-  const doubt = failing ?? decliningText(framework, count.nearest());
+  const isPassedOn = passesOn(state) && (stated !== null || isBusy(framework, nowMs));
+  const delay = decliners === null || isPassedOn ? null : 'each decline before it costs an allocation interval';
+  const doubt = failing ?? decliningText(framework, count.nearest()) ?? delay;
   const plan = impossible === null ? yield* planOf(context, framework, waiting) : null;
   const planned = plan ?? untimedPlanOf(context, framework, waiting);
   const isPlanned = plan !== null || planned?.promised === true;
   // A forecast is for any task of the framework.
   const hasForecast =
     !isPlanned && cause === null && (named === null || isOnlyRequest(state, framework, waiting, named));
-  const when = hasForecast ? yield* forecastOf(context, framework, waiting, obstacles, refusedUntil, doubt) : {};
+  const when = hasForecast
+    ? yield* forecastOf(context, framework, waiting, obstacles, refusedUntil, doubt, decliners !== null)
+    : {};
   const start = 'forecast' in when ? null : planned;
   const agents = count.nearest().flatMap((near) => {
     const row = agentJson(near, need !== null, nowMs);
@@ -143,6 +162,7 @@ function* forecastOf(
   obstacles: readonly Obstacle[],
   refusedUntil: ReadonlyMap<string, number>,
   doubt: string | null,
+  hasDecliners: boolean,
 ): Generator<'', Pick<ExplanationJson, 'forecast'>> {
   if (obstacles.some(({ reason }) => reason === 'unanswered')) return {};
   // The reasons say when the preempted tasks end.
@@ -151,7 +171,12 @@ function* forecastOf(
   // A new leader does not know yet what the agents that it awaits can run.
   if (forecast?.type === 'never' && state.recoveredAgents.size > 0) return {};
 
-  return forecast === null ? {} : { forecast: forecastJson(forecast, nowMs, doubt) };
+  if (forecast === null) return {};
+
+  // A forecast knows when resources are free, but not how long they then take to pass the decliners.
+  const isUpToDecliners = hasDecliners && forecast.type === 'interval' && forecast.toMs <= JUST_NOW_MS;
+  const delay = isUpToDecliners ? 'it depends on how soon other frameworks decline' : null;
+  return { forecast: forecastJson(forecast, nowMs, doubt ?? delay) };
 }
 
 /** The sentence after the name of the framework. Offers that it has not answered come first: it has resources. */
@@ -205,11 +230,6 @@ function silentAgents({ agents }: MasterState): ReasonJson[] {
   if (hosts.length === 0) return [];
   const text = `no answer to pings from ${namesText(hosts)}; tasks there may neither start nor end`;
   return [{ reason: 'silent', agents: hosts.length, text }];
-}
-
-function namesText(names: readonly string[]): string {
-  const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
-  return names.slice(0, MAX_NAMED).map(cutName).join(', ') + more;
 }
 
 function rolesText(roles: readonly string[]): string {

@@ -18,6 +18,15 @@ export function nameOf({ id, info }: Framework): string {
   return cutName(info.name === '' ? id : info.name);
 }
 
+/** Maximum number of names in a sentence. */
+const MAX_NAMED = 3;
+
+/** `a, b, c and 7 more`. `total` includes those that may not be named. */
+export function namesText(names: readonly string[], total = names.length): string {
+  const named = names.slice(0, MAX_NAMED).map(cutName);
+  return named.join(', ') + (total > named.length ? ` and ${total - named.length} more` : '');
+}
+
 /** ` for 3m`; '' for less than a second. */
 export function forTime(fromMs: number | null, nowMs: number): string {
   return fromMs === null || nowMs - fromMs < 1_000 ? '' : ` for ${timeBetween(fromMs, nowMs)}`;
@@ -67,6 +76,8 @@ export interface TextContext {
   readonly nowMs: number;
   /** A job is explained. The master answers its offers, and those of other jobs. */
   readonly isJob: boolean;
+  /** The frameworks that decline free resources before they reach this one. */
+  readonly decliners: string | null;
   /** Whether the framework may be named. */
   readonly isVisible: (framework: Framework) => boolean;
 }
@@ -80,6 +91,10 @@ function othersText({ others }: Obstacle, { isVisible }: TextContext): string {
   return more === 0 ? nameOf(named) : `${nameOf(named)} and ${rest}`;
 }
 
+export function declinedText(resources: string, decliners: string): string {
+  return `${resources} go first to frameworks that decline them: ${decliners}`;
+}
+
 /** The obstacle as a clause. */
 export function obstacleText(obstacle: Obstacle, context: TextContext): string {
   const { total, nowMs } = context;
@@ -87,6 +102,7 @@ export function obstacleText(obstacle: Obstacle, context: TextContext): string {
   const agents = agentsText(obstacle.agents, total);
   switch (reason) {
     case 'next':
+      if (context.decliners !== null) return declinedText(`the free resources of ${agents}`, context.decliners);
       return `the next allocation offers the free resources of ${agents}, smallest share first`;
     case 'refused':
       return `its filters refuse ${agents}${untilText(obstacle, nowMs)}`;

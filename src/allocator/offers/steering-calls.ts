@@ -1,0 +1,119 @@
+/**
+ * Calls with which a master steers offers to the frameworks that want them (docs/internals/allocator/filters.md); not
+ * part of the library's interface.
+ */
+import type { Resources } from '../../resources/resources.js';
+import { amountsFor } from '../../resources/task-resources.js';
+import type { AgentRecord } from '../agents/agent-record.js';
+import { agentOf, frameworkOf } from '../checks/checks.js';
+import { countTasks } from '../demand/demand.js';
+import type { Client, RequestRecord, ReturnedOffer } from '../model.js';
+import type { AllocatorState } from '../state.js';
+import { triggerAgent, triggerAll } from '../triggers.js';
+
+/** An active framework that may want a declined agent. */
+export interface Taker {
+  readonly frameworkId: string;
+  /** Whether it wants any resources in the roles in which it states no demand. */
+  readonly isBusy: boolean;
+}
+
+export class SteeringCalls {
+  constructor(private readonly currentState: () => AllocatorState) {}
+
+  get intervalMs(): number {
+    return this.currentState().settings.allocationIntervalMs;
+  }
+
+  /** Reduces the windows that `reviveOffers` has just opened to this size. Returns how many it has reduced. */
+  narrowWindows(frameworkId: string, size: number): number {
+    const state = this.currentState();
+    let count = 0;
+    for (const client of frameworkOf(state, frameworkId).clients.values()) {
+      if (state.windows.narrow(client, size, state.program)) count++;
+    }
+    return count;
+  }
+
+  /** Gives narrow windows the rest of their first offers. */
+  widenWindows(frameworkId: string): void {
+    const state = this.currentState();
+    for (const client of frameworkOf(state, frameworkId).clients.values()) {
+      if (state.windows.widen(client, state.program)) triggerAll(state);
+    }
+  }
+
+  /** Requests a run for those of the recovered offers whose agent one of the takers wants, and returns them. */
+  passOn<O extends ReturnedOffer>(offers: readonly O[], takers: readonly Taker[]): O[] {
+    const state = this.currentState();
+    const wishes = takers.flatMap((taker) => wishesOf(state, taker));
+    if (wishes.length === 0) return [];
+
+    return offers.filter(({ agentId }) => {
+      const agent = agentOf(state, agentId);
+      const refusing = state.filters.clientsRefusing(agent, agent.available);
+      const isWanted = wishes.some((wish) => !refusing.has(wish.client.index) && wish.isMetBy(agent));
+      if (isWanted) triggerAgent(state, agent);
+      return isWanted;
+    });
+  }
+
+  /** Filters a recovered offer until this time at least. A batch at exactly this time may offer it again. */
+  filterUntil({ frameworkId, role, agentId, resources }: ReturnedOffer, deadlineMs: number): void {
+    const state = this.currentState();
+    const client = frameworkOf(state, frameworkId).clients.get(role)!;
+    state.filters.extend(client, agentOf(state, agentId), resources, deadlineMs, 0);
+  }
+}
+
+/** What a client waits for. */
+class Wish {
+  /** The requests that fit into free resources. Many agents of one decline have the same. */
+  private readonly fitting = new Map<Resources, readonly RequestRecord[]>();
+
+  /** `requests` null: any resources. */
+  constructor(
+    readonly client: Client,
+    private readonly requests: readonly RequestRecord[] | null,
+  ) {}
+
+  isMetBy(agent: AgentRecord): boolean {
+    const { framework, role } = this.client;
+    const { available } = agent;
+    if (framework.constraints?.isAgentExcluded(role.name, agent) === true) return false;
+    if (this.requests === null) return !available.allocatableTo(role.name).isEmpty;
+
+    let fitting = this.fitting.get(available);
+    if (fitting === undefined) {
+      const amounts = amountsFor(available.allocatableTo(role.name));
+      fitting = this.requests.filter((request) => countTasks(request, amounts, 1) > 0);
+      this.fitting.set(available, fitting);
+    }
+    return fitting.some((request) => request.excludes?.(agent) !== true);
+  }
+}
+
+function wishesOf(state: AllocatorState, { frameworkId, isBusy }: Taker): Wish[] {
+  const { roles, suppressed, clients } = frameworkOf(state, frameworkId);
+  const wishes: Wish[] = [];
+  for (const role of roles) {
+    const client = clients.get(role)!;
+    // A client that has used up its window gets a run for all agents when the window grows.
+    if (suppressed.has(role) || client.room === 0) continue;
+
+    const requests = waitingRequests(state, client);
+    if (requests === null ? isBusy : requests.length > 0) wishes.push(new Wish(client, requests));
+  }
+  return wishes;
+}
+
+/** Null if the client states no demand. A queue may have a hundred thousand requests, so equal ones count once. */
+function waitingRequests({ scheduler }: AllocatorState, client: Client): RequestRecord[] | null {
+  if (!scheduler.queues.byClient.has(client)) return client.demand?.filter(({ wanted }) => wanted > 0) ?? null;
+
+  const requests: RequestRecord[] = [];
+  for (const queue of scheduler.board?.queuesOf.get(client.role) ?? []) {
+    if (queue.client === client) for (const { sample } of queue.lanes) requests.push(sample);
+  }
+  return requests;
+}

@@ -1,0 +1,40 @@
+/** Frameworks that are offered free resources before a waiting one, and decline them. */
+import { counted } from '../../../../base/counted.js';
+import type { Framework, MasterState } from '../../state.js';
+import { nameOf, namesText, type TextContext } from './text.js';
+
+/** A framework whose latest decline is older has a long filter, and is in no other's way. */
+const RECENT_MS = 30_000;
+
+/** `a, b, c and 7 more`; null if there are none. */
+export function declinersText(
+  state: MasterState,
+  framework: Framework,
+  [role]: readonly string[],
+  { nowMs, isVisible, isJob }: Omit<TextContext, 'decliners'>,
+): string | null {
+  // The framework may have left the role in a pause.
+  if (role === undefined || !state.frameworks.has(framework.id) || !framework.roles.has(role)) return null;
+
+  const before = state.allocator.precedence(framework.id, role);
+  const roles = new Set(before.roles.map((one) => one.role));
+  const ids = new Set(before.frameworks.map((one) => one.frameworkId));
+  // No share is smaller than that of a framework without tasks, and a job also yields to an equal one.
+  const comesFirst = (other: Framework): boolean =>
+    ids.has(other.id) ||
+    [...other.roles].some((name) => roles.has(name)) ||
+    (other.tasks.size === 0 && (isJob || framework.tasks.size > 0));
+
+  const decliners = [...state.frameworks.values()].filter((other) => {
+    return other !== framework && isDeclining(other, nowMs) && comesFirst(other);
+  });
+  if (decliners.length === 0) return null;
+
+  const names = decliners.filter(isVisible).map(nameOf);
+  return names.length === 0 ? counted(decliners.length, 'other framework') : namesText(names, decliners.length);
+}
+
+function isDeclining({ active, usesQueue, roles, suppressedRoles, offerUse }: Framework, nowMs: number): boolean {
+  const isOffered = active && !usesQueue && suppressedRoles.size < roles.size;
+  return isOffered && offerUse.hasDeclined && nowMs - offerUse.declinedMs < RECENT_MS;
+}
