@@ -11,9 +11,8 @@ import { readCredentials } from '../platform/settings/credentials.js';
 import { LiveCredentials } from '../platform/tls/live-credentials.js';
 import type { Credentials } from '../platform/tls/password-hash.js';
 import type { Tls } from '../platform/tls/tls.js';
+import { type Watched, watchFiles } from './file-watch.js';
 import { fileOfAcls } from './settings/access-settings.js';
-
-const CHECK_MS = 1000;
 
 /** Where the settings of a daemon come from. */
 export interface SettingsSource<C> {
@@ -108,13 +107,26 @@ export function watchSettings<C extends { readonly acls: Acls | undefined }>(
       failures.set(name, !succeeds(name, reloadPart));
     }
     if (![...failures.values()].includes(true)) log('info', 'reloaded the credentials and ACLs');
-
-    succeeds('certificates', () => tls?.reload());
-    checkCertificates();
   };
 
-  const timer = setInterval(() => (stampOf(filesNow()) === stamp ? checkCertificates() : reload()), CHECK_MS).unref();
-  return { reload, stop: () => clearInterval(timer) };
+  const settings: Watched = {
+    paths: () => filesNow().filter((path) => path !== undefined),
+    check(isRequested) {
+      if (isRequested || stampOf(filesNow()) !== stamp) reload();
+    },
+  };
+  const tlsPaths = tls?.handOverWatch() ?? [];
+  const certificates: Watched = {
+    paths: () => tlsPaths,
+    check(isRequested) {
+      if (isRequested) succeeds('certificates', () => tls?.reload());
+      else tls?.reloadIfChanged();
+      checkCertificates();
+    },
+  };
+
+  const { request, stop } = watchFiles([certificates, settings], log);
+  return { reload: request, stop };
 }
 
 /** Whether authentication or authorization is on is decided at the start, so that no typo turns it off. */

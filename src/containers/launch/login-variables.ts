@@ -2,8 +2,8 @@
  * The variables that programs expect from a login, cron(8) or a service of systemd. Without HOME, git, npm and others
  * fail; without LANG, Java and others print question marks in place of letters.
  */
-import { statSync } from 'node:fs';
 import { userInfo } from 'node:os';
+import { findOnHost } from '../processes/host-files.js';
 import type { User } from './users.js';
 
 /** Those of the machine, which the agent got from its own service. */
@@ -27,13 +27,15 @@ function hasUsableHome({ home, uid, gid, groups }: User): boolean {
   if (home === '/' || home === '') return false;
 
   try {
-    const found = statSync(home);
+    const found = findOnHost(home);
+    if (found === null) return false;
+
     const isInGroup = found.gid === gid || groups.includes(found.gid);
     const mayWrite = uid === 0 || found.uid === uid || (found.mode & (isInGroup ? 0o020 : 0o002)) !== 0;
-    return found.isDirectory() && mayWrite;
+    return found.isDirectory && mayWrite;
   } catch (error) {
-    // On NFS, the user may enter directories that root may not.
-    return (error as NodeJS.ErrnoException).code === 'EACCES';
+    // On NFS, the user may enter directories that root may not. A task may not need a home that is silent.
+    return ['EACCES', 'ETIMEDOUT'].includes((error as NodeJS.ErrnoException).code ?? '');
   }
 }
 

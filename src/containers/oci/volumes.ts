@@ -5,6 +5,7 @@
 import { chownSync, existsSync, mkdirSync, realpathSync, statSync } from 'node:fs';
 import { isAbsolute, join, posix } from 'node:path';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
+import { findOnHost } from '../processes/host-files.js';
 import { pathInSandbox, type PersistentVolume } from '../sandbox/persistent-volumes.js';
 import type { Mount } from './spec.js';
 
@@ -88,7 +89,7 @@ function onHost(path: string, { allowsPrivileged }: VolumeRules): Source {
     throw new Error(`The volume '${path}' is a host path, which the agent does not allow; ${hint}`);
   }
   if (!isAbsolute(path)) throw new Error(`Path '${path}' in HOST_PATH volume is not absolute`);
-  if (!existsSync(path)) throw new Error(`Path '${path}' in HOST_PATH volume does not exist`);
+  if (findOnHost(path) === null) throw new Error(`Path '${path}' in HOST_PATH volume does not exist`);
   return { path };
 }
 

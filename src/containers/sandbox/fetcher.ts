@@ -7,13 +7,14 @@
  * agent, with limits for size and time, and copied from there. Facts: `fetcher.cpp` of Mesos.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import { chmodSync, mkdirSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize } from 'node:path';
 import { MeteError } from '../../base/errors.js';
 import { displayUri } from '../../base/url-passwords.js';
 import { parseStoreUri, type StoreUri } from '../../protocol/file-store.js';
 import type { CommandInfo } from '../../protocol/messages/common.js';
+import { statOnHost } from '../processes/host-files.js';
 import { ContentCopies } from './content-copies.js';
 import { withTimes } from './content-times.js';
 import { download } from './download.js';
@@ -135,14 +136,14 @@ async function extractFile(uri: FetchUri, name: string, tool: ToolOptions): Prom
   if (uri.cache === true) await runTool('rm', ['-f', to], tool);
 }
 
-function checkLocal(uri: FetchUri, path: string, maxBytes: number): void {
+async function checkLocal(uri: FetchUri, path: string, maxBytes: number): Promise<void> {
   let stat;
   try {
-    stat = statSync(path);
+    stat = await statOnHost(path);
   } catch (cause) {
     throw refused(uri, `it cannot be read: ${(cause as Error).message}`, 'copy the file to every agent', cause);
   }
-  if (!stat.isFile()) throw refused(uri, 'not a regular file', 'pack directories into an archive');
+  if (!stat.isFile) throw refused(uri, 'not a regular file', 'pack directories into an archive');
   if (stat.size <= maxBytes) return;
   throw refused(uri, `${stat.size} bytes exceed the limit of ${maxBytes}`, 'fetch a smaller file');
 }
@@ -192,7 +193,7 @@ export function createFetcher(directory: string, more: Partial<FetcherLimits> = 
     const where = parseLocation(uri);
     const name = nameOf(uri, where);
     if ('path' in where) {
-      checkLocal(uri, where.path, limits.maxBytes);
+      await checkLocal(uri, where.path, limits.maxBytes);
       return bring(uri, { from: where.path, isDownloaded: false }, name, tool);
     }
     if ('url' in where && uri.cache === true) {

@@ -2,11 +2,11 @@
  * Resolves the secrets of tasks. A reference names a file in the directory of `--secret-dir`: `name`, or `name/key`.
  * To add another back end, implement `SecretResolver`, and choose it in src/daemon/agent.ts.
  */
-import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { MeteError } from '../../base/errors.js';
 import { contentOf, SECRET_NAME, SECRET_NAME_HINT } from '../../protocol/messages/hidden-secrets.js';
 import type { Secret } from '../../protocol/messages/secret.js';
+import { findOnHost, readOnHost } from '../processes/host-files.js';
 
 /**
  * Returns the content of a secret for a framework with this principal. Throws MeteError NOT_AVAILABLE; its text names
@@ -26,17 +26,21 @@ function unavailable(name: string | undefined, reason: string, hint: string): Me
 
 function readSecretFile(directory: string, name: string): Uint8Array {
   const path = join(directory, name);
-  const stats = statSync(path, { throwIfNoEntry: false });
-  if (stats === undefined) throw unavailable(name, 'this agent does not have it', `write it to ${path}`);
-  if (!stats.isFile()) {
+  const explaining = <T>(access: (file: string) => T): T => {
+    try {
+      return access(path);
+    } catch (cause) {
+      throw unavailable(name, `${path}: ${(cause as Error).message}`, 'let the user of the agent read it');
+    }
+  };
+
+  const stats = explaining(findOnHost);
+  if (stats === null) throw unavailable(name, 'this agent does not have it', `write it to ${path}`);
+  if (!stats.isFile) {
     throw unavailable(name, `${path} is not a file`, 'set the key of the secret reference to the name of a file in it');
   }
   if (stats.size > MAX_BYTES) throw unavailable(name, `it is larger than ${MAX_BYTES} bytes`, 'shorten it');
-  try {
-    return readFileSync(path);
-  } catch (cause) {
-    throw unavailable(name, `${path}: ${(cause as Error).message}`, 'let the user of the agent read it');
-  }
+  return explaining(readOnHost);
 }
 
 export interface SecretResolverOptions {

@@ -7,6 +7,7 @@ import { type FileHandle, lstat, open, readdir, readlink, realpath } from 'node:
 import { join, sep } from 'node:path';
 import { nameOf, pathOf, quoteName, REPLACEMENT, shownAs, unquoteName } from '../../base/file-names.js';
 import type { FileInfo } from '../../protocol/messages/operator-shapes.js';
+import { FileThread } from '../system/file-thread.js';
 import { pathOfOpenFile } from '../system/system.js';
 
 /** Maximum bytes per read: sixteen pages, as in Mesos. */
@@ -17,7 +18,7 @@ const BATCH = 256;
 /** An error with its HTTP status. */
 export class FileRefusal extends Error {
   constructor(
-    readonly status: 400 | 404,
+    readonly status: 400 | 404 | 503,
     text: string,
   ) {
     super(text);
@@ -35,11 +36,15 @@ export interface Roots {
   all(): Iterable<Root>;
   /** Directories outside of a root to which its symlinks may lead, by its real path; absent: none. */
   linkedFrom?(real: string): Iterable<string>;
+  /** Rejects if the disk of a root does not respond; absent: the roots are on a local disk. */
+  probe?(real: string): Promise<void>;
 }
 
 /** A fixed set of roots. */
 export function fixedRoots(roots: ReadonlyMap<string, string>): Roots {
+  const disk = new FileThread();
   return {
+    probe: (real) => disk.call('probe', real),
     find: (path) => [...roots].find(([virtual]) => path === virtual || path.startsWith(`${virtual}/`)) ?? null,
     all: () => roots,
   };
@@ -78,6 +83,7 @@ export function createFiles(roots: Roots): VirtualFiles {
   const resolve = async (path: string): Promise<{ found: string; places: readonly string[] }> => {
     const clean = cleanPath(path);
     const [virtual, real] = roots.find(clean) ?? notFound();
+    await roots.probe?.(real).catch(unavailable);
     const wanted = await withNames(real, clean.slice(virtual.length)).catch(() => notFound());
     const found = await realOf(wanted).catch(() => notFound());
     const root = await realpath(real).catch(() => notFound());
@@ -175,6 +181,10 @@ function isWithin(path: string, places: readonly string[]): boolean {
 
 function outside(): never {
   throw new FileRefusal(400, 'Resolved path is inaccessible.\n');
+}
+
+function unavailable({ message }: Error): never {
+  throw new FileRefusal(503, `Cannot read the file: ${message}.\n`);
 }
 
 function notFound(): never {

@@ -31,7 +31,7 @@ const FLUSHING: readonly Name[] = ['writeAndFlush', 'flushDirectory'];
 const IDLE_TICKS = 60;
 
 const START_MS = 10_000;
-const BLOCKING_CALL_MS = 1000;
+const BLOCKING_CALL_MS = 3000;
 const EXIT_MS = 3000;
 
 /** It has the fields of the errors of `node:fs`. */
@@ -56,6 +56,10 @@ interface Running extends ThreadData {
 }
 
 const runningThreads = new Set<FileThread>();
+
+export function isAnyDiskHung(): boolean {
+  return [...runningThreads].some((thread) => thread.isHung);
+}
 
 /** Node waits for all its threads when it exits. A former leader would then keep its port and its connections. */
 function exitDespiteHungCalls(status: number): void {
@@ -93,6 +97,11 @@ export class FileThread {
 
   constructor(private readonly tickMs = TICK_MS) {}
 
+  get isHung(): boolean {
+    const [oldest] = this.calls;
+    return oldest !== undefined && (oldest.done === null || this.ticks >= TIMEOUT_TICKS);
+  }
+
   /** Rejects with the errors of `node:fs`, and with DiskTimeout. */
   call<N extends Name>(name: N, ...args: Arguments<N>): Promise<Result<N>> {
     return new Promise((resolve, reject) => {
@@ -101,7 +110,7 @@ export class FileThread {
     });
   }
 
-  /** Like `call`, for code that cannot await. A disk that hangs blocks the caller once, for a second. */
+  /** Like `call`, for code that cannot await. A disk that hangs blocks the caller once, for `BLOCKING_CALL_MS`. */
   callBlocking<N extends Name>(name: N, ...args: Arguments<N>): Result<N> {
     let outcome: [Error | null, unknown?] = [null];
     this.receive();

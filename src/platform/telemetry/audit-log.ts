@@ -1,6 +1,6 @@
 /**
  * The audit log: one JSON line for each entry, in a file, in the system's log, or in the log of the process. An entry
- * is written before the response to the action is sent. If that fails, because the disk is full, entries wait in memory
+ * is written before the response to the action is sent. If the disk is full or does not respond, entries wait in memory
  * and are written later; the service continues. What exceeds the memory for them is counted, and the number is written.
  */
 import { type Audit, type AuditEntry, NO_AUDIT } from '../../base/audit.js';

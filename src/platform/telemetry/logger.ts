@@ -1,13 +1,15 @@
 /**
  * Structured logging with one line per event. Fields: `time` (ISO 8601), `level`, `process`, `pid`, `text`, and those
  * of the caller. The format is JSON, or a readable line on a terminal. A log file always contains JSON. It is opened in
- * append mode, so that it can be rotated with copytruncate. Lines are written synchronously, so that a crash loses
- * none.
+ * append mode, so that it can be rotated with copytruncate.
  */
+import { mkdirSync, openSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { pino } from 'pino';
 import type { LogFields, LogLevel } from '../../base/core.js';
 import { errorMessage, MeteError } from '../../base/errors.js';
 import { hidePasswords } from '../../base/url-passwords.js';
+import { LineFile } from './line-file.js';
 import { prettyLine } from './pretty-line.js';
 
 export interface Logger {
@@ -44,14 +46,10 @@ function prettyTarget(target: LogTarget, environment: NodeJS.ProcessEnv): { writ
   return { write: (line) => void target.write(`${prettyLine(line, inColor)}\n`) };
 }
 
-/** Buffer for lines while the disk is full; further lines are dropped. */
-const MAX_BUFFERED_BYTES = 1_048_576;
-
-function openFile(path: string): ReturnType<typeof pino.destination> {
+function openFile(path: string): LineFile {
   try {
-    const file = pino.destination({ dest: path, append: true, mkdir: true, sync: true, maxLength: MAX_BUFFERED_BYTES });
-    // Write errors must not stop the process.
-    return file.on('error', () => undefined);
+    mkdirSync(dirname(path), { recursive: true });
+    return new LineFile(openSync(path, 'a'));
   } catch (cause) {
     throw new MeteError('INVALID_ARGUMENT', {
       field: 'logFile',
@@ -98,7 +96,7 @@ export function createLogger(
     },
     close() {
       isOpen = false;
-      file?.end();
+      file?.close();
     },
   };
 }

@@ -4,7 +4,8 @@ import type { Writable } from 'node:stream';
 import type { LineSink } from '../../base/audit.js';
 import type { LogFields } from '../../base/core.js';
 import { invalid } from '../../base/errors.js';
-import { lossEntry, MAX_WAITING_BYTES } from './audit-file.js';
+import { lossEntry } from './audit-file.js';
+import { MAX_WAITING_BYTES } from './line-file.js';
 
 const PROGRAM = 'logger';
 

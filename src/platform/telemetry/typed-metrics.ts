@@ -1,6 +1,7 @@
 /** The metrics of `/metrics`: tables with their types, help and labels, which prom-client prints. */
 import { X509Certificate } from 'node:crypto';
 import { getHeapSpaceStatistics } from 'node:v8';
+import { isAnyDiskHung } from '../system/file-thread.js';
 import type { TlsIdentity } from '../tls/tls.js';
 import { Counter, Gauge, Histogram, Registry } from './prom-client-package.js';
 
@@ -76,6 +77,9 @@ export const PROCESS_METRICS: readonly Metric<ProcessFigures>[] = [
     '1 if the last reload of a part has failed: certificates, acls, credentials or agent_credential.',
     ['part'],
     reloadsOf,
+  ),
+  gauge('mete_file_system_hung', '1 while a file call, as on a shared folder, does not return.', [], () =>
+    Number(isAnyDiskHung()),
   ),
   counter('process_cpu_seconds_total', 'CPU time of the process.', [], () => {
     const { user, system } = process.cpuUsage();

@@ -1,7 +1,7 @@
 /**
  * The TLS identity of a process: its certificate with the key, and the authorities that it trusts. One identity serves
  * all connections, as in Mesos. Files are read again when they change, so certificates are renewed without a restart:
- * each new connection checks the files, at most once a second. Masters and agents also reload them by themselves.
+ * each new connection checks the files, at most once a second. Masters and agents watch them instead.
  */
 import { X509Certificate } from 'node:crypto';
 import { readdirSync, statSync } from 'node:fs';
@@ -233,6 +233,7 @@ export class Tls implements TlsIdentity {
   private known: TlsMaterial;
   private stamp: string;
   private checkedMs = performance.now();
+  private isWatched = false;
 
   /** `purpose`: what a server is. Throws MeteError INVALID_ARGUMENT. */
   constructor(
@@ -257,16 +258,26 @@ export class Tls implements TlsIdentity {
   }
 
   get material(): TlsMaterial {
-    const nowMs = performance.now();
-    if (nowMs - this.checkedMs < CHECK_MS) return this.known;
-    this.checkedMs = nowMs;
-    if (this.stampNow() === this.stamp) return this.known;
+    if (!this.isWatched && performance.now() - this.checkedMs >= CHECK_MS) this.reloadIfChanged();
+    return this.known;
+  }
+
+  /** From now on the caller watches the returned paths, so that no connection waits for their disk. */
+  handOverWatch(): string[] {
+    this.isWatched = true;
+    const { cert, key, ca } = this.files;
+    return [cert, key, ca].filter((path) => path !== undefined).filter((path) => !isText(path));
+  }
+
+  reloadIfChanged(): void {
+    this.checkedMs = performance.now();
+    if (this.stampNow() === this.stamp) return;
+
     try {
       this.reload();
     } catch (error) {
       this.warn(`certificates not reloaded: ${(error as Error).message}`);
     }
-    return this.known;
   }
 
   /** Reads the files again, and closes the connections that they reject. Throws MeteError, and then changes nothing. */
