@@ -35,16 +35,52 @@ export function connectEtcd(
   tls: TlsIdentity | null = null,
 ): Etcd3 {
   const scheme = isSecure ? 'https' : 'http';
-  return new etcd.Etcd3({
+  const grpcOptions = {
+    ...CHANNEL_OPTIONS,
+    // gRPC would also use https_proxy and http_proxy, which are set for images and webhooks.
+    'grpc.enable_http_proxy': process.env['grpc_proxy'] ? 1 : 0,
+    // gRPC shares a socket between channels with equal options. That of a replaced connection may be silent.
+    'mete.connection': ++connections,
+  };
+
+  const api = new etcd.Etcd3({
     hosts: `${scheme}://${printServer(servers[index]!)}`,
     ...(isSecure ? { credentials: etcdCertificates(tls) } : {}),
     dialTimeout: callTimeoutMs,
     defaultCallOptions: ({ isStream }) => (isStream ? {} : { deadline: Date.now() + callTimeoutMs }),
-    // gRPC shares a socket between channels with equal options. That of a replaced connection may be silent.
-    grpcOptions: { ...CHANNEL_OPTIONS, 'mete.connection': ++connections },
+    grpcOptions,
     faultHandling: { global: ONCE, host: () => ONCE },
     ...(credentials === null ? {} : { auth: { username: credentials.user, password: credentials.password } }),
   });
+  logInOnSameSocket(api);
+  return api;
+}
+
+interface AuthService {
+  authenticate(user: object, options: unknown, done: (error: Error | null, response: { token: string }) => void): void;
+}
+
+/** Private parts of etcd3, whose version is pinned. */
+interface Pool {
+  readonly hosts: readonly [{ getServiceClient(name: 'Auth'): AuthService }];
+  readonly authenticator: {
+    getCredentialsFromHost(address: string, name: string, password: string, options: unknown): Promise<string>;
+  };
+}
+
+/**
+ * The library logs in on a channel without our options, and never closes it. All logins would share one socket, also
+ * after that has become silent, and would use the HTTP proxy.
+ */
+function logInOnSameSocket(api: Etcd3): void {
+  const { hosts, authenticator } = (api as unknown as { readonly pool: Pool }).pool;
+  authenticator.getCredentialsFromHost = (_address, name, password, options) =>
+    new Promise((resolve, reject) => {
+      hosts[0].getServiceClient('Auth').authenticate({ name, password }, options, (error, response) => {
+        if (error === null) resolve(response.token);
+        else reject(etcd.castGrpcError(error));
+      });
+    });
 }
 
 /** The library requires an authority. */

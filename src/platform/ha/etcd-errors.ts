@@ -9,6 +9,9 @@ import { etcd } from './etcd-package.js';
 const FULL = 'database space exceeded';
 const STALE_TOKEN = /invalid auth token|revision of auth store is old|revision in header is old/;
 
+/** Since 3.6 its code is that of permanent errors, FailedPrecondition. Another server can take the call. */
+const LEARNER = 'rpc not supported for learner';
+
 /** Whether authenticating again can help. */
 export function isStaleToken(error: unknown): boolean {
   return error instanceof Error && STALE_TOKEN.test(error.message);
@@ -32,6 +35,7 @@ function classOf(cause: unknown, reason: string): readonly [ErrorCode, string] {
   if (cause instanceof etcd.EtcdAuthenticationFailedError || cause instanceof etcd.EtcdPermissionDeniedError) {
     return ['FORBIDDEN', 'check user and password in the URL'];
   }
+  if (reason.includes(LEARNER)) return ['UNREACHABLE', 'add a voting member to the URL, or promote the learner'];
   // The connection of a call may be replaced before the call is sent.
   const isReplaced = cause instanceof etcd.ClientClosedError;
   const isPassing = isReplaced || isStaleToken(cause) || (cause instanceof Error && etcd.isRecoverableError(cause));

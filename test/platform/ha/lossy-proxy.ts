@@ -6,6 +6,8 @@ export interface LossyProxy {
   readonly port: number;
   /** Drops all further responses. */
   loseAnswers(): void;
+  /** The present connections become silent; new ones work. */
+  forget(): void;
   /** Closes all connections; new ones are refused if `isBlocked`, and work normally otherwise. */
   cut(isBlocked: boolean): void;
   close(): void;
@@ -45,6 +47,7 @@ export async function startLossyProxy(target: number): Promise<LossyProxy> {
   return {
     port: (server.address() as AddressInfo).port,
     loseAnswers: () => void (losesAnswers = true),
+    forget: () => sockets.forEach((socket) => socket.removeAllListeners('data')),
     cut,
     close() {
       cut(true);
