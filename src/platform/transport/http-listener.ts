@@ -107,6 +107,8 @@ export async function openHttpListener(given: HttpListenerOptions): Promise<Http
   });
   const { handshakeTimeoutMs } = limits;
   const security = tls === undefined ? null : new TlsPort(server, { ...options, sockets, handshakeTimeoutMs, tls });
+  // With TLS, the listener above is called only after the handshake, when the accept is long past.
+  if (security !== null) server.on('connection', () => options.onConnection?.());
   const accept = acceptor(options, security);
   server.on('upgrade', (message: IncomingMessage, socket: Socket, head: Buffer) => {
     pipelines.upgraded(socket);

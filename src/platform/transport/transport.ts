@@ -106,7 +106,7 @@ export interface ListenOptions {
    */
   readonly onUpgrade?: (path: string) => ((socket: Socket) => void) | undefined;
   readonly limits?: Partial<TransportLimits>;
-  /** The HTTP port has accepted a connection. */
+  /** The HTTP port has accepted a connection, or completed its TLS handshake. */
   readonly onConnection?: () => void;
   /** The limit of HTTP connections was reached, for the first time since it was not. */
   readonly onFull?: () => void;

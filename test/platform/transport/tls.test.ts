@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { appendFileSync, copyFileSync, readFileSync } from 'node:fs';
 import { request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
+import { connect } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { X509Certificate } from 'node:crypto';
@@ -286,4 +287,12 @@ test('[B95] a client of an earlier version finds no second port with TLS, and us
   assert.ok(!answer.includes(NATIVE_HEADER));
   await connected(withTls(REAL[0]!, authority.tls('client')), url);
   assert.deepEqual(refusals, []);
+});
+
+test('a connection is reported before its handshake, so that a busy master accepts the next one', async (t) => {
+  let count = 0;
+  const { url } = await server(t, REAL[0]!, testAuthority(t).tls('master'), { onConnection: () => count++ });
+  const socket = connect(Number(new URL(url).port), HOST);
+  await until(() => count === 1);
+  socket.destroy();
 });
