@@ -22,8 +22,8 @@ describe('a store in S3', { skip: NO_SEAWEED }, () => {
   after(() => server.close());
 
   test('contents are stored, read, repaired and collected below the prefix', async () => {
-    const backend = await openObjects(`s3://${BUCKET}/a/b`, server.environment);
-    const neighbour = await openObjects(`s3://${BUCKET}/a/b2`, server.environment);
+    const backend = await openObjects(`s3://${BUCKET}/ann's (*!) ü+&/b`, server.environment);
+    const neighbour = await openObjects(`s3://${BUCKET}/ann's (*!) ü+&/b2`, server.environment);
     const foreign = await putContent(openStore('', { backend: neighbour }).store, SPACE, 'foreign');
     const first = openStore('', { backend }).store;
     const needed = await putContent(first, SPACE, 'needed');

@@ -322,6 +322,14 @@ async function request(address: string, path: string, options: RequestOptions, b
     throw accessDenied(address, type, refused, options);
   }
   if (response.status >= 400 && response.status < 500) throw rejection(address, path, refused);
+
+  // The master runs, but its store or its history does not, so the advice to start one would mislead.
+  const { kind, field, value, cause, hint } = refused.facts;
+  if (kind === undefined && field !== undefined && cause !== undefined && hint !== undefined) {
+    const texts = { field: printableCell(field), reason: printableCell(cause), hint: printableCell(hint) };
+    throw new MeteError('UNAVAILABLE', { ...texts, value });
+  }
+
   const reason = `HTTP status ${response.status} for ${path}: ${excerpt}`;
   throw refused.facts.kind === 'NO_LEADER' ? leaderless(reason) : unavailable(reason);
 }

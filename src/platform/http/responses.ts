@@ -25,9 +25,9 @@ export function respondRejection(exchange: Exchange, status: number, { message, 
   respondText(exchange, status, message, errorHeader(facts));
 }
 
-/** A client repeats the error for a name that is not found as its own, so it gets the parts of the message. */
+/** A client repeats the error for what is not found or unavailable as its own, so it gets the parts of the message. */
 function factsOf({ code, field, value, reason, hint, facts }: MeteError): ErrorFacts {
-  if (code !== 'NOT_FOUND' || typeof value !== 'string') return facts;
+  if ((code !== 'NOT_FOUND' && code !== 'UNAVAILABLE') || typeof value !== 'string') return facts;
   return { ...facts, field, value: hidePasswords(value), cause: reason, hint };
 }
 
