@@ -230,6 +230,7 @@ async function startIn(
     handlesSignals,
     core: coreOptions(config, executorEnvironment),
     gc: config,
+    minFreeDiskBytes: config.minFreeDiskBytes,
     pruneImages: (excluded) => images?.collect({ excluded }) ?? Promise.resolve(),
     recover: config.recover,
     strict: config.strict,

@@ -188,6 +188,8 @@ export interface AgentJson extends AwaitedAgentJson {
   readonly active: boolean;
   readonly connected: boolean;
   readonly deactivated: boolean;
+  /** Its disk is nearly full, so it is not active. */
+  readonly disk_pressure?: boolean;
   /** Why jobs avoid it; absent if they do not. */
   readonly failing?: string;
   readonly drain_info?: { readonly state?: string };

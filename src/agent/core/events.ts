@@ -25,6 +25,12 @@ import type { ExecutorInfo, Reason, TaskInfo } from '../../protocol/messages/tas
 export type AgentEvent = DriverEvent<AgentMessage | ExecutorCall> | (OwnEvent & { readonly at: number });
 export type EventOf<Type extends AgentEvent['type']> = Extract<AgentEvent, { type: Type }>;
 
+export interface DiskPressure {
+  readonly hasPressure: boolean;
+  readonly freeBytes: number;
+  readonly freeInodes: number;
+}
+
 type OwnEvent =
   /** The address of the leading master, or null. */
   | { readonly type: 'MasterDetected'; readonly master: string | null }
@@ -64,6 +70,8 @@ type OwnEvent =
     }
   /** The result of a check of the devices: the others work. */
   | { readonly type: 'DevicesChecked'; readonly devices: readonly Device[] }
+  /** The disk of the work directory has become nearly full, or has space again. */
+  | ({ readonly type: 'DiskPressureChanged' } & DiskPressure)
   /** A standalone container has these devices now. */
   | { readonly type: 'StandaloneDevices'; readonly containerId: string; readonly ids: readonly string[] }
   /**

@@ -14,6 +14,7 @@ import { isTerminal } from '../../protocol/messages/task.js';
 import { resourcesToMessages } from '../../resources/message-form.js';
 import { checkpointAgent } from './checkpoint.js';
 import { workingResources } from './device-state.js';
+import { reportDiskPressure } from './disk-pressure.js';
 import { nextRandom } from './random.js';
 import type { Effects, EventOf } from './events.js';
 import { forwardUpdates, storeAndForward } from './forwarding.js';
@@ -109,6 +110,7 @@ function registration(state: AgentState): AgentCall {
     resourceVersion,
     ...(defaultUsers.length === 0 ? {} : { defaultUsers }),
     ...(config.advertisedIp === null ? {} : { advertisedIp: config.advertisedIp }),
+    ...(state.hasDiskPressure === true ? { hasDiskPressure: true } : {}),
     ...(isAnyLost ? { workingResources: resourcesToMessages(workingResources(state)) } : {}),
   };
   if (info.id === undefined) return { type: 'REGISTER_AGENT', ...common };
@@ -166,6 +168,7 @@ export function registered(state: AgentState, message: MessageOf<'AGENT_REGISTER
   }
   if (state.info.id === undefined) state.info = { ...state.info, id: message.agentId };
   run(state, message, effects);
+  reportDiskPressure(state, effects);
 }
 
 export function reregistered(state: AgentState, message: MessageOf<'AGENT_REREGISTERED'>, effects: Effects): void {
@@ -179,6 +182,7 @@ export function reregistered(state: AgentState, message: MessageOf<'AGENT_REREGI
   }
   if (state.phase === 'DISCONNECTED') run(state, message, effects);
   state.devices.isReported = false;
+  reportDiskPressure(state, effects);
   for (const { frameworkId, tasks } of message.reconciliations ?? []) {
     const framework = state.frameworks.get(frameworkId);
     for (const { taskId } of tasks) {

@@ -210,6 +210,8 @@ export interface AgentState {
   readonly recoveryErrors: number;
   /** The current drain; null if not draining. */
   drainConfig: DrainConfig | null;
+  /** Whether the disk is nearly full; absent: it never was. */
+  hasDiskPressure?: boolean;
   exitReason: string;
   /** The agent id will not be reused. */
   leavesCluster: boolean;

@@ -85,6 +85,8 @@ export interface AgentOptions extends AgentPlace {
   readonly strict?: boolean;
   /** Garbage collection of sandboxes. */
   readonly gc?: SandboxGcSettings;
+  /** With less free space the agent gets no new tasks; absent: it depends on the size of the disk. */
+  readonly minFreeDiskBytes?: number | undefined;
   /** Removes unused images but those with these names; absent: the agent has no image store. */
   readonly pruneImages?: ((excluded: readonly string[]) => Promise<unknown>) | undefined;
   /** Whether SIGUSR1 unregisters and stops the agent, as in Mesos; default true. */

@@ -29,7 +29,7 @@ import type { Cgroups } from '../../containers/cgroups/cgroups.js';
 import { createFetcher, type Fetcher } from '../../containers/sandbox/fetcher.js';
 import { withholdOpenFiles } from '../../containers/launch/open-files.js';
 import { markEnd } from '../../containers/sandbox/sandbox.js';
-import type { AgentEffect, AgentEvent, LaunchExecutor } from '../core/events.js';
+import type { AgentEffect, AgentEvent, LaunchExecutor, DiskPressure } from '../core/events.js';
 import { reduceAgent } from '../core/reduce.js';
 import type { AgentState } from '../core/state.js';
 import type { AgentOptions } from './agent-options.js';
@@ -89,6 +89,7 @@ export interface AgentDriver {
   recover(leftovers: Leftovers): void;
   /** Sets the devices of a standalone container. */
   readonly holdDevices: (containerId: string, ids: readonly string[]) => void;
+  readonly setDiskPressure: (pressure: DiskPressure) => void;
   shutDown(how: StopMode): void;
   readonly executors: Executors;
   counters(): Readonly<Record<string, number>>;
@@ -365,6 +366,7 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
       runner.push({ type: 'RecoveryBegan', at: runner.now() });
       report(leftovers, options, executors, core);
     },
+    setDiskPressure: (pressure) => void runner.push({ type: 'DiskPressureChanged', at: runner.now(), ...pressure }),
     holdDevices: (containerId, ids) =>
       void runner.push({ type: 'StandaloneDevices', at: runner.now(), containerId, ids }),
     shutDown: (how) => {

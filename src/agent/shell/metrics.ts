@@ -24,5 +24,11 @@ export const AGENT_METRICS: readonly Metric<AgentFigures>[] = [
   gauge('mete_agent_disk_used_ratio', 'Used share of the disk of --work-dir.', [], ({ state }) =>
     diskUsage(state.config.workDir),
   ),
+  gauge(
+    'mete_agent_disk_pressure',
+    '1 while that disk is nearly full, and the agent gets no new tasks.',
+    [],
+    ({ state }) => Number(state.hasDiskPressure === true),
+  ),
   ...PROCESS_METRICS,
 ];

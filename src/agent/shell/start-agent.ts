@@ -21,6 +21,7 @@ import { type MasterWatch, watchAddress } from '../../platform/ha/master-watch.j
 import type { AgentConfig } from '../core/config.js';
 import { graceMsOf } from '../core/shutdown.js';
 import { type AgentState, waitingContainers } from '../core/state.js';
+import { watchDisk } from './disk-watch.js';
 import { type AgentDriver, driveAgent, type Exit, type StopMode } from './drive-agent.js';
 import { describeAgent, listensEverywhere } from './agent-info.js';
 import { type AgentHandlers, openListener } from './agent-listener.js';
@@ -218,6 +219,7 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
     onFault,
   });
   driver.recover(leftovers);
+  const stopDiskWatch = watchDisk(workDir.path, options.minFreeDiskBytes, driver.setDiskPressure);
   master.watch((address) => driver.detected(address));
   log('info', 'agent listens', { address: state.config.endpoint, resources: String(state.config.resources) });
 
@@ -226,6 +228,7 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
   const ended = exited.then(async (how) => {
     process.off('SIGUSR1', unregister);
     removeUsers();
+    stopDiskWatch();
     gc.close();
     await standalone.close();
     await clearUp(how, driver, listener, former, log);

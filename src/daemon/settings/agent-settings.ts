@@ -210,6 +210,10 @@ const DISK = {
     'fraction of the disk to keep free; below it, sandboxes are removed when their executors complete',
     'gc_disk_headroom',
   ),
+  minFreeDiskBytes: optional(
+    bytes(),
+    'with less free space in --work-dir, the agent gets no new tasks; 0: no check; default: 5%, at most 2GB',
+  ),
   diskWatchIntervalMs: setting(POSITIVE_TIME, MINUTE, 'interval between checks of disk usage', 'disk_watch_interval'),
 };
 

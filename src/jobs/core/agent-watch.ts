@@ -10,7 +10,7 @@ import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.
 export const AGENT_POLL_MS = 1000;
 
 export interface AgentFacts extends Pick<OfferMessage, 'hostname' | 'attributes'> {
-  /** `inactive`: disconnected or deactivated. `absent`: it has not reregistered since the failover. */
+  /** `inactive`: disconnected, deactivated or out of disk. `absent`: it has not reregistered since the failover. */
   readonly status: 'active' | 'inactive' | 'draining' | 'absent';
   /** The ids of its persistent volumes. */
   readonly volumes: readonly string[];

@@ -215,11 +215,12 @@ export function delayOf(state: ControllerState, instance: Instance): string | nu
   if (phase === 'ready') {
     const status = homeStatusOf(state, instance);
     if (status === 'draining') return `waits${placeText(instance)}: that agent is drained`;
-    if (status === 'inactive') return `waits${placeText(instance)}: that agent is deactivated or disconnected`;
+    if (status === 'inactive')
+      return `waits${placeText(instance)}: that agent is deactivated or disconnected, or its disk is full`;
     return `waits for resources${placeText(instance)}`;
   }
   if (phase === 'running' && isIrreplaceable(state, instance)) {
-    return `is not replaced while agent ${instance.agentId} is deactivated or disconnected`;
+    return `is not replaced while agent ${instance.agentId} is deactivated or disconnected, or its disk is full`;
   }
   if (isHealthy || revision < job.stored.revision || phase === 'stopping') return null;
   if (phase === 'delayed') return `has ended: ${message}`;

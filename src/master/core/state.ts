@@ -106,7 +106,9 @@ export interface Agent {
   resourceVersion: string | undefined;
   /** Users that run tasks in place of root, the best first. */
   defaultUsers: readonly string[];
-  /** Whether it has a link and no operator has deactivated it. Only agents/agents.ts changes this. */
+  /** Its disk is nearly full. */
+  hasDiskPressure: boolean;
+  /** It has a link and disk space, and no operator has deactivated it. Only agents/agents.ts changes this. */
   active: boolean;
   registeredMs: number;
   reregisteredMs: number | null;

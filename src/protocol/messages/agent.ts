@@ -39,6 +39,7 @@ const agentKey = since(
 );
 /** The resources of `agentInfo` without lost devices; absent: none is lost. */
 const workingResources = since(4, optional(resourceList));
+const hasDiskPressure = since(6, optional(flag('Its disk is nearly full, so it must not be offered.')));
 const release = since(3, optional(text('Release of mete that the agent runs.')));
 const acls = since(3, optional(text('ACLs of the cluster in JSON; absent: everything is allowed.')));
 const fullAcls = since(5, optional(text('Replaces `acls`; it also has the lists that older agents reject.')));
@@ -100,6 +101,7 @@ export const AGENT_CALLS = {
     advertisedIp,
     agentKey,
     workingResources,
+    hasDiskPressure,
   }),
   REREGISTER_AGENT: message('REREGISTER_AGENT', 'A known agent reregisters, with its tasks and executors.', {
     agentInfo,
@@ -118,14 +120,16 @@ export const AGENT_CALLS = {
     advertisedIp,
     agentKey,
     workingResources,
+    hasDiskPressure,
   }),
   UNREGISTER_AGENT: message('UNREGISTER_AGENT', 'The agent shuts down and does not return.', { agentId }),
-  UPDATE_AGENT: message('UPDATE_AGENT', 'The total resources or the devices of the agent have changed.', {
+  UPDATE_AGENT: message('UPDATE_AGENT', 'The resources, devices or disk pressure of the agent have changed.', {
     agentId,
     totalResources: optional(resourceList),
     oversubscribedResources: optional(resourceList),
     devices: since(4, optional(list(deviceReport, 'All its devices; absent: unchanged.'))),
     resourceVersion,
+    hasDiskPressure,
   }),
   STATUS_UPDATE: message('STATUS_UPDATE', 'A task status update for the framework.', { update: statusUpdate }),
   EXITED_EXECUTOR: message('EXITED_EXECUTOR', 'An executor has terminated.', {

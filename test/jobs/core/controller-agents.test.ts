@@ -133,7 +133,10 @@ for (const spec of [
     on.advance(2000);
     on.applyAll([{ ...spec, command: 'y', update: { progressDeadline: '1mins' } }]);
     on.advance(30_000);
-    assert.equal(on.job().message, `instance 0 is not replaced while agent ${agentId} is deactivated or disconnected`);
+    assert.equal(
+      on.job().message,
+      `instance 0 is not replaced while agent ${agentId} is deactivated or disconnected, or its disk is full`,
+    );
     on.advance(60_000);
     assert.match(on.job().message, /^revision 2 was rolled back: no progress for 1mins: instance 0 is not replaced/);
     assert.deepEqual([commands(), on.launched.length, on.job().state], [['x'], 1, 'RUNNING']);

@@ -68,7 +68,7 @@ const AGENT: Topics = {
     'containerizers oci-runtime allow-privileged effective-capabilities bounding-capabilities ' +
     'container-max-processes sandbox-directory network-* docker docker-socket docker-remove-delay docker-kill-orphans',
   'Images (docs/run/images.md)': 'docker-* insecure-registries image-gc-config',
-  'Disk and output of tasks': 'gc-* disk-watch-interval container-* fetcher-cache-size',
+  'Disk and output of tasks': 'gc-* min-free-disk disk-watch-interval container-* fetcher-cache-size',
   'Security (docs/operate/security.md)':
     'insecure credential http-credentials authenticate-* authentication-* jwt-secret-key acls audit-log',
   'Restarts and retries (docs/operate/agent-recovery.md)':

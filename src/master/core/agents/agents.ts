@@ -19,7 +19,7 @@ import { agentAdded } from '../changes.js';
 import type { MasterEffect } from '../events.js';
 import { removeExecutor } from '../tasks/executors.js';
 import { removeInverseOffer, rescindOffer, withdrawInverseOffer } from '../offers/offers.js';
-import { info, toFramework } from '../send.js';
+import { info, toFramework, warn } from '../send.js';
 import type { Agent, Framework, LinkRecord, MasterState } from '../state.js';
 import { masterStatus } from '../tasks/master-statuses.js';
 import { addSums } from '../resource-sums.js';
@@ -81,6 +81,7 @@ export function newAgent(state: MasterState, id: AgentId, call: Registration, li
     checkpointed,
     resourceVersion: call.resourceVersion,
     defaultUsers: call.defaultUsers ?? [],
+    hasDiskPressure: call.hasDiskPressure ?? false,
     active: true,
     registeredMs: state.nowMs,
     reregisteredMs: null,
@@ -137,6 +138,7 @@ export function addAgent(state: MasterState, agent: Agent, link: LinkRecord | nu
     state.allocator.updateUnavailability(agent.id, machine.unavailability);
   }
   if (state.deactivatedAgents.has(agent.id)) deactivateAgent(state, agent, effects);
+  if (agent.hasDiskPressure) stopForDisk(state, agent, effects);
   agentAdded(state, agent);
   if (link === null) {
     disconnectAgent(state, agent, effects);
@@ -199,9 +201,9 @@ export function cancelReregistrationTimeout(agent: Agent, effects: MasterEffect[
   effects.push({ type: 'ClearTimer', timer: reregisterTimer(agent) });
 }
 
-/** Resumes offers for an agent, if it is connected and no operator has deactivated it. */
+/** Resumes offers for an agent, if it is connected and has disk space, and no operator has deactivated it. */
 export function activateAgent(state: MasterState, agent: Agent): void {
-  if (agent.active || agent.link === null || state.deactivatedAgents.has(agent.id)) return;
+  if (agent.active || agent.link === null || agent.hasDiskPressure || state.deactivatedAgents.has(agent.id)) return;
   agent.active = true;
   state.allocator.activateAgent(agent.id);
 }
@@ -211,6 +213,23 @@ export function deactivateAgent(state: MasterState, agent: Agent, effects: Maste
   agent.active = false;
   state.allocator.deactivateAgent(agent.id);
   rescindAgentOffers(state, agent, effects);
+}
+
+/** An agent whose disk is nearly full keeps its tasks, but is not offered. */
+export function setDiskPressure(state: MasterState, agent: Agent, hasPressure: boolean, effects: MasterEffect[]): void {
+  if (hasPressure === agent.hasDiskPressure) return;
+
+  agent.hasDiskPressure = hasPressure;
+  if (hasPressure) return stopForDisk(state, agent, effects);
+
+  info(effects, 'the disk of an agent has space again', { agent: agent.id });
+  activateAgent(state, agent);
+}
+
+function stopForDisk(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
+  const { hostname } = agent.info;
+  warn(effects, 'the disk of an agent is nearly full; it gets no new tasks', { agent: agent.id, hostname });
+  if (agent.active) deactivateAgent(state, agent, effects);
 }
 
 /** Rescinds all offers and inverse offers of an agent. */

@@ -25,6 +25,7 @@ import {
   moveToLink,
   registeredTotal,
   rescindAgentOffers,
+  setDiskPressure,
 } from './agents.js';
 import { scheduleReport } from './completed-tasks.js';
 import { shutdownReason, continueDrain } from './drain.js';
@@ -249,6 +250,7 @@ function reconnectAgent(state: MasterState, agent: Agent, call: Call, link: Link
   reconcileKnown(state, agent, call, effects);
   cancelReregistrationTimeout(agent, effects);
   agent.pingTimeouts = 0;
+  setDiskPressure(state, agent, call.hasDiskPressure ?? false, effects);
   activateAgent(state, agent);
   sendFrameworkInfos(state, agent, call, effects);
   sendCheckpointed(agent, effects);

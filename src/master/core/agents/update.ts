@@ -5,7 +5,7 @@
 import { MeteError } from '../../../base/errors.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { resourcesFromMessages } from '../../../resources/message-form.js';
-import { changeTotal, totalWith, rescindAgentOffers } from './agents.js';
+import { changeTotal, totalWith, rescindAgentOffers, setDiskPressure } from './agents.js';
 import { setDevices } from './devices.js';
 import type { MasterEffect } from '../events.js';
 import { warn } from '../send.js';
@@ -24,6 +24,7 @@ export function updateAgent(
   }
   if (call.resourceVersion !== undefined) agent.resourceVersion = call.resourceVersion;
   if (call.devices !== undefined) setDevices(state, agent, call.devices);
+  if (call.hasDiskPressure !== undefined) setDiskPressure(state, agent, call.hasDiskPressure, effects);
   try {
     const nonRevocable = call.totalResources === undefined ? agent.total.nonRevocable() : withCheckpointed(agent, call);
     const revocable =

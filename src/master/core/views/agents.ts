@@ -73,6 +73,7 @@ export function viewAgent(state: MasterState, agent: Agent, visibility: Visibili
     active: agent.active,
     connected: agent.link !== null,
     deactivated: state.deactivatedAgents.has(agent.id),
+    ...(agent.hasDiskPressure ? { disk_pressure: true } : {}),
     ...(failing === null ? {} : { failing }),
     version: agent.version,
     ...(agent.release === undefined ? {} : { release: agent.release }),

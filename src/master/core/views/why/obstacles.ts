@@ -19,6 +19,7 @@ export type ObstacleReason =
   | 'unanswered'
   | 'draining'
   | 'deactivated'
+  | 'disk_pressure'
   | 'disconnected'
   | 'unreachable'
   | 'awaited';
@@ -52,6 +53,7 @@ const OUT_OF_REACH: ReadonlySet<ObstacleReason> = new Set<ObstacleReason>([
   'inactive',
   'draining',
   'deactivated',
+  'disk_pressure',
   'disconnected',
 ]);
 
@@ -142,7 +144,8 @@ export class ObstacleCount {
     if (reason === 'inactive') {
       if (state.draining.has(agent.id)) return 'draining';
       if (state.deactivatedAgents.has(agent.id)) return 'deactivated';
-      return agent.link === null ? 'disconnected' : 'inactive';
+      if (agent.link === null) return 'disconnected';
+      return agent.hasDiskPressure ? 'disk_pressure' : 'inactive';
     }
     if (reason === 'next' && hasMaxExecutors(state, agent)) return 'executors';
     if (!TOO_LITTLE.has(reason) || agent.offers.size === 0) return reason;

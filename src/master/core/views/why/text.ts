@@ -137,6 +137,8 @@ export function obstacleText(obstacle: Obstacle, context: TextContext): string {
       return `${agents} reached the maximum number of executors`;
     case 'inactive':
       return `${agents} ${isOne(obstacle) ? 'is' : 'are'} not whitelisted`;
+    case 'disk_pressure':
+      return `${agents} ${isOne(obstacle) ? 'has' : 'have'} a nearly full disk`;
     case 'awaited':
       return `${agents} ${isOne(obstacle) ? 'has' : 'have'} not reregistered since the failover`;
     case 'draining':
@@ -173,6 +175,7 @@ export function shortText({ reason, verdict }: NearAgent, hasNeed: boolean, nowM
     unanswered: 'in an open offer',
     executors: 'maximum number of executors reached',
     inactive: 'not whitelisted',
+    disk_pressure: 'disk nearly full',
   };
   return texts[reason] ?? reason;
 }
