@@ -28,6 +28,7 @@ export const SERVERS = [
   'e2e/batch-jobs',
   'e2e/commands',
   'e2e/detached',
+  'e2e/disk-faults',
   'e2e/failover',
   'e2e/ordinary-code',
   'e2e/file-store',
