@@ -247,6 +247,11 @@ stage_faults() {
   npm run --silent test:faults -- --seed "$(new_seed)"
 }
 
+stage_weeks_all_pairs() {
+  need bindfs
+  npm run --silent test:weeks -- --all-pairs --seed "$(new_seed)"
+}
+
 stage_large() {
   npm run --silent test:large
 }

@@ -1,0 +1,76 @@
+/** The team's batch jobs. A part of each keeps running during the next step. */
+import { TEAM } from './access.js';
+import { AGENT_COUNT, AGENT_CPUS } from './cluster.js';
+import { type Batch, MARK, type Run } from './model.js';
+import type { BATCH_KINDS } from './plan.js';
+import { applying, batchJob } from './project.js';
+import { type Action, type Condition, succeed, type World } from './world.js';
+
+/** Only one such task fits on an agent. */
+const LARGE_CPUS = AGENT_CPUS / 2 + 0.1;
+
+function addBatch({ model }: World, kind: string, fields: Omit<Batch, 'name'>): Batch {
+  const batch = { name: `${MARK}-${kind}-${model.batches.size}`, ...fields };
+  model.batches.set(batch.name, batch);
+  return batch;
+}
+
+/** Waits until the first `gated` indices run and all others are done. The end of the condition releases them. */
+async function holdAtGate({ model, judge }: World, batch: Batch, gated: number): Promise<Condition> {
+  const stateOf = (index: number): Run['state'] | undefined => model.runsOf(batch.name, index).at(-1)?.state;
+  await judge.eventually('progress', () => {
+    const late = batch.statuses.findIndex((_, index) => stateOf(index) !== (index < gated ? 'running' : 'done'));
+    return late === -1 ? null : `${batch.name}.${late} has not started`;
+  });
+
+  return { end: () => void (batch.isGated = false) };
+}
+
+const array: Action = async (world, random) => {
+  const owner = random.pick(TEAM);
+  const statuses = Array.from({ length: 4 }, () => (random.oneIn(6) ? 1 + random.below(100) : 0));
+  const batch = addBatch(world, 'array', { owner, statuses, isGated: true });
+
+  await succeed(world, owner, applying(world, [batchJob(world, batch, 2)]));
+  return holdAtGate(world, batch, 2);
+};
+
+const chain: Action = async (world, random) => {
+  const owner = random.pick(TEAM);
+  const first = addBatch(world, 'first', { owner, statuses: [random.oneIn(4) ? 3 : 0], isGated: true });
+  const follower = addBatch(world, 'follower', { owner, statuses: [0], after: first });
+
+  await succeed(world, owner, applying(world, [batchJob(world, first, 1), batchJob(world, follower)]));
+  return holdAtGate(world, first, 1);
+};
+
+/** A job for every minute, which runs during the rest of the play. */
+const schedule: Action = async (world, random) => {
+  const owner = random.pick(TEAM);
+  const batch = addBatch(world, 'schedule', { owner, statuses: [0], isScheduled: true });
+
+  await succeed(world, owner, applying(world, [batchJob(world, batch)]));
+};
+
+/** Fills all agents, and then submits urgent work: as an array, or as single jobs. */
+const urgent: Action = async (world, random) => {
+  const { model } = world;
+  const owner = random.pick(TEAM);
+  const hurried = random.pick(TEAM);
+
+  // The filler of the previous step would leave no room for this one.
+  for (const batch of model.batches.values()) if (batch.isFiller) batch.isGated = false;
+
+  const statuses = Array<number>(AGENT_COUNT).fill(0);
+  const filler = addBatch(world, 'filler', { owner, statuses, isGated: true, isFiller: true });
+  await succeed(world, owner, applying(world, [batchJob(world, filler, AGENT_COUNT, LARGE_CPUS)]));
+  const gate = await holdAtGate(world, filler, AGENT_COUNT);
+
+  const shapes = random.pick([[[0, 0]], [[0], [0]]]);
+  const batches = shapes.map((shape) => addBatch(world, 'urgent', { owner: hurried, statuses: shape, isUrgent: true }));
+  const jobs = batches.map((batch) => batchJob(world, batch, 0, LARGE_CPUS));
+  await succeed(world, hurried, applying(world, jobs));
+  return gate;
+};
+
+export const BATCH_STEPS: Record<(typeof BATCH_KINDS)[number], Action> = { array, chain, schedule, urgent };

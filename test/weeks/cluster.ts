@@ -1,0 +1,170 @@
+/**
+ * The processes of a play: masters, agents and etcd. A play has its own network, mounts and process ids, so addresses
+ * are fixed, and nothing outlives it.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Access, AGENT } from './access.js';
+import { mountDisk, type SharedFolder } from './disks.js';
+import { Violation } from './promises.js';
+
+export interface Machine {
+  readonly host: string;
+  readonly address: string;
+  readonly directory: string;
+  /** The mete that is installed on it. */
+  program: string;
+  process: ChildProcess | null;
+}
+
+export interface ClusterOptions {
+  readonly directory: string;
+  readonly logs: string;
+  readonly program: string;
+  readonly access: Access;
+  readonly shared: SharedFolder;
+  /** The URL of etcd; null for a single master with its registry on its disk. */
+  readonly election: string | null;
+  readonly onFailure: (error: Error) => void;
+}
+
+export const AGENT_COUNT = 3;
+export const AGENT_CPUS = 4;
+
+const COMMON_FLAGS = ['--authenticate-http-readonly', '--authenticate-http-readwrite'];
+
+const MASTER_FLAGS = [
+  '--authenticate-agents',
+  '--authenticate-frameworks',
+  '--agent-ping-timeout=3secs',
+  '--agent-reregister-timeout=30secs',
+  '--preemption',
+  '--preemption-wait=500ms',
+  '--preemption-notice=500ms',
+];
+
+const AGENT_FLAGS = [
+  `--resources=cpus:${AGENT_CPUS};mem:8192;disk:100`,
+  '--task-users=62000-62050',
+  '--devices=none',
+  '--registration-backoff-factor=50ms',
+  '--authentication-backoff-factor=50ms',
+  '--status-update-retry-min=1secs',
+  '--executor-reregistration-timeout=15secs',
+  '--disk-watch-interval=1secs',
+];
+
+/** The processes whose arguments or variables name a path below this directory. */
+function processesOf(directory: string): number[] {
+  const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
+  return pids.filter((pid) => {
+    try {
+      return ['cmdline', 'environ'].some((file) => readFileSync(`/proc/${pid}/${file}`).includes(`${directory}/`));
+    } catch {
+      return false; // it has ended
+    }
+  });
+}
+
+/** Returns false if the process has ended. */
+export function signal(pid: number, name: NodeJS.Signals | 0): boolean {
+  try {
+    return process.kill(pid, name);
+  } catch {
+    return false;
+  }
+}
+
+export class Cluster {
+  readonly masters: Machine[];
+  readonly agents: Machine[] = [];
+  /** The master that must answer; null while the operator has stopped all. */
+  leader: Machine | null = null;
+  /** The mete of users, and of new machines. */
+  program: string;
+  private machineCount = 0;
+
+  constructor(private readonly options: ClusterOptions) {
+    this.program = options.program;
+    this.masters = Array.from({ length: options.election === null ? 1 : 2 }, () => this.newMachine(5050));
+  }
+
+  /** Where masters and `mete registry` find the registry and the files of jobs. */
+  get storageFlags(): string[] {
+    const { election, shared } = this.options;
+    const registry = election === null ? `--work-dir=${this.masters[0]!.directory}` : `--zk=${election}`;
+    return [registry, `--store=${shared.path}/store`];
+  }
+
+  startMaster(master: Machine): void {
+    const { access, shared } = this.options;
+    this.start(master, 'master', [
+      ...MASTER_FLAGS,
+      ...this.storageFlags,
+      `--history-dir=${shared.path}/history`,
+      `--credentials=${access.fileOf('passwords')}`,
+      `--acls=${access.fileOf('acls.json')}`,
+    ]);
+  }
+
+  addAgent(): Machine {
+    const agent = this.newMachine(5051);
+    mountDisk(agent.directory);
+    this.agents.push(agent);
+    this.startAgent(agent);
+    return agent;
+  }
+
+  startAgent(agent: Machine): void {
+    const { access, election } = this.options;
+    this.start(agent, 'agent', [
+      ...AGENT_FLAGS,
+      `--master=${election ?? this.masters[0]!.address}`,
+      `--work-dir=${agent.directory}/state`,
+      `--runtime-dir=${agent.directory}/run`,
+      `--credential=${access.fileOf(AGENT)}`,
+      `--http-credentials=${access.fileOf('passwords')}`,
+    ]);
+  }
+
+  async stop(machine: Machine, name: NodeJS.Signals): Promise<void> {
+    const child = machine.process;
+    if (child === null) return;
+
+    machine.process = null;
+    child.kill(name);
+    await once(child, 'exit');
+  }
+
+  /** Ends an agent with its executors and tasks. All are stopped first, so that none reports the end of another. */
+  async cutPower(agent: Machine): Promise<void> {
+    for (const pid of processesOf(agent.directory)) signal(pid, 'SIGSTOP');
+
+    const stopped = this.stop(agent, 'SIGKILL');
+    for (const pid of processesOf(agent.directory)) signal(pid, 'SIGKILL');
+    await stopped;
+  }
+
+  private newMachine(port: number): Machine {
+    const host = `127.0.0.${10 + this.machineCount++}`;
+    const directory = join(this.options.directory, host);
+    return { host, address: `${host}:${port}`, directory, program: this.program, process: null };
+  }
+
+  private start(machine: Machine, command: 'master' | 'agent', flags: readonly string[]): void {
+    const { host, program } = machine;
+    const log = openSync(join(this.options.logs, `${command}-${host}.log`), 'a');
+    const args = [program, command, `--ip=${host}`, `--hostname=${host}`, ...COMMON_FLAGS, ...flags];
+    const child = spawn(process.execPath, args, { stdio: ['ignore', log, log] });
+    closeSync(log);
+
+    machine.process = child;
+    child.on('exit', (code, name) => {
+      if (machine.process !== child) return;
+      const promise = command === 'master' ? 'leader' : 'continuity';
+      this.options.onFailure(new Violation(promise, `the ${command} ${host} has exited with ${code ?? name}`));
+    });
+  }
+}

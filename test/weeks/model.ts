@@ -1,0 +1,239 @@
+/**
+ * What users have asked for, and what their tasks have reported. The model checks each report against the promises that
+ * must hold at every moment. It has no I/O, and shares no code with mete.
+ */
+import type { Judge } from './promises.js';
+
+/** All jobs of the team have this in their names and output, so that a leak is easy to find. */
+export const MARK = 'private';
+export const WEB = `${MARK}-web`;
+/** The service with a volume. */
+export const DB = `${MARK}-db`;
+export const SERVICES = [WEB, DB];
+
+/** A line of instance.sh. */
+export interface Report {
+  readonly event: string;
+  readonly job: string;
+  readonly index: number;
+  readonly pid: number;
+  readonly host: string;
+  readonly facts: readonly string[];
+}
+
+/** The process of an instance, with the facts of its start. */
+export interface Run extends Report {
+  state: 'running' | 'done' | 'killed';
+  looks: number;
+  /** A step has given mete a reason to start this index again. */
+  mayRepeat: boolean;
+  /** A user has asked for its replacement. */
+  mustEnd?: boolean;
+}
+
+/** The state of the team's project at a deploy. */
+export interface Release {
+  readonly id: number;
+  readonly checksum: string;
+  readonly directory: string;
+}
+
+export interface Service {
+  release: Release;
+  owner: string;
+  count: number;
+  isStopped: boolean;
+  /** False after the restore of a backup that lacks it. Its instances run on. */
+  isListed: boolean;
+  readonly revisions: Map<number, Release>;
+}
+
+export interface Batch {
+  readonly name: string;
+  readonly owner: string;
+  /** The exit status of each index. */
+  readonly statuses: readonly number[];
+  /** The job that must succeed first. */
+  readonly after?: Batch;
+  readonly isScheduled?: boolean;
+  readonly isUrgent?: boolean;
+  /** It fills the cluster, so urgent work preempts it. */
+  readonly isFiller?: boolean;
+  /** Some of its indices run until the play releases them. */
+  isGated?: boolean;
+  /** An agent has lost power before the job's end, so an index may fail with no status. */
+  mayFail?: boolean;
+  /** Its end has been seen and checked. */
+  hasEnded?: boolean;
+  isDeleted?: boolean;
+  /** A backup that lacks it was restored. */
+  isForgotten?: boolean;
+}
+
+export interface Snapshot {
+  readonly services: Map<string, Service>;
+  readonly batches: Map<string, Batch>;
+}
+
+export class Model {
+  readonly releases: Release[] = [];
+  readonly services = new Map<string, Service>();
+  readonly batches = new Map<string, Batch>();
+  /** By index of the service with a volume. */
+  readonly volumes = new Map<number, { host: string; rows: string }>();
+  /** Services of which no instance may end. */
+  readonly steady = new Set<string>();
+  /** Services that must keep an instance. */
+  readonly available = new Set<string>();
+  /** Hosts on which no instance may start. */
+  readonly closed = new Set<string>();
+  /** Hosts whose tasks are being ended, also those that are just starting. */
+  readonly evicting = new Set<string>();
+  readonly runs: Run[] = [];
+
+  constructor(private readonly judge: Judge) {}
+
+  running(job?: string): Run[] {
+    return this.runs.filter((run) => run.state === 'running' && (job === undefined || run.job === job));
+  }
+
+  runsOf(job: string, index: number): Run[] {
+    return this.runs.filter((run) => run.job === job && run.index === index);
+  }
+
+  observe(report: Report): void {
+    if (report.event === 'start') return this.started(report);
+
+    const run = this.running(report.job).find(({ pid }) => pid === report.pid);
+    if (run === undefined) return;
+
+    if (report.event === 'look') {
+      run.looks++;
+      this.checkFiles(report);
+    } else {
+      run.state = report.event === 'done' ? 'done' : 'killed';
+      this.checkEnd(run);
+    }
+  }
+
+  /** A user or a fault may end all instances of this service. */
+  allowOutage(name: string): void {
+    this.steady.delete(name);
+    this.available.delete(name);
+  }
+
+  /** All instances of this service are as its users have asked. */
+  settled(name: string): void {
+    this.steady.add(name);
+    if (this.running(name).length > 1) this.available.add(name);
+  }
+
+  /** The tasks of a host are about to end: by a drain, which moves instances without a volume, or by its loss. */
+  evict(host: string, cause: 'drain' | 'loss'): void {
+    this.evicting.add(host);
+    for (const run of this.runs.filter((one) => one.host === host)) {
+      if (this.batches.get(run.job)?.hasEnded !== true) run.mayRepeat = true;
+    }
+
+    for (const name of SERVICES) {
+      const isSpared = this.steady.has(name) && this.running(name).every((run) => run.host !== host);
+      if (isSpared) continue;
+
+      this.steady.delete(name);
+      if (cause === 'loss' || name === DB) this.available.delete(name);
+    }
+
+    for (const batch of this.batches.values()) {
+      if (cause === 'loss' && !batch.hasEnded) batch.mayFail = true;
+    }
+  }
+
+  snapshot(): Snapshot {
+    return structuredClone({ services: this.services, batches: this.batches });
+  }
+
+  /** Jobs return to their descriptions in the backup. Volumes and running instances stay. */
+  restore(snapshot: Snapshot): void {
+    for (const name of SERVICES) this.restoreService(name, structuredClone(snapshot.services.get(name)));
+
+    for (const batch of this.batches.values()) {
+      const saved = snapshot.batches.get(batch.name);
+      batch.isForgotten = saved === undefined || saved.isForgotten;
+      batch.isDeleted = saved?.isDeleted;
+      batch.hasEnded = saved?.hasEnded;
+    }
+
+    // Work that has ended since the backup may be done again. Only a gated index is sure to outlast the restore.
+    for (const run of this.runs) {
+      const batch = this.batches.get(run.job);
+      const goesOn = run.state === 'running' && batch?.isGated;
+      if (!goesOn && !batch?.hasEnded) run.mayRepeat = true;
+    }
+  }
+
+  private restoreService(name: string, saved: Service | undefined): void {
+    const present = this.services.get(name);
+    if (saved?.isListed !== true) {
+      if (present !== undefined) present.isListed = false;
+      return;
+    }
+
+    const isSame = saved.release.id === present?.release.id && saved.owner === present.owner;
+    if (!isSame || saved.count < present.count) this.steady.delete(name);
+    if (saved.count < 2) this.available.delete(name);
+    if (present?.isStopped === false) saved.isStopped = false;
+    this.services.set(name, saved);
+  }
+
+  private started(report: Report): void {
+    const { job, index, host } = report;
+    const batch = this.batches.get(job);
+    if (batch === undefined) this.checkFiles(report);
+    else this.checkBatchStart(batch, report);
+
+    const hasVolumeThere = job === DB && this.runsOf(job, index).at(-1)?.host === host;
+    const isMisplaced = this.closed.has(host) && !hasVolumeThere && !batch?.isScheduled;
+    this.judge.check('placement', !isMisplaced, `${job}.${index} starts on ${host}, which takes no new work`);
+
+    const isSecond = job !== WEB && this.running(job).some((run) => run.index === index);
+    this.judge.check('once', !isSecond, `${job}.${index} runs twice at the same time`);
+
+    const mayRepeat = batch?.isFiller === true || this.evicting.has(host);
+    this.runs.push({ ...report, state: 'running', looks: 0, mayRepeat });
+  }
+
+  private checkBatchStart({ after, isScheduled }: Batch, { job, index, facts }: Report): void {
+    const sameRun = this.runsOf(job, index).filter((run) => !isScheduled || run.facts[0] === facts[0]);
+    this.judge.check('once', sameRun.at(-1)?.mayRepeat ?? true, `${job}.${index} starts again for no reason`);
+    if (after === undefined) return;
+
+    const isDue = after.statuses.every((status, i) => status === 0 && this.hasFinished(after.name, i));
+    this.judge.check('statuses', isDue, `${job} starts although ${after.name} has not succeeded`);
+  }
+
+  hasFinished(job: string, index: number): boolean {
+    return this.runsOf(job, index).some(({ state }) => state === 'done');
+  }
+
+  private checkFiles({ job, index, host, facts }: Report): void {
+    const [release, checksum, folder, rows = ''] = facts;
+    const hasOwnBytes = this.releases[Number(release)]?.checksum === checksum;
+    this.judge.check('versions', hasOwnBytes, `${job}.${index} runs release ${release} with other bytes`);
+    this.judge.check('folders', folder === 'own', `${job}.${index} reports its folder as "${folder}"`);
+    if (job !== DB) return;
+
+    const written = this.volumes.get(index)?.rows ?? '';
+    const isWhole = rows.startsWith(written) && rows.endsWith(',');
+    this.judge.check('volumes', isWhole, `the volume of ${job}.${index} had "${written}", and now has "${rows}"`);
+    this.volumes.set(index, { host, rows });
+  }
+
+  private checkEnd({ job, index, state, mayRepeat }: Run): void {
+    const isDown = this.available.has(job) && this.running(job).length === 0;
+    this.judge.check('availability', !isDown, `${job} has no running instance`);
+
+    const batch = this.batches.get(job);
+    const mustGoOn = batch === undefined ? this.steady.has(job) : batch.isGated && state === 'killed' && !mayRepeat;
+    this.judge.check('continuity', !mustGoOn, `${job}.${index} was ended for no reason`);
+  }
+}

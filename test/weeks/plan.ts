@@ -1,0 +1,91 @@
+/** Chooses the steps of plays, so that each kind of step directly follows each kind in one of them. */
+import { Random } from './random.js';
+
+export const SERVICE_KINDS = ['deploy', 'apply-again', 'rollback', 'scale', 'restart', 'stop', 'delete'] as const;
+export const BATCH_KINDS = ['array', 'chain', 'schedule', 'urgent'] as const;
+export const OPERATOR_KINDS = [
+  'backup',
+  'restore',
+  'restart-master',
+  'failover',
+  'restart-agent',
+  'drain',
+  'lose-agent',
+  'reload',
+  'full-disk',
+  'hang',
+  'upgrade',
+] as const;
+export const KINDS = [...SERVICE_KINDS, ...BATCH_KINDS, ...OPERATOR_KINDS];
+
+export type Kind = (typeof KINDS)[number];
+
+/** A step draws its choices from its own seed, so they stay the same when other steps are removed. */
+export interface Step {
+  readonly kind: Kind;
+  readonly seed: number;
+}
+
+const STEP_SEEDS = 1000;
+const REPEATABLE: readonly Kind[] = KINDS.filter((kind) => kind !== 'upgrade');
+
+export function formatSteps(steps: readonly Step[]): string {
+  return steps.map(({ kind, seed }) => `${kind}:${seed}`).join(' ');
+}
+
+export function parseStep(text: string): Step {
+  const [, name, seed = '0'] = /^([a-z-]+)(?::(\d+))?$/.exec(text) ?? [];
+  const kind = KINDS.find((one) => one === name);
+  if (kind === undefined) throw new Error(`"${text}" is not KIND or KIND:SEED; the kinds are ${KINDS.join(', ')}`);
+
+  return { kind, seed: Number(seed) };
+}
+
+/** The steps on the former release. They end with `last`, and the upgrade. */
+function opening(random: Random, last: Kind): Kind[] {
+  const first = random.shuffled<Kind>(['backup', 'deploy']);
+
+  // 0.2.0 cannot back up a job after a colleague has deployed it.
+  const second: Kind[] = last === 'backup' || last === 'restore' ? [] : ['deploy'];
+  return [...first, ...second, last, 'upgrade'];
+}
+
+function withSeeds(random: Random, kinds: readonly Kind[]): Step[] {
+  return kinds.map((kind) => ({ kind, seed: random.below(STEP_SEEDS) }));
+}
+
+/** One play with each kind of step. */
+export function shortPlan(seed: number): Step[][] {
+  const random = new Random(seed);
+  return [withSeeds(random, [...opening(random, 'array'), ...random.shuffled(REPEATABLE)])];
+}
+
+/**
+ * A cluster is upgraded only once, so there is a play for each kind that can follow the upgrade. The N other kinds stand
+ * in a circle. Each play starts at another of them, and all advance by the distances 0 to N - 1 in the same order. So
+ * each distance is taken once from each kind, which gives every pair.
+ */
+export function allPairsPlan(seed: number): Step[][] {
+  const random = new Random(seed);
+  const circle = random.shuffled(REPEATABLE);
+  const distances = random.shuffled([...circle.keys()]);
+
+  return random.shuffled(REPEATABLE).map((beforeUpgrade, start) => {
+    const kinds = opening(random, beforeUpgrade);
+    if (start === 0) kinds.push('upgrade');
+
+    let position = start;
+    for (const distance of [0, ...distances]) {
+      position = (position + distance) % circle.length;
+      kinds.push(circle[position]!);
+    }
+    return withSeeds(random, kinds);
+  });
+}
+
+/** The ordered pairs in the first `played` steps. Those that only the former release has seen do not count. */
+export function pairsIn(steps: readonly Step[], played = steps.length): string[] {
+  const upgrade = steps.findIndex(({ kind }) => kind === 'upgrade');
+  const counted = steps.slice(Math.max(0, upgrade - 1), played);
+  return counted.slice(1).map(({ kind }, i) => `${counted[i]!.kind} ${kind}`);
+}

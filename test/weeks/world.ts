@@ -1,0 +1,107 @@
+/** Everything that the steps and checks of one play share. */
+import { execFileSync } from 'node:child_process';
+import { appendFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { startEtcd } from '../platform/ha/etcd-server.js';
+import { Access } from './access.js';
+import { Client } from './client.js';
+import { Cluster, type Machine } from './cluster.js';
+import { mountDisk, shareFolder } from './disks.js';
+import { Model, type Snapshot } from './model.js';
+import type { Step } from './plan.js';
+import { Judge, type PromiseName } from './promises.js';
+import type { Random } from './random.js';
+import { openWitness } from './witness.js';
+
+export interface PlayOptions {
+  readonly steps: readonly Step[];
+  /** The mete under test, and the one from which it is upgraded. */
+  readonly program: string;
+  readonly formerProgram: string;
+  readonly ignored: readonly string[];
+  readonly timeoutMs: number;
+  /** For the logs. */
+  readonly directory: string;
+}
+
+/** What a step leaves in place until the next step has been taken. */
+export interface Condition {
+  /** Set for a fault, which may hold up the next step. It ends after this time, even if that step is not complete. */
+  readonly faultMs?: number;
+  /** It may hold up the commands of operators, too. */
+  readonly blocksOperators?: boolean;
+  end(): void | Promise<void>;
+}
+
+export type World = Awaited<ReturnType<typeof createWorld>>;
+export type Action = (world: World, random: Random) => Promise<Condition | void>;
+
+/** Only for a process in the namespaces of a play. Its TMPDIR becomes a new disk. */
+export async function createWorld(options: PlayOptions, onFailure: (error: Error) => void) {
+  const { steps, timeoutMs, directory: logs } = options;
+  const has = (kind: string): boolean => steps.some((step) => step.kind === kind);
+  const log = (line: string): void => appendFileSync(join(logs, 'play.log'), `${new Date().toISOString()} ${line}\n`);
+
+  const directory = join(logs, 'd');
+  mountDisk(directory, '1g');
+  process.env['TMPDIR'] = directory;
+  execFileSync('ip', ['link', 'set', 'lo', 'up']);
+
+  const access = new Access(directory);
+  access.write();
+  const shared = await shareFolder(join(directory, 'shared'));
+  const election = has('failover') ? (await startEtcd()).url('/mete') : null;
+  const program = has('upgrade') ? options.formerProgram : options.program;
+  const cluster = new Cluster({ directory, logs, program, access, shared, election, onFailure });
+
+  const judge = new Judge(options.ignored, timeoutMs);
+  const model = new Model(judge);
+  const witnessFile = join(directory, 'witness');
+
+  return {
+    options,
+    directory,
+    log,
+    access,
+    shared,
+    cluster,
+    client: new Client(cluster, access, timeoutMs, log),
+    judge,
+    model,
+    witnessFile,
+    readWitness: openWitness(witnessFile, model, log),
+    /** Whether the masters and the users have the mete under test. */
+    isUpgraded: !has('upgrade'),
+    /** Whether all jobs were as their users had asked when this step began. */
+    isSettled: true,
+    /** Resolves when the fault of the previous step has ended; null if that step was no fault. */
+    faultEnd: null as Promise<void> | null,
+    /** Agents that are drained, full or without power. */
+    impaired: new Set<Machine>(),
+    drained: new Set<Machine>(),
+    isSharedFolderFull: false,
+    /** Ids of the agents that the operator has given up. */
+    gone: [] as string[],
+    /** Hosts that may have lost sandboxes, with their disk or to make room on it. */
+    cleaned: new Set<string>(),
+    backups: [] as { file: string; snapshot: Snapshot }[],
+    /** The last values of the counters, by process of a master. */
+    counters: new WeakMap<object, Map<string, number>>(),
+  };
+}
+
+/** Runs a command that must succeed. If it fails during a fault, the user repeats it afterwards. */
+export async function succeed(world: World, user: string, args: readonly string[], promise: PromiseName = 'statuses') {
+  let result = await world.client.mete(user, args);
+  if (result.status !== 0 && world.faultEnd !== null) {
+    await world.faultEnd;
+    result = await world.client.mete(user, args);
+  }
+
+  world.judge.check(promise, result.status === 0, result.summary);
+}
+
+export async function expectStatus(world: World, user: string, args: readonly string[], expected: number) {
+  const { status, summary } = await world.client.mete(user, args);
+  world.judge.check('statuses', status === expected, `expected status ${expected}, but ${summary}`);
+}
