@@ -6,37 +6,29 @@ import type { Quantities } from '../../resources/quantities.js';
 import { Resources } from '../../resources/resources.js';
 import { amountsFor } from '../../resources/task-resources.js';
 import { attributeValue } from '../filters/constraint-rows.js';
-import { countTasks, requestAt, sendDemand, stateOf } from '../demand/demand.js';
+import { countTasks, requestAt, sendDemand } from '../demand/demand.js';
 import { refreshGang, stopGang } from '../demand/gangs.js';
 import { recountAvailable, trackUsed } from '../offers/holdings.js';
-import type { Client, DemandState, Offer, PlannedOffer, Used } from '../model.js';
+import type { Client, Offer, PlannedOffer, Used } from '../model.js';
 import { addEnd } from '../scheduler/cluster/ends.js';
+import { afterMaintenance } from '../scheduler/cluster/filters.js';
 import { plannedAmounts } from '../scheduler/cluster/pools.js';
-import { isBefore } from '../scheduler/order.js';
 import { noteServed } from '../scheduler/requests/changes.js';
-import { isQueued, type QueuedRecord, tasksByAgent, tierOf } from '../scheduler/requests/records.js';
+import { addTimes, isQueued, type QueuedRecord, tasksByAgent } from '../scheduler/requests/records.js';
 import type { Quota } from '../roles/role-tree.js';
 import { entryOf } from '../scheduler/views/view.js';
-import { isFeasible } from '../scheduler/views/what-if.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
 import { viewWaitingClient } from '../explain/waiting-client.js';
 import { consumedByRoles, heldByRoles } from './loads.js';
-import { averageOf, type Sizes, sizesOf } from './sizes.js';
+import { inOrder, type Portion } from './shortage-order.js';
+import { recordsOf, renewed, searchKeyOf, type Shortage, shortagesOf, tasksStartingBy, type WaitingRequest, waitingRequestOf, waitingStated, wantedOf } from './shortages.js';
+import { partFor, type Sizes, sizesOf } from './sizes.js';
 import { runTrial, type Trial, type TrialResult } from './trial.js';
 
 export interface ClientName {
   readonly frameworkId: string;
   readonly role: string;
-}
-
-/** A request with wanted tasks. A gang wants all of them, whatever it has gathered. */
-export interface WaitingRequest extends DemandState {
-  /** Its position in the demand; in a queue its serial number. */
-  readonly index: number;
-  /** Only in a queue. */
-  readonly sinceMs?: number;
-  readonly maxPerAgent?: number;
 }
 
 /** The agents as one request sees them. */
@@ -51,15 +43,6 @@ export interface RequestView {
   available(agentId: string): Resources;
 }
 
-function waitingRequestOf(state: AllocatorState, record: QueuedRecord): WaitingRequest {
-  const {
-    identity: { serial, sinceMs },
-    queued: { maxPerAgent },
-  } = record;
-  const resources = averageOf(state, record);
-  return { ...stateOf(record), resources, index: serial, sinceMs, ...(maxPerAgent === null ? {} : { maxPerAgent }) };
-}
-
 function allowedByAgent(record: QueuedRecord): (agentId: string) => number {
   const tasks = tasksByAgent(record);
   return (agentId) => (record.queued.maxPerAgent ?? Infinity) - (tasks.get(agentId) ?? 0);
@@ -72,45 +55,74 @@ export class PreemptionCalls {
     return this.currentState();
   }
 
-  /** The requests for which a client waits, in order; none if it is inactive or unknown. */
-  waiting({ frameworkId, role }: ClientName): WaitingRequest[] {
+  /** What the last run has left waiting: of jobs, and of frameworks that state demand. */
+  shortages(): Shortage[] {
+    return this.clientsWithDemand().flatMap((client) => shortagesOf(this.state, client));
+  }
+
+  /** Those of one client, in the tiers above one. */
+  shortagesOf({ frameworkId, role }: ClientName, aboveTier?: number): Shortage[] {
     const client = this.state.frameworks.get(frameworkId)?.clients.get(role);
-    if (client?.role.frameworks.isActive(frameworkId) !== true) return [];
-    if (this.state.scheduler.queues.byClient.has(client)) return this.queued(client);
-    return (client.demand ?? []).flatMap((request, index) => {
-      if (request.wanted === 0) return [];
-      // What a gang has gathered goes back before it gets room. A gang that was launched in part wants only the rest.
-      const pieces = client.gang?.request === request ? [...client.gang.pieces.values()] : [];
-      return [{ ...stateOf(request), index, wanted: pieces.reduce((sum, { tasks }) => sum + tasks, request.wanted) }];
-    });
+    return client === undefined ? [] : shortagesOf(this.state, client, aboveTier);
   }
 
-  /** The request of a queue with this serial number; null if it does not wait, undefined if there is no queue. */
-  queuedRequest({ frameworkId, role }: ClientName, serial: number): WaitingRequest | null | undefined {
-    const client = this.state.frameworks.get(frameworkId)?.clients.get(role);
-    const queue = client && this.state.scheduler.queues.byClient.get(client);
-    if (queue === undefined) return undefined;
-    const record = queue.bySerial.get(serial);
-    return record === undefined || record.wanted === 0 || !queue.isActive ? null : waitingRequestOf(this.state, record);
+  /** Their tasks in the order of the pass. Jobs that were submitted after `byMs` are left out. */
+  inOrder(shortages: readonly Shortage[], byMs: number): Portion[] {
+    return inOrder(this.state, shortages, byMs);
   }
 
-  /** The waiting requests of a queue in higher tiers than this one, the highest first; none without a queue. */
-  above(name: ClientName, serial: number): WaitingRequest[] {
-    const client = this.clientOf(name);
-    const record = this.state.scheduler.queues.byClient.get(client)?.bySerial.get(serial);
-    return record === undefined ? [] : this.queued(client, tierOf(record));
+  /** A shortage of an earlier run as it is now; null if none of its tasks waits. */
+  renewed(shortage: Shortage): Shortage | null {
+    return renewed(this.state, shortage);
   }
 
-  /** Without requests that no agent could run. */
-  private queued(client: Client, aboveTier = -Infinity): WaitingRequest[] {
-    const { board } = this.state.scheduler;
-    const ofRole = [...(board?.queuesOf.get(client.role) ?? [])];
-    const lanes = ofRole.flatMap((one) => (one.client === client && one.tier > aboveTier ? one.lanes : []));
-    const entries = lanes.flatMap((lane) => (isFeasible(board!, lane) ? lane.entries : []));
-    entries.sort((a, b) => b.tier - a.tier || (isBefore(a, b) ? -1 : 1));
-    return entries.flatMap(({ record }) =>
-      isQueued(record) && record.wanted > 0 ? [waitingRequestOf(this.state, record)] : [],
-    );
+  /** The requests of a shortage in their order. Jobs that were submitted after `byMs` are left out. */
+  *requestsOf(shortage: Shortage, byMs = Infinity): Generator<WaitingRequest> {
+    for (const record of recordsOf(shortage, byMs)) yield waitingRequestOf(this.state, shortage.queue.client, record);
+  }
+
+  /** The number of their tasks; it stops counting at `most`. */
+  countWaiting(shortage: Shortage, byMs: number, most: number): number {
+    let tasks = 0;
+    for (const record of recordsOf(shortage, byMs)) {
+      tasks += wantedOf(shortage.queue.client, record);
+      if (tasks >= most) return most;
+    }
+    return tasks;
+  }
+
+  searchKeyOf(shortage: Shortage): string {
+    return searchKeyOf(this.state, shortage);
+  }
+
+  tasksStartingBy(shortage: Shortage, byMs: number): number {
+    return tasksStartingBy(this.state, shortage, byMs);
+  }
+
+  /** What the waiting tasks of each role need, also those of stated requests that wait for earlier ones. */
+  wantedByRoles(shortages: readonly Shortage[]): ReadonlyMap<string, Quantities> {
+    const byRole = new Map(shortages.map(({ role }) => [role, new Map<string, number>()]));
+    const stating = new Set<Client>();
+    for (const shortage of shortages) {
+      const { role, lane, queue, request } = shortage;
+      if (lane === null) stating.add(queue.client);
+      else addTimes(byRole.get(role)!, request.resources, this.countWaiting(shortage, Infinity, Infinity));
+    }
+
+    for (const client of stating) {
+      const sum = byRole.get(client.role.name)!;
+      for (const record of waitingStated(client)) addTimes(sum, record.resources, wantedOf(client, record));
+    }
+    return byRole;
+  }
+
+  /** The part of some resources that so many tasks of a request take. REQUIRES: it has no layout. */
+  partFor(name: ClientName, index: number, tasks: number, resources: Resources): Resources {
+    return partFor(this.state, requestAt(this.state, this.clientOf(name), index), tasks, resources);
+  }
+
+  private clientsWithDemand(): Client[] {
+    return [...this.state.roles.values()].flatMap(({ clients }) => [...clients].filter(({ demand }) => demand !== null));
   }
 
   /** Clients with another priority than 0: the next run offers them tasks with this priority. */
@@ -145,7 +157,7 @@ export class PreemptionCalls {
     const { state } = this;
     const client = this.clientOf(name);
     const request = requestAt(state, client, index);
-    const lane = isQueued(request) ? entryOf(state, request)?.lane : null;
+    const lane = entryOf(state, request)?.lane;
     const waiting = viewWaitingClient(state, client.framework, name.role);
     const declined = new Set<number>();
     for (const { agent, resources } of state.filters.ofClient(client)) {
@@ -162,6 +174,10 @@ export class PreemptionCalls {
         if (request.excludes?.(agent) === true) return null;
         if (lane && (lane.excluded.has(agentId) || (!lane.isService && lane.avoided.has(agentId)))) return null;
         if (declined.has(agent.index)) return null;
+
+        const row = state.scheduler.board?.rowOf.get(agent.index);
+        if (lane && row && afterMaintenance(lane, row, state.clockMs) > state.clockMs) return null;
+
         return request.near === undefined ? '' : attributeValue(agent, request.near);
       },
       gathered: (agentId) => client.gang?.pieces.get(agentId)?.resources ?? Resources.EMPTY,

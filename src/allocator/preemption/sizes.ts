@@ -1,8 +1,11 @@
 /** What preemption must know of the requests whose needs the scheduler resolves on an agent. */
-import type { Quantities } from '../../resources/quantities.js';
+import { type Quantities, quantitiesToRecord } from '../../resources/quantities.js';
+import { Resources } from '../../resources/resources.js';
+import { takeForTask } from '../../resources/task-resources.js';
 import type { RequestRecord } from '../model.js';
 import { freeGpusOfModel, usesSomeGpus } from '../scheduler/cluster/gpus.js';
 import { needOn } from '../scheduler/cluster/needs.js';
+import { leavePorts } from '../scheduler/cluster/ports.js';
 import { startAmounts } from '../scheduler/cluster/quotas.js';
 import type { Board, Row, Shape } from '../scheduler/model.js';
 import { isQueued } from '../scheduler/requests/records.js';
@@ -89,4 +92,18 @@ export function sizesOf(state: AllocatorState, record: RequestRecord): Sizes {
     mostPerAgent: layout.agents === null ? 1 : Infinity,
     gpusOn,
   };
+}
+
+/** The resources without what exceeds the need of so many tasks. A stated demand may need any port, so it keeps all. */
+export function partFor(state: AllocatorState, record: RequestRecord, tasks: number, resources: Resources): Resources {
+  const scalars = resources.scalarQuantities();
+  const needed = [...record.resources].filter(([name]) => scalars.has(name));
+  const amounts = new Map(needed.map(([name, each]) => [name, tasks * each]));
+  const taken = takeForTask(resources, Resources.fromScalars(quantitiesToRecord(amounts))) ?? Resources.EMPTY;
+  const part = resources.filter(({ descriptor }) => !amounts.has(descriptor.name)).plus(taken);
+  if (!isQueued(record) || !record.resources.has('ports')) return part;
+
+  const { ports: fixed = [] } = record.queued;
+  const any = (tasks * record.resources.get('ports')!) / 1000 - fixed.length;
+  return leavePorts(part, { any, fixed }, { any: Infinity, fixed: [...state.scheduler.queues.fixedPorts.keys()] });
 }

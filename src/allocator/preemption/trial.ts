@@ -17,6 +17,11 @@ import { isOfferable } from '../program/send.js';
 import type { AllocatorState } from '../state.js';
 import { countQuotaLoad } from './loads.js';
 
+export interface OfRole {
+  readonly role: string;
+  readonly resources: Resources;
+}
+
 export interface Trial {
   /** The position of the request in the client's demand; in a queue its serial number. */
   readonly request: number;
@@ -26,7 +31,9 @@ export interface Trial {
   /** By agent: how many of the tasks are meant for it. */
   readonly placed: ReadonlyMap<string, number>;
   /** What would be released, on any agent. */
-  readonly released: readonly { readonly role: string; readonly resources: Resources }[];
+  readonly released: readonly OfRole[];
+  /** What the rooms of other preemptions would take of that. */
+  readonly taken?: readonly OfRole[];
 }
 
 export interface TrialResult {
@@ -109,10 +116,11 @@ function agentsOf(state: AllocatorState, { near }: RequestRecord, { usable }: Tr
 }
 
 /** Consumption and headroom once the resources are released. */
-function loadAfter(state: AllocatorState, { released }: Trial): QuotaLoad | null {
+function loadAfter(state: AllocatorState, { released, taken = [] }: Trial): QuotaLoad | null {
   const load = countQuotaLoad(state);
   if (load === null) return null;
 
+  for (const { role, resources } of taken) consume(load, role, resources, 1);
   for (const { role, resources } of released) consume(load, role, resources, -1);
   for (const own of load.consumed.values()) own.set(own.map((amount) => Math.max(0, amount)));
   return load;

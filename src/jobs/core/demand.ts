@@ -13,6 +13,7 @@ import { requestOf } from './needs.js';
 import { joinRoles } from './permissions.js';
 import { isService, maxPerAgentOf, volumeMbOf } from './policies.js';
 import { type ControllerState, isStartable, type Job, lastRunOf, requestIdOf, roleOf } from './state.js';
+import { agentOfRequest } from '../../protocol/messages/request-id.js';
 
 /** The number of requests in one call. */
 const REQUESTS_PER_CALL = 1000;
@@ -42,8 +43,8 @@ function placesOf({ stored: { spec }, instances }: Job): { runningOn: AgentId[];
 /** Instances that are bound to an agent wait for that one. The others need disk for their volume, too. */
 function tasksIn(spec: JobSpec, id: string): DemandRequestMessage {
   const request = requestOf(spec);
-  const [, kind, agentId] = id.split('/');
-  if (kind === 'on') return { ...request, agentId: agentId as AgentId };
+  const agentId = agentOfRequest(id);
+  if (agentId !== null) return { ...request, agentId };
   if (spec.volume === undefined) return request;
   const disk = (request.resources['disk'] ?? 0) + volumeMbOf(spec.volume.size);
   return { ...request, resources: { ...request.resources, disk } };
@@ -64,6 +65,8 @@ function requestsOf({ followers }: ControllerState, job: Job): QueuedRequestMess
   const ids = new Set(isStartable(job) ? [...placement.waiting.keys(), ...keptOn.keys()] : []);
   const waitingIds = new Set(ids);
   if (running + runningOn.length > 0) ids.add(name);
+  // The scheduler keeps other jobs off fixed ports only while a request names them.
+  if (spec.hostPorts !== undefined && counts.delayed + counts.ready + counts.queued > 0) ids.add(name);
   const hasMore = counts.queued > 0 || (maxPerAgent !== undefined && counts.ready > 0);
   const isAwaited = followers.has(name) && counts.ready === 0;
   // The end of a task may let more instances or a follower wait. Its place is held until they are in the queue.

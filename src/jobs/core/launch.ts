@@ -27,6 +27,7 @@ import {
 } from './state.js';
 import { type MadeTask, siblingTaskOf, sizeOf, taskOf, templateOf } from './task.js';
 import { shareWithVolume, withVolume } from './volumes.js';
+import { jobOfRequest } from '../../protocol/messages/request-id.js';
 
 /** Bounds of one ACCEPT: its tasks, and the characters of their descriptions. The rest is offered again. */
 const TASKS_PER_OFFER = 500;
@@ -42,7 +43,7 @@ export function matchOffers(state: ControllerState, offers: readonly OfferMessag
       gangs.set(offer.gang, [...(gangs.get(offer.gang) ?? []), offer]);
       continue;
     }
-    const job = state.jobs.get(offer.request?.split('/')[0] ?? '');
+    const job = state.jobs.get(jobOfRequest(offer.request ?? ''));
     const launches =
       job === undefined || job.stored.spec.gang === true ? [] : tasksOn(state, job, offer, waiting, effects);
     if (launches.length > 0) {

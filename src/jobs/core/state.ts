@@ -20,6 +20,7 @@ import type { Continuation } from './continuation.js';
 import type { Numbering } from './numbers.js';
 import type { FailingAgents, Placement } from './placement.js';
 import { countOf, hasIndex, indicesOf } from './policies.js';
+import { printRequestId } from '../../protocol/messages/request-id.js';
 
 /**
  * `blocked` waits for instances of other jobs.
@@ -420,8 +421,8 @@ export function requestIdOf(instance: Instance): string {
     failedOn,
   } = instance;
   const home = homeOf(instance);
-  if (home !== null) return `${name}/on/${home}`;
-  return failedOn === null || gang ? name : `${name}/not/${failedOn}`;
+  if (home !== null) return printRequestId(name, 'on', home);
+  return failedOn === null || gang ? name : printRequestId(name, 'not', failedOn);
 }
 
 /** Puts an instance into the request in which it waits, or takes it out. */

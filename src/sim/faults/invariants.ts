@@ -143,7 +143,7 @@ export function pendingWork(cluster: Cluster): string[] {
   const left: string[] = [];
   if (!cluster.masters.isOneLeading) left.push('no master leads');
   const master = cluster.master.state;
-  for (const key of master.preemption?.running.keys() ?? []) left.push(`room is held for ${key}`);
+  for (const { cause } of master.preemption?.running ?? []) left.push(`room is held for ${cause.frameworkId}`);
   for (const id of master.recoveredAgents.keys()) left.push(`${id} has not reregistered`);
   for (const [name, { state, alive }] of cluster.frameworks) {
     if (!alive || state.gone) continue;

@@ -3,21 +3,25 @@
  * room is accounted for (P2).
  */
 import type { MasterEffect } from '../../master/core/events.js';
-import { isLive, MAX_PREEMPTIONS } from '../../master/core/preemption/candidates.js';
+import { MAX_PREEMPTIONS } from '../../master/core/preemption/candidates.js';
 import type { PreemptionState } from '../../master/core/preemption/model.js';
 import {
-  claimantLabel,
   gangOf,
+  isLive,
   minRuntimeMs,
   priorityOf,
   progressOf,
 } from '../../master/core/preemption/task-facts.js';
 import type { MasterState, Task } from '../../master/core/state.js';
 
+function keyOf({ framework, name }: Task): string {
+  return `${framework.id} ${name}`;
+}
+
 /** For one master. */
 export class PreemptionChecks {
-  /** By framework and task name: the claimants for which this master has preempted it. */
-  private readonly claimants = new Map<string, string[]>();
+  /** By framework and task name: how often this master has preempted it. */
+  private readonly counts = new Map<string, number>();
   private readonly ended = new WeakSet<Task>();
 
   /** Returns the violations. */
@@ -37,35 +41,30 @@ export class PreemptionChecks {
       const { taskId, state: taskState, reason, uuid } = message.status;
       const task = owner.framework.tasks.get(taskId);
       if (task?.kill?.preemption === undefined || taskState !== 'TASK_KILLED' || uuid === undefined) return [];
-      this.noteEnd(own, task);
+      this.noteEnd(task);
       return reason === 'REASON_CONTAINER_PREEMPTED' ? [] : [`${taskId} was preempted, but its reason is ${reason}`];
     });
   }
 
-  private claimantsOf({ framework, name }: Task): string[] {
-    const key = `${framework.id} ${name}`;
-    if (!this.claimants.has(key)) this.claimants.set(key, []);
-    return this.claimants.get(key)!;
-  }
-
-  private noteEnd({ endings }: PreemptionState, task: Task): void {
-    if (!this.ended.has(task)) this.claimantsOf(task).push(claimantLabel(endings.get(task)!.claim));
+  private noteEnd(task: Task): void {
+    if (!this.ended.has(task)) this.counts.set(keyOf(task), (this.counts.get(keyOf(task)) ?? 0) + 1);
     this.ended.add(task);
   }
 
   private checkKill(state: MasterState, own: PreemptionState, task: Task): string[] {
     const { nowMs } = state;
-    const { claim } = own.endings.get(task)!;
-    const former = this.claimantsOf(task);
+    const { cause } = own.endings.get(task)!;
+    const former = this.counts.get(keyOf(task)) ?? 0;
+    const runtimeMs = nowMs - progressOf(own, task, nowMs).startedMs;
     const gang = gangOf(task);
     const members = [...task.framework.tasks.values()].filter((other) => gang !== undefined && gangOf(other) === gang);
-    const isLower = task.role === claim.role && priorityOf(state, task) < (claim.request.priority ?? 0);
+    const isLower = task.role === cause.role && priorityOf(state, task) < (cause.request.priority ?? 0);
     const rules: readonly (readonly [holds: boolean, violation: string])[] = [
-      [claim.trigger === 'priority' ? isLower : task.role !== claim.role, `by ${claim.trigger} of ${claim.role}`],
-      [nowMs - progressOf(own, task, nowMs).startedMs >= minRuntimeMs(own, task), 'although it is protected'],
+      [cause.trigger === 'priority' ? isLower : task.role !== cause.role, `by ${cause.trigger} of ${cause.role}`],
+      [runtimeMs >= minRuntimeMs(own, task), 'although it is protected'],
       [members.every((member) => !isLive(member) || member.kill !== null), 'without its gang'],
-      [!former.includes(claimantLabel(claim)), 'twice for one claimant'],
-      [former.length < MAX_PREEMPTIONS, 'too often'],
+      [runtimeMs >= former * own.settings.waitMs, 'again too soon'],
+      [former < MAX_PREEMPTIONS, 'too often'],
     ];
     return rules.flatMap(([holds, violation]) => (holds ? [] : [violation]));
   }

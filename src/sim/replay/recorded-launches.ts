@@ -18,6 +18,7 @@ import type { OfferId } from '../../protocol/schema/schema.js';
 import { resourcesFromMessages } from '../../resources/message-form.js';
 import { addQuantities, containsQuantities, NO_QUANTITIES, type Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
+import { jobOfRequest } from '../../protocol/messages/request-id.js';
 
 /** The first version of journals that were written with today's scheduler and order of agents. */
 export const RULES_SINCE_VERSION = 6;
@@ -76,7 +77,7 @@ function areOffered(
   return [...byAgent].every(([agentId, own]) => {
     const there = offers.filter((offer) => offer.agentId === agentId);
     const request = framework.usesQueue ? requestOfTask(own[0]!.name) : undefined;
-    if (request !== undefined && there.some(({ planned }) => planned?.request?.split('/')[0] !== request)) return false;
+    if (request !== undefined && there.some(({ planned }) => jobOfRequest(planned?.request ?? '') !== request)) return false;
 
     const offered = there.map(({ resources }) => resources);
     const needed = own.map(({ resources = [] }) => resourcesFromMessages(resources));

@@ -385,7 +385,7 @@ for (const [what, more, first] of [
     while (on.cluster.master.state.preemption!.running.size === 0) on.advance(100);
     submit(on, 'top', 8, { priority: 9, ...more });
     const { text } = why(on, 'top').reasons.find(({ reason }) => reason === 'preemption')!;
-    assert.equal(text, 'it preempts nothing until the preemption for another request has ended');
+    assert.equal(text, 'it may preempt tasks in 2s');
     on.advance(20_000);
     assert.deepEqual([on.started(), preempted(on)], [['low', 'fixed', first], 1]);
   });
@@ -444,21 +444,6 @@ test('mete why names what protects the victims of each job', () => {
   submit(on, 'top', 8, { priority: 9 });
   on.advance(10_000);
   assert.match(preemptionText(on, 'top'), /others are not preemptible$/);
-});
-
-test('a job cannot preempt the same work twice; it gets the reason, and does not block an identical job', () => {
-  const on = preempting(1);
-  const urgent = { priority: 5, labels: ends('finish', 1000) };
-  submit(on, 'low', 8);
-  submit(on, 'first', 8, urgent);
-  on.advance(20_000);
-  assert.deepEqual([on.job('low').running, preempted(on)], [1, 1]);
-  submit(on, 'first', 8, urgent);
-  on.advance(20_000);
-  assert.match(preemptionText(on, 'first'), /others were preempted for it before, or 8 times$/);
-  submit(on, 'second', 8, urgent);
-  on.advance(20_000);
-  assert.equal(preempted(on), 2);
 });
 
 test('a job at its maxPerAgent does not keep an equal job from preempting', () => {

@@ -297,12 +297,13 @@ test('a gang that was launched in part preempts only for the rest', () => {
   assert.equal(waiting?.wanted, 1);
 });
 
-test('a request with a name is a claimant of its own, which the status names', () => {
+test('the status names the request, and a name may preempt the same work again', () => {
   const cluster = new Cluster();
   const agent = cluster.agent('cpus:2');
   const [batch, jobs] = [cluster.tenant('batch'), cluster.tenant('mete execute own')];
   const claimants = ['daily report', 'daily report', 'backup', undefined].map((name, run) => {
-    if (run !== 2) batch.run(`run-${run}`, agent, { cpus: 2 }, { name: 'work' });
+    batch.run(`run-${run}`, agent, { cpus: 2 }, { name: 'work' });
+    cluster.world.advance(2 * MINUTE);
     jobs.want({ ...URGENT, ...(name === undefined ? {} : { name }) });
     cluster.world.advance(UNTIL_NOTICE_MS + NOTICE_MS);
     const [status] = cluster.obey();
@@ -310,10 +311,10 @@ test('a request with a name is a claimant of its own, which the status names', (
     return status?.message?.split(' by ')[0];
   });
   const named = (name: string): string => `preempted for ads/${name}`;
-  assert.deepEqual(claimants, [named('daily report'), undefined, named('backup'), named('own')]);
+  assert.deepEqual(claimants, [named('daily report'), named('daily report'), named('backup'), named('own')]);
 });
 
-test('work is not preempted twice for one claimant, and has gained age against others', () => {
+test('preempted work has gained age against other victims', () => {
   const cluster = new Cluster();
   const agent = cluster.agent('cpus:2');
   const batch = cluster.tenant('batch').run('first', agent, { cpus: 2 }, { name: 'job' });
@@ -322,8 +323,6 @@ test('work is not preempted twice for one claimant, and has gained age against o
   assert.deepEqual(cluster.preempted(), ['first']);
   report.report(agent, report.useOffers(2)[0]!, 'TASK_FAILED');
   batch.run('second', agent, { cpus: 2 }, { name: 'job' });
-  report.want(URGENT);
-  assert.deepEqual(cluster.preempted(), []);
   report.want();
   const other = cluster.agent('cpus:2');
   batch.run('older', other, { cpus: 2 });

@@ -21,9 +21,17 @@ export function hasPorts({ ports }: Shape, { profile }: Row): boolean {
   return ports.length === 0 || ports.every((port) => hasPort(profile.total, port));
 }
 
-/** Whether the fixed ports of a shape are free. It is not known when a port will be, so nothing waits for one. */
-export function hasFreePorts({ ports }: Shape, { agent }: Row): boolean {
-  return ports.every((port) => hasPort(agent.available, port));
+/**
+ * Whether the fixed ports of a lane are free, and not part of the place of a service that restarts. It is not known when
+ * a port will be free, so nothing waits for one.
+ */
+export function hasFreePorts({ ports, entries }: Lane, { agent, parts }: Row): boolean {
+  const places = parts.filter(({ claim }) => claim.kind === 'place' && binds(claim, entries[0]!, Infinity));
+  const isKept = (port: number): boolean => places.some(({ claim }) => claim.owner.shape.ports.includes(port));
+
+  // Of two services that have the same port in their places, either may start.
+  const hasPlace = parts.some(({ claim }) => claim.kind === 'place' && claim.owner === entries[0]);
+  return ports.every((port) => hasPort(agent.available, port) && (hasPlace || !isKept(port)));
 }
 
 /** How many more tasks the lane may have on an agent; 0 if it does not use the agent. */

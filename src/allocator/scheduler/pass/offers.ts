@@ -11,6 +11,8 @@ import { amountAt, keyOf, keyOfLot, lastOf, plannedAmounts } from '../cluster/po
 import { type Board, type Claim, type Entry, type Placement, type Row, START_MARGIN_MS } from '../model.js';
 import { noteServed } from '../requests/changes.js';
 import { isQueued } from '../requests/records.js';
+import { leavePorts, type PortNeed } from '../cluster/ports.js';
+import { freeOf } from './candidates.js';
 
 /** An offer takes the master about as long as so many further tasks in it, and so does a job that starts. */
 const TASKS_PER_OFFER = 4;
@@ -143,16 +145,39 @@ export class Starts {
 
       const isScalar = available.lots.find((lot) => keyOfLot(lot) === key)!.descriptor.type === 'SCALAR';
       taken.set(key, isScalar ? needed : free);
-      if (isScalar) continue;
+      if (isScalar || names[at % names.length] === 'ports') continue;
 
-      // Tasks may need certain ports, so an offer has all, except as many as other starts and claims need.
+      // Tasks may need certain items of a set or range, so an offer has all, except as many as other starts and claims need.
       const wanted = [...others.map((other) => other.amounts[at]!), ...row.parts.map(({ kept }) => kept[at]!)];
       const sum = wanted.reduce((a, b) => a + b, 0);
       if (sum > 0) spared.set(key, Math.min(sum, free - 1000 * Math.ceil(needed / 1000)));
     }
 
-    const resources = lastOf(available.lots, taken);
+    const resources = this.withoutPortsOfOthers(lastOf(available.lots, taken), start, others);
     return this.state.arithmetic.share(spared.size === 0 ? resources : resources.minus(lastOf(available.lots, spared)));
+  }
+
+  /** An offer has all free ports, except those that other starts and claims need, and the fixed ports of other jobs. */
+  private withoutPortsOfOthers(resources: Resources, start: Start, others: readonly Start[]): Resources {
+    const { entry, row } = start;
+    const { names } = this.board;
+    const kind = names.indexOf('ports');
+    if (!entry.shape.kinds!.includes(kind)) return resources;
+
+    const needOf = ({ shape }: Entry, amounts: readonly number[]): PortNeed => {
+      const count = Math.ceil(freeOf(amounts, kind, names.length) / 1000);
+      return { any: Math.max(0, count - shape.ports.length), fixed: shape.ports };
+    };
+    const here = [
+      ...others.map((other) => needOf(other.entry, other.amounts)),
+      ...row.parts.map(({ claim, kept }) => needOf(claim.owner, kept)),
+    ];
+
+    // A stated demand cannot name the ports that it needs, so it is also offered those that jobs may need later.
+    const anywhere = isQueued(entry.record) ? this.state.scheduler.queues.fixedPorts.keys() : [];
+    const fixed = [...here.flatMap((need) => need.fixed), ...anywhere];
+    const any = here.reduce((sum, need) => sum + need.any, 0);
+    return leavePorts(resources, needOf(entry, start.amounts), { any, fixed });
   }
 }
 

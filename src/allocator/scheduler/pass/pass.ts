@@ -260,7 +260,7 @@ class Pass {
 
     entry.left -= lane.together;
     this.search.starts++;
-    this.turns.charge(entry, share);
+    this.turns.charge(entry.shape, share);
     this.tasks += lane.together;
     this.isCut = this.starts.work >= this.state.settings.offersPerRun;
     if (lane.maxPerAgent < Infinity) lane.hasRoom = null;

@@ -3,7 +3,7 @@ import { groupBy } from '../../../base/group-by.js';
 import { Heap } from '../../../base/heap.js';
 import type { TreeNode } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
-import type { Board, Entry, UserQueue } from '../model.js';
+import type { Board, Entry, Shape, UserQueue } from '../model.js';
 import { comesFirst } from '../order.js';
 import { servedMsOf, shareOfNode, shareOfUser, weightOf } from './shares.js';
 
@@ -32,9 +32,12 @@ interface TurnNode {
   namesakes: TurnNode[];
 }
 
-export interface Turn {
+/** What the order needs to know of a waiting request. */
+type Waiting = Pick<Entry, 'sinceMs' | 'serial'>;
+
+export interface Turn<T = Entry> {
   readonly cursor: Cursor;
-  readonly entry: Entry;
+  readonly entry: T;
 }
 
 function newNode(
@@ -68,16 +71,16 @@ function sortAgain(tier: TurnNode): void {
   tier.serial = users.first()!.serial;
 }
 
-export class Turns {
+export class Turns<T extends Waiting = Entry> {
   private readonly root = newNode(null, 0, 0, null);
-  private readonly heads = new Map<TurnNode, Entry>();
+  private readonly heads = new Map<TurnNode, T>();
   private current: TurnNode | null = null;
 
   /** `advance` moves a cursor to the user's next request that needs a turn, and returns it; null if there is none. */
   constructor(
     state: AllocatorState,
-    board: Board,
-    private readonly advance: (cursor: Cursor) => Entry | null,
+    board: Pick<Board, 'queuesOf'>,
+    private readonly advance: (cursor: Cursor) => T | null,
   ) {
     const roles = new Map<TreeNode, TurnNode>();
     const nodeOf = (node: TreeNode): TurnNode => {
@@ -128,7 +131,7 @@ export class Turns {
   }
 
   /** Ends the current turn, and begins the next one; null if no request is left to examine. */
-  next(): Turn | null {
+  next(): Turn<T> | null {
     for (let node = this.current; node !== null && node.parent !== null; node = node.parent) this.enter(node);
 
     let node: TurnNode | undefined = this.root;
@@ -139,10 +142,10 @@ export class Turns {
   }
 
   /** Tasks of the current turn start, so its user and roles have larger shares. Services do not count for a user. */
-  charge({ shape }: Entry, share: number): void {
+  charge({ isService }: Pick<Shape, 'isService'>, share: number): void {
     const current = this.current!;
     for (let node = current.parent; node !== null; node = node.parent) node.share += share * node.growth;
-    if (shape.isService) return;
+    if (isService) return;
 
     for (const user of current.namesakes) {
       user.share += share;

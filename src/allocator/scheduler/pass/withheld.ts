@@ -2,13 +2,15 @@
  * Withheld resources: what claims keep of the free ones. The engine makes offers without an end, so it does not see
  * them. Guarantees come first: nothing is withheld that they need.
  */
+import { subtractQuantities } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
 import type { AgentRecord } from '../../agents/agent-record.js';
 import { sendOfferable } from '../../program/send.js';
 import type { AllocatorState } from '../../state.js';
-import { keyOf, lastOf } from '../cluster/pools.js';
+import { keyOf, lastOf, plannedAmounts } from '../cluster/pools.js';
 import { headroomOf } from '../cluster/quotas.js';
 import type { Board, Row } from '../model.js';
+import { numberedPorts } from '../cluster/ports.js';
 
 /** Updates what is withheld on the rows that have changed. With guarantees, all rows with claims share the surplus. */
 export function withhold(state: AllocatorState, board: Board): void {
@@ -34,7 +36,12 @@ function keptOn({ names }: Board, { parts, pools, agent }: Row, surplus: number[
       if (taken > 0) amounts.set(keyOf(pool, name), taken);
     });
   });
-  return lastOf(agent.available.lots, amounts);
+
+  const numbers = parts.flatMap(({ claim }) => claim.owner.shape.ports);
+  if (numbers.length === 0) return lastOf(agent.available.lots, amounts);
+
+  const fixed = numberedPorts(agent.available, numbers);
+  return fixed.plus(lastOf(agent.available.minus(fixed).lots, subtractQuantities(amounts, plannedAmounts(fixed))));
 }
 
 export function withholdNothing(state: AllocatorState): void {

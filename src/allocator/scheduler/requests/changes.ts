@@ -142,11 +142,21 @@ export function addRecord(
   });
   byId.set(record.id, record);
   bySerial.set(identity.serial, record);
+  countFixedPorts(state, record, 1);
 
   const user = users.get(queued.user) ?? { records: 0, held: new Map<string, number>(), servedMs: 0 };
   user.records++;
   users.set(queued.user, user);
   return record;
+}
+
+function countFixedPorts({ scheduler }: AllocatorState, { queued }: QueuedRecord, sign: 1 | -1): void {
+  const { fixedPorts } = scheduler.queues;
+  for (const port of queued.ports ?? []) {
+    const records = (fixedPorts.get(port) ?? 0) + sign;
+    if (records === 0) fixedPorts.delete(port);
+    else fixedPorts.set(port, records);
+  }
 }
 
 export function removeRecord(state: AllocatorState, record: QueuedRecord): void {
@@ -155,6 +165,7 @@ export function removeRecord(state: AllocatorState, record: QueuedRecord): void 
   record.count = 0;
   record.wanted = 0;
   recount(state, record);
+  countFixedPorts(state, record, -1);
   byId.delete(record.id);
   bySerial.delete(record.identity.serial);
   const user = users.get(record.queued.user)!;

@@ -22,7 +22,7 @@ export function statedRequests({ demand, role, framework }: Client): RequestReco
 }
 
 /** Whether the request has rules for single agents, which no other request shares. */
-function isUnique(record: RequestRecord): boolean {
+export function isUnique(record: RequestRecord): boolean {
   if (!isQueued(record)) return true;
 
   const { isService, maxPerAgent, avoided, failedOn, excluded, keptOn, endedOn } = record.queued;

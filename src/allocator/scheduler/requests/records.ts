@@ -95,6 +95,8 @@ export class QueueTable {
   readonly keepers = new Set<QueuedRecord>();
   /** What the running tasks of services use, by agent and name. */
   readonly services = new Map<string, Map<string, number>>();
+  /** For each fixed port, the number of records that name it. */
+  readonly fixedPorts = new Map<number, number>();
 }
 
 export function isQueued(record: RequestRecord): record is QueuedRecord {

@@ -147,7 +147,7 @@ export function bookInOrder(
     if (estimate !== null && !isClaimed && !starts.has(entry.serial)) starts.set(entry.serial, estimate);
 
     if (estimate !== null)
-      turns.charge(entry, shareOfStart(state, board, entry, amountsOn(board, lane, estimate.booked)));
+      turns.charge(entry.shape, shareOfStart(state, board, entry, amountsOn(board, lane, estimate.booked)));
     left.set(entry, estimate?.booked.reduce((rest, one) => rest - one.tasks, wanted) ?? 0);
     if (left.get(entry) === 0) cursor.at++;
   }

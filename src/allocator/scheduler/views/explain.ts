@@ -23,6 +23,7 @@ import { shareOfUser } from '../pass/shares.js';
 import type { QueuedRecord } from '../requests/records.js';
 import { entryOf, startsBefore } from './view.js';
 import { isFeasible } from './what-if.js';
+import { jobOfRequest } from '../../../protocol/messages/request-id.js';
 
 /** Another request, and whose it is. */
 export interface RequestName {
@@ -156,8 +157,7 @@ function countBefore(state: AllocatorState, board: Board, entry: Entry): QueueEx
   const rows: Row[] = [];
   for (const row of board.rows) if (roomOn(board, lane, row) > 0 && rows.push(row) === SAMPLED_AGENTS) break;
 
-  // The ids of a job's requests begin with its name.
-  const jobOf = ({ record }: Entry): string | undefined => record.id?.split('/')[0];
+  const jobOf = ({ record }: Entry): string => jobOfRequest(record.id ?? '');
   const counts = { higher: 0, own: 0, otherUsers: 0 };
   const share = shareOfUser(state, own);
 
@@ -166,7 +166,7 @@ function countBefore(state: AllocatorState, board: Board, entry: Entry): QueueEx
     const group = queue === own ? 'own' : queue.tier > own.tier ? 'higher' : isSmaller ? 'otherUsers' : null;
     if (group === null) continue;
 
-    const jobs = new Set<string | undefined>();
+    const jobs = new Set<string>();
     for (const other of queue.lanes) {
       if (!rows.some((row) => competes(board, other, lane, row))) continue;
       for (const one of other.entries) if (queue !== own || startsBefore(one, entry)) jobs.add(jobOf(one));

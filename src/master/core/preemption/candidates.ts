@@ -1,4 +1,4 @@
-/** The tasks that a claim may preempt, agent by agent, and what their end would cost and free. */
+/** The tasks that an entitlement may preempt, agent by agent, and what their end would cost and free. */
 import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
 import { groupBy } from '../../../base/group-by.js';
 import { Resources } from '../../../resources/resources.js';
@@ -6,21 +6,23 @@ import { isSelfOrAncestor } from '../../../resources/role-name.js';
 import { amountOf, hasPort, isPlain, takeForTask } from '../../../resources/task-resources.js';
 import { gpusWithModel } from '../agents/devices.js';
 import type { Agent, Framework, MasterState, Offer, Task } from '../state.js';
-import { hasReleasedResources, ResourceSum } from '../usage.js';
-import type { Entitlement } from './claims.js';
+import type { Entitlement } from './entitlements.js';
 import type { Ledger } from './ledger.js';
 import type { PreemptionState, Victim } from './model.js';
+import type { Outlook } from './outlook.js';
 import type { Protection } from './records.js';
 import {
-  claimantLabel,
   formerClaimants,
   gangOf,
   inheritedMs,
   isLent,
+  isLive,
   lostMs,
   minRuntimeMs,
   priorityOf,
   progressOf,
+  respiteMs,
+  sumOf,
 } from './task-facts.js';
 
 /** Amounts in the order of the request's resources. */
@@ -29,9 +31,9 @@ export type Vector = readonly number[];
 export interface Candidate extends Victim {
   readonly role: string;
   readonly resources: Resources;
-  /** Lower tiers go first: 0 for lent gaps and revocable resources, 1 for the lowest priority of the role, else 2. */
-  readonly tier: number;
-  /** The part of its cost that counts against the claim's `maxCost`. */
+  /** Lower classes go first: 0 for lent gaps and revocable resources, 1 for the lowest priority of the role, else 2. */
+  readonly victimClass: number;
+  /** The part of its cost that counts against the entitlement's `maxCost`. */
   readonly earlierCost: number;
   /** What its end frees for the claimant. */
   readonly frees: ReadonlyMap<Agent, Vector>;
@@ -42,6 +44,8 @@ export interface Site {
   readonly agent: Agent;
   /** What the claimant may use without victims, including `offers`. */
   readonly spare: Resources;
+  /** What it may use when the victims of earlier preemptions have ended. `free` is the sum of both. */
+  readonly surplus: Resources;
   readonly free: Vector;
   /** What so many of the claimant's tasks take there. */
   readonly needOf: (tasks: number) => Vector;
@@ -66,10 +70,11 @@ export interface Search {
   readonly state: MasterState;
   readonly preemption: PreemptionState;
   readonly ledger: Ledger;
+  readonly outlook: Outlook;
   /** The lowest priority of the running tasks of a role; Infinity without tasks. */
   lowestPriority(role: string): number;
-  /** Whether a running task is work that was preempted for the claimant with this label. */
-  hasPreempted(label: string): boolean;
+  /** All agents, in an order that does not depend on their registration. */
+  agents(): readonly Agent[];
   /** The number of agents and tasks that were examined. */
   work: number;
 }
@@ -77,9 +82,8 @@ export interface Search {
 /** Work that was preempted so often runs to its end. */
 export const MAX_PREEMPTIONS = 8;
 
-export function isLive(task: Task): boolean {
-  return task.agent !== null && !hasReleasedResources(task.state);
-}
+/** A task that has had its notice counts with this part of its cost, so that a similar one does not get a new notice. */
+const NOTICED_COST = 0.5;
 
 function isStaying(task: Task): boolean {
   return isLive(task) && task.kill === null;
@@ -102,28 +106,26 @@ export class Candidates {
   /** Why tasks on the examined agents were left out. */
   readonly protections = new Set<Protection>();
   private readonly names: readonly string[];
-  private readonly label: string;
   private readonly gangs = new Map<Framework, Map<string, Gang>>();
   private readonly concerned = new Map<string, Map<number, boolean>>();
 
   /** `restricted`: resources of which the claimant may use only what victims free. */
   constructor(
     private readonly search: Search,
-    private readonly claim: Entitlement,
+    private readonly entitlement: Entitlement,
     private readonly view: RequestView,
     private readonly restricted: ReadonlySet<string>,
   ) {
     this.names = view.sizes.names;
-    this.label = claimantLabel(claim);
   }
 
   /** Null if the agent has no room for a task, even without all candidates. */
   siteOf(agent: Agent): Site | null {
-    const { claim, view, restricted } = this;
+    const { entitlement, view, restricted } = this;
     const needOf = (tasks: number): Vector => this.needOn(agent, tasks);
 
     // Agents with room for less than an equal part may be too many for a gang.
-    const need = needOf(Math.max(1, Math.ceil(claim.tasks / view.sizes.agents.max)));
+    const need = needOf(Math.max(1, Math.ceil(entitlement.tasks / view.sizes.agents.max)));
     this.search.work++;
     if (this.vectorOf(agent.total).some((amount, k) => amount < need[k]!)) return null;
     this.search.work += agent.tasks.size;
@@ -143,15 +145,19 @@ export class Candidates {
     const otherGpus = gpus === null ? 0 : spare.amount('gpus') - gpus.free / 1000;
     if (otherGpus > 0) spare = spare.minus(takeForTask(spare, Resources.fromScalars({ gpus: otherGpus })) ?? spare);
 
-    const free = this.vectorOf(spare);
+    // It is not known which models the GPUs of the surplus have.
+    const surplus = this.search.outlook.surplusOn(agent).filter(({ descriptor }) => gpus === null || descriptor.name !== 'gpus');
+    const freeNow = this.vectorOf(spare);
+    const free = surplus.isEmpty ? freeNow : this.vectorOf(spare.plus(surplus));
+
     // The allocator withholds free room from a single task for a reason, such as a planned start of another request.
-    const isWithheld = claim.request.gang !== true && offers.length === 0 && need.every((one, k) => one <= free[k]!);
+    const isWithheld = entitlement.request.gang !== true && offers.length === 0 && need.every((one, k) => one <= freeNow[k]!);
     const candidates = [...found].sort((a, b) => a.cost - b.cost);
     const most = (k: number): number => candidates.reduce((sum, { frees }) => sum + frees.get(agent)![k]!, free[k]!);
     if (isWithheld || need.some((one, k) => one > most(k))) return null;
 
     const isRestricted = restricted.size > 0 || gpus !== null;
-    return { agent, spare, free, needOf, isRestricted, allowed: view.allowedOn(agent.id), offers, candidates };
+    return { agent, spare, surplus, free, needOf, isRestricted, allowed: view.allowedOn(agent.id), offers, candidates };
   }
 
   private needOn({ id }: Agent, tasks: number): Vector {
@@ -159,7 +165,7 @@ export class Candidates {
     const needs = needOn?.(id, tasks);
 
     return this.names.map((name) => {
-      const each = name === 'ports' && ports.length > 0 ? 1000 * ports.length : this.claim.request.resources.get(name);
+      const each = name === 'ports' && ports.length > 0 ? 1000 * ports.length : this.entitlement.request.resources.get(name);
       if (needs === undefined || tasks === 0) return tasks * (each ?? 0);
 
       return name === 'ports' && ports.length > 0 ? each! : (needs.get(name) ?? 0);
@@ -186,7 +192,7 @@ export class Candidates {
     for (const lot of lots) {
       const { name, reservedRole } = lot.descriptor;
       const k = this.names.indexOf(name);
-      const isUsable = isPlain(lot) && (reservedRole === null || isSelfOrAncestor(reservedRole, this.claim.role));
+      const isUsable = isPlain(lot) && (reservedRole === null || isSelfOrAncestor(reservedRole, this.entitlement.role));
       if (k >= 0 && isUsable) vector[k]! += amountOf(lot);
     }
     if (ports.length === 0) return vector;
@@ -208,7 +214,7 @@ export class Candidates {
     let ofRole = this.concerned.get(task.role);
     if (ofRole === undefined) this.concerned.set(task.role, (ofRole = new Map<number, boolean>()));
     let isConcerned = ofRole.get(priority);
-    if (isConcerned === undefined) ofRole.set(priority, (isConcerned = this.claim.concerns(task.role, priority)));
+    if (isConcerned === undefined) ofRole.set(priority, (isConcerned = this.entitlement.concerns(task.role, priority)));
     return isConcerned;
   }
 
@@ -227,7 +233,7 @@ export class Candidates {
   }
 
   private isPreemptible(task: Task): boolean {
-    if (this.search.preemption.endings.has(task) || !this.concerns(task)) return false;
+    if (this.search.outlook.released.has(task) || !this.concerns(task)) return false;
     const protection = this.protectionOf(task);
     if (protection !== null) this.protections.add(protection);
     return protection === null;
@@ -238,9 +244,13 @@ export class Candidates {
     const runtimeMs = state.nowMs - progressOf(preemption, task, state.nowMs).startedMs;
     const leastMs = minRuntimeMs(preemption, task);
     if (leastMs === Infinity) return 'not preemptible';
-    const former = formerClaimants(task);
-    if (former.length >= MAX_PREEMPTIONS || former.includes(this.label)) return 'preempted before';
-    return runtimeMs < leastMs ? 'too young' : null;
+    if (formerClaimants(task).length >= MAX_PREEMPTIONS) return 'preempted too often';
+    if (runtimeMs < leastMs) return 'too young';
+    if (runtimeMs < respiteMs(preemption, task)) return 'just restarted';
+
+    // A new leader cannot kill the members of a gang on agents that are not back. A job stops those itself.
+    const mayBeIncomplete = state.recoveredAgents.size > 0 && task.startedMs < state.electedMs!;
+    return mayBeIncomplete && !task.framework.usesQueue && gangOf(task) !== undefined ? 'agents awaited' : null;
   }
 
   /** Null unless all tasks may be preempted. */
@@ -251,7 +261,7 @@ export class Candidates {
     const frees = new Map<Agent, Vector>();
     let cost = 0;
     let earlierCost = 0;
-    let tier = 0;
+    let victimClass = 0;
     for (const task of tasks) {
       const before = frees.get(task.agent!);
       const vector = this.freedBy(task);
@@ -259,22 +269,15 @@ export class Candidates {
       // With one more millisecond, the smaller of two tasks that have just started is cheaper.
       const ms = lostMs(preemption, task, state.nowMs) + inheritedMs(task) + 1;
       const share = ledger.share(task.resources.scalarQuantities());
-      cost += ms * share;
-      earlierCost += (lostMs(preemption, task, this.claim.sinceMs ?? state.nowMs) + inheritedMs(task)) * share;
-      tier = Math.max(tier, this.tierOf(task));
+      cost += ms * share * (preemption.noticed.has(task) ? NOTICED_COST : 1);
+      earlierCost += (lostMs(preemption, task, this.entitlement.sinceMs ?? state.nowMs) + inheritedMs(task)) * share;
+      victimClass = Math.max(victimClass, this.classOf(task));
     }
-    return { tasks, cost, earlierCost, tier, role, resources: sumOf(tasks), frees };
+    return { tasks, cost, earlierCost, victimClass, role, resources: sumOf(tasks), frees };
   }
 
-  private tierOf(task: Task): number {
+  private classOf(task: Task): number {
     if (isLent(task) || task.resources.lots.some(({ descriptor }) => descriptor.revocable)) return 0;
     return priorityOf(this.search.state, task) <= this.search.lowestPriority(task.role) ? 1 : 2;
   }
-}
-
-export function sumOf(tasks: readonly Task[]): Resources {
-  if (tasks.length <= 1) return tasks[0]?.resources ?? Resources.EMPTY;
-  const sum = new ResourceSum();
-  for (const { resources } of tasks) sum.add(resources);
-  return sum.total();
 }

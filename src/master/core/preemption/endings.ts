@@ -9,31 +9,35 @@ import { info, toFramework } from '../send.js';
 import type { Agent, Framework, InverseOffer, MasterState, Task } from '../state.js';
 import { sendKill } from '../tasks/kill.js';
 import { describeInverseOffer } from '../views/describe.js';
-import { isLive, sumOf } from './candidates.js';
 import { bequeath } from './labels.js';
-import { type Claim, countersOf, type Ending, type Preemption, type PreemptionState, type Victim } from './model.js';
-import { lostMs, noteProgress } from './task-facts.js';
+import { type Cause, countersOf, type Ending, type Preemption, type PreemptionState } from './model.js';
+import { isLive, lostMs, noteProgress, sumOf } from './task-facts.js';
 import { preemptedText } from './text.js';
 
-/** Sends each framework an inverse offer for the resources of its victims on each agent. */
-export function giveNotice(
-  state: MasterState,
-  own: PreemptionState,
-  { claim, victims, deadlineMs, inverseOffers }: Preemption,
-  effects: MasterEffect[],
-): void {
-  const all = victims.flatMap(({ tasks }) => tasks);
-  for (const [framework, ofFramework] of groupBy(all, (task) => task.framework)) {
+/**
+ * Sends each framework an inverse offer for the resources of its victims on each agent. A victim that has a notice
+ * from an earlier preemption keeps its deadline.
+ */
+export function giveNotice(state: MasterState, own: PreemptionState, { cause, victims }: Preemption, effects: MasterEffect[]): void {
+  const deadlineMs = state.nowMs + own.settings.noticeMs;
+  const fresh: Task[] = [];
+  for (const task of victims.flatMap(({ tasks }) => tasks)) {
+    if (own.noticed.has(task)) own.endings.get(task)!.cause = cause;
+    else fresh.push(task);
+    own.noticed.add(task);
+  }
+
+  for (const [framework, ofFramework] of groupBy(fresh, (task) => task.framework)) {
     const made: InverseOffer[] = [];
     for (const [agent, tasks] of groupBy(ofFramework, (task) => task.agent!)) {
       const isSent = framework.active && deadlineMs > state.nowMs;
       const inverseOffer = isSent ? makeInverseOffer(state, framework, agent, tasks, deadlineMs) : null;
       if (inverseOffer !== null) made.push(inverseOffer);
-      const ending = { claim, deadlineMs, inverseOffer, killedMs: null, message: null };
+      const ending = { cause, deadlineMs, inverseOffer, killedMs: null, message: null };
       for (const task of tasks) own.endings.set(task, { ...ending });
     }
     if (made.length === 0) continue;
-    inverseOffers.push(...made);
+    for (const inverseOffer of made) own.inverseOffers.add(inverseOffer);
     toFramework(framework, { type: 'INVERSE_OFFERS', inverseOffers: made.map(describeInverseOffer) }, effects);
   }
 }
@@ -55,30 +59,44 @@ function makeInverseOffer(
   return inverseOffer;
 }
 
-/** Rescinds the inverse offers that are still outstanding. */
-export function endNotice(state: MasterState, { inverseOffers }: Preemption, effects: MasterEffect[]): void {
-  for (const inverseOffer of inverseOffers.splice(0)) {
-    if (state.inverseOffers.has(inverseOffer.id)) removeInverseOffer(state, inverseOffer, true, effects);
-  }
+/** The tasks with a notice that no running preemption needs. */
+export function unusedNotices({ noticed, running, endings }: PreemptionState): Task[] {
+  const needed = new Set([...running].flatMap(({ victims }) => victims.flatMap(({ tasks }) => tasks)));
+  return [...noticed].filter((task) => !needed.has(task) && endings.get(task)!.killedMs === null);
 }
 
-/** These tasks are no victims any more, unless they are being killed already. */
-export function spare({ endings }: PreemptionState, victims: readonly Victim[]): void {
-  for (const task of victims.flatMap(({ tasks }) => tasks)) {
+/** These tasks are no victims any more, unless their framework is killing them already. */
+export function spare({ endings, noticed }: PreemptionState, tasks: readonly Task[]): void {
+  for (const task of tasks) {
+    noticed.delete(task);
     if (isLive(task) && task.kill === null) endings.delete(task);
   }
 }
 
-export function killVictim(state: MasterState, own: PreemptionState, task: Task, effects: MasterEffect[]): void {
+/** Rescinds the inverse offers whose tasks have all been spared or killed. */
+export function rescindNotices(state: MasterState, own: PreemptionState, effects: MasterEffect[]): void {
+  const endings = [...own.noticed].map((task) => own.endings.get(task)!);
+  const open = new Set(endings.filter(({ killedMs }) => killedMs === null).map(({ inverseOffer }) => inverseOffer));
+
+  for (const inverseOffer of own.inverseOffers) {
+    if (open.has(inverseOffer)) continue;
+
+    own.inverseOffers.delete(inverseOffer);
+    if (state.inverseOffers.has(inverseOffer.id)) removeInverseOffer(state, inverseOffer, true, effects);
+  }
+}
+
+export function killVictim(state: MasterState, own: PreemptionState, task: Task, cause: Cause, effects: MasterEffect[]): void {
   const ending = own.endings.get(task);
   if (ending === undefined || !isLive(task)) return;
   // A kill by its framework is a preemption only if the framework has accepted the inverse offer.
   if (task.kill !== null && !isPreempted(task, ending)) return;
+  ending.cause = cause;
   ending.killedMs = state.nowMs;
   const { killPolicy, labels } = task.extras;
   const wantedMs = (killPolicy?.gracePeriodMs ?? Infinity) + (warningIn(labels)?.beforeMs ?? 0);
   const gracePeriodMs = Math.min(own.settings.gracePeriodMs, wantedMs);
-  const preemption = preemptedText(ending.claim, task, lostMs(own, task, state.nowMs));
+  const preemption = preemptedText(ending.cause, task, lostMs(own, task, state.nowMs));
   task.kill = { policy: { gracePeriodMs }, preemption };
   sendKill(task, effects);
 }
@@ -99,20 +117,20 @@ export function observeStatus(
   if (status.state !== 'TASK_KILLED') return status;
   const ending = own.endings.get(task);
   if (ending === undefined || !isPreempted(task, ending)) return status;
-  ending.message ??= countLoss(own, ending.claim, task, ending.killedMs ?? state.nowMs, effects);
+  ending.message ??= countLoss(own, ending.cause, task, ending.killedMs ?? state.nowMs, effects);
   return { ...withoutEndFields(status), reason: 'REASON_CONTAINER_PREEMPTED', message: ending.message };
 }
 
 /** Returns the message for the status. */
-function countLoss(own: PreemptionState, claim: Claim, task: Task, atMs: number, effects: MasterEffect[]): string {
+function countLoss(own: PreemptionState, cause: Cause, task: Task, atMs: number, effects: MasterEffect[]): string {
   const ms = lostMs(own, task, atMs);
   const counters = countersOf(own, task.role);
   counters.preempted++;
   for (const [name, milli] of task.resources.scalarQuantities()) {
     counters.lost.set(name, (counters.lost.get(name) ?? 0) + (fromMilli(milli) * ms) / 1000);
   }
-  bequeath(own, task, claim, ms);
-  const message = preemptedText(claim, task, ms);
+  bequeath(own, task, cause, ms);
+  const message = preemptedText(cause, task, ms);
   info(effects, 'task preempted', { framework: task.framework.id, task: task.id, role: task.role, reason: message });
   return message;
 }

@@ -3,14 +3,18 @@ import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';
 import { allocate } from '../offers/offers.js';
 import type { MasterState } from '../state.js';
-import { checkWaiting } from './checks.js';
-import { continuePreemption, dueMs } from './lifecycle.js';
+import { rescindNotices, spare, unusedNotices } from './endings.js';
+import { dueMs, killDueVictims, reviewPreemptions, serveRooms } from './lifecycle.js';
 import type { PreemptionState } from './model.js';
 import { checkIntervalMs } from './settings.js';
+import { runStage } from './stage.js';
+
+/** A stage that was cut while it found victims goes on after this pause. */
+const CONTINUE_MS = 100;
 
 /** An allocation in which freed room goes to its claimants, and offers remember the priority of their request. */
 export function allocateWithPreemption(state: MasterState, own: PreemptionState, effects: MasterEffect[]): void {
-  continueAll(state, own, effects);
+  if (own.running.size > 0) serveRooms(state, own, effects);
   const clients = state.allocator.preemption.prioritized().map(({ frameworkId, role, priority }) => {
     const { offers } = state.frameworks.get(frameworkId as FrameworkId)!;
     return { role, priority, offers, before: offers.size };
@@ -23,25 +27,34 @@ export function allocateWithPreemption(state: MasterState, own: PreemptionState,
   armTimer(state, own, effects);
 }
 
+/** A check: an allocation run, and then the stage for what it has left. It is due periodically and at each deadline. */
 export function preemptionTimerFired(state: MasterState, effects: MasterEffect[]): void {
   const { preemption: own, nowMs } = state;
   if (own === null) return;
-  own.timerMs = Infinity;
-  continueAll(state, own, effects);
-  if (nowMs >= own.nextCheckMs) {
-    own.nextCheckMs = nowMs + checkIntervalMs(own.settings);
-    if (own.waits.size > 0) {
-      // What is free may be enough.
-      state.reofferAtMs = nowMs;
-      allocateWithPreemption(state, own, effects);
-    }
-    checkWaiting(state, own, effects);
-  }
-  armTimer(state, own, effects);
-}
 
-function continueAll(state: MasterState, own: PreemptionState, effects: MasterEffect[]): void {
-  for (const preemption of own.running.values()) continuePreemption(state, own, preemption, effects);
+  if (nowMs >= own.nextCheckMs) own.nextCheckMs = nowMs + checkIntervalMs(own.settings);
+  if (own.waitingSinceMs.size + own.running.size > 0) {
+    state.reofferAtMs = nowMs;
+    allocateWithPreemption(state, own, effects);
+
+    // Tasks that have just got other room need no victims.
+    serveRooms(state, own, effects);
+  }
+
+  const outlook = reviewPreemptions(state, own, effects);
+  const before = own.running.size;
+  const goesOn = runStage(state, own, outlook, effects) === 'cut' && own.running.size > before;
+  if (goesOn) own.nextCheckMs = nowMs + CONTINUE_MS;
+  else spare(own, unusedNotices(own));
+
+  killDueVictims(state, own, effects);
+  rescindNotices(state, own, effects);
+
+  // A room that only offers were in the way of is complete already.
+  if (own.running.size > before) serveRooms(state, own, effects);
+
+  own.timerMs = Infinity;
+  armTimer(state, own, effects);
 }
 
 function armTimer({ nowMs }: MasterState, own: PreemptionState, effects: MasterEffect[]): void {

@@ -9,7 +9,7 @@ import { labelValue, PREEMPTION_LABELS } from '../../../protocol/messages/preemp
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import { tasksOf } from '../offers/accept.js';
 import type { Framework, MasterState, Offer, Task } from '../state.js';
-import type { Claim, Inheritance, PreemptionState } from './model.js';
+import type { Cause, Inheritance, PreemptionState } from './model.js';
 import { claimantLabel, formerClaimants, inheritedMs } from './task-facts.js';
 
 /** Per framework; the oldest is dropped. */
@@ -19,10 +19,10 @@ const MAX_INHERITANCES = 10_000;
 const OF_MASTER: ReadonlySet<string> = new Set([PREEMPTION_LABELS.preemptedFor, PREEMPTION_LABELS.lostSeconds]);
 
 /** Keeps what the next run of a preempted task inherits. */
-export function bequeath({ inheritances }: PreemptionState, task: Task, claim: Claim, lostMs: number): void {
+export function bequeath({ inheritances }: PreemptionState, task: Task, cause: Cause, lostMs: number): void {
   const { framework, name, role, resources } = task;
   const list = inheritances.get(framework) ?? [];
-  const claimants = [...formerClaimants(task), claimantLabel(claim)];
+  const claimants = [...formerClaimants(task), claimantLabel(cause)];
   list.push({ name, role, resources, claimants, lostMs: lostMs + inheritedMs(task), isShared: false });
   if (list.length > MAX_INHERITANCES) list.shift();
   inheritances.set(framework, list);
@@ -36,18 +36,20 @@ function hasSameAmounts({ resources = [] }: TaskInfo, { resources: former }: Inh
 
 /**
  * A task with the name of a preempted one is its next run. Some frameworks never use a name again, so the first other
- * task of the same size inherits, too.
+ * task of the same size inherits, too. The tasks of a queue keep their names, so there it would be another job's.
  */
-function inherit(list: Inheritance[], task: TaskInfo, role: string): Inheritance | undefined {
+function inherit(list: Inheritance[], task: TaskInfo, { role, framework }: Offer): Inheritance | undefined {
   const named = list.findIndex((one) => one.role === role && one.name === task.name);
   if (named >= 0) return list.splice(named, 1)[0];
+  if (framework.usesQueue) return undefined;
+
   const alike = list.find((one) => !one.isShared && one.role === role && hasSameAmounts(task, one));
   if (alike !== undefined) alike.isShared = true;
   return alike;
 }
 
 function labelled(own: PreemptionState, offer: Offer, task: TaskInfo, priority: number, gang?: string): TaskInfo {
-  const inherited = inherit(own.inheritances.get(offer.framework) ?? [], task, offer.role);
+  const inherited = inherit(own.inheritances.get(offer.framework) ?? [], task, offer);
   const defaults = [
     [PREEMPTION_LABELS.priority, priority === 0 ? undefined : String(priority)],
     [PREEMPTION_LABELS.gang, gang],

@@ -8,8 +8,7 @@ import { governed } from '../../../allocator/preemption/loads.js';
 import { topLevelRole } from '../../../resources/role-name.js';
 import { ShareTree } from '../share-tree.js';
 import type { MasterState } from '../state.js';
-import { hasReleasedResources } from '../usage.js';
-import type { Preemption } from './model.js';
+import type { Outlook } from './outlook.js';
 
 /** A node of the tree of shares, with its fair share. */
 export interface ShareNode {
@@ -21,7 +20,7 @@ export interface ShareNode {
   fair: number;
 }
 
-export function scaled(amounts: Quantities, factor: number): Quantities {
+function scaled(amounts: Quantities, factor: number): Quantities {
   return new Map([...amounts].map(([name, milli]) => [name, milli * factor]));
 }
 
@@ -35,7 +34,7 @@ export class Ledger {
   /** `waiting`: what the waiting requests of each role need; null if fair shares are not needed. */
   constructor(
     private readonly state: MasterState,
-    running: Iterable<Preemption>,
+    outlook: Pick<Outlook, 'released' | 'taken'>,
     waiting: ReadonlyMap<string, Quantities> | null,
   ) {
     const calls = state.allocator.preemption;
@@ -45,12 +44,8 @@ export class Ledger {
     this.tree.addTotal(totals.map(([, milli]) => milli));
     for (const [role, amounts] of calls.consumption()) this.consumption.set(role, new Map(amounts));
     if (waiting !== null) this.countShares(calls.heldByRoles(), waiting);
-    for (const { claim, places, victims } of running) {
-      for (const { room, held } of places) this.change(claim.role, room.minus(held), 1);
-      for (const task of victims.flatMap(({ tasks }) => tasks)) {
-        if (task.agent !== null && !hasReleasedResources(task.state)) this.change(task.role, task.resources, -1);
-      }
-    }
+    for (const { role, resources } of outlook.taken) this.change(role, resources, 1);
+    for (const { role, resources } of outlook.released) this.change(role, resources, -1);
   }
 
   /** Adds resources to a role, or subtracts them with -1. */

@@ -1,41 +1,52 @@
-/** The stages of a preemption: notice, kill, offer. It ends early if the claimant no longer needs the room. */
-import type { WaitingRequest } from '../../../allocator/preemption/preemption-calls.js';
+/** The course of preemptions: notice, kill, offer. They shrink or end early if their tasks no longer need the room. */
+import type { Shortage } from '../../../allocator/preemption/shortages.js';
 import { isSilent } from '../agents/pings.js';
 import type { MasterEffect } from '../events.js';
 import { rescindOffer } from '../offers/offers.js';
 import { info, warn } from '../send.js';
 import type { MasterState, Task } from '../state.js';
-import { hasGrownGang, isLive } from './candidates.js';
+import { hasGrownGang, type Search } from './candidates.js';
 import type { Decision } from './decision.js';
-import { endNotice, giveNotice, killVictim, spare } from './endings.js';
-import { type Claim, claimantKey, type Place, type Preemption, type PreemptionState } from './model.js';
-import { currentRequest, holdRoom, neededVictims, offerRoom, releasePlaces } from './room.js';
-import { priorityOf } from './task-facts.js';
-import { claimText } from './text.js';
+import { giveNotice, killVictim } from './endings.js';
+import { type Cause, type Preemption, type PreemptionState, type Room, tasksOf } from './model.js';
+import { Outlook } from './outlook.js';
+import { holdRooms, isComplete, offerRooms, releaseRooms, shrinkRoom } from './room.js';
+import { isLive, priorityOf } from './task-facts.js';
+import { causeText, nameOfRequest } from './text.js';
 
 /** Room is held for so long after the grace period, if victims do not end. */
 const TIMEOUT_MS = 60_000;
 
+/** When a preemption ends before its kill, other work gets its notices within this time, or they are withdrawn. */
+const RECHECK_MS = 1000;
+
 export function startPreemption(
-  state: MasterState,
-  own: PreemptionState,
-  { framework, frameworkId, role, trigger, request, tasks }: Claim,
-  { victims, places, offers }: Decision,
+  { state, preemption: own, ledger, outlook }: Search,
+  cause: Cause,
+  shortage: Shortage,
+  { victims, rooms, offers }: Decision,
   effects: MasterEffect[],
 ): Preemption {
-  // Without the rule for victims, which would keep the ledger in memory.
-  const claim = { framework, frameworkId, role, trigger, request, tasks };
-  const deadlineMs = state.nowMs + own.settings.noticeMs;
-  const preemption = { claim, places, victims, deadlineMs, inverseOffers: [], isKilled: false, hasOffered: false };
-  own.running.set(claimantKey(claim), preemption);
+  const preemption = { cause, shortage, rooms, victims, deadlineMs: state.nowMs, isKilled: false };
+  own.running.add(preemption);
   for (const offer of offers) rescindOffer(state, offer, effects);
-  state.allocator.preemption.returnGathered(claim);
-  holdRoom(state, preemption);
-  preemption.victims = neededVictims(preemption);
+  state.allocator.preemption.returnGathered(cause);
+  holdRooms(state, preemption);
+
+  preemption.victims = outlook.neededVictims(preemption);
   giveNotice(state, own, preemption, effects);
-  const count = preemption.victims.reduce((sum, victim) => sum + victim.tasks.length, 0);
-  const fields = { framework: frameworkId, tasks: count, agents: places.length };
-  info(effects, `preempting tasks ${claimText(claim)}`, fields);
+
+  const tasks = preemption.victims.flatMap((victim) => victim.tasks);
+  for (const task of [...tasks, ...rooms.flatMap(({ awaited }) => awaited)]) {
+    preemption.deadlineMs = Math.max(preemption.deadlineMs, own.endings.get(task)?.deadlineMs ?? 0);
+  }
+
+  outlook.add(preemption);
+  for (const { resources } of rooms) ledger.change(cause.role, resources, 1);
+  for (const { role, resources } of [...offers, ...tasks]) ledger.change(role, resources, -1);
+
+  const fields = { framework: cause.frameworkId, tasks: tasks.length, agents: rooms.length };
+  info(effects, `preempting tasks ${causeText(cause)}`, fields);
   return preemption;
 }
 
@@ -44,82 +55,128 @@ export function dueMs({ settings }: PreemptionState, { deadlineMs, isKilled }: P
   return isKilled ? deadlineMs + settings.gracePeriodMs + TIMEOUT_MS : deadlineMs;
 }
 
-/** Holds what is free, offers what is complete, and kills the victims at the deadline. */
-export function continuePreemption(
-  state: MasterState,
-  own: PreemptionState,
-  preemption: Preemption,
-  effects: MasterEffect[],
-): void {
-  const { claim } = preemption;
-  const request = state.frameworks.get(claim.framework.id) === claim.framework ? currentRequest(state, claim) : null;
-  if (request === null) {
-    finish(state, own, preemption, effects);
-    return;
+/** The order in which preemptions get free resources and waiting tasks. Those that have cost work already come first. */
+export function killedFirst({ running }: PreemptionState): Preemption[] {
+  return [...running].sort((a, b) => Number(b.isKilled) - Number(a.isKilled));
+}
+
+/** Holds what is free, and offers it when tasks fit. Call it before every allocation. */
+export function serveRooms(state: MasterState, own: PreemptionState, effects: MasterEffect[]): void {
+  const calls = state.allocator.preemption;
+  const covered = new Map<string, number>();
+
+  for (const preemption of killedFirst(own)) {
+    const shortage = calls.renewed(preemption.shortage);
+    if (shortage === null) {
+      finish(state, own, preemption);
+      continue;
+    }
+
+    const before = covered.get(shortage.key) ?? 0;
+    const waiting = calls.countWaiting(shortage, state.nowMs - own.settings.waitMs, before + tasksOf(preemption));
+    preemption.shortage = shortage;
+    keepRoomsFor(state, preemption, waiting - before);
+    offerRooms(state, preemption, holdRooms(state, preemption), effects);
+
+    if (preemption.rooms.length === 0) finish(state, own, preemption);
+    else if (isRefused(preemption)) giveUp(state, own, preemption, 'the room can no longer be offered', effects);
+    else covered.set(shortage.key, before + tasksOf(preemption));
   }
-  releasePlaces(state, preemption, unneededPlaces(state, preemption, request));
-  holdRoom(state, preemption);
-  const isOffered = offerRoom(state, own, preemption, request, effects);
-  const isDue = state.nowMs >= dueMs(own, preemption);
-  if (!isOffered || (isDue && preemption.isKilled)) {
-    const reason = isOffered ? 'the tasks have not ended in time' : 'the room can no longer be offered';
-    giveUp(state, own, preemption, reason, effects);
-  } else if (preemption.places.length === 0) finish(state, own, preemption, effects);
-  else if (isDue) kill(state, own, preemption, effects);
 }
 
-/** Places on agents that cannot be offered or are silent, and those for tasks that have found room elsewhere. */
-function unneededPlaces(state: MasterState, { places }: Preemption, request: WaitingRequest): readonly Place[] {
-  const { gang, wanted } = request;
-  const isLost = ({ agent, room }: Place): boolean =>
-    state.agents.get(agent.id) !== agent || !agent.active || isSilent(agent) || !agent.total.contains(room);
-  if (gang === true) return places.some(isLost) ? places : [];
-  let left = wanted;
-  return places.filter((place) => {
-    if (isLost(place) || left <= 0) return true;
-    left -= place.tasks;
-    return false;
-  });
+/** Whether `offerRooms` has left room that is ready for its offer. */
+function isRefused({ cause, rooms }: Preemption): boolean {
+  return cause.request.gang === true ? rooms.every(isComplete) : rooms.some(isComplete);
 }
 
-function kill(state: MasterState, own: PreemptionState, preemption: Preemption, effects: MasterEffect[]): void {
-  const needed = new Set(neededVictims(preemption));
-  if (hasGrownGang([...needed])) {
-    // The new task had no notice, and may be protected. The next search sees the whole gang.
-    giveUp(state, own, preemption, 'a gang has gained a task', effects);
-    return;
+/** Gives up the rooms on agents that cannot be offered or are silent, and those beyond so many tasks. */
+function keepRoomsFor(state: MasterState, preemption: Preemption, tasks: number): void {
+  const isLost = ({ agent, resources }: Room): boolean =>
+    state.agents.get(agent.id) !== agent || !agent.active || isSilent(agent) || !agent.total.contains(resources);
+  releaseRooms(state, preemption, preemption.rooms.filter(isLost));
+
+  const { gang, wanted } = preemption.shortage.request;
+  let left = gang === true && wanted !== tasksOf(preemption) ? 0 : tasks;
+  for (const room of preemption.rooms) {
+    if (room.tasks > left) shrinkRoom(state, preemption, room, left);
+    left -= room.tasks;
   }
-  const { trigger, request } = preemption.claim;
-  const isRaised = (task: Task): boolean => isLive(task) && priorityOf(state, task) >= (request.priority ?? 0);
-  if (trigger === 'priority' && [...needed].some(({ tasks }) => tasks.some(isRaised))) {
-    giveUp(state, own, preemption, 'the priority of a victim was raised', effects);
-    return;
+}
+
+/**
+ * Ends the preemptions that cannot succeed, and takes from the others the victims that they no longer need. These keep
+ * their notices for the stage. REQUIRES: `serveRooms`.
+ */
+export function reviewPreemptions(state: MasterState, own: PreemptionState, effects: MasterEffect[]): Outlook {
+  const killedMsOf = (task: Task): number => own.endings.get(task)!.killedMs ?? Infinity;
+  for (const task of own.noticed) {
+    const isOverdue = state.nowMs >= killedMsOf(task) + own.settings.gracePeriodMs + TIMEOUT_MS;
+    if (isOverdue || !isLive(task)) own.noticed.delete(task);
   }
-  spare(
-    own,
-    preemption.victims.filter((victim) => !needed.has(victim)),
-  );
-  preemption.victims = preemption.victims.filter((victim) => needed.has(victim) || !victim.tasks.some(isLive));
-  preemption.isKilled = true;
-  endNotice(state, preemption, effects);
-  for (const { tasks } of needed) for (const task of tasks) killVictim(state, own, task, effects);
+
+  const outlook = new Outlook([...own.noticed].filter((task) => killedMsOf(task) < Infinity));
+  for (const preemption of killedFirst(own)) {
+    releaseRooms(state, preemption, outlook.hopelessRooms(preemption));
+    if (!preemption.isKilled) preemption.victims = outlook.neededVictims(preemption);
+
+    const objection = state.nowMs >= dueMs(own, preemption) ? objectionTo(state, preemption) : null;
+    if (preemption.rooms.length === 0) finish(state, own, preemption);
+    else if (objection !== null) giveUp(state, own, preemption, objection, effects);
+    else outlook.add(preemption);
+  }
+  return outlook;
 }
 
-function giveUp(
-  state: MasterState,
-  own: PreemptionState,
-  preemption: Preemption,
-  reason: string,
-  effects: MasterEffect[],
-): void {
-  const { claim } = preemption;
-  warn(effects, `giving up preemption ${claimText(claim)}`, { framework: claim.frameworkId, reason });
-  finish(state, own, preemption, effects);
+/** Why a preemption that is due cannot go on; null if it can. */
+function objectionTo(state: MasterState, { cause, victims, isKilled }: Preemption): string | null {
+  if (isKilled) return 'the tasks have not ended in time';
+
+  // The new task had no notice, and may be protected. The next search sees the whole gang.
+  if (hasGrownGang(victims)) return 'a gang has gained a task';
+
+  const isRaised = (task: Task): boolean => isLive(task) && priorityOf(state, task) >= (cause.request.priority ?? 0);
+  const hasRaised = cause.trigger === 'priority' && victims.some(({ tasks }) => tasks.some(isRaised));
+  return hasRaised ? 'the priority of a victim was raised' : null;
 }
 
-function finish(state: MasterState, own: PreemptionState, preemption: Preemption, effects: MasterEffect[]): void {
-  releasePlaces(state, preemption, preemption.places);
-  spare(own, preemption.victims);
-  endNotice(state, preemption, effects);
-  own.running.delete(claimantKey(preemption.claim));
+/** Kills the victims whose notice is over. REQUIRES: `reviewPreemptions`. */
+export function killDueVictims(state: MasterState, own: PreemptionState, effects: MasterEffect[]): void {
+  const covered = new Map<string, number>();
+  for (const preemption of killedFirst(own)) {
+    const { cause, shortage, victims, isKilled, deadlineMs } = preemption;
+    const before = covered.get(shortage.key) ?? 0;
+    covered.set(shortage.key, before + tasksOf(preemption));
+    if (isKilled || deadlineMs > state.nowMs) continue;
+
+    // The jobs that waited at the notice may have started since. The messages name those that will get the room.
+    const names = namesOfTasks(state, own, preemption, before + tasksOf(preemption)).slice(before);
+    preemption.isKilled = true;
+    victims.forEach(({ tasks }, at) => {
+      const name = names[Math.floor((at * names.length) / victims.length)] ?? cause.name;
+      for (const task of tasks) killVictim(state, own, task, { ...cause, name }, effects);
+    });
+  }
+}
+
+/** The name of the request of each of the first tasks that wait. */
+function namesOfTasks(state: MasterState, own: PreemptionState, { cause, shortage }: Preemption, count: number): (string | undefined)[] {
+  const names: (string | undefined)[] = [];
+  for (const request of state.allocator.preemption.requestsOf(shortage)) {
+    const end = Math.min(count, names.length + request.wanted);
+    while (names.length < end) names.push(nameOfRequest(own, cause, request));
+    if (end === count) break;
+  }
+  return names;
+}
+
+function giveUp(state: MasterState, own: PreemptionState, preemption: Preemption, reason: string, effects: MasterEffect[]): void {
+  const { cause } = preemption;
+  warn(effects, `giving up preemption ${causeText(cause)}`, { framework: cause.frameworkId, reason });
+  finish(state, own, preemption);
+}
+
+function finish(state: MasterState, own: PreemptionState, preemption: Preemption): void {
+  releaseRooms(state, preemption, preemption.rooms);
+  own.running.delete(preemption);
+  if (!preemption.isKilled) own.nextCheckMs = Math.min(own.nextCheckMs, state.nowMs + RECHECK_MS);
 }

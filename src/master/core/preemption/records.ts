@@ -1,10 +1,11 @@
 /**
  * The master's records of preemption. None is stored: what a new leader must know is in the labels of the tasks.
  *
- * A claimant is a framework in a role. Its claim is the right to preempt for one request. A preemption lasts from the
- * choice of the victims until the freed room is offered.
+ * A claimant is a framework in a role. A preemption makes room for some tasks of one of its shortages, and lasts from
+ * the choice of the victims until the room is offered. A notice belongs to its victim, and can outlast the preemption.
  */
-import type { ClientName, WaitingRequest } from '../../../allocator/preemption/preemption-calls.js';
+import type { ClientName } from '../../../allocator/preemption/preemption-calls.js';
+import type { Shortage, WaitingRequest } from '../../../allocator/preemption/shortages.js';
 import type { Resources } from '../../../resources/resources.js';
 import type { PreemptionSettings } from './settings.js';
 
@@ -19,26 +20,19 @@ export interface MasterRecords {
 
 export type Trigger = 'quota' | 'share' | 'priority';
 
-/** Why nothing is preempted: the plan is fast enough, no tasks make room, none within `maxLoss`, the trial fails. */
-export type Obstacle = 'planned' | 'no victims' | 'too costly' | 'not offered' | Protection;
+/** Why nothing is preempted: no tasks make room, none within `maxLoss`, the trial fails. */
+export type Obstacle = 'no victims' | 'too costly' | 'not offered' | Protection;
 
-/** Why a task that a claim concerns is no victim. */
-export type Protection = 'too young' | 'preempted before' | 'not preemptible';
+/** Why a task that an entitlement concerns is no victim. */
+export type Protection = 'too young' | 'just restarted' | 'agents awaited' | 'preempted too often' | 'not preemptible';
 
-export interface NamedRequest extends WaitingRequest {
-  /** The work that waits, if the framework has named it. */
-  readonly name?: string | undefined;
-}
-
-export interface Claimant<M extends MasterRecords> extends ClientName {
+/** For whom tasks are preempted, and by which right. */
+export interface Cause<M extends MasterRecords> extends ClientName {
   readonly framework: M['framework'];
-}
-
-export interface Claim<M extends MasterRecords> extends Claimant<M> {
   readonly trigger: Trigger;
-  readonly request: NamedRequest;
-  /** The number of tasks for which it may preempt. */
-  readonly tasks: number;
+  readonly request: WaitingRequest;
+  /** For messages: the work that waits, if the framework has named it. */
+  readonly name: string | undefined;
 }
 
 /** Tasks that end together: one task, a task group or a gang. */
@@ -48,53 +42,47 @@ export interface Victim<M extends MasterRecords> {
   readonly cost: number;
 }
 
-/** The room for the claimant's tasks on one agent. An agent has at most one. */
-export interface Place<M extends MasterRecords> {
+/** The room for some of the claimant's tasks on one agent. */
+export interface Room<M extends MasterRecords> {
   readonly agent: M['agent'];
-  readonly tasks: number;
-  /** What the trial has offered. */
-  readonly room: Resources;
-  /** The part of the room that is allocated to the claimant so far. */
+  tasks: number;
+  /** What the trial has offered for them. */
+  resources: Resources;
+  /** The part of that which is allocated to the claimant so far. */
   held: Resources;
-  /** If quota keeps the claimant from using all that is free: what it may use besides the victims' resources. */
+  /** What has been offered for further tasks, and is no longer part of the room. */
+  offered: Resources;
+  /** The victims on the agent, also those of earlier preemptions. */
+  readonly awaited: readonly M['task'][];
+  /** If quota keeps the claimant from using all that is free: what it may use besides the resources of `awaited`. */
   readonly allowed: Resources | null;
 }
 
 export interface Preemption<M extends MasterRecords> {
-  readonly claim: Claim<M>;
-  /** Those that are not offered yet. */
-  places: readonly Place<M>[];
+  readonly cause: Cause<M>;
+  shortage: Shortage;
+  /** Those that are not offered yet, each on another agent. */
+  rooms: readonly Room<M>[];
+  /** None if the victims of earlier preemptions free enough for it, too. */
   victims: readonly Victim<M>[];
-  readonly inverseOffers: M['inverseOffer'][];
   /** When the victims are killed. */
-  readonly deadlineMs: number;
+  deadlineMs: number;
   isKilled: boolean;
-  hasOffered: boolean;
 }
 
-/** A claimant with waiting tasks. */
-export interface Wait {
-  /** The priority of its first request, and since when it has this priority. */
-  priority: number;
-  prioritySinceMs: number;
-  /** Since when its role is below its guarantee or far below its fair share; null: it is not. */
-  starvedSinceMs: number | null;
-  /** In a queue: the highest serial number of its requests, and the claims that this round has tried. */
-  newest: number;
-  skipped: number;
-  /** The agent at which its next search starts. */
+/** The searches for victims for equal shortages. */
+export interface Attempts {
+  /** The agent at which the next search starts. */
   cursor: number;
   /** Rounds over all agents that found no victims, why the last search did not, and the earliest time of the next. */
   failures: number;
   obstacle: Obstacle | null;
-  /** In a queue: the obstacle of each request that was tried, by its id. */
-  readonly obstacles: Map<string, Obstacle>;
   retryMs: number;
 }
 
 /** A task that is or was about to be preempted. */
 export interface Ending<M extends MasterRecords> {
-  readonly claim: Claim<M>;
+  cause: Cause<M>;
   readonly deadlineMs: number;
   /** Null: its framework gets none. */
   readonly inverseOffer: M['inverseOffer'] | null;
@@ -124,9 +112,19 @@ export interface RoleCounters {
 
 export interface PreemptionState<M extends MasterRecords> {
   readonly settings: PreemptionSettings;
-  /** By `claimantKey`. */
-  readonly waits: Map<string, Wait>;
-  readonly running: Map<string, Preemption<M>>;
+  /** Since when a claimant has had shortages of a priority, by `waitKey`. */
+  waitingSinceMs: ReadonlyMap<string, number>;
+  /** Since when a role with shortages has been below its guarantee, or far below its fair share. */
+  starvedSinceMs: ReadonlyMap<string, number>;
+  /** By the search key of the shortages. */
+  attempts: ReadonlyMap<string, Attempts>;
+  /** Those that have failed since the stage last reached the end of the order. */
+  readonly failed: Set<Attempts>;
+  /** The oldest first. */
+  readonly running: Set<Preemption<M>>;
+  /** The tasks that have a notice or are being killed, and the inverse offers for them. */
+  readonly noticed: Set<M['task']>;
+  readonly inverseOffers: Set<M['inverseOffer']>;
   /** When tasks started and last saved their work. */
   readonly progress: WeakMap<M['task'], { readonly startedMs: number; savedMs: number }>;
   readonly endings: WeakMap<M['task'], Ending<M>>;
@@ -138,8 +136,8 @@ export interface PreemptionState<M extends MasterRecords> {
   readonly priorities: WeakMap<M['offer'], number>;
   /** Offers of freed room. */
   readonly freed: WeakSet<M['offer']>;
-  /** Preemptions in a row whose room a framework has not used, and when it may preempt again. */
-  readonly unused: WeakMap<M['framework'], { readonly count: number; readonly untilMs: number }>;
+  /** Preemptions in a row whose room a framework has not used, when it may preempt again, and its last offer. */
+  readonly unused: WeakMap<M['framework'], { readonly count: number; readonly untilMs: number; readonly offer: M['offer'] }>;
   readonly counters: Map<string, RoleCounters>;
   nextCheckMs: number;
   /** Time of the timer `preemption`. */
@@ -149,8 +147,13 @@ export interface PreemptionState<M extends MasterRecords> {
 export function createPreemptionState<M extends MasterRecords>(settings: PreemptionSettings): PreemptionState<M> {
   return {
     settings,
-    waits: new Map(),
-    running: new Map(),
+    waitingSinceMs: new Map(),
+    starvedSinceMs: new Map(),
+    attempts: new Map(),
+    failed: new Set(),
+    running: new Set(),
+    noticed: new Set(),
+    inverseOffers: new Set(),
     progress: new WeakMap(),
     endings: new WeakMap(),
     names: new WeakMap(),

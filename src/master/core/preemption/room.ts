@@ -1,215 +1,208 @@
-/** The room of a preemption: held for the claimant as it becomes free, and offered when it is complete. */
+/** The rooms of a preemption: held for the claimant as they become free, and offered when its tasks fit. */
 import { countTasks } from '../../../allocator/demand/demand.js';
 import type { Used } from '../../../allocator/model.js';
-import type { WaitingRequest } from '../../../allocator/preemption/preemption-calls.js';
-import type { TrialResult } from '../../../allocator/preemption/trial.js';
+import type { Shortage, WaitingRequest } from '../../../allocator/preemption/shortages.js';
 import { backoffMs } from '../../../base/backoff.js';
-import { groupBy } from '../../../base/group-by.js';
-import { equalQuantities } from '../../../resources/quantities.js';
-import type { Resources } from '../../../resources/resources.js';
+import { Resources } from '../../../resources/resources.js';
 import { amountsFor } from '../../../resources/task-resources.js';
 import type { MasterEffect } from '../events.js';
 import { sendAllocation } from '../offers/offers.js';
-import type { Agent, MasterState, Task } from '../state.js';
-import { isLive, sumOf } from './candidates.js';
-import { type Claim, countersOf, type Place, type Preemption, type PreemptionState, type Victim } from './model.js';
+import type { Agent, Framework, MasterState, Offer } from '../state.js';
+import { countersOf, type Preemption, type PreemptionState, type Room } from './model.js';
+import { isLive, sumOf } from './task-facts.js';
 
 /** A framework that does not use freed room waits twice as long each time, but no longer than this. */
 const MAX_BACKOFF_MS = 3_600_000;
 
-/** What a place lacks, and what its victims will free. */
-interface Room {
-  readonly missing: Resources;
-  coming: Resources;
+/** So many tasks are to get these resources, which a room holds. */
+interface Part {
+  readonly room: Room;
+  readonly tasks: number;
+  readonly usable: Resources;
 }
 
 function common(a: Resources, b: Resources): Resources {
   return a.minus(a.minus(b));
 }
 
-/** The request of a claim in the current demand, which may have been stated again; null if it no longer waits. */
-export function currentRequest({ allocator }: MasterState, claim: Claim): WaitingRequest | null {
-  const queued = allocator.preemption.queuedRequest(claim, claim.request.index);
-  if (queued !== undefined) return queued;
-  const shapeOf = ({ id, gang, near, priority, agentId, constraints, count, durationMs }: WaitingRequest): string =>
-    JSON.stringify([id, gang === true ? count : 0, near, priority ?? 0, agentId, constraints, durationMs]);
-  const shape = shapeOf(claim.request);
-  const isSame = (request: WaitingRequest): boolean =>
-    equalQuantities(request.resources, claim.request.resources) && shapeOf(request) === shape;
-  return allocator.preemption.waiting(claim).find(isSame) ?? null;
+export function isComplete({ resources, held }: Room): boolean {
+  return held.contains(resources);
 }
 
-function tasksByAgent(victims: readonly Victim[]): Map<string, Task[]> {
-  return groupBy(
-    victims.flatMap(({ tasks }) => tasks),
-    ({ agentId }) => agentId,
-  );
-}
-
-/** What is free on the agent of a place and may be held. `tasks`: the victims there. */
-function takeable({ allocator }: MasterState, { agent, held, allowed }: Place, tasks: readonly Task[]): Resources {
+/** What is free on the agent of a room and may be held. */
+function takeable({ allocator }: MasterState, { agent, held, offered, awaited, allowed }: Room): Resources {
   const available = allocator.preemption.available(agent.id);
   if (allowed === null) return available;
-  return common(available, allowed.plus(sumOf(tasks.filter((task) => !isLive(task)))).minus(held));
+
+  const freed = sumOf(awaited.filter((task) => !isLive(task)));
+  return common(available, allowed.plus(freed).minus(held).minus(offered));
 }
 
-/** Holds what has become free. Call it before every allocation. */
-export function holdRoom(state: MasterState, { claim, places, victims }: Preemption): void {
-  const tasksOn = places.some(({ allowed }) => allowed !== null) ? tasksByAgent(victims) : null;
-  for (const place of places) {
-    const free = takeable(state, place, tasksOn?.get(place.agent.id) ?? []);
-    const more = free.isEmpty ? free : common(place.room.minus(place.held), free);
+/** Holds what has become free, and returns the rooms that have got more. Call it before every allocation. */
+export function holdRooms(state: MasterState, { cause, rooms }: Preemption): Set<Room> {
+  const grown = new Set<Room>();
+  for (const room of rooms) {
+    const free = takeable(state, room);
+    const more = free.isEmpty ? free : common(room.resources.minus(room.held), free);
     if (more.isEmpty) continue;
-    state.allocator.preemption.hold(claim, place.agent.id, more);
-    place.held = place.held.plus(more);
+
+    state.allocator.preemption.hold(cause, room.agent.id, more);
+    room.held = room.held.plus(more);
+    grown.add(room);
   }
+  return grown;
 }
 
-/** Gives up places. The allocator has already freed what was held on a removed agent or for a removed framework. */
-export function releasePlaces(state: MasterState, preemption: Preemption, places: readonly Place[]): void {
-  const { framework, role } = preemption.claim;
-  const released = new Set(places);
-  preemption.places = preemption.places.filter((place) => !released.has(place));
-  if (state.frameworks.get(framework.id) !== framework) return;
-  for (const { agent, held } of places) {
-    if (state.agents.get(agent.id) === agent) state.allocator.recoverResources(framework.id, agent.id, role, held);
-  }
+/** The allocator has already freed what was held on a removed agent or for a removed framework. */
+function release(state: MasterState, { cause: { framework, role } }: Preemption, room: Room, part: Resources): void {
+  const { agent } = room;
+  room.held = room.held.minus(part);
+  if (part.isEmpty || state.frameworks.get(framework.id) !== framework || state.agents.get(agent.id) !== agent) return;
+
+  state.allocator.recoverResources(framework.id, agent.id, role, part);
 }
 
-/** The victims without whose end a room stays incomplete; others may have ended instead. REQUIRES: `holdRoom`. */
-export function neededVictims({ places, victims }: Preemption): Victim[] {
-  const tasksOn = tasksByAgent(victims);
-  const rooms = new Map<string, Room>(
-    places.map(({ agent, room, held }) => {
-      const coming = sumOf((tasksOn.get(agent.id) ?? []).filter(isLive));
-      return [agent.id, { missing: room.minus(held), coming }];
-    }),
-  );
-  return victims
-    .toSorted((a, b) => b.cost - a.cost)
-    .filter((victim) => {
-      const parts = [...tasksByAgent([victim])].flatMap(([agentId, tasks]) => {
-        const room = rooms.get(agentId);
-        return room === undefined ? [] : [{ room, rest: room.coming.minus(sumOf(tasks.filter(isLive))) }];
-      });
-      if (parts.some(({ room, rest }) => !rest.contains(room.missing))) return true;
-      for (const { room, rest } of parts) room.coming = rest;
-      return false;
-    });
+/** Gives up rooms. A gang that loses one has no use for the others. */
+export function releaseRooms(state: MasterState, preemption: Preemption, rooms: readonly Room[]): void {
+  if (rooms.length === 0) return;
+
+  const released = new Set(preemption.cause.request.gang === true ? preemption.rooms : rooms);
+  preemption.rooms = preemption.rooms.filter((room) => !released.has(room));
+  for (const room of released) release(state, preemption, room, room.held);
+}
+
+/** Gives up what a room has beyond the need of so many tasks. */
+export function shrinkRoom(state: MasterState, preemption: Preemption, room: Room, tasks: number): void {
+  const { shortage } = preemption;
+  if (tasks <= 0 || shortage.request.gang === true) {
+    releaseRooms(state, preemption, [room]);
+    return;
+  }
+
+  room.tasks = tasks;
+  room.resources = state.allocator.preemption.partFor(shortage, shortage.request.index, tasks, room.resources);
+  release(state, preemption, room, room.held.minus(room.resources));
 }
 
 /**
- * Offers the places that are complete; those of a gang only together. Quotas and agents may have changed, so this is
- * tried again first. Returns false if the allocator would no longer offer them.
+ * Offers the rooms that are complete; those of a gang only together. Jobs also start one by one in rooms that have
+ * `grown`. A complete room remains if quotas or its agent no longer allow the offer.
  */
-export function offerRoom(
-  state: MasterState,
-  own: PreemptionState,
-  preemption: Preemption,
-  request: WaitingRequest,
-  effects: MasterEffect[],
-): boolean {
-  const { claim } = preemption;
-  const isComplete = ({ room, held }: Place): boolean => held.contains(room);
-  if (request.gang !== true) passOn(state, own, preemption, preemption.places.filter(isComplete), effects);
-  const complete = preemption.places.filter(isComplete);
-  if (complete.length === 0 || (request.gang === true && complete.length < preemption.places.length)) return true;
-  state.allocator.preemption.returnGathered(claim);
-  const tasks = Math.min(
-    request.wanted,
-    complete.reduce((sum, place) => sum + place.tasks, 0),
-  );
-  const result = tryIn(state, claim, complete, request, tasks);
-  releasePlaces(state, preemption, complete);
-  if (result.tasks > 0) sendRoom(state, own, preemption, request, result, effects);
-  return result.tasks > 0;
-}
-
-/** Offers each place to the first request of a higher tier in the claimant's queue that fits into it. */
-function passOn(
-  state: MasterState,
-  own: PreemptionState,
-  preemption: Preemption,
-  places: readonly Place[],
-  effects: MasterEffect[],
-): void {
-  if (places.length === 0) return;
-  const { claim } = preemption;
+export function offerRooms(state: MasterState, preemption: Preemption, grown: ReadonlySet<Room>, effects: MasterEffect[]): void {
+  const { shortage, rooms } = preemption;
+  const { request, lane, queue } = shortage;
   const calls = state.allocator.preemption;
-  let left = places;
-  for (const higher of calls.above(claim, claim.request.index)) {
-    if (left.length === 0) return;
-    if (higher.gang === true) continue;
-    let { wanted } = higher;
-    const view = calls.view(claim, higher.index);
-    left = left.filter((place) => {
-      const { agent, held } = place;
 
-      // The GPUs and ports of the place are those that the claimant needs.
-      const isParticular = view.sizes.gpusOn(agent.id) !== null || view.sizes.ports.length > 0;
-      if (wanted <= 0 || view.placeOf(agent.id) === null || isParticular) return true;
+  if (request.gang === true) {
+    if (rooms.length === 0 || !rooms.every(isComplete)) return;
 
-      const tasks = countTasks(higher, amountsFor(held), Math.min(wanted, view.allowedOn(agent.id)));
-      const result = tasks === 0 ? null : tryIn(state, claim, [place], higher, tasks);
-      if (result === null || result.tasks === 0) return true;
-      releasePlaces(state, preemption, [place]);
-      sendRoom(state, own, preemption, higher, result, effects);
-      wanted -= result.tasks;
-      return false;
-    });
+    const parts = rooms.map((room) => ({ room, tasks: room.tasks, usable: room.held }));
+    if (offerParts(state, preemption, request, parts, effects) > 0) releaseRooms(state, preemption, rooms);
+    return;
+  }
+
+  const fitsOne = (room: Room): boolean => room.tasks > 1 && countTasks(request, amountsFor(room.held), 1) > 0;
+  const ready = rooms.filter((room) => isComplete(room) || (lane !== null && grown.has(room) && fitsOne(room)));
+  if (ready.length === 0) return;
+
+  // A higher tier of the same queue would displace these tasks again, so it gets the room first.
+  const above = lane === null ? [] : calls.inOrder(calls.shortagesOf(shortage, queue.tier), Infinity);
+  const higher = new Set(above.map((portion) => portion.shortage).filter((one) => one.request.gang !== true));
+  for (const room of ready) {
+    for (const taker of [...higher, shortage]) fillRoom(state, preemption, room, taker, effects);
   }
 }
 
-/** What so many tasks of a request would be offered in complete places. */
-function tryIn(
-  { allocator }: MasterState,
-  claim: Claim,
-  places: readonly Place[],
-  { index }: WaitingRequest,
-  tasks: number,
-): TrialResult {
-  const usable = new Map(places.map(({ agent, held }) => [agent.id, held]));
-  const placed = new Map(places.map((place) => [place.agent.id, Math.min(place.tasks, tasks)]));
-  const released = places.map(({ held }) => ({ role: claim.role, resources: held }));
-  return allocator.preemption.trial(claim, { request: index, tasks, usable, placed, released });
+/** Offers what a room holds to the requests of a shortage, in their order. */
+function fillRoom(state: MasterState, preemption: Preemption, room: Room, taker: Shortage, effects: MasterEffect[]): void {
+  const calls = state.allocator.preemption;
+  const isOwn = taker === preemption.shortage;
+  const hasLayout = (taker.lane?.layout ?? null) !== null;
+
+  for (const request of calls.requestsOf(taker)) {
+    // A task with a layout has a size of its own on each agent, so only the trial knows whether it fits.
+    const fitting = hasLayout ? 1 : countTasks(request, amountsFor(room.held), request.wanted);
+    if (fitting === 0 || room.held.isEmpty) return;
+
+    const tasks = Math.min(fitting, isOwn ? room.tasks : allowedIn(state, room, taker, request));
+    if (tasks === 0) return;
+
+    const isPart = taker.lane !== null && !hasLayout;
+    const usable = isPart ? calls.partFor(taker, request.index, tasks, room.held) : room.held;
+    const offered = offerParts(state, preemption, request, [{ room, tasks, usable }], effects);
+    if (offered === 0) return;
+
+    const most = room.tasks - (isOwn ? offered : 1);
+    shrinkRoom(state, preemption, room, countTasks(preemption.shortage.request, amountsFor(room.resources), most));
+  }
 }
 
-/** Makes the offers of a trial. REQUIRES: its places are released. */
-function sendRoom(
-  state: MasterState,
-  own: PreemptionState,
-  preemption: Preemption,
-  request: WaitingRequest,
-  result: TrialResult,
-  effects: MasterEffect[],
-): void {
-  const { claim } = preemption;
-  const { framework, role } = claim;
-  const offers = state.allocator.preemption.grant(claim, request.index, result);
+/** How many tasks may run in a room that was made for others. Its GPUs and ports are those that the others need. */
+function allowedIn({ allocator }: MasterState, { agent: { id } }: Room, taker: Shortage, { index }: WaitingRequest): number {
+  const view = allocator.preemption.view(taker, index);
+  const isParticular = view.sizes.gpusOn(id) !== null || view.sizes.ports.length > 0;
+  return isParticular || view.placeOf(id) === null ? 0 : view.allowedOn(id);
+}
+
+/** Makes the offers that a new trial allows, and takes them out of their rooms. Returns the number of their tasks. */
+function offerParts(state: MasterState, preemption: Preemption, request: WaitingRequest, parts: readonly Part[], effects: MasterEffect[]): number {
+  const { cause } = preemption;
+  const { framework, role } = cause;
+  const own = state.preemption!;
+  const calls = state.allocator.preemption;
+
+  calls.returnGathered(cause);
+  const result = calls.trial(cause, {
+    request: request.index,
+    tasks: parts.reduce((sum, { tasks }) => sum + tasks, 0),
+    usable: new Map(parts.map(({ room, usable }) => [room.agent.id, usable])),
+    placed: new Map(parts.map(({ room, tasks }) => [room.agent.id, tasks])),
+    // Rooms hold free resources before their victims end, which can put the role above its limit until then.
+    released: [...own.running].flatMap((one) => one.rooms.map(({ held }) => ({ role: one.cause.role, resources: held }))),
+  });
+  if (result.tasks === 0) return 0;
+
+  const offeredOn = new Map(result.offers.map(({ agentId, resources }) => [agentId, resources]));
+  for (const { room } of parts) {
+    const offered = offeredOn.get(room.agent.id) ?? Resources.EMPTY;
+    release(state, preemption, room, offered);
+    room.resources = room.resources.minus(offered);
+    room.offered = room.offered.plus(offered);
+  }
+
   const before = framework.offers.size;
-  sendAllocation(state, { offers, inverseOffers: [] }, effects);
+  sendAllocation(state, { offers: calls.grant(cause, request.index, result), inverseOffers: [] }, effects);
   for (const offer of [...framework.offers].slice(before)) {
-    own.freed.add(offer);
+    expectUse(state, own, offer);
     if ((request.priority ?? 0) !== 0) own.priorities.set(offer, request.priority!);
   }
+
   countersOf(own, role).offered += result.tasks;
-  if (!preemption.hasOffered) expectUse(state, own, claim);
-  preemption.hasOffered = true;
+  return result.tasks;
 }
 
-/** Until the framework launches a task in freed room, it cannot preempt again for a while. */
-function expectUse({ nowMs }: MasterState, { unused, settings }: PreemptionState, { framework }: Claim): void {
-  const count = (unused.get(framework)?.count ?? 0) + 1;
+/** The launch of a task in freed room deletes this record. Rooms that are offered during one pause count as one. */
+function expectUse({ nowMs }: MasterState, { freed, unused, settings }: PreemptionState, offer: Offer): void {
+  const before = unused.get(offer.framework) ?? { count: 0, untilMs: 0 };
+  const count = before.count + Number(before.untilMs <= nowMs);
   const delayMs = backoffMs(count, Math.max(settings.waitMs, 1000), MAX_BACKOFF_MS);
-  unused.set(framework, { count, untilMs: nowMs + delayMs });
+
+  freed.add(offer);
+  unused.set(offer.framework, { count, untilMs: nowMs + delayMs, offer });
+}
+
+/** Until when a framework cannot preempt, because it has let an offer of freed room go. */
+export function barredUntilMs({ unused }: PreemptionState, framework: Framework): number {
+  const last = unused.get(framework);
+  return last === undefined || framework.offers.has(last.offer) ? 0 : last.untilMs;
 }
 
 /** What is allocated on an agent in addition to offers, tasks and executors: for claimants, and gathered by a gang. */
 export function heldOn({ preemption, frameworks, allocator }: MasterState, agent: Agent): Used[] {
-  const rooms = [...(preemption?.running.values() ?? [])].flatMap(({ claim: { framework, role }, places }) => {
+  const inRooms = [...(preemption?.running ?? [])].flatMap(({ cause: { framework, role }, rooms }) => {
     if (frameworks.get(framework.id) !== framework) return [];
-    const held = places.filter((place) => place.agent === agent && !place.held.isEmpty);
-    return held.map((place) => ({ frameworkId: framework.id, role, resources: place.held }));
+    const there = rooms.filter((room) => room.agent === agent && !room.held.isEmpty);
+    return there.map(({ held }) => ({ frameworkId: framework.id, role, resources: held }));
   });
-  return [...rooms, ...allocator.preemption.gatheredOn(agent.id)];
+  return [...inRooms, ...allocator.preemption.gatheredOn(agent.id)];
 }

@@ -5,12 +5,12 @@
 import { Heap } from '../../../base/heap.js';
 import type { Agent } from '../state.js';
 import type { Candidate, Site, Vector } from './candidates.js';
-import type { Entitlement } from './claims.js';
+import type { Entitlement } from './entitlements.js';
 import type { Ledger } from './ledger.js';
 
 export interface Price {
-  /** The highest tier of a victim; it counts before the cost. */
-  readonly tier: number;
+  /** The highest class of a victim; it counts before the cost. */
+  readonly victimClass: number;
   readonly cost: number;
 }
 
@@ -19,7 +19,7 @@ export interface Selection extends Price {
   /** The number of the claimant's tasks on each site that gets some. */
   readonly placed: ReadonlyMap<Site, number>;
   readonly tasks: number;
-  /** Whether victims were left out because they cost more than the claim allows. */
+  /** Whether victims were left out because they cost more than the entitlement allows. */
   readonly isLimited: boolean;
 }
 
@@ -30,15 +30,15 @@ interface Cover extends Price {
 /** The search on an agent ends after so many steps, plus two for each candidate, with the best set so far. */
 const MAX_STEPS = 2000;
 
-const TIERS = [0, 1, 2];
+const CLASSES = [0, 1, 2];
 
 export function isCheaper(a: Price, b: Price): boolean {
-  return a.tier < b.tier || (a.tier === b.tier && a.cost < b.cost);
+  return a.victimClass < b.victimClass || (a.victimClass === b.victimClass && a.cost < b.cost);
 }
 
 function coverOf(victims: readonly Candidate[]): Cover {
-  const tier = victims.reduce((most, victim) => Math.max(most, victim.tier), 0);
-  return { victims, tier, cost: victims.reduce((sum, { cost }) => sum + cost, 0) };
+  const victimClass = victims.reduce((most, victim) => Math.max(most, victim.victimClass), 0);
+  return { victims, victimClass, cost: victims.reduce((sum, { cost }) => sum + cost, 0) };
 }
 
 function plus(a: Vector, b: Vector, sign = 1): Vector {
@@ -48,7 +48,7 @@ function plus(a: Vector, b: Vector, sign = 1): Vector {
 /** The cheapest candidates that free what is missing on the agent; null if there are none. */
 function cheapest(
   ledger: Ledger,
-  claim: Entitlement,
+  entitlement: Entitlement,
   agent: Agent,
   candidates: readonly Candidate[],
   missing: Vector,
@@ -69,7 +69,7 @@ function cheapest(
       const candidate = candidates[at]!;
       if (cost + candidate.cost >= (best?.cost ?? Infinity) || left.some((amount, k) => amount > rest[at]![k]!)) return;
       const helps = left.some((amount, k) => amount > 0 && frees[at]![k]! > 0);
-      if (!helps || !claim.allows(candidate.role, candidate.resources)) continue;
+      if (!helps || !entitlement.allows(candidate.role, candidate.resources)) continue;
       chosen.push(candidate);
       ledger.change(candidate.role, candidate.resources, -1);
       extend(at + 1, plus(left, frees[at]!, -1), cost + candidate.cost);
@@ -88,7 +88,7 @@ function earlierCostOf({ victims }: Cover): number {
 /** Places at most `tasks` tasks on so many agents. The ledger is unchanged afterwards. */
 export function select(
   ledger: Ledger,
-  claim: Entitlement,
+  entitlement: Entitlement,
   sites: readonly Site[],
   agents: { readonly min: number; readonly max: number },
   tasks: number,
@@ -110,9 +110,9 @@ export function select(
   const coverOn = (site: Site): Cover | null => {
     const { agent, candidates } = site;
     const missing = plus(nextNeedOn(site), free.get(agent)!, -1);
-    for (const tier of TIERS) {
-      const open = candidates.filter((candidate) => candidate.tier <= tier && !victims.has(candidate));
-      const cover = cheapest(ledger, claim, agent, open, missing);
+    for (const victimClass of CLASSES) {
+      const open = candidates.filter((candidate) => candidate.victimClass <= victimClass && !victims.has(candidate));
+      const cover = cheapest(ledger, entitlement, agent, open, missing);
       if (cover !== null) return cover;
     }
     return null;
@@ -126,14 +126,14 @@ export function select(
   const queue = new Heap<Price & { readonly site: Site }>(isCheaper);
   queue.reset(sites.map((site) => ({ site, ...lowerBound(site, site.needOf(1)) })));
   // The budget of a gang is for all its tasks together.
-  const maxCost = (claim.maxCost ?? Infinity) * (claim.request.gang === true ? tasks : 1);
+  const maxCost = (entitlement.maxCost ?? Infinity) * (entitlement.request.gang === true ? tasks : 1);
   let isLimited = false;
   while (count < tasks && queue.size > 0) {
     const { site } = queue.pop()!;
     const cover = isOpen(site) ? coverOn(site) : null;
     if (cover === null) continue;
     if (queue.size > 0 && isCheaper(queue.first()!, cover)) {
-      queue.push({ site, tier: cover.tier, cost: cover.cost });
+      queue.push({ site, victimClass: cover.victimClass, cost: cover.cost });
       continue;
     }
     if (earlierCostOf(cover) > maxCost) {
@@ -150,21 +150,21 @@ export function select(
     free.set(site.agent, plus(free.get(site.agent)!, nextNeedOn(site), -1));
     placed.set(site, (placed.get(site) ?? 0) + 1);
     count++;
-    for (const agent of changed) if (siteOf.has(agent)) queue.push({ site: siteOf.get(agent)!, tier: 0, cost: 0 });
+    for (const agent of changed) if (siteOf.has(agent)) queue.push({ site: siteOf.get(agent)!, victimClass: 0, cost: 0 });
   }
   for (const { role, resources } of victims) ledger.change(role, resources, 1);
   // A later victim may have made an earlier one unnecessary.
-  for (const victim of [...victims].sort((a, b) => b.tier - a.tier || b.cost - a.cost)) {
+  for (const victim of [...victims].sort((a, b) => b.victimClass - a.victimClass || b.cost - a.cost)) {
     release(victim, -1);
     if ([...victim.frees.keys()].some((agent) => free.get(agent)?.some((amount) => amount < 0))) release(victim, 1);
     else victims.delete(victim);
   }
   const all = coverOf([...victims]);
-  const isTooCostly = claim.request.gang === true && earlierCostOf(all) > maxCost;
+  const isTooCostly = entitlement.request.gang === true && earlierCostOf(all) > maxCost;
   return { ...all, placed, tasks: isTooCostly ? 0 : count, isLimited: isLimited || isTooCostly };
 }
 
 function lowerBound({ free, candidates }: Site, need: Vector): Price {
-  if (need.every((amount, k) => amount <= free[k]!)) return { tier: 0, cost: 0 };
-  return { tier: candidates.reduce((least, { tier }) => Math.min(least, tier), Infinity), cost: candidates[0]!.cost };
+  if (need.every((amount, k) => amount <= free[k]!)) return { victimClass: 0, cost: 0 };
+  return { victimClass: candidates.reduce((least, { victimClass }) => Math.min(least, victimClass), Infinity), cost: candidates[0]!.cost };
 }

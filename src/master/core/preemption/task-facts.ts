@@ -2,11 +2,24 @@
 import { parseDuration } from '../../../base/duration.js';
 import { labelValue, PREEMPTION_LABELS } from '../../../protocol/messages/preemption-labels.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
+import { Resources } from '../../../resources/resources.js';
 import { isSelfOrAncestor } from '../../../resources/role-name.js';
 import type { MasterState, RecordedStatus, Task } from '../state.js';
-import type { Claim, PreemptionState } from './model.js';
+import { hasReleasedResources, ResourceSum } from '../usage.js';
+import type { Cause, PreemptionState } from './model.js';
 
 const NUMBER = /^-?\d{1,15}(\.\d+)?$/;
+
+export function isLive(task: Task): boolean {
+  return task.agent !== null && !hasReleasedResources(task.state);
+}
+
+export function sumOf(tasks: readonly Task[]): Resources {
+  if (tasks.length <= 1) return tasks[0]?.resources ?? Resources.EMPTY;
+  const sum = new ResourceSum();
+  for (const { resources } of tasks) sum.add(resources);
+  return sum.total();
+}
 
 function labelOf({ extras }: Task, name: keyof typeof PREEMPTION_LABELS): string | undefined {
   return labelValue(extras.labels, PREEMPTION_LABELS[name]);
@@ -43,10 +56,14 @@ export function formerClaimants(task: Task): string[] {
   return labelOf(task, 'preemptedFor')?.split(' ') ?? [];
 }
 
-/** A claimant in the label `preemptedFor`. Requests with different names are different claimants. */
-export function claimantLabel({ frameworkId, role, request }: Pick<Claim, 'frameworkId' | 'role' | 'request'>): string {
-  const name = request.name === undefined ? '' : `:${request.name}`;
-  return `${frameworkId}:${role}:${request.priority ?? 0}${name}`.replaceAll(' ', '_');
+/** A claimant in the label `preemptedFor`. Only the number of these entries decides anything. */
+export function claimantLabel({ frameworkId, role, request, name }: Cause): string {
+  return `${frameworkId}:${role}:${request.priority ?? 0}${name === undefined ? '' : `:${name}`}`.replaceAll(' ', '_');
+}
+
+/** The rule against loops (P5): with each preemption, work runs for one waiting time longer before the next one. */
+export function respiteMs({ settings }: PreemptionState, task: Task): number {
+  return formerClaimants(task).length * settings.waitMs;
 }
 
 /** The time that a task must have run; Infinity: it is never preempted. An invalid label protects it. */

@@ -1,9 +1,11 @@
 /** The words for a preemption, in statuses, logs and explanations. */
+import type { WaitingRequest } from '../../../allocator/preemption/shortages.js';
 import { workNameOf } from '../../../protocol/messages/command-framework.js';
 import type { DemandRequestMessage } from '../../../protocol/messages/demand.js';
+import { jobOfRequest } from '../../../protocol/messages/request-id.js';
 import type { Framework, Task } from '../state.js';
 import { cutName, nameOf } from '../views/why/text.js';
-import type { Claim, PreemptionState } from './model.js';
+import type { Cause, PreemptionState } from './model.js';
 
 const UNITS = [
   ['hours', 3600],
@@ -22,10 +24,19 @@ export function noteNames(
   else names.set(framework, (names.get(framework) ?? new Map<string, typeof own>()).set(role, own));
 }
 
+/** The job of a request, or the name that its framework has given it. */
+export function nameOfRequest(
+  { names }: PreemptionState,
+  { framework, role }: Pick<Cause, 'framework' | 'role'>,
+  { id, index, sinceMs }: WaitingRequest,
+): string | undefined {
+  return sinceMs === undefined ? names.get(framework)?.get(role)?.[index] : jobOfRequest(id!);
+}
+
 /** `for ads/report by priority 10` */
-export function claimText({ role, framework, trigger, request }: Claim): string {
+export function causeText({ role, framework, trigger, request, name: given }: Cause): string {
   const why = { priority: `priority ${request.priority ?? 0}`, quota: 'quota', share: 'fair share' }[trigger];
-  const name = request.name ?? (cutName(workNameOf(framework.info)) || nameOf(framework));
+  const name = given ?? (cutName(workNameOf(framework.info)) || nameOf(framework));
   return `for ${role === '*' ? '' : `${cutName(role)}/`}${name} by ${why}`;
 }
 
@@ -37,8 +48,8 @@ export function workText(resource: 'cpu' | 'gpu', seconds: number): string {
 }
 
 /** `preempted for ads/report by priority 10; 14 cpu-minutes lost` */
-export function preemptedText(claim: Claim, { resources }: Task, lostMs: number): string {
+export function preemptedText(cause: Cause, { resources }: Task, lostMs: number): string {
   const resource = resources.get('gpus') > 0 ? 'gpu' : 'cpu';
   const seconds = (resources.amount(`${resource}s`) * lostMs) / 1000;
-  return `preempted ${claimText(claim)}; ${workText(resource, seconds)} lost`;
+  return `preempted ${causeText(cause)}; ${workText(resource, seconds)} lost`;
 }

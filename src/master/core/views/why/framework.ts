@@ -5,8 +5,7 @@ import { type Quantities, quantitiesFromRecord, quantitiesToRecord } from '../..
 import { isSilent } from '../../agents/pings.js';
 import { forecastWait } from '../../forecast/index.js';
 import { isBusy, passesOn } from '../../offers/passing-on.js';
-import { claimantKey } from '../../preemption/model.js';
-import { preemptionReasons } from '../../preemption/views.js';
+import { isPreempting, preemptionReasons } from '../../preemption/views.js';
 import type { Framework, MasterState } from '../../state.js';
 import { demandFields } from '../demand.js';
 import { seconds } from '../json.js';
@@ -27,7 +26,7 @@ import {
 } from './text.js';
 import { decliningText, failingText } from './past.js';
 import { planOf, untimedPlanOf } from './plan.js';
-import { jobOfRequest, queueReasons } from './queue.js';
+import { shownJobOf, queueReasons } from './queue.js';
 import { forecastJson } from './when.js';
 
 export interface WhyContext {
@@ -57,7 +56,7 @@ export function* explainFramework(
   const lastOffer = framework.lastOfferMs === null ? {} : { last_offer_time: seconds(framework.lastOfferMs) };
   const { queue } = state.allocator;
   const job = roles.some((role) => queue.has({ frameworkId: framework.id, role })) ? context.request : undefined;
-  const name = job === undefined ? `Framework ${nameOf(framework)}` : `Job ${jobOfRequest(job)}`;
+  const name = job === undefined ? `Framework ${nameOf(framework)}` : `Job ${shownJobOf(job)}`;
   const waiting = roles.filter((role) => !framework.suppressedRoles.has(role));
   const standstill = standstillOf(state, framework, roles) ?? demandMet(state, framework, waiting, nowMs, job);
   if (standstill !== null) {
@@ -166,7 +165,7 @@ function* forecastOf(
 ): Generator<'', Pick<ExplanationJson, 'forecast'>> {
   if (obstacles.some(({ reason }) => reason === 'unanswered')) return {};
   // The reasons say when the preempted tasks end.
-  if (roles.some((role) => state.preemption?.running.has(claimantKey({ frameworkId: framework.id, role })))) return {};
+  if (isPreempting(state, framework, roles)) return {};
   const forecast = yield* forecastWait(state, { framework, roles, nowMs, refusedUntil });
   // A new leader does not know yet what the agents that it awaits can run.
   if (forecast?.type === 'never' && state.recoveredAgents.size > 0) return {};

@@ -7,6 +7,7 @@ import { topLevelRole } from '../../../../resources/role-name.js';
 import type { Framework, MasterState } from '../../state.js';
 import type { Visibility } from '../visibility.js';
 import { cutName, nameOf } from './text.js';
+import { jobOfRequest } from '../../../../protocol/messages/request-id.js';
 
 interface Context {
   readonly state: MasterState;
@@ -22,8 +23,8 @@ export interface QueueReasons {
 }
 
 /** The name of the job in the id of a request. */
-export function jobOfRequest(id: string): string {
-  return cutName(id.split('/')[0] ?? id);
+export function shownJobOf(id: string): string {
+  return cutName(jobOfRequest(id));
 }
 
 /** `node1`, or `node1 and 2 other agents` */
@@ -37,7 +38,7 @@ function holderText({ state, visibility }: Context, { frameworkId, role, id }: R
   const isVisible = framework !== undefined && (visibility?.framework(framework) ?? true);
   if (!isVisible || visibility?.role(role) === false) return 'work of another user';
   const isJob = id !== undefined && state.allocator.queue.has({ frameworkId, role });
-  return isJob ? `job ${jobOfRequest(id)}` : nameOf(framework);
+  return isJob ? `job ${shownJobOf(id)}` : nameOf(framework);
 }
 
 function causesOf(context: Context, role: string, found: QueueExplanation): ReasonJson[] {

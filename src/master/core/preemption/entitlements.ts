@@ -1,13 +1,20 @@
 /** Who may preempt, for how many tasks, and whose tasks (docs/run/preemption.md, "When"). */
 import { governed } from '../../../allocator/preemption/loads.js';
-import type { WaitingRequest } from '../../../allocator/preemption/preemption-calls.js';
+import type { ClientName } from '../../../allocator/preemption/preemption-calls.js';
+import type { WaitingRequest } from '../../../allocator/preemption/shortages.js';
 import type { Resources } from '../../../resources/resources.js';
 import { topLevelRole } from '../../../resources/role-name.js';
 import type { Ledger, ShareNode } from './ledger.js';
-import type { Claim, Claimant, Trigger } from './model.js';
+import type { Trigger } from './model.js';
 
-/** A claim with its rule for victims. */
-export interface Entitlement extends Claim {
+/** The tasks for which a claimant may preempt, and by which right. */
+interface Extent extends ClientName {
+  readonly trigger: Trigger;
+  readonly request: WaitingRequest;
+  readonly tasks: number;
+}
+
+export interface Entitlement extends Extent {
   /** For each of its tasks, victims may lose at most so much of the work that they had done by `sinceMs`. */
   readonly maxCost?: number;
   readonly sinceMs?: number;
@@ -17,24 +24,24 @@ export interface Entitlement extends Claim {
   allows(role: string, resources: Resources): boolean;
 }
 
-/** Further tasks wait for the next preemption, unless they are a gang. */
+/** One search is for at most so many tasks, or for a whole gang. Further tasks get a search of their own. */
 const MAX_TASKS = 250;
 
 /** Shares that differ by less count as equal. */
 const EPSILON = 1e-9;
 
 /** Null if that is not enough: a gang needs all its tasks. */
-function claimOf(claimant: Claimant, trigger: Trigger, request: WaitingRequest, most: number): Claim | null {
+function extentOf({ frameworkId, role }: ClientName, trigger: Trigger, request: WaitingRequest, most: number): Extent | null {
   const { gang, wanted } = request;
   const tasks = Math.min(most, wanted, gang === true ? Infinity : MAX_TASKS);
-  return tasks < (gang === true ? wanted : 1) ? null : { ...claimant, trigger, request, tasks };
+  return tasks < (gang === true ? wanted : 1) ? null : { frameworkId, role, trigger, request, tasks };
 }
 
 /** Tasks with a lower priority in the same role. */
-export function priorityClaim(claimant: Claimant, request: WaitingRequest): Entitlement {
+export function priorityEntitlement(claimant: ClientName, request: WaitingRequest): Entitlement {
   const own = request.priority ?? 0;
   return {
-    ...claimOf(claimant, 'priority', request, Infinity)!,
+    ...extentOf(claimant, 'priority', request, Infinity)!,
     concerns: (role, priority) => role === claimant.role && priority < own,
     allows: () => true,
   };
@@ -51,16 +58,16 @@ function isGuaranteed(ledger: Ledger, role: string, resources: Resources): boole
 }
 
 /** For the tasks that fit into the guarantee of a top-level role: tasks of other roles that no guarantee covers. */
-export function quotaClaim(ledger: Ledger, claimant: Claimant, request: WaitingRequest): Entitlement | null {
+export function quotaEntitlement(ledger: Ledger, claimant: ClientName, request: WaitingRequest): Entitlement | null {
   const fitting = [...ledger.belowGuarantee(claimant.role)].flatMap(([name, milli]) => {
     const needed = request.resources.get(name);
     return needed === undefined ? [] : [Math.floor(milli / needed)];
   });
-  const claim = fitting.length === 0 ? null : claimOf(claimant, 'quota', request, Math.min(...fitting));
-  if (claim === null) return null;
+  const extent = fitting.length === 0 ? null : extentOf(claimant, 'quota', request, Math.min(...fitting));
+  if (extent === null) return null;
   const top = topLevelRole(claimant.role);
   return {
-    ...claim,
+    ...extent,
     concerns: (role) => topLevelRole(role) !== top,
     allows: (role, resources) => !isGuaranteed(ledger, role, resources),
   };
@@ -83,17 +90,17 @@ function tasksFor(ledger: Ledger, node: ShareNode, request: WaitingRequest, part
  * every level of the role tree below the closest common ancestor. Tasks cannot be divided, so a role may also fall
  * below that part if it keeps as much, by weight, as the claimant will have.
  */
-export function shareClaim(
+export function shareEntitlement(
   ledger: Ledger,
-  claimant: Claimant,
+  claimant: ClientName,
   request: WaitingRequest,
   part: number,
 ): Entitlement | null {
   const own = ledger.chainOf(claimant.role);
   const tasks = own.map((node) => tasksFor(ledger, node, request, part));
   const highest = tasks.lastIndexOf(0) + 1;
-  const claim = highest === own.length ? null : claimOf(claimant, 'share', request, Math.min(...tasks.slice(highest)));
-  if (claim === null) return null;
+  const extent = highest === own.length ? null : extentOf(claimant, 'share', request, Math.min(...tasks.slice(highest)));
+  if (extent === null) return null;
   const branchOf = (role: string): readonly ShareNode[] => {
     const chain = ledger.chainOf(role);
     const level = chain.findIndex((node, at) => node !== own[at]);
@@ -101,9 +108,9 @@ export function shareClaim(
   };
   const isAbove = (node: ShareNode): boolean => ledger.shareOf(node) > node.fair + EPSILON;
   const top = topLevelRole(claimant.role);
-  const claimed = own.map((node) => ledger.shareOf(node, request.resources, claim.tasks) / ledger.weightOf(node));
+  const claimed = own.map((node) => ledger.shareOf(node, request.resources, extent.tasks) / ledger.weightOf(node));
   return {
-    ...claim,
+    ...extent,
     concerns: (role) => branchOf(role).length > 0 && branchOf(role).every(isAbove),
     allows(role, resources) {
       if (topLevelRole(role) !== top && isGuaranteed(ledger, role, resources)) return false;

@@ -1,0 +1,81 @@
+/** The order in which the pass would start the tasks of shortages, if there were room for all of them. */
+import { groupBy } from '../../base/group-by.js';
+import type { UserQueue } from '../scheduler/model.js';
+import { isBefore } from '../scheduler/order.js';
+import { dominantShare } from '../scheduler/pass/shares.js';
+import { Turns } from '../scheduler/pass/turns.js';
+import type { AllocatorState } from '../state.js';
+import { openStated, recordsOf, type Shortage, wantedOf } from './shortages.js';
+
+/** Tasks of a shortage that follow each other in the order. Those of gangs are whole gangs. */
+export interface Portion {
+  readonly shortage: Shortage;
+  tasks: number;
+}
+
+interface WaitingPortion extends Portion {
+  readonly sinceMs: number;
+  readonly serial: number;
+}
+
+/**
+ * Each portion costs a search for victims. So users alternate task by task only at first: a turn grows by this part of
+ * the tasks that its user has had.
+ */
+const TURN_GROWTH = 1 / 8;
+
+function append<T extends Portion>(portions: T[], next: T): void {
+  const last = portions.at(-1);
+  if (last?.shortage === next.shortage) last.tasks += next.tasks;
+  else portions.push(next);
+}
+
+/** The portions of one user and tier. */
+function portionsOf({ client, user }: UserQueue, shortages: readonly Shortage[], byMs: number): WaitingPortion[] {
+  if (user === null) {
+    const open = new Set(openStated(client));
+    return shortages.map((shortage) => {
+      const records = [...recordsOf(shortage, byMs)].filter((record) => open.has(record));
+      const tasks = records.reduce((sum, record) => sum + wantedOf(client, record), 0);
+      return { shortage, tasks, sinceMs: shortage.record.identity?.sinceMs ?? byMs, serial: client.index };
+    });
+  }
+
+  const byLane = new Map(shortages.map((shortage) => [shortage.lane!, shortage]));
+  const entries = [...byLane.keys()].flatMap((lane) => lane.entries);
+  entries.sort((a, b) => (isBefore(a, b) ? -1 : 1));
+
+  const portions: WaitingPortion[] = [];
+  for (const { lane, record, sinceMs, serial } of entries) {
+    if (record.wanted === 0 || sinceMs > byMs) continue;
+    append(portions, { shortage: byLane.get(lane!)!, tasks: record.wanted, sinceMs, serial });
+  }
+  return portions;
+}
+
+/** Jobs that were submitted after `byMs` are left out. */
+export function inOrder(state: AllocatorState, shortages: readonly Shortage[], byMs: number): Portion[] {
+  const byQueue = groupBy(shortages, ({ queue }) => queue);
+  const waiting = new Map([...byQueue].map(([queue, own]) => [queue, portionsOf(queue, own, byMs)]));
+  const byRole = groupBy([...byQueue.keys()], ({ client }) => client.role);
+  const queuesOf = new Map([...byRole].map(([role, queues]) => [role, new Set(queues)]));
+
+  const turns = new Turns(state, { queuesOf }, ({ queue, at }) => waiting.get(queue)![at] ?? null);
+  const served = new Map<UserQueue, number>();
+  const ordered: Portion[] = [];
+  for (let turn = turns.next(); turn !== null; turn = turns.next()) {
+    const { cursor, entry: portion } = turn;
+    const { shortage } = portion;
+    const { gang, wanted, resources } = shortage.request;
+    const before = served.get(cursor.queue) ?? 0;
+    const tasks = Math.min(portion.tasks, gang === true ? wanted : 1 + Math.floor(before * TURN_GROWTH));
+
+    append(ordered, { shortage, tasks });
+    served.set(cursor.queue, before + tasks);
+    turns.charge({ isService: shortage.lane?.isService ?? false }, tasks * dominantShare(state, resources));
+
+    portion.tasks -= tasks;
+    if (portion.tasks === 0) cursor.at++;
+  }
+  return ordered;
+}

@@ -1,0 +1,53 @@
+/**
+ * Which ports go into an offer. Rows only count ports, but some requests need certain numbers: their fixed ports. Other
+ * jobs get these last, since a service could not start again while another task listens on its port.
+ */
+import { ranges } from '../../../resources/lot.js';
+import { Resources } from '../../../resources/resources.js';
+import { amountsFor, hasPort, takeForTask } from '../../../resources/task-resources.js';
+import { lastOf, plannedAmounts } from './pools.js';
+
+export function portsIn(resources: Resources): Resources {
+  return resources.filter(({ descriptor }) => descriptor.name === 'ports' && descriptor.type === 'RANGES');
+}
+
+export function countPorts(resources: Resources): number {
+  return (amountsFor(resources).get('ports') ?? 0) / 1000;
+}
+
+/** The first of these numbers that are among the ports, at most `most`. */
+export function numberedPorts(ports: Resources, numbers: Iterable<number>, most = Infinity): Resources {
+  const found = [...new Set(numbers)].filter((port) => hasPort(ports, port)).slice(0, Math.max(0, most));
+  if (found.length === 0) return Resources.EMPTY;
+
+  const pairs = found.map((port): [number, number] => [port, port]);
+  return takeForTask(ports, Resources.of([ranges('ports', pairs)])) ?? Resources.EMPTY;
+}
+
+/** At most so many of the ports, the highest of each pool. */
+export function lastPorts(ports: Resources, count: number): Resources {
+  const amounts = new Map<string, number>();
+  let left = 1000 * count;
+  for (const [key, amount] of plannedAmounts(ports)) {
+    amounts.set(key, Math.min(left, amount));
+    left -= amount;
+  }
+  return lastOf(ports.lots, amounts);
+}
+
+/** So many ports of any number, and these fixed ones, the most important first. */
+export interface PortNeed {
+  readonly any: number;
+  readonly fixed: readonly number[];
+}
+
+/** The resources without the ports that others need, as far as enough remain for `own`. */
+export function leavePorts(resources: Resources, own: PortNeed, others: PortNeed): Resources {
+  const all = portsIn(resources);
+  const open = all.minus(numberedPorts(all, own.fixed));
+  const spare = countPorts(open) - own.any;
+
+  const fixed = numberedPorts(open, others.fixed, spare);
+  const any = lastPorts(open.minus(fixed), Math.min(others.any, spare - countPorts(fixed)));
+  return resources.minus(fixed).minus(any);
+}

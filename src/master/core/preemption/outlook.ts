@@ -1,0 +1,81 @@
+/**
+ * The cluster once the running preemptions are complete. A victim may free more than its preemption needs. Later ones
+ * count on that surplus, so eight small jobs displace one large task, and not eight.
+ */
+import type { OfRole } from '../../../allocator/preemption/trial.js';
+import { groupBy } from '../../../base/group-by.js';
+import { Resources } from '../../../resources/resources.js';
+import type { Agent, Task } from '../state.js';
+import type { Preemption, Room, Victim } from './model.js';
+import { isLive, sumOf } from './task-facts.js';
+
+function missingIn({ resources, held }: Room): Resources {
+  return resources.minus(held);
+}
+
+export class Outlook {
+  /** The tasks that will end, and what rooms will take of their resources. */
+  readonly released = new Set<Task>();
+  readonly taken: OfRole[] = [];
+  private readonly surplus = new Map<Agent, Resources>();
+
+  /** `killed`: the victims that are being killed. */
+  constructor(killed: readonly Task[]) {
+    for (const task of killed) this.release(task);
+  }
+
+  /** What victims will free on an agent beyond the rooms there. */
+  surplusOn(agent: Agent): Resources {
+    return this.surplus.get(agent) ?? Resources.EMPTY;
+  }
+
+  add({ cause: { role }, rooms, victims }: Preemption): void {
+    for (const task of this.furtherTasks(victims)) this.release(task);
+
+    for (const room of rooms) {
+      const resources = missingIn(room);
+      this.taken.push({ role, resources });
+      this.surplus.set(room.agent, this.surplusOn(room.agent).minus(resources));
+    }
+  }
+
+  /** The rooms of a further preemption that will stay incomplete, since victims that they count on were spared. */
+  hopelessRooms(preemption: Preemption): Room[] {
+    const coming = this.comingFor(preemption);
+    return preemption.rooms.filter((room) => !coming.get(room.agent)!.contains(missingIn(room)));
+  }
+
+  /** The victims of a further preemption without whose end a room stays incomplete; others may have ended instead. */
+  neededVictims(preemption: Preemption): Victim[] {
+    const coming = this.comingFor(preemption);
+    const missing = new Map(preemption.rooms.map((room) => [room.agent, missingIn(room)]));
+
+    const needed: Victim[] = [];
+    for (const victim of preemption.victims.toSorted((a, b) => b.cost - a.cost)) {
+      const parts = [...this.tasksByAgent([victim])].filter(([agent]) => coming.has(agent));
+      const without = parts.map(([agent, tasks]) => ({ agent, rest: coming.get(agent)!.minus(sumOf(tasks)) }));
+
+      if (without.some(({ agent, rest }) => !rest.contains(missing.get(agent)!))) needed.push(victim);
+      else for (const { agent, rest } of without) coming.set(agent, rest);
+    }
+    return needed;
+  }
+
+  private comingFor({ rooms, victims }: Preemption): Map<Agent, Resources> {
+    const tasksOn = this.tasksByAgent(victims);
+    return new Map(rooms.map(({ agent }) => [agent, this.surplusOn(agent).plus(sumOf(tasksOn.get(agent) ?? []))]));
+  }
+
+  private tasksByAgent(victims: readonly Victim[]): Map<Agent, Task[]> {
+    return groupBy(this.furtherTasks(victims), ({ agent }) => agent!);
+  }
+
+  private furtherTasks(victims: readonly Victim[]): Task[] {
+    return victims.flatMap(({ tasks }) => tasks).filter((task) => isLive(task) && !this.released.has(task));
+  }
+
+  private release(task: Task): void {
+    this.released.add(task);
+    this.surplus.set(task.agent!, this.surplusOn(task.agent!).plus(task.resources.nonShared()));
+  }
+}
