@@ -12,8 +12,9 @@ import { completeGangs, expireGathering, makeGangsDue, returnPieces, startGangs 
 import { takeGrants } from './offers/grants.js';
 import { makeInverseOffers } from './offers/inverse-offers.js';
 import { OfferColumns } from './offers/offer-rows.js';
-import type { Allocation, Offer } from './model.js';
-import { runPass } from './scheduler/pass/pass.js';
+import type { Allocation } from './model.js';
+import { type PassResult, runPass } from './scheduler/pass/pass.js';
+import type { Moment } from './scheduler/pass/round.js';
 import { sendRanks } from './demand/priorities.js';
 import { compactIfWorthwhile } from './program/rebuild.js';
 import { sendTotals } from './program/send.js';
@@ -131,7 +132,8 @@ function cycle(state: AllocatorState, candidates: AgentSet | null, due: Due, off
   if (state.rerankedRoles.size > 0) sendRanks(state);
   if (state.awaitingKinds.size > 0) sendAwaiting(state);
   const { scheduler } = state;
-  const isDeferred = (scheduler.clients.size > 0 || scheduler.board !== null) && offerPlanned(state, offers, true);
+  const hasRequests = scheduler.clients.size > 0 || scheduler.board !== null;
+  const passEnd = hasRequests ? offerPlanned(state, offers, 'before cycle') : 'complete';
   // Planned offers may have met the requests of a priority.
   if (state.rerankedRoles.size > 0) sendRanks(state);
   const isAll = candidates === null || candidates.size === state.agents.size;
@@ -143,7 +145,7 @@ function cycle(state: AllocatorState, candidates: AgentSet | null, due: Due, off
   takeGrants(state, grants, offers);
   offers.addAll(completeGangs(state));
   const offered = grants < state.settings.offersPerRun ? null : offers.agentIds.slice(firstRow, offers.count);
-  if (isDeferred) offerPlanned(state, offers, false);
+  if (passEnd === 'deferred') offerPlanned(state, offers, 'after cycle');
   if (state.inMaintenance.size > 0) {
     offers.inverseOffers = offers.inverseOffers.concat(makeInverseOffers(state, candidates, due.dueMs, due.generation));
   }
@@ -163,12 +165,12 @@ function leaveRest(state: AllocatorState, hadAllAgents: boolean, offered: readon
   if (pendingAgents.size > 0) triggerAgents(state, []);
 }
 
-/** As `runPass`. */
-function offerPlanned(state: AllocatorState, offers: OfferColumns, isFirst: boolean): boolean {
-  const planned: Offer[] = [];
-  const isDeferred = runPass(state, planned, isFirst);
-  offers.addAll(planned);
-  return isDeferred;
+/** Runs a pass of the scheduler, and adds its offers. */
+function offerPlanned(state: AllocatorState, offers: OfferColumns, moment: Moment): PassResult['end'] {
+  const pass = runPass(state, moment);
+  offers.addAll(pass.offers);
+  if (pass.end === 'cut') state.needsAnotherRun = true;
+  return pass.end;
 }
 
 function noteTimes(state: AllocatorState, startedMs: number, endedMs: number): void {

@@ -7,6 +7,7 @@
  */
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
+const LAST_MS = Number.MAX_VALUE;
 const KINDS = ['cpus', 'mem', 'gpus'];
 
 export const FRAMEWORK = 'framework';
@@ -266,10 +267,7 @@ export class ReferenceScheduler {
   // Agents
 
   get rankedAgents() {
-    return [
-      ...this.agents.filter(({ total }) => total.gpus === 0),
-      ...this.agents.filter(({ total }) => total.gpus > 0),
-    ];
+    return this.agents.toSorted((a, b) => a.total.gpus - b.total.gpus || a.total.cpus - b.total.cpus);
   }
 
   /** What is free by a time, if the tasks that end by then have. */
@@ -298,7 +296,9 @@ export class ReferenceScheduler {
         ? 0
         : Math.max(0, Math.min(free, needed - (this.freeOn(agent, kind, fromMs) - free)));
 
-    const lacksGpu = this.freeOn(agent, 'gpus') < parts.get(agent) * owner.need.gpus;
+    if (this.lendsTo(claim, job.durationMs)) return 0;
+
+    const lacksGpu = this.freeOn(agent, 'gpus', LAST_MS) < parts.get(agent) * owner.need.gpus;
     return lacksGpu && kind !== 'gpus' ? 0 : Math.min(free, needed);
   }
 
@@ -359,6 +359,7 @@ export class ReferenceScheduler {
       if (claim === own || claim.job.role !== job.role || outranks(job, claim.job)) return false;
       if (claim.fromMs < Infinity) return endMs > claim.fromMs;
 
+      if (this.lendsTo(claim, endMs - this.nowMs)) return false;
       return claim.lacksQuota && (own === undefined || (own.fromMs === Infinity && at < this.claims.indexOf(own)));
     });
   }
@@ -384,6 +385,12 @@ export class ReferenceScheduler {
 
   claimOf(job) {
     return this.claims.find((claim) => claim.job === job);
+  }
+
+  lendsTo({ job, parts, lacksQuota }, durationMs) {
+    const blocked = [...parts].filter(([agent, count]) => tasksIn(job, agent, (kind) => this.freeOn(agent, kind, LAST_MS)) < count);
+    const lacksAgents = blocked.length > 0 && (job.together > 1 || blocked.length === parts.size);
+    return durationMs <= HOUR_MS && (lacksAgents || (lacksQuota && this.belowLimit(job, [], LAST_MS) < this.leastCpus(job)));
   }
 
   mayClaim(job) {
@@ -461,7 +468,7 @@ export class ReferenceScheduler {
       const tasksBy = (ms) => tasksIn(job, agent, (kind) => this.freeOn(agent, kind, ms));
       return Array.from({ length: most }, (_, before) => {
         const startMs = this.moments.find((ms) => tasksBy(ms) >= before + 1) ?? Infinity;
-        const missing = startMs === Infinity ? 1 - Math.min(1, tasksBy(0) / most) : 0;
+        const missing = startMs === Infinity ? 1 - Math.min(1, tasksBy(LAST_MS) / most) : 0;
         return { agent, rank, startMs, missing, isOwn: Number(claim.parts.has(agent)) };
       });
     });

@@ -3,7 +3,7 @@
  *
  * Contract of the driver: `ConnectMaster` opens a connection and reports `MasterLinkOpened`, unless another
  * `ConnectMaster` has followed. Only the connection of the last attempt is used, so connections reach the master in the
- * order in which the agent uses them. Failures need no event, since another `ConnectMaster` follows. `LaunchExecutor`
+ * order in which the agent uses them. If that attempt fails, it reports `MasterUnreachable`. `LaunchExecutor`
  * is answered by `ExecutorStarted` or `ExecutorFailedToStart`. Every started executor reports `ExecutorExited` once,
  * whatever the cause. A command task has no executor process: there `ExecutorStarted` has the process of the command.
  * `Exit` is the last effect.
@@ -36,6 +36,7 @@ type OwnEvent =
   | { readonly type: 'MasterDetected'; readonly master: string | null }
   /** A connection to a master was opened. `master` is its address, compared to the leading one if given. */
   | { readonly type: 'MasterLinkOpened'; readonly link: LinkId; readonly master?: string }
+  | { readonly type: 'MasterUnreachable' }
   /** The first event. After it the driver reports the executors of a former run. */
   | { readonly type: 'RecoveryBegan' }
   | {

@@ -25,7 +25,7 @@ import { recoveryBegan, recoveryTimerFired } from './recovery.js';
 import {
   masterDetected,
   masterLinkClosed,
-  masterLinkOpened,
+  masterLinkOpened, masterUnreachable,
   ping,
   pingTimerFired,
   registered,
@@ -75,6 +75,8 @@ function handle(state: AgentState, event: AgentEvent, effects: Effects): void {
       return masterDetected(state, event, effects);
     case 'MasterLinkOpened':
       return masterLinkOpened(state, event, effects);
+    case 'MasterUnreachable':
+      return masterUnreachable(state, effects);
     case 'RecoveryBegan':
       return recoveryBegan(state, effects);
     case 'ExecutorStarted':

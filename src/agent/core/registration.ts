@@ -26,6 +26,9 @@ import { reportOf } from './task-reports.js';
 import { makeStatus } from './task-status.js';
 import { defaultUsersOf } from './task-users.js';
 
+/** The longest pause after a failed connection, unless the first backoff is longer. */
+const RECONNECT_MS = 5000;
+
 /** A new leading master, possibly the same one, or none. */
 export function masterDetected(state: AgentState, event: EventOf<'MasterDetected'>, effects: Effects): void {
   if (event.master !== state.master) closeMasterLink(state, 'leadership changed', effects);
@@ -68,6 +71,21 @@ export function registerTimerFired(state: AgentState, effects: Effects): void {
   if (state.masterLink === null) effects.push({ type: 'ConnectMaster', address: state.master });
   else sendToMaster(state, registration(state), effects);
   pauseBeforeRegistration(state, effects);
+}
+
+/**
+ * A long backoff protects a master that is slow to answer, but one that is down needs no protection, and its agents
+ * should be back soon after it. They pause for at least half the time, so that 5,000 arrive at about 1,300 a second.
+ */
+export function masterUnreachable(state: AgentState, effects: Effects): void {
+  if (state.phase !== 'DISCONNECTED' || state.master === null || state.masterLink !== null) return;
+
+  // The backoff was doubled when the timer was set. While it is short, that timer is soon enough.
+  const longestMs = Math.max(RECONNECT_MS, state.config.registrationBackoffMs);
+  if (state.registrationBackoffMs / 2 <= longestMs) return;
+
+  const pauseMs = ((1 + nextRandom(state.random)) * longestMs) / 2;
+  effects.push({ type: 'SetTimer', timer: TIMERS.register, atMs: state.nowMs + pauseMs });
 }
 
 export function masterLinkOpened(state: AgentState, event: EventOf<'MasterLinkOpened'>, effects: Effects): void {

@@ -115,6 +115,7 @@ function createConnector(
   { transport, transportToMaster = transport, limits, log }: AgentDriverOptions,
   links: CoreLinks<AgentMessage | ExecutorCall>,
   opened: (link: LinkId, master: string) => void,
+  failed: () => void,
 ): (master: string) => Promise<void> {
   let attempts = 0;
   return async (master) => {
@@ -128,6 +129,7 @@ function createConnector(
       else link.close('replaced by a newer attempt');
     } catch (error) {
       log('warn', 'failed to connect to the master', { master, error: (error as Error).message });
+      if (attempt === attempts) failed();
     }
   };
 }
@@ -341,6 +343,7 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
   const links = linksOf(log, core.now, guarded);
   const connect = createConnector(options, links, (link, master) =>
     runner.push({ type: 'MasterLinkOpened', at: runner.now(), link, master }),
+    () => runner.push({ type: 'MasterUnreachable', at: runner.now() }),
   );
   // The checkpoint is open at this point.
   withholdOpenFiles();

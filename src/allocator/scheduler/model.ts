@@ -12,6 +12,9 @@ export type PlanOrder = (typeof PLAN_ORDERS)[number];
 /** A start is promised for this time after the last end that it waits for: tasks take a while to be killed. */
 export const START_MARGIN_MS = 10_000;
 
+/** The longest duration of a job to which a claim lends its resources. */
+export const LONGEST_LOAN_MS = 3_600_000;
+
 /** Resources of an agent that become free at a known time. */
 export interface RowEnd {
   readonly endMs: number;
@@ -31,11 +34,13 @@ export interface Gpu {
 /** An agent. Its row lasts as long as it is registered. */
 export interface Row {
   readonly agent: AgentRecord;
-  /** Rows are tried in ascending rank: those without GPUs first, then by age. */
+  /** Its position in `Board.rows`, the order in which rows are tried (cluster/ranks.ts). */
   rank: number;
   /** What the row was read from; a change of these can change who may use it. */
   profile: AgentProfile;
   hostname: string;
+  /** It orders rows that are equally scarce. */
+  sortKey: string;
   maintenance: Unavailability | null;
   isOfferable: boolean;
   /** The capabilities that it requires of frameworks. */
@@ -53,8 +58,6 @@ export interface Row {
   /** What counts against quotas, by kind. */
   uses: readonly { readonly quota: QuotaUse; readonly amounts: number[] }[];
   parts: ClaimPart[];
-  /** The round in which a claim on it has ended. It is used again in the next round, which begins the order anew. */
-  closedIn: number;
 }
 
 /** The quota of a top-level role, without its reservations; by kind. */
@@ -136,8 +139,6 @@ export interface Line {
   readonly queue: UserQueue;
   lanes: number;
   claim: Claim | null;
-  /** The round in which its first request did not fit. */
-  passedIn: number;
 }
 
 /** The lanes of one user and tier, in the order of their heads. */
@@ -191,7 +192,11 @@ export interface Claim {
   isPromised: boolean;
   /** The quota of its role leaves too little for it now. */
   lacksQuota: boolean;
-  /** When its agents were last chosen; -Infinity: they must be chosen again. */
+  /** Short jobs may use its resources, since a task without a known end is in its way (claims/lending.ts). */
+  isLending: boolean;
+  /** It is a promise of the former leader, and some of its agents are not back (claims/promises.ts). */
+  awaitsAgents: boolean;
+  /** When its agents were last chosen. */
   revisedMs: number;
 }
 
@@ -217,7 +222,7 @@ export interface Board {
   /** The kinds that not every task needs, such as GPUs and ports. */
   readonly isSpecial: readonly boolean[];
   /** In ascending rank; and by the index of the agent. */
-  readonly rows: Row[];
+  rows: readonly Row[];
   readonly rowOf: Map<number, Row>;
   /** The number of rows with reservations. */
   reservedRows: number;
@@ -235,6 +240,8 @@ export interface Board {
   readonly queuesOf: Map<RoleClients, Set<UserQueue>>;
   /** The claims of the kind `start`, in the order in which they choose their agents. */
   readonly claims: Set<Claim>;
+  /** Those of them that must choose their agents before the next round. */
+  readonly unchosen: Set<Claim>;
   /** Rows on which a lane that is not fresh may fit. */
   opened: Set<Row>;
   /** Rows whose free amounts must be divided among their claims again. It is empty after an update. */

@@ -7,10 +7,12 @@ import type { Client, DemandRequest } from '../model.js';
 import type { ClientName } from '../preemption/preemption-calls.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
+import { hasPromises, promisesOf, recoverPromises } from './claims/promises.js';
 import { checkSchedulerInvariants } from './invariants.js';
 import type { Gpu } from './model.js';
 import { noteTaskEnd, type OpenOffer, putRequest, queueOf, removeRecord } from './requests/changes.js';
 import { type LayoutFields, type Queue, type QueueFields, requestOfTask } from './requests/records.js';
+import type { PromisedStart } from './table.js';
 import { explainQueued, type QueueExplanation } from './views/explain.js';
 import { type LayoutRoom, roomForLayout } from './views/layout-room.js';
 import { type PlannedStartView, viewOf } from './views/view.js';
@@ -109,6 +111,20 @@ export class QueueCalls {
   /** The planned start of a request; null if it has none. With `isPromise`, no estimate is computed. */
   plannedStart(name: ClientName, id: string, isPromise = false): PlannedStartView | null {
     return viewOf(this.state, this.find(name)?.byId.get(id), isPromise);
+  }
+
+  hasPromises(): boolean {
+    return hasPromises(this.state);
+  }
+
+  /** The promised starts that the next leader must keep. */
+  promises(): PromisedStart[] {
+    return promisesOf(this.state);
+  }
+
+  /** Takes over those of the former leader. Their agents are awaited for this long. */
+  recoverPromises(promises: readonly PromisedStart[], waitMs: number): void {
+    recoverPromises(this.state, promises, waitMs);
   }
 
   /** What keeps a request from starting; null if it does not wait. */

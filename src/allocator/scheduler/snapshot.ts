@@ -10,12 +10,12 @@ import { restoreQueue, takeQueues } from './requests/queue-snapshot.js';
 
 /** Undefined if there was no request with a duration yet, and no end is known. */
 export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
-  const { nextSerial, passedMs, promisedMs, searchesLeft, isStale, cooldowns, ends, queues, gpus } = state.scheduler;
+  const { nextSerial, passedMs, renewedMs, searchesLeft, isStale, cooldowns, ends, queues, gpus } = state.scheduler;
   if (nextSerial === 1 && ends.size + gpus.size === 0) return undefined;
 
   return {
     nextSerial,
-    plannedMs: promisedMs,
+    plannedMs: renewedMs,
     passedMs,
     searchesLeft,
     isStale,
@@ -70,7 +70,7 @@ export function restorePlan(state: AllocatorState, snapshot: PlanSnapshot): void
   for (const { role, untilMs } of snapshot.rests) scheduler.cooldowns.set(role, untilMs);
   scheduler.savedClaims = snapshot.claims ?? claimsOfRelease(snapshot, state.clockMs);
   scheduler.nextSerial = snapshot.nextSerial;
-  scheduler.promisedMs = snapshot.plannedMs;
+  scheduler.renewedMs = snapshot.plannedMs;
   scheduler.passedMs = snapshot.passedMs ?? null;
   scheduler.searchesLeft = snapshot.searchesLeft ?? 0;
   scheduler.isStale = snapshot.isStale;

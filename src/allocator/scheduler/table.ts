@@ -19,6 +19,25 @@ export interface KnownEnd {
   amounts: Quantities;
 }
 
+/** A promised start of a request in a queue, in terms that outlast the master. */
+export interface PromisedStart {
+  readonly frameworkId: string;
+  readonly role: string;
+  readonly request: string;
+  /** It tells the request from a later one with its id. */
+  readonly sinceMs: number;
+  readonly fromMs: number;
+  readonly parts: readonly { readonly agentId: string; readonly tasks: number }[];
+}
+
+export interface RecoveredPromise {
+  readonly promise: PromisedStart;
+  /** Until when its request, and its agents, are waited for. */
+  readonly requestByMs: number;
+  readonly agentsByMs: number;
+  hasClaim: boolean;
+}
+
 export class SchedulerTable {
   /** Clients with a request that states a duration, or with a queue. */
   readonly clients = new Set<Client>();
@@ -41,13 +60,15 @@ export class SchedulerTable {
   board: Board | null = null;
   /** The claims while there is no board. */
   savedClaims: readonly ClaimSnapshot[] = [];
+  /** The promises of the former leader that are no ordinary claims yet. */
+  readonly recovered = new Set<RecoveredPromise>();
   /** Whether quotas, reservations or failing agents have changed since the last pass. */
   isOutdated = false;
   /** Whether anything has changed since the last pass. */
   isStale = false;
   /** The time of the last pass, and of the last one that renewed `searchesLeft`; null: there was none. */
   passedMs: number | null = null;
-  promisedMs: number | null = null;
+  renewedMs: number | null = null;
   /** How many more requests are tried for a promise in this allocation interval. */
   searchesLeft = 0;
   nextSerial = 1;

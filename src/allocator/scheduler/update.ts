@@ -6,6 +6,7 @@ import { updateKept } from './claims/claims.js';
 import { restoreClaims, saveClaims } from './claims/saved-claims.js';
 import { roomOn } from './cluster/filters.js';
 import { readQuotas } from './cluster/quotas.js';
+import { rankRows } from './cluster/ranks.js';
 import { addRow, readRow, removeRow } from './cluster/rows.js';
 import type { Board, Row } from './model.js';
 import { putEntry, removeEntry, reviewLane, statedRequests } from './requests/entries.js';
@@ -105,6 +106,7 @@ function newBoard(state: AllocatorState): Board {
     queues: new Map(),
     queuesOf: new Map(),
     claims: new Set(),
+    unchosen: new Set(),
     opened: new Set(),
     undivided: new Set(),
     unsettled: new Set(),
@@ -114,6 +116,7 @@ function newBoard(state: AllocatorState): Board {
 
   readQuotas(state, board);
   for (const agent of agents.values()) readRow(state, board, addRow(board, agent));
+  rankRows(board);
   for (const index of scheduler.withheld.keys()) board.unsettled.add(board.rowOf.get(index)!);
 
   for (const client of scheduler.clients) updateStated(state, board, client);
@@ -128,6 +131,7 @@ function applyChanges(state: AllocatorState, board: Board, clients: Client[], re
     for (const index of board.rowOf.keys()) scheduler.changedAgents.add(index);
 
   const { reshaped, changedIds } = updateRows(state, board);
+  if (changedIds.size > 0) rankRows(board);
   for (const client of clients) updateStated(state, board, client);
 
   // Places follow the agents that come and go.

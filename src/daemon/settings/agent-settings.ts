@@ -148,7 +148,7 @@ const REGISTRATION = {
   registrationBackoffFactorMs: setting(
     duration({ min: 1, max: MINUTE }),
     AGENT_DEFAULTS.registrationBackoffMs,
-    'maximum backoff before the first registration attempt; doubles with each retry, up to 1mins',
+    'maximum backoff before the first registration attempt; doubles with each retry, up to 1mins, or 5secs while the master is down',
     'registration_backoff_factor',
   ),
   reconfigurationPolicy: setting(

@@ -28,4 +28,5 @@ export type Continuation =
   | { readonly type: 'pruned'; readonly unreachable: readonly AgentId[]; readonly gone: readonly AgentId[] }
   | { readonly type: 'weights' }
   | { readonly type: 'usages' }
+  | { readonly type: 'promises' }
   | { readonly type: 'operator'; readonly request: number; readonly call: OperatorCall };

@@ -10,6 +10,7 @@ import { type MasterConfig, settingsOf } from './config.js';
 import { createCounters } from './counters.js';
 import { noDemandChecks } from './demand-checks.js';
 import { createPreemptionState } from './preemption/records.js';
+import { NO_PROMISES, recoverPromises } from './promises.js';
 import type { MasterState } from './state.js';
 import { fill } from './valid-entries.js';
 
@@ -71,6 +72,7 @@ export function createMaster(config: MasterConfig): MasterState {
     isRegistryGcScheduled: false,
     allocateAtMs: Infinity,
     usagesStoredMs: -Infinity,
+    promises: { storedJson: NO_PROMISES, nextMs: 0, isTimerSet: false },
     reofferAtMs: Infinity,
     allocatedMs: -Infinity,
     offersAtMs: Infinity,
@@ -112,6 +114,7 @@ export function loadRegistry(state: MasterState, registry: Registry): string[] {
   if (registry.roleUsages !== null) {
     allocator.recoverRoleUsages(registry.roleUsages.atMs, registry.roleUsages.roles);
   }
+  recoverPromises(state, registry.promises);
   recoverQuotas(allocator, state.quotas, registry.agents.size);
   return rejected;
 }

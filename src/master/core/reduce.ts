@@ -42,6 +42,7 @@ import { runRegistryGc, pruned } from './agents/registry-gc.js';
 import { pingTimedOut, removalsDue, reregistrationTimedOut, cancelRemoval } from './agents/unreachable.js';
 import { readmissionStored, reregisterAgent } from './agents/reregistration.js';
 import { callRefused } from './frameworks/invalid-call.js';
+import { storePromises, watchPromises } from './promises.js';
 import { storeRoleUsages } from './role-usages.js';
 import { armAllocation, toLink } from './send.js';
 import type { Agent, Framework, LinkRecord, MasterState } from './state.js';
@@ -242,6 +243,7 @@ function timerFired(state: MasterState, timer: string, effects: MasterEffect[]):
     if (state.preemption === null) allocate(state, effects);
     else allocateWithPreemption(state, state.preemption, effects);
     storeRoleUsages(state, effects);
+    watchPromises(state, effects);
   } else if (timer === 'offers') timeOutOffers(state, effects);
   else if (timer === 'recovered') recoveryTimedOut(state, effects);
   else if (timer === 'removals') removalsDue(state, effects);
@@ -249,6 +251,7 @@ function timerFired(state: MasterState, timer: string, effects: MasterEffect[]):
   else if (timer === 'reports') continueReports(state, effects);
   else if (timer === 'demand') checkNextDemand(state, effects);
   else if (timer === 'contention') checkContention(state, effects);
+  else if (timer === 'promises') storePromises(state, effects);
   else if (timer === 'preemption') preemptionTimerFired(state, effects);
   else {
     const slash = timer.indexOf('/');
@@ -284,6 +287,7 @@ function registryStored(state: MasterState, store: number, ok: boolean, effects:
       break;
     case 'weights':
     case 'usages':
+    case 'promises':
       break;
     case 'operator':
       operatorStored(state, then.request, then.call, ok, effects);

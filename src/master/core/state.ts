@@ -369,6 +369,8 @@ export interface MasterState {
   allocateAtMs: number;
   /** When the past use of roles was last stored. */
   usagesStoredMs: number;
+  /** The promised starts in the registry, and the earliest time of their next write. */
+  readonly promises: { storedJson: string; nextMs: number; isTimerSet: boolean };
   /** When released resources are offered without waiting for the batch allocation; Infinity: not scheduled. */
   reofferAtMs: number;
   /** Time of the last allocation. */

@@ -8,12 +8,13 @@ import { findFault } from '../schema/refusal.js';
 import { jobFrameworks, jobNumbers, storedInstance, storedJob, storedVersion } from './jobs.js';
 import { flag, integer, list, map, number, object, optional, since, text, timeMs } from '../schema/schema.js';
 import { type Field, type Node, nodeOf } from '../schema/shape.js';
-import { revocations, roleUsages } from './registry.js';
+import { revocations, roleUsages, storedPromises } from './registry.js';
 import { versionFinder } from './stored-version.js';
 
 const head = object(
   {
     form: integer('Format version of all entries.'),
+    lastingForm: since(6, optional(integer('The format version without the promises, if that is lower.'))),
     entries: integer('Number of the other entries.'),
     digest: text('Sum of their digests.'),
     minimumCapabilities: optional(list(text('A capability.'), 'Capabilities that a leading master needs.')),
@@ -66,6 +67,7 @@ const SCHEMAS = {
   jobNumbers,
   shared,
   revocations,
+  promises: storedPromises,
 } as const;
 export type Kind = keyof typeof SCHEMAS;
 /** The contents of an entry. */

@@ -6,7 +6,7 @@
  *     head             format version, number and digest of the other entries, capabilities that a master needs
  *     leader           MasterInfo of the master that wrote last
  *     agent/ID         an agent: admitted, unreachable or gone, deactivated, draining
- *     weights, quotas, maintenance, usages, revocations
+ *     weights, quotas, maintenance, usages, revocations, promises
  *     job/NAME         a job
  *     instances/NAME/N the latest runs of some instances of a job
  *     versions/NAME/N  a former version of a job
@@ -62,6 +62,9 @@ const atFirst = nodesAt(FIRST_VERSION);
 export function storedAgentInfo(info: AgentInfo): AgentInfo {
   return adapted(atFirst(nodeOf(agentInfo)), info) as AgentInfo;
 }
+
+/** Promises need this format only while there are any, so an older master can take over once they are kept. */
+const PROMISES_FORM = 6;
 
 const AGENT = 'agent/';
 
@@ -165,8 +168,9 @@ export class RegistryForm {
   /** Computes the head from the other entries. */
   head(): EntryOf<'head'> {
     const needed = [...this.registry.minimumCapabilities].sort();
+    const isRaised = this.entries.has('promises') && this.form < PROMISES_FORM;
     return {
-      form: this.form,
+      ...(isRaised ? { form: PROMISES_FORM, lastingForm: this.form } : { form: this.form }),
       entries: this.entries.size,
       digest: printDigest(this.sum),
       ...(needed.length === 0 ? {} : { minimumCapabilities: needed }),
@@ -196,7 +200,8 @@ export class RegistryForm {
     const ids = new Set([...agents.keys(), ...unreachable.keys(), ...gone.keys(), ...deactivated]);
     const ofAgents = [...ids].map((id) => AGENT + id);
     const ofJobs = allJobKeys(this.registry.jobs);
-    return this.writesOfKeys([...ofAgents, 'weights', 'quotas', 'maintenance', 'usages', 'revocations', ...ofJobs]);
+    const others = ['weights', 'quotas', 'maintenance', 'usages', 'revocations', 'promises'];
+    return this.writesOfKeys([...ofAgents, ...others, ...ofJobs]);
   }
 
   private writesOfKeys(keys: Iterable<string>): RegistryWrite[] {
@@ -235,6 +240,8 @@ export class RegistryForm {
         return this.unlessEmpty('quotas', [...registry.quotas.values()]);
       case 'revocations':
         return registry.revoked.size === 0 ? null : this.encoded('revocations', { ids: [...registry.revoked] });
+      case 'promises':
+        return registry.promises.length === 0 ? null : encodeEntry('promises', registry.promises);
       case 'usages':
         return registry.roleUsages === null ? null : this.encoded('usages', registry.roleUsages);
       default: {
@@ -314,6 +321,8 @@ function keysOf(operation: RegistryOperation, keysOfJob: (name: string) => Itera
       return ['revocations'];
     case 'UPDATE_QUOTA':
       return ['quotas'];
+    case 'UPDATE_PROMISES':
+      return ['promises'];
     case 'UPDATE_ROLE_USAGES':
       return ['usages'];
     case 'UPDATE_MAINTENANCE_SCHEDULE':
@@ -344,7 +353,7 @@ export function readRegistry(entries: readonly RegistryEntry[], location: string
   const registry = emptyRegistry();
   const form = new RegistryForm(registry);
   const stored = readHead(byKey.get('head'), location);
-  form.noteForm(stored.form);
+  form.noteForm(stored.lastingForm ?? stored.form);
   for (const name of stored.minimumCapabilities ?? []) registry.minimumCapabilities.add(name);
   const agents: [AgentId, EntryOf<'agent'>][] = [];
   let leader: MasterInfo | null = null;
@@ -459,6 +468,9 @@ function readOther(registry: Registry, key: string, value: Uint8Array, location:
       return;
     case 'revocations':
       for (const id of decodeEntry('revocations', key, value, location).ids) registry.revoked.add(id);
+      return;
+    case 'promises':
+      registry.promises = decodeEntry('promises', key, value, location);
       return;
     case 'usages':
       registry.roleUsages = decodeEntry('usages', key, value, location);

@@ -9,7 +9,7 @@ import { addStoredJob, jobFrameworks, jobNumbers, snapshotFrameworks, snapshotJo
 import { findFault } from '../schema/refusal.js';
 import { agentId, list, longList, number, object, optional, since, text, timeMs } from '../schema/schema.js';
 import { nodeOf } from '../schema/shape.js';
-import { emptyRegistry, type Registry, roleUsages } from './registry.js';
+import { emptyRegistry, type Registry, roleUsages, storedPromises } from './registry.js';
 
 export const registrySnapshot = object(
   {
@@ -44,6 +44,7 @@ export const registrySnapshot = object(
     jobFrameworks: since(3, optional(jobFrameworks)),
     jobNumbers: since(4, optional(jobNumbers)),
     revoked: since(5, optional(longList(text('Id.'), 'Revoked certificates.'))),
+    promises: since(6, optional(storedPromises)),
     minimumCapabilities: optional(list(text('Name.'), 'Capabilities that a master needs.')),
   },
   'A stored registry.',
@@ -66,6 +67,7 @@ export function snapshotRegistry(registry: Registry): RegistrySnapshot {
     jobs: snapshotJobs(registry.jobs),
     jobFrameworks: snapshotFrameworks(registry.jobs),
     revoked: [...registry.revoked],
+    promises: registry.promises,
     minimumCapabilities: [...registry.minimumCapabilities],
   };
   const filled = Object.fromEntries(Object.entries(lists).filter(([, items]) => items.length > 0));
@@ -106,6 +108,7 @@ export function restoreRegistry(snapshot: unknown): Registry {
   if (rest.schedule !== undefined) setSchedule(registry.maintenance, rest.schedule);
   startMaintenance(registry.maintenance, rest.downMachines ?? []);
   registry.roleUsages = rest.roleUsages ?? null;
+  registry.promises = rest.promises ?? [];
   registry.jobs.lastNumber = rest.jobNumbers?.last ?? 0;
   for (const job of rest.jobs ?? []) addStoredJob(registry.jobs, job);
   for (const { principal = '', frameworkId } of rest.jobFrameworks ?? []) {

@@ -22,7 +22,7 @@ import type {
   quotaConfig,
 } from '../messages/operator-shapes.js';
 import { applyJobOperation, type JobOperation, type JobRegistry, noJobs } from './jobs.js';
-import { type AgentId, longList, number, object, since, text, timeMs } from '../schema/schema.js';
+import { type AgentId, integer, longList, number, object, since, text, timeMs } from '../schema/schema.js';
 
 export interface Registry {
   /** Admitted agents, by id. */
@@ -47,6 +47,8 @@ export interface Registry {
   readonly maintenance: Maintenance;
   /** Past use of roles; null if no master with the role sorter `usage` has stored any. */
   roleUsages: RoleUsages | null;
+  /** The starts that the scheduler has promised. */
+  promises: StoredPromises;
   readonly jobs: JobRegistry;
   /** Ids of revoked certificates. */
   readonly revoked: Set<string>;
@@ -79,6 +81,22 @@ export const roleUsages = object(
 );
 export type RoleUsages = Type.Static<typeof roleUsages>;
 
+export const storedPromises = longList(
+  object(
+    {
+      frameworkId: text('The framework of the queue.'),
+      role: text('Its role.'),
+      request: text('The id of the request.'),
+      sinceMs: number('Since when the request waits.'),
+      fromMs: number('When its resources are free at the latest.'),
+      parts: longList(object({ agentId: text('Id.'), tasks: integer('Tasks there.') }, 'An agent.'), 'Its agents.'),
+    },
+    'A promised start.',
+  ),
+  'Promised starts.',
+);
+export type StoredPromises = Type.Static<typeof storedPromises>;
+
 export const revocations = object({ ids: since(5, longList(text('Id.'), 'Certificates.')) }, 'Revoked certificates.');
 
 /** Operations that a master can request. The info of an agent has its id; times are in milliseconds since 1970. */
@@ -104,6 +122,7 @@ export type RegistryOperation =
   | { readonly type: 'UPDATE_WEIGHTS'; readonly weights: readonly { readonly role: string; readonly weight: number }[] }
   | { readonly type: 'UPDATE_QUOTA'; readonly configs: readonly QuotaEntry[] }
   | { readonly type: 'UPDATE_ROLE_USAGES'; readonly usages: RoleUsages }
+  | { readonly type: 'UPDATE_PROMISES'; readonly promises: StoredPromises }
   | { readonly type: 'UPDATE_MAINTENANCE_SCHEDULE'; readonly schedule: MaintenanceSchedule }
   | { readonly type: 'START_MAINTENANCE'; readonly machines: readonly MachineId[] }
   | { readonly type: 'STOP_MAINTENANCE'; readonly machines: readonly MachineId[] }
@@ -133,6 +152,7 @@ export function emptyRegistry(): Registry {
     quotas: new Map(),
     maintenance: noMaintenance(),
     roleUsages: null,
+    promises: [],
     jobs: noJobs(),
     revoked: new Set(),
     minimumCapabilities: new Set(),
@@ -208,6 +228,9 @@ function applyOperators(registry: Registry, operation: OperatorOperation): Regis
       return CHANGED;
     case 'UPDATE_ROLE_USAGES':
       registry.roleUsages = operation.usages;
+      return CHANGED;
+    case 'UPDATE_PROMISES':
+      registry.promises = operation.promises;
       return CHANGED;
     case 'UPDATE_MAINTENANCE_SCHEDULE':
       setSchedule(maintenance, operation.schedule);

@@ -167,8 +167,10 @@ export class Hosts {
         const node = this.agents.get(agent.name)!;
         const attempt = ++node.attempts;
         network.connect(agent, effect.address, (end) => {
-          if (end === null) return;
-          if (agent.alive && end.open && attempt === node.attempts) {
+          const isWanted = agent.alive && attempt === node.attempts;
+          if (end === null) {
+            if (isWanted) agent.push({ type: 'MasterUnreachable', at: agent.now() });
+          } else if (isWanted && end.open) {
             agent.push({ type: 'MasterLinkOpened', at: agent.now(), link: agent.adopt(end), master: effect.address });
           } else network.close(end, 'not wanted');
         });

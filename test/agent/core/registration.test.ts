@@ -39,6 +39,23 @@ test('[C11] registration uses a random backoff that doubles up to one minute', (
   assert.deepEqual(only(agent.effects, 'ConnectMaster')[0], { type: 'ConnectMaster', address: 'm:1' });
 });
 
+test('[C11] after an outage of a minute, agents return within five seconds, and not all at once', () => {
+  const perSecond = [0, 0, 0, 0, 0];
+  for (let seed = 1; seed <= 200; seed++) {
+    const agent = new Harness({ seed });
+    const backMs = agent.nowMs + 60_000;
+    agent.event({ type: 'MasterDetected', at: agent.nowMs, master: 'm:1' });
+    while (agent.nowMs < backMs) {
+      agent.advance(agent.timers.get('register')! - agent.nowMs);
+      agent.event({ type: 'MasterUnreachable', at: agent.nowMs });
+    }
+    perSecond[Math.floor((agent.nowMs - backMs) / 1000)]++;
+  }
+
+  assert.equal(perSecond.length, 5);
+  assert.ok(Math.max(...perSecond) < 75, perSecond.join());
+});
+
 test('[C11] over an open connection the registration is retried until it is answered', () => {
   const agent = new Harness();
   agent.event({ type: 'MasterDetected', at: agent.nowMs, master: 'm:1' });

@@ -8,7 +8,8 @@ import { poolsFor, sumOf } from '../cluster/pools.js';
 import { amountsOn, claimsOnQuota, exceedsLimit, fitsQuotaBesideServices, quotaStartMs } from '../cluster/quotas.js';
 import type { Board, Claim, Lane, Placement, Row, Shape } from '../model.js';
 import { outranks } from '../order.js';
-import { addClaim, endClaim, hasParts, newClaim, setParts } from './claims.js';
+import { addClaim, endClaim, hasParts, newClaim, takeAgents } from './claims.js';
+import { updateLending } from './lending.js';
 import { LATE_MS, placementsOf, type Search, type Slot, soonestSlots, visitSlots } from './soonest.js';
 
 /** A claim with an unknown start gets a second agent at this age, and another one whenever its age has doubled. */
@@ -46,14 +47,14 @@ function searchFor({ clockMs }: AllocatorState, board: Board, claim: Claim, rows
   for (const other of board.claims) {
     isOlder &&= other !== claim;
     const comesFirst = isOlder ? !outranks(owner, other.owner) : outranks(other.owner, owner);
-    if (comesFirst && other.parts.length === 0 && !other.lacksQuota) waiting.push(other.owner.lane!);
+    if (comesFirst && other.parts.length === 0 && !other.lacksQuota && !other.awaitsAgents) waiting.push(other.owner.lane!);
   }
 
   const holderOf = (row: Row): Claim | undefined => row.parts.find((part) => part.claim.kind === 'start')?.claim;
   const isAllowed = (row: Row): boolean => {
     const holder = holderOf(row);
     if (holder === claim) return true;
-    if (holder !== undefined && !outranks(owner, holder.owner)) return false;
+    if (holder !== undefined && (holder.awaitsAgents || !outranks(owner, holder.owner))) return false;
 
     return !waiting.some((other) => roomOn(board, other, row) > 0);
   };
@@ -91,7 +92,7 @@ function quotaStartOf(board: Board, { owner, fromMs }: Claim, shape: Shape, nowM
   if (board.quotas.size === 0) return 0;
 
   const startBeside = (claims: readonly Claim[]): number => quotaStartMs(board, shape, claims, nowMs - LATE_MS);
-  const startMs = startBeside(claimsOnQuota(board, owner, Infinity));
+  const startMs = startBeside(claimsOnQuota(board, owner));
   return startMs <= fromMs ? startMs : Math.max(fromMs, startBeside([]));
 }
 
@@ -133,25 +134,13 @@ function choose(state: AllocatorState, board: Board, claim: Claim, rows: readonl
   return { placements: placementsOf(slots, count), fromMs, isPromised, lacksQuota };
 }
 
-function apply({ clockMs }: AllocatorState, board: Board, claim: Claim, { placements, ...facts }: Choice): void {
+/** Returns the rows that claims of lower tiers have lost. */
+function apply({ clockMs }: AllocatorState, board: Board, claim: Claim, { placements, ...facts }: Choice): readonly Row[] {
   const isSame = facts.fromMs === claim.fromMs && facts.isPromised === claim.isPromised && hasParts(claim, placements);
   Object.assign(claim, facts);
   claim.revisedMs = clockMs;
-  if (isSame) return;
-
-  // Claims of lower tiers lose their agents, and choose again.
-  for (const { claim: other } of placements.flatMap(({ row }) => row.parts)) {
-    if (other.kind === 'start' && other !== claim) displace(board, other);
-  }
-  setParts(board, claim, placements);
-}
-
-function displace(board: Board, claim: Claim): void {
-  for (const { row } of claim.parts) row.closedIn = board.round;
-  claim.fromMs = Infinity;
-  claim.isPromised = false;
-  claim.revisedMs = -Infinity;
-  setParts(board, claim, []);
+  board.unchosen.delete(claim);
+  return isSame ? [] : takeAgents(board, claim, placements);
 }
 
 /** The rows that have something free of each resource that the lane needs. */
@@ -162,34 +151,31 @@ function rowsWithSomething(board: Board, lane: Lane, rows: readonly Row[]): Row[
 
 /**
  * Gives the head of a lane a claim. It begins on agents that are partly free, if there are such among `likely`: they
- * are few, and its next revision looks at all agents.
+ * are few, and its next revision looks at all agents. Returns the rows that claims of lower tiers have lost.
  */
-export function beginClaim(state: AllocatorState, board: Board, lane: Lane, likely: readonly Row[]): void {
+export function beginClaim(state: AllocatorState, board: Board, lane: Lane, likely: readonly Row[]): readonly Row[] {
   const claim = newClaim('start', lane.entries[0]!, state.clockMs);
   addClaim(board, claim);
 
   const isLarge = board.rows.length * board.claims.size > ROWS_PER_PASS;
   const quick = isLarge ? choose(state, board, claim, rowsWithSomething(board, lane, likely)) : null;
-  apply(
-    state,
-    board,
-    claim,
-    quick !== null && quick.placements.length > 0 ? quick : choose(state, board, claim, board.rows),
-  );
+  const choice = quick !== null && quick.placements.length > 0 ? quick : choose(state, board, claim, board.rows);
+  const lost = apply(state, board, claim, choice);
+  updateLending(board, [claim]);
+  return lost;
 }
 
-/** Gives the head of a lane a claim if its start is known, and returns whether it is. */
-export function beginPromise(state: AllocatorState, board: Board, lane: Lane, before: () => void): boolean {
+/** What a claim for the head of a lane would be, if its start is known; else null. */
+export function findPromise(state: AllocatorState, board: Board, lane: Lane): Choice | null {
+  const choice = choose(state, board, newClaim('start', lane.entries[0]!, state.clockMs), board.rows);
+  return choice.fromMs === Infinity ? null : choice;
+}
+
+/** Gives the head of a lane that claim. Returns the rows that claims of lower tiers have lost. */
+export function beginPromise(state: AllocatorState, board: Board, lane: Lane, promise: Choice): readonly Row[] {
   const claim = newClaim('start', lane.entries[0]!, state.clockMs);
-  if (choose(state, board, claim, board.rows).fromMs === Infinity) return false;
-
-  before();
-  const choice = choose(state, board, claim, board.rows);
-  if (choice.fromMs === Infinity) return false;
-
   addClaim(board, claim);
-  apply(state, board, claim, choice);
-  return true;
+  return apply(state, board, claim, promise);
 }
 
 /** Whether the agents of a claim have room for it by a time. Their loss or a start of a higher tier may end that. */
@@ -218,11 +204,11 @@ function fitsBy(state: AllocatorState, board: Board, { parts, owner, isPromised 
   });
 }
 
-/** After an early end on its agents, a claim must not lend them until its former time. Other agents are not searched. */
+/** After an early end on its agents, a claim must not leave them to others until its former time. Other agents are not searched. */
 function moveUp(state: AllocatorState, board: Board, claim: Claim): void {
   const { fromMs, revisedMs, parts } = claim;
-  const isLending = fromMs > state.clockMs && fromMs < Infinity;
-  if (!isLending || revisedMs === state.clockMs || !fitsBy(state, board, claim, fromMs - 1)) return;
+  const hasGap = fromMs > state.clockMs && fromMs < Infinity;
+  if (!hasGap || revisedMs === state.clockMs || !fitsBy(state, board, claim, fromMs - 1)) return;
 
   const rows = parts.map(({ row }) => row);
   const choice = choose(state, board, claim, rows);
@@ -237,15 +223,22 @@ function moveUp(state: AllocatorState, board: Board, claim: Claim): void {
 export function reviseClaims(state: AllocatorState, board: Board): void {
   const periodMs = state.settings.allocationIntervalMs * Math.min(1, board.claims.size / spareSearches(board));
   const due = [...board.claims].filter(
-    ({ revisedMs }) => revisedMs > -Infinity && state.clockMs - revisedMs >= periodMs,
+    (claim) => !board.unchosen.has(claim) && state.clockMs - claim.revisedMs >= periodMs,
   );
   const chosen = new Set(due.sort((a, b) => a.revisedMs - b.revisedMs).slice(0, spareSearches(board)));
 
   for (const claim of [...board.claims]) {
-    const keepsAgents = claim.revisedMs > -Infinity && !chosen.has(claim) && fitsBy(state, board, claim, claim.fromMs);
+    if (claim.awaitsAgents) {
+      board.unchosen.delete(claim);
+      continue;
+    }
+
+    const keepsAgents = !board.unchosen.has(claim) && !chosen.has(claim) && fitsBy(state, board, claim, claim.fromMs);
     if (keepsAgents) moveUp(state, board, claim);
     else if (mayClaim(state, board, claim.owner.lane!))
       apply(state, board, claim, choose(state, board, claim, board.rows));
     else endClaim(board, claim);
   }
+
+  updateLending(board, board.claims);
 }

@@ -5,6 +5,7 @@ import { lacksSpecial, suits, tasksOnEmpty } from '../cluster/filters.js';
 import { freeGpusOfModel, usesSomeGpus } from '../cluster/gpus.js';
 import { needOn } from '../cluster/needs.js';
 import { poolsFor } from '../cluster/pools.js';
+import { freeAfterLimits } from '../cluster/rows.js';
 import type { Board, Claim, ClaimPart, Entry, Placement, Row } from '../model.js';
 import { outranks } from '../order.js';
 import { reorder } from '../requests/lanes.js';
@@ -25,7 +26,9 @@ export function newClaim(kind: Claim['kind'], owner: Entry, sinceMs: number): Cl
     fromMs: Infinity,
     isPromised: false,
     lacksQuota: false,
-    revisedMs: -Infinity,
+    isLending: false,
+    awaitsAgents: false,
+    revisedMs: sinceMs,
   };
 }
 
@@ -40,6 +43,7 @@ export function addClaim(board: Board, claim: Claim): void {
 
   const later = [...board.claims].filter((other) => waitsSinceMs(other) > waitsSinceMs(claim));
   board.claims.add(claim);
+  board.unchosen.add(claim);
   for (const other of later) board.claims.delete(other);
   for (const other of later) board.claims.add(other);
 }
@@ -48,11 +52,12 @@ export function endClaim(board: Board, claim: Claim): void {
   setParts(board, claim, []);
   if (!board.claims.delete(claim)) return;
 
+  board.unchosen.delete(claim);
   claim.owner.lane!.line.claim = null;
   reorder(claim.owner);
 
   // Claims that wait for agents or quota may get those of this one.
-  for (const other of board.claims) if (other.parts.length === 0) other.revisedMs = -Infinity;
+  for (const other of board.claims) if (other.parts.length === 0) board.unchosen.add(other);
 }
 
 export function hasParts({ parts }: Claim, placements: readonly Placement[]): boolean {
@@ -65,6 +70,23 @@ export function hasParts({ parts }: Claim, placements: readonly Placement[]): bo
 /** Gives a claim these agents. REQUIRES: its `fromMs` is set. */
 export function setParts(board: Board, claim: Claim, placements: readonly Placement[]): void {
   for (const row of replaceParts(board, claim, placements)) updateKept(board, row);
+}
+
+/** Gives a claim for a start these agents. Other such claims there lose all their agents, which are returned. */
+export function takeAgents(board: Board, claim: Claim, placements: readonly Placement[]): Row[] {
+  const there = new Set(placements.flatMap(({ row }) => row.parts.map((part) => part.claim)));
+  const others = [...there].filter((other) => other.kind === 'start' && other !== claim);
+  const lost = others.flatMap(({ parts }) => parts.map(({ row }) => row));
+
+  for (const other of others) {
+    other.fromMs = Infinity;
+    other.isPromised = false;
+    board.unchosen.add(other);
+    setParts(board, other, []);
+  }
+
+  setParts(board, claim, placements);
+  return lost;
 }
 
 /** Returns the rows whose parts have changed. */
@@ -139,8 +161,8 @@ function keptBy(board: Board, { claim, row, tasks }: ClaimPart, left: readonly n
   const pools = poolsFor(board, shape, row);
   const kept = left.map(() => 0);
 
-  // While a GPU is missing for an unknown time, the cpus are not kept.
-  const isOnlySpecial = claim.kind === 'start' && fromMs === Infinity && lacksSpecial(board, shape, row, tasks);
+  // While a GPU is missing for an unknown time, the cpus are not kept. One that the claim has lent will return.
+  const isOnlySpecial = claim.kind === 'start' && fromMs === Infinity && lacksSpecial(board, shape, { ...row, free: freeAfterLimits(row) }, tasks);
   const ends =
     fromMs === Infinity ? [] : row.ends.filter((end) => end.endMs <= fromMs && !(isPromised && end.isEstimate));
 

@@ -5,22 +5,19 @@ import type { Board } from '../model.js';
 import { reorder } from '../requests/lanes.js';
 import { newClaim, setParts } from './claims.js';
 
-function finiteOrNull(ms: number): number | null {
-  return Number.isFinite(ms) ? ms : null;
-}
-
 /** The claims for starts, in their order. Places follow from their requests. */
 export function saveClaims({ scheduler }: AllocatorState): readonly ClaimSnapshot[] {
-  if (scheduler.board === null) return scheduler.savedClaims;
+  const { board, savedClaims } = scheduler;
+  if (board === null) return savedClaims;
 
-  return [...scheduler.board.claims].map(({ owner, sinceMs, parts, fromMs, isPromised, lacksQuota, revisedMs }) => ({
-    serial: owner.serial,
-    sinceMs,
-    parts: parts.map(({ row, tasks }) => ({ agentId: row.agent.id, tasks })),
-    fromMs: finiteOrNull(fromMs),
-    isPromised,
-    lacksQuota,
-    revisedMs: finiteOrNull(revisedMs),
+  return [...board.claims].map((claim) => ({
+    serial: claim.owner.serial,
+    sinceMs: claim.sinceMs,
+    parts: claim.parts.map(({ row, tasks }) => ({ agentId: row.agent.id, tasks })),
+    fromMs: claim.fromMs === Infinity ? null : claim.fromMs,
+    isPromised: claim.isPromised,
+    lacksQuota: claim.lacksQuota,
+    revisedMs: board.unchosen.has(claim) ? null : claim.revisedMs,
   }));
 }
 
@@ -47,9 +44,10 @@ export function restoreClaims({ agents }: AllocatorState, board: Board, saved: r
       const row = board.rowOf.get(agents.indexOf(agentId));
       return row === undefined || row.parts.some((part) => part.claim.kind === 'start') ? [] : [{ row, tasks }];
     });
-    if (placements.length === parts.length) claim.revisedMs = revisedMs ?? -Infinity;
+    if (placements.length === parts.length && revisedMs !== null) claim.revisedMs = revisedMs;
+    else board.unchosen.add(claim);
     setParts(board, claim, placements);
   }
 
-  for (const claim of isAnyDropped ? board.claims : []) if (claim.parts.length === 0) claim.revisedMs = -Infinity;
+  for (const claim of isAnyDropped ? board.claims : []) if (claim.parts.length === 0) board.unchosen.add(claim);
 }

@@ -18,7 +18,7 @@ export interface Slot {
   readonly tasks: number;
   /** 0: they fit now. Infinity: only after tasks with unknown ends. */
   readonly startMs: number;
-  /** With an unknown start: the part of their scarcest resource that is not free. */
+  /** With an unknown start: the part of their scarcest resource that tasks without a known end hold. */
   readonly missing: number;
   /** It relies on an estimated end. */
   readonly isEstimate: boolean;
@@ -131,7 +131,7 @@ export function visitSlots(board: Board, search: Search, row: Row, boundMs: numb
     addFitting(end.endMs, Math.min(most, Math.floor(tasksIn(board, lane, row, free))), 0);
   }
 
-  if (found < most && boundMs === Infinity) addFitting(Infinity, most, 1 - Math.min(1, freeNow / most));
+  if (found < most && boundMs === Infinity) addFitting(Infinity, most, 1 - Math.min(1, tasksIn(board, lane, row, free) / most));
 }
 
 /** The tasks of these slots by agent, at most `count` in all. */

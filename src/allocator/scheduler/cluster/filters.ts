@@ -1,7 +1,7 @@
 /** The placement rules: which agents a lane may use, how many of its tasks fit there, and which agent it prefers. */
 import { hasPort } from '../../../resources/task-resources.js';
 import { attributeValue, isExcluded } from '../../filters/constraint-rows.js';
-import type { Board, Claim, Entry, Lane, Placement, Row, Shape } from '../model.js';
+import { type Board, type Claim, type Lane, LONGEST_LOAN_MS, type Placement, type Row, type Shape } from '../model.js';
 import { outranks } from '../order.js';
 import { freeGpusOfModel, gpusOfModel, shareGpus, tasksWithGpus, usesSomeGpus } from './gpus.js';
 import { needOn, tasksWith } from './needs.js';
@@ -26,7 +26,7 @@ export function hasPorts({ ports }: Shape, { profile }: Row): boolean {
  * a port will be free, so nothing waits for one.
  */
 export function hasFreePorts({ ports, entries }: Lane, { agent, parts }: Row): boolean {
-  const places = parts.filter(({ claim }) => claim.kind === 'place' && binds(claim, entries[0]!, Infinity));
+  const places = parts.filter(({ claim }) => claim.kind === 'place' && !outranks(entries[0]!, claim.owner));
   const isKept = (port: number): boolean => places.some(({ claim }) => claim.owner.shape.ports.includes(port));
 
   // Of two services that have the same port in their places, either may start.
@@ -60,18 +60,23 @@ export function groupOf({ sample: { near } }: Shape, row: Row): string {
   return near === undefined ? '' : (attributeValue(row.agent, near) ?? '');
 }
 
-/** Whether a claim keeps a task of this request off its resources. */
-export function binds(claim: Claim, entry: Entry, endMs: number): boolean {
-  if (claim.owner === entry) return claim.kind === 'turn';
+/** Whether a task of this duration may use the resources of a claim: it ends in time, or they are lent to it. */
+export function mayBorrow({ fromMs, isLending }: Claim, nowMs: number, durationMs: number): boolean {
+  return fromMs < Infinity ? nowMs + durationMs <= fromMs : isLending && durationMs <= LONGEST_LOAN_MS;
+}
 
-  const endsInTime = claim.fromMs < Infinity && endMs <= claim.fromMs;
-  return !endsInTime && !outranks(entry, claim.owner);
+/** Whether a claim keeps a task of the lane's head that starts now off its resources. */
+export function binds(claim: Claim, { entries, durationMs }: Lane, nowMs: number): boolean {
+  const head = entries[0]!;
+  if (claim.owner === head) return claim.kind === 'turn';
+
+  return !mayBorrow(claim, nowMs, durationMs) && !outranks(head, claim.owner);
 }
 
 /** The free amount at a position of the row's vectors that no claim keeps from a request. */
-export function usableAt(row: Row, at: number, entry: Entry, endMs: number): number {
+export function usableAt(row: Row, at: number, lane: Lane, nowMs: number): number {
   let amount = row.free[at]!;
-  for (const { claim, kept } of row.parts) if (kept[at]! > 0 && binds(claim, entry, endMs)) amount -= kept[at]!;
+  for (const { claim, kept } of row.parts) if (kept[at]! > 0 && binds(claim, lane, nowMs)) amount -= kept[at]!;
   return amount;
 }
 
@@ -83,14 +88,14 @@ export function tasksNow(
   nowMs: number,
   quotaRoom: readonly number[] | null,
 ): number {
-  const { kinds, least, entries, durationMs } = lane;
+  const { kinds, least } = lane;
   const pools = poolsFor(board, lane, row);
 
   let tasks = Infinity;
   for (let i = 0; i < least.length; i++) {
     let sum = 0;
     for (const pool of pools) {
-      const usable = usableAt(row, pool + kinds![i]!, entries[0]!, nowMs + durationMs);
+      const usable = usableAt(row, pool + kinds![i]!, lane, nowMs);
       sum += pool === 0 && quotaRoom !== null ? Math.min(usable, quotaRoom[i]!) : usable;
     }
     if (sum < least[i]!) return 0;
@@ -99,19 +104,19 @@ export function tasksNow(
   }
 
   if (usesSomeGpus(lane, row)) {
-    tasks = Math.min(tasks, tasksWithGpus(board, lane, usableGpus(board, lane, row, nowMs + durationMs)));
+    tasks = Math.min(tasks, tasksWithGpus(board, lane, usableGpus(board, lane, row, nowMs)));
   }
 
-  if (row.closedIn === board.round || afterMaintenance(lane, row, nowMs) > nowMs) return 0;
+  if (afterMaintenance(lane, row, nowMs) > nowMs) return 0;
   return Math.max(0, Math.min(tasks, allowedOn(lane, row)));
 }
 
 /** The free GPUs of the lane's model that no claim keeps from its head. REQUIRES: `usesSomeGpus`. */
-function usableGpus(board: Board, lane: Lane, row: Row, endMs: number): number {
+function usableGpus(board: Board, lane: Lane, row: Row, nowMs: number): number {
   const pools = poolsFor(board, lane, row);
   let gpus = freeGpusOfModel(board, lane, row);
   for (const { claim, kept } of row.parts) {
-    const isKept = binds(claim, lane.entries[0]!, endMs) && shareGpus(lane, claim.owner.shape, row);
+    const isKept = binds(claim, lane, nowMs) && shareGpus(lane, claim.owner.shape, row);
     if (isKept) gpus -= sumOf(kept, pools, board.names.indexOf('gpus'));
   }
   return gpus;

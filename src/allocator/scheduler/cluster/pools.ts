@@ -58,6 +58,13 @@ export function sumOf(vector: readonly number[], pools: readonly number[], kind:
   return sum;
 }
 
+/** The sum of a kind over all pools. */
+export function sumOfPools(vector: readonly number[], kind: number, kinds: number): number {
+  let sum = 0;
+  for (let at = kind; at < vector.length; at += kinds) sum += vector[at]!;
+  return sum;
+}
+
 /** The key of a resource in `plannedAmounts`: `cpus` or `(ads) cpus`. Roles have no spaces, so keys are unique. */
 export function keyOf(pool: string, name: string): string {
   return pool === UNRESERVED && !name.startsWith('(') ? name : `(${pool}) ${name}`;

@@ -5,7 +5,7 @@ import { isDefaultQuota } from '../../roles/role-tree.js';
 import type { AllocatorState } from '../../state.js';
 import type { Board, Claim, Entry, Lane, Placement, Row, Shape } from '../model.js';
 import { outranks } from '../order.js';
-import { roomsOf, suits, tasksOnEmpty } from './filters.js';
+import { mayBorrow, roomsOf, suits, tasksOnEmpty } from './filters.js';
 import { needOn } from './needs.js';
 import { pack, packFirst } from './packing.js';
 import { poolsFor, sumOf } from './pools.js';
@@ -89,10 +89,10 @@ function claimedOf(board: Board, { owner, parts }: Claim, kind: number): number 
 }
 
 /**
- * The claims whose part of quota and headroom a request must leave, if it runs until `endMs`: those with a time, and
+ * The claims whose part of quota and headroom a request must leave, if it starts at a time: those with a time, and
  * those without one that wait for quota and come before its own claim.
  */
-export function claimsOnQuota(board: Board, entry: Entry, endMs: number): Claim[] {
+export function claimsOnQuota(board: Board, entry: Entry, startMs = 0, durationMs = Infinity): Claim[] {
   const own = entry.lane?.line.claim;
   let isBefore = !(own?.owner === entry && own.fromMs < Infinity);
 
@@ -100,7 +100,7 @@ export function claimsOnQuota(board: Board, entry: Entry, endMs: number): Claim[
     isBefore &&= claim.owner !== entry;
     if (claim.owner === entry || outranks(entry, claim.owner)) return false;
 
-    return claim.fromMs < Infinity ? endMs > claim.fromMs : claim.lacksQuota && isBefore;
+    return !mayBorrow(claim, startMs, durationMs) && (claim.fromMs < Infinity || (claim.lacksQuota && isBefore));
   });
 }
 
@@ -132,7 +132,7 @@ export function quotaRoomNow(board: Board, entry: Entry, shape: Shape, nowMs: nu
   // All other starts have left room for a claim that is due.
   const own = entry.lane?.line.claim;
   const isDue = own?.owner === entry && own.fromMs <= nowMs;
-  return quotaRoomOf(board, shape, isDue ? [] : claimsOnQuota(board, entry, nowMs + shape.durationMs));
+  return quotaRoomOf(board, shape, isDue ? [] : claimsOnQuota(board, entry, nowMs, shape.durationMs));
 }
 
 /** Whether the room is too small for the next start of a shape, if it uses no reservations. */

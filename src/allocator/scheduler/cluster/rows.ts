@@ -9,9 +9,7 @@ import { barsOf, isOfferable } from '../../program/send.js';
 import type { AllocatorState } from '../../state.js';
 import type { Board, QuotaUse, Row, RowEnd } from '../model.js';
 import { amountAt, keyOf, poolsIn } from './pools.js';
-
-/** More than any ordinal: work without GPUs is to leave the cpus and memory of agents with GPUs free. */
-const GPU_RANK = 2 ** 45;
+import { sortKeyOf } from './ranks.js';
 
 /** A row that `readRow` has yet to fill. */
 export function addRow(board: Board, agent: AgentRecord): Row {
@@ -21,6 +19,7 @@ export function addRow(board: Board, agent: AgentRecord): Row {
     rank: NaN,
     profile: agent,
     hostname: '',
+    sortKey: '',
     maintenance: null,
     isOfferable: false,
     bars: 0,
@@ -32,7 +31,6 @@ export function addRow(board: Board, agent: AgentRecord): Row {
     ends: [],
     uses: [],
     parts: [],
-    closedIn: 0,
   };
   board.rowOf.set(agent.index, row);
   return row;
@@ -40,7 +38,6 @@ export function addRow(board: Board, agent: AgentRecord): Row {
 
 export function removeRow(board: Board, row: Row): void {
   addToSums(board, row, -1);
-  setRank(board, row, NaN);
   row.isOfferable = false;
   board.rowOf.delete(row.agent.index);
   board.opened.delete(row);
@@ -88,22 +85,12 @@ function readShape(state: AllocatorState, board: Board, row: Row): RowChange {
   row.bars = barsOf(state, profile);
   row.pools = poolsIn(profile.total);
   row.total = vectorOf(board, row, profile.total);
-  setRank(board, row, agent.ordinal + (profile.total.get('gpus') > 0 ? GPU_RANK : 0));
+  row.sortKey = sortKeyOf(agent);
   return 'agent';
 }
 
 function modelsOf(gpus: Row['gpus']): string | undefined {
   return gpus?.map(({ model }) => model).join();
-}
-
-/** Moves a row to its position among the rows; with NaN it has none. */
-function setRank({ rows }: Board, row: Row, rank: number): void {
-  if (rank === row.rank) return;
-
-  const positionOf = (wanted: number): number => insertionPoint(rows, (other) => other.rank < wanted);
-  if (!Number.isNaN(row.rank)) rows.splice(positionOf(row.rank), 1);
-  row.rank = rank;
-  if (!Number.isNaN(rank)) rows.splice(positionOf(rank), 0, row);
 }
 
 function addToSums(board: Board, row: Row, sign: 1 | -1): void {
@@ -152,6 +139,12 @@ function usesOf(board: Board, { holders, holdings }: AgentRecord): Row['uses'] {
     const held = holdings[at]!.unreserved().nonRevocable().scalarQuantities();
     return [{ quota, amounts: board.names.map((name) => held.get(name) ?? 0) }];
   });
+}
+
+/** What is free once all tasks with a time limit have ended, as a vector of the row. */
+export function freeAfterLimits({ free, ends }: Row): readonly number[] {
+  if (ends.length === 0) return free;
+  return free.map((amount, at) => ends.reduce((sum, end) => sum + (end.isEstimate ? 0 : end.amounts[at]!), amount));
 }
 
 /** Books tasks that start. `amounts` is a vector of the row. */

@@ -1,4 +1,5 @@
 /** The rows that the searches of one round look at. Within a round nothing becomes free. */
+import { sumOfPools } from '../cluster/pools.js';
 import type { Lane, Row } from '../model.js';
 
 /**
@@ -45,7 +46,7 @@ export class Candidates {
     const known = this.bySize.get(sizeKey);
     if (known !== undefined) return known;
 
-    const hasRoom = ({ free }: Row): boolean => least.every((need, i) => freeOf(free, kinds![i]!, this.kinds) >= need);
+    const hasRoom = ({ free }: Row): boolean => least.every((need, i) => sumOfPools(free, kinds![i]!, this.kinds) >= need);
     const selected = new Candidates(this.kinds, this.known, hasRoom, this);
     this.bySize.set(sizeKey, selected);
     return selected;
@@ -59,7 +60,7 @@ export class Candidates {
     this.most = new Array<number>(this.kinds).fill(0);
     for (const { free } of this.rows) {
       for (let kind = 0; kind < this.kinds; kind++)
-        this.most[kind] = Math.max(this.most[kind]!, freeOf(free, kind, this.kinds));
+        this.most[kind] = Math.max(this.most[kind]!, sumOfPools(free, kind, this.kinds));
     }
   }
 
@@ -69,11 +70,4 @@ export class Candidates {
     for (let i = 0; i < least.length; i++) if (least[i]! > this.most[kinds![i]!]!) return false;
     return true;
   }
-}
-
-/** The sum over all pools. */
-export function freeOf(free: readonly number[], kind: number, kinds: number): number {
-  let sum = 0;
-  for (let at = kind; at < free.length; at += kinds) sum += free[at]!;
-  return sum;
 }

@@ -7,12 +7,11 @@ import type { Client, Offer, PlannedOffer } from '../../model.js';
 import { addHeld, countHeld, setAvailable } from '../../offers/holdings.js';
 import type { AllocatorState } from '../../state.js';
 import { addEnd } from '../cluster/ends.js';
-import { amountAt, keyOf, keyOfLot, lastOf, plannedAmounts } from '../cluster/pools.js';
+import { amountAt, keyOf, keyOfLot, lastOf, plannedAmounts, sumOfPools } from '../cluster/pools.js';
 import { type Board, type Claim, type Entry, type Placement, type Row, START_MARGIN_MS } from '../model.js';
 import { noteServed } from '../requests/changes.js';
 import { isQueued } from '../requests/records.js';
 import { leavePorts, type PortNeed } from '../cluster/ports.js';
-import { freeOf } from './candidates.js';
 
 /** An offer takes the master about as long as so many further tasks in it, and so does a job that starts. */
 const TASKS_PER_OFFER = 4;
@@ -33,6 +32,7 @@ interface Start {
 }
 
 export class Starts {
+  readonly offers: Offer[] = [];
   /** Some tasks got no offer: an earlier offer has all ports of their agent until its framework responds. */
   isAnyLeft = false;
   /** What all starts will cost the master, counted in tasks. */
@@ -44,7 +44,6 @@ export class Starts {
   constructor(
     private readonly state: AllocatorState,
     private readonly board: Board,
-    private readonly offers: Offer[],
   ) {}
 
   add(entry: Entry, { row, tasks }: Placement, amounts: readonly number[]): void {
@@ -165,7 +164,7 @@ export class Starts {
     if (!entry.shape.kinds!.includes(kind)) return resources;
 
     const needOf = ({ shape }: Entry, amounts: readonly number[]): PortNeed => {
-      const count = Math.ceil(freeOf(amounts, kind, names.length) / 1000);
+      const count = Math.ceil(sumOfPools(amounts, kind, names.length) / 1000);
       return { any: Math.max(0, count - shape.ports.length), fixed: shape.ports };
     };
     const here = [

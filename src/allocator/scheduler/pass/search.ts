@@ -2,10 +2,10 @@
 import { groupOf, roomsOf, spreadScore, tasksNow, usableAt } from '../cluster/filters.js';
 import { needOn } from '../cluster/needs.js';
 import { pack, packFirst } from '../cluster/packing.js';
-import { poolsFor } from '../cluster/pools.js';
+import { poolsFor, sumOfPools } from '../cluster/pools.js';
 import { isShortOf, quotaRoomNow, smallestFirst } from '../cluster/quotas.js';
 import type { Board, Lane, Placement, Row } from '../model.js';
-import { Candidates, freeOf } from './candidates.js';
+import { Candidates } from './candidates.js';
 
 const NOWHERE: readonly Placement[] = [];
 
@@ -18,6 +18,7 @@ export class AgentSearch {
   starts = 0;
   /** The lanes for which a quota had too little room in this round. */
   readonly limited = new Set<Lane>();
+  private readonly closed = new Set<Row>();
   private readonly opened: Candidates;
   private readonly withFree = new Map<number, Candidates>();
 
@@ -29,6 +30,22 @@ export class AgentSearch {
     const isFew = opened.size < FEW_ROWS * board.rows.length;
     const rows = isFew ? [...opened].sort((a, b) => a.rank - b.rank) : board.rows;
     this.opened = new Candidates(board.names.length, rows, (row) => opened.has(row));
+  }
+
+  /**
+   * Leaves rows to the next round. When a claim frees them in the middle of the order, the requests that were passed
+   * over must get them before those that follow.
+   */
+  close(rows: readonly Row[]): void {
+    for (const row of rows) {
+      this.closed.add(row);
+      if (this.board.rowOf.get(row.agent.index) === row) this.board.opened.add(row);
+    }
+  }
+
+  private tasksOn(lane: Lane, row: Row, quotaRoom: readonly number[] | null): number {
+    const tasks = tasksNow(this.board, lane, row, this.nowMs, quotaRoom);
+    return tasks > 0 && this.closed.has(row) ? 0 : tasks;
   }
 
   /** The rows on which some of the lane's scarcest resource is free. */
@@ -44,7 +61,7 @@ export class AgentSearch {
 
     const kind = kinds![scarcest]!;
     if (!this.withFree.has(kind)) {
-      const hasSome = (row: Row): boolean => freeOf(row.free, kind, names.length) > 0;
+      const hasSome = (row: Row): boolean => sumOfPools(row.free, kind, names.length) > 0;
       this.withFree.set(kind, new Candidates(names.length, rows, hasSome));
     }
     return this.withFree.get(kind)!;
@@ -74,7 +91,7 @@ export class AgentSearch {
   }
 
   private firstFit(lane: Lane, quotaRoom: readonly number[] | null): Row | null {
-    const { board, nowMs } = this;
+    const { board } = this;
     const candidates = lane.isFresh ? this.allFor(lane) : this.opened;
     if (!candidates.mayFit(lane)) return null;
 
@@ -91,7 +108,7 @@ export class AgentSearch {
     const from = search.at;
     for (; hasNext(); search.at++) {
       const row = search.rows[search.at]!;
-      if (tasksNow(board, lane, row, nowMs, quotaRoom) > 0) return row;
+      if (this.tasksOn(lane, row, quotaRoom) > 0) return row;
     }
 
     if (isNew || search.at > from) candidates.tighten(this.starts);
@@ -108,8 +125,7 @@ export class AgentSearch {
 
   /** An instance of a service returns to its place. A new one goes to the first agent with the fewest instances. */
   private bestSpread(lane: Lane, first: Row, quotaRoom: readonly number[] | null): Row {
-    const { board, nowMs } = this;
-    const fits = (row: Row): boolean => tasksNow(board, lane, row, nowMs, quotaRoom) > 0;
+    const fits = (row: Row): boolean => this.tasksOn(lane, row, quotaRoom) > 0;
 
     const places = lane.entries[0]!.places.flatMap(({ kind, parts }) => (kind === 'place' ? parts : []));
     let best = places.find(({ row }) => fits(row))?.row ?? first;
@@ -132,13 +148,13 @@ export class AgentSearch {
     const groups = new Map<string, { left: number; placements: Placement[]; quotaRoom: number[] | null }>();
 
     for (const row of this.inOrder(lane, this.allFor(lane))) {
-      if (tasksNow(board, lane, row, nowMs, quotaRoom) === 0) continue;
+      if (this.tasksOn(lane, row, quotaRoom) === 0) continue;
 
       const name = groupOf(lane, row);
       const group = groups.get(name) ?? { left: lane.together, placements: [], quotaRoom: quotaRoom?.slice() ?? null };
       groups.set(name, group);
 
-      const tasks = Math.min(group.left, tasksNow(board, lane, row, nowMs, group.quotaRoom));
+      const tasks = Math.min(group.left, this.tasksOn(lane, row, group.quotaRoom));
       if (tasks === 0) continue;
 
       group.placements.push({ row, tasks });
@@ -154,7 +170,7 @@ export class AgentSearch {
   /** A gang with a layout takes few agents; smaller ones if its quota has no room for these. */
   private packGang(lane: Lane, quotaRoom: readonly number[] | null): readonly Placement[] {
     const { board, nowMs } = this;
-    const tasksOn = (row: Row): number => tasksNow(board, lane, row, nowMs, quotaRoom);
+    const tasksOn = (row: Row): number => this.tasksOn(lane, row, quotaRoom);
     const fitsQuota = (placements: readonly Placement[]): boolean => {
       const taken = placements.map((placement) => amountsFor(board, lane, placement, nowMs));
       return lane.kinds!.every((kind, at) => taken.reduce((sum, one) => sum + one[kind]!, 0) <= quotaRoom![at]!);
@@ -180,7 +196,7 @@ export function amountsFor(board: Board, lane: Lane, { row, tasks }: Placement, 
   lane.kinds!.forEach((kind, i) => {
     let missing = needOn(board, lane, row, i, tasks);
     for (const pool of pools) {
-      taken[pool + kind] = Math.min(missing, usableAt(row, pool + kind, lane.entries[0]!, nowMs + lane.durationMs));
+      taken[pool + kind] = Math.min(missing, usableAt(row, pool + kind, lane, nowMs));
       missing -= taken[pool + kind]!;
     }
   });

@@ -102,7 +102,7 @@ function moveToLane(board: Board, entry: Entry): Lane {
 
   // The claim is for the head of a lane. Behind an equal request, it would keep that one from starting.
   lane.line.claim = claim;
-  claim.revisedMs = -Infinity;
+  board.unchosen.add(claim);
   if (lane.entries[0] !== entry) endClaim(board, claim);
   return lane;
 }

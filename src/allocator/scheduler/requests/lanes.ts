@@ -65,7 +65,7 @@ function lineFor(board: Board, entry: Entry, keys: LaneKeys): Line {
   const known = board.lines.get(keys.line);
   if (known !== undefined) return known;
 
-  const line = { key: keys.line, queue: queueFor(board, entry, keys), lanes: 0, claim: null, passedIn: 0 };
+  const line = { key: keys.line, queue: queueFor(board, entry, keys), lanes: 0, claim: null };
   board.lines.set(line.key, line);
   return line;
 }

@@ -44,7 +44,7 @@ export class Forecast {
     const search = { lane, nowMs, rows, count, usesEstimates: true, isAllowed: any, isPreferred: any };
     const earliestMs = Math.max(
       nowMs,
-      quotaStartMs(board, lane, claimsOnQuota(board, entry, Infinity), nowMs - LATE_MS),
+      quotaStartMs(board, lane, claimsOnQuota(board, entry), nowMs - LATE_MS),
     );
     const slots = soonestSlots(board, search).filter(({ startMs }) => lane.together > 1 || startMs < Infinity);
     const startMs = Math.max(earliestMs, (lane.together > 1 ? slots.at(-1) : slots[0])?.startMs ?? Infinity);
@@ -72,7 +72,7 @@ export class Forecast {
 
   /** The tasks count as running from now until their end, so that nothing is booked before them. */
   book(lane: Lane, { row, tasks }: Placement, startMs: number): void {
-    const position = this.positions.get(row) ?? insertionPoint(this.board.rows, ({ rank }) => rank < row.rank);
+    const position = this.positions.get(row) ?? row.rank;
     const before = this.rows[position]!;
     const amounts = before.free.map(() => 0);
     lane.kinds!.forEach((kind, at) => (amounts[kind] = needOn(this.board, lane, row, at, tasks)));

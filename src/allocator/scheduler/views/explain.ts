@@ -110,7 +110,8 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   const hasQuota = board.quotas.has(lane.quotaRole) && !hasReservations(board, lane);
   const lacksQuota = hasQuota && isShortOf(board, quotaRoomOf(board, lane, []), lane);
   const isQuotaHeld = hasQuota && !lacksQuota && isShortOf(board, quotaRoomNow(board, entry, lane, clockMs), lane);
-  const [quotaClaim] = isQuotaHeld ? claimsOnQuota(board, entry, clockMs + lane.durationMs) : [];
+  const [quotaClaim] = isQuotaHeld ? claimsOnQuota(board, entry, clockMs, lane.durationMs) : [];
+  const asHead = { ...lane, entries: [entry] };
   const ownClaims = [...entry.places, claimOf(entry) ?? []].flat();
 
   return {
@@ -131,7 +132,7 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
     otherGpus,
     takenPorts,
     heldForOthers: rest.flatMap(({ agent, parts }) => {
-      const part = parts.find(({ claim }) => claim.owner !== entry && binds(claim, entry, clockMs + lane.durationMs));
+      const part = parts.find(({ claim }) => claim.owner !== entry && binds(claim, asHead, clockMs));
       return part === undefined ? [] : [{ agentId: agent.id, by: nameOf(part.claim.owner) }];
     }),
     held: ownClaims.flatMap(({ parts }) => parts.map(({ row }) => row.agent.id)),

@@ -2,6 +2,7 @@
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';
 import { allocate } from '../offers/offers.js';
+import { watchPromises } from '../promises.js';
 import type { MasterState } from '../state.js';
 import { rescindNotices, spare, unusedNotices } from './endings.js';
 import { dueMs, killDueVictims, reviewPreemptions, serveRooms } from './lifecycle.js';
@@ -36,6 +37,7 @@ export function preemptionTimerFired(state: MasterState, effects: MasterEffect[]
   if (own.waitingSinceMs.size + own.running.size > 0) {
     state.reofferAtMs = nowMs;
     allocateWithPreemption(state, own, effects);
+    watchPromises(state, effects);
 
     // Tasks that have just got other room need no victims.
     serveRooms(state, own, effects);

@@ -1,0 +1,54 @@
+/**
+ * A claim that waits for a task without a known end may wait for weeks. Meanwhile it lends its resources to short jobs.
+ * It stops when only tasks with time limits are in its way, so borrowers delay it by one loan at most.
+ */
+import { tasksWith } from '../cluster/needs.js';
+import { poolsFor, sumOf } from '../cluster/pools.js';
+import { isShortOf, quotaRoomOf } from '../cluster/quotas.js';
+import { freeAfterLimits } from '../cluster/rows.js';
+import type { Board, Claim, ClaimPart } from '../model.js';
+
+/** Whether its tasks would not fit on the agent even after all tasks with a time limit. */
+function isBlocked(board: Board, { claim, row, tasks }: ClaimPart): boolean {
+  const { shape } = claim.owner;
+  const pools = poolsFor(board, shape, row);
+  const free = freeAfterLimits(row);
+  return shape.kinds!.some((kind, at) => tasksWith(board, shape, row, at, sumOf(free, pools, kind)) < tasks);
+}
+
+/** The board with the use of quotas that remains when all tasks with a time limit have ended. */
+function afterLimits(board: Board): Board {
+  const free = [...board.free];
+  const later = new Map([...board.quotas.values()].map((quota) => [quota, { ...quota, used: [...quota.used] }]));
+
+  for (const { ends } of board.rows) {
+    for (const { amounts, quota, isEstimate } of ends) {
+      const used = quota === null ? undefined : later.get(quota)?.used;
+      for (let kind = 0; kind < free.length && !isEstimate; kind++) {
+        free[kind]! += amounts[kind]!;
+        if (used !== undefined) used[kind]! -= amounts[kind]!;
+      }
+    }
+  }
+  return { ...board, free, quotas: new Map([...board.quotas].map(([role, quota]) => [role, later.get(quota)!])) };
+}
+
+/** Decides for these claims whether they lend. A service comes before batch work, so its claim never does. */
+export function updateLending(board: Board, claims: Iterable<Claim>): void {
+  let later: Board | undefined;
+  const waitsForUnknownEnd = ({ owner, parts, lacksQuota }: Claim): boolean => {
+    const lane = owner.lane!;
+
+    // A gang needs all its agents. A single task may have two to choose from.
+    const blocked = parts.filter((part) => isBlocked(board, part)).length;
+    if (blocked > 0 && (lane.together > 1 || blocked === parts.length)) return true;
+
+    return lacksQuota && isShortOf(board, quotaRoomOf((later ??= afterLimits(board)), lane, []), lane);
+  };
+
+  for (const claim of claims) {
+    const isLending = claim.fromMs === Infinity && !claim.owner.shape.isService && waitsForUnknownEnd(claim);
+    if (isLending && !claim.isLending) for (const { row } of claim.parts) board.opened.add(row);
+    claim.isLending = isLending;
+  }
+}

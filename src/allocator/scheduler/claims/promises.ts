@@ -1,0 +1,115 @@
+/**
+ * Promises across a change of the leader. The master stores them, and the next one makes them claims again. Agents
+ * return one by one, so such a claim keeps its time and its part of each agent that is back, until all are.
+ */
+import type { AllocatorState } from '../../state.js';
+import type { Board, Claim, Entry, Placement, Row } from '../model.js';
+import { reorder } from '../requests/lanes.js';
+import { isQueued, type QueuedRecord } from '../requests/records.js';
+import type { PromisedStart } from '../table.js';
+import { addClaim, claimOf, endClaim, hasParts, newClaim, takeAgents } from './claims.js';
+
+/** The queues of a new leader are stated one by one, within about this time. */
+const RESTATE_MS = 5000;
+
+const REPORT_LAG_MS = 1000;
+
+export function hasPromises({ scheduler }: AllocatorState): boolean {
+  for (const { isPromised, owner } of scheduler.board?.claims ?? []) if (isPromised && isQueued(owner.record)) return true;
+  return false;
+}
+
+/** What the next leader must keep. */
+export function promisesOf({ scheduler, clockMs }: AllocatorState): PromisedStart[] {
+  const recovered = [...scheduler.recovered].filter(({ agentsByMs }) => agentsByMs > clockMs);
+  const promises = recovered.map(({ promise }) => promise);
+
+  for (const { owner, parts, fromMs, isPromised, awaitsAgents } of scheduler.board?.claims ?? []) {
+    const { client, record, sinceMs } = owner;
+    if (!isPromised || awaitsAgents || !isQueued(record)) continue;
+
+    promises.push({
+      frameworkId: client.framework.id,
+      role: client.role.name,
+      request: record.id,
+      sinceMs,
+      fromMs,
+      parts: parts.map(({ row, tasks }) => ({ agentId: row.agent.id, tasks })),
+    });
+  }
+  return promises;
+}
+
+/** Takes over the promises of the former leader. Their agents are awaited for this long. */
+export function recoverPromises({ scheduler, clockMs }: AllocatorState, promises: readonly PromisedStart[], waitMs: number): void {
+  for (const promise of promises) {
+    scheduler.recovered.add({ promise, requestByMs: clockMs + RESTATE_MS, agentsByMs: clockMs + waitMs, hasClaim: false });
+  }
+}
+
+/**
+ * Gives the recovered promises their claims, on the agents that are back. Returns the rows of those whose request has not
+ * been stated yet: it is not known how much of them is needed, so the pass leaves them alone.
+ */
+export function keepRecoveredPromises(state: AllocatorState, board: Board): Row[] {
+  const { scheduler, clockMs } = state;
+  const undecided: Row[] = [];
+
+  for (const recovered of scheduler.recovered) {
+    const { promise, requestByMs, agentsByMs } = recovered;
+    const back = placementsOf(state, board, promise);
+    const record = recordOf(state, promise);
+    if (record === undefined && clockMs < requestByMs) for (const { row } of back) undecided.push(row);
+
+    const owner = record?.identity.sinceMs === promise.sinceMs ? board.entries.get(record.identity.serial) : undefined;
+    const claim = owner === undefined ? null : recovered.hasClaim ? claimOf(owner) : beginClaimOf(board, owner, clockMs);
+    if (claim === null) {
+      if (recovered.hasClaim || clockMs >= agentsByMs) scheduler.recovered.delete(recovered);
+      continue;
+    }
+
+    keepOn(board, claim, back, promise.fromMs);
+    recovered.hasClaim = true;
+    claim.awaitsAgents = back.length < promise.parts.length && clockMs < agentsByMs;
+    if (claim.awaitsAgents) continue;
+
+    scheduler.recovered.delete(recovered);
+    board.unchosen.add(claim);
+  }
+  return undecided;
+}
+
+function recordOf({ frameworks, scheduler }: AllocatorState, promise: PromisedStart): QueuedRecord | undefined {
+  const client = frameworks.get(promise.frameworkId)?.clients.get(promise.role);
+  return client && scheduler.queues.byClient.get(client)?.byId.get(promise.request);
+}
+
+function placementsOf({ agents }: AllocatorState, { rowOf }: Board, { parts }: PromisedStart): Placement[] {
+  return parts.flatMap(({ agentId, tasks }) => {
+    const row = rowOf.get(agents.indexOf(agentId));
+    return row?.isOfferable === true ? [{ row, tasks }] : [];
+  });
+}
+
+/** Null if the request does not wait, or needs a resource that none of the agents that are back has. */
+function beginClaimOf(board: Board, owner: Entry, nowMs: number): Claim | null {
+  const { lane, shape } = owner;
+  if (lane === null || shape.kinds === null) return null;
+  if (lane.line.claim !== null) endClaim(board, lane.line.claim);
+
+  const claim = newClaim('start', owner, nowMs);
+  addClaim(board, claim);
+  reorder(owner);
+  return claim;
+}
+
+function keepOn(board: Board, claim: Claim, placements: readonly Placement[], promisedMs: number): void {
+  // A new leader counts time limits from the starts that agents report, which are a moment after the launches.
+  const ends = placements.flatMap(({ row }) => row.ends).filter(({ endMs }) => endMs < promisedMs + REPORT_LAG_MS);
+  const fromMs = ends.reduce((latest, { endMs }) => Math.max(latest, endMs), promisedMs);
+  if (fromMs === claim.fromMs && hasParts(claim, placements)) return;
+
+  claim.fromMs = fromMs;
+  claim.isPromised = true;
+  takeAgents(board, claim, placements);
+}

@@ -1,0 +1,51 @@
+/** Stores the promised starts of jobs in the registry, so that the next leader keeps them (docs/run/plan.md). */
+import type { StoredPromises } from '../../protocol/stored/registry.js';
+import type { MasterEffect } from './events.js';
+import { storeInRegistry } from './registry-writes.js';
+import type { MasterState } from './state.js';
+
+/** Promises change with many passes. The pause between two writes is at least this long, and grows with their size. */
+const PAUSE_MS = 100;
+const CHARACTERS_PER_MS = 100;
+
+/** They are one entry, and ZooKeeper takes about twice this in one write. */
+const MAX_CHARACTERS = 500_000;
+
+export const NO_PROMISES = JSON.stringify([]);
+
+/** A new leader counts on a promised agent for as long as any leader counts on one that does not answer its pings. */
+export function recoverPromises({ allocator, settings, promises }: MasterState, stored: StoredPromises): void {
+  const { agentPingTimeoutMs, maxAgentPingTimeouts, agentReregisterTimeoutMs } = settings;
+  allocator.queue.recoverPromises(stored, Math.min(agentPingTimeoutMs * maxAgentPingTimeouts, agentReregisterTimeoutMs));
+  promises.storedJson = JSON.stringify(stored);
+}
+
+/** Call it after each allocation. */
+export function watchPromises({ allocator, promises, nowMs }: MasterState, effects: MasterEffect[]): void {
+  if (promises.isTimerSet || (promises.storedJson === NO_PROMISES && !allocator.queue.hasPromises())) return;
+
+  promises.isTimerSet = true;
+  effects.push({ type: 'SetTimer', timer: 'promises', atMs: Math.max(nowMs, promises.nextMs) });
+}
+
+export function storePromises(state: MasterState, effects: MasterEffect[]): void {
+  const { allocator, promises, nowMs } = state;
+  const stored: StoredPromises = [];
+  let characters = 0;
+  for (const promise of allocator.queue.promises()) {
+    const { length } = JSON.stringify(promise);
+    if (characters + length > MAX_CHARACTERS) continue;
+
+    characters += length;
+    stored.push({ ...promise, parts: [...promise.parts] });
+  }
+
+  promises.isTimerSet = false;
+  promises.nextMs = nowMs + PAUSE_MS + Math.floor(characters / CHARACTERS_PER_MS);
+
+  const json = JSON.stringify(stored);
+  if (json === promises.storedJson) return;
+
+  promises.storedJson = json;
+  storeInRegistry(state, { type: 'UPDATE_PROMISES', promises: stored }, { type: 'promises' }, effects);
+}
