@@ -388,9 +388,13 @@ export class ReferenceScheduler {
   }
 
   lendsTo({ job, parts, lacksQuota }, durationMs) {
-    const blocked = [...parts].filter(([agent, count]) => tasksIn(job, agent, (kind) => this.freeOn(agent, kind, LAST_MS)) < count);
+    const blocked = [...parts].filter(
+      ([agent, count]) => tasksIn(job, agent, (kind) => this.freeOn(agent, kind, LAST_MS)) < count,
+    );
     const lacksAgents = blocked.length > 0 && (job.together > 1 || blocked.length === parts.size);
-    return durationMs <= HOUR_MS && (lacksAgents || (lacksQuota && this.belowLimit(job, [], LAST_MS) < this.leastCpus(job)));
+    return (
+      durationMs <= HOUR_MS && (lacksAgents || (lacksQuota && this.belowLimit(job, [], LAST_MS) < this.leastCpus(job)))
+    );
   }
 
   mayClaim(job) {

@@ -25,7 +25,8 @@ import { recoveryBegan, recoveryTimerFired } from './recovery.js';
 import {
   masterDetected,
   masterLinkClosed,
-  masterLinkOpened, masterUnreachable,
+  masterLinkOpened,
+  masterUnreachable,
   ping,
   pingTimerFired,
   registered,

@@ -341,8 +341,10 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
   };
   const guarded = auth === null ? push : checked(auth, push, (link, reason) => links.close(link, reason));
   const links = linksOf(log, core.now, guarded);
-  const connect = createConnector(options, links, (link, master) =>
-    runner.push({ type: 'MasterLinkOpened', at: runner.now(), link, master }),
+  const connect = createConnector(
+    options,
+    links,
+    (link, master) => runner.push({ type: 'MasterLinkOpened', at: runner.now(), link, master }),
     () => runner.push({ type: 'MasterUnreachable', at: runner.now() }),
   );
   // The checkpoint is open at this point.

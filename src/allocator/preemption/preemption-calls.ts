@@ -22,7 +22,18 @@ import { triggerAll } from '../triggers.js';
 import { viewWaitingClient } from '../explain/waiting-client.js';
 import { consumedByRoles, heldByRoles } from './loads.js';
 import { inOrder, type Portion } from './shortage-order.js';
-import { recordsOf, renewed, searchKeyOf, type Shortage, shortagesOf, tasksStartingBy, type WaitingRequest, waitingRequestOf, waitingStated, wantedOf } from './shortages.js';
+import {
+  recordsOf,
+  renewed,
+  searchKeyOf,
+  type Shortage,
+  shortagesOf,
+  tasksStartingBy,
+  type WaitingRequest,
+  waitingRequestOf,
+  waitingStated,
+  wantedOf,
+} from './shortages.js';
 import { partFor, type Sizes, sizesOf } from './sizes.js';
 import { runTrial, type Trial, type TrialResult } from './trial.js';
 
@@ -122,7 +133,9 @@ export class PreemptionCalls {
   }
 
   private clientsWithDemand(): Client[] {
-    return [...this.state.roles.values()].flatMap(({ clients }) => [...clients].filter(({ demand }) => demand !== null));
+    return [...this.state.roles.values()].flatMap(({ clients }) =>
+      [...clients].filter(({ demand }) => demand !== null),
+    );
   }
 
   /** Clients with another priority than 0: the next run offers them tasks with this priority. */

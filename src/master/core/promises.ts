@@ -16,7 +16,10 @@ export const NO_PROMISES = JSON.stringify([]);
 /** A new leader counts on a promised agent for as long as any leader counts on one that does not answer its pings. */
 export function recoverPromises({ allocator, settings, promises }: MasterState, stored: StoredPromises): void {
   const { agentPingTimeoutMs, maxAgentPingTimeouts, agentReregisterTimeoutMs } = settings;
-  allocator.queue.recoverPromises(stored, Math.min(agentPingTimeoutMs * maxAgentPingTimeouts, agentReregisterTimeoutMs));
+  allocator.queue.recoverPromises(
+    stored,
+    Math.min(agentPingTimeoutMs * maxAgentPingTimeouts, agentReregisterTimeoutMs),
+  );
   promises.storedJson = JSON.stringify(stored);
 }
 

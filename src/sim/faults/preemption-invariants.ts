@@ -5,13 +5,7 @@
 import type { MasterEffect } from '../../master/core/events.js';
 import { MAX_PREEMPTIONS } from '../../master/core/preemption/candidates.js';
 import type { PreemptionState } from '../../master/core/preemption/model.js';
-import {
-  gangOf,
-  isLive,
-  minRuntimeMs,
-  priorityOf,
-  progressOf,
-} from '../../master/core/preemption/task-facts.js';
+import { gangOf, isLive, minRuntimeMs, priorityOf, progressOf } from '../../master/core/preemption/task-facts.js';
 import type { MasterState, Task } from '../../master/core/state.js';
 
 function keyOf({ framework, name }: Task): string {

@@ -77,7 +77,8 @@ function areOffered(
   return [...byAgent].every(([agentId, own]) => {
     const there = offers.filter((offer) => offer.agentId === agentId);
     const request = framework.usesQueue ? requestOfTask(own[0]!.name) : undefined;
-    if (request !== undefined && there.some(({ planned }) => jobOfRequest(planned?.request ?? '') !== request)) return false;
+    if (request !== undefined && there.some(({ planned }) => jobOfRequest(planned?.request ?? '') !== request))
+      return false;
 
     const offered = there.map(({ resources }) => resources);
     const needed = own.map(({ resources = [] }) => resourcesFromMessages(resources));

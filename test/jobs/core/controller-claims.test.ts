@@ -28,7 +28,8 @@ for (const what of ['agents', 'quota']) {
   test(`a claim lends its ${what} to jobs of an hour until the task without an end has gone`, () => {
     const on = clusterOf(what === 'quota' ? 4 : 2);
     const role = 'lab';
-    if (what === 'quota') on.cluster.operate({ type: 'UPDATE_QUOTA', quotaConfigs: [{ role, limits: { cpus: 16 } }] });
+    if (what === 'quota')
+      on.cluster.operate({ type: 'UPDATE_QUOTA', force: true, configs: [{ role, limits: { cpus: 16 } }] });
     submit(on, 'notebook', 1, { role });
     submit(on, 'wide', 8, { role, ...WIDE });
     on.advance(11_000);

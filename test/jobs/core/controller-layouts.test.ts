@@ -70,7 +70,7 @@ function warningFor(on, fields) {
 test('tasks take as few agents as they may, also unequal ones', () => {
   const cases = [
     [{ count: 10 }, 'n2:6 n3:4'],
-    [{ count: 4 }, 'n2:4'],
+    [{ count: 4 }, 'n3:4'],
     [{ count: 13 }, 'n1:2 n2:7 n3:4'],
     [{ count: 3, minAgents: 2 }, 'n1:2 n2:1'],
     [{ count: 4, minAgents: 3 }, 'n1:2 n2:1 n3:1'],

@@ -9,7 +9,9 @@ import { why } from './queue-views.js';
 const ROUND_MS = 9000;
 
 function preempting(agents) {
-  const on = new ControlledCluster(agents, [], { preemption: { ...PREEMPTION_DEFAULTS, waitMs: 2000, noticeMs: 5000 } });
+  const on = new ControlledCluster(agents, [], {
+    preemption: { ...PREEMPTION_DEFAULTS, waitMs: 2000, noticeMs: 5000 },
+  });
   on.advance(3000);
   return on;
 }
@@ -29,14 +31,15 @@ const KINDS = {
   'jobs of different sizes': (n) => ({ resources: { cpus: 1, mem: 1 + n } }),
   'jobs of different users': (n) => ({ user: `u${n}` }),
   'jobs with a port': () => ({ ports: ['http'] }),
-  gangs: () => ({ count: 2, gang: true, resources: { cpus: 0.5, mem: 1 } }),
+  gangs: () => ({ gang: true }),
 };
 
 for (const [kind, fieldsOf] of Object.entries(KINDS)) {
   test(`a stream of short ${kind} displaces lower work, although each would soon get the free cpu`, () => {
     const on = preempting(1);
     submit(on, 'low', 1, { count: 7 });
-    for (let n = 0; n < 50; n++) submit(on, `step${n}`, 1, { priority: 5, labels: ends('finish', 500), ...fieldsOf(n) });
+    for (let n = 0; n < 50; n++)
+      submit(on, `step${n}`, 1, { priority: 5, labels: ends('finish', 500), ...fieldsOf(n) });
 
     on.advance(ROUND_MS);
     assert.equal(preempted(on), 7);

@@ -293,7 +293,9 @@ test('a gang that was launched in part preempts only for the rest', () => {
   const report = cluster.tenant('report').want({ ...URGENT, count: 2, gang: true });
   const offers = report.peer.offers();
   report.peer.accept(offers, [{ type: 'LAUNCH', launch: { taskInfos: [task('one', offers[0]!, 'cpus:2')] } }], 3600);
-  const [waiting] = cluster.world.state.allocator.preemption.waiting({ frameworkId: report.peer.id, role: 'ads' });
+  const [waiting] = cluster.world.state.allocator.preemption
+    .shortagesOf({ frameworkId: report.peer.id, role: 'ads' })
+    .map((one) => one.request);
   assert.equal(waiting?.wanted, 1);
 });
 

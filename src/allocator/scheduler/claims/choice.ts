@@ -47,7 +47,8 @@ function searchFor({ clockMs }: AllocatorState, board: Board, claim: Claim, rows
   for (const other of board.claims) {
     isOlder &&= other !== claim;
     const comesFirst = isOlder ? !outranks(owner, other.owner) : outranks(other.owner, owner);
-    if (comesFirst && other.parts.length === 0 && !other.lacksQuota && !other.awaitsAgents) waiting.push(other.owner.lane!);
+    if (comesFirst && other.parts.length === 0 && !other.lacksQuota && !other.awaitsAgents)
+      waiting.push(other.owner.lane!);
   }
 
   const holderOf = (row: Row): Claim | undefined => row.parts.find((part) => part.claim.kind === 'start')?.claim;
@@ -135,7 +136,12 @@ function choose(state: AllocatorState, board: Board, claim: Claim, rows: readonl
 }
 
 /** Returns the rows that claims of lower tiers have lost. */
-function apply({ clockMs }: AllocatorState, board: Board, claim: Claim, { placements, ...facts }: Choice): readonly Row[] {
+function apply(
+  { clockMs }: AllocatorState,
+  board: Board,
+  claim: Claim,
+  { placements, ...facts }: Choice,
+): readonly Row[] {
   const isSame = facts.fromMs === claim.fromMs && facts.isPromised === claim.isPromised && hasParts(claim, placements);
   Object.assign(claim, facts);
   claim.revisedMs = clockMs;

@@ -162,7 +162,10 @@ function keptBy(board: Board, { claim, row, tasks }: ClaimPart, left: readonly n
   const kept = left.map(() => 0);
 
   // While a GPU is missing for an unknown time, the cpus are not kept. One that the claim has lent will return.
-  const isOnlySpecial = claim.kind === 'start' && fromMs === Infinity && lacksSpecial(board, shape, { ...row, free: freeAfterLimits(row) }, tasks);
+  const isOnlySpecial =
+    claim.kind === 'start' &&
+    fromMs === Infinity &&
+    lacksSpecial(board, shape, { ...row, free: freeAfterLimits(row) }, tasks);
   const ends =
     fromMs === Infinity ? [] : row.ends.filter((end) => end.endMs <= fromMs && !(isPromised && end.isEstimate));
 

@@ -15,7 +15,8 @@ const RESTATE_MS = 5000;
 const REPORT_LAG_MS = 1000;
 
 export function hasPromises({ scheduler }: AllocatorState): boolean {
-  for (const { isPromised, owner } of scheduler.board?.claims ?? []) if (isPromised && isQueued(owner.record)) return true;
+  for (const { isPromised, owner } of scheduler.board?.claims ?? [])
+    if (isPromised && isQueued(owner.record)) return true;
   return false;
 }
 
@@ -41,9 +42,18 @@ export function promisesOf({ scheduler, clockMs }: AllocatorState): PromisedStar
 }
 
 /** Takes over the promises of the former leader. Their agents are awaited for this long. */
-export function recoverPromises({ scheduler, clockMs }: AllocatorState, promises: readonly PromisedStart[], waitMs: number): void {
+export function recoverPromises(
+  { scheduler, clockMs }: AllocatorState,
+  promises: readonly PromisedStart[],
+  waitMs: number,
+): void {
   for (const promise of promises) {
-    scheduler.recovered.add({ promise, requestByMs: clockMs + RESTATE_MS, agentsByMs: clockMs + waitMs, hasClaim: false });
+    scheduler.recovered.add({
+      promise,
+      requestByMs: clockMs + RESTATE_MS,
+      agentsByMs: clockMs + waitMs,
+      hasClaim: false,
+    });
   }
 }
 
@@ -62,7 +72,8 @@ export function keepRecoveredPromises(state: AllocatorState, board: Board): Row[
     if (record === undefined && clockMs < requestByMs) for (const { row } of back) undecided.push(row);
 
     const owner = record?.identity.sinceMs === promise.sinceMs ? board.entries.get(record.identity.serial) : undefined;
-    const claim = owner === undefined ? null : recovered.hasClaim ? claimOf(owner) : beginClaimOf(board, owner, clockMs);
+    const claim =
+      owner === undefined ? null : recovered.hasClaim ? claimOf(owner) : beginClaimOf(board, owner, clockMs);
     if (claim === null) {
       if (recovered.hasClaim || clockMs >= agentsByMs) scheduler.recovered.delete(recovered);
       continue;

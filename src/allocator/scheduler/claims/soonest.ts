@@ -131,7 +131,8 @@ export function visitSlots(board: Board, search: Search, row: Row, boundMs: numb
     addFitting(end.endMs, Math.min(most, Math.floor(tasksIn(board, lane, row, free))), 0);
   }
 
-  if (found < most && boundMs === Infinity) addFitting(Infinity, most, 1 - Math.min(1, tasksIn(board, lane, row, free) / most));
+  if (found < most && boundMs === Infinity)
+    addFitting(Infinity, most, 1 - Math.min(1, tasksIn(board, lane, row, free) / most));
 }
 
 /** The tasks of these slots by agent, at most `count` in all. */

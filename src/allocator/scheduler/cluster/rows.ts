@@ -142,7 +142,7 @@ function usesOf(board: Board, { holders, holdings }: AgentRecord): Row['uses'] {
 }
 
 /** What is free once all tasks with a time limit have ended, as a vector of the row. */
-export function freeAfterLimits({ free, ends }: Row): readonly number[] {
+export function freeAfterLimits({ free, ends }: Row): number[] {
   if (ends.length === 0) return free;
   return free.map((amount, at) => ends.reduce((sum, end) => sum + (end.isEstimate ? 0 : end.amounts[at]!), amount));
 }

@@ -46,7 +46,8 @@ export class Candidates {
     const known = this.bySize.get(sizeKey);
     if (known !== undefined) return known;
 
-    const hasRoom = ({ free }: Row): boolean => least.every((need, i) => sumOfPools(free, kinds![i]!, this.kinds) >= need);
+    const hasRoom = ({ free }: Row): boolean =>
+      least.every((need, i) => sumOfPools(free, kinds![i]!, this.kinds) >= need);
     const selected = new Candidates(this.kinds, this.known, hasRoom, this);
     this.bySize.set(sizeKey, selected);
     return selected;

@@ -51,14 +51,19 @@ export class PassedOver {
 
     return this.claimFor((other) => {
       if (hasClaim ? !outranks(other.entries[0]!, later) : !this.isProtected(other, later)) return false;
-      return competesForQuota(board, other, lane, state.clockMs) || placements.some(({ row }) => competes(board, other, lane, row));
+      return (
+        competesForQuota(board, other, lane, state.clockMs) ||
+        placements.some(({ row }) => competes(board, other, lane, row))
+      );
     });
   }
 
   /** The cycle takes what becomes free piece by piece. So requests that are not ahead of its frameworks get claims. */
   claimBeforeCycle(competitors: Competitors): void {
     this.claimFor((lane) => {
-      return this.isProtected(lane, null) && !competitors.isEmpty && competitors.deficitAfter(lane.entries[0]!, 0) === 0;
+      return (
+        this.isProtected(lane, null) && !competitors.isEmpty && competitors.deficitAfter(lane.entries[0]!, 0) === 0
+      );
     });
   }
 

@@ -162,7 +162,11 @@ export class Round {
 
     const used = claim.parts.find((part) => part.row === row) ?? claim.parts[0]!;
     const rest = claim.parts.map((part) => ({ row: part.row, tasks: part.tasks - Number(part === used) }));
-    setParts(this.board, claim, rest.filter(({ tasks }) => tasks > 0));
+    setParts(
+      this.board,
+      claim,
+      rest.filter(({ tasks }) => tasks > 0),
+    );
     return used.row;
   }
 

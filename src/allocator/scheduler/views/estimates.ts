@@ -2,7 +2,6 @@
  * Estimated starts. They are computed on request and decide nothing: the waiting requests are booked in their order on
  * a copy of the rows, each behind all that are booked before it. Starts in gaps are not foreseen.
  */
-import { insertionPoint } from '../../../base/insertion-point.js';
 import type { AllocatorState } from '../../state.js';
 import { claimOf } from '../claims/claims.js';
 import { LATE_MS, placementsOf, soonestSlots } from '../claims/soonest.js';
@@ -42,10 +41,7 @@ export class Forecast {
     const { board, nowMs, rows } = this;
     const any = (): boolean => true;
     const search = { lane, nowMs, rows, count, usesEstimates: true, isAllowed: any, isPreferred: any };
-    const earliestMs = Math.max(
-      nowMs,
-      quotaStartMs(board, lane, claimsOnQuota(board, entry), nowMs - LATE_MS),
-    );
+    const earliestMs = Math.max(nowMs, quotaStartMs(board, lane, claimsOnQuota(board, entry), nowMs - LATE_MS));
     const slots = soonestSlots(board, search).filter(({ startMs }) => lane.together > 1 || startMs < Infinity);
     const startMs = Math.max(earliestMs, (lane.together > 1 ? slots.at(-1) : slots[0])?.startMs ?? Infinity);
     if (startMs === Infinity) return null;

@@ -146,12 +146,15 @@ export class Candidates {
     if (otherGpus > 0) spare = spare.minus(takeForTask(spare, Resources.fromScalars({ gpus: otherGpus })) ?? spare);
 
     // It is not known which models the GPUs of the surplus have.
-    const surplus = this.search.outlook.surplusOn(agent).filter(({ descriptor }) => gpus === null || descriptor.name !== 'gpus');
+    const surplus = this.search.outlook
+      .surplusOn(agent)
+      .filter(({ descriptor }) => gpus === null || descriptor.name !== 'gpus');
     const freeNow = this.vectorOf(spare);
     const free = surplus.isEmpty ? freeNow : this.vectorOf(spare.plus(surplus));
 
     // The allocator withholds free room from a single task for a reason, such as a planned start of another request.
-    const isWithheld = entitlement.request.gang !== true && offers.length === 0 && need.every((one, k) => one <= freeNow[k]!);
+    const isWithheld =
+      entitlement.request.gang !== true && offers.length === 0 && need.every((one, k) => one <= freeNow[k]!);
     const candidates = [...found].sort((a, b) => a.cost - b.cost);
     const most = (k: number): number => candidates.reduce((sum, { frees }) => sum + frees.get(agent)![k]!, free[k]!);
     if (isWithheld || need.some((one, k) => one > most(k))) return null;
@@ -165,7 +168,8 @@ export class Candidates {
     const needs = needOn?.(id, tasks);
 
     return this.names.map((name) => {
-      const each = name === 'ports' && ports.length > 0 ? 1000 * ports.length : this.entitlement.request.resources.get(name);
+      const each =
+        name === 'ports' && ports.length > 0 ? 1000 * ports.length : this.entitlement.request.resources.get(name);
       if (needs === undefined || tasks === 0) return tasks * (each ?? 0);
 
       return name === 'ports' && ports.length > 0 ? each! : (needs.get(name) ?? 0);

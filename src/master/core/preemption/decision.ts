@@ -93,7 +93,10 @@ function decideWith(
 /** If the room is free and the allocator has not offered it, that has a reason, such as a claim of another request. */
 function isFreeAlready({ victims, offers, rooms }: Decision, { placed }: Selection): boolean {
   const spareOn = new Map([...placed.keys()].map(({ agent, spare }) => [agent, spare]));
-  return victims.length + offers.length === 0 && rooms.every(({ agent, resources }) => spareOn.get(agent)!.contains(resources));
+  return (
+    victims.length + offers.length === 0 &&
+    rooms.every(({ agent, resources }) => spareOn.get(agent)!.contains(resources))
+  );
 }
 
 /** Why there are too few victims. Of several protections, the one that ends by itself is named. */
@@ -179,7 +182,14 @@ function trySelection(
   );
   const counts = new Map([...placed].map(([{ agent }, count]) => [agent.id, count]));
   const released = [...outlook.released, ...ended, ...offers, ...gathered];
-  const result = calls.trial(entitlement, { request: index, tasks, usable, placed: counts, released, taken: outlook.taken });
+  const result = calls.trial(entitlement, {
+    request: index,
+    tasks,
+    usable,
+    placed: counts,
+    released,
+    taken: outlook.taken,
+  });
   if (result.tasks < tasks) return result.tasks;
 
   const siteOf = new Map<string, Site>(sites.map((site) => [site.agent.id, site]));
@@ -190,7 +200,14 @@ function trySelection(
     const earlier = needsSurplus ? [...agent.tasks].filter((task) => outlook.released.has(task)) : [];
 
     const empty = { held: Resources.EMPTY, offered: Resources.EMPTY };
-    return { agent, tasks: count, resources, ...empty, awaited: [...own, ...earlier], allowed: isRestricted ? spare : null };
+    return {
+      agent,
+      tasks: count,
+      resources,
+      ...empty,
+      awaited: [...own, ...earlier],
+      allowed: isRestricted ? spare : null,
+    };
   });
   return { victims, rooms, offers };
 }

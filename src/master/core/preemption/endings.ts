@@ -18,7 +18,12 @@ import { preemptedText } from './text.js';
  * Sends each framework an inverse offer for the resources of its victims on each agent. A victim that has a notice
  * from an earlier preemption keeps its deadline.
  */
-export function giveNotice(state: MasterState, own: PreemptionState, { cause, victims }: Preemption, effects: MasterEffect[]): void {
+export function giveNotice(
+  state: MasterState,
+  own: PreemptionState,
+  { cause, victims }: Preemption,
+  effects: MasterEffect[],
+): void {
   const deadlineMs = state.nowMs + own.settings.noticeMs;
   const fresh: Task[] = [];
   for (const task of victims.flatMap(({ tasks }) => tasks)) {
@@ -86,7 +91,13 @@ export function rescindNotices(state: MasterState, own: PreemptionState, effects
   }
 }
 
-export function killVictim(state: MasterState, own: PreemptionState, task: Task, cause: Cause, effects: MasterEffect[]): void {
+export function killVictim(
+  state: MasterState,
+  own: PreemptionState,
+  task: Task,
+  cause: Cause,
+  effects: MasterEffect[],
+): void {
   const ending = own.endings.get(task);
   if (ending === undefined || !isLive(task)) return;
   // A kill by its framework is a preemption only if the framework has accepted the inverse offer.

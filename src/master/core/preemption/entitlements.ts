@@ -31,7 +31,12 @@ const MAX_TASKS = 250;
 const EPSILON = 1e-9;
 
 /** Null if that is not enough: a gang needs all its tasks. */
-function extentOf({ frameworkId, role }: ClientName, trigger: Trigger, request: WaitingRequest, most: number): Extent | null {
+function extentOf(
+  { frameworkId, role }: ClientName,
+  trigger: Trigger,
+  request: WaitingRequest,
+  most: number,
+): Extent | null {
   const { gang, wanted } = request;
   const tasks = Math.min(most, wanted, gang === true ? Infinity : MAX_TASKS);
   return tasks < (gang === true ? wanted : 1) ? null : { frameworkId, role, trigger, request, tasks };
@@ -99,7 +104,8 @@ export function shareEntitlement(
   const own = ledger.chainOf(claimant.role);
   const tasks = own.map((node) => tasksFor(ledger, node, request, part));
   const highest = tasks.lastIndexOf(0) + 1;
-  const extent = highest === own.length ? null : extentOf(claimant, 'share', request, Math.min(...tasks.slice(highest)));
+  const extent =
+    highest === own.length ? null : extentOf(claimant, 'share', request, Math.min(...tasks.slice(highest)));
   if (extent === null) return null;
   const branchOf = (role: string): readonly ShareNode[] => {
     const chain = ledger.chainOf(role);

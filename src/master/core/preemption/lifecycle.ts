@@ -159,7 +159,12 @@ export function killDueVictims(state: MasterState, own: PreemptionState, effects
 }
 
 /** The name of the request of each of the first tasks that wait. */
-function namesOfTasks(state: MasterState, own: PreemptionState, { cause, shortage }: Preemption, count: number): (string | undefined)[] {
+function namesOfTasks(
+  state: MasterState,
+  own: PreemptionState,
+  { cause, shortage }: Preemption,
+  count: number,
+): (string | undefined)[] {
   const names: (string | undefined)[] = [];
   for (const request of state.allocator.preemption.requestsOf(shortage)) {
     const end = Math.min(count, names.length + request.wanted);
@@ -169,7 +174,13 @@ function namesOfTasks(state: MasterState, own: PreemptionState, { cause, shortag
   return names;
 }
 
-function giveUp(state: MasterState, own: PreemptionState, preemption: Preemption, reason: string, effects: MasterEffect[]): void {
+function giveUp(
+  state: MasterState,
+  own: PreemptionState,
+  preemption: Preemption,
+  reason: string,
+  effects: MasterEffect[],
+): void {
   const { cause } = preemption;
   warn(effects, `giving up preemption ${causeText(cause)}`, { framework: cause.frameworkId, reason });
   finish(state, own, preemption);

@@ -137,7 +137,10 @@ export interface PreemptionState<M extends MasterRecords> {
   /** Offers of freed room. */
   readonly freed: WeakSet<M['offer']>;
   /** Preemptions in a row whose room a framework has not used, when it may preempt again, and its last offer. */
-  readonly unused: WeakMap<M['framework'], { readonly count: number; readonly untilMs: number; readonly offer: M['offer'] }>;
+  readonly unused: WeakMap<
+    M['framework'],
+    { readonly count: number; readonly untilMs: number; readonly offer: M['offer'] }
+  >;
   readonly counters: Map<string, RoleCounters>;
   nextCheckMs: number;
   /** Time of the timer `preemption`. */

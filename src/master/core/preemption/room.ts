@@ -88,7 +88,12 @@ export function shrinkRoom(state: MasterState, preemption: Preemption, room: Roo
  * Offers the rooms that are complete; those of a gang only together. Jobs also start one by one in rooms that have
  * `grown`. A complete room remains if quotas or its agent no longer allow the offer.
  */
-export function offerRooms(state: MasterState, preemption: Preemption, grown: ReadonlySet<Room>, effects: MasterEffect[]): void {
+export function offerRooms(
+  state: MasterState,
+  preemption: Preemption,
+  grown: ReadonlySet<Room>,
+  effects: MasterEffect[],
+): void {
   const { shortage, rooms } = preemption;
   const { request, lane, queue } = shortage;
   const calls = state.allocator.preemption;
@@ -114,7 +119,13 @@ export function offerRooms(state: MasterState, preemption: Preemption, grown: Re
 }
 
 /** Offers what a room holds to the requests of a shortage, in their order. */
-function fillRoom(state: MasterState, preemption: Preemption, room: Room, taker: Shortage, effects: MasterEffect[]): void {
+function fillRoom(
+  state: MasterState,
+  preemption: Preemption,
+  room: Room,
+  taker: Shortage,
+  effects: MasterEffect[],
+): void {
   const calls = state.allocator.preemption;
   const isOwn = taker === preemption.shortage;
   const hasLayout = (taker.lane?.layout ?? null) !== null;
@@ -138,14 +149,25 @@ function fillRoom(state: MasterState, preemption: Preemption, room: Room, taker:
 }
 
 /** How many tasks may run in a room that was made for others. Its GPUs and ports are those that the others need. */
-function allowedIn({ allocator }: MasterState, { agent: { id } }: Room, taker: Shortage, { index }: WaitingRequest): number {
+function allowedIn(
+  { allocator }: MasterState,
+  { agent: { id } }: Room,
+  taker: Shortage,
+  { index }: WaitingRequest,
+): number {
   const view = allocator.preemption.view(taker, index);
   const isParticular = view.sizes.gpusOn(id) !== null || view.sizes.ports.length > 0;
   return isParticular || view.placeOf(id) === null ? 0 : view.allowedOn(id);
 }
 
 /** Makes the offers that a new trial allows, and takes them out of their rooms. Returns the number of their tasks. */
-function offerParts(state: MasterState, preemption: Preemption, request: WaitingRequest, parts: readonly Part[], effects: MasterEffect[]): number {
+function offerParts(
+  state: MasterState,
+  preemption: Preemption,
+  request: WaitingRequest,
+  parts: readonly Part[],
+  effects: MasterEffect[],
+): number {
   const { cause } = preemption;
   const { framework, role } = cause;
   const own = state.preemption!;
@@ -158,7 +180,9 @@ function offerParts(state: MasterState, preemption: Preemption, request: Waiting
     usable: new Map(parts.map(({ room, usable }) => [room.agent.id, usable])),
     placed: new Map(parts.map(({ room, tasks }) => [room.agent.id, tasks])),
     // Rooms hold free resources before their victims end, which can put the role above its limit until then.
-    released: [...own.running].flatMap((one) => one.rooms.map(({ held }) => ({ role: one.cause.role, resources: held }))),
+    released: [...own.running].flatMap((one) =>
+      one.rooms.map(({ held }) => ({ role: one.cause.role, resources: held })),
+    ),
   });
   if (result.tasks === 0) return 0;
 

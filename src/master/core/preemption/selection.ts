@@ -150,7 +150,8 @@ export function select(
     free.set(site.agent, plus(free.get(site.agent)!, nextNeedOn(site), -1));
     placed.set(site, (placed.get(site) ?? 0) + 1);
     count++;
-    for (const agent of changed) if (siteOf.has(agent)) queue.push({ site: siteOf.get(agent)!, victimClass: 0, cost: 0 });
+    for (const agent of changed)
+      if (siteOf.has(agent)) queue.push({ site: siteOf.get(agent)!, victimClass: 0, cost: 0 });
   }
   for (const { role, resources } of victims) ledger.change(role, resources, 1);
   // A later victim may have made an earlier one unnecessary.
@@ -166,5 +167,8 @@ export function select(
 
 function lowerBound({ free, candidates }: Site, need: Vector): Price {
   if (need.every((amount, k) => amount <= free[k]!)) return { victimClass: 0, cost: 0 };
-  return { victimClass: candidates.reduce((least, { victimClass }) => Math.min(least, victimClass), Infinity), cost: candidates[0]!.cost };
+  return {
+    victimClass: candidates.reduce((least, { victimClass }) => Math.min(least, victimClass), Infinity),
+    cost: candidates[0]!.cost,
+  };
 }

@@ -30,7 +30,12 @@ const WORK_PER_SEARCH = 150;
 const MAX_BACKOFF = 16;
 
 /** The stage is `cut` when it has done the work of one full search, so that the master stays responsive. */
-export function runStage(state: MasterState, own: PreemptionState, outlook: Outlook, effects: MasterEffect[]): 'complete' | 'cut' {
+export function runStage(
+  state: MasterState,
+  own: PreemptionState,
+  outlook: Outlook,
+  effects: MasterEffect[],
+): 'complete' | 'cut' {
   const calls = state.allocator.preemption;
   const shortages = state.allocator.isPaused ? [] : calls.shortages();
   const search = searchOf(state, own, outlook, shortages);
@@ -60,7 +65,8 @@ export function runStage(state: MasterState, own: PreemptionState, outlook: Outl
 /** Its parts are made on demand, since they visit all agents or tasks, and most checks find nothing to do. */
 function searchOf(state: MasterState, own: PreemptionState, outlook: Outlook, shortages: readonly Shortage[]): Search {
   const wanted = own.settings.fairShare === 0 ? null : state.allocator.preemption.wantedByRoles(shortages);
-  const byName = (a: Agent, b: Agent): number => compareUtf8(a.info.hostname, b.info.hostname) || compareUtf8(a.id, b.id);
+  const byName = (a: Agent, b: Agent): number =>
+    compareUtf8(a.info.hostname, b.info.hostname) || compareUtf8(a.id, b.id);
   let ledger: Ledger | undefined;
   let lowest: Map<string, number> | undefined;
   let agents: Agent[] | undefined;
@@ -119,12 +125,19 @@ function viewFor({ state, preemption: own }: Search, shortage: Shortage): Reques
 
   const rooms = runningFor(own, shortage).flatMap((one) => one.rooms);
   const roomsOn = groupBy(rooms, ({ agent }): string => agent.id);
-  const allowedOn = (id: string): number => (roomsOn.get(id) ?? []).reduce((left, { tasks }) => left - tasks, view.allowedOn(id));
+  const allowedOn = (id: string): number =>
+    (roomsOn.get(id) ?? []).reduce((left, { tasks }) => left - tasks, view.allowedOn(id));
   return { ...view, allowedOn, placeOf: (id) => (allowedOn(id) > 0 ? view.placeOf(id) : null) };
 }
 
 /** Begins a preemption by the first entitlement that finds victims, and returns its number of tasks; else backs off. */
-function preemptFor(search: Search, shortage: Shortage, entitlements: readonly Entitlement[], attempts: Attempts, effects: MasterEffect[]): number {
+function preemptFor(
+  search: Search,
+  shortage: Shortage,
+  entitlements: readonly Entitlement[],
+  attempts: Attempts,
+  effects: MasterEffect[],
+): number {
   const { state, preemption: own } = search;
   const { frameworkId, role, request } = shortage;
   const view = viewFor(search, shortage);

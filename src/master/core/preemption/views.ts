@@ -61,7 +61,11 @@ interface Position {
 }
 
 /** The position of this request; with null, of the first one. */
-function positionOf({ allocator }: MasterState, shortages: readonly Shortage[], request: DemandRequest | null): Position | null {
+function positionOf(
+  { allocator }: MasterState,
+  shortages: readonly Shortage[],
+  request: DemandRequest | null,
+): Position | null {
   const label = request && labelOf(request);
   for (const shortage of shortages) {
     let before = 0;
@@ -73,7 +77,13 @@ function positionOf({ allocator }: MasterState, shortages: readonly Shortage[], 
   return null;
 }
 
-function textAt(state: MasterState, own: PreemptionState, framework: Framework, position: Position, nowMs: number): string {
+function textAt(
+  state: MasterState,
+  own: PreemptionState,
+  framework: Framework,
+  position: Position,
+  nowMs: number,
+): string {
   const { shortage, before, sinceMs } = position;
   const { role, request } = shortage;
 
@@ -96,7 +106,8 @@ function textAt(state: MasterState, own: PreemptionState, framework: Framework, 
   const waitingMs = own.waitingSinceMs.get(waitKey(shortage)) ?? nowMs;
   const fromMs = Math.max(waitingMs, sinceMs, hasLower ? 0 : starvedMs!) + own.settings.waitMs;
   if (fromMs > nowMs) return `it may preempt tasks in ${timeLeft(nowMs, fromMs)}`;
-  if (covered + tasksStartingSoon(state, shortage) > before) return 'it preempts nothing, because its promised start is soon';
+  if (covered + tasksStartingSoon(state, shortage) > before)
+    return 'it preempts nothing, because its promised start is soon';
 
   const obstacle = own.attempts.get(state.allocator.preemption.searchKeyOf(shortage))?.obstacle ?? null;
   return obstacle === null ? 'it may preempt tasks at the next check' : OBSTACLES[obstacle];
@@ -104,7 +115,9 @@ function textAt(state: MasterState, own: PreemptionState, framework: Framework, 
 
 /** Whether tasks are being preempted for a framework in one of these roles. */
 export function isPreempting({ preemption }: MasterState, framework: Framework, roles: readonly string[]): boolean {
-  return [...(preemption?.running ?? [])].some(({ cause }) => cause.framework === framework && roles.includes(cause.role));
+  return [...(preemption?.running ?? [])].some(
+    ({ cause }) => cause.framework === framework && roles.includes(cause.role),
+  );
 }
 
 /** What preemption does for a framework that waits in these roles; with `request`, for that one. */
