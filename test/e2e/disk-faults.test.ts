@@ -84,7 +84,7 @@ describe('disks', { skip: !canMount && 'it needs FUSE and a mount namespace', co
     await waitFor('the exit despite a hung call', () => agent.child.signalCode === 'SIGKILL');
   });
 
-  test('an agent whose disk is nearly full keeps its tasks, says so, and gets new ones when it has space', async (t) => {
+  test('an agent with a nearly full disk keeps its tasks, says so, and gets new ones when it has space', async (t) => {
     const ground = await openGround();
     t.after(() => ground.close());
     const mete = (line) => ground.succeed(line.split(' '));

@@ -1,6 +1,6 @@
 /**
  * Examines paths of the machine that tasks name: home directories, secrets, files to fetch, volumes. Those on a remote
- * file system go to a thread for that mount, so that a silent file server stops neither the agent nor other tasks. Those
+ * file system go to a thread for that mount, so that a silent server stops neither the agent nor other tasks. Those
  * on a local one are examined directly, since a thread would cost each executor memory and time.
  *
  * The functions throw the errors of `node:fs`, and DiskTimeout.
