@@ -12,6 +12,8 @@ export interface AgentExecutorJson {
   readonly role?: string;
   readonly labels?: readonly LabelJson[];
   readonly type?: string;
+  /** The user of its processes; null: that of the agent. Absent from older agents. */
+  readonly runs_as?: string | null;
   readonly tasks: readonly TaskFields[];
   readonly queued_tasks: readonly object[];
   readonly completed_tasks: readonly TaskFields[];

@@ -1,4 +1,5 @@
 /** Responses of the HTTP API of jobs. Times are in seconds since 1970. */
+import type { FieldChange } from './job-changes.js';
 import type { JobSpec } from './messages/job.js';
 
 /** SCHEDULED: it waits for its next run. */
@@ -98,6 +99,8 @@ export interface InstanceView {
   readonly signal?: number | null;
   /** The index of the instance whose failure has stopped this one with its gang. Absent from older masters. */
   readonly failed_with?: number | null;
+  /** While an instance of a service has a task, also an unhealthy one. Absent from older masters. */
+  readonly address?: Pick<ServiceInstance, 'hostname' | 'ports'>;
 }
 
 export interface VersionView {
@@ -108,6 +111,11 @@ export interface VersionView {
   readonly replaced: number | null;
   /** The fields in which it differs from the current one. */
   readonly fields: readonly string[];
+  /** The principal that submitted it, or rolled back to it. Null without authentication; absent from older masters. */
+  readonly deployed_by?: string | null;
+  /** The revision that follows in the list, and what has changed since. Absent for the oldest one. */
+  readonly changed_from?: number;
+  readonly changes?: readonly FieldChange[];
 }
 
 /** The persistent volume of an index. */

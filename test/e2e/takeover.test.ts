@@ -67,6 +67,11 @@ describe('a team of alice and bob', { skip: SECURED.missing }, () => {
     await waitFor('the former task to end', async () => !(await activeTasks()).includes(first!));
     await jobWhen('shop', (job) => job.state === 'RUNNING' && job.healthy === 1 && taskOf(job) !== first);
     assert.match(readFileSync(join(ground.directory, 'audit'), 'utf8'), /"takesOver":{"shop":"alice"}/);
+
+    const deployers = async () => (await jobWhen('shop', () => true)).versions!.map(({ deployed_by: by }) => by);
+    assert.deepEqual(await deployers(), ['bob', 'alice']);
+    assert.ok((await cluster.request('ops', '/jobs/shop/rollback', {})).ok);
+    assert.deepEqual(await deployers(), ['ops', 'bob']);
   });
 
   test('a database keeps its volume, and its next version has the uid of who submitted it', async () => {

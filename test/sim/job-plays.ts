@@ -14,6 +14,7 @@ import { Network } from '../../src/sim/cluster/network.js';
 import { createWorld, type World } from '../../src/sim/cluster/world.js';
 import { NAMES, randomCall, randomFile, randomSpec } from './job-choices.js';
 import { type Coverage, JobInvariants } from './job-invariants.js';
+import { CounterWatch } from './counter-watch.js';
 
 /** Faults that lose no task. */
 const MILD_FAULTS = ['master', 'master', 'freeze-master', 'break'] as const;
@@ -81,6 +82,7 @@ interface Observed {
 }
 
 class Play {
+  private readonly counters = new CounterWatch();
   readonly world: World = createWorld();
   readonly random: Random;
   readonly network: Network;
@@ -344,9 +346,15 @@ class Play {
     const { world } = this;
     while (this.failure === null && world.nextMs() <= atMs) {
       world.step();
+      this.checkCounters();
       if (world.steps > STEP_LIMIT) this.fail('endless loop');
     }
     if (this.failure === null) world.runUntil(atMs);
+  }
+
+  private checkCounters(): void {
+    const fall = this.counters.scrape(this.cluster, this.world.nowMs);
+    if (fall !== null) this.fail(fall);
   }
 
   private later(ms: number, happen: () => void): void {

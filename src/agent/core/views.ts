@@ -134,6 +134,7 @@ function viewExecutor(executor: Executor): AgentExecutorJson {
     tasks: [...executor.launched.values()].map(viewTask),
     queued_tasks: [...executor.queued.values()].map(viewQueuedTask),
     completed_tasks: [...executor.completed, ...executor.terminated.values()].map(viewTask),
+    runs_as: executor.user,
   };
 }
 

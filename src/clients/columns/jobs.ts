@@ -1,7 +1,9 @@
 /** Jobs of the master as commands and the web UI show them: their order, their tasks, and texts. */
 import { counted } from '../../base/counted.js';
+import { hostPort } from '../../base/host-port.js';
 import { shellQuote } from '../../base/shell-quote.js';
-import type { DrainedTask, JobSummary } from '../../protocol/job-responses.js';
+import { changeText, notifyText } from '../../protocol/job-changes.js';
+import type { DrainedTask, InstanceView, JobSummary, VersionView } from '../../protocol/job-responses.js';
 import { launchTimeOf } from '../../protocol/legacy-text.js';
 import type { TaskJson } from '../../protocol/master-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
@@ -33,6 +35,11 @@ export function inOrder(jobs: readonly JobSummary[]): JobSummary[] {
 /** The task of an instance is called `NAME.INDEX`. */
 export function indexOf({ name }: TaskJson): number {
   return Number(name.slice(name.lastIndexOf('.') + 1));
+}
+
+/** The name of a task's job; undefined if it is of another framework. */
+export function jobNameOf({ name, of_job: isOfJob }: TaskJson): string | undefined {
+  return isOfJob === true ? name.slice(0, name.lastIndexOf('.')) : undefined;
 }
 
 /** Of some tasks, those that a job has launched since a time in seconds; each once, the oldest first. */
@@ -81,10 +88,16 @@ export function provenTitle({ schedule }: JobSpec): string {
   return schedule === undefined ? 'Was healthy' : 'Has succeeded';
 }
 
-/** The rest of the address may be secret. */
-export function notifyText({ notify }: JobSpec): string {
-  if (notify === undefined) return '';
-  return `${/^https?:\/\/(?:[^/]*@)?([^/?#]+)/i.exec(notify.url)?.[1] ?? 'a webhook'}, on ${notify.on ?? 'end'}`;
+/** A line for each field that a version has changed. A rollback removes the restored version from the list. */
+export function changesOf({ revision, changes = [], changed_from: from }: VersionView): string[] {
+  const since = from === revision - 1 ? '' : ` (since revision ${from})`;
+  return changes.map((change) => changeText(change) + since);
+}
+
+/** `node1:31000 (http)` for each port of an instance. */
+export function addressesOf({ address }: InstanceView): string[] {
+  if (address === undefined) return [];
+  return Object.entries(address.ports).map(([name, port]) => `${hostPort(address.hostname, port)} (${name})`);
 }
 
 /** What a description says, by title; empty where it says nothing. Variables may be secret: only their names. */

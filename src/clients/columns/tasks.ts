@@ -1,5 +1,6 @@
 /** The columns of tasks, and which of them `mete tasks` and the web UI show. */
 import { hostPort } from '../../base/host-port.js';
+import type { AgentExecutorJson, AgentStateJson } from '../../protocol/agent-responses.js';
 import type { NetworkJson, TaskJson } from '../../protocol/master-responses.js';
 import type { TaskState } from '../../protocol/messages/task.js';
 import { amountOf, resourceText, type SharedColumn } from './column.js';
@@ -80,4 +81,26 @@ export function directoriesOf(task: TaskJson): string[] {
   const own = executorId === '' ? [''] : [`/tasks/${id}`, ''];
   const executor = `/frameworks/${frameworkId}/executors/${executorId === '' ? id : executorId}`;
   return runs.flatMap((run) => own.map((below) => `${executor}/runs/${run}${below}`));
+}
+
+/** The latest run of an executor that its agent knows. */
+export function findExecutor(
+  state: AgentStateJson | null,
+  frameworkId: string,
+  executorId: string,
+): AgentExecutorJson | undefined {
+  const frameworks = [...(state?.frameworks ?? []), ...(state?.completed_frameworks ?? [])];
+  const framework = frameworks.find(({ id }) => id === frameworkId);
+  const executors = [...(framework?.executors ?? []), ...(framework?.completed_executors ?? []).toReversed()];
+  return executors.find(({ id }) => id === executorId);
+}
+
+/** The master knows only the user that a task has requested. Its agent may replace root, or switch to no user at all. */
+export function userText(
+  { id, framework_id: frameworkId, executor_id: executorId, user = 'root' }: TaskJson,
+  agent: AgentStateJson | null,
+): string {
+  const actual = findExecutor(agent, frameworkId, executorId || id)?.runs_as;
+  if (actual === null) return 'the user of the agent';
+  return user === 'root' ? (actual ?? "root, or the agent's user for tasks") : user;
 }

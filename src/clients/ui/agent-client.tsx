@@ -114,10 +114,10 @@ function requestFromAgent<T>(agent: AgentRef, path: string): Promise<T> {
 }
 
 /** Polls an endpoint of an agent. A journal has no agents, even if the recorded ones still run. */
-export function useAgent<T>(agent: AgentRef, path: string): Polled<T> {
+export function useAgent<T>(agent: AgentRef | undefined, path: string, intervalMs?: number): Polled<T> {
   const { journal } = usePageContext().overview;
-  const key = journal === undefined ? `${agentKey(agent)} ${path}` : null;
-  return usePoll<T>(key, () => requestFromAgent<T>(agent, path));
+  const key = journal === undefined && agent !== undefined ? `${agentKey(agent)} ${path}` : null;
+  return usePoll<T>(key, () => requestFromAgent<T>(agent!, path), intervalMs);
 }
 
 async function saveFile(agent: AgentRef, path: string): Promise<void> {

@@ -17,6 +17,7 @@ import { link } from './route.js';
 import { webColumn } from './shared-columns.jsx';
 import { type Column, Table } from './table.jsx';
 import { TaskTable } from './task-table.jsx';
+import { useUsageFacts } from './usage.js';
 
 function held(executors: readonly AgentExecutorJson[], kind: string): number {
   return executors.reduce((sum, { resources }) => sum + amountOf(resources, kind), 0);
@@ -109,9 +110,10 @@ const DEVICES: readonly Column<DeviceJson>[] = [
   { ...DEVICE_COLUMNS.holder, show: holderLink },
 ];
 
-function factsOf(agent: AgentJson): readonly Fact[] {
+function factsOf(agent: AgentJson, usage: readonly Fact[]): readonly Fact[] {
   return [
     { name: 'State', value: <Status tone={toneOf(agent)}>{agentState(agent)}</Status> },
+    ...usage,
     { name: 'Address', value: agent.pid.replace(/^.*@/, '') },
     { name: 'Domain', value: AGENT_COLUMNS.domain.value(agent) },
     { name: 'Version', value: releaseOf(agent) },
@@ -127,6 +129,7 @@ function factsOf(agent: AgentJson): readonly Fact[] {
 
 function One({ agent, parents }: { readonly agent: AgentJson; readonly parents: ParentPages }): JSX.Element {
   const { resources, used_resources: used, offered_resources: offered, reserved_resources: reserved } = agent;
+  const usage = useUsageFacts(agent);
   const kinds = Object.keys(resources).filter((kind) => amountOf(resources, kind) > 0);
   const bars = kinds.map((kind) => {
     const total = amountOf(resources, kind);
@@ -137,7 +140,7 @@ function One({ agent, parents }: { readonly agent: AgentJson; readonly parents: 
   const keyOf = ({ role }: Reservation): string => role;
   return (
     <Page title={agentName(agent)} parents={parents.slice(0, -1)}>
-      <FactList of={factsOf(agent)} />
+      <FactList of={factsOf(agent, usage)} />
       <AgentActions agent={agent} />
       <ResourceBars of={bars} />
       <Table name="devices" title="Devices" rows={agent.devices ?? []} columns={DEVICES} keyOf={({ id }) => id} />

@@ -1,18 +1,19 @@
 /** Pages of an executor: resource usage, tasks, and its sandbox with directories and files. */
-import type { AgentExecutorJson, AgentStateJson, ContainerUseJson } from '../../protocol/agent-responses.js';
+import type { AgentStateJson } from '../../protocol/agent-responses.js';
 import type { AgentJson } from '../../protocol/master-responses.js';
 import type { JSX } from 'preact';
-import { useRef } from 'preact/hooks';
+import { findExecutor } from '../columns/tasks.js';
 import { AgentErrorNotice, filesOf, useAgent } from './agent-client.jsx';
 import { usePageContext } from './context.js';
 import { belowSandbox, executorPath, type ExecutorIds, sandboxOf } from './executor-ids.js';
 import { FileList } from './files.jsx';
-import { amount, amounts, count, percent } from './format.js';
+import { amounts } from './format.js';
 import { type ParentPages, FactList, Page } from './components.jsx';
 import { OnAgent } from './on-agent.jsx';
 import { link } from './route.js';
 import { Tail } from './tail.jsx';
 import { TaskTable } from './task-table.jsx';
+import { useUsageFacts } from './usage.js';
 
 interface Shown {
   readonly agent: AgentJson;
@@ -46,43 +47,11 @@ function OnExecutor({ ids, show }: OnExecutorProps): JSX.Element {
   );
 }
 
-/** CPU usage between the last two samples. */
-function useCpuRate(now: ContainerUseJson['statistics'] | undefined): number | null {
-  const last = useRef<ContainerUseJson['statistics'] | null>(null);
-  const rate = useRef<number | null>(null);
-  const before = last.current;
-  if (now === undefined) return null;
-  if (before?.timestamp !== now.timestamp) {
-    const seconds = (of: ContainerUseJson['statistics']): number => of.cpus_user_time_secs + of.cpus_system_time_secs;
-    if (before !== null) rate.current = (seconds(now) - seconds(before)) / (now.timestamp - before.timestamp);
-    last.current = now;
-  }
-  return rate.current;
-}
-
-function memoryText({ mem_rss_bytes: used, mem_limit_bytes: limit }: ContainerUseJson['statistics']): string {
-  const text = (bytes: number): string => amount(bytes / 1024 ** 2, 'mem');
-  return limit > 0 ? `${text(used)} of ${text(limit)}, ${percent(used / limit)}` : text(used);
-}
-
-function findExecutor(
-  state: AgentStateJson | null,
-  { frameworkId, executorId }: ExecutorIds,
-): AgentExecutorJson | undefined {
-  const frameworks = [...(state?.frameworks ?? []), ...(state?.completed_frameworks ?? [])];
-  const framework = frameworks.find(({ id }) => id === frameworkId);
-  const executors = [...(framework?.executors ?? []), ...(framework?.completed_executors ?? []).toReversed()];
-  return executors.find(({ id }) => id === executorId);
-}
-
 function Executor({ agent, ids, parents }: Shown): JSX.Element {
   const state = useAgent<AgentStateJson>(agent, 'state');
-  const usages = useAgent<readonly ContainerUseJson[]>(agent, 'monitor/statistics');
+  const usage = useUsageFacts(agent, ids);
   const { agentId, frameworkId, executorId } = ids;
-  const usage = usages.data?.find((one) => one.framework_id === frameworkId && one.executor_id === executorId);
-  const figures = usage?.statistics;
-  const cpus = useCpuRate(figures);
-  const executor = findExecutor(state.data, ids);
+  const executor = findExecutor(state.data, frameworkId, executorId);
   const among = { slave_id: agentId, framework_id: frameworkId, executor_id: executorId };
   return (
     <Page title={executorId} parents={parents}>
@@ -90,9 +59,7 @@ function Executor({ agent, ids, parents }: Shown): JSX.Element {
         of={[
           { name: 'Name', value: executor?.name },
           { name: 'Resources', value: executor === undefined ? '' : amounts(executor.resources) },
-          { name: 'CPU usage', value: cpus === null ? '' : `${cpus.toFixed(2)} of ${figures!.cpus_limit}` },
-          { name: 'Memory usage', value: figures === undefined ? '' : memoryText(figures) },
-          { name: 'Processes', value: figures === undefined ? '' : count(figures.processes) },
+          ...usage,
           { name: 'Role', value: executor?.role },
           { name: 'Container', value: executor?.container },
         ]}

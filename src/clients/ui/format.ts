@@ -64,7 +64,7 @@ export function hostPort(host: string, port: number): string {
 
 export function percent(share: number): string {
   const value = 100 * share;
-  if (value > 0 && value < 0.1) return '< 0.1 %';
+  if (value > 0 && value < 0.1) return '<\u00a00.1\u00a0%';
   // Only what is full is 100 %.
   return `${value > 0 && value < 10 ? value.toFixed(1) : count(value < 100 ? Math.min(99, value) : value)} %`;
 }

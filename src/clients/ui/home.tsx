@@ -5,6 +5,7 @@ import { RecentCharts } from './charts.jsx';
 import { usePageContext } from './context.js';
 import { count, hostPort } from './format.js';
 import { FactList, Status, NoAgents, Page, ResourceBars, State, Time } from './components.jsx';
+import { Masters } from './masters.jsx';
 import { link } from './route.js';
 import { TaskTable } from './task-table.jsx';
 
@@ -80,6 +81,7 @@ export function Home(): JSX.Element {
         </p>
       ) : null}
       <RecentCharts />
+      <Masters />
       <TaskTable list="active" />
       {tasks.TASK_UNREACHABLE > 0 ? <TaskTable list="unreachable" /> : null}
       <TaskTable list="completed" />

@@ -1,6 +1,6 @@
 /** Page of all jobs that the master looks after; page of a job with its instances and runs. */
 import type { JSX } from 'preact';
-import { inOrder, provenTitle, restartsText, shownState, specFacts } from '../columns/jobs.js';
+import { addressesOf, changesOf, inOrder, provenTitle, restartsText, shownState, specFacts } from '../columns/jobs.js';
 import type { InstanceView, JobSummary, JobView, RunView, VersionView } from '../../protocol/job-responses.js';
 import { FactList, Id, Page, ResourceBars, Status, Time } from './components.jsx';
 import { usePageContext } from './context.js';
@@ -119,6 +119,7 @@ function instanceColumns(job: JobView, now: number): Column<InstanceView>[] {
   const { name, service, spec, framework_id: frameworkId } = job;
   const secondsOf = ({ started, ended }: InstanceView): number => Math.max(0, (ended ?? now) - (started ?? Infinity));
   const health: Column<InstanceView> = { title: 'Healthy', value: ({ healthy }) => (healthy ? 'yes' : 'no') };
+  const address: Column<InstanceView> = { title: 'Address', value: (instance) => addressesOf(instance).join(', ') };
   return [
     { title: 'Instance', value: ({ index }) => index, show: ({ index }) => `${name}.${index}` },
     {
@@ -131,6 +132,7 @@ function instanceColumns(job: JobView, now: number): Column<InstanceView>[] {
       ),
     },
     ...(service || spec.health !== undefined ? [health] : []),
+    ...(job.instances.some((instance) => addressesOf(instance).length > 0) ? [address] : []),
     {
       title: 'Task',
       value: ({ task_id: task }) => task ?? '',
@@ -203,15 +205,18 @@ function Runs({ runs }: { readonly runs: readonly RunView[] }): JSX.Element {
 }
 
 function Versions({ job: { name, spec, versions = [] } }: { readonly job: JobView }): JSX.Element | null {
+  const deployer: Column<VersionView> = { title: 'Deployed by', value: ({ deployed_by: by }) => by ?? '' };
+  const hasPrincipals = versions.some((version) => deployer.value(version) !== '');
   const columns: readonly Column<VersionView>[] = [
     { title: 'Revision', value: ({ revision }) => revision },
+    ...(hasPrincipals ? [deployer] : []),
     { title: provenTitle(spec), value: ({ healthy }) => (healthy ? 'yes' : 'no') },
     {
       title: 'Replaced',
       value: ({ replaced }) => replaced ?? Infinity,
       show: ({ replaced }) => (replaced === null ? 'current' : <Time at={replaced} />),
     },
-    { title: 'Differs in', value: ({ fields }) => fields.join(', '), isMinor: true },
+    { title: 'Differs from current in', value: ({ fields }) => fields.join(', '), isMinor: true },
     {
       title: 'Action',
       value: () => '',
@@ -220,7 +225,17 @@ function Versions({ job: { name, spec, versions = [] } }: { readonly job: JobVie
   ];
   if (versions.length < 2) return null;
   const keyOf = ({ revision }: VersionView): string => String(revision);
-  return <Table name="versions" title="Versions" rows={versions} columns={columns} keyOf={keyOf} empty="None." />;
+  return (
+    <Table
+      name="versions"
+      title="Versions"
+      rows={versions}
+      columns={columns}
+      keyOf={keyOf}
+      details={(version) => changesOf(version).join('\n') || null}
+      empty="None."
+    />
+  );
 }
 
 function JobDetails({ job }: { readonly job: JobView }): JSX.Element {

@@ -1,5 +1,6 @@
 /** Tasks of the cluster, a framework, an agent or an executor. The master does the search, since there may be many. */
 import type { JSX } from 'preact';
+import { jobNameOf } from '../columns/jobs.js';
 import { LIVE_STATES, TASK_COLUMNS, TASK_LISTS } from '../columns/tasks.js';
 import type { TaskState } from '../../protocol/messages/task.js';
 import type { OverviewJson, TaskJson, TaskListJson } from '../../protocol/master-responses.js';
@@ -37,7 +38,12 @@ const SHARED = webColumns(TASK_COLUMNS, TASK_LISTS.web, {
   },
   state: { value: ({ state }) => stateText(state), show: ({ state }) => <State of={state} /> },
   framework: {
-    show: ({ framework_id: id, framework_name: name }) => <a href={link(['frameworks', id])}>{name}</a>,
+    value: (task) => jobNameOf(task) ?? task.framework_name,
+    show: (task) => {
+      const job = jobNameOf(task);
+      if (job !== undefined) return <a href={link(['jobs', job])}>job {job}</a>;
+      return <a href={link(['frameworks', task.framework_id])}>{task.framework_name}</a>;
+    },
   },
   role: { isMinor: true },
   cpus: { isMinor: true },

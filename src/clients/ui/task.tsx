@@ -6,10 +6,12 @@ import type {
   TaskListJson,
   TaskStatusJson,
 } from '../../protocol/master-responses.js';
+import type { AgentStateJson } from '../../protocol/agent-responses.js';
 import type { JSX } from 'preact';
-import { directoriesOf, LIVE_STATES, networksOf } from '../columns/tasks.js';
+import { jobNameOf } from '../columns/jobs.js';
+import { directoriesOf, LIVE_STATES, networksOf, userText } from '../columns/tasks.js';
 import { KillTask } from './actions.jsx';
-import { filesOf } from './agent-client.jsx';
+import { filesOf, useAgent } from './agent-client.jsx';
 import { type Fact, FactList, Page, type ParentPages, State, Time } from './components.jsx';
 import { usePageContext } from './context.js';
 import { ErrorNotice } from './error-notice.jsx';
@@ -24,6 +26,7 @@ import { type Column, Table } from './table.jsx';
 import { EXPLAINED } from './task-states.js';
 import { TerminalText } from './terminal-text.jsx';
 import { WhyPanel } from './why.jsx';
+import { useUsageFacts } from './usage.js';
 
 /** Files of ended tasks do not change. */
 const SLOWLY_MS = 30_000;
@@ -71,10 +74,14 @@ function ErrorOutput({ agent, paths }: OutputProps): JSX.Element | null {
   );
 }
 
+interface TaskProps {
+  readonly task: TaskJson;
+  /** Undefined while it is loading, and if it is not registered. */
+  readonly agent: AgentJson | undefined;
+}
+
 /** What is read from the agent: files, and the error output of a failed task. */
-function Files({ task }: { readonly task: TaskJson }): JSX.Element | null {
-  const query = new URLSearchParams({ slave_id: task.slave_id });
-  const agent = usePoll<AgentListJson>(`slaves?${query}`, requestJson).data?.slaves[0];
+function Files({ task, agent }: TaskProps): JSX.Element | null {
   const { journal } = usePageContext().overview;
   if (agent === undefined || journal !== undefined) return null;
   const paths = directoriesOf(task);
@@ -107,10 +114,12 @@ function networkFacts(task: TaskJson): Fact[] {
   ];
 }
 
-function TaskFacts({ task }: { readonly task: TaskJson }): JSX.Element {
+function TaskFacts({ task, agent }: TaskProps): JSX.Element {
+  const state = useAgent<AgentStateJson>(agent, 'state', SLOWLY_MS).data;
+  const usage = useUsageFacts(LIVE_STATES.has(task.state) ? agent : undefined, executorOf(task));
   const { slave_id: agentId, framework_id: frameworkId, executor_id: executorId } = task;
   const isKnown = task.hostname !== '';
-  const agent = isKnown ? (
+  const place = isKnown ? (
     <a href={link(['agents', agentId])}>{agentName(task)}</a>
   ) : (
     `${shortId(agentId)}, not registered`
@@ -120,15 +129,16 @@ function TaskFacts({ task }: { readonly task: TaskJson }): JSX.Element {
     <FactList
       of={[
         { name: 'State', value: <State of={task.state} /> },
-        { name: 'Agent', value: agent },
+        { name: 'Agent', value: place },
         {
           name: 'Log of the agent',
           value: task.hostname === '' ? '' : <a href={link(['agents', agentId, 'log'])}>follow</a>,
         },
         { name: 'Executor', value: <a href={executor}>{executorId === '' ? 'command' : executorId}</a> },
         { name: 'Resources', value: amounts(task.resources) },
+        ...usage,
         { name: 'Role', value: task.role },
-        { name: 'User', value: task.user },
+        { name: 'User', value: userText(task, state) },
         ...networkFacts(task),
         { name: 'ID', value: task.id },
       ]}
@@ -148,16 +158,27 @@ function Reason({ task }: { readonly task: TaskJson }): JSX.Element | null {
   );
 }
 
+function parentsOf(job: string | undefined, frameworkId: string, frameworkName = ''): ParentPages {
+  if (job !== undefined)
+    return [
+      ['Jobs', link(['jobs'])],
+      [job, link(['jobs', job])],
+    ];
+  return [
+    ['Frameworks', link(['frameworks'])],
+    [frameworkName || frameworkId, link(['frameworks', frameworkId])],
+  ];
+}
+
 export function TaskPage({ frameworkId, id }: { readonly frameworkId: string; readonly id: string }): JSX.Element {
   const { frameworks, completed_frameworks: completed } = usePageContext().overview;
   const query = String(new URLSearchParams({ framework_id: frameworkId, task_id: id }));
   const { data, error } = usePoll(query, async () => ({ found: await findTask(query) }));
   const name = [...frameworks, ...completed].find((framework) => framework.id === frameworkId)?.name;
-  const parents: ParentPages = [
-    ['Frameworks', link(['frameworks'])],
-    [name === undefined || name === '' ? frameworkId : name, link(['frameworks', frameworkId])],
-  ];
   const found = data?.found;
+  const agentPath = found ? `slaves?${new URLSearchParams({ slave_id: found.slave_id })}` : null;
+  const agent = usePoll<AgentListJson>(agentPath, requestJson).data?.slaves[0];
+  const parents = parentsOf(found ? jobNameOf(found) : undefined, frameworkId, name);
   if (found === undefined || found === null) {
     return (
       <Page title={id} parents={parents}>
@@ -171,7 +192,7 @@ export function TaskPage({ frameworkId, id }: { readonly frameworkId: string; re
   const isWaiting = found.state === 'TASK_UNREACHABLE' || (isLive && found.state !== 'TASK_RUNNING');
   return (
     <Page title={found.name === '' ? id : found.name} parents={parents}>
-      <TaskFacts task={found} />
+      <TaskFacts task={found} agent={agent} />
       <Reason task={found} />
       {isLive ? (
         <p class="actions">
@@ -179,7 +200,7 @@ export function TaskPage({ frameworkId, id }: { readonly frameworkId: string; re
         </p>
       ) : null}
       {isWaiting ? <WhyPanel of={{ task: id, framework: frameworkId }} title="Progress" /> : null}
-      <Files task={found} />
+      <Files task={found} agent={agent} />
       <Table
         name="history"
         title="History"

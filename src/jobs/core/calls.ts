@@ -80,7 +80,7 @@ function change(state: ControllerState, call: Change, effects: ControllerEffects
     case 'RETRY':
       return retry(state, job, effects);
     case 'ROLLBACK':
-      return revert(state, job, call.revision, effects);
+      return revert(state, job, call, effects);
     case 'REMOVE':
       return remove(state, job, call.volumes === true);
   }
@@ -136,7 +136,12 @@ function remove(state: ControllerState, job: Job, forgetsVolumes: boolean): Refu
   return null;
 }
 
-function revert(state: ControllerState, job: Job, to: number | undefined, effects: ControllerEffects): Refusal | null {
+function revert(
+  state: ControllerState,
+  job: Job,
+  { revision: to, by }: Extract<Change, { type: 'ROLLBACK' }>,
+  effects: ControllerEffects,
+): Refusal | null {
   const { spec, pending } = job.stored;
   const { name } = spec;
   if (to === undefined && pending !== undefined) {
@@ -154,6 +159,7 @@ function revert(state: ControllerState, job: Job, to: number | undefined, effect
   if (isService(spec)) rollBack(state, job, target, null, effects);
   else if (spec.schedule !== undefined) redescribe(state, job, restoredSpec(job, target), effects);
   else return badRequest(`job ${name} is neither a service nor has a schedule; apply the former file`);
+  amend(state, job, { deployedBy: by });
   if (target.credential !== undefined) amend(state, job, { credential: target.credential });
   return null;
 }

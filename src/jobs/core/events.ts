@@ -53,8 +53,8 @@ export type Change =
   | { readonly type: 'RESTART'; readonly name: string }
   /** Runs failed instances again. */
   | { readonly type: 'RETRY'; readonly name: string }
-  /** Returns to a former version; by default the latest that was healthy. */
-  | { readonly type: 'ROLLBACK'; readonly name: string; readonly revision?: number }
+  /** Returns to a former version; by default the latest that was healthy. `by`: the caller, unless it owns the job. */
+  | { readonly type: 'ROLLBACK'; readonly name: string; readonly revision?: number; readonly by?: string }
   /** Removes a job that has no tasks. One with volumes needs `volumes`; they stay on their agents. */
   | { readonly type: 'REMOVE'; readonly name: string; readonly volumes?: boolean };
 

@@ -83,7 +83,8 @@ export function recreateJob(state: ControllerState, former: Job, spec: JobSpec, 
   const number = before.indices === spec.indices ? former.stored.number : undefined;
   const job = replace(state, spec, stopped === true && isRecurring(state, spec), { number, key: former.stored.key });
   job.versions = former.versions;
-  amend(state, job, { scaled, wasHealthy: isChanged ? undefined : wasHealthy });
+  if (former.restarts !== undefined) job.restarts = former.restarts;
+  amend(state, job, { scaled, deployedBy: former.stored.deployedBy, wasHealthy: isChanged ? undefined : wasHealthy });
   const isResumed = isCompatible(before, spec) && (isService(spec) || spec.schedule !== undefined);
   if (isResumed) amend(state, job, { createdMs });
   if (job.stored.wasHealthy !== true && fallbackOf(job) !== undefined) amend(state, job, { onTrial: true });

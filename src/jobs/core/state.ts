@@ -147,6 +147,8 @@ export interface Job {
   released?: Instance[];
   /** Tasks that were launched before its duration changed (time-limits.ts). */
   withFormerLimit?: Set<TaskId>;
+  /** Tasks of a service that have ended unplanned under this leader; absent: none. */
+  restarts?: number;
   /** When a task of it last ended. */
   endedMs: number;
   /** The latest failure of an instance that keeps failing. */

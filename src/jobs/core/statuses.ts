@@ -185,6 +185,7 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
     startAgain(state, instance, 0, effects);
     return;
   }
+  if (isService(spec)) job.restarts = (job.restarts ?? 0) + 1;
   const chosen = Object.entries(address?.ports ?? {}).filter(([name]) => spec.hostPorts?.[name] === undefined);
   instance.failedPort = isPortTaken ? 0 : Math.max(0, ...chosen.map(([, number]) => number));
   if (runningMs !== null && state.nowMs - runningMs >= RECOVERED_MS) instance.failures = 0;

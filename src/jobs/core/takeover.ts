@@ -31,11 +31,15 @@ export function inheritedTasks({ stored, instances }: Job): [TaskId, string][] {
 
 /** A job as the registry would have it for a new principal. Its former versions act as that principal, too. */
 function entryFor(job: Job, principal: string | null, credential: string | undefined): JobEntry {
-  const { principal: _principal, credential: _credential, ...rest } = job.stored;
+  const { principal: owner = '', credential: _credential, ...rest } = job.stored;
   const stored = [...job.instances.values()].filter(({ isStored }) => isStored);
-  const versions = job.versions.map(({ credential: _former, ...one }) => ({ ...one, ...defined({ credential }) }));
+  const versions = job.versions.map(({ credential: _former, ...one }) => ({
+    deployedBy: owner,
+    ...one,
+    ...defined({ credential }),
+  }));
   return {
-    job: { ...rest, ...defined({ principal: principal ?? undefined, credential }) },
+    job: { deployedBy: owner, ...rest, ...defined({ principal: principal ?? undefined, credential }) },
     instances: new Map(stored.map((instance) => [instance.index, recordOf(instance)])),
     versions: new Map(versions.map((version) => [version.revision, version])),
   };
@@ -84,6 +88,7 @@ export function handOver({ state: from, job }: ForeignJob, to: ControllerState, 
   );
   recoverJob(to, entryFor(job, to.principal, credential));
   const moved = to.jobs.get(name)!;
+  moved.restarts = job.restarts ?? 0;
 
   forgetJob(from, name);
   // The job keeps running, so it is not archived.

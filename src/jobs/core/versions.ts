@@ -2,6 +2,7 @@
  * The versions of a job: its description, and the last ten before it, each with whether it was ever healthy. A version
  * is identified by its revision.
  */
+import { defined } from '../../base/defined.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { StoredVersion } from '../../protocol/stored/jobs.js';
 import { addFollower, inputsFor, removeFollower } from './after.js';
@@ -63,8 +64,8 @@ export function restoredSpec(
 
 /** Makes a description the current one. `restored`: the former version that it comes from. */
 export function nextVersion(state: ControllerState, job: Job, spec: JobSpec, restored?: StoredVersion): void {
-  const { spec: before, revision, wasHealthy = false, credential } = job.stored;
-  const signed = credential === undefined ? {} : { credential };
+  const { spec: before, revision, wasHealthy = false, credential, deployedBy } = job.stored;
+  const signed = defined({ credential, deployedBy });
   const replaced = { revision, spec: before, healthy: wasHealthy, replacedMs: state.nowMs, ...signed };
   const all = [replaced, ...job.versions.filter((one) => one !== restored)];
   // The latest healthy version outlives any number of failed ones.
@@ -73,7 +74,12 @@ export function nextVersion(state: ControllerState, job: Job, spec: JobSpec, res
   setSpecs(state, job, spec, undefined);
   const isHealthy = restored?.healthy === true;
   const isOnTrial = !isHealthy && fallbackOf(job) !== undefined;
-  amend(state, job, { revision: revision + 1, wasHealthy: isHealthy || undefined, onTrial: isOnTrial || undefined });
+  amend(state, job, {
+    revision: revision + 1,
+    wasHealthy: isHealthy || undefined,
+    onTrial: isOnTrial || undefined,
+    deployedBy: restored?.deployedBy,
+  });
   // The revocation of a certificate also covers the former versions that were submitted with it.
   if (restored?.credential !== undefined) amend(state, job, { credential: restored.credential });
   job.crash = null;

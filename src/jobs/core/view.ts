@@ -9,6 +9,7 @@ import type {
   VersionView,
   VolumeView,
 } from '../../protocol/job-responses.js';
+import { changeOf } from '../../protocol/job-changes.js';
 import { viewExit } from '../../protocol/messages/command-exit.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { resource } from '../../protocol/messages/common.js';
@@ -60,7 +61,8 @@ export function stateOf({ updating }: ControllerState, job: Job): JobState {
   if (job.isHeld || (lacksAgents(job) && !updating.has(job))) return 'WAITING';
   if (updating.has(job) || stored.pending !== undefined) return 'UPDATING';
   const launched = counts.running + counts.starting + counts.storing;
-  const up = spec.health === undefined ? counts.running : job.healthy;
+  // A new leader takes the health of instances from the registry, before their agents have confirmed that they run.
+  const up = spec.health === undefined ? counts.running : Math.min(job.healthy, counts.running);
   if (isService(spec)) return up >= wantedCount(job) ? 'RUNNING' : launched > 0 ? 'STARTING' : 'WAITING';
   // The indices of a range run before they are reported.
   const hasRanges = (job.rangeSize ?? 1) > 1 && launched > 0;
@@ -78,7 +80,7 @@ export function isFailing({ nowMs }: ControllerState, job: Job): boolean {
 }
 
 /** How often the current instances of a job have started again. */
-export function restartsIn({ instances }: Job): number {
+function restartsIn({ instances }: Job): number {
   return [...instances.values()].reduce((sum, instance) => sum + restartsOf(instance), 0);
 }
 
@@ -104,13 +106,14 @@ function delayIn(state: ControllerState, job: Job): string {
   }
   const isUpdating = updating.has(job);
   const mayLackGpu = gpuModel !== undefined && job.counts.starting > 0;
-  if (!isUpdating && !mayLackGpu && (health === undefined || job.healthy >= job.counts.running)) return '';
+  const mayAwait = isUpdating || (isService(job.stored.spec) && job.counts.starting > 0);
+  if (!mayAwait && !mayLackGpu && (health === undefined || job.healthy >= job.counts.running)) return '';
   for (const instance of job.instances.values()) {
     const isDelayed = isUpdating || instance.healthError !== '' || (mayLackGpu && instance.phase === 'starting');
     const delay = isDelayed ? delayOf(state, instance) : null;
     if (delay !== null) return `instance ${instance.index} ${delay}`;
     const isAwaited = instance.agentId !== null && agents?.get(instance.agentId)?.status === 'absent';
-    if (isUpdating && isAwaited) return `instance ${instance.index} waits for its agent to reregister`;
+    if (mayAwait && isAwaited) return `instance ${instance.index} waits for its agent to reregister`;
   }
   return '';
 }
@@ -142,7 +145,8 @@ export function messageOf(state: ControllerState, job: Job): JobMessage {
   const ofVersion = obstacle === null || job.isHeld ? obstacle : `the new version ${obstacle}`;
   const waiting = ofInstances === null ? ofVersion : describeObstacle(ofInstances);
   // An ended job shows only the failures that it has ended with.
-  const crash = job.crash !== null && !isOver(job) && state.nowMs - job.crash.atMs < FAILING_MS ? job.crash.text : '';
+  const mayCrash = isService(job.stored.spec) ? isFailing(state, job) : !isOver(job);
+  const crash = job.crash !== null && mayCrash && state.nowMs - job.crash.atMs < FAILING_MS ? job.crash.text : '';
   const failure = waiting === null ? failureIn(job) : '';
   const ofJob = waiting ?? (failure === '' && lacksAgents(job) ? 'no agent is suitable' : null);
   const now = ofJob ?? (failure || delayIn(state, job) || crash || misplacedText(state, job));
@@ -213,7 +217,7 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
   };
 }
 
-/** An instance without a task shows its last one. */
+/** An instance without a task shows its last one. The end of a former task says nothing about a healthy instance. */
 function viewInstance(instance: Instance): InstanceView {
   const { index, phase, taskId, agentId, startedMs, isHealthy: healthy, failures, retryMs, message } = instance;
   const last = taskId === null && phase !== 'ready' && phase !== 'queued' ? instance.ended : null;
@@ -225,23 +229,32 @@ function viewInstance(instance: Instance): InstanceView {
     healthy,
     failures,
     retry: phase === 'delayed' ? retryMs / 1000 : null,
-    message,
+    message: healthy ? '' : message,
     started: secondsOf(taskId === null ? last?.startedMs : (startedMs ?? undefined)),
     ended: secondsOf(last?.endedMs),
     ...viewExit(instance.exit),
     failed_with: instance.failedWith,
+    ...(instance.address === null ? {} : { address: instance.address }),
   };
 }
 
 function viewVersions({ stored, versions }: Job): VersionView[] {
-  const current = { revision: stored.revision, healthy: stored.wasHealthy === true, replaced: null, fields: [] };
-  const former = versions.map(({ revision, healthy, replacedMs, spec }) => ({
-    revision,
-    healthy,
-    replaced: replacedMs / 1000,
-    fields: changedFields(stored.spec, spec),
-  }));
-  return [current, ...former];
+  const current = { ...stored, healthy: stored.wasHealthy === true, replacedMs: undefined };
+
+  return [current, ...versions].map(({ revision, healthy, replacedMs, spec, deployedBy }, index) => {
+    const view = {
+      revision,
+      healthy,
+      replaced: secondsOf(replacedMs),
+      fields: changedFields(stored.spec, spec),
+      deployed_by: (deployedBy ?? stored.principal) || null,
+    };
+    const older = versions[index];
+    if (older === undefined) return view;
+
+    const changes = changedFields(older.spec, spec).map((field) => changeOf(older.spec, spec, field));
+    return { ...view, changed_from: older.revision, changes };
+  });
 }
 
 function viewVolume(volume: StoredVolume): VolumeView {

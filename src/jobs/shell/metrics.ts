@@ -2,7 +2,7 @@
 import { gauge, counter, type Metric, type Sample } from '../../platform/telemetry/typed-metrics.js';
 import { isService } from '../core/policies.js';
 import { isOver, isStartable, type Job, roleOf, wantedCount } from '../core/state.js';
-import { isFailing, restartsIn } from '../core/view.js';
+import { isFailing } from '../core/view.js';
 import type { FoundJob } from './found-job.js';
 
 interface RoleFigures {
@@ -63,6 +63,12 @@ function lastSuccessOf({ stored: { runs = [] } }: Job): number {
   return (runs.find(({ state }) => state === 'SUCCEEDED')?.endedMs ?? 0) / 1000;
 }
 
+/** A run that a user has stopped is no failure. */
+function hasFailedLast({ stored: { runs = [] } }: Job): boolean {
+  const last = runs.find(({ state }) => state !== 'RUNNING');
+  return last !== undefined && last.state !== 'SUCCEEDED' && last.state !== 'STOPPED';
+}
+
 export const JOB_METRICS: readonly Metric<Source>[] = [
   byRole('mete_jobs_active', 'Jobs that have not ended.', ({ jobs }) => jobs),
   byRole(
@@ -103,9 +109,15 @@ export const JOB_METRICS: readonly Metric<Source>[] = [
   ),
   counter(
     'mete_service_restarts_total',
-    'Ended tasks of the current instances of a service.',
+    'Tasks of a service that have exited or were lost under this leader.',
     OF_JOB,
-    each('services', ({ job }) => restartsIn(job)),
+    each('services', ({ job }) => job.restarts ?? 0),
+  ),
+  gauge(
+    'mete_schedule_failing',
+    '1 if the last run of a schedule has failed, or was missed, skipped or replaced.',
+    OF_JOB,
+    each('schedules', ({ job }) => Number(hasFailedLast(job))),
   ),
   gauge(
     'mete_schedule_last_success_timestamp_seconds',

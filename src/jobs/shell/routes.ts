@@ -282,8 +282,10 @@ const READS: Readonly<Record<string, Handler>> = {
       may_delete_volumes: session.mayDeleteVolumes(found),
       may_view_tasks: session.mayViewTasks(found),
     };
-    const isWhole = session.mayReadSecrets(found);
-    respondJson(exchange, isWhole ? view : { ...view, spec: withoutSecrets(view.spec), previous: null });
+    if (session.mayReadSecrets(found)) return respondJson(exchange, view);
+
+    const versions = view.versions?.map(({ changes: _changes, ...version }) => version);
+    respondJson(exchange, { ...view, spec: withoutSecrets(view.spec), previous: null, versions });
   },
 };
 

@@ -143,7 +143,9 @@ export class JobSession {
     if (blocked !== '') {
       return answer(409, `${call.name} could not start again: ${blocked}; take it over with mete apply`);
     }
-    this.jobs.call(isSigned ? this.client : { principal }, call, answer);
+
+    const made = call.type === 'ROLLBACK' && !isSigned ? { ...call, by: this.client.principal ?? '' } : call;
+    this.jobs.call(isSigned ? this.client : { principal }, made, answer);
   }
 
   /** The jobs of other principals that a call takes over with their instances and volumes. */

@@ -76,6 +76,11 @@ export type StoredVolume = Type.Static<typeof storedVolume>;
 /** Only in entries of the registry (shared-parts.ts). */
 const shared = since(5, optional(list(text('Id.'), 'Entries with further fields of `spec`.')));
 
+const deployedBy = since(
+  6,
+  optional(text('Who deployed this version, if not the principal of the job; empty: nobody known.')),
+);
+
 export const storedVersion = object(
   {
     revision: since(4, integer('Its last revision.')),
@@ -84,6 +89,7 @@ export const storedVersion = object(
     credential: optional(text('The `credential` of the job when it had this version.')),
     replacedMs: timeMs('When the next version took its place.', 'replaced'),
     shared,
+    deployedBy,
   },
   'A former version of a job.',
 );
@@ -146,6 +152,7 @@ export const storedJob = object(
       optional(map(text('Principal.'), 'By task id: whose framework has a task from before a takeover.')),
     ),
     shared,
+    deployedBy,
   },
   'A job.',
 );

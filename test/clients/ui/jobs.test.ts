@@ -83,6 +83,35 @@ describe('jobs in the web UI', { skip: NO_BROWSER }, () => {
     assert.deepEqual(complaints, []);
   });
 
+  test('a service has addresses and changes; its task has its usage and user, and leads back', async (t) => {
+    const ground = await openGround();
+    t.after(() => ground.close());
+    const cluster = await startCluster(ground, PORTABLE, {
+      agents: 1,
+      resources: 'cpus:2;mem:512;ports:[31040-31049]',
+      agentFlags: ['--no-switch-user'],
+    });
+    const shop = { restart: 'always', ports: ['http'], shutdownDelay: '0s' };
+    for (const command of ['sleep 600', 'sleep 601']) await cluster.request('ops', '/jobs/shop', { ...shop, command });
+    await ground.succeed(['wait', '--master', cluster.master, 'shop']);
+
+    const { page } = await visit(browser, `http://${cluster.master}/#/jobs/shop`);
+    t.after(() => page.close());
+    await page.getByText('command: sleep 600 → sleep 601').waitFor();
+    await page.getByText(/:3104\d \(http\)/).waitFor();
+
+    await page.getByRole('link', { name: /^shop\.0/ }).click();
+    await page.getByText('the user of the agent').waitFor();
+    await page.getByText('CPU usage').waitFor();
+    await page.getByRole('link', { name: 'shop', exact: true }).click();
+    await page.getByRole('link', { name: /S0$/ }).click();
+    await page.getByText(/ of 512.MB, /).waitFor();
+
+    await page.getByRole('link', { name: 'Cluster', exact: true }).click();
+    await page.getByRole('cell', { name: 'leading' }).waitFor();
+    await ground.succeed(['stop', '--master', cluster.master, 'shop']);
+  });
+
   test('shows the output of all instances in one view, as text, and follows it', async (t) => {
     const ground = await openGround();
     t.after(() => ground.close());

@@ -174,3 +174,43 @@ test('the late response to a notification of a deleted job does not count for a 
   on.advance(60_000);
   assert.equal(on.notified.length, before + 1);
 });
+
+test('a version says what it has changed, without the values of variables, and who has restored it', () => {
+  const on = new ControlledCluster(1);
+  deploy(on, { env: { KEY: 'a' } });
+  deploy(on, { env: { KEY: 'b' }, command: 'v2' });
+  on.call({ type: 'ROLLBACK', name: 'web', by: 'carol' });
+  on.failOver();
+  on.advance(30_000);
+
+  const [current] = on.view().versions!;
+  assert.equal(current!.deployed_by, 'carol');
+  assert.deepEqual(current!.changes, [
+    { field: 'command', before: 'v2', after: 'v1' },
+    { field: 'env', before: '["KEY"]', after: '["KEY"]' },
+  ]);
+
+  deploy(on, { command: 'v3' });
+  assert.deepEqual(
+    on.view().versions!.map(({ deployed_by: by }) => by),
+    [null, 'carol', null],
+  );
+});
+
+test('a service whose agents are awaited is not shown as running', () => {
+  const on = new ControlledCluster(1);
+  deploy(on, { count: 2, health: { type: 'command', command: 'true' } });
+  assert.equal(on.job().state, 'RUNNING');
+
+  on.cluster.crashAgent('a1');
+  on.failOver();
+  on.advance(5000);
+  assert.deepEqual([on.job().state, on.job().message], ['STARTING', 'instance 0 waits for its agent to reregister']);
+});
+
+test('a healthy instance does not show the message of a failed attempt', () => {
+  const on = new ControlledCluster(1);
+  deploy(on, { labels: ends('fail', 20_000) });
+  const { healthy, failures, message } = on.view().instances[0]!;
+  assert.deepEqual([healthy, failures, message], [true, 1, '']);
+});

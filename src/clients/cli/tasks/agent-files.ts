@@ -6,7 +6,7 @@ import type { PrincipalSecret } from '../../../platform/settings/credentials.js'
 import type { AgentReader } from '../../../framework/task/shell/agent-reader.js';
 import type { LogSource } from '../../../platform/http/log-reader.js';
 import { readRemoteFile, readRemoteLog, StatusError, type TakeData } from '../../../platform/http/read-remote-file.js';
-import type { ShortOutputJson } from '../../../protocol/agent-responses.js';
+import type { AgentStateJson, ShortOutputJson } from '../../../protocol/agent-responses.js';
 import type { AgentJson, FileJson } from '../../../protocol/master-responses.js';
 import { sendRequest } from '../../../platform/tls/fetch.js';
 import { explainTls } from '../../../platform/tls/tls-errors.js';
@@ -30,11 +30,15 @@ export interface AgentFiles extends LogSource {
 }
 
 export interface AgentOutputs {
+  readState(): Promise<AgentStateJson | null>;
   /** The outputs in the directories of tasks; null for each that must be read as files, as on an older agent. */
   readShort(directories: readonly string[]): Promise<readonly (ShortOutputJson | null)[]>;
 }
 
 const TIMEOUT_MS = 10_000;
+
+/** The state only adds details, so an agent that cannot be reached must not delay a command for long. */
+const STATE_TIMEOUT_MS = 1500;
 
 async function requestJson(
   url: string,
@@ -42,10 +46,11 @@ async function requestJson(
   tls: TlsIdentity | null,
   pool?: Agent,
   body?: object,
+  timeoutMs = TIMEOUT_MS,
 ): Promise<unknown> {
   const headers = authorization === undefined ? {} : { authorization };
   const post = body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) };
-  const deadline = deadlineAfter(TIMEOUT_MS);
+  const deadline = deadlineAfter(timeoutMs);
   deadline.start();
   try {
     const response = await sendRequest(tls, url, { ...post, headers, signal: deadline.signal, server: 'agent', pool });
@@ -121,9 +126,16 @@ export function filesOfAgent(
     throw last!;
   };
   /** Null if the agent responds with one of the statuses `missing`. */
-  const json = async <T>(path: string, missing: readonly number[], body?: object): Promise<T | null> => {
+  const json = async <T>(
+    path: string,
+    missing: readonly number[],
+    body?: object,
+    timeoutMs?: number,
+  ): Promise<T | null> => {
     try {
-      return (await send((server, auth) => requestJson(`${scheme}://${server}${path}`, auth, tls, pool, body))) as T;
+      return (await send((server, auth) =>
+        requestJson(`${scheme}://${server}${path}`, auth, tls, pool, body, timeoutMs),
+      )) as T;
     } catch (error) {
       if (error instanceof MeteError && error.cause instanceof StatusError && missing.includes(error.cause.status)) {
         return null;
@@ -138,6 +150,7 @@ export function filesOfAgent(
       const found = await json<{ offset: number }>(`/files/read?${queryOf(path)}&offset=-1`, [400, 404]);
       return found === null ? null : found.offset;
     },
+    readState: () => json<AgentStateJson>('/state', [404], undefined, STATE_TIMEOUT_MS),
     async readShort(directories) {
       const found = await json<{ outputs: (ShortOutputJson | null)[] }>('/files/outputs', [404], { directories });
       return found?.outputs ?? directories.map(() => null);

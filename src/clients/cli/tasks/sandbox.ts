@@ -23,7 +23,7 @@ async function agentOf(request: MasterClient, { slave_id, hostname, port }: Task
   return (await readAgents(request)).find((agent) => agent.hostname === hostname && agent.port === port);
 }
 
-async function filesOfTask(
+export async function filesOfTask(
   request: MasterClient,
   { credential, tls }: AgentAccess,
   task: TaskJson,

@@ -3,10 +3,12 @@ import { hostPort } from '../../../base/host-port.js';
 import { agentState } from '../../columns/agents.js';
 import { resourceText } from '../../columns/column.js';
 import { frameworkState } from '../../columns/frameworks.js';
-import { networksOf, reasonOf } from '../../columns/tasks.js';
+import { jobNameOf } from '../../columns/jobs.js';
+import { networksOf, reasonOf, userText } from '../../columns/tasks.js';
+import type { AgentStateJson } from '../../../protocol/agent-responses.js';
 import type { AgentJson, FrameworkJson, TaskJson } from '../../../protocol/master-responses.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
-import { clientOf, type ShowFlags } from '../client-flags.js';
+import { accessOf, clientOf, type ShowFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { showJob } from '../jobs/managed/show.js';
 import { readingOnce } from '../lookup/find-object.js';
@@ -18,6 +20,7 @@ import { ageText, clockText, factLines, timeText } from '../object-text.js';
 import { printTable } from '../table.js';
 import { showCluster } from './cluster-status.js';
 import { findRun } from './find-run.js';
+import { filesOfTask } from './sandbox.js';
 import { presentRun, runsCalled } from './task-runs.js';
 import { FAILED, searchTasks, taskTable } from './task-table.js';
 
@@ -63,7 +66,7 @@ function portsOf(task: TaskJson): string {
     .join(', ');
 }
 
-function taskStatus(task: TaskJson, { terminal }: CommandContext): string {
+function taskStatus(task: TaskJson, agent: AgentStateJson | null, { terminal }: CommandContext): string {
   const { hostname, port } = task;
   const facts = factLines(
     [
@@ -71,6 +74,7 @@ function taskStatus(task: TaskJson, { terminal }: CommandContext): string {
       ['Name', task.name],
       ['State', task.state],
       ['Reason', reasonOf(task)],
+      ['Job', jobNameOf(task)],
       ['Framework', `${task.framework_name} (${task.framework_id})`],
       [
         'Agent',
@@ -78,7 +82,7 @@ function taskStatus(task: TaskJson, { terminal }: CommandContext): string {
       ],
       ['Executor', task.executor_id],
       ['Role', task.role],
-      ['User', task.user],
+      ['User', userText(task, agent)],
       ['Resources', resourceText(task.resources)],
       ['Image', imageOf(task)],
       ['Address', addressOf(task)],
@@ -145,12 +149,16 @@ async function agentStatus(agent: AgentJson, request: MasterClient, context: Com
   return facts + taskTable('Tasks', await searchTasks(request, 'active', { slave_id: agent.id }), context);
 }
 
-function statusOf(
+async function statusOf(
   object: ClusterObject<'task' | 'framework' | 'agent'>,
   request: MasterClient,
+  flags: ShowFlags,
   context: CommandContext,
-): string | Promise<string> {
-  if (object.kind === 'task') return taskStatus(object.record, context);
+): Promise<string> {
+  if (object.kind === 'task') {
+    const reading = filesOfTask(request, accessOf(flags, context), object.record).then((agent) => agent.readState());
+    return taskStatus(object.record, await reading.catch(() => null), context);
+  }
   if (object.kind === 'framework') return frameworkStatus(object.record, request, context);
   return agentStatus(object.record, request, context);
 }
@@ -164,5 +172,5 @@ export async function showStatus(text: string | undefined, flags: ShowFlags, con
   if (job !== null && task === undefined) return showJob(job.name, flags, context);
   const object = await findShown(request, task?.id ?? text, context);
   if (flags.json === true) context.out(JSON.stringify({ kind: object.kind, ...object.record }, null, 2));
-  else context.out(await statusOf(object, request, context));
+  else context.out(await statusOf(object, request, flags, context));
 }

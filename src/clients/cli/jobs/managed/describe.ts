@@ -1,5 +1,6 @@
 /** Texts for jobs: their progress, and what a change of a job file changes. */
-import { notifyText, shownState } from '../../../columns/jobs.js';
+import { shownState } from '../../../columns/jobs.js';
+import { changeOf, changeText } from '../../../../protocol/job-changes.js';
 import type { JobSpec } from '../../../../protocol/messages/job.js';
 import type { CommandContext } from '../../context.js';
 import { printableCell } from '../../table.js';
@@ -18,27 +19,11 @@ export function jobLine(job: JobSummary): string {
   return printableCell(`${job.name}: ${shownState(job)}, ${progressText(job)}${message}`);
 }
 
-function valueText(value: unknown): string {
-  if (value === undefined) return 'none';
-  return typeof value === 'string' ? value : JSON.stringify(value);
-}
-
-/** Variables and the address of a webhook may be secret, and files long: only names are shown. */
-function shownValue(spec: JobSpec | null, field: string): unknown {
-  if (field === 'env') return spec?.env && Object.keys(spec.env);
-  if (field === 'files') return spec?.files?.map(({ name }) => name);
-  if (field === 'script') return spec?.script && `${spec.script.trimEnd().split('\n').length} lines`;
-  if (field === 'notify') return spec?.notify && notifyText(spec);
-  return spec?.[field as keyof JobSpec];
-}
-
 /** One line for each field that differs. */
 export function changeLines(before: JobSpec | null, after: JobSpec, fields: readonly string[]): string[] {
   return fields.map((name) => {
-    const old = valueText(shownValue(before, name));
-    const next = valueText(shownValue(after, name));
-    const change = before === null ? next : old === next ? 'values change' : `${old} → ${next}`;
-    return `  ${name}: ${printableCell(change)}`;
+    const change = changeOf(before, after, name);
+    return `  ${printableCell(before === null ? `${name}: ${change.after}` : changeText(change))}`;
   });
 }
 

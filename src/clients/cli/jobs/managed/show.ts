@@ -187,13 +187,16 @@ function instanceTable({ instances, service, spec }: JobView, terminal: Terminal
 }
 
 function versionTable({ versions = [], spec }: JobView, terminal: TerminalSize): string {
-  const rows = versions.map(({ revision, healthy, replaced, fields }) => [
+  const hasPrincipals = versions.some(({ deployed_by: by }) => typeof by === 'string');
+  const rows = versions.map(({ revision, healthy, replaced, fields, deployed_by: by }) => [
     String(revision),
     healthy ? 'yes' : 'no',
     replaced === null ? 'current' : `${ageText(replaced)} ago`,
     fields.join(', '),
+    by ?? '',
   ]);
-  return printTable(['REVISION', provenTitle(spec).toUpperCase(), 'REPLACED', 'DIFFERS IN'], rows, terminal);
+  const head = ['REVISION', provenTitle(spec).toUpperCase(), 'REPLACED', 'DIFFERS IN'];
+  return printTable(hasPrincipals ? [...head, 'DEPLOYED BY'] : head, rows, terminal);
 }
 
 const OBSTACLE_TEXTS: Partial<Record<RangeObstacle, string>> = {
