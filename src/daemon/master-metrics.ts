@@ -1,4 +1,4 @@
-/** The metrics of a master at `/metrics`. A standby has those of its process, and of its part in the election. */
+/** The metrics of a master at `/metrics`. Only the leader has those of the cluster. */
 import { JOB_METRICS, type JobFigures } from '../jobs/shell/metrics.js';
 import type { MasterState } from '../master/core/state.js';
 import type { RegistrySpace } from '../platform/storage/registrar.js';
@@ -13,8 +13,9 @@ import {
 } from '../platform/telemetry/typed-metrics.js';
 import type { MasterJson } from '../protocol/master-responses.js';
 import { fromMilli } from '../resources/amount.js';
+import type { ProbedFigures } from './master-probes.js';
 
-export interface MasterFigures extends ProcessFigures {
+export interface MasterFigures extends ProcessFigures, ProbedFigures {
   /** Null unless the master leads. */
   readonly state: MasterState | null;
   readonly isContending: boolean;
@@ -102,6 +103,27 @@ export const MASTER_METRICS: readonly Metric<MasterFigures>[] = [
   ),
   gauge('mete_registry_full', '1 while a write waits for space.', [], ({ registry }) =>
     registry === null ? [] : Number(registry.isFull),
+  ),
+  gauge(
+    'mete_election_server_up',
+    '1 if a member of etcd responds, and has a quorum.',
+    ['server'],
+    ({ electionServers }) => [...electionServers].map(([server, isUp]) => [Number(isUp), server]),
+  ),
+  gauge(
+    'mete_master_disk_used_ratio',
+    'Used share of the disk of work_dir, history_dir or store.',
+    ['setting'],
+    ({ disks }) => disks,
+  ),
+  gauge('mete_store_failing', '1 if this master cannot read or write the file store.', [], ({ store }) =>
+    store === null ? [] : Number(store.isFailing),
+  ),
+  gauge(
+    'mete_backup_last_success_timestamp_seconds',
+    'The last complete backup, as noted in the file store; 0 if there was none.',
+    [],
+    ({ store }) => (store?.backupMs === undefined ? [] : store.backupMs / 1000),
   ),
   ...JOB_METRICS,
   ...PROCESS_METRICS,

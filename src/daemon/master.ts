@@ -143,6 +143,7 @@ async function startIn(
     allocator: allocatorOptions(config),
     core: { ...coreOptions(config), flags },
     version: packageVersion(),
+    workDir: config.workDir,
     journal: config.journal,
     jobs: config.jobs,
     store,

@@ -46,6 +46,7 @@ import { DEFAULT_JOB_BUDGET, type JobBudget, principalBudgetBytes, totalBudgetBy
 import { jobFiguresOf } from '../jobs/shell/metrics.js';
 import { MetricsExporter, type ReloadFailures } from '../platform/telemetry/typed-metrics.js';
 import { MASTER_DURATIONS, MASTER_METRICS } from './master-metrics.js';
+import { createProbes } from './master-probes.js';
 import { DriverTokens } from '../jobs/shell/driver-tokens.js';
 import { createJobControllers, type JobControllersOptions } from '../jobs/shell/job-controllers.js';
 import { JobPolicy, type Trust } from '../jobs/shell/policy.js';
@@ -97,6 +98,8 @@ export interface MasterOptions {
   readonly jobBudget?: JobBudget;
   /** The history of ended tasks on disk; absent: none. */
   readonly history?: HistorySettings | undefined;
+  /** The metrics report how full its disk is. */
+  readonly workDir?: string | undefined;
   /** Path of the event journal. */
   readonly journal?: string | undefined;
   readonly log: LogFunction;
@@ -406,10 +409,19 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     state.allocator.close();
   };
   const leadershipStatus = (): LeadershipStatus => leadership.status();
-  const printMetrics = (): Promise<string> => {
+  const probe = createProbes({
+    workDir: options.workDir,
+    historyDir: options.history?.directory,
+    store: options.store?.backend,
+    election: options.election,
+    log,
+  });
+  const printMetrics = async (): Promise<string> => {
+    const probed = await probe();
     const space = registrar?.space?.();
     const { jobBudget = DEFAULT_JOB_BUDGET, tls = null } = options;
     return exporter.print({
+      ...probed,
       tls,
       reloadFailures: options.reloadFailures,
       state: leadershipStatus().type === 'leading' ? state : null,

@@ -1,103 +1,170 @@
-/** The shipped alert rules and dashboard, with a real Prometheus and a cluster in trouble. */
+/** The shipped alert rules and dashboard, with a real Prometheus and a cluster that gets into every kind of trouble. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { startAgent, startMaster } from '../../src/index.js';
 import { sendRequest } from '../../src/platform/tls/fetch.js';
 import { Tls } from '../../src/platform/tls/tls.js';
+import { mete } from '../clients/cli/run-mete.js';
+import { NO_ETCD, startEtcd } from '../platform/ha/etcd-server.js';
 import { createServerProcess, freePorts, hasProgram, missing } from '../platform/ha/server-process.js';
 import { testAuthority } from '../platform/tls/certs.js';
 import { until, waitFor } from '../wait.js';
 
-const skip = hasProgram('prometheus') && hasProgram('promtool') ? false : missing('Prometheus is not installed');
+const skip = hasProgram('prometheus') && hasProgram('promtool') ? NO_ETCD : missing('Prometheus is not installed');
 
 const example = (name: string): string =>
   readFileSync(new URL(`../../docs/examples/monitoring/${name}`, import.meta.url), 'utf8');
 
-interface Series {
-  readonly metric: Readonly<Record<string, string>>;
+/** The rules as shipped, but without their minutes and hours of waiting, and with any use counting as nearly full. */
+const RULES = example('alerts.yml')
+  .replace(/for: \w+/g, 'for: 0s')
+  .replace('> 3600', '> 1')
+  .replace(/> 0\.\d+/g, '> 0');
+
+const SMALL = { resources: { cpus: 0.1, mem: 32 } };
+const JOBS = [
+  { name: 'checkout', restart: 'always', command: 'exit 1', ...SMALL },
+  { name: 'huge', role: 'lab', command: 'true', resources: { cpus: 9999 } },
+  { name: 'yearly', schedule: '0 0 1 1 *', command: 'false', ...SMALL },
+];
+
+async function startPrometheus(directory: string, ca: string, targets: readonly string[]) {
+  const [rules, config] = [join(directory, 'alerts.yml'), join(directory, 'prometheus.yml')];
+  const scrape = { job_name: 'mete', scheme: 'https', tls_config: { ca_file: ca }, static_configs: [{ targets }] };
+  const global = { scrape_interval: '3s', evaluation_interval: '1s' };
+  writeFileSync(rules, RULES);
+  writeFileSync(config, JSON.stringify({ global, rule_files: [rules], scrape_configs: [scrape] }));
+
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const has = async (expr: string): Promise<boolean> => {
+    const response = await fetch(`http://${address}/api/v1/query?query=${encodeURIComponent(expr)}`);
+    return ((await response.json()) as { data: { result: unknown[] } }).data.result.length > 0;
+  };
+  const flags = [`--config.file=${config}`, `--web.listen-address=${address}`, `--storage.tsdb.path=${directory}/data`];
+  const server = createServerProcess(['prometheus', ...flags], () => has('1').catch(() => false));
+  await server.start();
+  return { has, close: () => server.kill() };
 }
 
-test(
-  'alerts fire for a stuck queue, a crash loop, a lost agent, an expiring certificate and a failed reload',
-  { skip },
-  async (t) => {
-    const authority = testAuthority(t);
-    // It expires after a day.
-    const files = authority.issue('m1');
-    const secure = { tlsCert: files.cert, tlsKey: files.key, tlsCa: files.ca };
-    const master = await startMaster({ port: 0, ...secure });
-    const [agent, lost] = await Promise.all([1, 2].map(() => startAgent({ master: master.address, ...secure })));
-    t.after(() => agent!.close().finally(() => master.close()));
-    const tls = new Tls(files);
-    const read = async (url: string): Promise<string> => (await sendRequest(tls, url)).text();
-    await until(async () => (await read(`${master.url}/metrics`)).includes('mete_agents{state="connected"} 2'));
-    await lost!.close();
+test('each alert fires for its fault, and not on a healthy cluster', { skip }, async (t) => {
+  const opened: { close(): Promise<unknown> }[] = [];
+  const open = async <T extends (typeof opened)[number]>(starting: Promise<T>): Promise<T> => {
+    opened.unshift(await starting);
+    return starting;
+  };
+  t.after(async () => {
+    for (const part of opened) await part.close();
+  });
 
-    const jobs = [
-      { name: 'checkout', restart: 'always', command: 'exit 1', resources: { cpus: 0.1, mem: 32 } },
-      { name: 'huge', role: 'lab', command: 'true', resources: { cpus: 9999 } },
-      { name: 'yearly', schedule: '0 0 1 1 *', command: 'true' },
-    ];
-    const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ jobs }) };
-    assert.equal((await sendRequest(tls, `${master.url}/apply`, post)).status, 200);
+  const authority = testAuthority(t);
+  const { directory } = authority;
+  // It expires after a day.
+  const files = authority.issue('m1');
+  const secure = { tlsCert: files.cert, tlsKey: files.key, tlsCa: files.ca };
+  const tls = new Tls(authority.issue('alice'));
+  const read = async (url: string): Promise<string> => (await sendRequest(tls, url)).text();
 
-    writeFileSync(files.key, 'no key');
+  const etcd = await open(startEtcd('--quota-backend-bytes', String(2 * 2 ** 20)));
+  const [store, acls] = [join(directory, 'store'), join(directory, 'acls.json')];
+  writeFileSync(acls, '{}');
+  const ofMasters = { ...secure, port: 0, zk: etcd.url('/mete'), store };
+  const leader = await open(startMaster({ ...ofMasters, acls }));
+  await until(async () => (await read(`${leader.url}/metrics`)).includes('\nmete_master_leading 1'));
+  const standby = await open(startMaster({ ...ofMasters, acls: '{}' }));
+  const agent = await open(startAgent({ ...secure, master: leader.address }));
+  const lost = await open(startAgent({ ...secure, master: leader.address }));
 
-    // The rules as shipped, but without their minutes and hours of waiting.
-    const [rules, config] = [join(authority.directory, 'alerts.yml'), join(authority.directory, 'prometheus.yml')];
-    writeFileSync(
-      rules,
-      example('alerts.yml')
-        .replace(/for: \w+/g, 'for: 0s')
-        .replace('> 3600', '> 1'),
-    );
-    const targets = [{ targets: [master.address, agent!.address] }];
-    const scrape = { job_name: 'mete', scheme: 'https', tls_config: { ca_file: files.ca }, static_configs: targets };
-    const global = { scrape_interval: '3s', evaluation_interval: '1s' };
-    writeFileSync(config, JSON.stringify({ global, rule_files: [rules], scrape_configs: [scrape] }));
-    const address = `127.0.0.1:${(await freePorts(1))[0]}`;
-    const query = async (expr: string): Promise<Series[]> => {
-      const response = await fetch(`http://${address}/api/v1/query?query=${encodeURIComponent(expr)}`);
-      return ((await response.json()) as { data: { result: Series[] } }).data.result;
-    };
-    const flags = [
-      `--config.file=${config}`,
-      `--web.listen-address=${address}`,
-      `--storage.tsdb.path=${authority.directory}/data`,
-    ];
-    const prometheus = createServerProcess(['prometheus', ...flags], () =>
-      query('1').then(
-        () => true,
-        () => false,
-      ),
-    );
-    try {
-      await prometheus.start();
-      for (const labels of [
-        'alertname="MeteQueueStuck",role="lab"',
-        'alertname="MeteServiceFailing",name="checkout"',
-        'alertname="MeteAgentMissing"',
-        'alertname="MeteReloadFailed",part="certificates"',
-        `alertname="MeteCertificateExpiring",certificate="own",instance="${master.address}"`,
-        `alertname="MeteCertificateExpiring",certificate="own",instance="${agent!.address}"`,
-      ]) {
-        await waitFor(labels, async () => (await query(`ALERTS{alertstate="firing",${labels}}`)).length > 0);
-      }
+  const post = (path: string, body: object = {}) => {
+    const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
+    return sendRequest(tls, leader.url + path, request);
+  };
+  const portOf = ({ address }: { address: string }): number => Number(address.split(':')[1]);
 
-      const { panels } = JSON.parse(example('dashboard.json')) as { panels: { targets: { expr: string }[] }[] };
-      for (const { expr } of panels.flatMap((panel) => panel.targets)) {
-        await waitFor(expr, async () => (await query(expr)).length > 0);
-      }
-    } finally {
-      await prometheus.kill();
-    }
+  const { has } = await open(
+    startPrometheus(
+      directory,
+      files.ca,
+      [leader, standby, agent, lost].map(({ address }) => address),
+    ),
+  );
+  const unseen = new Set(RULES.match(/(?<=alert: )\w+/g));
+  const fires = async (name: string, labels = ''): Promise<void> => {
+    await waitFor(name, () => has(`ALERTS{alertstate="firing",alertname="${name}",${labels}}`));
+    unseen.delete(name);
+  };
 
-    assert.match(await read(`${master.url}/jobs/checkout`), /"failing":\{"restarts":\d+\}/);
-    for (const { url } of [master, agent!]) {
-      execFileSync('promtool', ['check', 'metrics'], { input: await read(`${url}/metrics`) });
-    }
-  },
-);
+  await fires('MeteBackupOld');
+  assert.equal(
+    (await mete('registry', 'backup', join(directory, 'backup'), '--zk', ofMasters.zk, '--store', store)).code,
+    0,
+  );
+  await waitFor('no other alert', async () => !(await has('ALERTS{alertname!~".*(Filling|Expiring)"}')));
+  for (const { address } of [leader, agent])
+    await fires('MeteCertificateExpiring', `certificate="own",instance="${address}"`);
+  await fires('MeteAgentDiskFilling');
+  await fires('MeteMasterDiskFilling', 'setting="store"');
+
+  await lost.close();
+  assert.equal((await post('/apply', { jobs: JOBS })).status, 200);
+  assert.equal((await post('/jobs/yearly/restart')).status, 200);
+  await fires('MeteAgentMissing');
+  await fires('MeteQueueStuck', 'role="lab"');
+  await fires('MeteServiceFailing', 'name="checkout"');
+  await fires('MeteServiceDegraded', 'name="checkout"');
+  await fires('MeteScheduleFailing', 'name="yearly"');
+  await fires('MeteRegistryFilling');
+  await fires('MetePrincipalBudgetFilling', 'principal="alice"');
+  assert.match(await read(`${leader.url}/jobs/checkout`), /"failing":\{"restarts":\d+\}/);
+
+  const { panels } = JSON.parse(example('dashboard.json')) as { panels: { targets: { expr: string }[] }[] };
+  for (const { expr } of panels.flatMap((panel) => panel.targets)) await waitFor(expr, () => has(expr));
+  for (const { url } of [leader, agent])
+    execFileSync('promtool', ['check', 'metrics'], { input: await read(`${url}/metrics`) });
+
+  writeFileSync(
+    acls,
+    JSON.stringify({ register_frameworks: [{ principals: { type: 'NONE' }, roles: { values: ['lab'] } }] }),
+  );
+  await open(startAgent({ ...secure, master: leader.address, port: portOf(lost), minFreeDisk: '1000TB' }));
+  await fires('MeteJobsRefused', 'role="lab"');
+  await fires('MeteAclsDiffer', `master="${standby.address}"`);
+  await fires('MeteAgentDiskFull', `instance="${lost.address}"`);
+
+  await standby.close();
+  await fires('MeteTargetDown', `instance="${standby.address}"`);
+  await fires('MeteNoStandby');
+
+  const dead = await open(startEtcd());
+  await dead.kill();
+  await open(startMaster({ ...ofMasters, port: portOf(standby), zk: dead.url('/mete') }));
+  writeFileSync(files.key, 'no key');
+  await fires('MeteMasterNotContending', `instance="${standby.address}"`);
+  await fires('MeteElectionServerDown', `server="127.0.0.1:${dead.port}"`);
+  await fires('MeteReloadFailed', 'part="certificates"');
+
+  // Opening a pipe without a writer blocks, as a call to a silent file server does.
+  const pipe = join(store, 'last-backup');
+  rmSync(pipe);
+  execFileSync('mkfifo', [pipe]);
+  try {
+    await fires('MeteFileSystemHung');
+    await fires('MeteStoreFailing');
+  } finally {
+    const writer = openSync(pipe, 'r+');
+    rmSync(pipe);
+    closeSync(writer);
+  }
+
+  await assert.rejects(async () => {
+    for (let key = 0; ; key++) await etcd.control('put', `/other/${key}`, 'x'.repeat(100_000));
+  });
+  void post('/jobs/huge/stop').catch(() => undefined);
+  await fires('MeteRegistryFull');
+
+  await etcd.kill();
+  await fires('MeteNoLeader');
+  assert.deepEqual([...unseen], []);
+});

@@ -7,6 +7,36 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'No master leads.'
+      - alert: MeteTargetDown
+        expr: up{job="mete"} == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The master or agent {{ $labels.instance }} does not respond.'
+      - alert: MeteNoStandby
+        expr: mete_master_standbys == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'No master could take over from the leader.'
+      - alert: MeteMasterNotContending
+        expr: mete_master_contending == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The master {{ $labels.instance }} runs, but is not in the election.'
+      - alert: MeteElectionServerDown
+        expr: min by (server) (mete_election_server_up) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A master cannot use the member {{ $labels.server }} of etcd.'
+      - alert: MeteAclsDiffer
+        expr: mete_master_acls_differ == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The ACLs of {{ $labels.master }} differ from those of the leader.'
       - alert: MeteAgentMissing
         expr: mete_agents{state!="connected"} > 0
         for: 5m
@@ -31,6 +61,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The service {{ $labels.name }} has only {{ $value }} healthy instances.'
+      - alert: MeteScheduleFailing
+        expr: mete_schedule_failing == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The last run of {{ $labels.name }} has failed or did not start; mete job says why.'
       - alert: MeteJobsRefused
         expr: mete_jobs_refused > 0
         for: 5m
@@ -55,6 +91,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Jobs take {{ $value | humanizePercentage }} of their budget.'
+      - alert: MetePrincipalBudgetFilling
+        expr: mete_principal_jobs_size_bytes / ignoring (principal) group_left mete_principal_jobs_budget_bytes > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The jobs of {{ $labels.principal }} take {{ $value | humanizePercentage }} of their budget.'
       - alert: MeteRegistryFull
         expr: mete_registry_full == 1
         for: 1m
@@ -67,3 +109,33 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The disk of {{ $labels.instance }} is {{ $value | humanizePercentage }} full.'
+      - alert: MeteAgentDiskFull
+        expr: mete_agent_disk_pressure == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The agent {{ $labels.instance }} gets no new tasks, because its disk is nearly full.'
+      - alert: MeteMasterDiskFilling
+        expr: mete_master_disk_used_ratio > 0.85
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The disk of {{ $labels.setting }} on {{ $labels.instance }} is {{ $value | humanizePercentage }} full.'
+      - alert: MeteFileSystemHung
+        expr: mete_file_system_hung == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'A disk or shared folder of {{ $labels.instance }} does not respond.'
+      - alert: MeteStoreFailing
+        expr: mete_store_failing == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} cannot use the file store; its log says why.'
+      - alert: MeteBackupOld
+        expr: time() - max(mete_backup_last_success_timestamp_seconds) > 2 * 86400
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: 'No backup has succeeded in the last two days.'

@@ -30,6 +30,8 @@ export interface Election {
   watch(listener: (leader: MasterInfo | null) => void): () => void;
   /** The masters that contend now. Throws if the servers do not respond. Absent: there are no other masters. */
   candidates?(): Promise<MasterInfo[]>;
+  /** By address: whether a server responds and has a quorum. Absent: they are not checked. */
+  checkServers?(): Promise<Map<string, boolean>>;
   /** Closes the session, which ends all candidacies at once. */
   close(): Promise<void>;
 }

@@ -8,6 +8,7 @@
  */
 import type { Etcd3, IKeyValue, ILeaseKeepAliveResponse } from 'etcd3';
 import { createBackoff } from '../../base/backoff.js';
+import { printServer } from '../../base/ensemble-url.js';
 import { sleep } from '../../base/wait.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
 import { MASTER_ENTRY, parseMasterEntry, printMasterEntry } from '../../protocol/stored/master-znode.js';
@@ -66,6 +67,17 @@ export class EtcdElection implements Election {
   async candidates(): Promise<MasterInfo[]> {
     const { kvs } = await this.client.retry(this.callTimeoutMs, (api) => api.getAll().prefix(this.prefix).exec());
     return kvs.map(({ key, value }) => parseMasterEntry({ name: key.toString(), form: 'json' }, value));
+  }
+
+  async checkServers(): Promise<Map<string, boolean>> {
+    const { url, tls } = this.options;
+    const checks = url.servers.map(async (server) => {
+      const client = new EtcdClient({ ...url, servers: [server] }, this.callTimeoutMs, tls);
+      const response = await client.call((api) => api.get(this.prefix).exec()).catch(() => null);
+      client.close();
+      return [printServer(server), response !== null] as const;
+    });
+    return new Map(await Promise.all(checks));
   }
 
   private async detectLeader(): Promise<void> {

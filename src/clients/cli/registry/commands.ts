@@ -7,7 +7,7 @@ import { counted } from '../../../base/counted.js';
 import { type EnsembleUrl, printEnsembleUrl } from '../../../base/ensemble-url.js';
 import { renameSync } from 'node:fs';
 import type { Command } from 'commander';
-import { invalid, MeteError } from '../../../base/errors.js';
+import { errorMessage, invalid, MeteError } from '../../../base/errors.js';
 import { hostPort } from '../../../base/host-port.js';
 import type { RegistryBackend, RegistryImage } from '../../../base/registry-backend.js';
 import { withTimeout } from '../../../base/wait.js';
@@ -19,6 +19,7 @@ import { openRegistryAt } from '../../../platform/ha/open-registry.js';
 import { readRegistry, RegistryForm, type StoredRegistry } from '../../../protocol/stored/registry-form.js';
 import { lmdbPlaces, openLmdbBackend, readLmdbRegistry } from '../../../platform/storage/lmdb-backend.js';
 import { printRoundBytes } from '../../../base/size.js';
+import { markBackup } from '../../../jobs/shell/store/backup-mark.js';
 import { referencesOf } from '../../../jobs/shell/store/references.js';
 import type { ObjectBackend } from '../../../platform/storage/objects/object-backend.js';
 import { defaultStoreIn, openObjects } from '../../../platform/storage/objects/open-objects.js';
@@ -134,9 +135,13 @@ function electionLocation(
   };
 }
 
+function storeLocationOf(flags: Flags, environment: CommandContext['environment']): string | undefined {
+  return (flags.store ?? environment['METE_STORE']) || locationOf(flags, environment).defaultStore;
+}
+
 /** The file store that belongs to the registry. Throws MeteError INVALID_ARGUMENT. */
 function storeOf(flags: Flags, environment: CommandContext['environment']): Promise<ObjectBackend> {
-  const location = (flags.store ?? environment['METE_STORE']) || locationOf(flags, environment).defaultStore;
+  const location = storeLocationOf(flags, environment);
   if (location !== undefined) return openObjects(location, environment);
   throw invalid('--store', location, 'it is missing, and jobs have files in a store', 'give --store of the masters');
 }
@@ -197,7 +202,7 @@ async function check(flags: Flags, { out, environment }: CommandContext): Promis
   else out(`${location.name} is valid: version ${version}, ${counted(sizes.agents, 'agent')}, ${sizes.bytes} bytes`);
 }
 
-async function backup(file: string, flags: Flags, { out, environment }: CommandContext): Promise<void> {
+async function backup(file: string, flags: Flags, { out, err, environment }: CommandContext): Promise<void> {
   const { registry, leader, version } = await find(locationOf(flags, environment));
   if (flags.force !== true) refuseExisting(file);
 
@@ -208,10 +213,17 @@ async function backup(file: string, flags: Flags, { out, environment }: CommandC
 
   writeBackup(file, backupOf(registry, leader, version));
   out(`${file}: version ${version}, ${counted(registry.agents.size, 'agent')}`);
-  if (store === null || copied === null) return;
+  if (store !== null && copied !== null) {
+    out(`${storeOfBackup(file)}: ${printRoundBytes(copied.bytes)} of files`);
+    requireIntact(copied, store);
+  }
 
-  out(`${storeOfBackup(file)}: ${printRoundBytes(copied.bytes)} of files`);
-  requireIntact(copied, store);
+  if (storeLocationOf(flags, environment) === undefined) return;
+  try {
+    await markBackup(store ?? (await storeOf(flags, environment)), Date.now());
+  } catch (error) {
+    err(`mete: warning: the backup is complete, but the masters' metrics will not show it: ${errorMessage(error)}`);
+  }
 }
 
 async function restore(file: string, flags: Flags, { out, environment }: CommandContext): Promise<void> {

@@ -1,0 +1,111 @@
+/**
+ * Checks of what a master depends on: disks, the file store and the election servers. A scrape of `/metrics` starts
+ * them, so they cost nothing on a cluster without monitoring.
+ */
+import type { LogFunction } from '../base/core.js';
+import { errorMessage } from '../base/errors.js';
+import { atMost } from '../base/wait.js';
+import { lastBackupMs } from '../jobs/shell/store/backup-mark.js';
+import type { Election } from '../platform/ha/election.js';
+import { FolderObjects } from '../platform/storage/objects/folder-objects.js';
+import type { ObjectBackend } from '../platform/storage/objects/object-backend.js';
+import { FileThread } from '../platform/system/file-thread.js';
+import type { Sample } from '../platform/telemetry/typed-metrics.js';
+
+/** A scrape waits so long for a check, and then gets its former result. */
+const WAIT_MS = 500;
+
+/** S3 charges for writes, so a store that works gets one only this often. */
+const WRITE_INTERVAL_MS = 60_000;
+const WRITE_KEY = 'write-check';
+
+interface StoreFigures {
+  readonly isFailing: boolean;
+  readonly backupMs?: number;
+}
+
+export interface ProbedFigures {
+  /** The used share, and the name of the setting. */
+  readonly disks: readonly Sample[];
+  /** Null without a store, and until its first check has ended. */
+  readonly store: StoreFigures | null;
+  readonly electionServers: ReadonlyMap<string, boolean>;
+}
+
+export interface ProbeOptions {
+  readonly workDir: string | undefined;
+  readonly historyDir: string | undefined;
+  readonly store: ObjectBackend | undefined;
+  readonly election: Election | undefined;
+  readonly log: LogFunction;
+}
+
+/** Runs one check at a time, so that those of a hung disk do not pile up. REQUIRES: `check` does not reject. */
+function probe<T>(initial: T, check: () => Promise<T>): () => Promise<T> {
+  let latest = initial;
+  let running: Promise<void> | null = null;
+
+  return async () => {
+    running ??= check().then((result) => {
+      latest = result;
+      running = null;
+    });
+    await atMost(WAIT_MS, running);
+    return latest;
+  };
+}
+
+function diskCheck({ workDir, historyDir, store }: ProbeOptions): () => Promise<Sample[]> {
+  const thread = new FileThread();
+  const paths = {
+    work_dir: workDir,
+    history_dir: historyDir,
+    store: store instanceof FolderObjects ? store.location : undefined,
+  };
+
+  return async () => {
+    const samples: Sample[] = [];
+    for (const [setting, path] of Object.entries(paths)) {
+      // A folder is missing until its first use, and some network file systems report no size.
+      const space = path === undefined ? null : await thread.call('space', path).catch(() => null);
+      if (space !== null && space.totalBytes > 0) samples.push([1 - space.freeBytes / space.totalBytes, setting]);
+    }
+    return samples;
+  };
+}
+
+function storeCheck({ store, log }: ProbeOptions): () => Promise<StoreFigures | null> {
+  let writtenMs = -Infinity;
+  let isFailing = false;
+
+  return async () => {
+    if (store === undefined) return null;
+
+    try {
+      if (isFailing || performance.now() - writtenMs >= WRITE_INTERVAL_MS) {
+        await store.put(WRITE_KEY, Buffer.from('\n'));
+        writtenMs = performance.now();
+      }
+      const backupMs = await lastBackupMs(store);
+      isFailing = false;
+      return { isFailing, backupMs };
+    } catch (error) {
+      if (!isFailing) log('warn', 'the check of the file store failed', { error: errorMessage(error) });
+      isFailing = true;
+      return { isFailing };
+    }
+  };
+}
+
+/** Standbys check, too: they need the same parts to take over. */
+export function createProbes(options: ProbeOptions): () => Promise<ProbedFigures> {
+  const none = new Map<string, boolean>();
+  const ofDisks = probe([], diskCheck(options));
+  const ofStore = probe(null, storeCheck(options));
+  const ofServers = probe(none, async () => (await options.election?.checkServers?.()) ?? none);
+
+  return async () => {
+    const [disks, store, electionServers] = await Promise.all([ofDisks(), ofStore(), ofServers()]);
+    return { disks, store, electionServers };
+  };
+}
