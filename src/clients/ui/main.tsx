@@ -106,6 +106,12 @@ function useClock(overview: OverviewJson | null): number {
   return (overview?.now ?? 0) + sinceMs / 1000;
 }
 
+/** The page of the navigation bar to which a route belongs. A task of a job has an address below its framework. */
+function sectionOf({ path: [first = '', id, second] }: Route, overview: OverviewJson | null): string {
+  const isOfJobs = overview?.frameworks.some((framework) => framework.id === id && framework.runs_jobs === true);
+  return second === 'tasks' && isOfJobs === true ? 'jobs' : first;
+}
+
 /** Starts each page at its top, also for keyboards and screen readers. */
 function useFocus(path: string): { readonly current: HTMLElement | null } {
   const main = useRef<HTMLElement>(null);
@@ -140,7 +146,7 @@ function App(): JSX.Element {
     if (error?.kind === 'redirected') location.replace(`redirect${location.hash}`);
   }, [error]);
   const isLeaving = useFirstPage(overview);
-  const top = route.path[0] ?? '';
+  const top = sectionOf(route, overview);
   const place = route.path.join('/');
   const main = useFocus(place);
   const [wantsSession, setWantsSession] = useState(false);
