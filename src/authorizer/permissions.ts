@@ -1,6 +1,6 @@
 /** What ACLs permit a principal, and by which rule: the response of `/permissions`. */
 import type { Acls } from './acls.js';
-import { type Action, ACTIONS, ALL_ACTIONS, type ListName } from './actions.js';
+import { type Action, ACTIONS, ALL_ACTIONS, type ListName, ONLY_BY_RULE } from './actions.js';
 import { createAuthorizer, type RuleAuthorizer } from './authorizer.js';
 import { rulesOf } from './rules.js';
 
@@ -38,7 +38,9 @@ function entriesOf(acls: Acls, { decide }: RuleAuthorizer, principal: string | n
     );
     if (reached.length > 0) entries.push({ list, objects: reached, allowed, rule });
   }
-  return entries;
+
+  const isExcepted = acls.permissive && ONLY_BY_RULE.has(action);
+  return isExcepted ? [...entries, { list, objects: null, allowed: false, rule: null }] : entries;
 }
 
 /** `acls` null: the cluster has none. */

@@ -70,6 +70,12 @@ test("a former member's volume is the team's, unless a rule denies it", () => {
 test('files without teams share no role', () => {
   const acls = readAcls({ manage_jobs: [{ principals: ANY, roles: ANY }] });
   assert.equal(managesRole(createAuthorizer(acls), 'carol', 'ads'), false);
+
+  const denied = permissionsOf(acls, 'carol').permissions.filter(({ allowed }) => !allowed);
+  assert.deepEqual(
+    denied.map(({ list }) => list),
+    ['read_jobs', 'share_roles'],
+  );
 });
 
 test("a member runs commands as a colleague's task user, but as no other user and in no other role", () => {

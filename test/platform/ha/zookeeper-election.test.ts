@@ -52,6 +52,7 @@ describe('election by ZooKeeper', { skip: NO_ZOOKEEPER, ...LIMIT }, () => {
     const otherLeaders = listen(two);
     await otherLeaders.until('id-1');
     assert.ok(first.isCertain() && second.isCertain());
+    assert.deepEqual((await watcher.candidates!()).map(({ id }) => id).sort(), ['id-1', 'id-2']);
     await first.withdraw();
     assert.match(await first.lost, /withdrawn/);
     assert.equal(first.isCertain(), false);
