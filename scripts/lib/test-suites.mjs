@@ -104,6 +104,7 @@ export const LONG = [
   'examples/',
   'faults/',
   'jobs/core/controller-ranges',
+  'jobs/core/controller-restore',
   'framework/task-ends',
   'fuzz-http/',
   'library/call-faults',

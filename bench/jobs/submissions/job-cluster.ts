@@ -7,6 +7,7 @@ import type { ControllerEffect, ControllerEvent, JobCall, WebhookResult } from '
 import { createController } from '../../../src/jobs/core/create.js';
 import { JOBS_REMOTE } from '../../../src/protocol/job-identity.js';
 import { reduceController } from '../../../src/jobs/core/reduce.js';
+import { createFindings } from '../../../src/jobs/core/restore/findings.js';
 import type { ControllerState } from '../../../src/jobs/core/state.js';
 import { nameSalt } from '../../../src/base/mix32.js';
 import type { MasterState } from '../../../src/master/core/state.js';
@@ -66,9 +67,10 @@ function startJobController(
   const { jobs } = restoreRegistry(registrar.snapshot);
   const { nowMs } = common.world;
   const seed = nameSalt(`${common.name} ${nowMs}`);
-  const listAgents = watchAgents(masterState);
+  const findings = createFindings(jobs);
+  const listAgents = watchAgents(masterState, findings);
   const reportAgents = (isForced: boolean): void => {
-    const list = listAgents(isForced);
+    const list = listAgents(isForced, common.world.nowMs);
     if (list !== null) process.push({ type: 'AgentsChanged', at: process.now(), list });
   };
   const poll = (): void => {
@@ -80,7 +82,16 @@ function startJobController(
     ...common,
     address: JOBS_REMOTE,
     core: { reduce: reduceController },
-    state: createController({ principal: null, user: 'root', master, timeZones, seed, nowMs, registry: jobs }),
+    state: createController({
+      principal: null,
+      user: 'root',
+      master,
+      timeZones,
+      seed,
+      nowMs,
+      registry: jobs,
+      findings,
+    }),
     perform: (effect, self) => {
       if (effect.type === 'AnswerJobCall') answered(effect);
       else if (effect.type === 'ListAgents') reportAgents(true);

@@ -3,9 +3,13 @@
  */
 import { call } from '../../framework/driver/core/calls.js';
 import type { AgentList } from './agent-watch.js';
+import { adoptFramework } from './create.js';
 import type { ControllerEffects } from './events.js';
 import { startIfDue } from './lifecycle.js';
 import { noteMisplaced } from './misplaced.js';
+import { killStray } from './restore/adopt-task.js';
+import { claimFindings } from './restore/claims.js';
+import { isUndecided } from './restore/findings.js';
 import { type ControllerState, setHealthy } from './state.js';
 import { continueUpdateSoon } from './update.js';
 import { checkVolumes } from './volumes.js';
@@ -13,17 +17,19 @@ import { checkVolumes } from './volumes.js';
 export function agentsChanged(state: ControllerState, list: AgentList, effects: ControllerEffects): void {
   state.agents = list.agents;
   for (const [id, { hostname }] of list.agents) state.hostnames.set(id, hostname);
+  adoptFramework(state);
+  claimFindings(state, state.jobs.values(), effects);
   killUnknownTasks(state, list, effects);
   relistReturned(state, list, effects);
   noteMisplaced(state, list, effects);
   if (list.areAbsentOverdue === true) unlistAbsent(state, list);
   for (const job of state.jobs.values()) {
-    if (job.stored.volumes !== undefined) checkVolumes(state, job, list);
+    if (job.stored.volumes !== undefined && !job.awaitsAgents) checkVolumes(state, job, list);
     const {
       spec: { everyAgent },
       volumes,
     } = job.stored;
-    if (everyAgent === true) startIfDue(state, job, effects);
+    if (everyAgent === true && !job.awaitsAgents) startIfDue(state, job, effects);
     if (everyAgent === true || volumes !== undefined) continueUpdateSoon(state, job, effects);
   }
 }
@@ -44,13 +50,17 @@ function relistReturned({ byTask, driver }: ControllerState, { tasks }: AgentLis
   }
 }
 
-/** After the restore of a backup, agents have tasks that the registry does not know. */
+/** Kills the tasks that were replaced or removed while their agent was disconnected. */
 function killUnknownTasks(state: ControllerState, { tasks }: AgentList, effects: ControllerEffects): void {
-  const { driver, byTask, storedFramework } = state;
+  const { driver, byTask, findings } = state;
   for (const { frameworkId, agentId, taskId } of tasks) {
-    if (frameworkId !== storedFramework || byTask.has(taskId) || state.handedOver.has(taskId)) continue;
-    // If the call is lost, reconciliation reports the task again.
-    driver.tasks.set(taskId, { agentId, lastStatusMs: 0 });
-    call(driver, { type: 'KILL', taskId, agentId }, effects);
+    if (frameworkId !== driver.frameworkId || byTask.has(taskId) || state.handedOver.has(taskId)) continue;
+    if (!isUndecided(findings, taskId)) killStray(state, taskId, agentId, effects);
+  }
+
+  for (const task of findings?.rejected ?? []) {
+    if (task.framework.id !== driver.frameworkId) continue;
+    findings!.rejected.delete(task);
+    killStray(state, task.id, task.agentId, effects);
   }
 }

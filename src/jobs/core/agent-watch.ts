@@ -6,6 +6,7 @@ import type { Agent, MasterState } from '../../master/core/state.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';
 import { isTerminal } from '../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
+import { collectFindings, type Findings, updateFindings } from './restore/findings.js';
 
 export const AGENT_POLL_MS = 1000;
 
@@ -42,17 +43,21 @@ function factsOf(info: Agent['info'], status: AgentFacts['status'], volumes: str
 
 /**
  * Returns a function that lists the agents; it returns null if nothing has changed, unless it is forced. It also
- * returns null until the master has loaded its registry: an empty list would say that all agents are lost.
+ * returns null until the master has loaded its registry: an empty list would say that all agents are lost. It takes the
+ * time, since that of an idle master stands still.
  */
-export function watchAgents(master: MasterState): (isForced?: boolean) => AgentList | null {
+export function watchAgents(
+  master: MasterState,
+  findings: Findings | null = null,
+): (isForced?: boolean, nowMs?: number) => AgentList | null {
   const seen = new Map<AgentId, Seen>();
   let sizes = '';
-  return (isForced = false) => {
+  return (isForced = false, nowMs = master.nowMs) => {
     if (!master.isRecovered) return null;
     const { agents, recoveredAgents, goneAgents, draining } = master;
     const before = sizes;
     sizes = `${agents.size} ${recoveredAgents.size} ${goneAgents.size} ${[...goneAgents.keys()].at(-1)}`;
-    const silentMs = master.nowMs - (master.electedMs ?? master.nowMs);
+    const silentMs = nowMs - (master.electedMs ?? nowMs);
     const { agentPingTimeoutMs, maxAgentPingTimeouts } = master.settings;
     const areAbsentOverdue = recoveredAgents.size > 0 && silentMs >= agentPingTimeoutMs * maxAgentPingTimeouts;
     sizes += ` ${areAbsentOverdue}`;
@@ -68,11 +73,14 @@ export function watchAgents(master: MasterState): (isForced?: boolean) => AgentL
       const volumes = checkpointed.lots.flatMap(({ descriptor }) => descriptor.disk?.persistence?.id ?? []);
       seen.set(id, { link, checkpointed, facts: factsOf(agent.info, status, volumes) });
       if (last?.link === link) continue;
+
+      if (findings !== null) collectFindings(findings, agent);
       for (const { id: taskId, framework, state } of agent.tasks) {
         if (framework.info.runsJobs !== true || isTerminal(state)) continue;
         tasks.push({ frameworkId: framework.id, agentId: id, taskId });
       }
     }
+    if (findings !== null && updateFindings(findings, master, silentMs, areAbsentOverdue)) isChanged = true;
     if (!isChanged) return null;
     const listed = new Map([...recoveredAgents].map(([id, info]) => [id, factsOf(info, 'absent', [])]));
     for (const [id, { facts }] of seen) {

@@ -1,5 +1,19 @@
 /** Compares two descriptions of a job. */
+import { cached } from '../../base/cached.js';
+import { nameSalt } from '../../base/mix32.js';
+import { LIVE_FIELDS } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
+import { isBatch } from './policies.js';
+
+/** The label with the `specHashOf` of a task's job. After a restore, only this says which version a task runs. */
+export const SPEC_HASH_LABEL = 'mete.spec';
+
+/** Equal for descriptions that differ only in fields that can change while an instance runs. */
+export const specHashOf = cached((spec: JobSpec): string => {
+  const isFixed = (name: string): boolean => !LIVE_FIELDS.has(name) && !(name === 'duration' && isBatch(spec));
+  const names = (Object.keys(spec) as (keyof JobSpec)[]).filter((name) => spec[name] !== undefined && isFixed(name));
+  return nameSalt(canonical(names.sort().map((name) => [name, valueOf(spec, name)]))).toString(36);
+});
 
 /** The names of the fields that differ. */
 export function changedFields(before: JobSpec, after: JobSpec): string[] {

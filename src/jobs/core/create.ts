@@ -36,6 +36,9 @@ export interface ControllerOptions {
   readonly user: string;
   /** Absent: all jobs may start. */
   readonly refusalOf?: ControllerState['refusalOf'];
+  /** Absent: in no role. */
+  readonly mayManage?: ControllerState['mayManage'];
+  readonly findings?: ControllerState['findings'];
   /** Absent: it is the only controller. */
   readonly numbering?: Numbering;
   /** The address in `ConnectMaster`, and for the drivers of modules. */
@@ -79,6 +82,8 @@ export function createController(options: ControllerOptions): ControllerState {
     timeZones,
     user,
     refusalOf: options.refusalOf ?? (() => ''),
+    mayManage: options.mayManage ?? (() => false),
+    findings: options.findings ?? null,
     principal,
     driver: schedulerFor(options, null, []),
     nowMs,
@@ -108,7 +113,7 @@ export function createController(options: ControllerOptions): ControllerState {
     touched: new Set(),
     ending: new Set(),
     changedServices: new Set(),
-    lastNumber: 0,
+    lastNumber: registry.restore?.atMs ?? 0,
     amended: new Set(),
     isFlushDue: false,
     changedJobs: new Set(),
@@ -132,6 +137,17 @@ export function reconcileTasks({ driver, byTask }: ControllerState): void {
   for (const [taskId, { agentId }] of byTask) {
     if (agentId !== null) driver.tasks.set(taskId, { agentId, lastStatusMs: 0 });
   }
+}
+
+/** After a restore, the tasks of the principal may run in a framework that was created after the backup. */
+export function adoptFramework(state: ControllerState): void {
+  const { findings, principal, driver, hasSubscribed } = state;
+  const id = findings?.frameworks.get(principal);
+  const isUnused = driver.phase === 'DISCONNECTED' && driver.attempts === 0 && !hasSubscribed;
+  if (id === undefined || id === driver.frameworkId || !isUnused) return;
+
+  state.driver = schedulerFor(state, id, [...state.jobs.values()]);
+  reconcileTasks(state);
 }
 
 export function recoverJob(state: ControllerState, entry: JobEntry): void {

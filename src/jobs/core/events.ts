@@ -148,6 +148,8 @@ export type ControllerEffect =
   | { readonly type: 'StoreJobs'; readonly write: number; readonly operations: readonly JobOperation[] }
   | { readonly type: 'PostWebhook'; readonly name: string; readonly notification: StoredNotification }
   | { readonly type: 'ListAgents' }
+  /** The job has adopted tasks in the frameworks of other principals. This applies to the messages of the same turn. */
+  | { readonly type: 'RouteInheritedTasks'; readonly job: Job }
   /** The job as it was before its removal. It precedes the write that removes it. */
   | { readonly type: 'ArchiveJobs'; readonly jobs: readonly Job[] }
   /** The healthy instances of a job have changed. */

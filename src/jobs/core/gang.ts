@@ -42,7 +42,7 @@ import { templateOf } from './task.js';
 
 /** Call it after every event, before the ends of jobs are handled. */
 export function keepGangsTogether(state: ControllerState): void {
-  for (const job of state.touched) if (job.stored.spec.gang === true) keepTogether(state, job);
+  for (const job of state.touched) if (job.stored.spec.gang === true && !job.awaitsAgents) keepTogether(state, job);
 }
 
 /** Makes the instances of a gang follow one that has ended, or is being stopped. */

@@ -50,6 +50,7 @@ export function addJob(state: ControllerState, stored: StoredJob): Job {
     healthy: 0,
     isHeld: stored.held === true,
     isEarly: beginMsOf(stored.spec) > timeOfDayMs(state),
+    awaitsAgents: state.findings?.isInGrace ?? false,
     surge: 0,
     placement: newPlacement(),
     progressMs: state.nowMs,

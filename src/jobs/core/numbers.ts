@@ -22,3 +22,8 @@ export function takeNumbers(state: { readonly numbering: Numbering; usedNumber: 
   state.usedNumber = state.numbering.last;
   return first;
 }
+
+/** Whether a job may be named after its number. Nobody submits such a job again under the same name. */
+export function isNumberName(name: string): boolean {
+  return /^\d{1,15}$/.test(name);
+}

@@ -199,8 +199,8 @@ export function splitRange(
   return current;
 }
 
-/** An index has succeeded before its job was stopped, so a retry does not run it again. */
-function keepResult(state: ControllerState, instance: Instance): void {
+/** Records the success of an index that has no task any more, so that it does not run again. */
+export function keepResult(state: ControllerState, instance: Instance): void {
   describeEnd(instance, SUCCESS.message, exitOf(SUCCESS));
   setPhase(state, instance, 'succeeded');
   state.changedInstances.add(instance);

@@ -9,7 +9,7 @@ import { reconcileKnown } from '../../framework/driver/core/reconciliation.js';
 import { stepScheduler } from '../../framework/driver/core/reduce-scheduler.js';
 import { agentsChanged } from './agent-changes.js';
 import { handleCall } from './calls.js';
-import { reconcileTasks, schedulerFor } from './create.js';
+import { adoptFramework, reconcileTasks, schedulerFor } from './create.js';
 import { hasDemandToState, restateDemand, stateDemand } from './demand.js';
 import { handleEnds } from './ends.js';
 import type { ControllerEffect, ControllerEffects, ControllerEvent } from './events.js';
@@ -23,6 +23,7 @@ import { deliver, post, webhookPosted } from './notify.js';
 import { checkPermissions, joinRoles } from './permissions.js';
 import { isBatch } from './policies.js';
 import { hasChangesToStore, jobsStored, storeChanges } from './record.js';
+import { claimFindings } from './restore/claims.js';
 import { resumeSchedule, runIfDue } from './schedule.js';
 import { amend, type ControllerState, type Instance, isOver, type Job, removeInstance } from './state.js';
 import { awaitRetry, handleStatus, retryTimerFired } from './statuses.js';
@@ -58,7 +59,7 @@ function reduceOne(state: ControllerState, event: ControllerEvent, effects: Cont
   } else {
     if (event.type === 'TimerFired') timerFired(state, event.timer, effects);
     if (event.type === 'Started') started(state, effects);
-    const isIdle = event.type === 'Started' && state.jobs.size === 0;
+    const isIdle = event.type === 'Started' && !needsFramework(state);
     const notices = isIdle ? [] : stepScheduler(state.driver, event, effects);
     for (const notice of notices) handleNotice(state, notice, event.at, effects);
   }
@@ -66,6 +67,7 @@ function reduceOne(state: ControllerState, event: ControllerEvent, effects: Cont
     checkFollowers(state);
     keepGangsTogether(state);
     handleEnds(state, effects);
+    claimFindings(state, state.amended, effects);
   } while (hasFollowersToCheck(state));
   checkWaiting(state, effects);
   if (state.amended.size > 0) {
@@ -111,6 +113,7 @@ function clockSet(state: ControllerState, offsetMs: number, effects: ControllerE
 }
 
 function started(state: ControllerState, effects: ControllerEffects): void {
+  adoptFramework(state);
   awaitRetry(state, effects);
   effects.push({ type: 'ListAgents' });
   for (const job of state.jobs.values()) resume(state, job, effects);
@@ -133,11 +136,18 @@ function inherited(state: ControllerState, names: readonly string[], effects: Co
   if (state.driver.phase === 'SUBSCRIBED') reconcileKnown(state.driver, effects);
 }
 
-/** Without jobs there is no framework. */
+/** Without jobs or tasks there is no framework. After a restore, agents may yet report the one to subscribe with. */
+export function needsFramework({ jobs, handedOver, findings, principal }: ControllerState): boolean {
+  if (findings?.frameworks.has(principal) === true) return true;
+  return jobs.size + handedOver.size > 0 && findings?.isInGrace !== true;
+}
+
 function subscribeIfNeeded(state: ControllerState, effects: ControllerEffects): void {
-  const { driver, jobs, nowMs } = state;
+  adoptFramework(state);
+
+  const { driver, nowMs } = state;
   driver.nowMs = nowMs;
-  if (jobs.size + state.handedOver.size === 0 || driver.phase !== 'DISCONNECTED' || driver.attempts > 0) return;
+  if (!needsFramework(state) || driver.phase !== 'DISCONNECTED' || driver.attempts > 0) return;
   stepScheduler(driver, { type: 'Started', at: nowMs }, effects);
 }
 

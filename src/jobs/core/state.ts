@@ -21,6 +21,7 @@ import type { Numbering } from './numbers.js';
 import type { FailingAgents, Placement } from './placement.js';
 import { countOf, hasIndex, indicesOf } from './policies.js';
 import { printRequestId } from '../../protocol/messages/request-id.js';
+import type { Findings } from './restore/findings.js';
 
 /**
  * `blocked` waits for instances of other jobs.
@@ -132,6 +133,8 @@ export interface Job {
   isHeld: boolean;
   /** Its `notBefore` is still to come. */
   isEarly: boolean;
+  /** After a restore: agents that have yet to reregister may have its tasks or volumes. */
+  awaitsAgents: boolean;
   /** Additional indices during an update, up to `maxSurge`, so that new instances run before old ones end. */
   surge: number;
   readonly placement: Placement<Instance>;
@@ -172,6 +175,10 @@ export interface ControllerState {
   readonly user: string;
   /** Why the master does not let a job start instances; empty if it does. */
   readonly refusalOf: (job: StoredJob) => string;
+  /** Whether its principal may take over the jobs of others in a role. */
+  readonly mayManage: (role: string) => boolean;
+  /** Null if the registry was never restored. */
+  readonly findings: Findings | null;
   /** The principal of the jobs; null without authentication. */
   readonly principal: string | null;
   driver: SchedulerState;
@@ -408,8 +415,8 @@ function updateSets(state: ControllerState, instance: Instance, before: Phase | 
   moveToRequest(instance);
 }
 
-export function isStartable({ refusal, isEarly, stored }: Job): boolean {
-  return refusal === '' && !isEarly && stored.spec.hold !== true;
+export function isStartable({ refusal, isEarly, awaitsAgents, stored }: Job): boolean {
+  return refusal === '' && !isEarly && !awaitsAgents && stored.spec.hold !== true;
 }
 
 /** Instances that need the same agents wait in one request. Its id begins with the name of the job. */

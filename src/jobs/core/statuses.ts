@@ -14,6 +14,7 @@ import { killIfDue, noteHealth } from './health.js';
 import { notifyFailing } from './notify.js';
 import { isService, restartOf, waitsForAgents } from './policies.js';
 import { endOfIndex, noteRunTime, splitRange, splitsRange } from './ranges.js';
+import { isUndecided } from './restore/findings.js';
 import { noteStart } from './run-times.js';
 import {
   type ControllerState,
@@ -54,7 +55,11 @@ export function handleStatus(
     if (state.recording.has(taskId)) return; // it is acknowledged when its end is stored
     if (state.handedOver.has(taskId)) return; // the new owner acknowledges it when it is sent again
 
-    killUnknown(state, status, effects);
+    const mayBeAdopted = isUndecided(state.findings, taskId);
+    // The master forgets a task whose end is acknowledged, and its job would then run the index again.
+    if (mayBeAdopted && hasEnded(status) && !isAgentListed(state, status)) return;
+
+    if (!mayBeAdopted) killUnknown(state, status, effects);
     acknowledge(state.driver, status, effects);
     return;
   }
@@ -73,6 +78,10 @@ export function handleStatus(
     acknowledge(state.driver, status, effects);
   }
   continueUpdateSoon(state, instance.job, effects);
+}
+
+function isAgentListed({ agents }: ControllerState, { agentId }: TaskStatus): boolean {
+  return agentId !== undefined && (agents?.get(agentId)?.status ?? 'absent') !== 'absent';
 }
 
 /** Ends a task that has been replaced while its agent was unreachable, or whose job was removed. */

@@ -10,7 +10,9 @@ import { PORTS_LABEL } from '../../protocol/messages/ports-label.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import { parseResources } from '../../resources/parse-text.js';
 import { afterPreemption, batchFieldsOf, holderOf, killNoticeLabels, warningLabels } from './batch-template.js';
+import { SPEC_HASH_LABEL, specHashOf } from './changed-fields.js';
 import { restartsOf } from './ended-task.js';
+import { isNumberName } from './numbers.js';
 import { isBound, isService, numberOffsetOf, portsOf, volumeNameOf } from './policies.js';
 import { SERVICE_LABEL } from '../../protocol/messages/service-label.js';
 import { type Instance, lastRunOf, wantedCount } from './state.js';
@@ -36,6 +38,7 @@ export const templateOf = cached((spec: JobSpec): TaskTemplate => {
   const own: Record<string, string> = {};
   if (isService(spec)) own[SERVICE_LABEL] = spec.name;
   if (isService(spec) && !isBound(spec)) own[MOVES_LABEL.key] = MOVES_LABEL.value;
+  if (isService(spec) || !isNumberName(spec.name)) own[SPEC_HASH_LABEL] = specHashOf(spec);
   if (portsOf(spec).length > 0) own[PORTS_LABEL.key] = PORTS_LABEL.value;
 
   // With spreads, each template would have a hidden class of its own in Node 20, and be ten times slower to read.

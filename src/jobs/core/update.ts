@@ -175,7 +175,7 @@ function isIrreplaceable(state: ControllerState, instance: Instance): boolean {
 
 /** The next step of an update. */
 function continueUpdate(state: ControllerState, job: Job, effects: ControllerEffects): void {
-  if (!state.updating.has(job)) return;
+  if (!state.updating.has(job) || job.awaitsAgents) return;
   const { spec, stopped, onTrial } = job.stored;
   const count = wantedCount(job);
   if ([...job.instances.values()].some(({ isSurplus }) => isSurplus)) endUnwanted(state, job);

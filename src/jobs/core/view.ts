@@ -23,6 +23,7 @@ import { misplacedText } from './misplaced.js';
 import { FAILING_MS } from './notify.js';
 import { isService } from './policies.js';
 import { listedTaskId, rangeObstacleOf } from './ranges.js';
+import { unclaimedText } from './restore/claims.js';
 import {
   type ControllerState,
   type Instance,
@@ -125,8 +126,14 @@ function standstillOf(state: ControllerState, job: Job): string | null {
   if (state.rejection !== '') return `the master rejects the framework: ${state.rejection}`;
   if (state.timeZones(timezone) === null) return `this master does not know the time zone ${timezone}`;
   if (job.stored.spec.hold === true && !isOver(job)) return `it is held; mete release ${name} lets it start`;
+  if (job.awaitsAgents && job.ready.size > 0) return 'it waits for agents to report what they have, after a restore';
   if (job.isEarly && !isOver(job)) return `it does not start before ${notBefore}`;
   return null;
+}
+
+/** What the owner of a job must look into, although the job may run. */
+export function noticeOf(state: ControllerState, job: Job): string {
+  return unclaimedText(state, job);
 }
 
 export interface JobMessage {

@@ -16,7 +16,7 @@ export function checkWaiting(state: ControllerState, effects: ControllerEffects)
   for (const job of state.touched) {
     if (isService(job.stored.spec)) watchPlacement(state, job, effects);
     else if (job.stored.spec.gang !== true) limitParallelism(state, job);
-    if (hasDoubtfulVolume(state, job)) effects.push({ type: 'ListAgents' });
+    if (!job.awaitsAgents && hasDoubtfulVolume(state, job)) effects.push({ type: 'ListAgents' });
   }
 
   // This runs for each event. `clear` would allocate its new table in the old generation.

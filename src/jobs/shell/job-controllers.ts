@@ -7,7 +7,7 @@ import type { LinkId, LogFunction } from '../../base/core.js';
 import { intoColumns, intoRows } from '../../protocol/codec/columns.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import { AGENT_POLL_MS, type AgentList, watchAgents } from '../core/agent-watch.js';
-import { createController } from '../core/create.js';
+import { adoptFramework, createController } from '../core/create.js';
 import {
   type ControllerEffect,
   type ControllerEvent,
@@ -18,8 +18,9 @@ import {
   namesOf,
   specsOf,
 } from '../core/events.js';
-import type { Numbering } from '../core/numbers.js';
-import { reduceController } from '../core/reduce.js';
+import { isNumberName, type Numbering } from '../core/numbers.js';
+import { needsFramework, reduceController } from '../core/reduce.js';
+import { createFindings, type Findings, foundNames } from '../core/restore/findings.js';
 import type { ControllerState, Job } from '../core/state.js';
 import { handOver, inheritedTasks, planTakeover } from '../core/takeover.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
@@ -80,6 +81,8 @@ export interface JobControllers {
   /** The job that has an instance with this task. */
   findByTask(taskId: TaskId): FoundJob | undefined;
   list(): FoundJob[];
+  /** The jobs that a restored registry lacks, but whose tasks or volumes are on agents. */
+  missingNames(isVisible: Parameters<typeof foundNames>[1]): string[];
   /**
    * An authorized call for a job of `owner`, or for a job that it will own. It is always answered, unless ended jobs
    * are removed to make room for it: then `retry` is called, which must authorize it again.
@@ -125,11 +128,10 @@ class Controllers implements JobControllers {
   private cancelClockCheck: (() => void) | null = null;
   private cancelPolicyCheck: (() => void) | null = null;
   private cancelAgentCheck: (() => void) | null = null;
-  private readonly listAgents: (isForced: boolean) => AgentList | null;
+  private listAgents: (isForced: boolean, nowMs: number) => AgentList | null = () => null;
+  private findings: Findings | null = null;
 
-  constructor(private readonly options: JobControllersOptions) {
-    this.listAgents = watchAgents(options.state);
-  }
+  constructor(private readonly options: JobControllersOptions) {}
 
   get policy(): JobPolicy {
     return this.options.policy;
@@ -141,6 +143,8 @@ class Controllers implements JobControllers {
 
   recover(registrar: MasterRegistrar): void {
     this.registrar = registrar;
+    this.findings = createFindings(registrar.registry.jobs);
+    this.listAgents = watchAgents(this.options.state, this.findings);
     this.numbering.last = registrar.registry.jobs.lastNumber;
     if (this.hasStopped) return;
     for (const { job } of registrar.registry.jobs.jobs.values()) this.controllerOf(job.principal ?? null);
@@ -175,6 +179,11 @@ class Controllers implements JobControllers {
   list(): FoundJob[] {
     const states = [...this.controllers.values()].map(({ state }) => state);
     return states.flatMap((state) => [...state.jobs.values()].map((job) => ({ state, job })));
+  }
+
+  missingNames(isVisible: Parameters<typeof foundNames>[1]): string[] {
+    const names = this.findings === null ? [] : foundNames(this.findings, isVisible);
+    return names.filter((name) => this.find(name) === undefined);
   }
 
   call(
@@ -339,7 +348,10 @@ class Controllers implements JobControllers {
     const { jobs } = this.registrar!.registry;
     const refusalOf = (job: StoredJob): string =>
       policy.refusal({ principal, credential: job.credential }, job.spec)?.message ?? '';
-    const identity = { principal, user: policy.user, refusalOf, numbering: this.numbering };
+    const mayManage = (role: string): boolean =>
+      this.options.state.authorizer?.approves(principal, 'MANAGE_JOBS', role) ?? false;
+    const { numbering, findings } = this;
+    const identity = { principal, user: policy.user, refusalOf, mayManage, numbering, findings };
     const controller: Controller = createRunner<ControllerState, ControllerEvent, ControllerEffect, SchedulerCall>({
       core: { reduce: reduceController },
       state: createController({ ...identity, master, timeZones, seed, nowMs: clock.nowMs(), registry: jobs }),
@@ -382,16 +394,35 @@ class Controllers implements JobControllers {
     });
   }
 
-  /** After the restore of a backup, agents may have tasks of a framework that no controller will subscribe with. */
+  /** The tasks from before a restore need a controller for their statuses, and their numbers must not be reused. */
+  private serveFindings({ frameworks, tasks, isSettled, restoredMs }: Findings, wasSettled: boolean): void {
+    for (const principal of frameworks.keys()) adoptFramework(this.controllerOf(principal).state);
+    for (const name of tasks.keys()) {
+      const isLost = isNumberName(name) && this.find(name) === undefined;
+      if (isLost) this.numbering.last = Math.max(this.numbering.last, Number(name));
+    }
+    if (isSettled === wasSettled) return;
+
+    this.registrar!.store([{ type: 'SET_JOB_RESTORE', restore: { atMs: restoredMs, settled: true } }], () => undefined);
+    for (const job of this.missingNames(() => true)) {
+      this.options.log('warn', 'agents have tasks or volumes of a job that the backup lacks; apply it again', { job });
+    }
+  }
+
+  /** Also tears down the frameworks of jobs that no controller will subscribe with, as after the loss of a registry. */
   private reportAgents(isForced: boolean): void {
     const { state: master, driver, log } = this.options;
-    const list = this.listAgents(isForced);
+    const { findings } = this;
+    const wasSettled = findings?.isSettled ?? true;
+    const list = this.listAgents(isForced, this.options.clock.nowMs());
     if (list === null) return;
+    if (findings !== null) this.serveFindings(findings, wasSettled);
+
     const controllers = [...this.controllers.values()];
     for (const each of controllers) each.push({ type: 'AgentsChanged', at: each.now(), list });
     for (const frameworkId of new Set(list.tasks.map((task) => task.frameworkId))) {
       const isOwned = controllers.some(
-        ({ state }) => state.storedFramework === frameworkId && state.jobs.size + state.handedOver.size > 0,
+        ({ state }) => state.driver.frameworkId === frameworkId && needsFramework(state),
       );
       if (isOwned || master.frameworks.get(frameworkId)?.recovered !== true) continue;
       log('warn', 'ending the instances of jobs that the registry does not have', { framework: frameworkId });
@@ -425,6 +456,7 @@ class Controllers implements JobControllers {
 
   private perform(controller: Controller, principal: string | null, { sends, rest }: Batch): void {
     const { driver, log, webhooks } = this.options;
+    for (const effect of rest) if (effect.type === 'RouteInheritedTasks') this.noteInherited(effect.job);
     for (const { link, messages } of sends) this.send(link, messages);
     for (const effect of rest) {
       if (effect.type === 'ConnectMaster') this.connect(controller, principal);

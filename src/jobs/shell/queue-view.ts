@@ -18,6 +18,7 @@ import { requestOf } from '../core/needs.js';
 import { countOf } from '../core/policies.js';
 import { isOver, roleOf } from '../core/state.js';
 import { awaitsAgent } from '../core/update.js';
+import { noticeOf } from '../core/view.js';
 import type { FoundJob } from './found-job.js';
 
 /** Why the empty cluster could not run a job. */
@@ -154,12 +155,13 @@ export class QueueView {
     const isToStart = job.ready.size > 0 || (!isOver(job) && job.instances.size === job.counts.succeeded);
     const warning = isToStart && spec.everyAgent !== true ? this.lookUp(spec) : null;
     const [id, start] = job.ready.size > 0 ? this.startOf(found) : [];
-    const texts = [summary.message, warning?.text ?? '', this.unreachableText(found)];
+    const notice = noticeOf(found.state, job);
+    const texts = [summary.message, notice, warning?.text ?? '', this.unreachableText(found)];
     const added = {
       priority: spec.priority ?? 0,
       planned_start: start === undefined ? null : start.startMs / 1000,
       promised: start?.isPromised ?? false,
-      warning: warning?.text ?? null,
+      warning: warning?.text ?? (notice || null),
       shortage: warning?.shortage ?? null,
       message: texts.filter((text) => text !== '').join('; '),
     };

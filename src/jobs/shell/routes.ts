@@ -16,7 +16,7 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import { SIGNAL_TARGETS, SIGNALS, type TaskSignal } from '../../protocol/messages/task-signals.js';
 import { checkJob } from '../core/check-job.js';
 import { isDryRun, isSubmission, type JobCall, namesOf, specsOf, UNNAMED } from '../core/events.js';
-import { summarizeJob, viewJob, viewService, withoutSecrets } from '../core/view.js';
+import { noticeOf, summarizeJob, viewJob, viewService, withoutSecrets } from '../core/view.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../platform/http/access.js';
 import { readJson } from '../../platform/http/body.js';
 import { respondPieces } from '../../platform/http/json-stream.js';
@@ -251,10 +251,16 @@ function summaryOf(found: FoundJob, queue: QueueView): JobSummary {
 }
 
 /** A list of jobs in pieces, so that a long one does not block the master. */
-function* listPieces(jobs: readonly FoundJob[], queue: QueueView, total?: number): Generator<string> {
+function* listPieces(
+  jobs: readonly FoundJob[],
+  queue: QueueView,
+  missing: readonly string[],
+  total?: number,
+): Generator<string> {
   yield '{"jobs":[';
   for (const [index, found] of jobs.entries()) yield (index === 0 ? '' : ',') + JSON.stringify(summaryOf(found, queue));
-  yield total === undefined ? ']}' : `],"total":${total}}`;
+  yield missing.length === 0 ? ']' : `],"missing":${JSON.stringify(missing)}`;
+  yield total === undefined ? '}' : `,"total":${total}}`;
 }
 
 /** The routes that read jobs, by path. */
@@ -264,11 +270,11 @@ const READS: Readonly<Record<string, Handler>> = {
     const limit = countParameter(exchange, 'limit');
     const offset = countParameter(exchange, 'offset') ?? 0;
     const isWhole = search === null && limit === undefined && offset === 0;
-    if (isWhole) return respondPieces(exchange, listPieces(session.list(), queue));
+    if (isWhole) return respondPieces(exchange, listPieces(session.list(), queue, session.missingNames()));
 
     const matches = searchJobs(session.list(), search ?? '');
     const page = matches.slice(offset, offset + (limit ?? Infinity));
-    return respondPieces(exchange, listPieces(page, queue, matches.length));
+    return respondPieces(exchange, listPieces(page, queue, session.missingNames(), matches.length));
   },
   '/history/jobs': (exchange, session, _name, queue) => listRecords(exchange, session, queue),
   '/jobs/:name': (exchange, session, name, queue) => {
@@ -308,11 +314,15 @@ function changing({ access: { audit }, store = null }: JobRouteOptions, readCall
     const takeovers = formerOwners.length === 0 ? {} : { takesOver: Object.fromEntries(formerOwners) as object };
     const details = { request: auditable(request), ...takeovers };
     const exchange = audit.watch(given, { action: `${type}_JOB`, details, isHidden });
+    const warningOf = (job: string): string | null => {
+      const found = session.find(job);
+      return warnings.get(job) ?? (found === undefined ? null : noticeOf(found.state, found.job) || null);
+    };
     const answer: JobCallback = (status, message, applied) => {
       const changed = session.find(applied?.[0]?.name ?? namesOf(call)[0] ?? '');
       if (status !== 200) respondRejection(exchange, status, { message, facts: factsOfRefusal(status, call, session) });
       else if (call.type !== 'APPLY_ALL') respondJson(exchange, changed === undefined ? {} : summaryOf(changed, queue));
-      else respondJson(exchange, { jobs: applied?.map((job) => withFields(job, { warning: warnings.get(job.name) })) });
+      else respondJson(exchange, { jobs: applied?.map((job) => withFields(job, { warning: warningOf(job.name) })) });
     };
     session.call(call, answer, (refusal) => respondRejection(exchange, 403, refusal));
   };

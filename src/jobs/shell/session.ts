@@ -46,6 +46,15 @@ export class JobSession {
     return this.authorizer === null ? all : all.filter((found) => this.mayView(factsOf(found)));
   }
 
+  /** The jobs of the client and its teams that a restored backup lacks, although agents have their tasks or volumes. */
+  missingNames(): string[] {
+    return this.jobs.missingNames(({ principal, role }) => {
+      return (
+        this.authorizer === null || principal === this.client.principal || this.mayManage(role) || this.mayRead(role)
+      );
+    });
+  }
+
   /** Each job that matches a filter, and null for each other. The caller may pause: removed jobs then do not match. */
   *matching(filter: JobFilter): Generator<readonly [FoundJob, JobFacts] | null> {
     const numbered = [...new Set(filter.numbers)].map((number) => this.jobs.findByNumber(number));

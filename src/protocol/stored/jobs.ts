@@ -197,6 +197,15 @@ export const jobFrameworks = longList(
 
 export const jobNumbers = object({ last: since(4, integer('The highest one so far.')) }, 'The numbers of jobs.');
 
+export const jobRestore = object(
+  {
+    atMs: since(6, timeMs('When the backup was restored.', 'at')),
+    settled: optional(flag('The agents have had their time to reregister.')),
+  },
+  'The last restore. Agents may have earlier tasks and volumes that the registry lacks.',
+);
+export type StoredRestore = Type.Static<typeof jobRestore>;
+
 export const storedJobs = longList(
   object(
     {
@@ -222,6 +231,7 @@ export interface JobRegistry {
   readonly frameworks: Map<string, FrameworkId>;
   /** The highest number that a job has had. */
   lastNumber: number;
+  restore?: StoredRestore;
 }
 
 export type JobOperation =
@@ -242,6 +252,7 @@ export type JobOperation =
       /** Revisions. */
       readonly removed: readonly number[];
     }
+  | { readonly type: 'SET_JOB_RESTORE'; readonly restore: StoredRestore }
   /** Raises the highest number. */
   | { readonly type: 'USE_JOB_NUMBERS'; readonly last: number }
   | { readonly type: 'SET_JOB_FRAMEWORK'; readonly principal: string; readonly frameworkId: FrameworkId };
@@ -259,6 +270,7 @@ const INSTANCES = 'instances/';
 const VERSIONS = 'versions/';
 export const FRAMEWORKS = 'job-frameworks';
 const NUMBERS = 'job-numbers';
+const RESTORE = 'job-restore';
 
 export function isJobKey(key: string): boolean {
   return (
@@ -266,7 +278,8 @@ export function isJobKey(key: string): boolean {
     key.startsWith(INSTANCES) ||
     key.startsWith(VERSIONS) ||
     key === FRAMEWORKS ||
-    key === NUMBERS
+    key === NUMBERS ||
+    key === RESTORE
   );
 }
 
@@ -295,13 +308,16 @@ export function keysOfJobOperation(operation: JobOperation, keysOf: (name: strin
       return [FRAMEWORKS];
     case 'USE_JOB_NUMBERS':
       return [NUMBERS];
+    case 'SET_JOB_RESTORE':
+      return [RESTORE];
   }
 }
 
 /** All keys with a value. */
-export function allJobKeys({ jobs, frameworks, lastNumber }: JobRegistry): string[] {
+export function allJobKeys({ jobs, frameworks, lastNumber, restore }: JobRegistry): string[] {
   const keys = new Set<string>(frameworks.size === 0 ? [] : [FRAMEWORKS]);
   if (lastNumber > 0) keys.add(NUMBERS);
+  if (restore !== undefined) keys.add(RESTORE);
   for (const [name, { instances, versions }] of jobs) {
     keys.add(JOB + name);
     for (const revision of versions.keys()) keys.add(`${VERSIONS}${name}/${revision}`);
@@ -314,13 +330,15 @@ type JobValue =
   | { readonly kind: 'job'; readonly value: StoredJob }
   | { readonly kind: 'instances'; readonly value: StoredInstance[] }
   | { readonly kind: 'version'; readonly value: StoredVersion }
+  | { readonly kind: 'jobRestore'; readonly value: StoredRestore }
   | { readonly kind: 'jobNumbers'; readonly value: Type.Static<typeof jobNumbers> }
   | { readonly kind: 'jobFrameworks'; readonly value: Type.Static<typeof jobFrameworks> };
 
 export type JobKind = JobValue['kind'];
 
 /** The value of a key; null: there is none. */
-export function jobValueAt({ jobs, frameworks, lastNumber }: JobRegistry, key: string): JobValue | null {
+export function jobValueAt({ jobs, frameworks, lastNumber, restore }: JobRegistry, key: string): JobValue | null {
+  if (key === RESTORE) return restore === undefined ? null : { kind: 'jobRestore', value: restore };
   if (key === NUMBERS) return lastNumber === 0 ? null : { kind: 'jobNumbers', value: { last: lastNumber } };
   if (key === FRAMEWORKS) {
     const value = snapshotFrameworks({ frameworks });
@@ -350,6 +368,7 @@ export function jobValueAt({ jobs, frameworks, lastNumber }: JobRegistry, key: s
 export function jobKindOf(key: string): JobKind {
   if (key === FRAMEWORKS) return 'jobFrameworks';
   if (key === NUMBERS) return 'jobNumbers';
+  if (key === RESTORE) return 'jobRestore';
   if (key.startsWith(VERSIONS)) return 'version';
   return key.startsWith(JOB) ? 'job' : 'instances';
 }
@@ -369,6 +388,9 @@ export function applyJobOperation(registry: JobRegistry, operation: JobOperation
   switch (operation.type) {
     case 'USE_JOB_NUMBERS':
       registry.lastNumber = Math.max(registry.lastNumber, operation.last);
+      return true;
+    case 'SET_JOB_RESTORE':
+      registry.restore = operation.restore;
       return true;
     case 'SET_JOB': {
       const { job } = operation;

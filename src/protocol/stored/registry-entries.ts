@@ -5,7 +5,7 @@ import { agentInfo, masterInfo } from '../messages/framework.js';
 import { drainInfo, machineId, maintenanceSchedule, quotaConfig } from '../messages/operator-shapes.js';
 import { compileChecks } from '../schema/check-compiler.js';
 import { findFault } from '../schema/refusal.js';
-import { jobFrameworks, jobNumbers, storedInstance, storedJob, storedVersion } from './jobs.js';
+import { jobFrameworks, jobNumbers, jobRestore, storedInstance, storedJob, storedVersion } from './jobs.js';
 import { flag, integer, list, map, number, object, optional, since, text, timeMs } from '../schema/schema.js';
 import { type Field, type Node, nodeOf } from '../schema/shape.js';
 import { revocations, roleUsages, storedPromises } from './registry.js';
@@ -65,6 +65,7 @@ const SCHEMAS = {
   version: storedVersion,
   jobFrameworks,
   jobNumbers,
+  jobRestore,
   shared,
   revocations,
   promises: storedPromises,

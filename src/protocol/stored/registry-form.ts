@@ -13,6 +13,7 @@
  *     shared/ID        an environment or a script of jobs and versions (shared-parts.ts)
  *     job-frameworks   the frameworks that run the jobs
  *     job-numbers      the highest number that a job has had
+ *     job-restore      when a backup was last restored
  *
  * Everything is validated when read: the digest or the schema detects an entry that is missing, corrupted, unknown or
  * from another write. The format version is the first protocol version that can read all entries; versions after
@@ -340,6 +341,7 @@ function keysOf(operation: RegistryOperation, keysOfJob: (name: string) => Itera
     case 'SET_INSTANCES':
     case 'SET_VERSIONS':
     case 'SET_JOB_FRAMEWORK':
+    case 'SET_JOB_RESTORE':
     case 'USE_JOB_NUMBERS':
       return keysOfJobOperation(operation, keysOfJob);
     default:
@@ -436,6 +438,7 @@ function readJobs(
   for (const [key, value] of keyed('jobNumbers')) {
     registry.lastNumber = decodeEntry('jobNumbers', key, value, location).last;
   }
+  for (const [key, value] of keyed('jobRestore')) registry.restore = decodeEntry('jobRestore', key, value, location);
   for (const [key, value] of keyed('jobFrameworks')) {
     for (const { principal = '', frameworkId } of decodeEntry('jobFrameworks', key, value, location)) {
       registry.frameworks.set(principal, frameworkId);

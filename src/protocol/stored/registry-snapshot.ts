@@ -5,7 +5,15 @@ import { compileChecks } from '../schema/check-compiler.js';
 import { agentInfo } from '../messages/framework.js';
 import { setSchedule, startMaintenance } from '../messages/maintenance.js';
 import { drainInfo, machineId, maintenanceSchedule, quotaConfig } from '../messages/operator-shapes.js';
-import { addStoredJob, jobFrameworks, jobNumbers, snapshotFrameworks, snapshotJobs, storedJobs } from './jobs.js';
+import {
+  addStoredJob,
+  jobFrameworks,
+  jobNumbers,
+  jobRestore,
+  snapshotFrameworks,
+  snapshotJobs,
+  storedJobs,
+} from './jobs.js';
 import { findFault } from '../schema/refusal.js';
 import { agentId, list, longList, number, object, optional, since, text, timeMs } from '../schema/schema.js';
 import { nodeOf } from '../schema/shape.js';
@@ -42,6 +50,7 @@ export const registrySnapshot = object(
     roleUsages: since(2, optional(roleUsages)),
     jobs: since(3, optional(storedJobs)),
     jobFrameworks: since(3, optional(jobFrameworks)),
+    jobRestore: since(6, optional(jobRestore)),
     jobNumbers: since(4, optional(jobNumbers)),
     revoked: since(5, optional(longList(text('Id.'), 'Revoked certificates.'))),
     promises: since(6, optional(storedPromises)),
@@ -73,8 +82,9 @@ export function snapshotRegistry(registry: Registry): RegistrySnapshot {
   const filled = Object.fromEntries(Object.entries(lists).filter(([, items]) => items.length > 0));
   const schedule = maintenance.schedule.windows === undefined ? {} : { schedule: maintenance.schedule };
   const usages = registry.roleUsages === null ? {} : { roleUsages: registry.roleUsages };
+  const restore = registry.jobs.restore === undefined ? {} : { jobRestore: registry.jobs.restore };
   const numbers = registry.jobs.lastNumber === 0 ? {} : { jobNumbers: { last: registry.jobs.lastNumber } };
-  return { agents: [...registry.agents.values()], ...filled, ...schedule, ...usages, ...numbers };
+  return { agents: [...registry.agents.values()], ...filled, ...schedule, ...usages, ...numbers, ...restore };
 }
 
 const snapshotNode = nodeOf(registrySnapshot);
@@ -110,6 +120,7 @@ export function restoreRegistry(snapshot: unknown): Registry {
   registry.roleUsages = rest.roleUsages ?? null;
   registry.promises = rest.promises ?? [];
   registry.jobs.lastNumber = rest.jobNumbers?.last ?? 0;
+  if (rest.jobRestore !== undefined) registry.jobs.restore = rest.jobRestore;
   for (const job of rest.jobs ?? []) addStoredJob(registry.jobs, job);
   for (const { principal = '', frameworkId } of rest.jobFrameworks ?? []) {
     registry.jobs.frameworks.set(principal, frameworkId);

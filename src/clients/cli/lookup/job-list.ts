@@ -13,6 +13,8 @@ export interface JobList {
   readonly jobs: readonly JobSummary[];
   /** The jobs that match. Absent if the list is complete, as it always is from masters older than 0.2.0. */
   readonly total?: number;
+  /** The jobs that a restored backup lacks, although agents have their tasks or volumes. */
+  readonly missing?: readonly string[];
 }
 
 /** Throws the errors of the client. */

@@ -24,7 +24,8 @@ export interface RegistryBackup {
 }
 
 export function backupOf(registry: Registry, leader: MasterInfo | null, version: number): RegistryBackup {
-  const snapshot = snapshotRegistry(registry);
+  // Each restore records its own time, and releases before 0.3.0 would reject the field.
+  const { jobRestore: _restore, ...snapshot } = snapshotRegistry(registry);
   return { mete: 'registry', form: snapshotForm(snapshot), version, leader, registry: snapshot };
 }
 

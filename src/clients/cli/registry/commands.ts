@@ -240,6 +240,7 @@ async function restore(file: string, flags: Flags, { out, environment }: Command
   const backend = await location.open();
   try {
     const image = before ? await location.inTime(backend, backend.load()) : null;
+    registry.jobs.restore = { atMs: Date.now() };
     const form = new RegistryForm(registry);
     const writes = form.writesOfAll();
     const kept = new Set(writes.map(([key]) => key));

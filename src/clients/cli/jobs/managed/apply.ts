@@ -190,6 +190,8 @@ export async function applyFile(path: string, flags: ApplyFlags, context: Comman
     if (!isApplied) return;
     const versions = Object.fromEntries(plans.map(({ name, version }) => [name, version]));
     const applied = isDryRun ? plans : await apply(versions);
+    const warned = new Map(plans.map(({ name, warning }) => [name, warning]));
+    for (const job of applied) if (job.warning !== warned.get(job.name)) printWarning(job, context);
     for (const { name, action, version } of applied) {
       if (action === 'unchanged') continue;
       const change = { action, kind: 'job', id: name };

@@ -149,6 +149,12 @@ export async function showJobs(words: readonly string[], flags: ShowJobFlags, co
   if (ended > 0) context.err(`mete: ${ended + later} more ended earlier; mete jobs --all lists them`);
   else if (later > 0) context.err(`mete: ${later} more; add words to filter them, or --offset ${next}`);
 
+  if (response.missing !== undefined) {
+    const fact = `agents have tasks or volumes of jobs that the restored backup lacks: ${response.missing.join(', ')}`;
+    const text = printableCell(`mete: ${fact}; submit them again to take those back`);
+    context.err(wrapWords(text, context.terminal.columns, '  '));
+  }
+
   // After a failover, the state of running instances is unknown at first; only their health is stored.
   const isUnknown = response.jobs.some(({ state, healthy, running }) => state === 'STARTING' || healthy > running);
   const missing = isUnknown ? await missingTasks(request) : null;

@@ -1,0 +1,130 @@
+/** Makes a task that an agent has reported the task of an instance, as if this controller had launched it. */
+import { call } from '../../../framework/driver/core/calls.js';
+import type { Task } from '../../../master/core/state.js';
+import { launchMsIn } from '../../../protocol/legacy-text.js';
+import { rangeOf, succeededIn } from '../../../protocol/messages/ranges.js';
+import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
+import { quantitiesToRecord } from '../../../resources/quantities.js';
+import type { ControllerEffects } from '../events.js';
+import { layoutOf } from '../layout.js';
+import { hasHealth, isService } from '../policies.js';
+import { keepResult, recoverFollowers } from '../ranges.js';
+import {
+  addInstance,
+  amend,
+  type ControllerState,
+  describeEnd,
+  forgetTask,
+  type Instance,
+  isWanted,
+  type Job,
+  setHealthy,
+  setPhase,
+  setTask,
+  wantedCount,
+} from '../state.js';
+import type { FoundTask } from './findings.js';
+
+/** Kills a task that no instance has. If the call is lost, reconciliation reports the task again. */
+export function killStray(state: ControllerState, taskId: TaskId, agentId: AgentId, effects: ControllerEffects): void {
+  state.driver.tasks.set(taskId, { agentId, lastStatusMs: 0 });
+  call(state.driver, { type: 'KILL', taskId, agentId }, effects);
+}
+
+/** How many indices a range had finished when it was split; null for other tasks, and before the split. */
+export function finishedInRange({ statuses }: Task): number | null {
+  return succeededIn(statuses.find(({ labels }) => labels !== undefined)?.labels)?.length ?? null;
+}
+
+/** The backup may list an instance as the follower in a range that has been split since. */
+function leaveRange(state: ControllerState, instance: Instance): void {
+  if (instance.phase !== 'starting' || instance.taskId !== null) return;
+
+  const leader = [...state.byTask.values()].find(({ followers }) => followers?.includes(instance));
+  if (leader !== undefined) dropRange(state, leader);
+}
+
+/** The indices of a range wait again, until they adopt a task. */
+export function dropRange(state: ControllerState, leader: Instance): void {
+  forgetTask(state, leader);
+  setPhase(state, leader, 'ready');
+  state.changedInstances.add(leader);
+}
+
+function isWaiting(instance: Instance | undefined): instance is Instance {
+  return instance?.taskId === null && (instance.phase === 'ready' || instance.phase === 'queued');
+}
+
+function adoptRange(state: ControllerState, instance: Instance, { task, index: first }: FoundTask): void {
+  const { job, index } = instance;
+  if (finishedInRange(task) !== null) {
+    instance.followers = [];
+    for (let at = first; at < index; at++) {
+      const finished = job.instances.get(at);
+      if (isWaiting(finished)) keepResult(state, finished);
+    }
+    return;
+  }
+
+  const last = rangeOf({ taskId: task.id, labels: task.extras.labels ?? [] })?.last ?? index;
+  let followers = 0;
+  while (index + followers < last && isWaiting(job.instances.get(index + followers + 1))) followers++;
+  if (followers > 0) recoverFollowers(state, job, { index, state: 'LAUNCHED', followers });
+}
+
+/** An update stops old instances at once unless they are healthy, so this cannot wait for the next status. */
+function adoptHealth(state: ControllerState, instance: Instance, task: Task): void {
+  const { discovery, healthCheck } = task.extras;
+  const { ports: names = [] } = instance.job.stored.spec;
+  const ports = discovery?.ports?.flatMap(({ name = '', number }) =>
+    names.includes(name) ? [[name, number] as const] : [],
+  );
+  instance.address = { hostname: task.agent!.info.hostname, ports: Object.fromEntries(ports ?? []) };
+  instance.isChecked = healthCheck !== undefined;
+
+  const isHealthy = task.state === 'TASK_RUNNING' && (task.statuses.at(-1)?.healthy ?? !instance.isChecked);
+  if (isHealthy) instance.healthyMs = state.nowMs;
+  setHealthy(state, instance, isHealthy);
+}
+
+/** `revision`: that of the job if the task runs its description. The caller reconciles the task. */
+export function adoptTask(
+  state: ControllerState,
+  job: Job,
+  found: FoundTask,
+  revision: number,
+  effects: ControllerEffects,
+): void {
+  const { task } = found;
+  const { id: taskId, agentId } = task;
+  const { spec, createdMs } = job.stored;
+  const index = found.index + (finishedInRange(task) ?? 0);
+  const launchMs = launchMsIn(taskId);
+
+  // Clients take tasks that are older than their job for those of a former job with this name.
+  if (launchMs < createdMs) amend(state, job, { createdMs: launchMs });
+  if (spec.tasks !== undefined && index >= wantedCount(job)) amend(state, job, { agentCount: index + 1 });
+  if (spec.everyAgent === true) {
+    for (const [other, id] of job.agents) if (id === agentId) job.agents.delete(other);
+    job.agents.set(index, agentId);
+  }
+
+  const instance = job.instances.get(index) ?? addInstance(state, job, index);
+  leaveRange(state, instance);
+  if (instance.taskId !== null) killStray(state, instance.taskId, instance.agentId!, effects);
+
+  setTask(state, instance, taskId, agentId);
+  setPhase(state, instance, 'starting');
+  describeEnd(instance, '');
+  Object.assign(instance, { revision, retryMs: 0, isCancelled: false, isUnmet: false });
+  instance.startedMs = Math.min(launchMs, state.nowMs);
+  instance.size = layoutOf(spec) === null ? null : quantitiesToRecord(task.resources.scalarQuantities());
+  instance.isSurplus = !isWanted(job, index);
+  adoptRange(state, instance, found);
+  if (hasHealth(spec)) adoptHealth(state, instance, task);
+
+  if (isService(spec) && (instance.isSurplus || revision < job.stored.revision)) state.updating.add(job);
+  state.lastNumber = Math.max(state.lastNumber, launchMs);
+  state.changedInstances.add(instance);
+  state.driver.tasks.set(taskId, { agentId, lastStatusMs: 0 });
+}

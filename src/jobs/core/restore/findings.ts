@@ -1,0 +1,150 @@
+/**
+ * What agents have from before the restore of a backup: tasks and volumes that the registry may lack. The driver of the
+ * controllers collects them (agent-watch.ts). All controllers share them, since a job may have changed its principal.
+ */
+import type { Agent, MasterState, Task } from '../../../master/core/state.js';
+import { launchMsIn } from '../../../protocol/legacy-text.js';
+import type { Resource } from '../../../protocol/messages/common.js';
+import { rangeIdsOf } from '../../../protocol/messages/ranges.js';
+import { isTerminal } from '../../../protocol/messages/task.js';
+import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
+import type { JobRegistry } from '../../../protocol/stored/jobs.js';
+import { resourcesToMessages } from '../../../resources/message-form.js';
+
+/** A restored master starts nothing for this time: agents that have joined after the backup cannot be awaited by id. */
+const RESTORE_GRACE_MS = 8_000;
+
+interface Found {
+  readonly index: number;
+  readonly principal: string | null;
+  readonly role: string;
+}
+
+export interface FoundTask extends Found {
+  /** The master's record, which has its present state. */
+  readonly task: Task;
+}
+
+export interface FoundVolume extends Found {
+  readonly id: string;
+  readonly agent: Agent;
+  readonly resource: Resource;
+}
+
+export interface Findings {
+  readonly restoredMs: number;
+  /** `RESTORE_GRACE_MS` has not passed. */
+  isInGrace: boolean;
+  /** Agents of the registry have not reregistered, and are not overdue. */
+  areAgentsAwaited: boolean;
+  /** This leader or a former one has waited for the agents. */
+  isSettled: boolean;
+  /** The tasks that no job has claimed, by the name of their job. */
+  readonly tasks: Map<string, Map<TaskId, FoundTask>>;
+  /** The tasks that a job has adopted or rejected. The usual rules apply to them. */
+  readonly decided: Set<TaskId>;
+  /** Rejected tasks that the controller of their framework has yet to kill. */
+  readonly rejected: Set<Task>;
+  /** By the name of their job and by id; also those that their job has. */
+  readonly volumes: Map<string, Map<string, FoundVolume>>;
+  /** The framework of the tasks of each principal. */
+  readonly frameworks: Map<string | null, FrameworkId>;
+}
+
+/** Null if the registry was never restored. */
+export function createFindings({ restore }: JobRegistry): Findings | null {
+  if (restore === undefined) return null;
+
+  const { atMs, settled = false } = restore;
+  return {
+    restoredMs: atMs,
+    isInGrace: !settled,
+    areAgentsAwaited: true,
+    isSettled: settled,
+    tasks: new Map(),
+    decided: new Set(),
+    rejected: new Set(),
+    volumes: new Map(),
+    frameworks: new Map(),
+  };
+}
+
+/** The job and index in the id of a task, or of the volume that it has created; null for other ids. */
+function ownerIn(id: string): { readonly name: string; readonly index: number } | null {
+  const ids = rangeIdsOf(id);
+  return ids === null ? null : { name: ids.prefix.slice(0, -1), index: ids.first };
+}
+
+/** Nothing starts during the grace period, so then the result does not depend on the clock of the restore. */
+function predatesRestore({ isInGrace, restoredMs }: Findings, id: string): boolean {
+  return isInGrace || launchMsIn(id) <= restoredMs;
+}
+
+/** Whether a task that no instance has must keep running, because a job may still claim it. */
+export function isUndecided(findings: Findings | null, taskId: TaskId): boolean {
+  if (findings === null || findings.decided.has(taskId)) return false;
+
+  const owner = ownerIn(taskId);
+  return owner !== null && (predatesRestore(findings, taskId) || findings.tasks.get(owner.name)?.has(taskId) === true);
+}
+
+/** Notes what an agent has. Ended tasks count until their status is acknowledged. */
+export function collectFindings(findings: Findings, agent: Agent): void {
+  const { tasks, volumes, frameworks } = findings;
+  for (const task of agent.tasks) {
+    const { id, framework, role } = task;
+    if (framework.info.runsJobs !== true || !isUndecided(findings, id)) continue;
+
+    const { name, index } = ownerIn(id)!;
+    const principal = framework.info.principal ?? null;
+    if (!frameworks.has(principal)) frameworks.set(principal, framework.id);
+    tasks.set(name, (tasks.get(name) ?? new Map<TaskId, FoundTask>()).set(id, { task, index, principal, role }));
+  }
+
+  for (const resource of resourcesToMessages(agent.checkpointed)) {
+    const { id = '', principal = null } = resource.disk?.persistence ?? {};
+    const owner = ownerIn(id);
+    if (owner === null || !predatesRestore(findings, id)) continue;
+
+    const role = resource.reservations?.at(-1)?.role ?? '*';
+    const volume = { id, agent, resource, index: owner.index, principal, role };
+    volumes.set(owner.name, (volumes.get(owner.name) ?? new Map<string, FoundVolume>()).set(id, volume));
+  }
+}
+
+/** Ends the waits whose time is over, and forgets the volumes of lost agents. Returns whether a wait has ended. */
+export function updateFindings(
+  findings: Findings,
+  master: MasterState,
+  leadingMs: number,
+  areAbsentOverdue: boolean,
+): boolean {
+  const { isInGrace, areAgentsAwaited } = findings;
+  findings.isInGrace &&= leadingMs < RESTORE_GRACE_MS;
+  findings.areAgentsAwaited = master.recoveredAgents.size > 0 && !areAbsentOverdue;
+  findings.isSettled ||= !findings.isInGrace && !findings.areAgentsAwaited;
+
+  for (const volumes of findings.volumes.values()) {
+    for (const { id, agent } of volumes.values()) if (master.agents.get(agent.id) !== agent) volumes.delete(id);
+  }
+  return isInGrace !== findings.isInGrace || areAgentsAwaited !== findings.areAgentsAwaited;
+}
+
+/** The unclaimed tasks of a job that their agents still have. */
+export function foundTasks({ tasks }: Findings, name: string): FoundTask[] {
+  return [...(tasks.get(name)?.values() ?? [])].filter(({ task }) => task.agent !== null);
+}
+
+/** The volumes of a job that are not destroyed. */
+export function foundVolumes({ volumes }: Findings, name: string): FoundVolume[] {
+  const exists = ({ id, agent }: FoundVolume): boolean =>
+    agent.checkpointed.lots.some(({ descriptor }) => descriptor.disk?.persistence?.id === id);
+  return [...(volumes.get(name)?.values() ?? [])].filter(exists);
+}
+
+/** The names of the jobs of which agents have a running task or a volume that `isVisible` accepts. */
+export function foundNames(findings: Findings, isVisible: (found: Found) => boolean): string[] {
+  const runs = (found: FoundTask): boolean => !isTerminal(found.task.state) && isVisible(found);
+  const names = [...new Set([...findings.tasks.keys(), ...findings.volumes.keys()])];
+  return names.filter((name) => foundTasks(findings, name).some(runs) || foundVolumes(findings, name).some(isVisible));
+}

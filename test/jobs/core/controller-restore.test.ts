@@ -1,0 +1,159 @@
+/** A restored master adopts the tasks and volumes that its agents have. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { JobSpec } from '../../../src/protocol/messages/job.js';
+import { noticeOf } from '../../../src/jobs/core/view.js';
+import { restoreRegistry } from '../../../src/protocol/stored/registry-snapshot.js';
+import fc from '../../property.js';
+import { ControlledCluster, ends } from './controlled-cluster.js';
+
+const WEB: JobSpec = { name: 'web', command: 'one', restart: 'always', count: 2, ports: ['http'] };
+const DB: JobSpec = { ...WEB, name: 'db', role: 'db', volume: { path: 'data', size: '10MB' } };
+const SETTLE_MS = 60_000;
+
+/** Returns a function that restores the backup. */
+function backUp(on: ControlledCluster): () => void {
+  const { masters } = on.cluster;
+  const backup = masters.disk.load();
+  return () => {
+    masters.crash('master');
+    masters.disk.write(masters.disk.number, restoreRegistry({ ...backup, jobRestore: { atMs: on.world.nowMs } }));
+    masters.start('master');
+  };
+}
+
+function running(spec: JobSpec): ControlledCluster {
+  const on = new ControlledCluster();
+  on.apply(spec);
+  on.advance(SETTLE_MS);
+  return on;
+}
+
+/** No task starts or ends during these steps. */
+function assertUndisturbed(on: ControlledCluster, ...steps: (() => void)[]): void {
+  const before = [on.tasks(), on.launched.length];
+  for (const step of steps) {
+    step();
+    on.advance(SETTLE_MS);
+    assert.deepEqual([on.tasks(), on.launched.length], before);
+  }
+}
+
+const SERVICES: Record<string, JobSpec> = {
+  'a service': WEB,
+  'a service with volumes': DB,
+  'a gang': { ...WEB, gang: true },
+  'a service on every agent': { name: 'web', command: 'one', restart: 'always', everyAgent: true },
+};
+
+for (const [kind, spec] of Object.entries(SERVICES)) {
+  test(`${kind} keeps the instances that were started after the backup`, () => {
+    const on = running(spec);
+    const restore = backUp(on);
+    on.cluster.addAgent('late', 'cpus:64;mem:65536;ports:[31000-31009]', '');
+    on.call({ type: 'RESTART', name: spec.name });
+    on.advance(SETTLE_MS);
+    const listed = on.listed(spec.name);
+
+    assertUndisturbed(on, restore, () => on.failOver());
+    assert.deepEqual([on.job(spec.name).state, on.listed(spec.name)], ['RUNNING', listed]);
+  });
+
+  test(`${kind} that the backup lacks runs on, and is taken back when it is applied`, () => {
+    const on = new ControlledCluster();
+    const restore = backUp(on);
+    on.apply(spec);
+    on.advance(SETTLE_MS);
+    const { volumes } = on.view(spec.name);
+
+    assertUndisturbed(
+      on,
+      restore,
+      () => on.failOver(),
+      () => on.apply(spec),
+    );
+    assert.equal(on.job(spec.name).state, 'RUNNING');
+
+    on.call({ type: 'RESTART', name: spec.name });
+    on.advance(SETTLE_MS);
+    assert.equal(on.job(spec.name).state, 'RUNNING');
+    assert.deepEqual(new Set(on.view(spec.name).volumes), new Set(volumes));
+  });
+}
+
+test('a service that was resumed after the backup keeps running', () => {
+  const on = running(WEB);
+  on.call({ type: 'STOP', name: 'web' });
+  on.advance(SETTLE_MS);
+  const restore = backUp(on);
+  on.call({ type: 'RESTART', name: 'web' });
+  on.advance(SETTLE_MS);
+
+  assertUndisturbed(on, restore);
+  assert.equal(on.job().state, 'RUNNING');
+});
+
+test('an index that runs is not started again, and its result counts', () => {
+  const on = running({ name: 'sweep', command: 'x', count: 4, parallelism: 2, labels: ends('finish', 200_000) });
+  const restore = backUp(on);
+  on.advance(200_000);
+
+  assertUndisturbed(on, restore);
+  on.advance(600_000);
+  assert.equal(on.job('sweep').succeeded, 4);
+  assert.deepEqual(on.launched.slice(4).sort(), ['sweep.0', 'sweep.1'], 'the backup lacks the results of these');
+});
+
+test('a run of a schedule that began after the backup is not started again', () => {
+  const on = running({ name: 'report', command: 'x', schedule: '@yearly' });
+  const restore = backUp(on);
+  on.call({ type: 'RESTART', name: 'report' });
+  on.advance(SETTLE_MS);
+
+  assertUndisturbed(on, restore);
+  assert.equal(on.job('report').state, 'RUNNING');
+});
+
+test('other work under the same name does not take the tasks and volumes, and names them', () => {
+  const on = new ControlledCluster();
+  const restore = backUp(on);
+  on.apply({ ...DB, count: 1 });
+  on.advance(SETTLE_MS);
+  const [id] = on.listed('db');
+  assertUndisturbed(on, restore);
+
+  on.apply({ name: 'db', role: 'db', command: 'other', labels: ends('finish', 100) });
+  on.advance(SETTLE_MS);
+  const { state } = on.cluster.jobs!;
+  assert.equal(on.job('db').state, 'SUCCEEDED');
+  assert.match(noticeOf(state, state.jobs.get('db')!), new RegExp(`tasks ${id} .* volumes ${id} `));
+});
+
+test('whatever was deployed since, a service keeps an instance while it returns to the backup', () => {
+  const deploy = fc.record({
+    command: fc.constantFrom('one', 'two', 'three'),
+    count: fc.integer({ min: 2, max: 4 }),
+    waitMs: fc.integer({ min: 0, max: 20_000 }),
+  });
+  const property = fc.property(fc.constantFrom(WEB, DB), fc.array(deploy, { maxLength: 3 }), (spec, deploys) => {
+    const on = running(spec);
+    const restore = backUp(on);
+    for (const { waitMs, ...fields } of deploys) {
+      on.apply({ ...spec, ...fields });
+      on.advance(waitMs);
+    }
+
+    restore();
+    for (let ms = 0; ms < SETTLE_MS; ms += 20) {
+      on.advance(20);
+      assert.notEqual(on.tasks().size, 0);
+      for (const ids of on.tasks().values()) assert.equal(ids.length, 1);
+    }
+    assert.deepEqual(
+      on.infos().map(({ command }) => command!.value),
+      ['one', 'one'],
+    );
+    assert.equal(on.job(spec.name).state, 'RUNNING');
+  });
+  fc.assert(property, { numRuns: 20 });
+});
