@@ -39,7 +39,7 @@ import { searchJobs } from './search-jobs.js';
 import { createServiceStreams } from './service-streams.js';
 import { JobSession } from './session.js';
 import type { FileStore } from './store/file-store.js';
-import { confirmFiles } from './store/job-files.js';
+import { confirmFiles, confirmRollback } from './store/job-files.js';
 import { storeRoutes } from './store/routes.js';
 import type { JobCallback } from './waiting-calls.js';
 
@@ -306,6 +306,7 @@ function changing({ access: { audit }, store = null }: JobRouteOptions, readCall
     const call = isSubmission(read) ? withNames(read, session) : { ...read, name: session.nameOf(name) };
     const specs = isSubmission(call) ? specsOf(call) : [];
     if (!isDryRun(call)) await confirmFiles(store, session, specs);
+    if (call.type === 'ROLLBACK') await confirmRollback(store, session, call);
 
     const warnings = new Map(specs.map((spec) => [spec.name, queue.warningFor(spec)]));
     const { type, ...request } = call;

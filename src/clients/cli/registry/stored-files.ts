@@ -1,8 +1,14 @@
 /** The files of a registry's jobs, for `mete registry check`, `backup` and `restore`. */
+import { cached } from '../../../base/cached.js';
 import { MeteError } from '../../../base/errors.js';
 import type { Reference } from '../../../jobs/shell/store/references.js';
-import { keyOf, type ObjectBackend, readVerified } from '../../../platform/storage/objects/object-backend.js';
-import { parseManifest } from '../../../protocol/file-store.js';
+import {
+  keyOf,
+  type ObjectBackend,
+  readVerified,
+  spaceOfKey,
+} from '../../../platform/storage/objects/object-backend.js';
+import { hexOf, parseManifest } from '../../../protocol/file-store.js';
 
 export interface VisitedFiles {
   readonly bytes: number;
@@ -13,6 +19,19 @@ export interface VisitedFiles {
 /** The folder with the files of a backup. */
 export function storeOfBackup(file: string): string {
   return `${file}.store`;
+}
+
+/** The spaces that have each object, by the hexadecimal part of its digest. */
+async function listHolders(backend: ObjectBackend): Promise<Map<string, string[]>> {
+  const holders = new Map<string, string[]>();
+  for (const { key } of await backend.list()) {
+    const space = spaceOfKey(key);
+    if (space === null) continue;
+
+    const hex = key.slice(space.length + 1);
+    holders.set(hex, [...(holders.get(hex) ?? []), space]);
+  }
+  return holders;
 }
 
 /**
@@ -28,9 +47,21 @@ export async function visitFiles(
   const sizes = new Map<string, number | null>();
   const damagedJobs = new Set<string>();
 
+  // The files of a job that was taken over are in the spaces of its former principals.
+  const holdersIn = cached(listHolders);
+  const readInAnySpace = async (digest: string): Promise<Buffer | null> => {
+    for (const backend of to === undefined ? [from] : [from, to]) {
+      for (const space of (await holdersIn(backend)).get(hexOf(digest)) ?? []) {
+        const content = await readVerified(backend, space, digest);
+        if (content !== null) return content;
+      }
+    }
+    return null;
+  };
+
   const visit = async (space: string, digest: string): Promise<Buffer | null> => {
     const copied = to === undefined ? null : await readVerified(to, space, digest);
-    const content = copied ?? (await readVerified(from, space, digest));
+    const content = copied ?? (await readVerified(from, space, digest)) ?? (await readInAnySpace(digest));
     if (copied === null && content !== null) await to?.put(keyOf(space, digest), content);
 
     sizes.set(keyOf(space, digest), content?.length ?? null);

@@ -56,6 +56,8 @@ export class FileStore {
   private readonly locks = new KeyedMutex();
   /** The digests of the parts, by the key of their manifest. */
   private readonly manifests = new RecentMap<string, ReadonlySet<string>>(REMEMBERED_MANIFESTS);
+  /** The keys of contents that a job was found to have. An agent reads many parts of each. */
+  private readonly referenced = new RecentMap<string, true>(REMEMBERED_MANIFESTS);
   private listing: Promise<Inventory> | null = null;
   private timer: NodeJS.Timeout | undefined;
 
@@ -144,8 +146,38 @@ export class FileStore {
     return this.grant(space, digest);
   }
 
-  /** Gives a content to another space. Throws the errors of `put`, and NOT_FOUND. */
-  async copy(digest: string, from: string, to: string): Promise<void> {
+  /**
+   * The space that has a content completely: `space` if that does; null if none does. The versions of a job stay in the
+   * spaces of those who have sent them, whoever takes the job over. REQUIRES: a job has the digest, or it is confirmed.
+   */
+  async locate(space: string, digest: string): Promise<string | null> {
+    const inventory = await this.inventory();
+    const holders = inventory.spacesWith(digest);
+    for (const holder of holders.includes(space) ? new Set([space, ...holders]) : holders) {
+      const parts = [...(await this.digestsIn(holder, digest))];
+      if (parts.length > 0 && parts.every((part) => inventory.bytesOf(keyOf(holder, part)) > 0)) return holder;
+    }
+    return null;
+  }
+
+  /** The tar archive of a content that a job has, or that is confirmed. Throws MeteError NOT_FOUND. */
+  async *archive(space: string, digest: string): AsyncGenerator<Buffer> {
+    const holder = await this.locate(space, digest);
+    const parts = holder === null ? null : await this.partsOf(holder, digest);
+    if (holder === null || parts === null) throw lost(digest);
+
+    for (const [part] of parts) {
+      const content = await readVerified(this.backend, holder, part);
+      if (content === null) throw lost(digest);
+      yield content;
+    }
+  }
+
+  /** Gives the content of a job to another space. Throws the errors of `put`, and NOT_FOUND. */
+  async copy(digest: string, ofJob: string, to: string): Promise<void> {
+    const from = (await this.locate(ofJob, digest)) ?? ofJob;
+    if (from === to) return;
+
     const parts = await this.partsOf(from, digest);
     if (parts === null) throw lost(digest);
 
@@ -170,10 +202,17 @@ export class FileStore {
       throw new MeteError('FORBIDDEN', { field: 'files', value: content, reason, hint: 'start the task again' });
     }
 
-    const isListed = object === content || (await this.digestsIn(grant.space, content)).has(object);
-    const pieces = isListed ? await this.backend.read(keyOf(grant.space, object)) : null;
-    if (pieces === null) throw lost(content);
-    return this.verifying(pieces, grant.space, content, object);
+    const readIn = async (space: string | null): Promise<AsyncIterable<Uint8Array> | null> => {
+      if (space === null || (object !== content && !(await this.digestsIn(space, content)).has(object))) return null;
+
+      const pieces = await this.backend.read(keyOf(space, object));
+      return pieces === null ? null : this.verifying(pieces, space, content, object);
+    };
+
+    // The usual case does not wait for a new leader's listing of the store.
+    const found = (await readIn(grant.space)) ?? (await readIn(await this.locateForJob(grant.space, content)));
+    if (found === null) throw lost(content);
+    return found;
   }
 
   /** Removes the objects that no job needs and that were not used for `ageMs`. Returns their number. */
@@ -185,8 +224,15 @@ export class FileStore {
     const sinceMs = nowMs() - ageMs;
 
     const needed = new Set<string>();
-    for (const { space, digest } of references().filter((reference) => isCovered(reference.space))) {
-      for (const object of [digest, ...(await this.digestsIn(space, digest))]) needed.add(keyOf(space, object));
+    for (const { space: ofJob, digest } of references()) {
+      const holders = [ofJob, ...inventory.spacesWith(digest)];
+      if (!holders.some(isCovered)) continue;
+
+      // What is left of an incomplete content stays, so that an upload can complete it.
+      const complete = await this.locate(ofJob, digest);
+      for (const space of complete === null ? holders : [complete]) {
+        for (const object of [digest, ...(await this.digestsIn(space, digest))]) needed.add(keyOf(space, object));
+      }
     }
 
     let count = 0;
@@ -200,6 +246,16 @@ export class FileStore {
 
     if (count > 0) log('info', 'collected unused objects of the file store', { objects: count });
     return count;
+  }
+
+  /** As `locate`, but null unless a job of that space has the content: a ticket alone opens no other space. */
+  private async locateForJob(space: string, digest: string): Promise<string | null> {
+    const key = keyOf(space, digest);
+    const isSame = (one: Reference): boolean => one.space === space && one.digest === digest;
+    if (this.referenced.get(key) === undefined && !this.options.references().some(isSame)) return null;
+
+    this.referenced.set(key, true);
+    return await this.locate(space, digest);
   }
 
   private inventory(): Promise<Inventory> {

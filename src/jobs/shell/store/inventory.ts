@@ -1,5 +1,5 @@
 /** The size and the last use of each object, for quotas and collection. It is rebuilt from a listing of the store. */
-import { type ListedObject, spaceOfKey } from '../../../platform/storage/objects/object-backend.js';
+import { keyOf, type ListedObject, spaceOfKey } from '../../../platform/storage/objects/object-backend.js';
 
 interface Entry {
   readonly bytes: number;
@@ -38,6 +38,13 @@ export class Inventory {
 
   isUnusedSince(key: string, sinceMs: number): boolean {
     return (this.entries.get(key)?.usedMs ?? Infinity) <= sinceMs;
+  }
+
+  /** The spaces that have an object, in an order that is the same for each leader. */
+  spacesWith(digest: string): string[] {
+    return [...this.totals.keys()]
+      .flatMap((space) => (space !== null && this.entries.has(keyOf(space, digest)) ? [space] : []))
+      .sort();
   }
 
   keys(): string[] {

@@ -1,8 +1,11 @@
 /** Connects jobs with the file store: a submission needs its contents, and a task needs tickets for them. */
+import { invalid } from '../../../base/errors.js';
 import { spaceOf } from '../../../platform/storage/objects/object-backend.js';
 import { parseStoreUri, printStoreUri } from '../../../protocol/file-store.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
+import type { JobCall } from '../../core/events.js';
+import { previousOf } from '../../core/versions.js';
 import type { JobControllers } from '../job-controllers.js';
 import type { JobSession } from '../session.js';
 import type { FileStore } from './file-store.js';
@@ -21,15 +24,42 @@ export async function confirmFiles(
   for (const spec of specs.filter((one) => digestsOf(one).length > 0)) {
     const space = spaceOf(session.client.principal);
     const found = session.find(spec.name);
-    const former = found !== undefined && session.mayReadSecrets(found) ? found.job.stored : undefined;
-    const formerSpace = spaceOf(former?.principal ?? null);
-    const inherited = former === undefined || formerSpace === space ? [] : digestsOf(former.spec);
+    const former = found !== undefined && session.mayReadSecrets(found) ? found.job : undefined;
+    const formerSpace = spaceOf(former?.stored.principal ?? null);
+    const inherited =
+      former === undefined ? [] : [former.stored, ...former.versions].flatMap((one) => digestsOf(one.spec));
 
     for (const digest of digestsOf(spec)) {
       const files = requireStore(store, digest);
       if (inherited.includes(digest)) await files.copy(digest, formerSpace, space);
       await files.confirm(space, digest);
     }
+  }
+}
+
+/** Throws MeteError INVALID_ARGUMENT if a rollback would lead to a version whose files are lost. */
+export async function confirmRollback(
+  store: FileStore | null,
+  session: JobSession,
+  call: Extract<JobCall, { type: 'ROLLBACK' }>,
+): Promise<void> {
+  if (store === null) return;
+
+  const job = session.find(call.name)?.job;
+  const { revision } = call;
+  if (job === undefined || (revision === undefined && job.stored.pending !== undefined)) return;
+
+  const target = revision === undefined ? previousOf(job) : job.versions.find((one) => one.revision === revision);
+  if (target === undefined) return;
+
+  for (const digest of digestsOf(target.spec)) {
+    if ((await store.locate(spaceOf(job.stored.principal ?? null), digest)) !== null) continue;
+    throw invalid(
+      'revision',
+      target.revision,
+      'its files are missing in the store',
+      'apply that version with its files',
+    );
   }
 }
 

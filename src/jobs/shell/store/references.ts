@@ -4,6 +4,7 @@ import type { JobSpec } from '../../../protocol/messages/job.js';
 import type { JobRegistry } from '../../../protocol/stored/jobs.js';
 
 export interface Reference {
+  /** That of the job's principal. After a takeover, the content may be in another one (`FileStore.locate`). */
   readonly space: string;
   readonly digest: string;
   /** One of the jobs that need it. */
