@@ -10,6 +10,7 @@ import { changeOwnerBelow } from './change-owner.js';
 import { keepFetchedFiles } from './content-copies.js';
 import { guardShared } from './guards.js';
 import { linkInSandbox } from './sandbox-links.js';
+import { noteInStderr } from './sandbox.js';
 
 export interface PersistentVolume {
   /** On the agent. */
@@ -107,16 +108,18 @@ export function linkVolumes(volumes: readonly PersistentVolume[], sandbox: strin
     }
 
     keepFetchedFiles(sandbox);
-    moveAside(resolve(sandbox, name));
+    const aside = relative(sandbox, moveAside(resolve(sandbox, name)));
+    noteInStderr(sandbox, `mete: ${name} is a volume; the fetched ${name} is now ${aside}\n`);
     linkInSandbox(sandbox, name, path);
   }
   return taken;
 }
 
-function moveAside(path: string): void {
+function moveAside(path: string): string {
   let aside = `${path}.sent`;
   for (let n = 2; lstatSync(aside, { throwIfNoEntry: false }) !== undefined; n++) aside = `${path}.sent${n}`;
   renameSync(path, aside);
+  return aside;
 }
 
 /** Deletes the data of destroyed volumes. The directory of a MOUNT disk stays. */

@@ -17,6 +17,7 @@ import {
   statSync,
   symlinkSync,
   utimesSync,
+  writeSync,
 } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { errorMessage, MeteError } from '../../base/errors.js';
@@ -141,7 +142,7 @@ const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDWR, O_WRONLY } = constant
  * The path may be a link or a pipe that was fetched into the sandbox, so it is opened without following links or
  * blocking.
  */
-function openOwn(path: string, user: User | null, access = O_WRONLY | O_APPEND): number {
+function openOwn(path: string, user: Pick<User, 'uid' | 'gid'> | null, access = O_WRONLY | O_APPEND): number {
   const descriptor = openSync(path, access | O_CREAT | O_NOFOLLOW | O_NONBLOCK, 0o644);
   try {
     const stat = fstatSync(descriptor);
@@ -157,6 +158,16 @@ function openOwn(path: string, user: User | null, access = O_WRONLY | O_APPEND):
 /** Opens a file for notes of this program about the sandbox. Throws an error if the path is not a regular file. */
 export function openNotes(path: string): number {
   return openOwn(path, null, O_RDWR);
+}
+
+/** Adds a text to the error output of a task that has not started yet. Throws like `openNotes`. */
+export function noteInStderr(sandbox: string, text: string): void {
+  const descriptor = openOwn(join(sandbox, 'stderr'), statSync(sandbox));
+  try {
+    writeSync(descriptor, text);
+  } finally {
+    closeSync(descriptor);
+  }
 }
 
 /** Output files of a process; absent: the output is discarded. */

@@ -36,7 +36,7 @@ import {
 } from './state.js';
 import { delayOf, lacksAgents, overdueText, placeText } from './update.js';
 import { previousOf } from './versions.js';
-import { idOf } from './volumes.js';
+import { coveredVolumeText, idOf } from './volumes.js';
 
 const STATES: Readonly<Record<Phase, string>> = {
   blocked: 'WAITING',
@@ -133,7 +133,7 @@ function standstillOf(state: ControllerState, job: Job): string | null {
 
 /** What the owner of a job must look into, although the job may run. */
 export function noticeOf(state: ControllerState, job: Job): string {
-  return unclaimedText(state, job);
+  return [coveredVolumeText(job), unclaimedText(state, job)].filter((text) => text !== '').join('; ');
 }
 
 export interface JobMessage {

@@ -88,6 +88,8 @@ export interface JobControllers {
    * are removed to make room for it: then `retry` is called, which must authorize it again.
    */
   call(owner: Submitter, call: JobCall, answer: JobCallback, takenOver?: readonly FoundJob[], retry?: () => void): void;
+  /** Warns the owner of a job that the files of this description have something at the path of its volume. */
+  reportCoveredVolume(spec: JobSpec): void;
   /** Calls `listener` when the healthy instances of a job have changed, until the result is called. */
   onServiceChange(listener: (name: string) => void): () => void;
   /** Answers the calls that wait with an error, and all later ones. */
@@ -323,6 +325,14 @@ class Controllers implements JobControllers {
     if (call.type !== 'APPLY_ALL') return call;
     const own = Object.entries(call.versions ?? {}).filter(([name]) => !isForeign(name));
     return { ...call, versions: Object.fromEntries(own) };
+  }
+
+  reportCoveredVolume(spec: JobSpec): void {
+    const found = this.find(spec.name);
+    if (found === undefined || this.hasStopped) return;
+
+    const controller = this.controllerOf(found.state.principal);
+    controller.push({ type: 'VolumeCovered', at: controller.now(), spec });
   }
 
   onServiceChange(listener: (name: string) => void): () => void {

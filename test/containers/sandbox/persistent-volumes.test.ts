@@ -32,6 +32,7 @@ for (const [kind, create] of Object.entries(FETCHED)) {
     linkVolumes([volume], sandbox);
 
     assert.equal(readFileSync(join(sandbox, 'data/db'), 'utf8'), 'rows');
-    assert.deepEqual(readdirSync(sandbox).sort(), ['data', 'data.sent', 'data.sent2']);
+    assert.deepEqual(readdirSync(sandbox).sort(), ['data', 'data.sent', 'data.sent2', 'stderr']);
+    assert.match(readFileSync(join(sandbox, 'stderr'), 'utf8'), /^mete: .* is now data\.sent2\n$/);
   });
 }

@@ -11,17 +11,19 @@ import type { JobSession } from '../session.js';
 import type { FileStore } from './file-store.js';
 import { digestsOf } from './references.js';
 import { requireStore } from './routes.js';
+import { guardVolume } from './volume-guard.js';
 
 /**
  * Checks that the store has the contents of descriptions in the space of the client. A client that may read the files
- * of another principal's job can keep them when it replaces that job. Throws the errors of the store.
+ * of another principal's job can keep them when it replaces that job. Throws the errors of the store, and
+ * those of `guardVolume`.
  */
 export async function confirmFiles(
   store: FileStore | null,
   session: JobSession,
   specs: readonly JobSpec[],
 ): Promise<void> {
-  for (const spec of specs.filter((one) => digestsOf(one).length > 0)) {
+  for (const spec of specs.filter((one) => digestsOf(one).length > 0 || one.volume !== undefined)) {
     const space = spaceOf(session.client.principal);
     const found = session.find(spec.name);
     const former = found !== undefined && session.mayReadSecrets(found) ? found.job : undefined;
@@ -34,6 +36,7 @@ export async function confirmFiles(
       if (inherited.includes(digest)) await files.copy(digest, formerSpace, space);
       await files.confirm(space, digest);
     }
+    await guardVolume(store, space, spec, former?.stored.spec);
   }
 }
 
