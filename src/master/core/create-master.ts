@@ -13,6 +13,7 @@ import { createPreemptionState } from './preemption/records.js';
 import { NO_PROMISES, recoverPromises } from './promises.js';
 import type { MasterState } from './state.js';
 import { fill } from './valid-entries.js';
+import { noteStoredIds } from './id-numbers.js';
 
 /** Creates the state of a master. Throws MeteError (INVALID_ARGUMENT) for an invalid configuration. */
 export function createMaster(config: MasterConfig): MasterState {
@@ -93,6 +94,7 @@ export function loadRegistry(state: MasterState, registry: Registry): string[] {
   const { allocator, settings } = state;
   state.electedMs = state.nowMs;
   state.isRecovered = true;
+  noteStoredIds(state, registry);
   fill(state.recoveredAgents, registry.agents);
   fill(state.agentPrincipals, registry.principals);
   state.recoveredCount = registry.agents.size;

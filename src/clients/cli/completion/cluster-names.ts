@@ -4,7 +4,7 @@ import type { AgentJson, FrameworkJson, RoleJson, TaskJson } from '../../../prot
 import { listJobs } from '../lookup/job-list.js';
 import type { ObjectKind } from '../lookup/records.js';
 import type { MasterClient } from '../master-client.js';
-import { shortId } from '../object-text.js';
+import { shortIdsAmong } from '../object-text.js';
 
 export interface Candidate {
   readonly value: string;
@@ -25,6 +25,7 @@ type Named = readonly [id: string, name: string, about: string];
 function candidatesOf(objects: readonly Named[], typed: string): Candidate[] {
   const counts = new Map<string, number>();
   for (const [, name] of objects) counts.set(name, (counts.get(name) ?? 0) + 1);
+  const shortId = shortIdsAmong(objects.map(([id]) => id));
   return objects.flatMap(([id, name, about]) => {
     const forms = [...(counts.get(name) === 1 && name !== '' ? [name] : []), shortId(id), id];
     const value = forms.find((form) => form.startsWith(typed));

@@ -8,7 +8,7 @@ import { invalid, MeteError } from '../../../base/errors.js';
 import { hostPort } from '../../../base/host-port.js';
 import { workNameOf } from '../../../protocol/messages/command-framework.js';
 import type { MasterClient } from '../master-client.js';
-import { ageText } from '../object-text.js';
+import { ageText, qualifiedId } from '../object-text.js';
 import { printableCell } from '../table.js';
 import { missingTasks } from '../tasks/task-table.js';
 import { listObjects } from './list-objects.js';
@@ -59,7 +59,7 @@ function isJobOf(object: ClusterObject, text: string): boolean {
 function rankOf(object: ClusterObject, { text, isTarget }: Search): number {
   const { id, name } = object;
   if (id === text) return 0;
-  if (name === text) return 1;
+  if (name === text || qualifiedId(id) === text) return 1;
   if (isHostOf(object, text) || isJobOf(object, text)) return 2;
   if (isTarget) return isShortIdOf(object, text) ? 2 : Infinity;
   // The last part of an id: S1 is the agent …-S1, not …-S10.

@@ -12,7 +12,7 @@ import type { CommandContext } from '../context.js';
 import { findObject, findTarget } from '../lookup/find-object.js';
 import { readAgents } from '../lookup/list-objects.js';
 import type { MasterClient } from '../master-client.js';
-import { nameOfAgent, shortId } from '../object-text.js';
+import { nameOfAgent, shortIdsAmong } from '../object-text.js';
 import { operatorCall } from '../operator-call.js';
 import { printableCell, printTable } from '../table.js';
 import { amountsOf, isDynamic, isVolume, resourcesOf, takeFrom } from './agent-resources.js';
@@ -56,6 +56,7 @@ export async function showReservations(
   const { terminal } = context;
   const reservations = (await agentsFor(clientOf(flags, context), text)).flatMap(reservationsOn);
   if (flags.json === true) return context.out(JSON.stringify(reservations, null, 2));
+  const shortId = shortIdsAmong(reservations.map(({ agent_id: id }) => id));
   const rows = reservations.map(({ agent_id: id, hostname, role, resources, type, principal = '' }) => {
     return [terminal.isTerminal ? shortId(id) : id, hostname, role, resources, type.toLowerCase(), principal];
   });

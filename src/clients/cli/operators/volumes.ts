@@ -8,7 +8,7 @@ import { type ChangeFlags, reportChanges } from '../changes.js';
 import { clientOf, type ShowFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { findTarget } from '../lookup/find-object.js';
-import { nameOfAgent, shortId } from '../object-text.js';
+import { nameOfAgent, shortIdsAmong } from '../object-text.js';
 import { operatorCall } from '../operator-call.js';
 import { printableCell, printTable } from '../table.js';
 import { isVolume, resourcesOf, takeFrom } from './agent-resources.js';
@@ -53,6 +53,7 @@ export async function showVolumes(text: string | undefined, flags: ShowFlags, co
   const { terminal } = context;
   const volumes = (await agentsFor(clientOf(flags, context), text)).flatMap(volumesOn).map(({ shown }) => shown);
   if (flags.json === true) return context.out(JSON.stringify(volumes, null, 2));
+  const shortId = shortIdsAmong(volumes.map(({ agent_id: id }) => id));
   const rows = volumes.map(({ agent_id: id, hostname, role, id: volume, size_mb: size, path, used }) => {
     return [terminal.isTerminal ? shortId(id) : id, hostname, role, volume, String(size), path, used ? 'yes' : 'no'];
   });

@@ -5,7 +5,7 @@ import { frameworkState } from '../../columns/frameworks.js';
 import type { FrameworkJson, OverviewJson } from '../../../protocol/master-responses.js';
 import type { CommandContext } from '../context.js';
 import type { MasterClient } from '../master-client.js';
-import { factLines, shortId, timeText } from '../object-text.js';
+import { factLines, shortIdsAmong, timeText } from '../object-text.js';
 import { printTable } from '../table.js';
 import { FAILED, searchTasks, taskTable } from './task-table.js';
 
@@ -20,6 +20,7 @@ function countText(counts: Readonly<Record<string, number>>): string {
 function frameworkTable(frameworks: readonly FrameworkJson[], { terminal }: CommandContext): string {
   if (frameworks.length === 0 || terminal.isTsv === true) return '';
   const shown = frameworks.slice(0, MAX_FRAMEWORKS);
+  const shortId = shortIdsAmong(frameworks.map(({ id }) => id));
   const rows = shown.map((framework) => [
     terminal.isTerminal ? shortId(framework.id) : framework.id,
     framework.name,

@@ -13,7 +13,7 @@ import { type JobView, readJob } from '../jobs/managed/requests.js';
 import { findObject } from '../lookup/find-object.js';
 import { jobCalled, jobInsteadOfTask } from '../lookup/job-tasks.js';
 import { type MasterClient, unlessNotFound } from '../master-client.js';
-import { shortId } from '../object-text.js';
+import { shortIdsAmong } from '../object-text.js';
 import { printableCell, printTable, wrapWords } from '../table.js';
 
 /** Number of agents printed; `--json` has all that the master lists. */
@@ -67,6 +67,7 @@ function printExplanation(explanation: ExplanationJson, { terminal }: CommandCon
   if (lines.length > 0) sections.push(['Also:', ...lines].join('\n'));
   if (agents.length > 0) {
     const hosts = new Set(agents.map(({ hostname }) => hostname));
+    const shortId = shortIdsAmong(agents.map(({ id }) => id));
     const rows = agents.slice(0, MAX_AGENTS).map(({ id, hostname, free, text }) => {
       const name = hosts.size === agents.length ? hostname : `${terminal.isTerminal ? shortId(id) : id} (${hostname})`;
       return [name, resourceText(free), text];

@@ -12,7 +12,7 @@ export function headingOf<Row>({ title, heading = title.toUpperCase() }: SharedC
 }
 
 /** Terminals show short ids and ages; scripts get complete ids and times. */
-export function cellOf<Row>(column: SharedColumn<Row>, row: Row, isTerminal: boolean): string {
+export function cellOf<Row>(column: SharedColumn<Row>, row: Row, isTerminal: boolean, shorten = shortId): string {
   const { value, exact, rounded, format, use } = column;
   if (isTerminal && rounded !== undefined) return rounded(row);
   const found = exact?.(row) ?? value(row);
@@ -21,7 +21,7 @@ export function cellOf<Row>(column: SharedColumn<Row>, row: Row, isTerminal: boo
     const at = Number(found);
     return at === 0 ? '' : isTerminal ? ageText(at) : new Date(at * 1000).toISOString();
   }
-  return format === 'id' && isTerminal ? shortId(String(found)) : String(found);
+  return format === 'id' && isTerminal ? shorten(String(found)) : String(found);
 }
 
 /** The columns with these keys, for scripts. */

@@ -9,7 +9,7 @@ import { cancellable } from '../interrupts.js';
 import { createLiveDisplay } from '../live-display.js';
 import { type MasterClient, unlessNotFound } from '../master-client.js';
 import type { CommandContext } from '../context.js';
-import { shortId } from '../object-text.js';
+import { shortIdsAmong } from '../object-text.js';
 import { withOutput } from '../output-format.js';
 import { printTable } from '../table.js';
 import { searchTasks } from '../tasks/task-table.js';
@@ -68,6 +68,7 @@ const IDS: ReadonlySet<string> = new Set(['ID', 'FRAMEWORK', 'AGENT']);
 function tableOf(view: View, response: Fields, { terminal }: CommandContext): string {
   const { columns, rows } = view.table(response, terminal);
   if (!terminal.isTerminal) return printTable(columns, rows, terminal);
+  const shortId = shortIdsAmong(rows.flatMap((row) => row.filter((_cell, column) => IDS.has(columns[column]!))));
   const shorten = (cell: string, column: number): string => (IDS.has(columns[column]!) ? shortId(cell) : cell);
   return printTable(
     columns,

@@ -9,7 +9,7 @@ import type { CommandContext } from '../context.js';
 import { findObject } from '../lookup/find-object.js';
 import { type MasterClient, unlessNotFound } from '../master-client.js';
 import { readMoment } from '../moment.js';
-import { awaitedText, shortTaskId } from '../object-text.js';
+import { awaitedText, shortIdsAmong, shortTaskId } from '../object-text.js';
 import { collect, flagReader } from '../settings-flags.js';
 import { printTable } from '../table.js';
 import { LISTS, searchTasks, shownReason, WIDE_COLUMNS } from '../tasks/task-table.js';
@@ -118,12 +118,13 @@ export async function listTasks(request: MasterClient, filters: TaskFilters): Pr
 export function taskRows(tasks: readonly TaskJson[], { terminal }: CommandContext): string {
   const { isTerminal: isForPeople, columns: width } = terminal;
   const keys = !isForPeople ? 'filtered' : width >= WIDE_COLUMNS ? 'wideTerminal' : 'terminal';
+  const shortId = shortIdsAmong(tasks.flatMap((task) => [task.slave_id, task.framework_id]));
   const cell = (task: TaskJson, key: TaskColumn): string => {
     if (isForPeople && key === 'id') return shortTaskId(task.id);
     if (isForPeople && key === 'reason') {
       return isTerminal(task.state) || task.state === 'TASK_UNREACHABLE' ? shownReason(task, terminal) : '';
     }
-    return cellOf(TASK_COLUMNS[key], task, isForPeople);
+    return cellOf(TASK_COLUMNS[key], task, isForPeople, shortId);
   };
   const rows = tasks.map((task) => TASK_LISTS[keys].map((key) => cell(task, key)));
   return printTable(

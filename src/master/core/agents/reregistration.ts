@@ -61,6 +61,7 @@ import {
   startSentOnce,
 } from './reported-tasks.js';
 import { awaitDevices } from './devices.js';
+import { noteAgentId } from '../id-numbers.js';
 
 type Call = MessageOf<'REREGISTER_AGENT'>;
 
@@ -92,6 +93,7 @@ export function reregisterAgent(state: MasterState, link: LinkRecord, call: Call
     shutDown(state, link, 'Agent attempted to reregister with different IP / hostname', effects);
     return;
   }
+  noteAgentId(state, id);
   cancelRemoval(state, id);
   beginTransition(state, id, 'REREGISTERING');
   const continuation = { type: 'readmit', link: link.id, call } as const;

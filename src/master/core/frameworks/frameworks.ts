@@ -29,6 +29,7 @@ import { masterStatus } from '../tasks/master-statuses.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';
 import { frameworkRoles } from '../validation/index.js';
 import { keepRemoved } from './removed.js';
+import { noteFrameworkId } from '../id-numbers.js';
 
 /** Options of a subscription besides FrameworkInfo. */
 export interface FrameworkOptions {
@@ -72,6 +73,7 @@ export function newFramework(
   link: LinkId | null,
 ): Framework {
   const { settings } = state;
+  noteFrameworkId(state, frameworkInfo.id);
   return {
     id: frameworkInfo.id,
     info: frameworkInfo,

@@ -6,7 +6,7 @@ import type { RangeObstacle, RunView } from '../../../../protocol/job-responses.
 import { clientOf, type ShowFlags } from '../../client-flags.js';
 import type { CommandContext } from '../../context.js';
 import { listJobs } from '../../lookup/job-list.js';
-import { ageText, clockText, factLines, shortId, timeText } from '../../object-text.js';
+import { ageText, clockText, factLines, shortIdsAmong, timeText } from '../../object-text.js';
 import { printableCell, printTable, type TerminalSize, wrapWords } from '../../table.js';
 import { missingTasks } from '../../tasks/task-table.js';
 import { progressText } from './describe.js';
@@ -173,6 +173,7 @@ function runTable(runs: readonly RunView[], terminal: TerminalSize): string {
 
 function instanceTable({ instances, service, spec }: JobView, terminal: TerminalSize): string {
   const hasHealth = service || spec.health !== undefined;
+  const shortId = shortIdsAmong(instances.flatMap(({ agent_id: id }) => id ?? []));
   const rows = instances.map((instance) => {
     const { index, state, healthy, retry, started = null, ended = null } = instance;
     return [
@@ -258,6 +259,7 @@ export async function showJob(text: string, flags: ShowJobFlags, context: Comman
   if (terminal.isTsv === true) return;
   if (runs.length > 0) out(`\n${runTable(runs, terminal)}`);
   if (versions.length > 1) out(`\n${versionTable(job, terminal)}`);
+  const shortId = shortIdsAmong(volumes.map(({ agent_id: id }) => id));
   const volumeRows = volumes.map(({ index, id, agent_id: agent }) => [String(index), id, shortId(agent)]);
   if (volumes.length > 0) out(`\n${printTable(['INDEX', 'VOLUME', 'AGENT'], volumeRows, terminal)}`);
   if (instances.length > 0) out(`\n${instanceTable(job, terminal)}`);
