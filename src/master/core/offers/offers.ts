@@ -168,7 +168,8 @@ function endOfGap({ unavailability }: Agent, untilMs: number): UnavailabilityMes
 /** Rescinds the offers of lent gaps that are over: a promised start needs their resources. */
 function rescindEndedGaps(state: MasterState, effects: MasterEffect[]): void {
   state.scheduled.gapsEndMs = Infinity;
-  for (const offer of state.offers.values()) {
+  const planned = [...state.scheduled.offers.values()].flatMap((ofRequest) => [...ofRequest]);
+  for (const offer of planned) {
     const untilMs = offer.planned?.untilMs ?? Infinity;
     if (untilMs <= state.nowMs) rescindOffer(state, offer, effects);
     else state.scheduled.gapsEndMs = Math.min(state.scheduled.gapsEndMs, untilMs);
