@@ -25,10 +25,10 @@ const CERTS: readonly Example[] = [
 /** By the words after `mete`. A command that only has subcommands shows the first example of each. */
 export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   '': [
-    ['mete up', 'a cluster on this machine'],
-    ['mete run -- hostname', 'run a command on it'],
     ['mete bench', 'compare the two engines'],
     ['mete load --agents 1000', 'load-test a master'],
+    ['mete up', 'a cluster on this machine'],
+    ['mete run -- hostname', 'run a command on it'],
   ],
   start: [['mete start'], ['mete start --once', 'stop when the modules are done']],
   run: [

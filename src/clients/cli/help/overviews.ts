@@ -4,17 +4,19 @@
 export type Overview = Readonly<Record<string, readonly (readonly [term: string, text: string])[]>>;
 
 const COMMANDS: Overview = {
-  'The first day': [
+  'Measure and deploy': [
+    ['bench', 'benchmark the allocator: native against TypeScript'],
+    ['load', 'load-test a master with simulated agents'],
+    ['master', 'run the master of a cluster'],
+    ['agent', 'run an agent, on each machine of a cluster'],
     ['up', 'start a master and agents on this machine'],
+  ],
+  'Run work': [
     ['run', 'run a command, an array, a service or a module'],
     ['jobs', 'list jobs: arrays, services and schedules'],
     ['logs', 'print the output of a job or task'],
     ['why', 'explain why work waits'],
     ['stop', 'stop a job'],
-    ['bench', 'benchmark the allocator: native against TypeScript'],
-    ['load', 'load-test a master with simulated agents'],
-    ['master', 'run the master of a cluster'],
-    ['agent', 'run an agent, on each machine of a cluster'],
   ],
 };
 
