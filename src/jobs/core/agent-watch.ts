@@ -13,6 +13,7 @@ export const AGENT_POLL_MS = 1000;
 export interface AgentFacts extends Pick<OfferMessage, 'hostname' | 'attributes'> {
   /** `inactive`: disconnected, deactivated or out of disk. `absent`: it has not reregistered since the failover. */
   readonly status: 'active' | 'inactive' | 'draining' | 'absent';
+  readonly isConnected: boolean;
   /** The ids of its persistent volumes. */
   readonly volumes: readonly string[];
 }
@@ -37,8 +38,13 @@ interface Seen extends Pick<Agent, 'link' | 'checkpointed'> {
   readonly facts: AgentFacts;
 }
 
-function factsOf(info: Agent['info'], status: AgentFacts['status'], volumes: string[]): AgentFacts {
-  return { hostname: info.hostname, attributes: info.attributes ?? [], status, volumes };
+function factsOf(
+  info: Agent['info'],
+  status: AgentFacts['status'],
+  volumes: string[],
+  isConnected = false,
+): AgentFacts {
+  return { hostname: info.hostname, attributes: info.attributes ?? [], status, isConnected, volumes };
 }
 
 /**
@@ -71,7 +77,7 @@ export function watchAgents(
 
       isChanged = true;
       const volumes = checkpointed.lots.flatMap(({ descriptor }) => descriptor.disk?.persistence?.id ?? []);
-      seen.set(id, { link, checkpointed, facts: factsOf(agent.info, status, volumes) });
+      seen.set(id, { link, checkpointed, facts: factsOf(agent.info, status, volumes, link !== null) });
       if (last?.link === link) continue;
 
       if (findings !== null) collectFindings(findings, agent);

@@ -69,6 +69,30 @@ function keepTogether(state: ControllerState, job: Job): void {
   for (const instance of all) change(state, Object.assign(instance, attempts), 'ready');
 }
 
+/**
+ * Call it when the machine of a rank that is being stopped turns out to be lost. Other ranks notice such a loss before the
+ * master does, and exit with an error. So their failure does not count, and the gang starts again as after any loss.
+ */
+export function excuseFailure(state: ControllerState, { stored, instances }: Job): void {
+  if (stored.spec.gang !== true || stored.spec.requeue === false || stored.stopped === true) return;
+
+  const all = [...instances.values()];
+  const hasOtherCause = ({ phase, isCancelled, ended }: Instance): boolean =>
+    isCancelled || (phase === 'failed' && ['timeout', 'memory', 'setup'].includes(ended?.cause ?? ''));
+  if (all.some(hasOtherCause)) return;
+
+  // All ranks begin an attempt with equal counts, and only the one that fails raises its own.
+  const retries = Math.min(...all.map((instance) => instance.retries));
+  for (const instance of all) {
+    instance.retries = retries;
+    state.changedInstances.add(instance);
+    if (instance.phase !== 'failed') continue;
+
+    describeEnd(instance, 'its gang has lost a machine');
+    change(state, instance, 'queued');
+  }
+}
+
 /** With `firstOnly`, the others have done their part when the first instance has succeeded. */
 function endWithFirst(state: ControllerState, all: readonly Instance[]): void {
   for (const instance of all) {

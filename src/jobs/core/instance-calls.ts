@@ -1,4 +1,5 @@
 /** The calls of users that concern the instances of a job, all or some: cancel, requeue and signal. */
+import { printIndices } from '../../base/index-set.js';
 import { call } from '../../framework/driver/core/calls.js';
 import { signalText, type TaskSignal } from '../../protocol/messages/task-signals.js';
 import type { ExecutorId } from '../../protocol/schema/schema.js';
@@ -115,9 +116,9 @@ export function requeue(state: ControllerState, job: Job, indices: Indices | und
   return null;
 }
 
-/** Like other framework messages, a signal is lost if its agent is disconnected. */
+/** A late signal could do harm, so none waits for a disconnected agent. The caller learns which instances it missed. */
 export function sendSignal(
-  { driver }: ControllerState,
+  { driver, agents }: ControllerState,
   job: Job,
   { indices, ...signal }: TaskSignal & { readonly indices?: Indices },
   effects: ControllerEffects,
@@ -125,14 +126,25 @@ export function sendSignal(
   const refusal = indexRefusal(job, indices);
   if (refusal !== null) return refusal;
   if (isOver(job)) return badRequest(`job ${job.stored.spec.name} has ended`);
-  const running = chosen(job, indices).filter(({ phase }) => phase === 'running');
+  const running = chosen(job, indices).filter(({ phase }) => phase === 'running' || phase === 'unreachable');
   if (running.length === 0) return conflict(`job ${job.stored.spec.name} has no running instance to signal`);
+
+  const missed: number[] = [];
   for (const instance of running) {
     const { taskId, agentId } = instance;
     if (taskId === null || agentId === null) continue;
+    if (instance.phase === 'unreachable' || agents?.get(agentId)?.isConnected === false) {
+      missed.push(instance.index);
+      continue;
+    }
+
     const data = new TextEncoder().encode(signalText(isHolder(instance) ? signalForHolder(signal) : signal));
     // The executor of a command has the id of its task.
     call(driver, { type: 'MESSAGE', agentId, executorId: taskId as string as ExecutorId, data }, effects);
   }
-  return null;
+  if (missed.length === 0) return null;
+
+  const names = `${job.stored.spec.name}.${printIndices(missed.sort((a, b) => a - b))}`;
+  const others = missed.length < running.length ? '; the other instances got it' : '';
+  return conflict(`${names} did not get the signal, since its agent is disconnected${others}`);
 }

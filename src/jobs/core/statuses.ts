@@ -10,6 +10,7 @@ import { hasEnded, needsKill, outcomeOf } from '../../framework/task/core/outcom
 import { causeOf, noteAbandonedTask, noteEndedTask } from './ended-task.js';
 import type { ControllerEffects } from './events.js';
 import { noteEnd } from './failing-agents.js';
+import { excuseFailure } from './gang.js';
 import { killIfDue, noteHealth } from './health.js';
 import { notifyFailing } from './notify.js';
 import { isService, restartOf, waitsForAgents } from './policies.js';
@@ -134,6 +135,7 @@ function unreachable(state: ControllerState, instance: Instance): void {
     return;
   }
   if (phase === 'stopping') {
+    excuseFailure(state, job);
     noteAbandonedTask(state, instance);
     forgetTask(state, instance); // it is killed if its agent returns
     state.changedInstances.add(instance);
@@ -186,6 +188,7 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
   const isTold = phase === 'stopping' ? causeOf(status) === 'preempted' : end !== 'not-launched';
   if (isTold) describeTaskEnd(instance, status);
   const isInterrupted = ['preempted', 'lost'].includes(causeOf(status) ?? '') && status.state !== 'TASK_DROPPED';
+  if (phase === 'stopping' && isInterrupted && end === 'lost') excuseFailure(state, job);
   if (spec.requeue === false && isInterrupted && phase !== 'stopping') {
     setPhase(state, instance, 'failed');
     return;

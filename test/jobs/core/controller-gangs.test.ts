@@ -144,6 +144,37 @@ test('retries count the attempts of the whole gang', () => {
   assert.deepEqual([started.size, on.job().state], [6, 'FAILED']);
 });
 
+test('a rank that fails while the machine of another is lost uses up no attempt', () => {
+  for (const [more, attempts] of [
+    [{}, 2],
+    [{ restart: 'on-failure', retries: 1 }, 3],
+  ] as const) {
+    const on = new ControlledCluster(3);
+    on.create({ ...GANG, ...more, labels: ends('fail', 3000) });
+    while (on.job().running < 2) on.advance(100);
+
+    on.advance(2500);
+    on.cluster.crashAgent(variablesOf(on.infos()[1]!)['METE_HOST']!);
+    on.advance(300_000);
+    assert.deepEqual([on.launched.length, on.job().state], [2 * attempts, 'FAILED']);
+  }
+});
+
+test('a signal names the instances that it cannot reach', () => {
+  const on = new ControlledCluster(2);
+  on.create({ ...GANG, gang: false });
+  on.advance(3000);
+  const signal = (more = {}) => on.call({ type: 'SIGNAL', name: 'web', signal: 'CONT', target: 'command', ...more });
+  assert.equal(signal().status, 200);
+
+  on.cluster.crashAgent(variablesOf(on.infos().find(({ name }) => name === 'web.1')!)['METE_HOST']!);
+  for (const ms of [1500, 300_000]) {
+    on.advance(ms);
+    assert.match(signal().message, /^web\.1 did not get the signal/);
+    assert.equal(signal({ indices: [0] }).status, 200);
+  }
+});
+
 test('a gang may have both the most instances and the largest environment', () => {
   const on = new ControlledCluster(26);
   const env = { A: 'a'.repeat(130_000), B: 'b'.repeat(130_000) };
