@@ -88,6 +88,7 @@ export const LONG = [
   'e2e/measuring-tutorials',
   'e2e/monitoring',
   'e2e/operator-commands',
+  'e2e/past-jobs',
   'e2e/past-output',
   'e2e/program',
   'e2e/rate-limits',

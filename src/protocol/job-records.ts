@@ -32,6 +32,8 @@ export interface InstanceRecord {
   readonly signal: number | null;
   /** How many tasks it had before this one. */
   readonly restarts: number;
+  /** How many of its tasks have failed. Absent if none has, and from older masters. */
+  readonly failures?: number;
   readonly task_id: string | null;
   readonly agent_id: string | null;
   readonly host: string | null;

@@ -69,6 +69,10 @@ export interface JobSummary {
   readonly shortage?: Shortage | null;
   /** Only if the warning is that the quota limit of its role is too small. */
   readonly exceeds_quota?: true;
+  /** Only with `GET /jobs?queue`: its position among the waiting work of all users, from 1. */
+  readonly position?: number;
+  /** Only if it has left the registry. The history has its results, but not its command, files and variables. */
+  readonly archived?: true;
 }
 
 /** The empty cluster can run only some instances of a gang at the same time. */

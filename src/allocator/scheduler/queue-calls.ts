@@ -15,7 +15,8 @@ import { type LayoutFields, type Queue, type QueueFields, requestOfTask } from '
 import type { PromisedStart } from './table.js';
 import { explainQueued, type QueueExplanation } from './views/explain.js';
 import { type LayoutRoom, roomForLayout } from './views/layout-room.js';
-import { type PlannedStartView, viewOf } from './views/view.js';
+import { positionsOf } from './views/positions.js';
+import { entryOf, type PlannedStartView, viewOf } from './views/view.js';
 
 export class QueueCalls {
   constructor(private readonly currentState: () => AllocatorState) {}
@@ -125,6 +126,15 @@ export class QueueCalls {
   /** Takes over those of the former leader. Their agents are awaited for this long. */
   recoverPromises(promises: readonly PromisedStart[], waitMs: number): void {
     recoverPromises(this.state, promises, waitMs);
+  }
+
+  /** Returns a function that gives the present position of a request in the queue; Infinity if it does not wait. */
+  positions(): (name: ClientName, id: string) => number {
+    const positions = positionsOf(this.state);
+    return (name, id) => {
+      const entry = entryOf(this.state, this.find(name)?.byId.get(id));
+      return (entry && positions.get(entry)) ?? Infinity;
+    };
   }
 
   /** What keeps a request from starting; null if it does not wait. */

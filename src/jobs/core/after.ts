@@ -166,7 +166,11 @@ export function unmetCondition(state: ControllerState, job: Job): string | null 
   for (const [name, condition] of Object.entries(latestSpecOf(job).after ?? {})) {
     const input = inputOf(job.stored.inputs, name);
     if (input !== undefined && isMet(condition, input.succeeded)) continue;
-    if (!state.jobs.has(name)) return `waits for job ${name}, which no longer exists`;
+    if (!state.jobs.has(name)) {
+      const result = input === undefined ? '' : `; it had ${input.succeeded ? 'succeeded' : 'failed'}`;
+      return `waits for job ${name}, which no longer exists${result}`;
+    }
+
     const hint = input?.succeeded === false ? `, which has failed: mete retry ${name}` : '';
     return `waits for job ${name} to ${VERBS[condition]}${hint}`;
   }

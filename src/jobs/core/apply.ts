@@ -6,7 +6,7 @@ import { withFields } from '../../base/with-fields.js';
 import type { AppliedJob } from '../../protocol/job-responses.js';
 import { LIVE_FIELDS } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-import { awaitedJobsOf, inputOf, isRecurring } from './after.js';
+import { awaitedJobsOf, inputOf, isRecurring, predecessorsOf } from './after.js';
 import { changedFields } from './changed-fields.js';
 import {
   badRequest,
@@ -59,6 +59,7 @@ export function submit(state: ControllerState, call: Submission, effects: Contro
   const specs = inOrder(
     state,
     call.type === 'APPLY_ALL' ? call.specs : [afterNamesakes(state, call, named(call.spec))],
+    call.pastResults,
   );
   if ('status' in specs) return specs;
 
@@ -74,6 +75,7 @@ export function submit(state: ControllerState, call: Submission, effects: Contro
   if (isDryRun(call)) return applied;
 
   plans.forEach((plan) => carryOut(state, plan, effects));
+  plans.forEach(({ spec }) => passPastResults(state, state.jobs.get(spec.name)!, call, effects));
   return applied.map((one) => ({ ...one, version: state.jobs.get(one.name)?.stored.version ?? 0 }));
 }
 
@@ -91,7 +93,11 @@ function afterNamesakes({ jobs }: ControllerState, call: Submission, spec: JobSp
 }
 
 /** Sorts descriptions so that predecessors come first. Rejects unknown predecessors and cycles. */
-function inOrder(state: ControllerState, specs: readonly JobSpec[]): JobSpec[] | Refusal {
+function inOrder(
+  state: ControllerState,
+  specs: readonly JobSpec[],
+  past: Submission['pastResults'],
+): JobSpec[] | Refusal {
   const given = new Map<string, JobSpec>();
   for (const spec of specs) {
     if (given.has(spec.name)) return badRequest(`two jobs are called ${spec.name}; rename one of them`);
@@ -100,7 +106,7 @@ function inOrder(state: ControllerState, specs: readonly JobSpec[]): JobSpec[] |
   for (const spec of specs) {
     const known = state.jobs.get(spec.name)?.stored.inputs;
     const exists = (name: string): boolean =>
-      given.has(name) || state.jobs.has(name) || inputOf(known, name) !== undefined;
+      given.has(name) || state.jobs.has(name) || inputOf(known, name) !== undefined || past?.has(name) === true;
     const missing = awaitedJobsOf(spec).find((name) => !exists(name));
     if (missing === undefined) continue;
     return conflict(`job ${spec.name}: after: there is no other job ${missing} of this principal; submit it first`);
@@ -230,6 +236,23 @@ function carryOut(state: ControllerState, plan: Plan, effects: ControllerEffects
   if (hasCount && job.stored.scaled === true) amend(state, job, { scaled: undefined });
   if (isStopped && job.stored.stopped !== true) stopJob(state, job);
   continueUpdateSoon(state, job, effects);
+}
+
+/** The job stores these results as its inputs, as it would have if its predecessors had been removed later. */
+function passPastResults(
+  state: ControllerState,
+  job: Job,
+  { pastResults }: Submission,
+  effects: ControllerEffects,
+): void {
+  if (pastResults === undefined) return;
+
+  const names = predecessorsOf(latestSpecOf(job)).filter((name) => pastResults.has(name) && !state.jobs.has(name));
+  if (names.length === 0) return;
+
+  const past = Object.fromEntries(names.map((name) => [name, { succeeded: pastResults.get(name)!, used: false }]));
+  amend(state, job, { inputs: { ...past, ...job.stored.inputs } });
+  startIfDue(state, job, effects);
 }
 
 /** Changes live fields. Of a service with a pending version, only the count applies to the running one. */

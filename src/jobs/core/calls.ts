@@ -82,7 +82,7 @@ function change(state: ControllerState, call: Change, effects: ControllerEffects
     case 'ROLLBACK':
       return revert(state, job, call, effects);
     case 'REMOVE':
-      return remove(state, job, call.volumes === true);
+      return remove(state, job, call.volumes === true, call.makesRoom !== true);
   }
 }
 
@@ -123,7 +123,7 @@ function setHold(state: ControllerState, job: Job, isOn: boolean, effects: Contr
   return null;
 }
 
-function remove(state: ControllerState, job: Job, forgetsVolumes: boolean): Refusal | null {
+function remove(state: ControllerState, job: Job, forgetsVolumes: boolean, isDeleted: boolean): Refusal | null {
   const {
     spec: { name },
     volumes,
@@ -132,7 +132,7 @@ function remove(state: ControllerState, job: Job, forgetsVolumes: boolean): Refu
     return conflict(`job ${name} has volumes; mete delete --volumes ${name} deletes their data, too`);
   }
   if (hasTasks(job)) return conflict(`job ${name} is running; stop it first`);
-  removeJob(state, job);
+  removeJob(state, job, isDeleted);
   return null;
 }
 

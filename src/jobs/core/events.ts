@@ -12,13 +12,18 @@ import type { TaskSignal } from '../../protocol/messages/task-signals.js';
 import type { JobOperation, StoredNotification } from '../../protocol/stored/jobs.js';
 import type { SchedulerEffect, SchedulerInput } from '../../framework/driver/core/events.js';
 import type { AgentList } from './agent-watch.js';
-import type { Job } from './state.js';
+import type { Job, RemovedJob } from './state.js';
 
 /** In `CREATE`: the job is named after its number. */
 export const UNNAMED = '';
 
 /** Calls with descriptions of jobs. */
-export type Submission =
+export type Submission = Descriptions & {
+  /** The predecessors that have left the registry, and whether they have succeeded. */
+  readonly pastResults?: ReadonlyMap<string, boolean>;
+};
+
+type Descriptions =
   /** Adds a job; fails if one with this name is active. A call with the `key` of an existing job changes nothing. */
   | { readonly type: 'CREATE'; readonly spec: JobSpec; readonly key?: string; readonly singleton?: boolean }
   /** Adds or changes a job. With `version` it fails if the job has changed since that version (0: it is new). */
@@ -56,7 +61,13 @@ export type Change =
   /** Returns to a former version; by default the latest that was healthy. `by`: the caller, unless it owns the job. */
   | { readonly type: 'ROLLBACK'; readonly name: string; readonly revision?: number; readonly by?: string }
   /** Removes a job that has no tasks. One with volumes needs `volumes`; they stay on their agents. */
-  | { readonly type: 'REMOVE'; readonly name: string; readonly volumes?: boolean };
+  | {
+      readonly type: 'REMOVE';
+      readonly name: string;
+      readonly volumes?: boolean;
+      /** A budget needs its room; no user has deleted it. */
+      readonly makesRoom?: true;
+    };
 
 export type JobCall = Submission | Change;
 
@@ -152,8 +163,8 @@ export type ControllerEffect =
   | { readonly type: 'ListAgents' }
   /** The job has adopted tasks in the frameworks of other principals. This applies to the messages of the same turn. */
   | { readonly type: 'RouteInheritedTasks'; readonly job: Job }
-  /** The job as it was before its removal. It precedes the write that removes it. */
-  | { readonly type: 'ArchiveJobs'; readonly jobs: readonly Job[] }
+  /** It precedes the write that removes these jobs. */
+  | { readonly type: 'ArchiveJobs'; readonly jobs: readonly RemovedJob[] }
   /** The healthy instances of a job have changed. */
   | { readonly type: 'PublishService'; readonly name: string }
   /** `name`: the job that was changed; with an error status `message` is the reason. */

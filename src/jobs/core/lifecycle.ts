@@ -153,8 +153,8 @@ export function stopJob(state: ControllerState, job: Job): void {
 }
 
 /** A job that is removed while it waits counts as stopped. */
-function archive(state: ControllerState, job: Job): void {
-  const copy = { ...job, instances: new Map(job.instances), counts: { ...job.counts } };
+function archive(state: ControllerState, job: Job, isDeleted = false): void {
+  const copy = { ...job, instances: new Map(job.instances), counts: { ...job.counts }, isDeleted };
   if (!isOver(job)) {
     copy.stored = { ...job.stored, stopped: true, changedMs: state.nowMs };
     copy.isHeld = false;
@@ -167,8 +167,8 @@ function archive(state: ControllerState, job: Job): void {
   state.forgotten.push(copy);
 }
 
-export function removeJob(state: ControllerState, job: Job): void {
-  archive(state, job);
+export function removeJob(state: ControllerState, job: Job, isDeleted = false): void {
+  archive(state, job, isDeleted);
   dropJob(state, job);
 }
 

@@ -168,6 +168,12 @@ export interface Job {
   failingMs: number;
 }
 
+/** A job as it was before its removal from the registry. */
+export interface RemovedJob extends Job {
+  /** A user has removed it, not a later job. */
+  readonly isDeleted: boolean;
+}
+
 export interface ControllerState {
   readonly seed: number;
   /** The address in `ConnectMaster`. */
@@ -197,7 +203,7 @@ export interface ControllerState {
   /** The highest number that it has taken since its last write; 0: none. */
   usedNumber: number;
   /** Jobs that were removed since the last write, as they were before. */
-  readonly forgotten: Job[];
+  readonly forgotten: RemovedJob[];
   /** The jobs that name a job in `after` or `afterInstances`, by its name. */
   readonly followers: Map<string, Set<Job>>;
   /** Instances of jobs with followers that have started or ended in this event. */

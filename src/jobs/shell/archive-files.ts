@@ -8,6 +8,8 @@ import { MIB } from '../../base/size.js';
 import type { HistorySettings } from '../../master/shell/history/history.js';
 import { Slices } from '../../master/shell/history/scan.js';
 import { asBuffer, FileThread } from '../../platform/system/file-thread.js';
+import type { JobRecord } from '../../protocol/job-records.js';
+import { type ArchivedFacts, hashesOf, hashOfKey, type LatestJobs, type ListedJob } from './archive-keys.js';
 import { allowsNumbers, type JobFacts, type JobFilter, matches } from './job-filter.js';
 
 /** The archive takes this part of the size of the history, in addition. Whole files are dropped. */
@@ -19,17 +21,12 @@ const MAX_FILE_MS = 86_400_000;
 /** Not that of the tasks' history: removals from the registry would wait for its flushes. */
 const disk = new FileThread();
 
-/** A job as a query returns it; `json` is its record. */
-export interface ListedJob {
-  readonly facts: JobFacts;
-  readonly json: string;
-}
-
-/** The numbers and the latest end in a file. */
+/** The numbers, the latest end and the hashes of the keys in a file. */
 interface Bounds {
   first: number;
   last: number;
   ended: number;
+  readonly hashes: number[];
 }
 
 interface ArchiveFile {
@@ -41,12 +38,20 @@ interface ArchiveFile {
   bounds: Bounds | null;
 }
 
-const noBounds = (): Bounds => ({ first: Infinity, last: 0, ended: 0 });
+const noBounds = (): Bounds => ({ first: Infinity, last: 0, ended: 0, hashes: [] });
 
-function extend(bounds: Bounds, { first, last, ended }: JobFacts): void {
+function extend(bounds: Bounds, job: ListedJob): void {
+  const { first, last, ended } = job.facts;
+  bounds.hashes.push(...hashesOf(job));
   bounds.first = Math.min(bounds.first, first);
   bounds.last = Math.max(bounds.last, last);
   bounds.ended = Math.max(bounds.ended, ended ?? 0);
+}
+
+/** Masters before 0.3.0 did not record why a job has left the registry. `mete delete` stops a job first. */
+function completed(facts: JobFacts, json: string): ArchivedFacts {
+  const { name, state } = JSON.parse(json) as JobRecord;
+  return { ...facts, jobName: name, isDeleted: state === 'STOPPED' };
 }
 
 /** Null if the line is not complete. */
@@ -54,7 +59,8 @@ function jobIn(line: string): ListedJob | null {
   const [head = '', json = '', rest] = line.split('\t', 3);
   if (rest !== undefined || !json.endsWith(']}') || json.includes('\0')) return null;
   try {
-    return { facts: JSON.parse(head) as JobFacts, json };
+    const facts = JSON.parse(head) as ArchivedFacts;
+    return { facts: facts.jobName === undefined ? completed(facts, json) : facts, json };
   } catch {
     return null;
   }
@@ -68,6 +74,21 @@ async function textOf({ path }: ArchiveFile): Promise<string> {
     if (isMissing(error)) return '';
     throw error;
   }
+}
+
+/** The jobs of a file, the oldest first. The first read also gives the file its bounds. */
+async function jobsOf(file: ArchiveFile, slices: Slices): Promise<ListedJob[]> {
+  const jobs: ListedJob[] = [];
+  const bounds = noBounds();
+  for (const line of (await textOf(file)).split('\n').slice(0, -1)) {
+    const job = jobIn(line);
+    if (job !== null) jobs.push(job);
+    if (job !== null && file.bounds === null) extend(bounds, job);
+    if (slices.isOver) await slices.pause();
+  }
+
+  file.bounds ??= bounds;
+  return jobs;
 }
 
 /** Methods reject with errors of the disk. */
@@ -91,17 +112,28 @@ export class ArchiveFiles {
       const { bounds } = file;
       const mayMatch = bounds === null || allowsNumbers(filter, bounds.first, bounds.last);
       if (!mayMatch || (bounds?.ended ?? Infinity) < filter.since) continue;
-      const text = await textOf(file);
-      const read = noBounds();
-      for (const line of text.split('\n').slice(0, -1)) {
-        const job = jobIn(line);
-        if (job !== null) extend(read, job.facts);
-        if (job !== null && matches(filter, job.facts)) found.push(job);
-        if (slices.isOver) await slices.pause();
-      }
-      file.bounds ??= read;
+
+      for (const job of await jobsOf(file, slices)) if (matches(filter, job.facts)) found.push(job);
     }
     return found;
+  }
+
+  /** Once `index` has ended, it reads only files with a wanted key: an unknown name does not wait for the disk. */
+  async findLatest(latest: LatestJobs): Promise<void> {
+    const slices = new Slices();
+    for (const file of (await this.trimmed()).toReversed()) {
+      const mayHave = (key: string): boolean => file.bounds?.hashes.includes(hashOfKey(key)) ?? true;
+      if (slices.isOver) await slices.pause();
+      if (![...latest.missing].some(mayHave)) continue;
+
+      for (const job of (await jobsOf(file, slices)).reverse()) latest.offer(job);
+    }
+  }
+
+  /** Reads the files of former leaders. */
+  async index(): Promise<void> {
+    const slices = new Slices();
+    for (const file of (await this.trimmed()).toReversed()) if (file.bounds === null) await jobsOf(file, slices);
   }
 
   /**
@@ -113,9 +145,8 @@ export class ArchiveFiles {
     let text = '';
     let count = 0;
     do {
-      const { facts, json } = jobs[count++]!;
-      text += `${JSON.stringify(facts)}\t${json}\n`;
-      if (file.bounds !== null) extend(file.bounds, facts);
+      const job = jobs[count++]!;
+      text += `${JSON.stringify(job.facts)}\t${job.json}\n`;
     } while (count < jobs.length && file.bytes + text.length < this.fileBytes);
 
     const lines = Buffer.from(text);
@@ -131,6 +162,7 @@ export class ArchiveFiles {
 
     this.isUnfinished = false;
     file.bytes += lines.length;
+    if (file.bounds !== null) for (const job of jobs.slice(0, count)) extend(file.bounds, job);
     return count;
   }
 

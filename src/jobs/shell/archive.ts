@@ -11,11 +11,12 @@ import { MIB } from '../../base/size.js';
 import { queryError } from '../../master/shell/history/files.js';
 import type { HistorySettings } from '../../master/shell/history/history.js';
 import type { JobRecord } from '../../protocol/job-records.js';
-import { ArchiveFiles, type ListedJob } from './archive-files.js';
+import { ArchiveFiles } from './archive-files.js';
+import { type ArchivedFacts, type KeyQuery, LatestJobs, type ListedJob } from './archive-keys.js';
 import { type JobFacts, type JobFilter, matches } from './job-filter.js';
 
 export type { ListedJob };
-export type EndedJob = readonly [JobFacts, JobRecord];
+export type EndedJob = readonly [ArchivedFacts, JobRecord];
 
 /** How long the registry waits for a write. */
 const MAX_DELAY_MS = 1000;
@@ -79,6 +80,24 @@ export class JobArchive {
     } catch (cause) {
       throw queryError(this.settings.directory, cause);
     }
+  }
+
+  /** The latest job for each key that has one. Rejects with MeteError UNAVAILABLE. */
+  async findLatest(query: KeyQuery): Promise<ReadonlyMap<string, ListedJob>> {
+    const latest = new LatestJobs(query);
+    for (const job of this.unwritten.toReversed()) latest.offer(job);
+
+    try {
+      if (latest.missing.size > 0) await this.files.findLatest(latest);
+    } catch (cause) {
+      throw queryError(this.settings.directory, cause);
+    }
+    return latest.found;
+  }
+
+  /** Prepares `findLatest` in the background. Call it when this master leads. A query reports errors of the disk. */
+  index(): void {
+    this.files.index().catch(() => undefined);
   }
 
   /** Tries once more to write what waits. Never rejects. */

@@ -32,14 +32,13 @@ import { createRunner, type EffectBatch, type Runner } from '../../platform/runn
 import { timeZones } from '../../platform/runner/time-zones.js';
 import type { MasterState } from '../../master/core/state.js';
 import type { MasterDriver, MasterRegistrar } from '../../master/shell/drive-master.js';
-import { summarizeJob } from '../core/view.js';
-import type { EndedJob, JobArchive } from './archive.js';
+import type { JobArchive } from './archive.js';
 import { budgetExcess, bytesOfSpecs, DEFAULT_JOB_BUDGET, type Excess, type JobBudget } from './budget.js';
 import { createPartSharer } from './equal-parts.js';
 import { evictableJobs } from './evict-ended.js';
 import type { FoundJob } from './found-job.js';
 import { InheritedTasks } from './inherited-tasks.js';
-import { factsOf, recordOf } from './job-record.js';
+import { endedJobOf } from './job-record.js';
 import { caseConflict, hasAddresses, nameConflict } from './names.js';
 import type { JobPolicy, Submitter } from './policy.js';
 import { type JobCallback, WaitingCalls } from './waiting-calls.js';
@@ -83,6 +82,8 @@ export interface JobControllers {
   list(): FoundJob[];
   /** The jobs that a restored registry lacks, but whose tasks or volumes are on agents. */
   missingNames(isVisible: Parameters<typeof foundNames>[1]): string[];
+  /** Gives the archive the jobs that controllers have just removed. Until their next write, neither has them. */
+  archiveRemoved(): void;
   /**
    * An authorized call for a job of `owner`, or for a job that it will own. It is always answered, unless ended jobs
    * are removed to make room for it: then `retry` is called, which must authorize it again.
@@ -149,6 +150,7 @@ class Controllers implements JobControllers {
     this.listAgents = watchAgents(this.options.state, this.findings);
     this.numbering.last = registrar.registry.jobs.lastNumber;
     if (this.hasStopped) return;
+    this.archive?.index();
     for (const { job } of registrar.registry.jobs.jobs.values()) this.controllerOf(job.principal ?? null);
     for (const { job } of this.list()) this.noteInherited(job);
     this.checkAgents();
@@ -176,6 +178,12 @@ class Controllers implements JobControllers {
       if (job !== undefined) return { state, job };
     }
     return undefined;
+  }
+
+  archiveRemoved(): void {
+    for (const { state } of this.controllers.values()) {
+      this.archive?.add(state.forgotten.splice(0).map((job) => endedJobOf(state, job)));
+    }
   }
 
   list(): FoundJob[] {
@@ -234,10 +242,14 @@ class Controllers implements JobControllers {
   private evict(jobs: readonly FoundJob[], done: (isDone: boolean) => void): void {
     const statuses: number[] = [];
     for (const { state, job } of jobs) {
-      this.call({ principal: state.principal }, { type: 'REMOVE', name: job.stored.spec.name }, (status) => {
-        // 404: another submission has evicted it. 503: the retry reports that the master has stopped.
-        if (statuses.push(status) === jobs.length) done(statuses.some((one) => [200, 404, 503].includes(one)));
-      });
+      this.call(
+        { principal: state.principal },
+        { type: 'REMOVE', name: job.stored.spec.name, makesRoom: true },
+        (status) => {
+          // 404: another submission has evicted it. 503: the retry reports that the master has stopped.
+          if (statuses.push(status) === jobs.length) done(statuses.some((one) => [200, 404, 503].includes(one)));
+        },
+      );
     }
   }
 
@@ -482,12 +494,7 @@ class Controllers implements JobControllers {
         if (this.archive === undefined) store();
         else this.archive.afterWrites(store);
       } else if (effect.type === 'ArchiveJobs') {
-        const { state } = controller;
-        const ended = (job: Job): EndedJob => [
-          factsOf({ state, job }),
-          recordOf({ state, job }, summarizeJob(state, job)),
-        ];
-        this.archive?.add(effect.jobs.map(ended));
+        this.archive?.add(effect.jobs.map((job) => endedJobOf(controller.state, job)));
       } else if (effect.type === 'PublishService') {
         for (const listener of this.listeners) listener(effect.name);
       } else if (effect.type === 'PostWebhook') {

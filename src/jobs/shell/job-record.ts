@@ -19,10 +19,12 @@ import {
   mayRun,
   type Phase,
   regularIndices,
+  type RemovedJob,
   roleOf,
 } from '../core/state.js';
 import { templateOf } from '../core/task.js';
-import { endOf, messageOf } from '../core/view.js';
+import { endOf, messageOf, summarizeJob } from '../core/view.js';
+import type { EndedJob } from './archive.js';
 import type { FoundJob } from './found-job.js';
 import type { JobFacts } from './job-filter.js';
 
@@ -94,6 +96,7 @@ function recordOfInstance({ hostnames }: ControllerState, { stored }: Job, insta
     failed_with: instance.failedWith,
     ...sized,
     ...formerLimitOf(stored, instance),
+    ...(instance.failures === 0 ? {} : { failures: instance.failures }),
     ...(isCancelled && instance.isUnmet ? { unmet: true } : {}),
   };
 }
@@ -181,4 +184,11 @@ export function factsOf({ state, job }: FoundJob): JobFacts {
     created: createdMs / 1000,
     ended: endOf(job),
   };
+}
+
+/** What the archive keeps of a job. */
+export function endedJobOf(state: ControllerState, job: RemovedJob): EndedJob {
+  const found = { state, job };
+  const more = { jobName: job.stored.spec.name, frameworkId: state.driver.frameworkId, isDeleted: job.isDeleted };
+  return [Object.assign(factsOf(found), more), recordOf(found, summarizeJob(state, job))];
 }

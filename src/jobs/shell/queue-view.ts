@@ -31,6 +31,7 @@ interface Warning {
 /** For one response: it keeps what it has looked up. */
 export class QueueView {
   private readonly warnings = new Map<string, Warning | null>();
+  private readonly positions = new Map<FoundJob, number>();
 
   /** Without `hasEstimates`, only promised starts are shown. An estimate books the whole queue, and is for reads. */
   constructor(
@@ -148,6 +149,20 @@ export class QueueView {
     return null;
   }
 
+  /** Those of the jobs that wait in the queue, in its order. `complete` then adds their positions. */
+  inOrder(jobs: readonly FoundJob[]): FoundJob[] {
+    const positionOf = this.master.allocator.queue.positions();
+    for (const found of jobs) {
+      const client = { frameworkId: found.state.driver.frameworkId ?? '', role: roleOf(found.job) };
+      const first = found.job.placement.stated.reduce(
+        (least, { id }) => Math.min(least, positionOf(client, id)),
+        Infinity,
+      );
+      if (first < Infinity) this.positions.set(found, first);
+    }
+    return [...this.positions].sort(([, a], [, b]) => a - b).map(([found]) => found);
+  }
+
   /** Adds priority, planned start and warning to the summary of a job. */
   complete<T extends JobSummary>(summary: T, found: FoundJob): T {
     const { job } = found;
@@ -169,6 +184,7 @@ export class QueueView {
     // `mete why` explains the request that starts first. A list may have 100,000 jobs, and spreads are slow in Node 20.
     const request = 'request_id' in summary && id !== undefined ? { request_id: id } : null;
     const completed = Object.assign({}, summary, request, added);
+    if (this.positions.has(found)) Object.assign(completed, { position: this.positions.get(found) });
     return warning?.exceedsQuota === true ? Object.assign(completed, { exceeds_quota: true }) : completed;
   }
 

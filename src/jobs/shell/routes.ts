@@ -4,7 +4,7 @@
  */
 import { MAX_DURATION_MS } from '../../allocator/demand/demand-checks.js';
 import { auditable } from '../../base/audit.js';
-import type { ErrorFacts } from '../../base/error-facts.js';
+import type { ErrorFacts, Rejection } from '../../base/error-facts.js';
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
 import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
@@ -32,7 +32,10 @@ import { viewDrain } from './drain-view.js';
 import { isLeading, type LeadershipStatus } from '../../master/shell/leadership-status.js';
 import type { FoundJob } from './found-job.js';
 import type { JobControllers } from './job-controllers.js';
+import { factsOf } from './job-record.js';
 import { hasAddresses } from './names.js';
+import { withPastResults } from './past-predecessors.js';
+import { summarizePastJob, viewPastJob } from './past-view.js';
 import { QueueView } from './queue-view.js';
 import { listRecords } from './record-route.js';
 import { searchJobs } from './search-jobs.js';
@@ -269,24 +272,35 @@ const READS: Readonly<Record<string, Handler>> = {
     const search = parameterIn(exchange, 'search');
     const limit = countParameter(exchange, 'limit');
     const offset = countParameter(exchange, 'offset') ?? 0;
-    const isWhole = search === null && limit === undefined && offset === 0;
+    const isQueue = parameterIn(exchange, 'queue') !== null;
+    const isWhole = search === null && limit === undefined && offset === 0 && !isQueue;
     if (isWhole) return respondPieces(exchange, listPieces(session.list(), queue, session.missingNames()));
 
-    const matches = searchJobs(session.list(), search ?? '');
+    const found = searchJobs(session.list(), search ?? '');
+    const matches = isQueue ? queue.inOrder(found) : found;
     const page = matches.slice(offset, offset + (limit ?? Infinity));
     return respondPieces(exchange, listPieces(page, queue, session.missingNames(), matches.length));
   },
   '/history/jobs': (exchange, session, _name, queue) => listRecords(exchange, session, queue),
-  '/jobs/:name': (exchange, session, name, queue) => {
+  '/jobs/:name': async (exchange, session, name, queue) => {
     const found = session.find(session.nameOf(name));
-    if (found === undefined) throw notFound(name);
     const { indices } = someIndicesIn(exchange);
     const limit = countParameter(exchange, 'limit') ?? LISTED_INSTANCES;
+    if (found === undefined) {
+      const by = oneOf(['id', 'display-name', 'no']).read(parameterIn(exchange, 'archived') ?? 'id', 'archived');
+      const past = by === 'no' ? undefined : await session.findPast(name, by);
+      if (past === undefined) throw notFound(name);
+      return respondJson(exchange, {
+        ...viewPastJob(past, limit, indices),
+        may_view_tasks: session.mayViewTasks(past.facts),
+      });
+    }
+
     const job = queue.complete(viewJob(found.state, found.job, limit, indices), found);
     const view = {
       ...job,
       may_delete_volumes: session.mayDeleteVolumes(found),
-      may_view_tasks: session.mayViewTasks(found),
+      may_view_tasks: session.mayViewTasks(factsOf(found)),
     };
     if (session.mayReadSecrets(found)) return respondJson(exchange, view);
 
@@ -319,13 +333,19 @@ function changing({ access: { audit }, store = null }: JobRouteOptions, readCall
       const found = session.find(job);
       return warnings.get(job) ?? (found === undefined ? null : noticeOf(found.state, found.job) || null);
     };
+    const isMissing = !isSubmission(call) && session.find(call.name) === undefined;
+    const past = isMissing ? await session.findPast(name) : undefined;
     const answer: JobCallback = (status, message, applied) => {
       const changed = session.find(applied?.[0]?.name ?? namesOf(call)[0] ?? '');
       if (status !== 200) respondRejection(exchange, status, { message, facts: factsOfRefusal(status, call, session) });
+      else if (past !== undefined) respondJson(exchange, summarizePastJob(past));
       else if (call.type !== 'APPLY_ALL') respondJson(exchange, changed === undefined ? {} : summaryOf(changed, queue));
       else respondJson(exchange, { jobs: applied?.map((job) => withFields(job, { warning: warningOf(job.name) })) });
     };
-    session.call(call, answer, (refusal) => respondRejection(exchange, 403, refusal));
+    const deny = (refusal: Rejection): void => respondRejection(exchange, 403, refusal);
+    if (isSubmission(call)) return session.call(await withPastResults(call, session), answer, deny);
+    if (past === undefined) return session.call(call, answer, deny);
+    await session.callPast(call, past, answer, deny);
   };
 }
 

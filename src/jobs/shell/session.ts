@@ -14,12 +14,14 @@ import type { AppliedJob } from '../../protocol/job-responses.js';
 import { withChanges } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { ListedJob } from './archive.js';
+import type { KeyQuery } from './archive-keys.js';
 import type { FoundJob } from './found-job.js';
 import type { JobControllers } from './job-controllers.js';
 import type { JobCallback } from './waiting-calls.js';
 import { type JobFacts, type JobFilter, matches } from './job-filter.js';
 import { factsOf } from './job-record.js';
 import { ownerConflict } from './names.js';
+import { deletePastJob, findPastJobs, type PastJob } from './past-jobs.js';
 import type { JobPolicy, Submitter } from './policy.js';
 
 /** Calls that end running instances in order to start others. */
@@ -70,8 +72,38 @@ export class JobSession {
 
   /** Those of the archive that match a filter. */
   async archived(filter: JobFilter): Promise<ListedJob[]> {
+    this.jobs.archiveRemoved();
     const found = (await this.jobs.archive?.find(filter)) ?? [];
     return found.filter(({ facts }) => this.mayView(facts));
+  }
+
+  /** The latest job of the archive with this key that the client may view. Rejects with MeteError UNAVAILABLE. */
+  async findPast(key: string, by: KeyQuery['by'] = 'id'): Promise<PastJob | undefined> {
+    // After a restore, the latest job with this name may be one that only its agents have.
+    if (this.missingNames().includes(key)) return undefined;
+
+    const found = await findPastJobs(this.jobs, { by, keys: [key], accepts: (facts) => this.mayView(facts) });
+    return found.get(key);
+  }
+
+  /** The same among the client's own jobs, by these names or numbers. */
+  findOwnPast(keys: readonly string[]): Promise<Map<string, PastJob>> {
+    return findPastJobs(this.jobs, { by: 'id', keys, accepts: ({ principal }) => principal === this.client.principal });
+  }
+
+  /** As `call`, for a job of the archive. It can only be deleted; a stop leaves the result of a job that has ended. */
+  async callPast(
+    { type }: Change,
+    job: PastJob,
+    answer: JobCallback,
+    deny: (refusal: Rejection) => void,
+  ): Promise<void> {
+    const refusal = this.changeRefusal(job.name, job.facts);
+    if (refusal !== null) return deny(refusal);
+
+    if (type === 'REMOVE') await deletePastJob(this.jobs, job);
+    if (type === 'REMOVE' || type === 'STOP') answer(200, '');
+    else answer(400, `job ${job.name} has ended, and the history keeps only its result; submit it again`);
   }
 
   /** The name of the job with this name, or else with this number; the text itself if there is none. */
@@ -98,9 +130,8 @@ export class JobSession {
   }
 
   /** Whether the client sees the tasks of a job, and their history. */
-  mayViewTasks(found: FoundJob): boolean {
+  mayViewTasks({ principal, role, user }: JobFacts): boolean {
     const { authorizer, client } = this;
-    const { principal, role, user } = factsOf(found);
     if (authorizer === null || (principal !== null && principal === client.principal)) return true;
     return this.mayRead(role) || mayViewPart(authorizer, client.principal, 'VIEW_TASK', { runsJobs: true, user });
   }
@@ -195,15 +226,17 @@ export class JobSession {
     return this.policy.refusal(this.client, spec) ?? (found === undefined ? null : this.stopRefusal(found));
   }
 
-  /** Ending the work of another principal needs the permission to manage its role, or to tear down its frameworks. */
   private stopRefusal(found: FoundJob): Rejection | null {
+    return this.changeRefusal(found.job.stored.spec.name, factsOf(found));
+  }
+
+  /** Ending the work of another principal needs the permission to manage its role, or to tear down its frameworks. */
+  private changeRefusal(name: string, { principal: owner, role }: JobFacts): Rejection | null {
     const { principal } = this.client;
-    const owner = ownerOf(found);
-    if (this.mayManage(roleOf(found.job))) return null;
+    if (this.mayManage(role)) return null;
     if (owner === principal || (this.authorizer?.approves(principal, 'TEARDOWN_FRAMEWORK', owner ?? '') ?? true)) {
       return null;
     }
-    const { name } = found.job.stored.spec;
     const message = `The job ${name} belongs to another principal, whose jobs you may not change (ACL teardown_frameworks)`;
     return aclDenial(message, 'teardown_frameworks', principal);
   }

@@ -5,6 +5,8 @@ import type { MasterClient } from '../master-client.js';
 export interface JobQuery {
   /** Words that the name, display name, role, principal or state contains. */
   readonly search?: string;
+  /** Only the jobs in the queue, in its order. */
+  readonly isQueue?: boolean;
   readonly offset?: number;
   readonly limit?: number | undefined;
 }
@@ -18,9 +20,13 @@ export interface JobList {
 }
 
 /** Throws the errors of the client. */
-export async function listJobs(request: MasterClient, { search = '', offset = 0, limit }: JobQuery): Promise<JobList> {
+export async function listJobs(
+  request: MasterClient,
+  { search = '', isQueue = false, offset = 0, limit }: JobQuery,
+): Promise<JobList> {
   const query = new URLSearchParams();
   if (search !== '') query.set('search', search);
+  if (isQueue) query.set('queue', '');
   if (offset > 0) query.set('offset', String(offset));
   if (limit !== undefined) query.set('limit', String(limit));
   return (await request(query.size === 0 ? '/jobs' : `/jobs?${query.toString()}`)) as JobList;

@@ -58,7 +58,11 @@ export async function jobCalled(request: MasterClient, text: string, isTarget = 
     throw invalid('job', text, 'it is ambiguous', hint);
   }
   const found = active[0] ?? named[0];
-  return found === undefined ? null : view(found.name);
+  if (found !== undefined) return view(found.name);
+  if (exact?.archived === true) return exact;
+
+  const past = (await read(`/jobs/${encodeURIComponent(text)}?limit=0&archived=display-name`)) as JobView | null;
+  return past?.archived === true ? past : null;
 }
 
 /** The job of `JOB` or `JOB.INDEX`; null for other texts, and if jobs cannot be read. */

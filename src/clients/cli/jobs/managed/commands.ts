@@ -28,6 +28,7 @@ export function addManagedJobCommands(program: Command, context: CommandContext,
     .description('list the services and other jobs that the master looks after')
     .argument('[word...]', 'only jobs whose name, role, principal or state contains each word')
     .option('-a, --all', 'on a terminal: list more than 1000 jobs, and those that have ended long ago')
+    .option('--queue', 'only the jobs that wait for resources, in the order of the queue')
     .option('--limit <n>', 'list at most so many: services first, then running, waiting and ended jobs')
     .option('--offset <n>', 'skip so many')
     .action(async (words: string[], flags: ShowJobFlags) =>

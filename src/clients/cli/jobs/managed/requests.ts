@@ -30,9 +30,9 @@ export async function readJob(request: MasterClient, name: string, limit = 0): P
   return (await request(`${pathOf(name)}?limit=${limit}`).catch(failFor(name))) as JobView;
 }
 
-/** Null if there is no job of this name. */
+/** Null if the registry has no job of this name. A submission must not wait for the disk of the history. */
 export async function findJob(request: MasterClient, name: string): Promise<JobView | null> {
-  return unlessNotFound(readJob(request, name));
+  return (await unlessNotFound(request(`${pathOf(name)}?limit=0&archived=no`))) as JobView | null;
 }
 
 /** The name of the job that a user means; the text itself if there is none. `isTarget`: as of `jobCalled`. */

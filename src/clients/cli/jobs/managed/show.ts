@@ -1,5 +1,6 @@
 /** `mete jobs` and `mete job NAME`: the jobs that the master looks after. */
 import { timeBetween } from '../../../../base/duration.js';
+import { invalid } from '../../../../base/errors.js';
 import { integer } from '../../../../platform/settings/value-types.js';
 import { endOf, hasEnded, inOrder, provenTitle, specFacts, restartsText, shownState } from '../../../columns/jobs.js';
 import type { RangeObstacle, RunView } from '../../../../protocol/job-responses.js';
@@ -14,6 +15,7 @@ import { type JobSummary, type JobView, nameOfJob, readJob } from './requests.js
 
 export interface ShowJobFlags extends ShowFlags {
   readonly all?: boolean;
+  readonly queue?: boolean;
   readonly limit?: string;
   readonly offset?: string;
 }
@@ -82,6 +84,7 @@ function jobTable(jobs: readonly JobSummary[], terminal: TerminalSize): string {
     return printTable(head, rows, terminal);
   }
   const all: readonly (readonly [title: string, cell: (job: JobSummary) => string])[] = [
+    ['#', ({ position }) => String(position ?? '')],
     ['NAME', ({ name }) => name],
     ['DISPLAY NAME', (job) => job.display_name ?? ''],
     ['STATE', shownState],
@@ -125,10 +128,19 @@ export async function showJobs(words: readonly string[], flags: ShowJobFlags, co
   const search = words.join(' ');
   const offset = COUNT.read(flags.offset ?? '0', '--offset');
   const limit = flags.limit === undefined ? undefined : COUNT.read(flags.limit, '--limit');
-  const isSelection = search !== '' || offset > 0 || limit !== undefined;
+  const isQueue = flags.queue === true;
+  const isSelection = isQueue || search !== '' || offset > 0 || limit !== undefined;
   const isBrief = context.terminal.isTerminal && flags.all !== true && flags.json !== true;
 
-  const response = await listJobs(request, { search, offset, limit: limit ?? (isBrief ? TERMINAL_JOBS : undefined) });
+  const response = await listJobs(request, {
+    search,
+    isQueue,
+    offset,
+    limit: limit ?? (isBrief ? TERMINAL_JOBS : undefined),
+  });
+  if (isQueue && response.jobs.some(({ position }) => position === undefined)) {
+    throw invalid('--queue', undefined, 'the master is an older version', 'upgrade it, or use mete why JOB');
+  }
   if (isSelection && response.total === undefined)
     context.err('mete: the master is an older version, and lists all jobs');
   if (flags.json === true) {
@@ -136,7 +148,7 @@ export async function showJobs(words: readonly string[], flags: ShowJobFlags, co
     return;
   }
   const isEmpty = response.jobs.length === 0 && context.terminal.isTerminal;
-  const all = inOrder(response.jobs);
+  const all = isQueue ? response.jobs : inOrder(response.jobs);
   const shown = isBrief && !isSelection ? activeAndRecent(all) : all;
   if (isEmpty)
     context.err(`mete: ${isSelection ? 'no job matches' : 'there are no jobs; docs/run/services.md has examples'}`);
@@ -244,12 +256,13 @@ export async function showJob(text: string, flags: ShowJobFlags, context: Comman
         ['Message', job.message],
         ['Instances', job.state === 'SCHEDULED' ? String(job.count) : instancesText(job) + restartsText(job)],
         ['Next run', next === null ? '' : `${clockText(next)} (${untilText(next)})`],
-        ...specFacts(job.spec),
+        ['Archived', job.archived === true ? 'the history keeps its results, but not its command' : ''],
+        ...specFacts(job.spec).filter(([title]) => job.archived !== true || title !== 'Restart'),
         ['Ranges', rangesText(job)],
         ['Role', job.role],
         ['Principal', job.principal ?? ''],
         ['Framework', job.framework_id ?? ''],
-        ['Version', String(job.version)],
+        ['Version', job.archived === true ? '' : String(job.version)],
         ['Created', timeText(job.created)],
         ['Changed', timeText(job.changed)],
       ],
