@@ -133,7 +133,7 @@ need_seaweedfs() {
 
 stage_long() {
   need_seaweedfs
-  need prometheus curl openssl procps
+  need prometheus curl openssl procps xfsprogs
   npm run --silent test:long
 }
 

@@ -55,6 +55,7 @@ class Call {
     return value;
   }
 
+  Buffer<char> bytes(size_t at) const { return buffer<char>(at, napi_uint8_array, "a Uint8Array"); }
   Buffer<int32_t> integers(size_t at) const { return buffer<int32_t>(at, napi_int32_array, "an Int32Array"); }
   Buffer<double> doubles(size_t at) const { return buffer<double>(at, napi_float64_array, "a Float64Array"); }
 

@@ -7,7 +7,9 @@
 #include <sys/prctl.h>
 #include <sys/sendfile.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <sysexits.h>
 #include <unistd.h>
@@ -24,7 +26,6 @@
 #include <string>
 #include <vector>
 
-#include "launcher/loan.h"
 #include "launcher/outputs.h"
 #include "launcher/processes.h"
 
@@ -33,6 +34,7 @@ namespace mete::launcher {
 namespace {
 
 constexpr char EVENTS_FILE[] = ".mete-range";
+constexpr sockaddr_un FOLDERS_SOCKET{AF_UNIX, ".mete-folders"};
 constexpr const char* STREAM_FILES[] = {"stdout", "stderr"};
 constexpr size_t RANGE_BUFFER = 64 * 1024;
 /** Enough reads for the largest pipe. A process outside of the task may keep writing to it. */
@@ -136,7 +138,7 @@ class Range {
     const long first = atol(arguments_[FIRST_INDEX]);
     const long last = atol(arguments_[LAST_INDEX]);
     if (!hasOwnDirectories || !prepare(first)) {
-      if (note("plain")) execute();
+      if (!isSupplied_ && note("plain")) execute();
       return EX_IOERR;
     }
     if (!note("range")) return EX_IOERR;
@@ -144,9 +146,8 @@ class Range {
       if (!start(index)) return EX_OSERR;
       follow();
       const std::string exit = exitEvent();
-      const bool hasFiles = !loan_ || loan_->takeBack();
-      const bool goesOn = hasFiles && run_->status == 0 && run_->missing == 0 && index < last && mayContinue();
-      if (goesOn && prepare(index + 1) && note("next " + std::to_string(elapsedMs()))) continue;
+      const bool goesOn = run_->status == 0 && run_->missing == 0 && index < last && mayContinue();
+      if (goesOn && awaitDirectory() && prepare(index + 1) && note("next " + std::to_string(elapsedMs()))) continue;
       return note(exit) ? EX_OK : EX_IOERR;
     }
   }
@@ -173,8 +174,25 @@ class Range {
     mode_ = found.st_mode & ACCESSPERMS;
     files_ = *names;
     for (const char* name : STREAM_FILES) std::erase(files_, name);
-    if (std::find(files_.begin(), files_.end(), FETCHED_LIST) != files_.end()) loan_.emplace(files_);
-    return mkdir("tasks", mode_) == 0;
+    isSupplied_ = stat(("tasks/" + idOf(atol(arguments_[FIRST_INDEX]))).c_str(), &found) == 0;
+    if (!isSupplied_) return mkdir("tasks", mode_) == 0;
+
+    files_.clear();
+    agent_.reset(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    const auto* const address = reinterpret_cast<const sockaddr*>(&FOLDERS_SOCKET);
+    if (connect(agent_.get(), address, sizeof FOLDERS_SOCKET) != 0) agent_.reset();
+    return true;
+  }
+
+  /** False if the agent is to supply the directory of the next index, and has not within the time of the range. */
+  bool awaitDirectory() {
+    if (!isSupplied_) return true;
+
+    char byte = '\n';
+    pollfd answer{agent_.get(), POLLIN, 0};
+    if (send(agent_.get(), &byte, 1, MSG_NOSIGNAL) != 1) return false;
+    if (poll(&answer, 1, static_cast<int>(std::max(0L, limitMs_ - elapsedMs()))) != 1) return false;
+    return read(agent_.get(), &byte, 1) == 1 && mayContinue();
   }
 
   long elapsedMs() const {
@@ -212,7 +230,7 @@ class Range {
   bool prepare(long index) {
     IndexRun& run = run_.emplace();
     const std::string path = "tasks/" + idOf(index);
-    if (mkdir(path.c_str(), mode_) != 0) return false;
+    if (!isSupplied_ && mkdir(path.c_str(), mode_) != 0) return false;
     run.directory.reset(open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
     for (size_t i = 0; i < 2; i++) {
       IndexStream& stream = run.streams[i];
@@ -223,7 +241,6 @@ class Range {
       stream.reader.reset(ends[0]);
       stream.writer.reset(ends[1]);
     }
-    if (loan_) return loan_->lendTo(path);
     const auto copy = [&](const std::string& name) { return copyTo(run.directory.get(), name); };
     return std::all_of(files_.begin(), files_.end(), copy);
   }
@@ -345,8 +362,9 @@ class Range {
   mode_t mode_ = 0;
   /** What the agent has fetched into the sandbox. */
   std::vector<std::string> files_;
-  /** Absent if each index gets a copy. */
-  std::optional<Loan> loan_;
+  /** The agent supplies the directories of the indices, with their files. */
+  bool isSupplied_ = false;
+  OwnedFile agent_;
   std::optional<IndexRun> run_;
   bool isSealed_ = false;
   bool isTerminating_ = false;

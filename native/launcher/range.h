@@ -8,7 +8,9 @@
  * before the next one starts. ARGUMENTs begin with argv[0]. With SKIP > 0 the arguments from that position on are tried
  * as the command first.
  *
- * Large files are not copied, but lent (loan.h). Then the range also ends after an index that changes them.
+ * If the directory of the first index exists, the agent has put the files there, and supplies the other directories,
+ * too: it answers a byte on the socket `.mete-folders` with a byte when the next one exists. Without an answer, the
+ * range ends (src/containers/folders/range-socket.ts).
  *
  * The range ends after the first index that fails, after SIGTERM, and after the index that runs at LIMIT_MS. It also
  * ends when OOM_FILE, a file of the task's control group or empty, counts an `oom_kill`: the agent then fails the task.

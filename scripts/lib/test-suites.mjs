@@ -72,6 +72,7 @@ export const LONG = [
   'clients/ui/masters',
   'clients/ui/tls',
   'containers/cni/',
+  'containers/folders/random-tasks',
   'containers/images/programs',
   'containers/sandbox/fetcher',
   'e2e/authentication',

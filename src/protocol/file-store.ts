@@ -7,7 +7,7 @@ import { orElse } from '../base/or-else.js';
 
 export const MAX_OBJECT_BYTES = 4 * MIB;
 
-/** From this size on, a task's copy of its contents is limited on the agent's disk, and the indices of a range share it. */
+/** From this size on, an agent reuses the copies of contents. Smaller ones are as cheap to write as to repair. */
 export const LARGE_CONTENT_BYTES = 256 * 1024;
 
 /** An object that was used within this time is never collected. Clients renew theirs more often. */

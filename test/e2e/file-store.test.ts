@@ -145,21 +145,16 @@ forEachSetup((setup) => {
     ]);
   });
 
-  test('mete files says when the sent files of a task have moved on', async () => {
+  test('each ended index still has the sent files, also behind a link', async () => {
     write(ground.directory, { 'input/data': randomBytes(300_000) });
     const script = 'touch result; mkdir out; ln -s ../input/data out/link';
     await mete('run', '--name', 'many', '--count', '12', '--cpus', '4', '--file', 'input', '--', 'sh', '-c', script);
-    const notesOf = async (...args: string[]): Promise<string> => (await ground.run(['files', ...args])).stderr;
 
-    assert.match(await notesOf('many.0'), /sent files that were not changed are gone from this task/);
-    assert.match(await notesOf('many.0', 'input/data'), /are gone from this task.*no such file/s);
-    assert.match(await notesOf('many', 'result', '--download', 'all'), /are gone from \d+ tasks.*downloaded 12 files/s);
-    assert.equal(await notesOf('many.11'), '');
-
-    const codeOf = async (...args: string[]) => (await ground.run(['files', ...args, '--download', 'linked'])).code;
-    assert.equal(await codeOf('many', 'out'), 74);
-    assert.equal(await codeOf('many', 'result'), 0);
-    assert.equal(await codeOf('many.11', 'out'), 0);
+    await mete('files', 'many', 'out', '--download', 'linked');
+    const sent = fs.readFileSync(join(ground.directory, 'input/data'));
+    for (let i = 0; i < 12; i++)
+      assert.ok(fs.readFileSync(join(ground.directory, `linked/${i}/out/link`)).equals(sent));
+    assert.match(await mete('files', 'many.0'), /input\/.*out\/.*result/s);
   });
 
   test('the output of instances that remove their stdout is reported as missing', async () => {

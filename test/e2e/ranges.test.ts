@@ -116,10 +116,12 @@ test('mete job says why an array has no ranges', async () => {
 test('large files run in ranges, and no index sees the change of another', native, async () => {
   writeFileSync(join(ground.directory, 'large'), Buffer.alloc(300_000));
   const script = 'echo $(wc -c < large) $MESOS_TASK_ID; [ $((METE_INDEX % 20)) != 19 ] || echo more >> large';
-  const output = await mete('run', '--count', '200', '--file', 'large', '--', 'sh', '-c', script);
+  const output = await mete('run', '--name', 'large', '--count', '200', '--file', 'large', '--', 'sh', '-c', script);
 
   assert.equal(output.match(/^300000 /gm)?.length, 200);
   assert.match(output, /@/);
+  assert.equal((await mete('files', 'large.118', 'large')).length, 300_000);
+  assert.equal((await mete('files', 'large.119', 'large')).length, 300_005);
 });
 
 // Last: with this agent, the cluster cannot use its store.

@@ -26,6 +26,7 @@ import { CoreLinks, type LinkEvent, type MessageLink } from '../../platform/runn
 import { createRunner, type EffectBatch, type PushResult } from '../../platform/runner/runner.js';
 import { LINK_PATH } from '../../platform/transport/transport.js';
 import type { Cgroups } from '../../containers/cgroups/cgroups.js';
+import type { SentFolders } from '../../containers/folders/sent-folders.js';
 import { createFetcher, type Fetcher } from '../../containers/sandbox/fetcher.js';
 import { withholdOpenFiles } from '../../containers/launch/open-files.js';
 import { markEnd } from '../../containers/sandbox/sandbox.js';
@@ -61,6 +62,7 @@ export interface AgentDriverOptions extends Omit<AgentOptions, 'workDir'> {
   readonly cgroups: Cgroups | null;
   /** Run the executors of command tasks. */
   readonly hosts: CommandHosts;
+  readonly folders: SentFolders;
   readonly secrets: TaskSecretsOptions['secrets'];
   readonly acls: Pick<ClusterAcls, 'use' | 'approves'>;
   readonly withKey: AgentAccess['withKey'];
@@ -288,7 +290,7 @@ function linksOf(
 /** Starts the periodic checks of sandboxes, ports and devices; returns the functions that end them. */
 function startWatches(options: AgentDriverOptions, core: CoreAccess, executors: Executors): (() => void)[] {
   return [
-    watchSandboxes(options.sandboxLimits, core),
+    watchSandboxes(options.sandboxLimits, core, options.folders),
     watchPorts(options.portLimits, { ...core, members: () => executors.members() }),
     watchDevices(options.devices?.check, core),
   ];
@@ -350,7 +352,7 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
   // The checkpoint is open at this point.
   withholdOpenFiles();
   const store = { master: () => state.master, tls: options.tls ?? null };
-  const fetcher = createFetcher(options.workDir.fetchDirectory, options.fetcherLimits, store);
+  const fetcher = createFetcher(options.workDir.fetchDirectory, options.fetcherLimits, store, options.folders);
   const executors = executorsOf(options, core, { fetcher, isolation, auth, links, secrets, audit });
   const resize = createResizer({ state, isolation, executors });
   const watchEnds = startWatches(options, core, executors);

@@ -15,6 +15,7 @@ import type { Fetcher, FetchOptions } from '../../containers/sandbox/fetcher.js'
 import { type Command, commandOf } from '../../containers/launch/command.js';
 import { loginVariables } from '../../containers/launch/login-variables.js';
 import { childSoftLimit } from '../../containers/launch/open-files.js';
+import { findLauncher } from '../../containers/launch/program.js';
 import { LaunchTurns } from '../../containers/launch/launch-turns.js';
 import { linkVolumes, openVolumes } from '../../containers/sandbox/persistent-volumes.js';
 import { guardRun } from '../../containers/sandbox/guards.js';
@@ -26,6 +27,7 @@ import { createMesosContainerizer } from '../../containers/mesos-containerizer.j
 import type { Marks } from '../../containers/processes/members.js';
 import { readMembers, readUsages, type Usage } from '../../containers/processes/usage.js';
 import { hasImage } from '../../protocol/container-images.js';
+import { isRange, rangeOf } from '../../protocol/messages/ranges.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
 import type { LaunchExecutor } from '../core/events.js';
 import type { CoreAccess } from './core-access.js';
@@ -223,6 +225,7 @@ export class Executors {
 
   constructor(private readonly options: ExecutorsOptions) {
     const { hosting, fetcher, containerizers = [createMesosContainerizer()] } = options;
+    const runsRanges = findLauncher() !== null;
     this.containerizers = containerizers;
     this.hosted =
       hosting &&
@@ -232,7 +235,10 @@ export class Executors {
         containerizers,
         openFiles: this.openFiles,
         started: (process) => this.started(process, process.containerId as ContainerId),
-        fetch: (effect, user, signal) => fetchUris(fetcher, effect, { directory: effect.directory, user, signal }),
+        fetch: (effect, user, signal) => {
+          const range = runsRanges && effect.task !== null && isRange(effect.task) ? rangeOf(effect.task) : null;
+          return fetchUris(fetcher, effect, { directory: effect.directory, user, signal, range });
+        },
       });
   }
 

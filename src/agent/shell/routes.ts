@@ -27,7 +27,7 @@ import { MetricsExporter } from '../../platform/telemetry/typed-metrics.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
 import { AGENT_METRICS } from './metrics.js';
 import type { SandboxGc } from './sandbox-gc.js';
-import { sandboxRoots } from './sandbox-roots.js';
+import { sandboxRoots, type SandboxRootsOptions } from './sandbox-roots.js';
 import { inputRoute } from './task-input.js';
 import { executorEndpoint } from './v1/executor.js';
 import { operatorEndpoint } from './v1/operator.js';
@@ -36,7 +36,11 @@ import { Sessions } from './v1/sessions.js';
 
 type GivenContext = Omit<AgentReadContext, 'figures' | 'flags' | 'files' | 'sessions'>;
 
-export interface RouteOptions extends GivenContext, Pick<AgentOptions, 'version' | 'logFile' | 'reloadFailures'> {
+export interface RouteOptions
+  extends
+    GivenContext,
+    Pick<SandboxRootsOptions, 'folders'>,
+    Pick<AgentOptions, 'version' | 'logFile' | 'reloadFailures'> {
   readonly hosts: Pick<CommandHosts, 'input'>;
   readonly gc: SandboxGc;
   readonly tls?: TlsIdentity | null | undefined;

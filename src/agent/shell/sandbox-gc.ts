@@ -10,6 +10,7 @@ import { readdirSync, rmdirSync, rmSync, statfsSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { LogFunction } from '../../base/core.js';
+import type { SentFolders } from '../../containers/folders/sent-folders.js';
 import { runTool } from '../../containers/sandbox/tool.js';
 import { keepReserve } from './disk-reserve.js';
 import { OWNER_FILE } from './sandbox-owners.js';
@@ -37,6 +38,7 @@ export interface SandboxGcOptions extends SandboxGcSettings {
   readonly workDir: string;
   /** Whether a sandbox belongs to an active executor. */
   readonly isInUse: (directory: string) => boolean;
+  readonly folders?: Pick<SentFolders, 'forget' | 'expire'>;
   readonly log: LogFunction;
   /** Milliseconds since 1970, like file times. */
   readonly nowMs?: () => number;
@@ -171,12 +173,14 @@ export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
         mostMs = Math.max(mostMs, age);
         continue;
       }
+      await options.folders?.forget(directory);
       await remove(directory);
       removeEmpty(directory, root);
     }
     counts.pending = pending;
     oldestMs = startMs - mostMs;
     nextScanMs = nowMs() + SCAN_PAUSE * (nowMs() - startMs);
+    await options.folders?.expire(startMs - allowedMs);
     for (const path of await findCode(join(workDir, CODE_DIRECTORY))) {
       if (closed) return;
       if ((await ageMs(path)) >= Math.max(gcDelayMs, MIN_CODE_MS)) await remove(path);

@@ -8,6 +8,7 @@
  */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { SentFolders } from '../../containers/folders/sent-folders.js';
 import { volumeDirectories } from '../../containers/sandbox/persistent-volumes.js';
 import type { Root, Roots } from '../../platform/http/virtual-files.js';
 import type { ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
@@ -17,6 +18,7 @@ import { agentDirectories } from './sandbox-owners.js';
 export interface SandboxRootsOptions {
   readonly state: AgentState;
   readonly workDir: string;
+  readonly folders?: Pick<SentFolders, 'viewOf'>;
   readonly logFile?: string | undefined;
 }
 
@@ -52,7 +54,7 @@ function volumesOf({ info, queued, launched }: Executor, workDir: string): Set<s
   );
 }
 
-export function sandboxRoots({ state, workDir, logFile }: SandboxRootsOptions): Roots {
+export function sandboxRoots({ state, workDir, logFile, folders }: SandboxRootsOptions): Roots {
   const logs: Root[] = logFile === undefined ? [] : LOG_PATHS.map((path) => [path, logFile]);
   return {
     find(path) {
@@ -71,6 +73,7 @@ export function sandboxRoots({ state, workDir, logFile }: SandboxRootsOptions): 
       const place = places.length > 1 ? places.find((one) => existsSync(one)) : places[0];
       return place === undefined ? null : [run, place];
     },
+    viewOf: (sandbox) => folders?.viewOf(sandbox),
     linkedFrom(sandbox) {
       const executor = executorIn(state, sandbox);
       return executor === undefined ? [] : volumesOf(executor, workDir);

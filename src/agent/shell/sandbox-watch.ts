@@ -1,5 +1,6 @@
 /** Watches the disk quota and the logs of running executors, and the number of sandboxes of services. */
 import { dirname } from 'node:path';
+import type { SentFolders } from '../../containers/folders/sent-folders.js';
 import type { CoreAccess } from './core-access.js';
 import { checkDiskQuotas } from './disk-quota.js';
 import { type LogLimits, rotateLogs } from './log-rotation.js';
@@ -17,7 +18,11 @@ export interface SandboxLimits {
 }
 
 /** Starts the watch. Returns a function that ends it. */
-export function watchSandboxes(limits: SandboxLimits | undefined, options: CoreAccess): () => void {
+export function watchSandboxes(
+  limits: SandboxLimits | undefined,
+  options: CoreAccess,
+  folders: SentFolders,
+): () => void {
   if (limits === undefined) return () => undefined;
   let timer: NodeJS.Timeout;
   let hasEnded = false;
@@ -29,7 +34,10 @@ export function watchSandboxes(limits: SandboxLimits | undefined, options: CoreA
       if (logs !== undefined) await rotateLogs(executor.directory, logs);
     }
     // A command has an executor of its own, whose directory goes, too. After a failure, it expires by age.
-    for (const sandbox of findSurplus()) await removeTree(dirname(dirname(sandbox))).catch(() => undefined);
+    for (const sandbox of findSurplus()) {
+      await folders.forget(sandbox);
+      await removeTree(dirname(dirname(sandbox))).catch(() => undefined);
+    }
     if (!hasEnded) arm();
   };
   const arm = (): void => void (timer = setTimeout(() => void poll(), limits.intervalMs).unref());

@@ -15,6 +15,8 @@ import { createLoggingLevel, raisedLog } from '../../platform/telemetry/logging-
 import { readBootId } from '../../platform/system/system.js';
 import { hostPort, type Listener } from '../../platform/transport/transport.js';
 import type { Cgroups } from '../../containers/cgroups/cgroups.js';
+import { SentFolders } from '../../containers/folders/sent-folders.js';
+import { DEFAULT_LIMITS } from '../../containers/sandbox/fetcher.js';
 import { createMesosContainerizer } from '../../containers/mesos-containerizer.js';
 import { canSwitchUser } from '../../containers/launch/users.js';
 import { type MasterWatch, watchAddress } from '../../platform/ha/master-watch.js';
@@ -181,8 +183,11 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
   });
   const { access, withKey } = openAccess(state, { ...options.access, authorizer: acls });
   const secrets = openSecrets(workDir.path, options.secretDir, acls.approves, containersOf(leftovers));
+  const maxBytes = options.fetcherLimits?.maxCacheBytes ?? DEFAULT_LIMITS.maxCacheBytes;
+  const folders = new SentFolders({ workDir: workDir.path, maxBytes, log });
   const driver = driveAgent({
     ...options,
+    folders,
     state,
     clock,
     workDir,
@@ -200,7 +205,7 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
   handlers.driver = driver;
   void lock.lost.then((error) => exit(endWithoutStore(state, error)));
   const nowMs = (): number => clock.nowMs();
-  const gc = startGc(options, workDir, state, log);
+  const gc = startGc(options, workDir, state, folders, log);
   void guardFormerDirectories(workDir.path, log);
   const devices = { devices: state.devices, holdDevices: driver.holdDevices };
   const standalone = new StandaloneContainers({ workDir: workDir.path, containerizers, cgroups, secrets, ...devices });
@@ -212,6 +217,7 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
     nowMs,
     version,
     ...where,
+    folders,
     tls: options.tls,
     reloadFailures: options.reloadFailures,
     access,
@@ -232,6 +238,7 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
     gc.close();
     await standalone.close();
     await clearUp(how, driver, listener, former, log);
+    await folders.close();
     await hosts.close();
     cgroups?.release();
     level.stop();
@@ -255,10 +262,16 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
 }
 
 /** Starts the garbage collection, which skips sandboxes of active executors. */
-function startGc(options: AgentOptions, workDir: WorkDir, state: AgentState, log: LogFunction): SandboxGc {
+function startGc(
+  options: AgentOptions,
+  workDir: WorkDir,
+  state: AgentState,
+  folders: SentFolders,
+  log: LogFunction,
+): SandboxGc {
   const isInUse = (directory: string): boolean => state.containers.has(basename(directory) as ContainerId);
   const { path, wasFull } = workDir;
-  const gc = createSandboxGc({ ...options.gc, workDir: path, isInUse, log });
+  const gc = createSandboxGc({ ...options.gc, workDir: path, isInUse, folders, log });
   if (wasFull) log('warn', 'the disk is full: removing sandboxes of ended executors', { directory: path });
   gc.start(wasFull);
   return gc;

@@ -11,7 +11,23 @@ import { errorMessage } from '../../base/errors.js';
 import { Op } from '../engine/opcodes.js';
 import { findPackageFolder } from '../../base/package-folder.js';
 
-export interface NativeAddon {
+/** For src/containers/folders, on Linux. Each of `paths` ends with NUL; relative ones begin at the open folder `root`. */
+export interface FileCalls {
+  /** Writes two numbers for each path that exists: its inode, and the sum of its times, size and mode. Returns 0. */
+  readonly stampFiles: (root: number, paths: Uint8Array, stamps: Float64Array) => number;
+  /** Swaps two paths atomically; returns 0 or an errno value. */
+  readonly exchangeFiles: (paths: Uint8Array) => number;
+  /** The length of the names of a file's extended attributes; -1 if they are not supported. */
+  readonly attributeBytes: (descriptor: number) => number;
+  /** Returns the descriptor of a new fanotify group, or -1. */
+  readonly openWatch: () => number;
+  /** Watches the inodes of the paths for all changes, and writes a key for each. Returns 0 or an errno value. */
+  readonly watchFiles: (watch: number, root: number, paths: Uint8Array, keys: Float64Array) => number;
+  /** Writes the keys of the next changes, and returns their number; -1 if some were lost. */
+  readonly readWatch: (watch: number, keys: Float64Array) => number;
+}
+
+export interface NativeAddon extends Partial<FileCalls> {
   /** The version of mete that the binary was built from. */
   readonly version: string;
   /** The last known opcode plus one. */

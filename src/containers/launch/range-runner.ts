@@ -40,6 +40,19 @@ export function rangeCommand(
   return { shell: false, value: LAUNCHER, arguments: ['mete_launcher', '--range', ...options, program, ...argv] };
 }
 
+/**
+ * The launch of only the first index, in the sandbox itself, after the native launcher has failed to start. The agent
+ * may have put the files into the directory of that index already.
+ */
+export function firstIndexLaunch(launch: Launch, { first, prefix, suffix }: RangeIds): Launch {
+  const folder = `tasks/${prefix}${first}${suffix}`;
+  if (!existsSync(join(launch.directory, folder))) return launch;
+
+  const { program, argv } = programOf(launch.command);
+  const script = ['sh', '-c', 'cp -RPp "$0/." . && exec "$@"', folder, program, ...argv.slice(1)];
+  return { ...launch, command: { shell: false, value: '/bin/sh', arguments: script } };
+}
+
 /** Commands can write to the file, so other lines are ignored. `indices`: the size of the range. */
 export function parseProgress(text: string, indices: number): RangeProgress {
   let succeededMs: number[] | null = null;

@@ -14,8 +14,8 @@ import { MeteError } from '../../base/errors.js';
 import { displayUri } from '../../base/url-passwords.js';
 import { parseStoreUri, type StoreUri } from '../../protocol/file-store.js';
 import type { CommandInfo } from '../../protocol/messages/common.js';
+import type { FillRequest, SentFolders } from '../folders/sent-folders.js';
 import { statOnHost } from '../processes/host-files.js';
-import { ContentCopies } from './content-copies.js';
 import { withTimes } from './content-times.js';
 import { download } from './download.js';
 import { createFetchCache } from './fetch-cache.js';
@@ -28,7 +28,7 @@ import type { User } from '../launch/users.js';
 /** `executable` makes the file executable instead of extracting it; `extract` is true by default. */
 export type FetchUri = Readonly<NonNullable<CommandInfo['uris']>[number]>;
 
-export interface FetchOptions {
+export interface FetchOptions extends Pick<FillRequest, 'range'> {
   readonly uris: readonly FetchUri[];
   /** The sandbox. It exists and is owned by `user`. */
   readonly directory: string;
@@ -60,7 +60,7 @@ export interface Fetcher {
 
 const GIB = 2 ** 30;
 
-const DEFAULT_LIMITS: FetcherLimits = {
+export const DEFAULT_LIMITS: FetcherLimits = {
   maxBytes: 8 * GIB,
   stallTimeoutMs: 60_000,
   totalTimeoutMs: 1_800_000,
@@ -151,10 +151,13 @@ async function checkLocal(uri: FetchUri, path: string, maxBytes: number): Promis
 /** Files get the modes and times in the archive, but not its owner. */
 const UNPACK_CONTENT = ['-x', '-p', '-o', '-f', '-'];
 
+function isStored({ value }: FetchUri): boolean {
+  return parseStoreUri(value) !== null;
+}
+
 /** Names the files of a user if they are the same at each fetch. It covers the tickets, and so the access to them. */
 function keyOf(uris: readonly FetchUri[], user: User | null): string | null {
-  const isStored = ({ value }: FetchUri): boolean => parseStoreUri(value) !== null;
-  if (!uris.some(isStored) || !uris.every((uri) => isStored(uri) || uri.value.startsWith('data:'))) return null;
+  if (!uris.every((uri) => isStored(uri) || uri.value.startsWith('data:'))) return null;
 
   return createHash('sha256')
     .update(JSON.stringify([user?.uid, user?.gid, uris]))
@@ -162,14 +165,18 @@ function keyOf(uris: readonly FetchUri[], user: User | null): string | null {
 }
 
 /** Creates a fetcher with its own directory, which is emptied first. Without `source` it cannot read the store. */
-export function createFetcher(directory: string, more: Partial<FetcherLimits> = {}, source?: StoreSource): Fetcher {
+export function createFetcher(
+  directory: string,
+  more: Partial<FetcherLimits> = {},
+  source?: StoreSource,
+  folders?: SentFolders,
+): Fetcher {
   const limits = { ...DEFAULT_LIMITS, ...more };
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
   // Other users can traverse the directory but not list it.
   chmodSync(directory, 0o711);
   const cache = createFetchCache(directory, limits.maxCacheBytes);
-  const copies = new ContentCopies(limits.maxCacheBytes);
   const counts = { succeeded: 0, failed: 0 };
 
   /** Returns the size of the content. `nowSeconds` is the same for all contents of a sandbox. */
@@ -213,11 +220,10 @@ export function createFetcher(directory: string, more: Partial<FetcherLimits> = 
     }
   };
 
-  const fetchAll: Fetcher['fetch'] = async ({ uris, directory: sandbox, user, signal }) => {
-    const timeout = AbortSignal.timeout(limits.totalTimeoutMs);
-    const tool = { directory: sandbox, user, signal: AbortSignal.any([signal, timeout]) };
-    const fetchEach = async (): Promise<number> => {
-      const nowSeconds = Math.floor(Date.now() / 1000);
+  const fetchAll: Fetcher['fetch'] = async ({ uris, range, ...place }) => {
+    const unpack: FillRequest['unpack'] = async ({ signal, ...to }, nowSeconds) => {
+      const timeout = AbortSignal.timeout(limits.totalTimeoutMs);
+      const tool = { ...to, signal: AbortSignal.any([signal, timeout]) };
       let contentBytes = 0;
       for (const uri of uris) {
         try {
@@ -233,7 +239,9 @@ export function createFetcher(directory: string, more: Partial<FetcherLimits> = 
       }
       return contentBytes;
     };
-    await copies.fill(keyOf(uris, user), tool, fetchEach);
+
+    if (folders === undefined || !uris.some(isStored)) await unpack(place, Math.floor(Date.now() / 1000));
+    else await folders.fill({ ...place, range, unpack, key: keyOf(uris, place.user) });
   };
 
   return {
@@ -246,7 +254,7 @@ export function createFetcher(directory: string, more: Partial<FetcherLimits> = 
         throw error;
       }
     },
-    ended: (sandbox) => void copies.end(sandbox),
+    ended: (sandbox) => void folders?.end(sandbox),
     figures: () => ({
       'containerizer/fetcher/task_fetches_succeeded': counts.succeeded,
       'containerizer/fetcher/task_fetches_failed': counts.failed,

@@ -7,7 +7,6 @@ import { readdir, rm } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize, relative, resolve } from 'node:path';
 import type { Resource } from '../../protocol/messages/common.js';
 import { changeOwnerBelow } from './change-owner.js';
-import { keepFetchedFiles } from './content-copies.js';
 import { guardShared } from './guards.js';
 import { linkInSandbox } from './sandbox-links.js';
 import { noteInStderr } from './sandbox.js';
@@ -107,7 +106,6 @@ export function linkVolumes(volumes: readonly PersistentVolume[], sandbox: strin
       continue;
     }
 
-    keepFetchedFiles(sandbox);
     const aside = relative(sandbox, moveAside(resolve(sandbox, name)));
     noteInStderr(sandbox, `mete: ${name} is a volume; the fetched ${name} is now ${aside}\n`);
     linkInSandbox(sandbox, name, path);

@@ -2,13 +2,14 @@
  * Files served over HTTP under virtual paths: the log file and sandboxes. A virtual path maps to a real file or
  * directory; other files of the machine are not accessible. Texts are those of Mesos' files process.
  */
-import { constants } from 'node:fs';
+import { constants, type Stats } from 'node:fs';
 import { type FileHandle, lstat, open, readdir, readlink, realpath } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { nameOf, pathOf, quoteName, REPLACEMENT, shownAs, unquoteName } from '../../base/file-names.js';
 import type { FileInfo } from '../../protocol/messages/operator-shapes.js';
 import { FileThread } from '../system/file-thread.js';
 import { pathOfOpenFile } from '../system/system.js';
+import { type FolderView, PLAIN_VIEW } from './folder-view.js';
 
 /** Maximum bytes per read: sixteen pages, as in Mesos. */
 const MAX_READ_BYTES = 16 * 4096;
@@ -38,6 +39,8 @@ export interface Roots {
   linkedFrom?(real: string): Iterable<string>;
   /** Rejects if the disk of a root does not respond; absent: the roots are on a local disk. */
   probe?(real: string): Promise<void>;
+  /** A view of a root, by its path without links; absent: its files are at their paths. */
+  viewOf?(root: string): FolderView | undefined;
 }
 
 /** A fixed set of roots. */
@@ -73,44 +76,81 @@ export function cleanPath(path: string): string {
     .join('/')}`;
 }
 
-/** An open file, and a path that leads to it. */
 interface Entered {
   readonly file: FileHandle;
+  /** A path that leads to the open file. */
   readonly real: string;
+  /** Its path in the view, without links. */
+  readonly found: string;
+  readonly view: FolderView;
+  /** Where links may lead. */
+  readonly places: readonly string[];
+}
+
+/** Checks the location after opening, too, because a task could replace the path by a symlink after `resolve`. */
+async function openIn(view: FolderView, places: readonly string[], wanted: string): Promise<Entered> {
+  const found = await view.resolve(wanted).catch(() => notFound());
+  if (!isWithin(found, places)) outside();
+
+  const stored = await view.locate(found);
+  const file = await open(pathOf(stored), FLAGS).catch(() => notFound());
+  const real = pathOfOpenFile(file.fd, stored);
+  const place = await readlink(pathOf(real), 'buffer').then(nameOf, () => stored);
+  if (place === stored || isWithin(place, places)) return { file, real, found, view, places };
+
+  await file.close();
+  return outside();
 }
 
 export function createFiles(roots: Roots): VirtualFiles {
-  const resolve = async (path: string): Promise<{ found: string; places: readonly string[] }> => {
+  /** Opens and examines a path, again if its files move meanwhile. The caller closes the file. */
+  const enter = async <T>(path: string, examine: (entered: Entered) => Promise<T>): Promise<[FileHandle, T]> => {
     const clean = cleanPath(path);
     const [virtual, real] = roots.find(clean) ?? notFound();
     await roots.probe?.(real).catch(unavailable);
-    const wanted = await withNames(real, clean.slice(virtual.length)).catch(() => notFound());
-    const found = await realOf(wanted).catch(() => notFound());
     const root = await realpath(real).catch(() => notFound());
     const linked = [...(roots.linkedFrom?.(real) ?? [])].map((place) => realpath(place).catch(() => root));
     const places = [root, ...(await Promise.all(linked))];
-    return isWithin(found, places) ? { found, places } : outside();
-  };
-  /** Checks the location after opening, because a task could replace the path by a symlink after `resolve`. */
-  const enter = async (path: string): Promise<Entered> => {
-    const { found, places } = await resolve(path);
-    const file = await open(pathOf(found), FLAGS).catch(() => notFound());
-    const real = pathOfOpenFile(file.fd, found);
-    const place = await readlink(pathOf(real), 'buffer').then(nameOf, () => found);
-    if (isWithin(place, places)) return { file, real };
-    await file.close();
-    return outside();
+    const wanted = await withNames(root, clean.slice(virtual.length));
+
+    for (;;) {
+      const view = roots.viewOf?.(root) ?? PLAIN_VIEW;
+      let entered: Entered | undefined;
+      let isKept = false;
+      try {
+        entered = await openIn(view, places, wanted);
+        const result = await examine(entered);
+        isKept = !view.isStale;
+        if (isKept) return [entered.file, result];
+      } catch (error) {
+        if (!view.isStale) throw error;
+      } finally {
+        view.close(entered?.found);
+        if (!isKept) await entered?.file.close();
+      }
+    }
   };
   const enterFile = async (path: string, verb: 'read' | 'download'): Promise<{ file: FileHandle; size: number }> => {
-    const { file } = await enter(path);
-    const stat = await file.stat();
+    const [file, stat] = await enter(path, (entered) => entered.file.stat());
     if (stat.isFile()) return { file, size: stat.size };
     await file.close();
     throw new FileRefusal(400, `Cannot ${verb} ${stat.isDirectory() ? 'a directory' : 'a special file'}.\n`);
   };
+  const inDirectory = async <T>(path: string, examine: (entered: Entered) => Promise<T>): Promise<T> => {
+    const [file, result] = await enter(path, examine);
+    await file.close();
+    return result;
+  };
+  const partsOf = async function* (path: string, names: readonly string[]): AsyncGenerator<readonly FileInfo[]> {
+    for (let at = 0; at < names.length; at += BATCH) {
+      const batch = names.slice(at, at + BATCH);
+      const infos = await inDirectory(path, (entered) => Promise.all(batch.map((name) => infoOf(entered, path, name))));
+      yield infos.filter((info) => info !== null);
+    }
+  };
   const listParts = async (path: string): Promise<AsyncIterable<readonly FileInfo[]>> => {
-    const { places } = await resolve(path);
-    return partsOf(await enter(path), path, places);
+    const names = await inDirectory(path, async ({ view, found, real }) => view.namesIn(found, await namesIn(real)));
+    return partsOf(path, names.toSorted());
   };
   return {
     roots,
@@ -136,32 +176,8 @@ export function createFiles(roots: Roots): VirtualFiles {
   };
 }
 
-/** Describes the files of an open directory, and closes it. */
-async function* partsOf(
-  { file: directory, real }: Entered,
-  path: string,
-  places: readonly string[],
-): AsyncGenerator<readonly FileInfo[], undefined> {
-  try {
-    const names = await namesIn(real).catch(() => [] as string[]);
-    names.sort();
-    for (let at = 0; at < names.length; at += BATCH) {
-      const batch = names.slice(at, at + BATCH).map((name) => {
-        return infoOf(join(real, name), join(path, quoteName(name)), places);
-      });
-      yield (await Promise.all(batch)).filter((info) => info !== null);
-    }
-  } finally {
-    await directory.close();
-  }
-}
-
 async function namesIn(directory: string): Promise<string[]> {
-  return (await readdir(pathOf(directory), 'buffer')).map(nameOf);
-}
-
-async function realOf(path: string): Promise<string> {
-  return nameOf(await realpath(pathOf(path), 'buffer'));
+  return (await readdir(pathOf(directory), 'buffer').catch(() => [])).map(nameOf);
 }
 
 /** The path of a file below a directory. A name that is not UTF-8 is also found as a terminal shows it. */
@@ -192,11 +208,16 @@ function notFound(): never {
 }
 
 /** Describes a file; a symlink as its target, as in Mesos, if that is accessible. */
-async function infoOf(real: string, virtual: string, places: readonly string[]): Promise<FileInfo | null> {
-  const own = await lstat(pathOf(real)).catch(() => null);
+async function infoOf({ real, found, view, places }: Entered, parent: string, name: string): Promise<FileInfo | null> {
+  const statOf = (file: string): Promise<Stats | null> => lstat(pathOf(file)).catch(() => null);
+  const path = join(found, name);
+  const stored = await view.locate(path);
+  const own = await statOf(stored === path ? join(real, name) : stored);
   if (own === null) return null;
-  const target = own.isSymbolicLink() ? await realOf(real).catch(() => null) : null;
-  const stat = target !== null && isWithin(target, places) ? await lstat(pathOf(target)).catch(() => own) : own;
+
+  const target = own.isSymbolicLink() ? await view.resolve(path).catch(() => null) : null;
+  const stat = (target !== null && isWithin(target, places) ? await statOf(await view.locate(target)) : null) ?? own;
+  const virtual = join(parent, quoteName(name));
   const { nlink, size, mtimeMs, mode, uid, gid } = stat;
   return { path: virtual, nlink, size, mtimeMs: Math.floor(mtimeMs), mode, uid: String(uid), gid: String(gid) };
 }

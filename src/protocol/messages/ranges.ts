@@ -64,6 +64,12 @@ export function rangeOf({
   return last > ids.first && last - ids.first < MAX_RANGE_INDICES ? { ...ids, last } : null;
 }
 
+/** Whether a task has a range, and nothing that belongs to a single process. Otherwise its first index runs alone. */
+export function isRange(info: TaskInfo): boolean {
+  const isSingle = [info.container, info.healthCheck, info.check].some((field) => field !== undefined);
+  return !isSingle && rangeOf(info) !== null;
+}
+
 /** `durationsMs`: the run times of the indices that have succeeded, from the first on. */
 export function succeededLabel(durationsMs: readonly number[]): Label {
   return { key: SUCCEEDED_KEY, value: durationsMs.join(',') };

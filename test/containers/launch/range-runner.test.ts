@@ -1,21 +1,20 @@
 /** The launcher's runner of ranges with real processes, and the parser of its events. */
 import assert from 'node:assert/strict';
-import {
-  chownSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { chownSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, suite, test } from 'node:test';
+import { serveRange } from '../../../src/containers/folders/range-socket.js';
+import { programOf } from '../../../src/containers/launch/command.js';
 import type { Launch, LaunchedProcess } from '../../../src/containers/launch/launcher.js';
 import { NativeLauncher } from '../../../src/containers/launch/native-launcher.js';
 import { findLauncher } from '../../../src/containers/launch/program.js';
-import { parseProgress, rangeCommand, readProgress } from '../../../src/containers/launch/range-runner.js';
+import {
+  firstIndexLaunch,
+  parseProgress,
+  rangeCommand,
+  readProgress,
+} from '../../../src/containers/launch/range-runner.js';
 import { canSwitchUser, findUser } from '../../../src/containers/launch/users.js';
 import { readProcess } from '../../../src/containers/processes/proc.js';
 import { waitFor } from '../../e2e/ground.js';
@@ -70,33 +69,32 @@ suite('the runner of ranges', { skip: program === '' && 'the native launcher is 
     }
   });
 
-  /** A sandbox whose files the agent has listed as large. */
-  const withLargeFiles = (script: string): Launch => {
-    const launch = place.shell(script);
-    mkdirSync(join(launch.directory, 'pages'));
-    for (const name of ['pages/a', 'top', '.mete-fetched']) writeFileSync(join(launch.directory, name), 'input');
-    return launch;
+  const supply = (launch: Launch, index: number): void => {
+    mkdirSync(fileOf(launch, index), { recursive: true });
+    writeFileSync(fileOf(launch, index, 'data'), `for ${index}`);
   };
 
-  test('lends large files to one index after the other', async () => {
-    const launch = withLargeFiles('cat pages/a top; stat -c " %i" pages/a; touch result');
-    assert.deepEqual(await run(launch), [4, 0]);
+  test('takes the directories that the agent supplies, and ends when it gets none', async (t) => {
+    const launch = place.shell('cat data; ls -A');
+    let last = RANGE.first;
+    supply(launch, last);
+    const next = (): Promise<boolean> => {
+      if (++last <= 5) supply(launch, last);
+      return Promise.resolve(last <= 5);
+    };
+    t.after(await serveRange(launch.directory, null, next));
 
-    const { ino } = statSync(join(launch.directory, 'pages/a'));
-    for (let index = 3; index <= 7; index++) {
-      assert.equal(textOf(launch, index), `inputinput ${ino}\n`);
-      assert.deepEqual(readdirSync(fileOf(launch, index)).sort(), ['.mete-removed', 'result', 'stderr', 'stdout']);
-    }
+    assert.deepEqual(await run(launch), [2, 0]);
+    for (const index of [3, 4, 5]) assert.equal(textOf(launch, index), `for ${index}data\nstderr\nstdout\n`);
   });
 
-  test('ends at an index that changes lent files, which it keeps', async () => {
-    const hidden = (name: string) => `cp -p ${name} old; sleep 0.02; printf INPUT > ${name}; touch -r old ${name}`;
-    for (const change of [hidden('pages/a'), hidden('top'), 'touch pages/new', 'rm top', 'chmod 700 pages']) {
-      const launch = withLargeFiles(`[ $METE_INDEX != 4 ] || { ${change}; }`);
-      assert.deepEqual(await run(launch), [1, 0], change);
-      assert.equal(existsSync(fileOf(launch, 4, 'pages/a')), change.includes('pages'), change);
-      assert.equal(readFileSync(join(launch.directory, '.mete-returned'), 'utf8'), 'tasks/job.4@3.x');
-    }
+  test('the first index has its supplied files if the agent is gone, and without a runner', async () => {
+    const [launch, alone] = [place.shell('cat data'), place.shell('test -s data')];
+    for (const one of [launch, alone]) supply(one, RANGE.first);
+    assert.deepEqual([await run(launch), textOf(launch, RANGE.first)], [[0, 0], 'for 3']);
+
+    const { program: shell, argv } = programOf(firstIndexLaunch(alone, RANGE).command);
+    assert.equal(spawnSync(shell, argv.slice(1), { cwd: alone.directory }).status, 0);
   });
 
   test('copies more output than a pipe holds', async () => {

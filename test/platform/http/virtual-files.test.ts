@@ -113,7 +113,7 @@ test('prints modes like ls', () => {
   assert.equal(printMode(0o040755), 'drwxr-xr-x');
 });
 
-test('a directory with many files is listed in parts, and closed when the client leaves', async (t) => {
+test('a directory with many files is listed in parts, and is not open between them', async (t) => {
   const root = await mkdtemp(join(tmpdir(), 'files-'));
   t.after(() => rm(root, { recursive: true }));
   const names = Array.from({ length: 700 }, (_, i) => `f${String(i).padStart(4, '0')}`);
@@ -132,7 +132,7 @@ test('a directory with many files is listed in parts, and closed when the client
   };
   for await (const part of await files.listParts('/x')) {
     assert.ok(part.length > 0);
-    assert.equal(await openHere(), 1);
+    assert.equal(await openHere(), 0);
     break;
   }
   assert.equal(await openHere(), 0);

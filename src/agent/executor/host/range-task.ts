@@ -1,6 +1,11 @@
 /** Runs the task of a range of indices (src/protocol/messages/ranges.ts) with the launcher's runner. */
 import type { LaunchedProcess } from '../../../containers/launch/launcher.js';
-import { rangeCommand, type RangeProgress, readProgress } from '../../../containers/launch/range-runner.js';
+import {
+  firstIndexLaunch,
+  rangeCommand,
+  type RangeProgress,
+  readProgress,
+} from '../../../containers/launch/range-runner.js';
 import { signal as signalProcess } from '../../../containers/processes/members.js';
 import { listProcesses } from '../../../containers/processes/proc.js';
 import { RANGE_MS, rangeOf, succeededLabel } from '../../../protocol/messages/ranges.js';
@@ -12,12 +17,6 @@ import type { TaskEvents, TaskHandle } from '../task-handle.js';
 
 /** The interval of reads of the runner's events, after the time limit of the range. */
 const POLL_MS = 50;
-
-/** Whether a task has a range, and nothing that belongs to a single process. Otherwise its first index runs alone. */
-export function isRange(info: TaskInfo): boolean {
-  const isSingle = [info.container, info.healthCheck, info.check].some((field) => field !== undefined);
-  return !isSingle && rangeOf(info) !== null;
-}
 
 /** As `startCommandTask`; `running` comes when the last index of the range is known. REQUIRES: `isRange`. */
 export function startRangeTask(info: TaskInfo, context: CommandContext, events: TaskEvents): TaskHandle {
@@ -51,7 +50,7 @@ export function startRangeTask(info: TaskInfo, context: CommandContext, events: 
       ...context,
       prepare: async (given, kill) => {
         const launch = await context.prepare(given, kill);
-        return runsRanges ? { ...launch, command: rangeCommand(launch, range) } : launch;
+        return runsRanges ? { ...launch, command: rangeCommand(launch, range) } : firstIndexLaunch(launch, range);
       },
       started: (process) => context.started((runner = process)),
     },

@@ -1,0 +1,145 @@
+/** Shows the folder of an ended task as the task has left it: its own files over the original of the sent ones. */
+import { lstatSync, writeFileSync } from 'node:fs';
+import { lstat, readdir, readlink, realpath } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { nameOf, pathOf } from '../../base/file-names.js';
+import { orElse } from '../../base/or-else.js';
+import { MIB } from '../../base/size.js';
+import type { FolderView } from '../../platform/http/folder-view.js';
+import { readUntrusted } from '../../platform/system/files.js';
+import { parentOf } from './user-trees.js';
+
+const RECORD_FILE = '.mete-sent';
+const MAX_RECORD_BYTES = 64 * MIB;
+/** As in Linux. */
+const MAX_LINKS = 40;
+
+export interface SentRecord {
+  /** The id of the original. It is random, so a task cannot name that of another user. */
+  readonly original: string;
+  /** The names at and below which the original does not show: what the task has removed, and its own folders. */
+  readonly hidden: readonly string[];
+}
+
+export function writeRecord(folder: string, record: SentRecord): void {
+  const bytes = Buffer.from(JSON.stringify({ format: 1, ...record }));
+  if (bytes.length > MAX_RECORD_BYTES) throw new Error('the task has removed too many files');
+  writeFileSync(join(folder, RECORD_FILE), bytes, { flag: 'wx', mode: 0o600 });
+}
+
+/** Null if the folder has none. A task can write a file of this name, so anything invalid counts as none. */
+function readRecord(folder: string): SentRecord | null {
+  return orElse(() => {
+    const path = join(folder, RECORD_FILE);
+    const found = lstatSync(path, { throwIfNoEntry: false });
+    if (found === undefined || found.size > MAX_RECORD_BYTES) return null;
+
+    const text = readUntrusted(path, found.size, process.getuid?.()).toString();
+    const { format, original, hidden } = JSON.parse(text) as Record<string, unknown>;
+    const isValid = format === 1 && typeof original === 'string' && /^[\da-f-]+$/.test(original);
+    return isValid && Array.isArray(hidden) ? { original, hidden: hidden as string[] } : null;
+  }, null);
+}
+
+interface Layer {
+  readonly folder: string;
+  readonly original: string;
+  readonly hidden: ReadonlySet<string>;
+}
+
+export interface ViewOwner {
+  /** The folder with the files of an original. */
+  readonly pathOf: (original: string) => string;
+  readonly closed: FolderView['close'];
+}
+
+export class SandboxView implements FolderView {
+  isStale = false;
+  private readonly layers = new Map<string, Layer | null>();
+
+  /** `sandbox` is a path without links. */
+  constructor(
+    private readonly sandbox: string,
+    private readonly owner: ViewOwner,
+  ) {}
+
+  /** The agent has replaced the folder of a task. */
+  noteSwap(folder: string): void {
+    this.isStale ||= this.layers.has(folder);
+  }
+
+  async resolve(path: string): Promise<string> {
+    this.layerOf(path);
+    return realpath(pathOf(path), 'buffer').then(nameOf, () => this.followLinks(path));
+  }
+
+  async locate(path: string): Promise<string> {
+    const sent = this.inOriginal(path);
+    return sent === null || (await lstat(pathOf(path)).catch(() => null)) !== null ? path : sent;
+  }
+
+  async namesIn(path: string, own: readonly string[]): Promise<readonly string[]> {
+    const folder = this.inOriginal(path);
+    if (folder === null) return own;
+
+    const sent = await readdir(pathOf(folder), 'buffer').catch(() => []);
+    const names = new Set([...own, ...sent.map(nameOf).filter((name) => this.inOriginal(join(path, name)) !== null)]);
+    if (this.layerOf(path)?.folder === path) names.delete(RECORD_FILE);
+    return [...names];
+  }
+
+  close(opened?: string): void {
+    this.owner.closed(opened);
+  }
+
+  /** A record is at the top of the sandbox, or in the folder of an index of a range. */
+  private layerOf(path: string): Layer | null {
+    const { sandbox } = this;
+    if (!`${path}/`.startsWith(`${sandbox}/`)) return null;
+
+    const index = /^\/tasks\/[^/]+/.exec(path.slice(sandbox.length))?.[0];
+    return this.layerAt(sandbox) ?? (index === undefined ? null : this.layerAt(sandbox + index));
+  }
+
+  private layerAt(folder: string): Layer | null {
+    if (!this.layers.has(folder)) {
+      const record = readRecord(folder);
+      const layer = record && { folder, original: this.owner.pathOf(record.original), hidden: new Set(record.hidden) };
+      this.layers.set(folder, layer);
+    }
+    return this.layers.get(folder) ?? null;
+  }
+
+  private inOriginal(path: string): string | null {
+    const layer = this.layerOf(path);
+    if (layer === null) return null;
+
+    const name = path.slice(layer.folder.length);
+    for (let outer = name; outer !== ''; outer = parentOf(outer)) if (layer.hidden.has(outer)) return null;
+    return layer.original + name;
+  }
+
+  /** As realpath(3). A link of the task may lead to a sent file, and a sent link to a file of the task. */
+  private async followLinks(path: string): Promise<string> {
+    const rest = path.split('/').reverse();
+    let at = '/';
+
+    for (let links = 0; rest.length > 0;) {
+      at = join(at, rest.pop()!);
+      if (`${this.sandbox}/`.startsWith(`${at}/`)) continue;
+
+      const place = pathOf(await this.locate(at));
+      const found = await lstat(place);
+      if (!found.isSymbolicLink()) {
+        if (rest.length > 0 && !found.isDirectory()) throw new Error(`${basename(at)} is not a folder`);
+        continue;
+      }
+
+      if (++links > MAX_LINKS) throw new Error('too many links');
+      const target = nameOf(await readlink(place, 'buffer'));
+      rest.push(...target.split('/').reverse());
+      at = target.startsWith('/') ? '/' : dirname(at);
+    }
+    return at;
+  }
+}

@@ -1,0 +1,146 @@
+/**
+ * Finds the entries of a copy that a task has changed. Every change sets the ctime of an inode, which a task cannot set
+ * back, so a scan finds them all. Where the kernel reports changes of inodes (fanotify), no scan is needed. Watching
+ * only the folders would miss a write through a hard link.
+ */
+import { close, fstatSync, lstatSync } from 'node:fs';
+import type { FileCalls } from '../../allocator/native/load-addon.js';
+import { pathOf } from '../../base/file-names.js';
+import { orElse } from '../../base/or-else.js';
+import { sleep } from '../../base/wait.js';
+import type { Batch, TreeLayout } from './tree-layout.js';
+import { inFolder, pauseIfDue } from './user-trees.js';
+
+/** The times of files advance in ticks of up to 10 ms, or in whole seconds. */
+const TICK_MS = 20;
+/** A watch keeps replaced inodes in the kernel's memory, so it is renewed after so many. */
+const MAX_REPLACED = 10_000;
+
+const events = new Float64Array(256);
+
+interface Watch {
+  readonly descriptor: number;
+  /** By entry, what the kernel calls its present inode. */
+  readonly keys: Float64Array;
+  readonly indices: Map<number, number>;
+}
+
+export class TreeChanges {
+  /** For each entry, the number of its inode, and the sum of its times, size and mode. */
+  private readonly stamps: Float64Array;
+  private readonly changed = new Set<string>();
+  private watch: Watch | null = null;
+  private canWatch = true;
+  private hasMissedEvents = false;
+
+  constructor(
+    private readonly layout: TreeLayout,
+    private readonly calls: Partial<FileCalls>,
+  ) {
+    this.stamps = new Float64Array(2 * layout.names.length);
+  }
+
+  inodeOf(name: string): number {
+    return this.stamps[2 * this.layout.indices.get(name)!]!;
+  }
+
+  /** Takes a copy as unchanged. `trees` are new since the last call, and `folders` have new attributes. */
+  async reset(root: string, trees: readonly string[], folders: readonly string[], watches: boolean): Promise<void> {
+    const { layout } = this;
+    // The folders need a new watch, too: one that a task has removed and made again may have the same inode number.
+    const batches = [
+      ...trees.flatMap((name) => layout.batchesOf(name)),
+      ...folders.map((name) => layout.batch(layout.indices.get(name)!)),
+    ];
+
+    await inFolder(root, '', async (opened, descriptor) => {
+      for (const batch of batches) {
+        await pauseIfDue();
+        this.stamps.set(this.stampsOf(opened, descriptor, batch), 2 * batch.from);
+      }
+      if (watches && this.canWatch) await this.addToWatch(descriptor, batches);
+
+      // A change in the tick in which a file was written would leave its ctime as it is.
+      if (this.watch !== null || trees.length === 0) return;
+      await sleep(TICK_MS + (fstatSync(descriptor).ctimeMs % 1000 === 0 ? 1000 : 0));
+    });
+
+    this.readEvents();
+    this.changed.clear();
+    this.hasMissedEvents = false;
+  }
+
+  /** The changed entries. Those below a folder that was moved may be missing. */
+  async find(root: string): Promise<ReadonlySet<string>> {
+    this.readEvents();
+    if (this.watch !== null && !this.hasMissedEvents) return this.changed;
+
+    await inFolder(root, '', async (opened, descriptor) => {
+      for (const batch of this.layout.batchesOf('')) {
+        await pauseIfDue();
+        const now = this.stampsOf(opened, descriptor, batch);
+        for (let i = 0; i < now.length; i++) {
+          if (now[i] !== this.stamps[2 * batch.from + i]) this.changed.add(this.layout.names[batch.from + (i >> 1)]!);
+        }
+      }
+    });
+    return this.changed;
+  }
+
+  close(): void {
+    // The kernel takes milliseconds to free a watch.
+    if (this.watch !== null) close(this.watch.descriptor, () => undefined);
+    this.watch = null;
+  }
+
+  private stampsOf(root: string, descriptor: number, { from, to, paths }: Batch): Float64Array {
+    const stamps = new Float64Array(2 * (to - from)).fill(NaN);
+    if (this.calls.stampFiles?.(descriptor, paths, stamps) === 0) return stamps;
+
+    for (const [i, name] of this.layout.names.slice(from, to).entries()) {
+      const found = orElse(() => lstatSync(pathOf(`${root}/.${name}`)), null);
+      if (found !== null) stamps.set([found.ino, found.ctimeMs + found.mtimeMs + found.size + found.mode], 2 * i);
+    }
+    return stamps;
+  }
+
+  private async addToWatch(root: number, batches: readonly Batch[]): Promise<void> {
+    const { length } = this.layout.names;
+    if (this.watch !== null && this.watch.indices.size > length + MAX_REPLACED) this.close();
+
+    const wanted = this.watch === null ? this.layout.batchesOf('') : batches;
+    const descriptor = this.watch?.descriptor ?? this.calls.openWatch?.() ?? -1;
+    this.canWatch = descriptor >= 0;
+    if (!this.canWatch) return;
+
+    this.watch ??= { descriptor, keys: new Float64Array(length), indices: new Map() };
+    const { keys, indices } = this.watch;
+    for (const { from, to, paths } of wanted) {
+      await pauseIfDue();
+      this.canWatch = this.calls.watchFiles!(descriptor, root, paths, keys.subarray(from, to)) === 0;
+
+      for (let index = from; index < to; index++) {
+        // An event could not say which of two hard links it is about.
+        this.canWatch &&= (indices.get(keys[index]!) ?? index) === index;
+        indices.set(keys[index]!, index);
+      }
+      if (!this.canWatch) return this.close();
+    }
+  }
+
+  private readEvents(): void {
+    if (this.watch === null) return;
+
+    const { descriptor, keys, indices } = this.watch;
+    for (;;) {
+      const count = this.calls.readWatch!(descriptor, events);
+      this.hasMissedEvents ||= count < 0;
+      if (count <= 0) return;
+
+      for (const key of events.subarray(0, count)) {
+        const index = indices.get(key);
+        if (index !== undefined && keys[index] === key) this.changed.add(this.layout.names[index]!);
+      }
+    }
+  }
+}
