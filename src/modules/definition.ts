@@ -21,7 +21,10 @@ export interface Needs {
 export interface InputFile {
   /** Index among the inputs, used by `read`. */
   readonly index: number;
+  /** Its absolute path on the machine of `mete run`. */
   readonly path: string;
+  /** Where `split` and `finish` can open it if they run on another machine, as with `--detach`. */
+  readonly copyPath?: string;
   readonly bytes: number;
   /** Modification time in milliseconds since 1970. */
   readonly mtimeMs: number;

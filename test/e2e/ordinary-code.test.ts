@@ -1,7 +1,7 @@
 /** Modules have the values, console and errors of functions, and both use packages that read files of their own. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
@@ -171,6 +171,67 @@ test('packages travel with a detached module, whose console is in its log', asyn
   const { stdout: log } = await project.mete('logs', '--stderr', name);
   assert.deepEqual(resultOf({ ...followed, stderr: log }), EXPECTED);
   assert.match(log, /^on the agent$/m);
+});
+
+async function programResult(imports: string, body: string): Promise<unknown> {
+  const start = `import { connect } from 'mete'; ${imports}; const cluster = await connect(), results = [];`;
+  project.write({ 'main.mjs': `${start} ${body}; console.log(JSON.stringify(results)); await cluster.close();` });
+  return resultOf(await project.node('main.mjs'));
+}
+
+test('packages with createRequire travel with what they probe for, also linked ones', async () => {
+  const probe = (request: string) => `import { createRequire } from 'node:module';
+    const load = createRequire(import.meta.url);
+    export const probe = () => { try { return load('${request}'); } catch { return 'wrong'; } };`;
+  project.write({
+    'node_modules/prober/package.json': manifest({ type: 'module', main: 'index.js' }),
+    'node_modules/prober/index.js': probe('./inner.cjs'),
+    'node_modules/prober/inner.cjs': "module.exports = require('plugin');",
+    'node_modules/plugin/package.json': manifest(),
+    'node_modules/plugin/index.js': "module.exports = 'plugin';",
+    'linked/package.json': manifest({ name: 'linked', type: 'module', main: 'index.js' }),
+    'linked/index.js': probe('./list.cjs'),
+    'linked/list.cjs': "module.exports = require('fs').readdirSync(__dirname).join();",
+    'linked/.env': '',
+    '.meteignore': '.env',
+    'both.mjs':
+      "import * as a from 'prober'; import * as b from 'linked'; export const both = () => [a.probe(), b.probe()];",
+  });
+  symlinkSync('../linked', join(project.directory, 'node_modules/linked'));
+
+  const imports = "import { both } from './both.mjs'; import { probe } from 'linked'";
+  const listed = 'index.js,list.cjs,package.json';
+  assert.deepEqual(await programResult(imports, 'results.push(await cluster.run(both), await cluster.run(probe))'), [
+    ['plugin', listed],
+    listed,
+  ]);
+});
+
+test('run and map take files as they are at the call, and the exports of a module share its load', async () => {
+  project.write({
+    'lib/page.html': 'one',
+    'lib/page.mjs': `import { readFileSync } from 'node:fs'; globalThis.loads = (globalThis.loads ?? 0) + 1;
+      export const beside = () => readFileSync(new URL('./page.html', import.meta.url), 'utf8') + loads;
+      export const byPath = (path) => readFileSync(path, 'utf8') + loads;`,
+  });
+  const imports = "import { writeFileSync } from 'node:fs'; import { beside, byPath } from './lib/page.mjs'";
+  const body = `const path = 'lib/page.html', options = { files: [path] };
+    results.push(await cluster.run(beside, 0, options), await cluster.run(byPath, path, options));
+    writeFileSync(path, 'second');
+    for await (const text of cluster.map(byPath, [path, path], options)) results.push(text);
+    results.push(await cluster.run(beside, 0, { files: ['gone'] }).catch(({ code }) => code))`;
+  assert.deepEqual(await programResult(imports, body), ['one1', 'one1', 'second1', 'second1', 'INVALID_ARGUMENT']);
+});
+
+test('a module with a driver sees the paths of its inputs on the machine of the user', async () => {
+  const parts = `split: ([{ path, copyPath }]) => ({ units: 1, unit: 'items', piece: () => [path, readFileSync(copyPath, 'utf8')] }),
+    run: (piece) => piece,`;
+  for (const name of ['notes/a', 'stdout']) {
+    project.write({ [name]: 'text' });
+    project.write({ 'mine.mjs': moduleText(parts, "import { readFileSync } from 'node:fs';") });
+    const ended = await project.mete('run', '--retries', '1', './mine.mjs', '--input', name);
+    assert.deepEqual(resultOf(ended), [join(project.directory, name), 'text']);
+  }
 });
 
 test('a TMPDIR that does not exist is an error only where it is needed, and has no stack trace', async () => {

@@ -2,9 +2,11 @@
 import type { LogFunction } from '../../base/core.js';
 import { AsyncResource } from 'node:async_hooks';
 import { Interface } from 'node:readline';
+import { pathToFileURL } from 'node:url';
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Masters } from '../../framework/driver/shell/master-source.js';
 import { noMasterError } from '../../framework/task/shell/execute-errors.js';
+import type { SharedFiles } from '../../framework/task/shell/file-server.js';
 import { rejectionIn } from '../../platform/tls/tls-errors.js';
 import { Call, type CallCode, type CallSpec, type Shape } from './call.js';
 import { checkNames } from '../check-options.js';
@@ -12,9 +14,10 @@ import type { CallOptions, Cluster, ConnectOptions, MapOptions, RemoteCall } fro
 import { interruptible, mapCalls } from './map-calls.js';
 import { onAbort } from '../on-abort.js';
 import { nameOfFunction, type RemoteFunction } from './functions/remote-function.js';
+import { CALLER_VARIABLE } from './functions/sent-places.js';
 import { RoleClient, type RoleHost } from './leases/role-client.js';
 import { closed, warnOnce } from './leases/role-framework.js';
-import { COMMON_OPTIONS, copyOfOptions, durationMsOf, TASK_OPTIONS, templateOf } from './task-options.js';
+import { checkPaths, COMMON_OPTIONS, copyOfOptions, durationMsOf, TASK_OPTIONS, templateOf } from './task-options.js';
 import { encodeValue } from '../../framework/modules/worker/values.js';
 
 export const CONNECT_MS = 10_000;
@@ -31,6 +34,16 @@ const SHAPE_OPTIONS: ReadonlySet<string> = new Set([...TASK_OPTIONS, 'cpus', 'me
 export interface CallHost extends RoleHost {
   /** Makes a function available to agents. */
   codeOf(call: RemoteFunction): Promise<CallCode>;
+  /** Makes files available to agents; absent: functions run in this process, where they have them. */
+  share?(paths: readonly string[]): Promise<SharedFiles>;
+}
+
+/** The files must be released after the last call. */
+type Prepared = [client: RoleClient, spec: CallSpec, files?: SharedFiles | undefined];
+
+function withFiles({ template }: Shape, { uris }: SharedFiles, directory: string): Shape {
+  const whole = { ...template, uris, env: { ...template.env, [CALLER_VARIABLE]: pathToFileURL(`${directory}/`).href } };
+  return { key: JSON.stringify(whole), template: whole };
 }
 
 function count(field: string, value: number, least: number): number {
@@ -105,8 +118,12 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     const { signal } = options;
     signal?.throwIfAborted();
     const bytes = encodeValue(argument, 'argument');
-    const [client, spec] = await this.prepare(call as RemoteFunction, options);
-    return this.start(client, spec, bytes, signal) as Promise<Awaited<R>>;
+    const [client, spec, files] = await this.prepare(call as RemoteFunction, options);
+    try {
+      return (await this.start(client, spec, bytes, signal)) as Awaited<R>;
+    } finally {
+      files?.release();
+    }
   }
 
   map<A, R>(
@@ -129,10 +146,10 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     checkNames(options, MAP_OPTIONS);
     const { concurrency = Infinity, ordered = true, signal } = options;
     const limit = count('concurrency', concurrency, 1);
-    let prepared: [RoleClient, CallSpec] | undefined;
+    let prepared: Prepared | undefined;
     // It counts the cost of its own calls: the function may have been quick for others.
     const ready = this.prepare(call as RemoteFunction, options).then(
-      ([client, spec]) => (prepared = [client, { ...spec, code: { ...spec.code, cost: 1 } }]),
+      ([client, spec, files]): Prepared => (prepared = [client, { ...spec, code: { ...spec.code, cost: 1 } }, files]),
     );
     // The sequence may fail before it awaits this.
     ready.catch(() => undefined);
@@ -148,7 +165,11 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
       const batches = SPARE_BATCHES + HELD_BATCHES * leaseCount;
       return Math.min(limit, Math.max(batches, Math.min(batches / code.cost, MAX_BATCHED_ITEMS)));
     };
-    yield* mapCalls(items, runItem, { ordered, signal, most, closed: this.closer.signal, left, ready });
+    try {
+      yield* mapCalls(items, runItem, { ordered, signal, most, closed: this.closer.signal, left, ready });
+    } finally {
+      ready.then(([, , files]) => files?.release()).catch(() => undefined);
+    }
   }
 
   private start(client: RoleClient, spec: CallSpec, argument: Uint8Array, signal?: AbortSignal): Promise<unknown> {
@@ -178,8 +199,33 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     return shape;
   }
 
-  /** Checks the options, and makes the function available to agents. */
-  private async prepare(call: RemoteFunction, options: CallOptions): Promise<[RoleClient, CallSpec]> {
+  /** Checks the options, and makes the function and its files available to agents. */
+  private prepare(call: RemoteFunction, options: CallOptions): Promise<Prepared> {
+    return options.files === undefined
+      ? this.prepareCode(call, options)
+      : this.prepareWithFiles(call, options, options.files);
+  }
+
+  private async prepareWithFiles(
+    call: RemoteFunction,
+    options: CallOptions,
+    paths: readonly string[],
+  ): Promise<Prepared> {
+    this.checkOpen();
+    checkPaths(paths);
+    const directory = process.cwd();
+    const sharing = paths.length === 0 ? undefined : this.host.share?.(paths);
+
+    try {
+      const [[client, spec], files] = await Promise.all([this.prepareCode(call, options), sharing]);
+      return [client, files === undefined ? spec : { ...spec, shape: withFiles(spec.shape, files, directory) }, files];
+    } catch (error) {
+      sharing?.then((files) => files.release()).catch(() => undefined);
+      throw error;
+    }
+  }
+
+  private async prepareCode(call: RemoteFunction, options: CallOptions): Promise<Prepared> {
     this.checkOpen();
     const { timeout, backoff } = options;
     const onProgress = options.onProgress && AsyncResource.bind(options.onProgress);

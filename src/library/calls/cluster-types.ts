@@ -38,6 +38,8 @@ export interface TaskOptions extends Readonly<Omit<TaskSpec, (typeof COMMAND_FIE
 }
 
 export interface CallOptions extends TaskOptions {
+  /** Files and folders to copy into its working directory. Relative paths below yours stay the same. */
+  readonly files?: readonly string[];
   /** Aborting it cancels the call, which rejects with the reason. */
   readonly signal?: AbortSignal;
   /** How often to run a function again that threw or crashed; default 0. Lost calls are always run again. */
@@ -58,8 +60,6 @@ export interface MapOptions extends CallOptions {
 }
 
 export interface ExecOptions extends Omit<CallOptions, 'retries' | 'backoff' | 'onProgress'> {
-  /** Files and folders to copy into the working directory of the command. */
-  readonly files?: readonly string[];
   /** The image of its container, as in `docker pull`. */
   readonly image?: string;
   /** Receives the output as it is written; `stdout` and `stderr` of the result are then empty. */

@@ -6,11 +6,12 @@ import { placeTowards } from '../../framework/task/shell/file-server.js';
 import type { Tls } from '../../platform/tls/tls.js';
 import type { CallCode } from './call.js';
 import { CallClient, type CallHost, CONNECT_MS } from './call-client.js';
+import { CallFiles } from './call-files.js';
 import { checkNames } from '../check-options.js';
 import { REAL_CLOCK } from './clock.js';
 import type { Cluster, ConnectOptions, ExecOptions, ExecResult } from './cluster-types.js';
 import { type Command, execCommand } from './exec-command.js';
-import { codeOf } from './functions/function-code.js';
+import { type Bundles, codeOf } from './functions/function-code.js';
 import { type AnyFunction, siteOf } from './functions/function-place.js';
 import { LeaseServer } from './leases/lease-server.js';
 import { onAbort } from '../on-abort.js';
@@ -35,6 +36,8 @@ export class ClusterClient implements Cluster {
   /** The running commands. */
   private readonly commands = new Map<AbortController, Promise<unknown>>();
   private readonly server = new LeaseServer();
+  private readonly files = new CallFiles();
+  private readonly bundles: Bundles = new Map();
   private hasWarnedOfTimers = false;
   private closing: Promise<void> | null = null;
 
@@ -49,6 +52,7 @@ export class ClusterClient implements Cluster {
       clock: REAL_CLOCK,
       hasSingleCalls: false,
       codeOf: (call) => this.codeFor(call),
+      share: (paths) => this.files.share(this.server.files!, paths),
       open: (lease, memMb) => this.server.open(lease, memMb),
       wait: (promise) => promise,
     };
@@ -86,7 +90,10 @@ export class ClusterClient implements Cluster {
     if (known !== undefined) return known;
     const site = siteOf(call);
     const make = async (): Promise<CallCode> => {
-      const [code] = await Promise.all([codeOf(call, this.options.external ?? []), this.server.prepare()]);
+      const [code] = await Promise.all([
+        codeOf(call, this.options.external ?? [], this.bundles),
+        this.server.prepare(),
+      ]);
       this.server.offer(code.archive);
       // The exports that one expression creates differ in the variables around them.
       if (code.isExport && site !== null) this.codesBySite.delete(site);
@@ -130,6 +137,7 @@ export class ClusterClient implements Cluster {
   private async shut(): Promise<void> {
     for (const stop of this.commands.keys()) stop.abort(closed());
     await Promise.allSettled([this.calls.close(), ...this.commands.values()]);
+    await this.files.close();
     await this.server.files?.close();
     await this.place.release();
   }

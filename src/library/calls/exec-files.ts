@@ -1,6 +1,5 @@
 /** The option `files`. The agent downloads each named file from this process, and all folders as one archive. */
-import { createWriteStream, existsSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { createWriteStream, rmSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { invalid } from '../../base/errors.js';
@@ -10,6 +9,7 @@ import { missingPackages } from '../../framework/task/shell/node-packages.js';
 import { archiveOf } from '../../framework/task/shell/tar-stream.js';
 import type { TreeEntry } from '../../framework/task/shell/tree-entry.js';
 import { makeTemporaryDirectory } from '../../platform/system/temporary-directory.js';
+import { checkPaths } from './task-options.js';
 
 const ARCHIVE = '.mete-folders.tar';
 
@@ -19,12 +19,8 @@ function warn(text: string): void {
 
 /** Throws MeteError INVALID_ARGUMENT. */
 export function sentFiles(paths: readonly string[]): TreeEntry[] {
-  if (!Array.isArray(paths as unknown)) throw invalid('files', paths, 'it is not a list', "write ['input.txt']");
-
-  const sources = paths.map((path) => {
-    if (typeof path === 'string' && existsSync(path)) return { field: 'files', path, base: '.' };
-    throw invalid('files', path, 'it is not a file or folder', 'check the path');
-  });
+  checkPaths(paths);
+  const sources = paths.map((path) => ({ field: 'files', path, base: '.' }));
   const entries = [...readTree(sources, { warn })];
   if (entries.some(({ name }) => name === ARCHIVE))
     throw invalid('files', ARCHIVE, 'its name is reserved', 'rename it');
@@ -53,6 +49,26 @@ function isNamedFile({ kind, skip }: TreeEntry): boolean {
   return kind === 'file' && skip === undefined;
 }
 
+/** Serves entries as one archive, which the agent extracts. Throws MeteError. */
+export async function shareArchive(server: FileServer, entries: readonly TreeEntry[]): Promise<SharedFiles> {
+  if (entries.length === 0) return server.share([]);
+
+  const directory = makeTemporaryDirectory('mete-files-');
+  const path = join(directory, ARCHIVE);
+  const shared = server.share([{ name: ARCHIVE, path }]);
+  const release = (): void => {
+    shared.release();
+    rmSync(directory, { recursive: true, force: true });
+  };
+
+  await pipeline(archiveOf(entries), createWriteStream(path)).catch((error: unknown) => {
+    release();
+    throw error;
+  });
+  // The agent removes a cached archive from the sandbox after it has extracted it.
+  return { uris: shared.uris.map((uri) => ({ ...uri, extract: true, cache: true })), release };
+}
+
 /** Serves the files while `work` runs. Throws MeteError. */
 export async function withSharedFiles<T>(
   server: FileServer,
@@ -61,17 +77,12 @@ export async function withSharedFiles<T>(
 ): Promise<T> {
   const files = all.filter(isNamedFile).map((file) => ({ ...file, isExecutable: (file.mode & 0o100) !== 0 }));
   const entries = all.filter((entry) => !isNamedFile(entry));
-  const directory = entries.length === 0 ? null : makeTemporaryDirectory('mete-exec-');
-  const archives = directory === null ? [] : [{ name: ARCHIVE, path: join(directory, ARCHIVE) }];
-  const shared = server.share([...files, ...archives]);
+  const archive = await shareArchive(server, entries);
+  const shared = server.share(files);
   try {
-    for (const { path } of archives) await pipeline(archiveOf(entries), createWriteStream(path));
-
-    // The agent removes a cached archive from the sandbox after it has extracted it.
-    const uris = shared.uris.map((uri) => (uri.outputFile === ARCHIVE ? { ...uri, extract: true, cache: true } : uri));
-    return await work(uris);
+    return await work([...shared.uris, ...archive.uris]);
   } finally {
     shared.release();
-    if (directory !== null) await rm(directory, { recursive: true, force: true });
+    archive.release();
   }
 }

@@ -1,4 +1,5 @@
 /** Turns the options of `run`, `map` and `exec` into the template of a task. */
+import { existsSync } from 'node:fs';
 import { parseDuration, printDuration } from '../../base/duration.js';
 import { invalid, MeteError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
@@ -14,8 +15,17 @@ const NOT_OPTIONS: readonly string[] = [...COMMAND_FIELDS, 'timeout'];
 export const TASK_OPTIONS: readonly string[] = Object.keys(TASK_FIELDS).filter((name) => !NOT_OPTIONS.includes(name));
 
 /** The options of `run`, `map` and `exec`. */
-export const COMMON_OPTIONS = [...TASK_OPTIONS, 'cpus', 'memMb', 'timeout', 'environment', 'signal', 'onOutput'];
-export const EXEC_OPTIONS = [...COMMON_OPTIONS, 'files', 'image'];
+export const COMMON_OPTIONS = [
+  ...TASK_OPTIONS,
+  'cpus',
+  'memMb',
+  'timeout',
+  'environment',
+  'signal',
+  'onOutput',
+  'files',
+];
+export const EXEC_OPTIONS = [...COMMON_OPTIONS, 'image'];
 
 /** `process.env`, and objects without a prototype or from another realm, as plain objects. */
 function plain(value: unknown): unknown {
@@ -32,6 +42,16 @@ export function copyOfOptions<T extends object>(options: T): T {
     if (typeof copy[name] === 'object') copy[name] = orElse(() => structuredClone(plain(copy[name])), copy[name]);
   }
   return copy as T;
+}
+
+/** Checks the option `files`. Throws MeteError INVALID_ARGUMENT. */
+export function checkPaths(paths: unknown): void {
+  if (!Array.isArray(paths)) throw invalid('files', paths, 'it is not a list', "write ['input.txt']");
+
+  for (const path of paths) {
+    if (typeof path !== 'string' || !existsSync(path))
+      throw invalid('files', path, 'it is not a file or folder', 'check the path');
+  }
 }
 
 function positive(field: string, value: number): number {

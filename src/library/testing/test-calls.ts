@@ -133,6 +133,7 @@ function hostIn(time: VirtualTime, { onLog }: TestConnectOptions, isOwn: (call: 
     packages: NO_PACKAGES,
     archive: null,
     isExport: false,
+    member: { keys: [], name: '' },
     cost: 1,
     mapStack: String,
   };

@@ -6,6 +6,7 @@ import { MIB } from '../../../base/size.js';
 import { credentialOfClient } from '../../../platform/settings/credentials.js';
 import { tlsOfClient } from '../../../daemon/settings/tls-settings.js';
 import type { RunConfiguration } from '../../../daemon/settings/run-settings.js';
+import { originIn } from '../../../framework/modules/shell/input-origin.js';
 import type { ModuleOutcome, ModuleStats } from '../../../framework/modules/shell/module-outcome.js';
 import type { Masters } from '../../../framework/driver/shell/master-source.js';
 import type { RunModuleOptions } from '../../../framework/modules/shell/run-module.js';
@@ -50,6 +51,7 @@ export function moduleOptions(
 ): RunModuleOptions {
   const given = {
     inputs: request.inputs,
+    inputOrigin: originIn(environment),
     copies: request.copies,
     out: request.out,
     task: taskOf(request, config),

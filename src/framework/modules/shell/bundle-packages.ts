@@ -3,11 +3,12 @@
  * depends on: a package must not exist twice, once in the bundle and once beside it. One that the user names as
  * external, and mete itself, must be installed on the agents.
  */
+import { sep } from 'node:path';
 import { invalid } from '../../../base/errors.js';
 import { findPackageFolder } from '../../../base/package-folder.js';
 import { type InstalledPackage, NO_PACKAGES, platformName, type SentPackages } from '../worker/sent-code.js';
 import { PackageArchive } from './package-archive.js';
-import { dependenciesOf, isNative } from './package-folders.js';
+import { dependenciesOf, isNative, packageOf } from './package-folders.js';
 
 /** Nesting is this deep only if versions of packages depend on each other in a cycle. */
 const MAX_NESTING = 20;
@@ -35,6 +36,8 @@ export class BundlePackages {
   private readonly imports = new Map<string, Package>();
   /** By folder of a package, what its code imports, whether its manifest says so or not. */
   private readonly seen = new Map<string, Map<string, string>>();
+  /** By folder, the packages outside of `node_modules`, such as those of a workspace. */
+  private readonly linked = new Map<string, Package>();
 
   /** `external`: names of packages. `own`: the folder of a package that is always bundled. */
   constructor(
@@ -52,6 +55,16 @@ export class BundlePackages {
       this.adopted.add(name);
       this.import({ name, folder });
     }
+  }
+
+  noteLinked(one: Package): void {
+    if (one.folder !== '' && packageOf(one.folder + sep) === null) this.linked.set(one.folder, one);
+  }
+
+  /** The installed or linked package that has a file. */
+  ownerOf(path: string): Package | null {
+    const around = [...this.linked.values()].filter(({ folder }) => path.startsWith(folder + sep));
+    return packageOf(path) ?? around.sort((a, b) => b.folder.length - a.folder.length)[0] ?? null;
   }
 
   noteDependency(of: string, { name, folder }: Package): void {

@@ -8,6 +8,7 @@ import type { OnResolveArgs, OnResolveResult, Plugin, PluginBuild } from 'esbuil
 import { findPackageFolder } from '../../../base/package-folder.js';
 import { decodeText } from '../../../base/text-decoder.js';
 import type { BundlePackages } from './bundle-packages.js';
+import { latePackages, resolvesLate } from './late-imports.js';
 import { folderOf, isCommonJs, isNative, needsItsFolder, packageOf } from './package-folders.js';
 
 /** Replacements for the names by which a module knows its place. */
@@ -19,14 +20,29 @@ export const OWN_PLACE = {
   'import.meta.url': '__metePlace.url',
 };
 
-/** The statement that a file needs for OWN_PLACE. */
+/** The statement that a file needs for OWN_PLACE. A thread can define `metePlaceOf` to give files other places. */
 export function placeStatement(filename: string): string {
   const place = { filename, dirname: dirname(filename), url: pathToFileURL(filename).href };
-  return `var __metePlace = ${JSON.stringify(place)};`;
+  return `var __metePlace = /* @__PURE__ */ (globalThis.metePlaceOf ?? globalThis.Object)(${JSON.stringify(place)});`;
 }
 
 /** Files that Node loads as code. */
 const CODE = /\.(?:[cm]?js|node)$/;
+
+/** A linked package counts as the user's own code, whose paths are those of this machine, unless it resolves modules. */
+function noteNeeds(packages: BundlePackages, path: string, text: string): void {
+  const owner = packages.ownerOf(path);
+  if (owner === null) return;
+
+  const isLate = resolvesLate(text);
+  if (isLate || (packageOf(path) !== null && needsItsFolder(text))) packages.send(owner);
+  if (!isLate || !packages.travelling.has(owner.folder)) return;
+
+  for (const late of latePackages(path, text)) {
+    if (late.folder !== owner.folder) packages.noteDependency(owner.folder, late);
+    packages.send(late);
+  }
+}
 
 /**
  * Adds the place of a file that uses it, and notes the packages that need their folder. Also decodes other encodings:
@@ -41,8 +57,7 @@ export function sourceFiles(packages: BundlePackages): Plugin {
         const isPlain = isUtf8(bytes) && !bytes.includes(0);
         const text = isPlain ? bytes.toString() : decodeText(bytes, { field: 'module', value: path });
 
-        const owner = CODE.test(path) ? packageOf(path) : null;
-        if (owner !== null && needsItsFolder(text)) packages.send(owner);
+        if (CODE.test(path)) noteNeeds(packages, path, text);
 
         if (/\.(json|txt)$/.test(path) || !/\b__(dir|file)name\b|\bimport\.meta\b/.test(text)) {
           return isPlain ? null : { contents: text, loader: 'default' };
@@ -79,7 +94,9 @@ class ImportRules {
     const folder = (name === 'mete' ? findPackageFolder() : null) ?? folderOf(name, resolveDir);
     const byName = (): string => packages.import({ name, folder }) + path.slice(name.length);
 
-    const owner = packageOf(importer);
+    if (!importer.startsWith(folder + sep)) packages.noteLinked({ name, folder });
+
+    const owner = packages.ownerOf(importer);
     if (owner !== null && folder !== '' && folder !== owner.folder)
       packages.noteDependency(owner.folder, { name, folder });
 
@@ -107,7 +124,7 @@ class ImportRules {
   /** A path may lead into a package, as that to the module of an exported function. */
   async ofPath(given: OnResolveArgs): Promise<OnResolveResult | null> {
     const file = await this.resolve(given);
-    const owner = CODE.test(file) ? packageOf(file) : null;
+    const owner = CODE.test(file) ? this.packages.ownerOf(file) : null;
     return owner !== null && this.travelling.has(owner.folder)
       ? this.fileOutside(owner.name, owner.folder, file)
       : null;

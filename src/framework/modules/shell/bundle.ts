@@ -17,7 +17,7 @@ import { definitionOf } from '../../../modules/check-module.js';
 import { linkPackage } from '../worker/load-code.js';
 import { BundlePackages, type Placed } from './bundle-packages.js';
 import { importRules, OWN_PLACE, REQUIRED, sourceFiles } from './bundle-plugins.js';
-import { folderOf, isNative, packageOf } from './package-folders.js';
+import { folderOf, isNative, linkedPackageAround, packageOf } from './package-folders.js';
 import { createStackMapper, type StackMapper, thrownText } from './stack-mapper.js';
 import { loadEsbuild } from './esbuild-package.js';
 
@@ -102,7 +102,10 @@ export type Bundled = Omit<ModuleBundle, 'module'>;
  */
 export function bundleText(name: string, source: StdinOptions, external: readonly string[]): Promise<Bundled> {
   const hint = 'if the agents have it, name it in the option external of connect';
-  return bundleSource(name, source, { keepNames: true, plugins: [], packages: new BundlePackages(external), hint });
+  const packages = new BundlePackages(external);
+  const linked = linkedPackageAround(source.resolveDir ?? '.', dirname(process.argv[1] ?? '.'));
+  if (linked !== null) packages.noteLinked(linked);
+  return bundleSource(name, source, { keepNames: true, plugins: [], packages, hint });
 }
 
 const workers = new Map<string, Promise<Bundled>>();
@@ -110,7 +113,8 @@ const workers = new Map<string, Promise<Bundled>>();
 /** Bundles the default export of a module of mete, as `modulePath` names it, for worker threads. */
 export function bundleWorker(name: string): Promise<Bundled> {
   const contents = `export { default } from ${JSON.stringify(modulePath(name))};`;
-  const bundle = workers.get(name) ?? bundleText(name, { contents, resolveDir: process.cwd() }, []);
+  const bundling = { keepNames: false, plugins: [], packages: new BundlePackages([]), hint: null };
+  const bundle = workers.get(name) ?? bundleSource(name, { contents, resolveDir: process.cwd() }, bundling);
   workers.set(name, bundle);
   return bundle;
 }
@@ -161,7 +165,7 @@ async function buildWithoutPackages(name: string, stdin: StdinOptions, bundling:
     const before = travelling.size;
     try {
       const built = await build(stdin, bundling);
-      const hasSome = (): boolean => built.sources.some((path) => travelling.has(packageOf(path)?.folder ?? ''));
+      const hasSome = (): boolean => built.sources.some((path) => travelling.has(packages.ownerOf(path)?.folder ?? ''));
       if (travelling.size === before || !hasSome()) return built;
     } catch (error) {
       const { errors } = error as Partial<BuildFailure>;

@@ -9,8 +9,10 @@ import { constants, createGzip } from 'node:zlib';
 import { invalid } from '../../../base/errors.js';
 import type { Route } from '../../../platform/http/router.js';
 import { type FileServer, notServed } from '../../task/shell/file-server.js';
+import { type IgnoreRules, isIgnored, rulesAbove, rulesBelow, rulesIn } from '../../task/shell/ignore-rules.js';
 import { type SentFrame, writeFrames } from '../worker/frames.js';
 import { ArchiveFrame } from '../worker/sent-code.js';
+import { packageOf } from './package-folders.js';
 
 const ROUTE = '/packages';
 /** Packages in `node_modules` have their own places. */
@@ -25,16 +27,29 @@ export interface ArchivedFile {
   readonly mtimeMs: number;
 }
 
+/** A linked package is a folder of the user's project, and may have files such as `.env`. An installed one is sent whole. */
+function rulesOf(folder: string): IgnoreRules {
+  return packageOf(`${folder}/`) === null ? rulesAbove(folder, true, process.cwd()).rules : [];
+}
+
 /** Follows links, except those that lead nowhere or to a directory around them. */
-function* filesIn(folder: string, name: string, around: readonly string[]): Generator<ArchivedFile> {
+function* filesIn(
+  folder: string,
+  name: string,
+  around: readonly string[],
+  above: IgnoreRules,
+): Generator<ArchivedFile> {
   const real = realpathSync(folder);
   if (around.includes(real)) return;
 
+  const rules = above.length === 0 ? above : rulesIn(folder, above);
   for (const entry of readdirSync(folder).sort()) {
     if (around.length === 0 && LEFT_OUT.has(entry)) continue;
     const path = join(folder, entry);
     const found = statSync(path, { throwIfNoEntry: false });
-    if (found?.isDirectory() === true) yield* filesIn(path, `${name}/${entry}`, [...around, real]);
+    if (isIgnored(rules, entry, found?.isDirectory() === true)) continue;
+    if (found?.isDirectory() === true)
+      yield* filesIn(path, `${name}/${entry}`, [...around, real], rulesBelow(rules, entry));
     if (found?.isFile() !== true) continue;
     yield { name: `${name}/${entry}`, path, bytes: found.size, mode: found.mode & 0o777, mtimeMs: found.mtimeMs };
   }
@@ -66,7 +81,7 @@ export class PackageArchive {
 
   /** `folders`: by path in the archive. `variant`: what else decides what a worker makes of the archive. */
   constructor(folders: ReadonlyMap<string, string>, variant: unknown) {
-    this.files = [...folders].flatMap(([name, folder]) => [...filesIn(folder, name, [])]);
+    this.files = [...folders].flatMap(([name, folder]) => [...filesIn(folder, name, [], rulesOf(folder))]);
     this.key = createHash('sha256')
       .update(JSON.stringify([hostname(), variant, this.files]))
       .digest('hex');

@@ -1,9 +1,10 @@
 /** Finds installed npm packages as Node does, and says which of them a bundle would break. */
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve, sep } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
 
 interface Manifest {
+  readonly name?: string;
   readonly type?: string;
   readonly dependencies?: object;
   readonly optionalDependencies?: object;
@@ -17,8 +18,8 @@ const IN_PACKAGE = /^(.*[\\/]node_modules[\\/]((?:@[^\\/]+[\\/])?[^.\\/][^\\/]*)
 /** Code that knows its place, or loads a module whose name is not a literal. */
 const PLACE_DEPENDENT = [
   /\b__(?:dir|file)name\b/,
-  /\bimport\.meta\.(?:url|dirname|filename|resolve)\b/,
-  /\brequire\.resolve\b/,
+  /\bimport\.meta\b(?!\??\.(?:env|hot|main)\b)/,
+  /\bmodule\.(?:filename|paths?)\b/,
   /\beval\(\s*['"]require['"]/,
   /(?<![\w$.])(?:require|import)\((?!\s*(?:(?:"[^"\n]*"|'[^'\n]*')\s*[,)]|\)))/,
 ];
@@ -53,6 +54,16 @@ export function folderOf(name: string, from: string): string {
 export function packageOf(path: string): { readonly name: string; readonly folder: string } | null {
   const [, folder, name = ''] = IN_PACKAGE.exec(path) ?? [];
   return folder === undefined ? null : { name: name.replace('\\', '/'), folder };
+}
+
+/** The package around a directory, if a program in another one finds it through a link in `node_modules`. */
+export function linkedPackageAround(directory: string, program: string): ReturnType<typeof packageOf> {
+  const folder = resolve(directory);
+  if (dirname(folder) === folder || `${resolve(program)}${sep}`.startsWith(`${folder}${sep}`)) return null;
+
+  const { name } = manifestOf(folder);
+  if (typeof name !== 'string') return linkedPackageAround(dirname(folder), program);
+  return folderOf(name, resolve(program)) === folder ? { name, folder } : null;
 }
 
 /** The folders of the installed dependencies of a package, by name. */

@@ -32,6 +32,7 @@ import type { ClientOptions } from '../../task/shell/run-one-task.js';
 import { createModule, type ModuleConfig, type ModuleProgress, type ModuleState } from '../core/module-state.js';
 import { type Transport, withTls } from '../../../platform/transport/transport.js';
 import { bundleModule, type ModuleBundle } from './bundle.js';
+import { type InputOrigin, withOrigin } from './input-origin.js';
 import { gatherInputs } from './inputs.js';
 import { type ModuleOutcome, threwError } from './module-outcome.js';
 import { executeModule } from './drive-module.js';
@@ -53,6 +54,8 @@ export interface RunModuleOptions extends Omit<ClientOptions, 'connectTimeoutMs'
   readonly options?: Readonly<Record<string, unknown>>;
   /** Files, directories, glob patterns. */
   readonly inputs?: readonly string[];
+  /** Of inputs that are copies from another machine. */
+  readonly inputOrigin?: InputOrigin;
   /** Repeats each input so many times, as separate files. */
   readonly copies?: number;
   /** Also writes the result to this file. */
@@ -115,7 +118,8 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
     // Checked again with all sources known: the result must not overwrite them.
     checkOutputs({ out: given.out }, new Set([...bundle.sources, ...inputs.map(({ path }) => path)]));
     const options = readOptions(module.options ?? {}, given.options ?? {});
-    const work = splitWork(bundle, inputs, options);
+    const shown = withOrigin(inputs, given.inputOrigin);
+    const work = splitWork(bundle, shown, options);
     let state: ModuleState | null = null;
     const code = codeForAgents(runner, bundle);
     server = await startModuleServer({
@@ -152,7 +156,7 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
       module,
       mapStack: bundle.mapStack,
       options,
-      inputs,
+      inputs: shown,
       server,
       masters,
       transport: transportToMaster(place.transport, masters.tls, given),

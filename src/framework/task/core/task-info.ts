@@ -175,12 +175,12 @@ export function commandTaskOf(template: TaskTemplate, { name, taskId, agentId, s
  * none beside the threads of its tasks. Templates that differ in these need different names.
  */
 export function executorOf(template: TaskTemplate, name: string, memMb: number): ExecutorInfo {
-  const { user } = template;
+  const { user, uris } = template;
   return {
     type: 'CUSTOM',
     executorId: `mete-${name}` as ExecutorInfo['executorId'],
     name: `mete executor of ${name}`,
-    command: withEnvironment({ ...ownProgram(['executor', '--jobs']), ...defined({ user }) }, template, {}),
+    command: withEnvironment({ ...ownProgram(['executor', '--jobs']), ...defined({ user, uris }) }, template, {}),
     resources: [{ name: 'mem', type: 'SCALAR', scalar: memMb }],
   };
 }

@@ -2,21 +2,27 @@
  * The code of a function that runs on agents. A function that a module exports is bundled with that module and its
  * imports, as modules are. Any other function is sent as text.
  */
+import { statSync } from 'node:fs';
 import { findSourceMap } from 'node:module';
 import { dirname, join, sep } from 'node:path';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { packageFolder } from '../../../base/package-folder.js';
 import { placeStatement } from '../../../framework/modules/shell/bundle-plugins.js';
-import { bundleText, type ModuleBundle } from '../../../framework/modules/shell/bundle.js';
+import { type Bundled, bundleText, type ModuleBundle } from '../../../framework/modules/shell/bundle.js';
 import { changedFile, type Export, exportOf } from './function-export.js';
 import { type AnyFunction, fileOf, type Place, placeOf } from './function-place.js';
 import { type Expression, expressionOf, usesThis } from './function-text.js';
+import type { Member } from './load-function.js';
 import { nameOfFunction } from './remote-function.js';
 
 export interface FunctionCode extends Pick<ModuleBundle, 'code' | 'sha256' | 'mapStack' | 'packages' | 'archive'> {
   /** False: it is sent as text. */
   readonly isExport: boolean;
+  readonly member: Member;
 }
+
+/** By their entry, the bundles of modules with exports. */
+export type Bundles = Map<string, { readonly startMs: number; readonly bundle: Promise<Bundled> }>;
 
 /** How a function gets to agents. Throws MeteError INVALID_ARGUMENT if it cannot. */
 export async function sourceOf(code: AnyFunction, place = placeOf(code)): Promise<Export | Expression> {
@@ -40,18 +46,29 @@ export async function sourceOf(code: AnyFunction, place = placeOf(code)): Promis
   return wrapped;
 }
 
-/** `name`: that of the function in this process. */
-function moduleOfExport({ file, keys, isRequired, mayVary }: Export, name: string): string {
+/** All exports of a module have the same bundle, so a thread loads it once, and they share its variables. */
+async function bundleOfExport(
+  { file, isRequired }: Export,
+  name: string,
+  external: readonly string[],
+  bundles: Bundles,
+): Promise<Bundled> {
   const path = JSON.stringify(file);
-  const member = keys.map((key) => `[${JSON.stringify(key)}]`).join('');
   const load = isRequired ? `const exported = require(${path});` : `import * as exported from ${path};`;
-  const module = `${load} export default exported${member};`;
-  if (!mayVary || name === '') return module;
-  // The bundler adds a number to a name that is taken.
-  const stem = JSON.stringify(name.replace(/\d+$/, ''));
-  const reason = JSON.stringify(`the export is ${name} in the program, but another function on the agent`);
-  const other = `exported${member}?.name?.replace(/\\d+$/, '')`;
-  return `${module} if ((${other} || ${stem}) !== ${stem}) throw new Error(${reason});`;
+  const contents = `${load} export default { exported };`;
+
+  const known = bundles.get(contents);
+  if (known !== undefined) {
+    // The program may have loaded a changed module again.
+    const isOlder = (source: string): boolean =>
+      (statSync(source, { throwIfNoEntry: false })?.ctimeMs ?? 0) < known.startMs;
+    const former = await known.bundle.catch(() => null);
+    if (former?.sources.every(isOlder) === true) return former;
+  }
+
+  const fresh = { startMs: Date.now(), bundle: bundleText(name, { contents, resolveDir: dirname(file) }, external) };
+  bundles.set(contents, fresh);
+  return fresh.bundle;
 }
 
 function moduleOfText({ before, text, after, helpers }: Expression, place: Place | null, file: string): string {
@@ -62,21 +79,27 @@ function moduleOfText({ before, text, after, helpers }: Expression, place: Place
 }
 
 /** Finds and bundles the code of a function, without the packages `external`. Throws MeteError INVALID_ARGUMENT. */
-export async function codeOf(code: AnyFunction, external: readonly string[]): Promise<FunctionCode> {
+export async function codeOf(code: AnyFunction, external: readonly string[], bundles: Bundles): Promise<FunctionCode> {
   const name = nameOfFunction(code);
   const place = placeOf(code);
   const source = await sourceOf(code, place);
   const isExport = 'keys' in source;
   const file = (isExport ? source.file : fileOf(place?.url ?? '')) ?? join(process.cwd(), '<function>');
-  const input = isExport
-    ? { contents: moduleOfExport(source, code.name) }
-    : { contents: moduleOfText(source, place, file), sourcefile: file };
-  const { sources, ...bundle } = await bundleText(name, { ...input, resolveDir: dirname(file) }, external);
+  const { sources, ...bundle } = await (isExport
+    ? bundleOfExport(source, name, external, bundles)
+    : bundleText(
+        name,
+        { contents: moduleOfText(source, place, file), sourcefile: file, resolveDir: dirname(file) },
+        external,
+      ));
   const changed = changedFile(sources.filter((path) => isExport || path !== file));
   if (changed !== null) {
     throw invalid('function', name, `${changed} has changed since this process loaded it`, 'restart the program');
   }
-  return { ...bundle, isExport };
+  const member = isExport
+    ? { keys: ['exported', ...source.keys], name: source.mayVary ? code.name : '' }
+    : { keys: [], name: '' };
+  return { ...bundle, isExport, member };
 }
 
 /** The function keeps its line and column, so that errors name them. `used`: columns before it in the first line. */

@@ -3,21 +3,48 @@ import { loadCode } from '../../../framework/modules/worker/load-code.js';
 import type { ArchiveAddress, SentCode } from '../../../framework/modules/worker/sent-code.js';
 import type { Failure } from '../leases/lease-wire.js';
 import type { RemoteFunction } from './remote-function.js';
+import { useSentPlaces } from './sent-places.js';
 
-/** By SHA-256. A thread serves many leases. */
-const loaded = new Map<string, RemoteFunction>();
+/** Which function of a bundle is meant. */
+export interface Member {
+  /** They lead from the default export to the function. */
+  readonly keys: readonly string[];
+  /** Its name in the program, if the module may export another function on an agent; else ''. */
+  readonly name: string;
+}
+
+export interface SentFunction extends SentCode {
+  readonly member: Member;
+}
+
+/** The latest load of each bundle, by SHA-256. A thread serves many leases. */
+const loads = new Map<string, Promise<unknown>>();
+const loaded = new Set<string>();
 
 export function loadedCodes(): string[] {
-  return [...loaded.keys()];
+  return [...loaded];
+}
+
+function functionIn(exported: unknown, { keys, name }: Member): RemoteFunction {
+  const found = keys.reduce((value, key) => (value as Record<string, unknown> | undefined)?.[key], exported);
+  if (typeof found !== 'function') throw new Error('on the agent, the module does not export the function');
+
+  // The bundler adds a number to a name that is taken.
+  const [wanted, own] = [name, found.name].map((one) => one.replace(/\d+$/, ''));
+  if (wanted === '' || own === '' || own === wanted) return found as RemoteFunction;
+  throw new Error(`the export is ${name} in the program, but another function on the agent`);
 }
 
 /** Never rejects. */
-export async function loadFunction(code: SentCode, archives: ArchiveAddress): Promise<RemoteFunction | Failure> {
+export async function loadFunction(code: SentFunction, archives: ArchiveAddress): Promise<RemoteFunction | Failure> {
+  const { sha256, bytes, member } = code;
   try {
-    const found = loaded.get(code.sha256) ?? (await loadCode(code, archives));
-    if (typeof found !== 'function') throw new Error('on the agent, the module does not export the function');
-    loaded.set(code.sha256, found as RemoteFunction);
-    return found as RemoteFunction;
+    if (loads.size === 0) useSentPlaces();
+    if (bytes !== null && !loaded.has(sha256)) loads.set(sha256, loadCode(code, archives));
+
+    const exported = await loads.get(sha256);
+    loaded.add(sha256);
+    return functionIn(exported, member);
   } catch (error) {
     return { code: 'IMPORT_FAILED', reason: String(error), cause: error instanceof Error ? error : undefined };
   }

@@ -4,7 +4,6 @@ import type { Socket } from 'node:net';
 import { bundleWorker } from '../../../framework/modules/shell/bundle.js';
 import { archiveRoute, archivesUrlOf, type PackageArchive } from '../../../framework/modules/shell/package-archive.js';
 import { frameReader, type SentFrame, writeFrames } from '../../../framework/modules/worker/frames.js';
-import type { SentCode } from '../../../framework/modules/worker/sent-code.js';
 import {
   type FileServer,
   notServed,
@@ -16,6 +15,7 @@ import { pinOptions } from '../../../platform/tls/pinned.js';
 import { pack } from '../../../protocol/codec/pack.js';
 import type { Call } from '../call.js';
 import { REAL_CLOCK } from '../clock.js';
+import type { Member, SentFunction } from '../functions/load-function.js';
 import type { Lease, LeaseLink } from './lease.js';
 import { Frame } from './lease-wire.js';
 import type { LeasePiece } from './lease-worker.js';
@@ -29,9 +29,9 @@ const DRAIN_MS = 1000;
 class SocketLink implements LeaseLink {
   private socket: Socket | null = null;
   private isClosed = false;
-  /** The SHA-256 of the functions that the thread had loaded when it connected. */
-  private loaded: ReadonlySet<string> = new Set();
-  private readonly numbers = new Map<string, number>();
+  /** The SHA-256 of the bundles that the thread has. */
+  private loaded = new Set<string>();
+  private readonly numbers = new Map<Member, number>();
   private cancelDrain = (): void => undefined;
 
   constructor(
@@ -64,12 +64,13 @@ class SocketLink implements LeaseLink {
       spec: { code },
       argument,
     } of batch) {
-      const number = this.numbers.get(code.sha256) ?? this.numbers.size;
+      const number = this.numbers.get(code.member) ?? this.numbers.size;
       if (number === this.numbers.size) {
-        const { sha256, packages } = code;
-        const sent: SentCode = { sha256, packages, bytes: this.loaded.has(sha256) ? null : code.code };
+        const { sha256, packages, member } = code;
+        const sent: SentFunction = { sha256, packages, member, bytes: this.loaded.has(sha256) ? null : code.code };
         needsLoad ||= sent.bytes !== null;
-        this.numbers.set(sha256, number);
+        this.loaded.add(sha256);
+        this.numbers.set(member, number);
         frames.push([Frame.CODE, number, encodeValue(sent, 'code')]);
       }
       frames.push([Frame.CALL, number, argument]);

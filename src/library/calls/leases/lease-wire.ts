@@ -5,14 +5,14 @@
 
 export const Frame = {
   // From the client.
-  /** The code of the function with this number: a `SentCode`. */
+  /** The code of the function with this number: a `SentFunction`. */
   CODE: 0,
   /** A call of the function with this number; the body is the argument. */
   CALL: 1,
   /** Runs the calls since the last RUN, a batch, one after the other. Number 1: it wants STARTED. */
   RUN: 2,
   // From the worker.
-  /** The first frame: the SHA-256 of each function that the thread has loaded. */
+  /** The first frame: the SHA-256 of each bundle that the thread has loaded. */
   HELLO: 3,
   /** The code of the batch is loaded, and its first call starts. */
   STARTED: 4,

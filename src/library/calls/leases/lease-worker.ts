@@ -8,11 +8,11 @@ import type { Socket } from 'node:net';
 import { type ClientAddress, connectTo } from '../../../framework/modules/worker/client-address.js';
 import { frameReader, type SentFrame, writeFrames } from '../../../framework/modules/worker/frames.js';
 import { forwardOutput } from '../../../framework/modules/worker/output.js';
-import type { ArchiveAddress, SentCode } from '../../../framework/modules/worker/sent-code.js';
+import type { ArchiveAddress } from '../../../framework/modules/worker/sent-code.js';
 import { decodeValue, encodeValue } from '../../../framework/modules/worker/values.js';
 import type { RunContext } from '../../../modules/definition.js';
 import { BATCH_MS, type Failure, Frame, RESPONSE_MS } from './lease-wire.js';
-import { loadedCodes, loadFunction } from '../functions/load-function.js';
+import { loadedCodes, loadFunction, type SentFunction } from '../functions/load-function.js';
 import { type Outcome, outcomeOfCall, type RemoteContext, type RemoteFunction } from '../functions/remote-function.js';
 
 /** The piece of the module: where to connect, and where to fetch packages. */
@@ -110,7 +110,7 @@ class LeaseWorker {
     if (type === Frame.CALL) this.arriving.push({ code: number, argument: body });
     else if (type === Frame.RUN) void this.runBatch(number === 1);
     else {
-      const loaded = loadFunction(decodeValue(body) as SentCode, this.archives);
+      const loaded = loadFunction(decodeValue(body) as SentFunction, this.archives);
       this.loading.push(loaded.then((found) => void this.functions.set(number, found)));
     }
   }

@@ -67,6 +67,8 @@ export class Lease {
   private openedMs = 0;
   /** When it last sent a batch, got an answer, or changed its state. */
   private sinceMs = 0;
+  /** That of the alarm when it last rang. Asking the alarm for each result would read the clock each time. */
+  private resumedMs = -Infinity;
   private hasStarted = false;
   private needsLoad = false;
   /** Its worker may have a module that did not load. It takes only calls that wait already; later ones load again. */
@@ -171,12 +173,13 @@ export class Lease {
     if (!this.hasStarted || this.batch.length === 1) return this.timeoutMs();
 
     // After a pause of this process, the results of the whole batch may still be unread.
-    return Math.min(this.timeoutMs(), Math.max(sinceMs, this.alarm.resumedMs) + BLOCKED_MS);
+    return Math.min(this.timeoutMs(), Math.max(sinceMs, this.resumedMs) + BLOCKED_MS);
   }
 
   /** Acts on a deadline that has passed. */
   private check(): void {
     const nowMs = this.owner.clock.now();
+    this.resumedMs = this.alarm.resumedMs;
     if (nowMs >= this.deadline()) {
       if (nowMs >= this.timeoutMs()) this.timeOut();
       else if (this.state === 'closed' || this.head?.isSettled === true) this.kill();

@@ -16,9 +16,9 @@ export interface Executor {
   idleSinceMs: number;
 }
 
-/** A process has one user and one environment. */
-function keyOf({ key, template: { user, env, secrets }, isIsolated }: CallQueue, agentId: AgentId): string {
-  return JSON.stringify([agentId, user, env, secrets, isIsolated && key]);
+/** A process has one user, one environment and one working directory. */
+function keyOf({ key, template: { user, env, secrets, uris }, isIsolated }: CallQueue, agentId: AgentId): string {
+  return JSON.stringify([agentId, user, env, secrets, uris, isIsolated && key]);
 }
 
 export class RoleExecutors {

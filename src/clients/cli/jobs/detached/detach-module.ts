@@ -43,7 +43,7 @@ import {
 import { END_OF_FLAGS } from '../module-flags.js';
 import type { ModuleRequest } from '../run-module.js';
 import { detach, mastersFor, refuseAttached, settingFlags } from './detach.js';
-import { fetchOut, outInSandbox, packInputNames, packInputs } from './module-files.js';
+import { fetchOut, inputVariables, outInSandbox, packInputNames, packInputs } from './module-files.js';
 import type { PackedFile } from './package.js';
 import { defaultUser } from '../../default-user.js';
 
@@ -94,7 +94,7 @@ export function masterVariable(master: MasterLocator | undefined): Record<string
 /** `inputs`: their paths on the driver's machine. */
 async function fieldsOf(
   given: DetachedRequest,
-  { name, code, flags }: Packed,
+  { name, code, flags, inputs: sent }: Packed,
   inputs: readonly string[],
   client: JobClient,
 ): Promise<Fields> {
@@ -118,7 +118,7 @@ async function fieldsOf(
     ...taskOfSettings(config),
     user: userOfJob(user),
     ...fields,
-    env: { ...masterVariable(master), ...(fields['env'] as object) },
+    env: { ...masterVariable(master), ...inputVariables(sent), ...(fields['env'] as object) },
   };
 }
 

@@ -15,7 +15,7 @@ import type { CommandContext } from '../../context.js';
 import { type HttpResponse, sendRequest } from '../../../../platform/tls/fetch.js';
 import { pinnedIdentity } from '../../../../platform/tls/pinned.js';
 import { END_OF_FLAGS } from '../module-flags.js';
-import { outInSandbox } from './module-files.js';
+import { inputVariables, outInSandbox } from './module-files.js';
 import {
   INPUT_LIST_FILE,
   INPUT_NAMES_FILE,
@@ -112,7 +112,8 @@ export async function runDriver(context: CommandContext): Promise<number> {
   }
   const paths = await receiveInputs({ inputs, source });
   const driver = { frameworkId, taskId, credential, certificate, ...(inputs === null ? {} : { inputs: paths }) };
-  return context.run!(args, { ...context, driver });
+  const environment = { ...context.environment, ...inputVariables(inputs) };
+  return context.run!(args, { ...context, environment, driver });
 }
 
 /** The flags for inputs that the job lists in a file. */

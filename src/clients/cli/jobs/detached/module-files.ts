@@ -1,6 +1,7 @@
 /** The files of a module that runs with a driver: its inputs on the way there, and its `--out` file on the way back. */
 import { writeFile } from 'node:fs/promises';
 import { dirname, join, relative, sep } from 'node:path';
+import { originVariables } from '../../../../framework/modules/shell/input-origin.js';
 import { gatherInputs } from '../../../../framework/modules/shell/inputs.js';
 import { writeOutput } from '../../../../platform/storage/output-file.js';
 import type { CommandContext } from '../../context.js';
@@ -35,6 +36,15 @@ export async function packInputs(inputs: readonly string[], taken: readonly stri
 
   const base = commonDirectory(paths);
   return paths.map((path) => packed(path, [INPUTS, ...relative(base, path).split(sep)].join('/')));
+}
+
+/** The variables by which a driver finds the original paths of what `packInputs` has named. */
+export function inputVariables(inputs: readonly PackedFile[] | null): Record<string, string> {
+  if (inputs?.[0] === undefined) return {};
+
+  const { name, path } = inputs[0];
+  const copies = inputs.every((input) => input.name.startsWith(`${INPUTS}/`)) ? `${INPUTS}/` : '';
+  return originVariables({ copies: `./${copies}`, origin: path.slice(0, copies.length - name.length) });
 }
 
 /** A file that names the inputs, since a job has no room for thousands of flags. */
