@@ -34,6 +34,7 @@ export const SERVERS = [
   'e2e/file-store',
   'e2e/ranges',
   'e2e/reload',
+  'e2e/sent-folders',
   'e2e/services',
   'e2e/takeover',
   'e2e/teams',

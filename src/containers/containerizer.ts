@@ -38,6 +38,8 @@ export interface ContainerRequest {
   readonly parent?: { readonly directory: string; readonly resources: readonly Resource[] } | undefined;
   /** The files of volumes with secrets, by the path in the container. */
   readonly secretFiles?: ReadonlyMap<string, string> | undefined;
+  /** For a container of `mesos` with an image: fetches its files, as the user that it runs as, before volumes are added. */
+  readonly fetchAs?: ((user: User | null) => Promise<void>) | undefined;
   /** Aborted when the container is destroyed before it has started. */
   readonly signal: AbortSignal;
 }

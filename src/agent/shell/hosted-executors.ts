@@ -11,9 +11,11 @@ import type { Container } from '../../containers/container.js';
 import { type Containerizer, containerizerFor, type ContainerSetup, setupOf } from '../../containers/containerizer.js';
 import { CONTAINER_VARIABLE, type Marks } from '../../containers/processes/members.js';
 import { linkVolumes, openVolumes } from '../../containers/sandbox/persistent-volumes.js';
+import { areSent } from '../../containers/sandbox/fetcher.js';
 import { guardGroup, guardRun } from '../../containers/sandbox/guards.js';
 import { createSandbox } from '../../containers/sandbox/sandbox.js';
 import { canSwitchUser, type User, userToRunAs } from '../../containers/launch/users.js';
+import { hasImage } from '../../protocol/container-images.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
 import { devicesOfTask } from '../core/device-state.js';
 import type { LaunchExecutor } from '../core/events.js';
@@ -123,7 +125,12 @@ export class HostedExecutors {
       secrets.checkTask(effect);
       const resolveSecret = secrets.resolverOf(effect.frameworkInfo);
       const secretFiles = secrets.createFiles({ containerId, directory, user }, container, resolveSecret);
-      if ((executorInfo.command?.uris ?? []).length > 0) await fetch(effect, user, signal);
+
+      // The task must be able to write to its files, and only the image says which user it runs as.
+      const { uris = [] } = executorInfo.command ?? {};
+      const awaitsImage = containerizer.name === 'mesos' && hasImage(container) && areSent(uris);
+      if (uris.length > 0 && !awaitsImage) await fetch(effect, user, signal);
+
       const { command = {}, resources = [] } = effect.task ?? {};
       const { devices } = effect;
       const setup = await containerizer.prepare({
@@ -138,6 +145,7 @@ export class HostedExecutors {
         signal,
         resolveSecret,
         secretFiles,
+        fetchAs: awaitsImage ? (owner) => fetch(effect, owner, signal) : undefined,
       });
       if (setup === null) linkVolumes(openVolumes(workDir.path, resources, directory), directory);
       const executor = new HostedExecutor(hosts, containerId, directory, group);

@@ -171,7 +171,12 @@ export class OciContainers {
     await this.turns.next();
     signal.throwIfAborted();
     const user = userIn(prepared, request.user, request.command.user !== undefined);
-    if (user.uid !== statSync(directory).uid) chownSync(directory, user.uid, user.gid);
+    const isOfImage = user.uid !== statSync(directory).uid;
+    if (isOfImage) chownSync(directory, user.uid, user.gid);
+    await request.fetchAs?.(
+      isOfImage ? { name: String(user.uid), uid: user.uid, gid: user.gid, groups: [], home: '/' } : request.user,
+    );
+
     const { secretFiles, parent } = request;
     for (const file of secretFiles?.values() ?? []) chownSync(file, user.uid, user.gid);
     const persistent = openVolumes(workDir, request.resources, directory);
