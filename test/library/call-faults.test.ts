@@ -203,7 +203,7 @@ test('this, and source that changed on disk, are refused', async () => {
 test('exec: files with one name, a command that cannot start, a listener that throws', async () => {
   await load({ 'a/in.mjs': '', 'b/in.mjs': '' });
   const files = ['a/in.mjs', 'b/in.mjs'].map((name) => join(directory, name));
-  await assert.rejects(cluster.exec('true', { files }), /another file named in.mjs/);
+  await assert.rejects(cluster.exec('true', { files }), /another file called in.mjs/);
   await assert.rejects(cluster.exec('true', { user: 'no-such-user' }), /UNAVAILABLE.*no-such-user/);
   await assert.rejects(cluster.exec('echo; sleep 600', { onOutput: () => assert.fail('full') }), /full/);
 });

@@ -1,6 +1,4 @@
 /** How one request sees a served folder, whose files may be stored elsewhere, and may move during the request. */
-import { realpath } from 'node:fs/promises';
-import { nameOf, pathOf } from '../../base/file-names.js';
 
 export interface FolderView {
   /** Files have moved since the view was made. What it has found or opened must be dropped. */
@@ -14,11 +12,3 @@ export interface FolderView {
   /** `opened`: the path of a file that stays open. */
   close(opened?: string): void;
 }
-
-export const PLAIN_VIEW: FolderView = {
-  isStale: false,
-  resolve: (path) => realpath(pathOf(path), 'buffer').then(nameOf),
-  locate: (path) => Promise.resolve(path),
-  namesIn: (_path, own) => Promise.resolve(own),
-  close: () => undefined,
-};

@@ -9,7 +9,7 @@ import { nameOf, pathOf, quoteName, REPLACEMENT, shownAs, unquoteName } from '..
 import type { FileInfo } from '../../protocol/messages/operator-shapes.js';
 import { FileThread } from '../system/file-thread.js';
 import { pathOfOpenFile } from '../system/system.js';
-import { type FolderView, PLAIN_VIEW } from './folder-view.js';
+import type { FolderView } from './folder-view.js';
 
 /** Maximum bytes per read: sixteen pages, as in Mesos. */
 const MAX_READ_BYTES = 16 * 4096;
@@ -75,6 +75,14 @@ export function cleanPath(path: string): string {
     .filter((part) => part !== '' && part !== '.')
     .join('/')}`;
 }
+
+const PLAIN_VIEW: FolderView = {
+  isStale: false,
+  resolve: (path) => realpath(pathOf(path), 'buffer').then(nameOf),
+  locate: (path) => Promise.resolve(path),
+  namesIn: (_path, own) => Promise.resolve(own),
+  close: () => undefined,
+};
 
 interface Entered {
   readonly file: FileHandle;
