@@ -81,3 +81,8 @@ test('frames arrive whole and in order, however the bytes are split', () => {
     { numRuns: 50 },
   );
 });
+
+test('a number, a text or nothing arrives as it is', () => {
+  const odd = [undefined, null, -0, NaN, '', '\ud800', '\ufeffa', 'a'.repeat(256), 'é'.repeat(257)];
+  for (const value of [...odd, ...fc.sample(fc.oneof(fc.double(), fc.string()), 200)]) assert.equal(sent(value), value);
+});

@@ -199,8 +199,34 @@ function define(target: object, [key, value, enumerable]: Field): void {
   Object.defineProperty(target, key, { value, enumerable, writable: true, configurable: true });
 }
 
+/** The first byte of values that are written without V8's serializer, whose own first byte is 255. */
+const Simple = { UNDEFINED: 0, NUMBER: 1, TEXT: 2 } as const;
+const MAX_SIMPLE_LENGTH = 256;
+
+/** Many calls take an id or a path, or return nothing. Creating a serializer would be much of their cost. */
+function encodeSimple(value: unknown): Buffer | null {
+  if (value === undefined) return Buffer.allocUnsafe(1).fill(Simple.UNDEFINED);
+  if (typeof value !== 'number' && (typeof value !== 'string' || value.length > MAX_SIMPLE_LENGTH)) return null;
+
+  const isNumber = typeof value === 'number';
+  const bytes = Buffer.allocUnsafe(1 + (isNumber ? 8 : 2 * value.length));
+  bytes[0] = isNumber ? Simple.NUMBER : Simple.TEXT;
+  if (isNumber) bytes.writeDoubleLE(value, 1);
+  else bytes.write(value, 1, 'utf16le');
+  return bytes;
+}
+
+function decodeSimple({ buffer, byteOffset, length }: Uint8Array): unknown {
+  const bytes = Buffer.from(buffer, byteOffset, length);
+  if (bytes[0] === Simple.UNDEFINED) return undefined;
+  return bytes[0] === Simple.NUMBER ? bytes.readDoubleLE(1) : bytes.toString('utf16le', 1);
+}
+
 /** A copy of the value as it is now. Throws MeteError INVALID_ARGUMENT with the path below `name`. */
 export function encodeValue(value: unknown, name: string): Buffer {
+  const simple = encodeSimple(value);
+  if (simple !== null) return simple;
+
   const writer = new ValueWriter() as ValueWriter & { _setTreatArrayBufferViewsAsHostObjects(flag: boolean): void };
   writer._setTreatArrayBufferViewsAsHostObjects(true);
   writer.writeHeader();
@@ -229,6 +255,8 @@ function prototypeOf(classes: readonly string[]): object {
 
 /** Decodes what `encodeValue` wrote. `mapStack` rewrites the stacks of its errors. */
 export function decodeValue(bytes: Uint8Array, mapStack = (stack: string): string => stack): unknown {
+  if (bytes[0]! <= Simple.TEXT) return decodeSimple(bytes);
+
   const reader = new ValueReader(bytes);
   reader.readHeader();
   const value: unknown = reader.readValue();
