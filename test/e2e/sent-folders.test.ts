@@ -34,7 +34,7 @@ after(() => ground.close());
 const mete = (...args: string[]): Promise<string> => ground.succeed(args);
 const array = (name: string, count: number): string[] =>
   `run --name ${name} --count ${count} --parallelism 1 --file src`.split(' ');
-const CHANGE = 'cd "$MESOS_SANDBOX" && read text < src/a && [ $text = sent ] && echo $METE_INDEX > src/a';
+const CHANGE = 'read text < src/a && [ $text = sent ] && echo $METE_INDEX > src/a';
 
 async function checkFolder(name: string, index: number): Promise<void> {
   assert.equal(await mete('files', `${name}.${index}`, 'src/a'), `${index}\n`);
@@ -43,7 +43,15 @@ async function checkFolder(name: string, index: number): Promise<void> {
 
 test('the user of an image can write to the sent folder', { skip: SKIP || lacks('umoci') }, async () => {
   const image = `oci:${buildBusybox(ground.directory, '1.36')}`;
-  await mete(...array('image', 4), '--image', image, '--', 'sh', '-c', `[ $(busybox id -u) = 1000 ] && ${CHANGE}`);
+  await mete(
+    ...array('image', 4),
+    '--image',
+    image,
+    '--',
+    'sh',
+    '-c',
+    `[ $(busybox id -u) = 1000 ] && cd $MESOS_SANDBOX && ${CHANGE}`,
+  );
   await checkFolder('image', 0);
 });
 
