@@ -33,7 +33,7 @@ import { credentialsPart, type SettingsSource, watchSettings } from './reload.js
 import { openTransport } from './server-transport.js';
 import type { Daemon } from './lifecycle.js';
 
-function coreOptions(config: MasterConfiguration): MasterOptions['core'] {
+export function coreOptions(config: MasterConfiguration): MasterOptions['core'] {
   return defined({
     offerTimeoutMs: config.offerTimeoutMs,
     reofferIntervalMs: config.reofferIntervalMs,

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
 import { createRandom } from '../../src/base/random.js';
 import { Resources } from '../../src/resources/resources.js';
-import { FRAMEWORK, ReferenceScheduler } from '../oracle/scheduler.js';
+import { ReferenceScheduler } from '../oracle/scheduler.js';
 import { ENGINES } from './engines.js';
 import { quantities, quota } from './fixtures.js';
 
@@ -15,10 +15,9 @@ const FIRST_SEED = Number(process.env['METE_SEED'] ?? 1);
 const RUNS = Number(process.env['METE_RUNS'] ?? 40);
 const STEPS = 60;
 const ROLES = ['a', 'b'];
-const KINDS = ['cpus', 'mem', 'gpus'];
 const MARGIN_MS = 10_000;
 
-const NO_LISTS = { keptOn: [], endedOn: [], avoided: [], failedOn: [], excluded: [] };
+const NO_LISTS = { endedOn: [], avoided: [], failedOn: [], excluded: [] };
 
 function withoutZeros(amounts) {
   return Object.fromEntries(Object.entries(amounts).filter(([, amount]) => amount > 0));
@@ -26,6 +25,8 @@ function withoutZeros(amounts) {
 
 class Play {
   nowMs = 1e6;
+  /** The instances of services that are in their backoff. */
+  restarts = [];
 
   constructor(seed, seen) {
     this.random = createRandom(seed);
@@ -54,19 +55,7 @@ class Play {
       this.allocator.updateQuota('b', quota({}, { cpus: 6 }));
     }
 
-    this.hasFramework = random.chance(0.4);
-    if (this.hasFramework) {
-      this.allocator.addFramework({ id: FRAMEWORK, roles: [FRAMEWORK], capabilities: ['GPU_RESOURCES'] });
-      this.reference.hasCompetitor = true;
-    }
-  }
-
-  /** The framework begins or ceases to want offers. */
-  switchFramework() {
-    const { allocator, reference } = this;
-    reference.hasCompetitor = !reference.hasCompetitor;
-    if (reference.hasCompetitor) allocator.reviveOffers(FRAMEWORK, [FRAMEWORK]);
-    else allocator.suppressOffers(FRAMEWORK, [FRAMEWORK]);
+    this.hasServices = random.chance(0.4);
   }
 
   submit() {
@@ -84,14 +73,21 @@ class Play {
         mem: random.pick([64, 64, 256]),
         gpus: Number(random.chance(0.15)),
       },
-      durationMs: random.chance(this.timedPart) ? random.pick([10_000, 30_000, 100_000]) : Infinity,
+      durationMs: random.chance(this.timedPart) ? random.pick([10_000, 30_000, 100_000, 7_200_000]) : Infinity,
       left,
       isGang,
-      isWhole: random.chance(0.15),
+      isWhole: !this.hasServices && random.chance(0.15),
+      isService: false,
+      places: [],
       together: isGang ? left : 1,
       maxPerAgent: left > 1 && random.chance(0.2) ? 1 : Infinity,
       agentId: random.chance(0.1) ? random.pick(reference.agents).id : undefined,
     };
+    if (this.hasServices && reference.jobs.filter(({ isService }) => isService).length < 3 && random.chance(0.2)) {
+      const single = { isGang: false, together: 1, left: Math.min(left, 2), durationMs: Infinity };
+      Object.assign(job, single, { isService: true, need: { ...job.need, cpus: random.pick([1, 2]) } });
+    }
+
     reference.jobs.push(job);
     this.state(job);
   }
@@ -120,7 +116,13 @@ class Play {
     this.allocator.queue.put(
       { frameworkId: role, role },
       request,
-      { ...fields, ...(job.isWhole ? whole : {}), isService: false, isLimited: false },
+      {
+        ...fields,
+        ...(job.isWhole ? whole : {}),
+        keptOn: job.places.map(({ id }) => id),
+        isService: job.isService,
+        isLimited: false,
+      },
       [],
     );
   }
@@ -130,18 +132,13 @@ class Play {
     const resources = Resources.fromScalars(
       withoutZeros(job.isWhole ? { ...agent.total, mem: job.need.mem } : job.need),
     );
-    if (job.role === FRAMEWORK) {
-      this.allocator.recoverResources(FRAMEWORK, agent.id, FRAMEWORK, resources);
-      this.reference.end(task);
-      return;
-    }
-
     const held = { frameworkId: job.role, role: job.role, agentId: agent.id, resources };
     this.allocator.queue.taskEnded(held, `j${job.serial}.0`, agent.id);
     this.allocator.moveEnd(held, endMs, Infinity);
     this.allocator.recoverResources(job.role, agent.id, job.role, resources);
 
     this.reference.end(task);
+    if (job.isService) this.restarts.push({ job, atMs: this.nowMs + this.random.pick([0, 10_000]) });
     this.state(job);
   }
 
@@ -150,37 +147,34 @@ class Play {
     this.nowMs += random.pick([1000, 3000, 8000]);
     for (const task of reference.tasks) if (task.realEndMs <= this.nowMs) this.end(task);
 
-    const waiting = reference.jobs.filter(({ left }) => left > 0);
+    const due = this.restarts.filter(({ atMs }) => atMs <= this.nowMs);
+    this.restarts = this.restarts.filter((restart) => !due.includes(restart));
+    for (const { job } of due) this.state(Object.assign(job, { left: job.left + 1 }));
+
+    const waiting = reference.jobs.filter(({ left, isService }) => left > 0 && !isService);
     for (let n = waiting.length < 12 ? random.whole(0, 2) : 0; n > 0; n--) this.submit();
     if (waiting.length > 0 && random.chance(0.08)) this.state(Object.assign(random.pick(waiting), { left: 0 }));
 
-    if (this.hasFramework && random.chance(0.1)) this.switchFramework();
-
     const { offers } = allocator.allocate(this.nowMs);
-    const all = reference.pass(this.nowMs);
-    const started = all.filter(({ job }) => job.role !== FRAMEWORK);
+    const started = reference.pass(this.nowMs);
     const offered = offers.flatMap(({ planned, agentId, resources }) => {
-      if (planned === undefined) return `${KINDS.map((kind) => resources.amount(kind)).join()} of ${agentId}`;
-
       const { need, isWhole } = reference.jobs[planned.serial - 1];
       const each = isWhole ? reference.agents.find(({ id }) => id === agentId).total.cpus : need.cpus;
       return Array(resources.amount('cpus') / each).fill(`${planned.request} on ${agentId}`);
     });
-    const expected = all.map(({ job, agent }) => {
-      return job.role === FRAMEWORK
-        ? `${KINDS.map((kind) => job.need[kind]).join()} of ${agent.id}`
-        : `j${job.serial} on ${agent.id}`;
-    });
+    const expected = started.map(({ job, agent }) => `j${job.serial} on ${agent.id}`);
     assert.deepEqual(offered.sort(), expected.sort(), place);
 
-    for (const task of all) task.realEndMs = Math.min(task.endMs, this.nowMs + random.whole(2000, 60_000));
+    for (const task of started) task.realEndMs = Math.min(task.endMs, this.nowMs + random.whole(2000, 60_000));
     for (const { job } of started) this.state(job);
     allocator.queue.checkInvariants();
     this.checkClaims(place);
 
     this.seen.starts += started.length;
-    this.seen.frameworkOffers += all.length - started.length;
-    this.seen.deferrals += Number(reference.isDeferred);
+    this.seen.restarts += due.length;
+    this.seen.loans += reference.claims.filter(
+      (claim) => claim.fromMs === Infinity && reference.lendsTo(claim, 1),
+    ).length;
     this.seen.gangs += started.filter(({ job }) => job.isGang).length;
     this.seen.whole += started.filter(({ job }) => job.isWhole).length;
   }
@@ -212,8 +206,8 @@ test(`the scheduler and its reference agree after every step of ${RUNS} random p
     promises: 0,
     quotaClaims: 0,
     otherClaims: 0,
-    frameworkOffers: 0,
-    deferrals: 0,
+    restarts: 0,
+    loans: 0,
   };
   for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
     const play = new Play(seed, seen);

@@ -1,35 +1,31 @@
 /**
- * A slow reference of the scheduler, written from docs/run/queue.md and docs/internals/scheduler.md. It imports nothing
- * of mete, and has no rows, lanes or caches: each turn looks at every job on every agent.
+ * The policy of docs/run/queue.md as a slow program; preemption.ts continues it. It imports nothing of mete, and keeps
+ * nothing between steps but agents, jobs, tasks and claims.
  *
- * It covers roles, priorities, users, durations, gangs, whole agents, `maxPerAgent`, constraints to one agent, quota
- * limits, and a framework in a role of its own. Steps must be an allocation interval apart, and no task may be late.
+ * It covers roles, priorities, users, durations, gangs, services, whole agents, `maxPerAgent`, constraints to one agent
+ * and quota limits. Steps must be an allocation interval apart, and no task may be late.
  */
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const LAST_MS = Number.MAX_VALUE;
 const KINDS = ['cpus', 'mem', 'gpus'];
 
-export const FRAMEWORK = 'framework';
-
 export class ReferenceScheduler {
-  /** `{ id, total }`, in the order of their addition. */
+  /** `{ id, total }`, in the order of their names. */
   agents = [];
-  /** `{ serial, role, user, priority, sinceMs, need, durationMs, left, together, maxPerAgent, agentId, isWhole }` */
+  /**
+   * `{ serial, role, user, priority, sinceMs, need, durationMs, left, together, maxPerAgent, agentId, isWhole,
+   * isService, places }`; `places` has the agent of each instance of a service that has ended.
+   */
   jobs = [];
-  /** `{ job, agent, endMs }` */
+  /** `{ job, agent, startMs, endMs }` */
   tasks = [];
-  /** `{ job, sinceMs, parts, fromMs, lacksQuota, isRevised }`; `parts` maps agents to numbers of tasks. */
+  /** `{ job, sinceMs, parts, fromMs, lacksQuota, waitsForUnknownEnd }`; `parts` maps agents to numbers of tasks. */
   claims = [];
   /** The limit of cpus, by role. */
   limits = new Map();
-  /** Whether the framework wants offers. What it holds are tasks of the role `framework`, without an end. */
-  hasCompetitor = false;
-  /** Until when a role gets no promise. */
-  cooldowns = new Map();
+  /** When a task of a user last started or ended. */
   servedMs = new Map();
-  /** The agents on which a claim has ended in this round. */
-  closed = new Set();
   nowMs = 0;
 
   constructor(doublingMs) {
@@ -37,54 +33,23 @@ export class ReferenceScheduler {
   }
 
   end(task) {
+    const { job, agent } = task;
     this.tasks = this.tasks.filter((one) => one !== task);
-    this.servedMs.set(userOf(task.job), this.nowMs);
+    if (job.isService) job.places.push(agent);
+    else this.servedMs.set(userOf(job), this.nowMs);
   }
 
-  /** The tasks that start at this time, and the offers to the framework. */
+  /** Goes through the waiting jobs, and again as long as that costs a claim something. Returns the tasks that start. */
   pass(nowMs) {
     this.nowMs = nowMs;
-    for (const claim of this.claims) if (claim.job.left === 0) this.endClaim(claim);
-    for (const claim of this.claims) claim.isRevised = false;
+    this.claims = this.claims.filter(({ job }) => job.left > 0);
+    const restarting = this.jobs.filter(({ places }) => places.length > 0);
 
-    const before = this.tasks.length;
-    this.isDeferred = false;
-    this.rounds(true);
-    if (this.hasCompetitor) this.offerTheRest();
-    if (this.isDeferred) this.rounds(false);
-    return this.tasks.slice(before);
-  }
+    let losers = [...this.chooseAgain(() => true), ...this.walk(restarting)];
+    while (losers.length > 0)
+      losers = [...this.chooseAgain((claim) => !this.hasEnough(claim)), ...this.walk(restarting)];
 
-  rounds(isFirst) {
-    do this.reviseClaims();
-    while (this.round(isFirst) && !(isFirst && this.isDeferred));
-  }
-
-  // The framework
-
-  offerTheRest() {
-    const anyTask = { role: FRAMEWORK, durationMs: Infinity };
-    for (const agent of this.agents) {
-      const amounts = KINDS.map((kind) => [kind, this.freeOn(agent, kind) - this.keptFrom(anyTask, agent, kind)]);
-      const need = Object.fromEntries(amounts);
-      if (need.cpus > 0 || need.mem > 0) this.tasks.push({ job: { ...anyTask, need }, agent, endMs: Infinity });
-    }
-  }
-
-  /** How far the framework would be behind the role of a job after these tasks; 0 if it is ahead now. */
-  deficitAfter(job, tasks, { shares }) {
-    const lead = shares.get(job.role) - this.shareOf(this.tasks.filter((task) => task.job.role === FRAMEWORK));
-    return this.hasCompetitor && lead >= 0 ? lead + this.shareOf(tasks) : 0;
-  }
-
-  leavesTooLittle(job, tasks, state) {
-    const deficit = this.deficitAfter(job, tasks, state);
-    const isShort = (kind) => {
-      const taken = sum(tasks, ({ agent }) => needOn(job, agent, kind));
-      const owed = deficit * sum(this.agents, ({ total }) => total[kind]);
-      return taken + owed > sum(this.agents, (agent) => this.freeOn(agent, kind));
-    };
-    return deficit > 0 && KINDS.some((kind) => (job.need[kind] > 0 || job.isWhole) && isShort(kind));
+    return this.tasks.filter(({ startMs }) => startMs === nowMs);
   }
 
   // Order
@@ -96,7 +61,7 @@ export class ReferenceScheduler {
       const seconds = (durationMs === Infinity ? DAY_MS : durationMs) / 1000;
       return sinceMs + Math.round(this.doublingMs * (Math.log2(1 + seconds) + 0.75 * Math.log2(cpus)));
     };
-    const own = this.jobs.filter((other) => other.left > 0 && tierOf(other) === tierOf(job));
+    const own = this.jobs.filter((other) => other.left > 0 && queueKeyOf(other) === queueKeyOf(job));
     own.sort((a, b) => turnMs(a) - turnMs(b) || a.serial - b.serial);
 
     const headOf = (one) =>
@@ -114,160 +79,136 @@ export class ReferenceScheduler {
     );
   }
 
-  /** One round through the order. Returns whether another one follows. */
-  round(isFirst) {
+  shares() {
     const shares = new Map();
     for (const job of this.jobs) {
-      shares.set(job.role, this.shareOf(this.tasks.filter((task) => task.job.role === job.role)));
-      shares.set(userOf(job), this.shareOf(this.tasks.filter((task) => userOf(task.job) === userOf(job))));
+      const ofRole = this.tasks.filter((task) => task.job.role === job.role);
+      shares.set(job.role, this.shareOf(ofRole));
+      shares.set(userOf(job), this.shareOf(ofRole.filter((task) => task.job.user === job.user && !task.job.isService)));
     }
-
-    const state = { shares, done: new Set(), passedLines: new Set(), passed: [], waiting: [], started: [] };
-    Object.assign(state, { isFirst, deferredRoles: new Set() });
-    this.closed = new Set();
-    for (let job = this.nextTurn(state); job !== undefined; job = this.nextTurn(state)) this.take(job, state);
-    this.claimFor(
-      state,
-      (job) => this.hasCompetitor && this.isProtected(job, job) && this.deficitAfter(job, [], state) === 0,
-    );
-
-    for (const job of state.started) {
-      this.servedMs.set(userOf(job), this.nowMs);
-      job.servedUntilMs = this.nowMs + job.durationMs;
-    }
-    return state.isReopened === true || this.claims.some(({ isRevised }) => !isRevised);
+    return shares;
   }
 
-  isFirstInLine(job, { passedLines }) {
-    const claim = this.claims.find((one) => lineOf(one.job) === lineOf(job));
-    return !passedLines.has(lineOf(job)) && (claim === undefined ? this.mayClaim(job) : claim.job === job);
-  }
-
-  /** Each user's next job that fits or is first in its line; of these the first by role, tier and user. */
-  nextTurn(state) {
-    const { shares, done } = state;
-    state.next ??= new Map();
-    for (const job of this.jobs) {
-      if (state.next.has(tierOf(job))) continue;
-
-      const needsTurn = (one) => {
-        if (!done.has(one) && !this.isFirstInLine(one, state) && this.place(one) === null) done.add(one);
-        return !done.has(one);
-      };
-      state.next.set(tierOf(job), this.queueOf(job).find(needsTurn));
-    }
-
+  /** Yields jobs by role, tier, user and job, as long as any `matters`. The caller raises the shares. */
+  *order(shares, matters) {
     const waitsSinceMs = (job) => Math.max(job.sinceMs, this.servedMs.get(userOf(job)) ?? 0);
     const byWait = (a, b) => waitsSinceMs(a) - waitsSinceMs(b) || a.serial - b.serial;
-    const jobs = [...state.next.values()].filter((job) => job !== undefined && !state.deferredRoles.has(job.role));
-    jobs.sort((a, b) => b.priority - a.priority || shares.get(userOf(a)) - shares.get(userOf(b)) || byWait(a, b));
+    const queues = new Map(this.jobs.filter(({ left }) => left > 0).map((job) => [queueKeyOf(job), job]));
+    const next = new Map([...queues].map(([key, job]) => [key, this.queueOf(job).find(matters)]));
 
-    const firsts = jobs.filter((job) => jobs.find(({ role }) => role === job.role) === job);
-    const [first] = firsts.sort((a, b) => shares.get(a.role) - shares.get(b.role) || byWait(a, b));
-    if (first !== undefined) state.next.delete(tierOf(first));
-    return first;
+    for (;;) {
+      const jobs = [...next.values()].filter((job) => job !== undefined);
+      jobs.sort((a, b) => tierOf(b) - tierOf(a) || shares.get(userOf(a)) - shares.get(userOf(b)) || byWait(a, b));
+
+      const firsts = jobs.filter((job) => jobs.find(({ role }) => role === job.role) === job);
+      const [first] = firsts.sort((a, b) => shares.get(a.role) - shares.get(b.role) || byWait(a, b));
+      if (first === undefined) return;
+
+      yield first;
+      next.set(queueKeyOf(first), this.queueOf(first).find(matters));
+    }
   }
 
   // Starts
 
-  take(job, state) {
-    const placed = this.place(job);
-    if (placed === null) {
-      state.done.add(job);
-      if (this.isFirstInLine(job, state)) this.passOver(job, state);
-      return;
-    }
+  /**
+   * A job that fits starts, and one that does not is passed over. Returns the losses of claims, `{ job, agents }`. Agents
+   * that a claim gives up are left to the next walk, so that they go to the first jobs in the order.
+   */
+  walk(restarting) {
+    for (const claim of this.claims) this.lookAhead(claim);
 
-    const endMs = this.nowMs + job.durationMs;
-    const tasks = [...placed].flatMap(([agent, count]) => Array.from({ length: count }, () => ({ job, agent, endMs })));
-    if (state.isFirst && this.claimOf(job) === undefined && this.leavesTooLittle(job, tasks, state)) {
-      this.isDeferred = true;
-      state.deferredRoles.add(job.role);
-      return;
-    }
-
-    const isOvertaken = (other) => {
-      if (this.claimOf(job) === undefined ? !this.isProtected(other, job) : !outranks(other, job)) return false;
-
-      const lacksGpu = (agent) => job.need.gpus === 0 && !job.isWhole && this.freeOn(agent, 'gpus') < other.need.gpus;
-      return (
-        (other.role === job.role && this.lacksQuota(other)) ||
-        [...placed.keys()].some((agent) => this.roomOn(other, agent) > 0 && !lacksGpu(agent))
+    const shares = this.shares();
+    const before = this.tasks.length;
+    const losses = [];
+    const passed = [];
+    const place = (job) =>
+      this.place(
+        job,
+        losses.flatMap(({ agents }) => agents),
       );
-    };
-    if (this.claimFor(state, isOvertaken)) return;
+    const unclaimed = () => passed.map(({ job }) => job).filter((job) => this.claimOf(job) === undefined);
 
-    const isAhead = this.deficitAfter(job, tasks, state) > 0;
-    this.tasks.push(...tasks);
-    for (const agent of placed.keys()) {
-      if (!this.claims.some((other) => outranks(job, other.job) && other.parts.has(agent))) continue;
+    for (const job of this.order(shares, (one) => this.standsForLine(one, passed) || place(one) !== null)) {
+      const placed = place(job);
+      if (placed === null) {
+        if (!this.standsForLine(job, passed)) continue;
 
-      state.isReopened = true;
-      if (job.need.gpus > 0 || job.isWhole) this.closed.add(agent);
-    }
-    job.left -= job.together;
-    state.started.push(job);
-    for (const key of [job.role, userOf(job)]) state.shares.set(key, state.shares.get(key) + this.shareOf(tasks));
-
-    const claim = this.claimOf(job);
-    if (claim === undefined) return;
-
-    if (isAhead) this.cooldowns.set(job.role, 2 * this.nowMs - claim.sinceMs);
-    for (const agent of claim.parts.keys()) this.closed.add(agent);
-    state.isReopened = true;
-    this.endClaim(claim);
-    for (const other of this.jobs) if (tierOf(other) === tierOf(job)) state.done.delete(other);
-  }
-
-  passOver(job, state) {
-    const { shares, waiting } = state;
-    const own = { job, role: shares.get(job.role), user: shares.get(userOf(job)) };
-    const isBehind = waiting.some(
-      (other) =>
-        other.role < own.role ||
-        (other.job.role === job.role && other.job.priority === job.priority && other.user < own.user),
-    );
-    waiting.push(own);
-    state.passedLines.add(lineOf(job));
-    if (this.claimOf(job) !== undefined) return;
-
-    const isRunning = !job.isGang && (job.servedUntilMs ?? 0) > this.nowMs;
-    const claim = this.newClaim(job);
-    const mayPromise = (this.cooldowns.get(job.role) ?? 0) <= this.nowMs;
-    if (mayPromise && !isBehind && !isRunning && this.choose(claim).fromMs < Infinity) {
-      this.claimFor(state, (other) => this.isProtected(other, job));
-
-      const choice = this.choose(claim);
-      if (choice.fromMs < Infinity) {
-        this.addClaim(claim);
-        this.apply(claim, choice);
-        return;
+        const standing = { job, role: shares.get(job.role), user: shares.get(userOf(job)) };
+        if (!passed.some((other) => hasSmallerShare(other, standing))) losses.push(...this.promise(job, unclaimed()));
+        passed.push(standing);
+        continue;
       }
+
+      const hasHadTurn = this.claimOf(job) !== undefined || restarting.includes(job);
+      const claims = this.claims.length;
+      for (const other of unclaimed()) {
+        const isDue = hasHadTurn ? outranks(other, job) : this.mustNotBeOvertaken(other, job);
+        if (isDue && this.waitsFor(other, job, placed)) losses.push(...this.claim(other));
+      }
+      if (this.claims.length === claims) losses.push(...this.start(job, placed, shares));
     }
-    state.passed.push(job);
+
+    for (const { job, endMs } of this.tasks.slice(before)) {
+      this.servedMs.set(userOf(job), this.nowMs);
+      job.servedUntilMs = endMs;
+    }
+    return losses;
   }
 
-  isProtected(job, later) {
+  /** A user has one claim for the jobs of a tier that need the same agents: for the first that does not fit. */
+  standsForLine(job, passed) {
+    const isOfLine = (one) => lineOf(one.job) === lineOf(job);
+    const claim = this.claims.find(isOfLine);
+    return !passed.some(isOfLine) && (claim === undefined ? this.couldEverStart(job) : claim.job === job);
+  }
+
+  mustNotBeOvertaken(job, later) {
     return outranks(job, later) || this.nowMs - job.sinceMs >= 10_000;
   }
 
-  claimFor(state, isChosen) {
-    const { length } = state.passed;
-    state.passed = state.passed.filter((job) => {
-      if (!isChosen(job)) return true;
+  /** Whether a job waits for the quota or agents that a later one would take. One that lacks a GPU waits for no cpus. */
+  waitsFor(job, later, placed) {
+    if (job.role === later.role && this.lacksQuota(job)) return true;
 
-      const claim = this.newClaim(job);
-      this.addClaim(claim);
-      this.apply(claim, this.choose(claim));
-      return false;
-    });
-    return state.passed.length < length;
+    const lacksGpu = (agent) => later.need.gpus === 0 && !later.isWhole && this.freeOn(agent, 'gpus') < job.need.gpus;
+    return [...placed.keys()].some((agent) => this.roomOn(job, agent) > 0 && !lacksGpu(agent));
+  }
+
+  /** Returns the losses of claims: of the job's own, of its place if it starts elsewhere, and of lower tiers. */
+  start(job, placed, shares) {
+    const times = { startMs: this.nowMs, endMs: this.nowMs + job.durationMs };
+    const tasks = [...placed].flatMap(([agent, length]) => Array.from({ length }, () => ({ job, agent, ...times })));
+    this.tasks.push(...tasks);
+    job.left -= job.together;
+    for (const key of job.isService ? [job.role] : [job.role, userOf(job)])
+      shares.set(key, shares.get(key) + this.shareOf(tasks));
+
+    const losses = [];
+    for (const { job: owner, parts } of this.claims) {
+      const taken = [...placed.keys()].filter((agent) => parts.has(agent) && outranks(job, owner));
+      if (owner === job) losses.push({ job, agents: [...parts.keys()] });
+      else if (taken.length > 0) losses.push({ job: owner, agents: job.need.gpus > 0 || job.isWhole ? taken : [] });
+    }
+    this.claims = this.claims.filter((claim) => claim.job !== job);
+
+    const used = job.places.splice(Math.max(0, job.places.indexOf(tasks[0].agent)), 1);
+    return used.every((agent) => placed.has(agent)) ? losses : [...losses, { job, agents: used }];
   }
 
   // Agents
 
   get rankedAgents() {
-    return this.agents.toSorted((a, b) => a.total.gpus - b.total.gpus || a.total.cpus - b.total.cpus);
+    const scarcity = ({ total }) =>
+      sum(KINDS, (kind) => total[kind] / (sum(this.agents, (one) => one.total[kind]) || 1));
+    return this.agents.toSorted(
+      (a, b) => Math.sign(a.total.gpus) - Math.sign(b.total.gpus) || scarcity(a) - scarcity(b),
+    );
+  }
+
+  /** An instance counts as a service once it runs, which is after the pass that starts it. */
+  get services() {
+    return this.tasks.filter(({ job, startMs }) => job.isService && startMs < this.nowMs);
   }
 
   /** What is free by a time, if the tasks that end by then have. */
@@ -280,35 +221,63 @@ export class ReferenceScheduler {
     if ((job.agentId ?? agent.id) !== agent.id || (job.isWhole && agent.total.cpus > this.limitOf(job))) return 0;
 
     const own = this.tasks.filter((task) => task.agent === agent && task.job === job).length;
-    return Math.min(job.maxPerAgent - own, Math.floor(tasksIn(job, agent, (kind) => agent.total[kind])));
+    const besideServices = (kind) =>
+      agent.total[kind] - sum(this.services, (task) => (task.agent === agent ? task.job.need[kind] : 0));
+    return Math.min(job.maxPerAgent - own, Math.floor(tasksIn(job, agent, besideServices)));
   }
 
-  /** What the claim on an agent keeps from a job. */
-  keptFrom(job, agent, kind) {
+  /** Who keeps how much of what is free: places come before the claim, unless that has a higher tier. */
+  keepersOn(agent, kind) {
     const claim = this.claims.find(({ parts }) => parts.has(agent));
-    if (claim === undefined || claim.job === job || outranks(job, claim.job)) return 0;
+    const places = this.jobs
+      .filter(({ isService }) => isService)
+      .flatMap((job) => job.places.filter((one) => one === agent).map(() => ({ job, wanted: job.need[kind] })));
+    const lower = places.filter(({ job }) => claim !== undefined && outranks(claim.job, job));
+    const own = claim === undefined ? [] : [{ job: claim.job, claim, wanted: this.wantedBy(claim, agent, kind) }];
 
-    const { fromMs, parts, job: owner } = claim;
-    const free = this.freeOn(agent, kind);
-    const needed = parts.get(agent) * needOn(owner, agent, kind);
-    if (fromMs < Infinity)
-      return this.nowMs + job.durationMs <= fromMs
-        ? 0
-        : Math.max(0, Math.min(free, needed - (this.freeOn(agent, kind, fromMs) - free)));
+    let free = this.freeOn(agent, kind);
+    return [...places.filter((one) => !lower.includes(one)), ...own, ...lower].map((keeper) => {
+      const kept = Math.max(0, Math.min(free, keeper.wanted));
+      free -= kept;
+      return { ...keeper, kept };
+    });
+  }
 
-    if (this.lendsTo(claim, job.durationMs)) return 0;
+  /** What a claim needs beyond the resources that become free by its time. */
+  wantedBy({ job, parts, fromMs }, agent, kind) {
+    const needed = parts.get(agent) * needOn(job, agent, kind);
+    if (fromMs < Infinity) return needed - (this.freeOn(agent, kind, fromMs) - this.freeOn(agent, kind));
 
-    const lacksGpu = this.freeOn(agent, 'gpus', LAST_MS) < parts.get(agent) * owner.need.gpus;
-    return lacksGpu && kind !== 'gpus' ? 0 : Math.min(free, needed);
+    const lacksGpu = this.freeOn(agent, 'gpus', LAST_MS) < parts.get(agent) * job.need.gpus;
+    return lacksGpu && kind !== 'gpus' ? 0 : needed;
+  }
+
+  /** What places keep from a job, and the claim if it `binds`. */
+  keptFrom(job, agent, kind, binds = (claim) => !this.lendsTo(claim, job.durationMs)) {
+    if (!this.jobs.some(({ places }) => places.includes(agent)) && !this.claims.some(binds)) return 0;
+
+    const others = this.keepersOn(agent, kind).filter((keeper) => keeper.job !== job && !outranks(job, keeper.job));
+    return sum(others, ({ claim, kept }) => (claim === undefined || binds(claim) ? kept : 0));
+  }
+
+  /** How many tasks of a job fit by a time, beside the places of services; not rounded. */
+  tasksBy(job, agent, ms) {
+    return tasksIn(job, agent, (kind) => this.freeOn(agent, kind, ms) - this.keptFrom(job, agent, kind, () => false));
   }
 
   /** The agents of the next start, with their numbers of tasks; null if it does not fit. */
-  place(job) {
+  place(job, except) {
     if (this.lacksQuota(job)) return null;
 
     const room = this.quotaRoom(job);
-    const open = this.rankedAgents.filter((one) => !this.closed.has(one) && needOn(job, one, 'cpus') <= room);
-    const attempts = [open, bySize(open)].map((agents) => this.placeOn(job, agents));
+    const open = this.rankedAgents.filter((one) => !except.includes(one) && needOn(job, one, 'cpus') <= room);
+    if (job.isService) {
+      const instances = (agent) => this.tasks.filter((task) => task.job === job && task.agent === agent).length;
+      const own = job.places.find((agent) => open.includes(agent) && this.placeOn(job, [agent]) !== null);
+      open.sort((a, b) => instances(a) - instances(b) || Number(b === own) - Number(a === own));
+    }
+
+    const attempts = (job.isWhole ? [open, bySize(open)] : [open]).map((agents) => this.placeOn(job, agents));
     return attempts.find((placed) => placed !== null && cpusOn(job, placed) <= room) ?? null;
   }
 
@@ -316,6 +285,8 @@ export class ReferenceScheduler {
     const placed = new Map();
     let left = job.together;
     for (const agent of agents) {
+      if (left === 0 || this.freeOn(agent, 'cpus') < job.need.cpus) continue;
+
       const fitting = Math.floor(
         tasksIn(job, agent, (kind) => this.freeOn(agent, kind) - this.keptFrom(job, agent, kind)),
       );
@@ -345,7 +316,7 @@ export class ReferenceScheduler {
   }
 
   quotaRoom(job) {
-    const claims = this.claimOf(job)?.fromMs <= this.nowMs ? [] : this.claimsOnQuota(job, this.nowMs + job.durationMs);
+    const claims = this.claimOf(job)?.fromMs <= this.nowMs ? [] : this.claimsOnQuota(job, job.durationMs);
     return this.belowLimit(job, claims);
   }
 
@@ -353,13 +324,13 @@ export class ReferenceScheduler {
     return this.quotaRoom(job) < this.leastCpus(job);
   }
 
-  claimsOnQuota(job, endMs) {
+  claimsOnQuota(job, durationMs) {
     const own = this.claimOf(job);
     return this.claims.filter((claim, at) => {
       if (claim === own || claim.job.role !== job.role || outranks(job, claim.job)) return false;
-      if (claim.fromMs < Infinity) return endMs > claim.fromMs;
+      if (this.lendsTo(claim, durationMs)) return false;
+      if (claim.fromMs < Infinity) return true;
 
-      if (this.lendsTo(claim, endMs - this.nowMs)) return false;
       return claim.lacksQuota && (own === undefined || (own.fromMs === Infinity && at < this.claims.indexOf(own)));
     });
   }
@@ -371,76 +342,97 @@ export class ReferenceScheduler {
   }
 
   quotaStartMs({ job, fromMs }, cpus) {
-    const beside = (claims) => this.moments.find((ms) => this.belowLimit(job, claims, ms) >= cpus) ?? Infinity;
+    const beside = (claims) => momentsOf(this.tasks).find((ms) => this.belowLimit(job, claims, ms) >= cpus) ?? Infinity;
     const startMs = beside(this.claimsOnQuota(job, Infinity));
     return startMs <= fromMs ? startMs : Math.max(fromMs, beside([]));
   }
 
   // Claims
 
-  /** Now, as 0, and the known ends. */
-  get moments() {
-    return [0, ...this.tasks.map(({ endMs }) => endMs).filter(Number.isFinite)].sort((a, b) => a - b);
-  }
-
   claimOf(job) {
     return this.claims.find((claim) => claim.job === job);
   }
 
-  lendsTo({ job, parts, lacksQuota }, durationMs) {
+  /** A job may use claimed resources if it ends in time, or is short while the claim waits for an unknown end. */
+  lendsTo({ job, fromMs, waitsForUnknownEnd }, durationMs) {
+    if (fromMs < Infinity) return this.nowMs + durationMs <= fromMs;
+    return waitsForUnknownEnd && durationMs <= HOUR_MS && !job.isService;
+  }
+
+  /** Notes whether a claim lacks agents or quota even when all tasks with a duration have ended. */
+  lookAhead(claim) {
+    const { job, parts, lacksQuota } = claim;
     const blocked = [...parts].filter(
       ([agent, count]) => tasksIn(job, agent, (kind) => this.freeOn(agent, kind, LAST_MS)) < count,
     );
     const lacksAgents = blocked.length > 0 && (job.together > 1 || blocked.length === parts.size);
-    return (
-      durationMs <= HOUR_MS && (lacksAgents || (lacksQuota && this.belowLimit(job, [], LAST_MS) < this.leastCpus(job)))
-    );
+    claim.waitsForUnknownEnd = lacksAgents || (lacksQuota && this.belowLimit(job, [], LAST_MS) < this.leastCpus(job));
   }
 
-  mayClaim(job) {
-    const fitsLimit = this.leastCpus(job) <= this.limitOf(job);
+  couldEverStart(job) {
+    const ofServices = sum(this.services, (task) => (task.job.role === job.role ? task.job.need.cpus : 0));
+    const fitsLimit = this.leastCpus(job) + ofServices <= this.limitOf(job);
     return fitsLimit && sum(this.agents, (agent) => this.roomOn(job, agent)) >= job.together;
   }
 
   newClaim(job) {
-    return { job, sinceMs: this.nowMs, parts: new Map(), fromMs: Infinity, lacksQuota: false, isRevised: false };
+    return { job, sinceMs: this.nowMs, parts: new Map(), fromMs: Infinity, lacksQuota: false };
   }
 
-  addClaim(claim) {
-    const ageOf = ({ job, sinceMs }) => (job.servedUntilMs === undefined ? job.sinceMs : sinceMs);
+  /** Gives a job a claim, and returns the losses of others. Claims are in the order of their jobs' ages. */
+  claim(job, choice) {
+    const claim = this.newClaim(job);
+    const ageOf = (one) => (one.job.servedUntilMs === undefined ? one.job.sinceMs : one.sinceMs);
     const isLater = (other) => ageOf(other) > ageOf(claim);
     this.claims = [...this.claims.filter((other) => !isLater(other)), claim, ...this.claims.filter(isLater)];
+    return this.move(claim, choice ?? this.choose(claim));
   }
 
-  endClaim(claim) {
-    this.claims = this.claims.filter((other) => other !== claim);
-    for (const other of this.claims) if (other.parts.size === 0) other.isRevised = false;
+  /** Gives a job a claim if its start is known. The `earlier` jobs that it must not overtake choose first. */
+  promise(job, earlier) {
+    const isRunningArray = !job.isGang && (job.servedUntilMs ?? 0) > this.nowMs;
+    const choice = () => this.choose(this.newClaim(job));
+    if (this.claimOf(job) !== undefined || isRunningArray || choice().fromMs === Infinity) return [];
+
+    const losses = earlier.filter((other) => this.mustNotBeOvertaken(other, job)).flatMap((other) => this.claim(other));
+    return choice().fromMs === Infinity ? losses : [...losses, ...this.claim(job, choice())];
   }
 
-  /** Whether a start of a higher tier has taken what a claim needs. */
-  isBroken({ job, parts, fromMs }) {
-    const roomBy = (agent) =>
-      fromMs === Infinity ? Infinity : tasksIn(job, agent, (kind) => this.freeOn(agent, kind, fromMs));
-    return [...parts].some(([agent, count]) => Math.min(roomBy(agent), this.roomOn(job, agent)) < count);
+  /** Whether a claim has agents that will have room for it by its time. */
+  hasEnough({ job, parts, fromMs }) {
+    const roomBy = (agent) => (fromMs === Infinity ? Infinity : this.tasksBy(job, agent, fromMs));
+    return (
+      parts.size > 0 && [...parts].every(([agent, count]) => Math.min(roomBy(agent), this.roomOn(job, agent)) >= count)
+    );
   }
 
-  reviseClaims() {
-    for (const claim of this.claims) {
-      if (claim.isRevised && !this.isBroken(claim)) continue;
+  /** Lets claims choose their agents, the oldest first. Returns those whose choice a later one has upset. */
+  chooseAgain(isDue) {
+    return this.claims.flatMap((claim) => {
+      if (!isDue(claim)) return [];
 
-      if (this.mayClaim(claim.job)) this.apply(claim, this.choose(claim));
-      else this.endClaim(claim);
-    }
+      const earlier = this.claims.slice(0, this.claims.indexOf(claim));
+      if (!this.couldEverStart(claim.job)) {
+        this.claims = this.claims.filter((other) => other !== claim);
+        return earlier.filter(({ parts }) => parts.size === 0);
+      }
+
+      const losses = this.move(claim, this.choose(claim));
+      return earlier.filter(({ job }) => losses.some((loss) => loss.job === job));
+    });
   }
 
-  apply(claim, choice) {
-    Object.assign(claim, choice, { isRevised: true });
-    for (const other of this.claims) {
-      if (other === claim || ![...other.parts.keys()].some((agent) => claim.parts.has(agent))) continue;
+  /** An agent has one claim at a time. A claim that loses one agent gives up all; these losses are returned. */
+  move(claim, choice) {
+    Object.assign(claim, choice);
+    this.lookAhead(claim);
+    return this.claims.flatMap((other) => {
+      const agents = [...other.parts.keys()];
+      if (other === claim || !agents.some((agent) => claim.parts.has(agent))) return [];
 
-      for (const agent of other.parts.keys()) this.closed.add(agent);
-      Object.assign(other, { parts: new Map(), fromMs: Infinity, isRevised: false });
-    }
+      Object.assign(other, { parts: new Map(), fromMs: Infinity });
+      return [{ job: other.job, agents }];
+    });
   }
 
   /** The agents that a claim may have: not those of other claims, nor those that earlier claims still wait for. */
@@ -468,10 +460,11 @@ export class ReferenceScheduler {
 
     // One slot for each task that an agent could run, with the time from which it fits.
     const slots = agents.flatMap((agent, rank) => {
+      const moments = momentsOf(this.tasks.filter((task) => task.agent === agent));
       const most = Math.min(job.together, this.roomOn(job, agent));
-      const tasksBy = (ms) => tasksIn(job, agent, (kind) => this.freeOn(agent, kind, ms));
+      const tasksBy = (ms) => this.tasksBy(job, agent, ms);
       return Array.from({ length: most }, (_, before) => {
-        const startMs = this.moments.find((ms) => tasksBy(ms) >= before + 1) ?? Infinity;
+        const startMs = moments.find((ms) => tasksBy(ms) >= before + 1) ?? Infinity;
         const missing = startMs === Infinity ? 1 - Math.min(1, tasksBy(LAST_MS) / most) : 0;
         return { agent, rank, startMs, missing, isOwn: Number(claim.parts.has(agent)) };
       });
@@ -505,6 +498,11 @@ export class ReferenceScheduler {
 
 function sum(items, valueOf) {
   return items.reduce((total, item) => total + valueOf(item), 0);
+}
+
+/** Now, as 0, and the known ends of these tasks. */
+function momentsOf(tasks) {
+  return [0, ...tasks.map(({ endMs }) => endMs).filter(Number.isFinite)].sort((a, b) => a - b);
 }
 
 function compare(a, b) {
@@ -541,19 +539,30 @@ function userOf({ role, user }) {
   return `${role} ${user}`;
 }
 
-function tierOf(job) {
-  return `${userOf(job)} ${job.priority}`;
+function tierOf({ priority, isService }) {
+  return 2 * priority + Number(isService);
+}
+
+function queueKeyOf(job) {
+  return `${userOf(job)} ${tierOf(job)}`;
+}
+
+/** Of two jobs with the shares of their role and user. */
+function hasSmallerShare(a, b) {
+  return a.role < b.role || (a.job.role === b.job.role && tierOf(a.job) === tierOf(b.job) && a.user < b.user);
 }
 
 function lineOf(job) {
-  return `${tierOf(job)} ${job.agentId} ${job.need.gpus > 0}`;
+  return `${queueKeyOf(job)} ${job.agentId} ${job.need.gpus > 0}`;
 }
 
 function areEqual(a, b) {
   const shapeOf = (job) => JSON.stringify([lineOf(job), job.need, job.durationMs, job.together, job.isWhole]);
-  return a === b || (a.maxPerAgent === Infinity && b.maxPerAgent === Infinity && shapeOf(a) === shapeOf(b));
+  return (
+    a === b || (!a.isService && a.maxPerAgent === Infinity && b.maxPerAgent === Infinity && shapeOf(a) === shapeOf(b))
+  );
 }
 
 function outranks(a, b) {
-  return a.role === b.role && a.priority > b.priority;
+  return a.role === b.role && tierOf(a) > tierOf(b);
 }

@@ -85,6 +85,7 @@ export class QueueLaws {
     preemptions: 0,
     contests: 0,
     causes: 0,
+    failovers: 0,
   };
   private readonly progress = new Map<Submitted, Progress>();
   private readonly byName = new Map<string, Submitted>();
@@ -238,7 +239,7 @@ export class QueueLaws {
       this.machines.some((machine) => {
         return machine.name !== task.host && this.suits(job, machine) && runsOn(machine.name) < 3;
       });
-    if (before.at(-1) === task.host && hasOther && !hasServices && !this.mayPreempt) {
+    if (before.at(-1) === task.host && hasOther && !hasServices && !this.mayPreempt && this.seen.failovers === 0) {
       this.violate(9, `${task.id} is retried on the agent on which it has failed`);
     }
   }

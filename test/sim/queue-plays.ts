@@ -1,6 +1,7 @@
 /**
  * Random plays of the queue on a cluster that is too small: many users, shapes and priorities, with stops, changes of
- * priority, impossible jobs, and an array that never ends. queue-laws.ts judges them.
+ * priority, impossible jobs, an array that never ends, and a restart of the master.
+ * queue-laws.ts judges them.
  */
 import { JobCluster } from '../../bench/jobs/submissions/job-cluster.js';
 import { createRandom, type Random } from '../../src/base/random.js';
@@ -15,6 +16,7 @@ import type { Message } from '../../src/protocol/messages/messages.js';
 import { Network } from '../../src/sim/cluster/network.js';
 import { createWorld } from '../../src/sim/cluster/world.js';
 import { type Machine, QueueLaws, type QueuePlay, type Running, type Submitted } from './queue-laws.js';
+import { REAL_SETTINGS } from './real-settings.js';
 import { playShares } from './share-plays.js';
 
 const { factory: engine } = chooseEngine('typescript');
@@ -70,6 +72,9 @@ class Play {
   private asked: Submitted | null | undefined;
   /** An agent that was started; the checker counts on it from this time on. */
   private joining: { readonly machine: Machine; readonly dueMs: number } | null = null;
+  /** The step in which the master restarts; -1: none. Its agents are back within a second, in any order. */
+  private readonly restartStep: number;
+  private readonly hostnames = new Map<string, string>();
 
   constructor(
     private readonly random: Random,
@@ -80,16 +85,19 @@ class Play {
     const [durations, priorities, roles, services] = [0.35, 0.6, 0.3, 0.3].map((odds) => random.chance(odds));
     const preemption = priorities! && random.chance(0.3);
     this.has = { durations: durations!, priorities: priorities!, roles: roles!, services: services!, preemption };
+    this.restartStep = durations! && !services && seed % 2 === 1 ? 10 + (seed % 29) : -1;
     this.machines = Array.from({ length: random.whole(1, 3) }, (_, at) => {
       return { name: `a${at}`, cpus: random.pick([2, 4, 4, 8]), gpus: at === 0 ? 1 : 0 };
     });
-    const times = { waitMs: 4000, noticeMs: 1000, gracePeriodMs: 1000 };
+
+    // The default times are longer than most tasks of a play, so two of three plays have shorter ones.
+    const times = seed % 3 === 2 ? {} : { waitMs: 4000, noticeMs: 1000, gracePeriodMs: 1000 };
     this.cluster = new JobCluster({
       world,
       engine,
       seed,
       network: new Network({ world, delayMs: () => 1, timeoutMs: () => 5000, deliveredOnBreak: () => 0 }),
-      master: { reofferIntervalMs: 5, ...(preemption ? { preemption: { ...PREEMPTION_DEFAULTS, ...times } } : {}) },
+      master: { ...REAL_SETTINGS, ...(preemption ? { preemption: { ...PREEMPTION_DEFAULTS, ...times } } : {}) },
       storeMs: () => 2,
       executorFate: () => ({ startMs: 5, bootMs: 5, outcome: 'runs' }),
       jobAnswered: () => undefined,
@@ -154,6 +162,13 @@ class Play {
     this.cluster.callJobs({ type: 'APPLY', spec: specOf(job) });
   }
 
+  private restartMaster(): void {
+    this.log?.('restart the master');
+    this.cluster.masters.crash('master');
+    this.cluster.masters.start('master');
+    this.laws.seen.failovers++;
+  }
+
   private stop(job: Submitted): void {
     job.stoppedMs = this.world.nowMs;
     this.log?.(`stop ${job.name}`);
@@ -206,6 +221,7 @@ class Play {
     world.runUntil(world.nowMs + STEP_MS);
     const { agents, allocator } = cluster.master.state;
     allocator.queue.checkInvariants();
+    for (const [id, { info }] of agents) this.hostnames.set(id, info.hostname);
     if (this.joining !== null && world.nowMs >= this.joining.dueMs) {
       this.machines.push(this.joining.machine);
       this.joining = null;
@@ -213,7 +229,7 @@ class Play {
     const running = [...cluster.executors.values()].flatMap(({ process, ended }): Running[] => {
       return (ended || process === null ? [] : [...process.state.tasks.values()]).map(({ info }) => {
         const [job = '', index] = info.name.split('.');
-        return { id: info.taskId, job, index: Number(index), host: agents.get(info.agentId)!.info.hostname };
+        return { id: info.taskId, job, index: Number(index), host: this.hostnames.get(info.agentId)! };
       });
     });
     const promised = this.has.durations ? this.demand().filter((request) => request.promised === true) : [];
@@ -235,9 +251,11 @@ class Play {
     for (let n = random.chance(0.1) ? 110 : 0; n > 0; n--) this.submit({ host: `away${n}`, priority: n % 3 });
     const endless = random.chance(0.5) ? this.submit({ user: 'zoe', count: 100, runMs: 7300, name: 'endless' }) : null;
     for (let step = 0; step < ARRIVAL_STEPS; step++) {
-      this.act();
+      if (step === this.restartStep) this.restartMaster();
+      else this.act();
       if (!this.step()) return null;
-      this.ask();
+      // A restart would lose the stop that may follow the question.
+      if (step + 1 !== this.restartStep) this.ask();
     }
     // Law 4: it starts by the time that all others would take one after the other.
     const open = (): Submitted[] => laws.waiting.filter((job) => job !== endless && !job.isService);

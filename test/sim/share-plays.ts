@@ -6,6 +6,7 @@ import type { Random } from '../../src/base/random.js';
 import { PREEMPTION_DEFAULTS } from '../../src/master/core/preemption/settings.js';
 import { ControlledCluster } from '../jobs/core/controlled-cluster.js';
 import type { QueuePlay } from './queue-laws.js';
+import { REAL_SETTINGS } from './real-settings.js';
 
 const CPUS_OF_AGENT = 8;
 const TIMES = { waitMs: 4000, noticeMs: 1000, gracePeriodMs: 1000 };
@@ -34,7 +35,10 @@ export function playShares(random: Random, log?: (line: string) => void): QueueP
   const agents = random.whole(1, 2);
   const cpus = random.pick([1, 2, 4]);
   const places = (agents * CPUS_OF_AGENT) / cpus;
-  const on = new ControlledCluster(agents, [], { preemption: { ...PREEMPTION_DEFAULTS, ...TIMES, fairShare: 1 } });
+  const on = new ControlledCluster(agents, [], {
+    ...REAL_SETTINGS,
+    preemption: { ...PREEMPTION_DEFAULTS, ...TIMES, fairShare: 1 },
+  });
   on.advance(3000);
   const firstMs = on.world.nowMs;
   const wanted: number[] = [];

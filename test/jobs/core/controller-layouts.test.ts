@@ -72,7 +72,7 @@ test('tasks take as few agents as they may, also unequal ones', () => {
     [{ count: 10 }, 'n2:6 n3:4'],
     [{ count: 4 }, 'n3:4'],
     [{ count: 13 }, 'n1:2 n2:7 n3:4'],
-    [{ count: 3, minAgents: 2 }, 'n1:2 n2:1'],
+    [{ count: 3, minAgents: 2 }, 'n1:2 n3:1'],
     [{ count: 4, minAgents: 3 }, 'n1:2 n2:1 n3:1'],
     [{ count: 3, resources: { cpus: 3 } }, 'n2:6 n3:3'],
     [{ count: 13, maxAgents: 2 }, ''],

@@ -69,5 +69,7 @@ function runRounds(state: AllocatorState, board: Board, starts: Starts, moment: 
     const end = new Round(state, board, starts, moment).run(closed);
     starts.book();
     if (end !== 'reopened') return end;
+
+    for (const claim of board.claims) if (claim.parts.length === 0) board.unchosen.add(claim);
   }
 }

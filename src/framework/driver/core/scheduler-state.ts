@@ -27,7 +27,7 @@ export interface SchedulerConfig {
   readonly backoffMaxMs?: number;
 }
 
-const DEFAULTS = { backoffMs: 500, backoffMaxMs: 30_000 } as const;
+const DEFAULTS = { backoffMs: 500, backoffMaxMs: 5000 } as const;
 
 export type Phase = 'DISCONNECTED' | 'CONNECTING' | 'SUBSCRIBING' | 'SUBSCRIBED' | 'STOPPED';
 
