@@ -138,6 +138,7 @@ export const LONG = [
   'sim/preemption',
   'sim/random-faults',
   'sim/random-jobs',
+  'sim/random-preemptions',
   'sim/registry-invariants',
   'sim/replay',
   'sim/script-parse',

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeEntry } from '../../src/protocol/stored/registry-entries.js';
+import { readRegistry, RegistryForm } from '../../src/protocol/stored/registry-form.js';
+import { applyToRegistry, emptyRegistry } from '../../src/protocol/stored/registry.js';
 
 test('an entry has the same bytes, in whatever order its fields and the keys of its maps are', () => {
   const head = { index: 0, state: 'LAUNCHED', revision: 1 };
@@ -18,4 +20,16 @@ test('an entry has the same bytes, in whatever order its fields and the keys of 
   ]) {
     assert.equal(Buffer.from(encodeEntry('instances', [instance])).toString(), expected);
   }
+});
+
+test('promises raise the format only while there are any, also under the next leader', () => {
+  const parts = [{ agentId: 'S1', tasks: 2 }];
+  const promises = [{ frameworkId: 'F1', role: '*', request: 'wide', sinceMs: 1, fromMs: 2, parts }];
+  const { registry, form } = readRegistry(new RegistryForm({ ...emptyRegistry(), promises }).writesOfAll(), 'test');
+  assert.deepEqual([registry.promises, form.head().form], [promises, 6]);
+
+  const operation = { type: 'UPDATE_PROMISES', promises: [] };
+  applyToRegistry(registry, operation);
+  form.writesOf([operation]);
+  assert.deepEqual(form.head(), new RegistryForm(emptyRegistry()).head());
 });

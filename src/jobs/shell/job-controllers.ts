@@ -290,8 +290,8 @@ class Controllers implements JobControllers {
   /** Sends the calls of a controller; one about an inherited task on the connection of its host. */
   private send(link: LinkId, calls: readonly SchedulerCall[]): void {
     const { driver } = this.options;
-    const toHost = ({ driver: own }: ControllerState, call: SchedulerCall): void => {
-      if (own.link !== null && own.phase === 'SUBSCRIBED') driver.receive(own.link, call);
+    const toHost = ({ driver: host }: ControllerState, call: SchedulerCall): void => {
+      if (host.link !== null && host.phase === 'SUBSCRIBED') driver.receive(host.link, call);
     };
     const own = calls.map((call) => this.inherited.divert(call, toHost)).filter((call) => call !== null);
 

@@ -34,7 +34,10 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
   const { nowMs } = state;
   const isNewLeader = nowMs - state.electedMs! < own.settings.waitMs;
   const waiting = new Map<string, number>();
-  const starved = new Map<string, number>();
+
+  // Tasks with room coming count twice: as held, and as waiting. So whether their role lacks more is known only later.
+  const preempting = new Set([...own.running].map(({ cause }) => cause.role));
+  const starved = new Map([...own.starvedSinceMs].filter(([role]) => preempting.has(role)));
 
   for (const shortage of shortages) {
     const { role, request, lane } = shortage;
