@@ -1,9 +1,10 @@
 /**
- * The problem of `mete bench` without arguments: sorter, resource arithmetic and whole cycles on both engines. Each
- * repetition times each step once, so the first sample of a step is cold and the last ones are warm.
+ * The problem of `mete bench` without arguments: sorter, resource arithmetic, whole and small cycles on both engines.
+ * Each repetition times each step once, so the first sample of a step is cold and the last ones are warm.
  */
 import { HierarchicalAllocator } from '../../../src/allocator/hierarchical-allocator.js';
 import { NodeState } from '../../../src/allocator/engine/opcodes.js';
+import type { Offer } from '../../../src/allocator/model.js';
 import { EngineProgram } from '../../../src/allocator/program/program.js';
 import { scalar } from '../../../src/resources/lot.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
@@ -18,6 +19,8 @@ import type { Run } from '../../harness/run.js';
 const RESORTS = 100;
 const SUMS = 5000;
 const ROUNDS = 3;
+const SMALL_CYCLES = 200;
+const FIRST_OFFERS = 8;
 
 function timeSorter(run: Run, contender: ContenderName, clients: number): void {
   const sorter = engineSorter(contender);
@@ -100,11 +103,36 @@ function timeCycles(run: Run, contender: ContenderName, size: ClusterSize): void
   allocator.close();
 }
 
+/** What a master's allocator does for a few tasks in a cluster with room. */
+function timeSmallCycles(run: Run, contender: ContenderName, agents: number): void {
+  const allocator = new HierarchicalAllocator({ engine: engineFactory(contender), firstOffers: FIRST_OFFERS });
+  allocator.addAgents({ ids: createEach(agents, agentId), total: parseResources('cpus:24;mem:4096') });
+  allocator.addFramework({ id: 'small', roles: ['*'], suppressedRoles: ['*'] });
+  allocator.run(0);
+
+  const time = (step: string, askForOffers: () => void): void => {
+    let offers: readonly Offer[] = [];
+    const cycles = (): void => {
+      for (let i = 0; i < SMALL_CYCLES; i++) {
+        askForOffers();
+        offers = allocator.run(0).offers;
+        allocator.recoverOffers(offers);
+      }
+    };
+    run.once(step, cycles, SMALL_CYCLES);
+    run.reportOffers(step, offers);
+  };
+  time('first 8 offers', () => allocator.reviveOffers('small'));
+  time('demand for a task', () => allocator.setDemand('small', '*', [{ resources: { cpus: 1 }, count: 1 }]));
+  allocator.close();
+}
+
 function on(contender: ContenderName): Benchmark<ClusterSize> {
   return (run, size) => {
     timeSorter(run, contender, size.frameworks);
     timeArithmetic(run, contender);
     timeCycles(run, contender, size);
+    timeSmallCycles(run, contender, size.agents);
   };
 }
 
@@ -125,6 +153,8 @@ export default problem<ClusterSize>({
     'round with rows': ms('recoverRows and runRows'),
     'round with objects': ms('recoverResources for each offer, and run'),
     'update agents': ms('add revocable cpus to all agents in a batch and run the triggered allocation'),
+    'first 8 offers': { ...us('revive offers among idle agents, run, and return the offers'), group: 'small cycles' },
+    'demand for a task': us('state the demand for one task, run, and return the offer'),
   },
   scales: {
     tiny: [{ name: 'large', size: { agents: 20, frameworks: 9 } }],
