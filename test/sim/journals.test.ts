@@ -203,3 +203,14 @@ test('a journal of 1b99fe18 shows every task that it launched, and says where th
   const { fields } = effects.find(({ text }) => text?.includes('would have decided differently'));
   assert.match(fields.task, /^first\.0\./);
 });
+
+test('a journal of 0.2.0 with 80 agents makes the offers of that version, and launches every task', () => {
+  const replay = openReplay(fileURLToPath(new URL('../journals/many-agents.journal', import.meta.url)), factory);
+  const steps = [];
+  for (let step = replay.next(); step !== null; step = replay.next()) steps.push(step);
+  replay.close();
+
+  const effects = steps.flatMap((step) => step.effects);
+  assert.equal(effects.filter(({ message }) => message?.type === 'RUN_TASK').length, 12);
+  assert.ok(!effects.some(({ text }) => text?.includes('would have decided differently')));
+});
