@@ -13,6 +13,9 @@ constexpr size_t FAR = 12;
 constexpr size_t MIDDLE = 8;
 constexpr size_t NEAR = 4;
 
+/** `wanting` until the clients are counted. */
+constexpr int UNCOUNTED = -1;
+
 /** The candidates are narrowed after so many visits in a row without a grant, then after twice as many. */
 constexpr size_t VAIN_VISITS = 8;
 /** Narrowing reads all agents, 32 at a time. It does not pay if fewer than one in so many are candidates. */
@@ -87,10 +90,11 @@ void Cycle::refreshRelaxed() {
 
 void Cycle::runStages(double run) {
   QuotaLedger& ledger = tables_.ledger;
-  visit_.wanting = countWanting();
+  ledger.begin();
+  // In a full cluster, a new demand often finds no candidate. Then the other clients need not be counted.
+  visit_.wanting = tables_.agents.open.size() > 0 || ledger.requiredAny ? countWanting() : UNCOUNTED;
   if (visit_.wanting == 0) return;
 
-  ledger.begin();
   if (ledger.requiredAny) runStage(run, 1);
   runStage(run, 2);
   ledger.end();
@@ -99,7 +103,7 @@ void Cycle::runStages(double run) {
 }
 
 /** The number of clients that can be offered something. */
-int Cycle::countWanting() {
+METE_NOINLINE int Cycle::countWanting() {
   SorterForest& forest = tables_.forest;
   const RoleTable& roles = tables_.roles;
   const DemandTable& demands = tables_.demands;
@@ -139,6 +143,7 @@ METE_NOINLINE METE_FLATTEN void Cycle::runStage(double run, int stage) {
   while (!isOver(stage)) {
     const int agent = order_.next();
     if (agent < 0) return;
+    if (visit_.wanting == UNCOUNTED) visit_.wanting = countWanting();
 
     prefetchLater();
     vainVisits = visitAgent(agent, run, stage) ? 0 : vainVisits + 1;

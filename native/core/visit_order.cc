@@ -13,8 +13,14 @@ namespace {
 
 /** A walk pays while about one in so many positions has a candidate. */
 constexpr size_t SPARSE = 32;
-/** A walk may also waste one position for so many agents that a list would have to consider. */
-constexpr size_t LISTED_PER_POSITION = 1024;
+/**
+ * The longer a list would take, the more positions a walk may waste: one for so many agents that the list would
+ * consider, until the walk has found a candidate, and after that.
+ */
+constexpr size_t LISTED_PER_FIRST_TRY = 256;
+constexpr size_t LISTED_PER_TRY = 48;
+/** If a search of many agents has listed fewer than this, the cluster is nearly full, and later walks give up early. */
+constexpr size_t SHORT_LIST = 512;
 /** A walk cannot prefetch. After this position and one in SPARSE of all, a list is faster. The twin walks on. */
 constexpr uint32_t LONG_WALK = 8192;
 
@@ -32,7 +38,8 @@ METE_NOINLINE void VisitOrder::start(uint32_t salt, bool isPermuted) {
     agents_.ranks[group].refresh([this](int agent) { return agents_.agents[agent].ordinal; });
     permutations_[group].choose(agents_.ranks[group].size(), salt);
   }
-  credit_ = 2 * SPARSE + candidates_.atMost() / LISTED_PER_POSITION;
+  credit_ = wasFull_ ? SPARSE / 2 : 2 * SPARSE + candidates_.atMost() / LISTED_PER_FIRST_TRY;
+  reward_ = wasFull_ ? SPARSE : SPARSE + candidates_.atMost() / LISTED_PER_TRY;
 }
 
 int VisitOrder::next() {
@@ -62,7 +69,8 @@ METE_NOINLINE int VisitOrder::walk() {
     const uint32_t rank = permutation.rankAt(position_++);
     if (rank >= ranks.size() || !candidates_.has(ranks.agentAt[rank])) continue;
 
-    credit_ += SPARSE;
+    credit_ += reward_;
+    reward_ = SPARSE;
     return ranks.agentAt[rank];
   }
 
@@ -73,6 +81,9 @@ METE_NOINLINE int VisitOrder::walk() {
 /** Lists the candidates that the walk has not passed. */
 METE_NOINLINE METE_FLATTEN void VisitOrder::listRest() {
   const std::span<const int32_t> listed = candidates_.list();
+  const size_t few = agents_.all.size() / SPARSE;
+  if (candidates_.atMost() > few) wasFull_ = listed.size() < std::min(few, SHORT_LIST);
+
   isWalking_ = false;
   for (int group = 0; group < GROUPS; group++)
     lists_[group].start(std::min(listed.size(), agents_.ranks[group].size()));

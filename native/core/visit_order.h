@@ -45,8 +45,11 @@ class VisitOrder {
   bool isWalking_ = false;
   int group_ = 0;
   uint32_t position_ = 0;
-  /** The number of positions that the walk may still try. Each candidate adds to it. */
+  /** The number of positions that the walk may still try, and what the next candidate adds to it. */
   size_t credit_ = 0;
+  size_t reward_ = 0;
+  /** Whether the last search of many agents had a short list. It affects only the time. */
+  bool wasFull_ = false;
 };
 
 }  // namespace mete

@@ -55,6 +55,8 @@ function placesOf(state: AllocatorState, client: Client, request: RequestRecord,
     if (places === undefined) byValue.set(value, (places = { value, free: 0, total: 0 }));
     places.free += tasksIn(agent.available);
     if (isTotal) places.total += tasksIn(agent.total);
+    // Without an attribute there are no other values to compare with.
+    if (request.near === undefined && (isTotal ? places.total : places.free) >= request.wanted) break;
   }
   return byValue.values();
 }

@@ -49,6 +49,8 @@ function copyOfLot({ descriptor, kind, flags, role, amount, value, offeredRun }:
 
 export class AgentTable {
   readonly kinds: number;
+  /** One more than the highest number that an agent has had. */
+  private rows = 0;
   known = new Uint8Array(0);
   ordinal = new Float64Array(0);
   offerable = new Uint8Array(0);
@@ -106,6 +108,7 @@ export class AgentTable {
 
   private reserve(agent: number): void {
     const old = this.known.length;
+    this.rows = Math.max(this.rows, agent + 1);
     if (agent < old) return;
     const size = Math.max(64, old * 2, agent + 1);
     this.known = grown(Uint8Array, this.known, size);
@@ -274,9 +277,10 @@ export class AgentTable {
 
   /** Writes the agents that have at least this amount of a kind from `start` on; returns their end. */
   findWith(kind: number, amount: number, found: Int32Array, start: number): number {
+    const { rows } = this;
     const column = this.free[kind]!;
     let end = start;
-    for (let agent = 0; agent < column.length; agent++) {
+    for (let agent = 0; agent < rows; agent++) {
       // Without a branch: which agents have enough cannot be predicted.
       found[end] = agent;
       end += Number(column[agent]! >= amount);

@@ -11,6 +11,9 @@ import type { EngineCounters, EngineOptions } from './engine.js';
 import { VisitOrder } from './visit-order.js';
 import type { EngineTables, Visit, VisitMaker } from './visit.js';
 
+/** `wanting` until the clients are counted. */
+const UNCOUNTED = -1;
+
 /** The candidates are narrowed after so many visits in a row without a grant, then after twice as many. */
 const VAIN_VISITS = 8;
 /** Narrowing reads all agents, 32 at a time. It does not pay if fewer than one in so many are candidates. */
@@ -101,11 +104,12 @@ export class Cycle {
   }
 
   private runStages(run: number): void {
-    const { ledger } = this.tables;
-    this.visit.wanting = this.countWanting();
+    const { agents, ledger } = this.tables;
+    ledger.begin();
+    // In a full cluster, a new demand often finds no candidate. Then the other clients need not be counted.
+    this.visit.wanting = agents.open.size > 0 || ledger.requiredAny ? this.countWanting() : UNCOUNTED;
     if (this.visit.wanting === 0) return;
 
-    ledger.begin();
     if (ledger.requiredAny) this.runStage(run, 1);
     this.runStage(run, 2);
     ledger.end();
@@ -155,6 +159,7 @@ export class Cycle {
     while (!this.isOver(stage)) {
       const agent = order.next();
       if (agent < 0) return;
+      if (visit.wanting === UNCOUNTED) visit.wanting = this.countWanting();
 
       vainVisits = this.visitAgent(agent, run, stage) ? 0 : vainVisits + 1;
       if (vainVisits < narrowAt || !this.options.incremental) continue;

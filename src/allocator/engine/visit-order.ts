@@ -14,8 +14,14 @@ import { Permutation } from './permutation.js';
 
 /** A walk pays while about one in so many positions has a candidate. */
 const SPARSE = 32;
-/** A walk may also waste one position for so many agents that a list would have to consider. */
-const LISTED_PER_POSITION = 1024;
+/**
+ * The longer a list would take, the more positions a walk may waste: one for so many agents that the list would
+ * consider, until the walk has found a candidate, and after that.
+ */
+const LISTED_PER_FIRST_TRY = 256;
+const LISTED_PER_TRY = 48;
+/** If a search of many agents has listed fewer than this, the cluster is nearly full, and later walks give up early. */
+const SHORT_LIST = 512;
 
 export class VisitOrder {
   private readonly permutations = Array.from({ length: GROUPS }, () => new Permutation());
@@ -25,8 +31,11 @@ export class VisitOrder {
   private isWalking = false;
   private group = 0;
   private position = 0;
-  /** The number of positions that the walk may still try. Each candidate adds to it. */
+  /** The number of positions that the walk may still try, and what the next candidate adds to it. */
   private credit = 0;
+  private reward = 0;
+  /** Whether the last search of many agents had a short list. It affects only the time. */
+  private wasFull = false;
 
   constructor(
     private readonly agents: AgentTable,
@@ -46,7 +55,8 @@ export class VisitOrder {
       agents.ranks[group]!.refresh(agents.ordinal);
       this.permutations[group]!.choose(agents.ranks[group]!.size, salt);
     }
-    this.credit = 2 * SPARSE + Math.floor(this.candidates.atMost() / LISTED_PER_POSITION);
+    this.credit = this.wasFull ? SPARSE / 2 : 2 * SPARSE + Math.floor(this.candidates.atMost() / LISTED_PER_FIRST_TRY);
+    this.reward = this.wasFull ? SPARSE : SPARSE + Math.floor(this.candidates.atMost() / LISTED_PER_TRY);
   }
 
   /** The next candidate, or -1 after the last one. */
@@ -78,7 +88,8 @@ export class VisitOrder {
       const rank = permutation.rankAt(this.position++);
       if (rank >= size || !candidates.has(agentAt[rank]!)) continue;
 
-      this.credit += SPARSE;
+      this.credit += this.reward;
+      this.reward = SPARSE;
       return agentAt[rank]!;
     }
 
@@ -90,6 +101,9 @@ export class VisitOrder {
   private listRest(): void {
     const { agents, candidates, lists, salt } = this;
     const count = candidates.list();
+    const few = Math.floor(agents.all.size / SPARSE);
+    if (candidates.atMost() > few) this.wasFull = count < Math.min(few, SHORT_LIST);
+
     this.isWalking = false;
     for (let group = 0; group < GROUPS; group++) lists[group]!.start(Math.min(count, agents.ranks[group]!.size));
 
