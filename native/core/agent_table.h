@@ -87,7 +87,7 @@ class AgentTable {
   AgentTable& operator=(const AgentTable&) = delete;
 
   const int kinds;
-  std::vector<Agent> agents;
+  AlignedVector<Agent> agents;
   std::vector<double> headroom;
   /** For each kind, whether an agent ever had it as ranges or a set. */
   std::vector<uint8_t> isNonScalar;

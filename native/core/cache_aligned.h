@@ -1,14 +1,22 @@
-/** Vectors that begin at a cache line, so that a row of them spans as few lines as possible. */
+/**
+ * Vectors for tables that are read in random order. They begin at a cache line, so that a row spans as few lines as
+ * possible. Large ones ask Linux for huge pages: with small pages, each row would also wait for the page table.
+ */
 #pragma once
 
 #include <cstddef>
 #include <new>
 #include <vector>
 
+#ifdef __linux__
+#include <sys/mman.h>
+#endif
+
 namespace mete {
 
 /** The size of a cache line on most processors. */
 inline constexpr size_t CACHE_LINE = 64;
+inline constexpr size_t HUGE_PAGE = size_t{2} << 20;
 
 template <typename T>
 struct CacheAligned {
@@ -18,8 +26,20 @@ struct CacheAligned {
   template <typename U>
   CacheAligned(const CacheAligned<U>&) {}
 
-  T* allocate(size_t count) { return static_cast<T*>(::operator new(count * sizeof(T), std::align_val_t(CACHE_LINE))); }
-  void deallocate(T* first, size_t) { ::operator delete(first, std::align_val_t(CACHE_LINE)); }
+  static size_t alignmentOf(size_t count) { return count * sizeof(T) < HUGE_PAGE ? CACHE_LINE : HUGE_PAGE; }
+
+  T* allocate(size_t count) {
+    void* first = ::operator new(count * sizeof(T), std::align_val_t(alignmentOf(count)));
+#ifdef MADV_HUGEPAGE
+    // If the kernel refuses, the table has small pages.
+    if (alignmentOf(count) == HUGE_PAGE) madvise(first, count * sizeof(T), MADV_HUGEPAGE);
+#endif
+    return static_cast<T*>(first);
+  }
+
+  void deallocate(T* first, size_t count) {
+    ::operator delete(first, std::align_val_t(alignmentOf(count)));
+  }
 
   template <typename U>
   bool operator==(const CacheAligned<U>&) const {

@@ -77,7 +77,7 @@ class ClientSets {
   void release(Set& set);
   bool removeRepetition(int set, int client);
 
-  std::vector<Set> sets_;
+  AlignedVector<Set> sets_;
   AlignedVector<uint32_t> words_;
   /** The starts of free blocks, by the logarithm of their length. */
   std::array<std::vector<uint32_t>, 32> free_;

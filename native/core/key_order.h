@@ -6,7 +6,8 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <vector>
+
+#include "core/cache_aligned.h"
 
 namespace mete {
 
@@ -46,8 +47,8 @@ class KeyOrder {
   void sortRest();
 
   /** The current part in order, and all that comes after it. */
-  std::vector<Entry> sorted_;
-  std::vector<Entry> rest_;
+  AlignedVector<Entry> sorted_;
+  AlignedVector<Entry> rest_;
   size_t at_ = 0;
   /** Keys below it belong to the first part. */
   uint64_t limit_ = 0;

@@ -81,11 +81,11 @@ class RefusalTable {
 
   const ValueTable& values_;
   std::vector<int32_t> agent_;
-  std::vector<double> plain_;
+  AlignedVector<double> plain_;
   std::vector<std::vector<RefusedLot>> lots_;
   /** Dense chains by agent: visits read them in scattered order. */
-  std::vector<int32_t> latest_;
-  std::vector<int32_t> previous_;
+  AlignedVector<int32_t> latest_;
+  AlignedVector<int32_t> previous_;
   ClientSets clients_;
 };
 

@@ -22,7 +22,7 @@ constexpr double NO_SHARE = std::numeric_limits<double>::infinity();
 
 constexpr int RADIX_BITS = 8;
 constexpr uint64_t BUCKETS = 1U << RADIX_BITS;
-constexpr int PASSES = 64 / RADIX_BITS;
+constexpr int PASSES = 3;
 
 }  // namespace
 
@@ -77,13 +77,20 @@ void SorterForest::addNode(int node, int parent, double label, uint8_t state, do
   structureVersion_++;
   if (parent < 0) return;
   families_[parent].size++;
+  countInternal(node, 1);
   touch(node);
+}
+
+void SorterForest::countInternal(int node, int sign) {
+  const Node& n = nodes_[node];
+  if (n.parent >= 0 && n.state == NodeState::INTERNAL) families_[n.parent].internal += sign;
 }
 
 void SorterForest::removeNode(int node) {
   Node& n = nodes_[node];
   if (n.parent >= 0) {
     families_[n.parent].size--;
+    countInternal(node, -1);
     if (hierarchy_ != nullptr) invalidateAncestors(node);
     if (n.ordered) takeOut(n.parent, node);
     if (n.stale) {
@@ -101,7 +108,9 @@ void SorterForest::removeNode(int node) {
 void SorterForest::setState(int node, uint8_t state) {
   Node& n = nodes_[node];
   if (n.state == state) return;
+  countInternal(node, -1);
   n.state = state;
+  countInternal(node, 1);
   structureVersion_++;
   if (n.parent >= 0) touch(node);
 }
@@ -267,45 +276,66 @@ void SorterForest::sortOrder(std::span<int32_t> order) {
   } else if (order.size() <= MEDIUM) {
     std::sort(order.begin(), order.end(), inOrder);
   } else {
-    entries_.clear();
-    for (const int32_t node : order) entries_.push_back({std::bit_cast<uint64_t>(keys_[node].share), node});
-    radixSort();
-    for (size_t i = 0; i < order.size(); i++) order[i] = entries_[i].node;
-    sortEqualShares(order);
+    radixSort(order);
+    sortEqualLevels(order);
   }
 }
 
-/** Sorts the entries by share, from the least significant digit on; skips digits that are equal in all entries. */
-void SorterForest::radixSort() {
-  std::array<std::array<uint32_t, BUCKETS>, PASSES> places{};
-  for (const SortEntry& entry : entries_) {
-    for (int pass = 0; pass < PASSES; pass++) places[pass][(entry.shareBits >> (pass * RADIX_BITS)) % BUCKETS]++;
+/**
+ * Sorts by level, from the least significant digit on. A level is the leading bits of the distance from the lowest
+ * share above 0; the bits of a share sort like the share, since no share is negative.
+ */
+void SorterForest::radixSort(std::span<int32_t> order) {
+  const auto bitsOf = [this](int32_t node) { return std::bit_cast<uint64_t>(keys_[node].share); };
+  uint64_t lowest = std::numeric_limits<uint64_t>::max();
+  uint64_t highest = 0;
+  for (const int32_t node : order) {
+    if (bitsOf(node) > 0) lowest = std::min(lowest, bitsOf(node));
+    highest = std::max(highest, bitsOf(node));
   }
-  otherEntries_.resize(entries_.size());
+  // One bit is spare, so that the share 0 has a level of its own.
+  const int dropped = std::max(0, static_cast<int>(std::bit_width(highest - lowest)) + 1 - PASSES * RADIX_BITS);
+
+  std::array<std::array<uint32_t, BUCKETS>, PASSES> places{};
+  entries_.resize(order.size());
+  otherEntries_.resize(order.size());
+  for (size_t i = 0; i < order.size(); i++) {
+    const uint64_t bits = bitsOf(order[i]);
+    const uint32_t level = bits == 0 ? 0 : static_cast<uint32_t>((bits - lowest) >> dropped) + 1;
+    entries_[i] = {level, order[i]};
+    for (int pass = 0; pass < PASSES; pass++) places[pass][(level >> (pass * RADIX_BITS)) % BUCKETS]++;
+  }
+
   for (int pass = 0; pass < PASSES; pass++) {
     const int shift = pass * RADIX_BITS;
     std::array<uint32_t, BUCKETS>& place = places[pass];
-    if (place[(entries_[0].shareBits >> shift) % BUCKETS] == entries_.size()) continue;
+    if (place[(entries_[0].level >> shift) % BUCKETS] == entries_.size()) continue;
     std::exclusive_scan(place.begin(), place.end(), place.begin(), 0U);
-    for (const SortEntry& entry : entries_) otherEntries_[place[(entry.shareBits >> shift) % BUCKETS]++] = entry;
+    for (const SortEntry& entry : entries_) otherEntries_[place[(entry.level >> shift) % BUCKETS]++] = entry;
     entries_.swap(otherEntries_);
   }
+  for (size_t i = 0; i < order.size(); i++) order[i] = entries_[i].node;
 }
 
-/** Sorts within each run of equal shares. REQUIRES: `order` is sorted by share. */
-void SorterForest::sortEqualShares(std::span<int32_t> order) {
-  const auto inOrder = [this](int32_t a, int32_t b) { return before(a, b); };
+/** Sorts within each run of equal levels. REQUIRES: `radixSort`. */
+void SorterForest::sortEqualLevels(std::span<int32_t> order) {
+  // Mostly the shares of a run are equal, so the first comparisons can be predicted.
+  const auto inOrder = [this](int32_t a, int32_t b) { return isUsuallyBefore(a, b); };
   for (size_t begin = 0, end = 0; begin < order.size(); begin = end) {
-    const double share = keys_[order[begin]].share;
-    while (end < order.size() && keys_[order[end]].share == share) end++;
-    const auto first = order.begin() + static_cast<ptrdiff_t>(begin);
-    const auto last = order.begin() + static_cast<ptrdiff_t>(end);
-    if (!std::is_sorted(first, last, inOrder)) std::sort(first, last, inOrder);
+    while (end < order.size() && entries_[end].level == entries_[begin].level) end++;
+    const std::span<int32_t> run = order.subspan(begin, end - begin);
+    if (!std::ranges::is_sorted(run, inOrder)) std::ranges::sort(run, inOrder);
   }
 }
 
 void SorterForest::listLeaves(int root, std::vector<int32_t>& out) {
-  for (const int32_t node : children(root)) {
+  const std::span<const int32_t> order = children(root);
+  if (families_[root].internal == 0) {
+    out.insert(out.end(), order.begin(), order.end());
+    return;
+  }
+
+  for (const int32_t node : order) {
     if (nodes_[node].state == NodeState::ACTIVE) {
       out.push_back(node);
     } else {

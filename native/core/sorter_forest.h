@@ -147,11 +147,13 @@ class SorterForest {
     std::vector<int32_t> stale;
     uint64_t sortedAtTotals = 0;
     int32_t size = 0;
+    /** The number of children that are not leaves. */
+    int32_t internal = 0;
   };
 
-  /** An element to sort. The bits of a share sort like the share, since no share is negative. */
+  /** An element to sort, with its share reduced to 24 bits. */
   struct SortEntry {
-    uint64_t shareBits;
+    uint32_t level;
     int32_t node;
   };
 
@@ -159,6 +161,7 @@ class SorterForest {
 
   void reserve(int node);
   void totalsChanged();
+  void countInternal(int node, int sign);
 
   /** Marks a node whose key or state may have changed since the last refresh of its parent. */
   void touch(int node) {
@@ -222,8 +225,8 @@ class SorterForest {
   }
   void resort(int parent);
   void sortOrder(std::span<int32_t> order);
-  void radixSort();
-  void sortEqualShares(std::span<int32_t> order);
+  void radixSort(std::span<int32_t> order);
+  void sortEqualLevels(std::span<int32_t> order);
 
   std::vector<Node> nodes_;
   std::vector<Key> keys_;

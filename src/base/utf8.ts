@@ -11,7 +11,10 @@ export function compareUtf8(a: string, b: string): number {
   if (a === b) return 0;
   const length = a.length < b.length ? a.length : b.length;
   for (let i = 0; i < length; i++) {
-    if (a.charCodeAt(i) === b.charCodeAt(i)) continue;
+    const x = a.charCodeAt(i);
+    const y = b.charCodeAt(i);
+    if (x === y) continue;
+    if (x < 0xd800 && y < 0xd800) return x - y;
     // The unit before is equal, but may begin a pair in only one of the strings.
     return (i > 0 ? compareAt(a, b, i - 1) : 0) || compareAt(a, b, i);
   }

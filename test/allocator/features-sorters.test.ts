@@ -349,3 +349,17 @@ scenario('[A40] roles and frameworks can have a random order', (make) => {
   assert.deepEqual([...order].sort(), ['x', 'y', 'z']);
   assert.deepEqual(weightedShuffle(['x', 'y', 'z'], [1, 1, 1], 3, 1), order);
 });
+
+onEngines('many clients are sorted by shares that are nearly equal, far apart or zero, then by name', (engine) => {
+  const sorter = new DRFSorter({ engine });
+  sorter.addAgent('s', quantities({ mem: 1e12 }));
+  const clients = Array.from({ length: 600 }, (_, i) => ({ name: `c${i}`, mem: [0, 1 + (i % 7), 1e9 - i][i % 3] }));
+  for (const { name, mem } of clients) {
+    activate(sorter, name);
+    sorter.allocated(name, 's', res(`mem:${mem}`));
+  }
+  assert.equal(new Set(sorter.sortNodes()).size, 600, 'the first sort enlarges the array of nodes');
+
+  const expected = clients.sort((a, b) => a.mem - b.mem || (a.name < b.name ? -1 : 1)).map(({ name }) => name);
+  assert.deepEqual(sorter.sort(), expected);
+});

@@ -82,7 +82,7 @@ export class AgentColumns {
   }
 
   /** As `indexOf`, without a lookup if offers return in the order in which they were made. */
-  indexOfOffered(id: string): number {
+  indexOfOffered(id = ''): number {
     const at = this.nextDeclined;
     // `===` would read the string to learn its type, and miss the cache.
     if (at >= this.offeredIds.length || !Object.is(this.offeredIds[at], id)) return this.indexOf(id);

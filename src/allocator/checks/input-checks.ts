@@ -188,10 +188,11 @@ export function checkUnavailability(value: unknown): void {
 }
 
 export function checkFilters(filters: unknown): void {
-  if (filters === null) return;
+  // This runs for each declined offer, and `checkObject` is slow because it sees objects of all shapes.
+  if (filters === null || typeof (filters as Fields | undefined)?.['refuseSeconds'] === 'number') return;
   checkObject('filters', filters);
   const seconds = filters['refuseSeconds'];
-  if (seconds === undefined || typeof seconds === 'number') return;
+  if (seconds === undefined) return;
   throw invalid('filters.refuseSeconds', seconds, 'it is not a number', 'give seconds, or leave it out');
 }
 

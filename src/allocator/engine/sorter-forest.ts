@@ -18,6 +18,9 @@ const NO_ORDER = new Int32Array(0);
 /** Above this number of children, `subarray` removes the first one faster than `copyWithin` does. */
 const LONG_ORDER = 1024;
 
+/** More leaves than this are copied faster as a block than one by one. */
+const COPIED_AT_ONCE = 32;
+
 /** Maximum depth of a tree, since walks are recursive. */
 export const MAX_DEPTH = 1024;
 
@@ -45,6 +48,8 @@ export class SorterForest {
   private readonly staleChildren: number[][] = [];
   private sortedAtTotals = new Float64Array(0);
   private childTotal = new Int32Array(0);
+  /** The number of children that are not leaves. */
+  private internalChildren = new Int32Array(0);
   readonly totals: Float64Array;
   readonly unfairKinds: Uint8Array;
   private totalsVersion = 1;
@@ -93,6 +98,7 @@ export class SorterForest {
     this.stale = grown(Uint8Array, this.stale, size);
     this.orderLength = grown(Int32Array, this.orderLength, size);
     this.childTotal = grown(Int32Array, this.childTotal, size);
+    this.internalChildren = grown(Int32Array, this.internalChildren, size);
     this.sortedAtTotals = grown(Float64Array, this.sortedAtTotals, size);
     for (let i = old; i < size; i++) {
       this.order.push(NO_ORDER);
@@ -129,13 +135,20 @@ export class SorterForest {
     this.structureVersion++;
     if (parent < 0) return;
     this.childTotal[parent]!++;
+    this.countInternal(node, 1);
     this.touch(node);
+  }
+
+  private countInternal(node: number, sign: number): void {
+    const parent = this.parent[node]!;
+    if (parent >= 0 && this.state[node] === NodeState.INTERNAL) this.internalChildren[parent]! += sign;
   }
 
   removeNode(node: number): void {
     const parent = this.parent[node]!;
     if (parent >= 0) {
       this.childTotal[parent]!--;
+      this.countInternal(node, -1);
       this.invalidateAncestors(node);
       if (this.ordered[node] === 1) this.takeOut(parent, node);
       if (this.stale[node] === 1) {
@@ -153,7 +166,9 @@ export class SorterForest {
 
   setState(node: number, state: number): void {
     if (this.state[node] === state) return;
+    this.countInternal(node, -1);
     this.state[node] = state;
+    this.countInternal(node, 1);
     this.structureVersion++;
     if (this.parent[node]! >= 0) this.touch(node);
   }
@@ -324,6 +339,13 @@ export class SorterForest {
     const stale = this.staleChildren[parent]!;
     const totalsMoved = this.sortedAtTotals[parent] !== this.totalsVersion;
     if (!totalsMoved && stale.length === 0 && this.incremental) return;
+    if (this.isOnlyChild(parent, stale)) {
+      // Most often the one role of a cluster after a grant. Its key may stay old: a second child causes a full sort.
+      this.sorts++;
+      this.stale[stale.pop()!] = 0;
+      this.sortedAtTotals[parent] = this.totalsVersion;
+      return;
+    }
     if (totalsMoved || !this.incremental || stale.length * 8 > this.orderLength[parent]!) {
       this.resort(parent);
       return;
@@ -342,6 +364,12 @@ export class SorterForest {
     }
     // Setting the length would release the storage of the array.
     while (stale.length > 0) stale.pop();
+  }
+
+  /** Whether the only change of a family is the key of its only ordered child. */
+  private isOnlyChild(parent: number, stale: readonly number[]): boolean {
+    if (this.orderLength[parent] !== 1 || stale.length !== 1 || this.hierarchy !== null) return false;
+    return this.ordered[stale[0]!] === 1 && this.state[stale[0]!] !== NodeState.INACTIVE;
   }
 
   /** Recomputes every key of a parent's children and sorts them. */
@@ -385,6 +413,11 @@ export class SorterForest {
   listLeaves(root: number, out: Int32Array, length: number): number {
     const children = this.children(root);
     const count = this.childCount(root);
+    if (this.internalChildren[root] === 0 && count > COPIED_AT_ONCE && length + count <= out.length) {
+      out.set(children.subarray(0, count), length);
+      return length + count;
+    }
+
     for (let i = 0; i < count; i++) {
       const node = children[i]!;
       if (this.state[node] === NodeState.ACTIVE) out[length++] = node;

@@ -107,15 +107,24 @@ export class OfferColumns implements OfferRows {
     const resources = this.resources(row);
     const detailed = this.detailed?.get(row);
     if (detailed !== undefined) return { ...detailed, resources };
+    return this.plainOffer(row);
+  }
+
+  private plainOffer(row: number): AllocatorOffer {
     const { framework, role } = this.clients[row]!;
     const agentId = this.agentIds[row]!;
-    return { frameworkId: framework.id, role: role.name, agentId, resources, unavailability: null };
+    return { frameworkId: framework.id, role: role.name, agentId, resources: this.values[row]!, unavailability: null };
   }
 
   toAllocation(): Allocation {
-    const offers = new Array<AllocatorOffer>(this.count);
-    for (let row = 0; row < this.count; row++) offers[row] = this.offer(row);
-    return { offers, inverseOffers: this.inverseOffers };
+    return { offers: this.toOffers(), inverseOffers: this.inverseOffers };
+  }
+
+  private toOffers(): AllocatorOffer[] {
+    const { count, detailed } = this;
+    const offers = new Array<AllocatorOffer>(count);
+    for (let row = 0; row < count; row++) offers[row] = detailed === undefined ? this.plainOffer(row) : this.offer(row);
+    return offers;
   }
 
   /** The columns refer to the allocator's state, which is circular and large. */

@@ -33,7 +33,7 @@ export function untouchedAgent(
   resources: Resources | undefined,
 ): number {
   const { agents, clients } = state;
-  const index = agents.indexOfOffered(agentId ?? '');
+  const index = agents.indexOfOffered(agentId);
   if (index === NONE || !isUntouched(state, index, resources)) return NONE;
   const client = agents.grantee[index]!;
   return clients.frameworkIds[client] === frameworkId && clients.roles[client] === role ? index : NONE;

@@ -94,7 +94,13 @@ export class EngineProgram {
   }
 
   addNode(node: number, parent: number, label: number, state: number, weight: number): void {
-    this.write(Op.ADD_NODE, node, parent, label, state, weight);
+    const ops = this.begin(6);
+    ops[this.at++] = Op.ADD_NODE;
+    ops[this.at++] = node;
+    ops[this.at++] = parent;
+    ops[this.at++] = label;
+    ops[this.at++] = state;
+    ops[this.at++] = weight;
   }
 
   removeNode(node: number): void {
@@ -102,7 +108,10 @@ export class EngineProgram {
   }
 
   setNodeState(node: number, state: number): void {
-    this.write(Op.SET_NODE_STATE, node, state);
+    const ops = this.begin(3);
+    ops[this.at++] = Op.SET_NODE_STATE;
+    ops[this.at++] = node;
+    ops[this.at++] = state;
   }
 
   setNodeWeight(node: number, weight: number): void {

@@ -11,6 +11,7 @@ import { NodeState } from '../engine/opcodes.js';
 import type { EngineProgram } from '../program/program.js';
 
 const LABEL_GAP = 2 ** 32;
+const RUN_PARTS = 16;
 export const VIRTUAL_LEAF = '.';
 
 export interface TreeNode {
@@ -60,6 +61,7 @@ export class SorterTree {
   /** Changes with the nodes and their weights. */
   version = 0;
   private readonly leaves = new Map<string, TreeNode>();
+  private lastAdded: TreeNode | null = null;
   private readonly weights = new Map<string, number>();
 
   constructor(
@@ -74,22 +76,31 @@ export class SorterTree {
   /** Adds an inactive leaf. REQUIRES: there is no leaf for this path. */
   add(path: string): TreeNode {
     this.version++;
-    const names = this.hierarchical ? path.split('/') : [path];
+    const slash = this.hierarchical && path.includes('/') ? path.lastIndexOf('/') : -1;
+    const parent = slash < 0 ? this.root : this.addParents(path.slice(0, slash));
+    const name = path.slice(slash + 1);
+
+    const at = this.placeOf(parent.children, name);
+    const next = parent.children[at];
+    const leaf =
+      next?.name === name
+        ? this.addChild(next, VIRTUAL_LEAF, null, NodeState.INACTIVE)
+        : this.addChild(parent, name, path, NodeState.INACTIVE, at);
+    this.leaves.set(path, leaf);
+    return leaf;
+  }
+
+  /** Makes internal nodes of a path and of those above it; returns that of the path. */
+  private addParents(path: string): TreeNode {
     let node = this.root;
     let prefix = '';
-    for (const name of names.slice(0, -1)) {
+    for (const name of path.split('/')) {
       prefix = prefix === '' ? name : `${prefix}/${name}`;
       const child = this.childOf(node, name);
       if (child === undefined) node = this.addChild(node, name, prefix, NodeState.INTERNAL);
       else node = this.makeParent(child, prefix);
     }
-    const existing = this.childOf(node, names[names.length - 1]!);
-    const leaf =
-      existing === undefined
-        ? this.addChild(node, names[names.length - 1]!, path, NodeState.INACTIVE)
-        : this.addChild(existing, VIRTUAL_LEAF, null, NodeState.INACTIVE);
-    this.leaves.set(path, leaf);
-    return leaf;
+    return node;
   }
 
   /** Turns a leaf into an internal node, with a virtual leaf for its client. */
@@ -138,15 +149,18 @@ export class SorterTree {
     this.ids.giveBack(child.id);
   }
 
-  /** `path` is null for a virtual leaf, which weighs 1. */
-  private addChild(parent: TreeNode, name: string, path: string | null, state: number): TreeNode {
+  /** `path` is null for a virtual leaf, which weighs 1. `place` is that among the siblings, if it is known. */
+  private addChild(parent: TreeNode, name: string, path: string | null, state: number, place?: number): TreeNode {
     const siblings = parent.children;
-    const at = this.placeOf(siblings, name);
+    const at = place ?? this.placeOf(siblings, name);
     const node: TreeNode = { id: this.ids.take(), name, parent, children: [], state, label: 0 };
     siblings.splice(at, 0, node);
     const before = at === 0 ? 0 : siblings[at - 1]!.label;
     const after = at === siblings.length - 1 ? before + 2 * LABEL_GAP : siblings[at + 1]!.label;
-    node.label = (before + after) / 2;
+    // Names often come in ascending order. Halving the gap for each of them would use it up after 50.
+    const isInRun = at > 0 && siblings[at - 1] === this.lastAdded;
+    node.label = before + (after - before) / (isInRun ? RUN_PARTS : 2);
+    this.lastAdded = node;
     const crowded = !(node.label > before && node.label < after) || node.label > 2 ** 50;
     if (crowded) siblings.forEach((sibling, i) => (sibling.label = (i + 1) * LABEL_GAP));
     const weight = path === null ? 1 : (this.weights.get(path) ?? 1);

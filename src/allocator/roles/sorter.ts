@@ -33,19 +33,29 @@ function unknown(client: string): MeteError {
   });
 }
 
+/** A function of its own, so that V8 compiles the loop after a few sorts. */
+function namesOf(nodes: Int32Array, count: number, paths: readonly string[]): string[] {
+  const names = paths.slice(0, count);
+  for (let i = 0; i < count; i++) names[i] = paths[nodes[i]!]!;
+  return names;
+}
+
 /** What both sorters share; they differ in `sortInto`. */
 abstract class Sorter {
   protected readonly program: EngineProgram;
   protected readonly tree: SorterTree;
   private readonly encoding: Encoding;
+  /** By client and agent. A client gets its entry when it is first needed. */
   private readonly allocations = new Map<string, Map<string, Resources>>();
   private readonly agents = new Map<string, Quantities>();
   private readonly agentNumbers = new Map<string, number>();
-  private readonly pathOfNode: string[] = [];
+  private readonly pathOfNode: string[] = [''];
   private readonly excluded: readonly string[];
   private readonly totals = new Map<string, number>();
   private totalsMoved = true;
   protected order = new Int32Array(64);
+  /** The part of `order` that `sortNodes` has last returned. */
+  private sorted: Int32Array | null = null;
   /** For sums that are handed over at once. */
   private readonly all: Float64Array;
   private readonly governed: Float64Array;
@@ -99,9 +109,9 @@ abstract class Sorter {
         hint: 'remove it first',
       });
     }
-    this.tree.add(client);
-    this.allocations.set(client, new Map());
-    this.mapNodes(client);
+    const leaf = this.tree.add(client);
+    if (leaf.parent === this.tree.root) this.pathOfNode[leaf.id] = client;
+    else this.mapNodes(client);
   }
 
   /** Leaves move when a path gains or loses children: maps the nodes of a client and of those above it. */
@@ -116,10 +126,17 @@ abstract class Sorter {
     return this.tree.leafOf(client);
   }
 
+  private heldBy(client: string): Map<string, Resources> {
+    let held = this.allocations.get(client);
+    if (held === undefined) this.allocations.set(client, (held = new Map<string, Resources>()));
+    return held;
+  }
+
   /** Removes a client and its allocation. */
   remove(client: string): void {
     const leaf = this.leaf(client);
-    for (const [agentId, resources] of this.allocations.get(client)!) this.countFor(leaf, agentId, resources, -1, 0);
+    for (const [agentId, resources] of this.allocations.get(client) ?? [])
+      this.countFor(leaf, agentId, resources, -1, 0);
     this.allocations.delete(client);
     this.tree.remove(client);
     this.mapNodes(client);
@@ -144,8 +161,8 @@ abstract class Sorter {
 
   private countFor(leaf: TreeNode, agentId: string, resources: Resources, sign: 1 | -1, grants: number): void {
     const { all, governed } = this;
-    all.fill(0);
-    governed.fill(0);
+    // `fill` takes longer for so few amounts.
+    for (let k = 0; k < all.length; k++) all[k] = governed[k] = 0;
     this.encoding.sumInto(resources, sign, all, governed);
     this.program.allocate(leaf.id, grants, all);
     for (const lot of resources.lots) {
@@ -171,13 +188,13 @@ abstract class Sorter {
   allocated(client: string, agentId: string, resources: Resources): void {
     const leaf = this.leaf(client);
     this.checkKinds(resources);
-    const held = this.allocations.get(client)!;
+    const held = this.heldBy(client);
     held.set(agentId, (held.get(agentId) ?? Resources.EMPTY).plus(resources));
     this.countFor(leaf, agentId, resources, 1, 1);
   }
 
   private heldOn(client: string, agentId: string, resources: Resources): Resources {
-    const held = this.allocations.get(client)!.get(agentId) ?? Resources.EMPTY;
+    const held = this.heldBy(client).get(agentId) ?? Resources.EMPTY;
     if (held.contains(resources)) return held;
     throw new MeteError('NOT_HELD', {
       field: 'resources',
@@ -188,7 +205,7 @@ abstract class Sorter {
   }
 
   private setHeld(client: string, agentId: string, resources: Resources): void {
-    const held = this.allocations.get(client)!;
+    const held = this.heldBy(client);
     if (resources.isEmpty) held.delete(agentId);
     else held.set(agentId, resources);
   }
@@ -197,7 +214,7 @@ abstract class Sorter {
   unallocated(client: string, agentId: string, resources: Resources): void {
     const leaf = this.leaf(client);
     checkResources('resources', resources);
-    const held = this.allocations.get(client)!;
+    const held = this.heldBy(client);
     // Usually everything is released at once; then one comparison of long ranges is enough.
     if (held.get(agentId)?.equals(resources) === true) held.delete(agentId);
     else this.setHeld(client, agentId, this.heldOn(client, agentId, resources).minus(resources));
@@ -256,7 +273,10 @@ abstract class Sorter {
       this.totalsMoved = false;
     }
     this.program.flush();
-    if (this.order.length < this.tree.size) this.order = new Int32Array(2 * this.tree.size);
+    if (this.order.length >= this.tree.size) return;
+
+    this.order = new Int32Array(2 * this.tree.size);
+    this.sorted = null;
   }
 
   /** Writes the sorted leaves' node numbers into `order`; returns their count. */
@@ -265,14 +285,14 @@ abstract class Sorter {
   /** The active clients in order. */
   sort(): string[] {
     const count = this.sortInto();
-    const names: string[] = new Array<string>(count);
-    for (let i = 0; i < count; i++) names[i] = this.pathOfNode[this.order[i]!]!;
-    return names;
+    return namesOf(this.order, count, this.pathOfNode);
   }
 
   /** As `sort`, but as node numbers in an array that the next call reuses: for callers that keep their own names. */
   sortNodes(): Int32Array {
-    return this.order.subarray(0, this.sortInto());
+    const count = this.sortInto();
+    if (this.sorted?.length !== count) this.sorted = this.order.subarray(0, count);
+    return this.sorted;
   }
 
   contains(client: string): boolean {
@@ -287,13 +307,13 @@ abstract class Sorter {
   /** The resources of a client on an agent. */
   allocation(client: string, agentId: string): Resources {
     this.leaf(client);
-    return this.allocations.get(client)!.get(agentId) ?? Resources.EMPTY;
+    return this.heldBy(client).get(agentId) ?? Resources.EMPTY;
   }
 
   /** The agents on which a client has resources. */
   allocationAgents(client: string): string[] {
     this.leaf(client);
-    return [...this.allocations.get(client)!.keys()];
+    return [...this.heldBy(client).keys()];
   }
 
   /** Scalars allocated to a client, or to all of them for null; a shared volume counts once. */
