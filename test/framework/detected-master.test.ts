@@ -102,14 +102,14 @@ test('a late connection to a former leader is closed', () => {
   assert.ok(bench.effects.some((effect) => effect.type === 'CloseLink' && effect.reason === 'not the leading master'));
 });
 
-test('an unreachable leader is retried with exponential backoff', () => {
+test('an unreachable leader is retried with exponential backoff, at least every 5 s', () => {
   const bench = new Bench().detect('m1:1');
   const pauses: number[] = [];
   for (let i = 0; i < 4; i++) {
     bench.fire(TIMERS.connect).give({ type: 'MasterUnreachable', at: bench.nowMs, reason: 'refused' });
     pauses.push(bench.state.backoffMs);
   }
-  assert.deepEqual(pauses, [2000, 4000, 8000, 16_000]);
+  assert.deepEqual(pauses, [2000, 4000, 5000, 5000]);
 });
 
 test('after a new subscription it reconciles its tasks until each has a status', () => {

@@ -55,6 +55,9 @@ test('a command beside a task needs permission for the user of the task', () => 
   const executor = { ...executorWith('c.1', { command: { value: 'sleep 9', user: 'root' } }), framework, user: 'web' };
   const asked: string[] = [];
   const approves: Access['approves'] = (_subject, action, user) => {
+    // The subject is in no team.
+    if (action === 'SHARE_ROLE') return false;
+
     asked.push(`${action} ${user}`);
     return !action.endsWith('_AS_USER');
   };
