@@ -26,8 +26,46 @@ async function holdAtGate({ model, judge }: World, batch: Batch, gated: number):
   return { end: () => void (batch.isGated = false) };
 }
 
+function addFiller(world: World, kind: string, owner: string, count: number): Batch {
+  return addBatch(world, kind, { owner, statuses: Array(count).fill(0), isGated: true, isFiller: true });
+}
+
+/** Starts a large task on each agent. */
+async function fillAgents(world: World, owner: string, duration?: string): Promise<Condition> {
+  // The fillers of the previous step would leave no room.
+  for (const batch of world.model.batches.values()) if (batch.isFiller) batch.isGated = false;
+
+  const filler = addFiller(world, 'filler', owner, AGENT_COUNT);
+  await succeed(world, owner, applying(world, [{ ...batchJob(world, filler, AGENT_COUNT, LARGE_CPUS), duration }]));
+  return holdAtGate(world, filler, AGENT_COUNT);
+}
+
+/** A wide job waits for a busy agent. A long array would fit beside the work on each agent, but must leave one out. */
+async function arrayBehindPromise(world: World, owner: string): Promise<Condition> {
+  const gate = await fillAgents(world, owner, '1hrs');
+
+  const job = addFiller(world, 'wide', owner, 1);
+  await succeed(world, owner, applying(world, [{ ...batchJob(world, job, 0, AGENT_CPUS - 1.1), duration: '10mins' }]));
+  await world.judge.eventually('plans', async () => {
+    return (await world.client.job(job.name)).promised ? null : `${job.name} has no promised start`;
+  });
+
+  const rival = addFiller(world, 'long', owner, AGENT_COUNT);
+  world.model.promised = { job, rival };
+  await succeed(world, owner, applying(world, [{ ...batchJob(world, rival, AGENT_COUNT, 1.15), duration: '2days' }]));
+
+  async function end(): Promise<void> {
+    job.isGated = false;
+    rival.isGated = false;
+    await gate.end();
+  }
+  return { end };
+}
+
 const array: Action = async (world, random) => {
   const owner = random.pick(TEAM);
+  if (random.oneIn(3) && world.isUpgraded) return arrayBehindPromise(world, owner);
+
   const statuses = Array.from({ length: 4 }, () => (random.oneIn(6) ? 1 + random.below(100) : 0));
   const batch = addBatch(world, 'array', { owner, statuses, isGated: true });
 
@@ -54,17 +92,9 @@ const schedule: Action = async (world, random) => {
 
 /** Fills all agents, and then submits urgent work: as an array, or as single jobs. */
 const urgent: Action = async (world, random) => {
-  const { model } = world;
   const owner = random.pick(TEAM);
   const hurried = random.pick(TEAM);
-
-  // The filler of the previous step would leave no room for this one.
-  for (const batch of model.batches.values()) if (batch.isFiller) batch.isGated = false;
-
-  const statuses = Array<number>(AGENT_COUNT).fill(0);
-  const filler = addBatch(world, 'filler', { owner, statuses, isGated: true, isFiller: true });
-  await succeed(world, owner, applying(world, [batchJob(world, filler, AGENT_COUNT, LARGE_CPUS)]));
-  const gate = await holdAtGate(world, filler, AGENT_COUNT);
+  const gate = await fillAgents(world, owner);
 
   const shapes = random.pick([[[0, 0]], [[0], [0]]]);
   const batches = shapes.map((shape) => addBatch(world, 'urgent', { owner: hurried, statuses: shape, isUrgent: true }));

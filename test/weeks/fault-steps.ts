@@ -97,6 +97,7 @@ async function fillAgent(world: World, agent: Machine): Promise<Condition> {
 
   const free = fillDisk(agent.directory, LEFT_ON_AGENT_BYTES);
   world.cleaned.add(agent.host);
+  model.promised = null;
 
   // 0.2.0 does not report a full disk.
   if (world.isUpgraded && agent.program === world.options.program) {

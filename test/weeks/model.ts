@@ -57,7 +57,7 @@ export interface Batch {
   readonly after?: Batch;
   readonly isScheduled?: boolean;
   readonly isUrgent?: boolean;
-  /** It fills the cluster, so urgent work preempts it. */
+  /** It fills the cluster, and may be preempted. */
   readonly isFiller?: boolean;
   /** Some of its indices run until the play releases them. */
   isGated?: boolean;
@@ -89,6 +89,8 @@ export class Model {
   readonly closed = new Set<string>();
   /** Hosts whose tasks are being ended, also those that are just starting. */
   readonly evicting = new Set<string>();
+  /** A job with a promised start, and a later array that would delay it if all its indices ran. */
+  promised: { job: Batch; rival: Batch } | null = null;
   readonly runs: Run[] = [];
 
   constructor(private readonly judge: Judge) {}
@@ -131,6 +133,7 @@ export class Model {
   /** The tasks of a host are about to end: by a drain, which moves instances without a volume, or by its loss. */
   evict(host: string, cause: 'drain' | 'loss'): void {
     this.evicting.add(host);
+    this.promised = null;
     for (const run of this.runs.filter((one) => one.host === host)) {
       if (this.batches.get(run.job)?.hasEnded !== true) run.mayRepeat = true;
     }
@@ -200,6 +203,15 @@ export class Model {
 
     const mayRepeat = batch?.isFiller === true || this.evicting.has(host);
     this.runs.push({ ...report, state: 'running', looks: 0, mayRepeat });
+    this.checkPromisedStart();
+  }
+
+  private checkPromisedStart(): void {
+    if (!this.promised?.job.isGated) return;
+
+    const { job, rival } = this.promised;
+    const isDelayed = this.running(rival.name).length === rival.statuses.length;
+    this.judge.check('plans', !isDelayed, `${rival.name} has taken the resources that were promised to ${job.name}`);
   }
 
   private checkBatchStart({ after, isScheduled }: Batch, { job, index, facts }: Report): void {

@@ -12,7 +12,7 @@ function stopSignal(random: Random): NodeJS.Signals {
 
 const backup: Action = async (world) => {
   const file = join(world.directory, `backup-${world.backups.length}.json`);
-  world.backups.push({ file, snapshot: world.model.snapshot() });
+  world.backups.push({ file, snapshot: world.model.snapshot(), isUpgraded: world.isUpgraded });
   await succeed(world, OPERATOR, ['registry', 'backup', file, '--force', ...world.cluster.storageFlags], 'backups');
 };
 
@@ -48,7 +48,7 @@ const restore: Action = async (world, random) => {
 
   // 0.2.0 kills the instances that are newer than the backup.
   if (backups.length === 0 || !world.isUpgraded) await backup(world, random);
-  const { file, snapshot } = world.isUpgraded && random.oneIn(3) ? random.pick(backups) : backups.at(-1)!;
+  const { file, snapshot, isUpgraded } = world.isUpgraded && random.oneIn(3) ? random.pick(backups) : backups.at(-1)!;
 
   await stopMasters(world, 'SIGTERM');
   await succeed(world, OPERATOR, ['registry', 'restore', file, '--force', ...cluster.storageFlags], 'backups');
@@ -56,6 +56,9 @@ const restore: Action = async (world, random) => {
   world.readWitness();
   model.restore(snapshot);
   for (const { host } of world.drained) model.closed.delete(host);
+
+  // Tasks that 0.2.0 has started do not state their version, so a rolling update replaces them.
+  if (!isUpgraded) model.steady.clear();
 
   await startLeader(world);
   await correctAgents(world);

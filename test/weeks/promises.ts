@@ -10,6 +10,7 @@ export const PROMISES = [
   'progress',
   'once',
   'priority',
+  'plans',
   'lookup',
   'statuses',
   'privacy',

@@ -84,7 +84,7 @@ export async function createWorld(options: PlayOptions, onFailure: (error: Error
     gone: [] as string[],
     /** Hosts that may have lost sandboxes, with their disk or to make room on it. */
     cleaned: new Set<string>(),
-    backups: [] as { file: string; snapshot: Snapshot }[],
+    backups: [] as { file: string; snapshot: Snapshot; isUpgraded: boolean }[],
     /** The last values of the counters, by process of a master. */
     counters: new WeakMap<object, Map<string, number>>(),
   };
