@@ -39,6 +39,9 @@ const OF_MEMBERS: { readonly [A in Action]?: (team: Team) => Entity } = {
   RESIZE_VOLUME: ownRoles,
   USE_SECRET: ownSecrets,
 
+  // A role is shown with its volumes, whose ids contain the names of jobs.
+  VIEW_ROLE: ownRoles,
+
   RUN_TASK: taskUser,
   VIEW_FRAMEWORK: taskUser,
   VIEW_TASK: taskUser,
@@ -53,7 +56,6 @@ const OF_MEMBERS: { readonly [A in Action]?: (team: Team) => Entity } = {
 
   // The agent's responses have only the containers that the principal may view.
   GET_ENDPOINT_WITH_PATH: () => some(['/containers', '/monitor/statistics']),
-  VIEW_ROLE: all,
   GET_QUOTA: all,
   GET_MAINTENANCE_SCHEDULE: all,
   GET_MAINTENANCE_STATUS: all,
