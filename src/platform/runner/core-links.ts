@@ -100,6 +100,8 @@ export class CoreLinks<M extends Message> {
   private slowTaken = 0;
   private readonly sendBuffers = new SendBuffers((id) => this.options.sendBufferBytes?.(id) ?? 0);
   private nextId: LinkId = 1;
+  /** Set by `closeAll`. */
+  private endReason: string | null = null;
 
   constructor(private readonly options: CoreLinksOptions<M>) {}
 
@@ -136,6 +138,10 @@ export class CoreLinks<M extends Message> {
   /** The connection with a reserved number is open. */
   opened(id: LinkId, link: Link): void {
     this.links.set(id, link);
+
+    // Deferred, because an accepted connection gets its handlers only when the caller returns.
+    const { endReason } = this;
+    if (endReason !== null) queueMicrotask(() => link.close(endReason));
   }
 
   /** Assigns a number to an open message connection; the caller reports its end with `gone`. */
@@ -180,7 +186,9 @@ export class CoreLinks<M extends Message> {
     (this.links.get(id) ?? this.messageLinks.get(id))?.close(reason);
   }
 
+  /** Also closes the connections that open later. One that was just being made would keep the process from exiting. */
   closeAll(reason: string): void {
+    this.endReason = reason;
     for (const link of [...this.links.values(), ...this.messageLinks.values()]) link.close(reason);
   }
 

@@ -198,3 +198,12 @@ test('the core learns whether a connection was closed by its timeout', () => {
     { type: 'LinkClosed', at: 1, link: silent.id, reason: 'idle', isTimeout: true },
   ]);
 });
+
+test('closes a connection that opens after all were closed', async () => {
+  const links = new CoreLinks({ accepts: new Set(), now: () => 1, push: () => 'accepted' });
+  const { id } = links.reserve();
+  links.closeAll('shutting down');
+
+  const reason = await new Promise((close) => links.opened(id, { close } as never));
+  assert.equal(reason, 'shutting down');
+});
