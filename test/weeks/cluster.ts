@@ -33,12 +33,16 @@ export interface ClusterOptions {
 export const AGENT_COUNT = 3;
 export const AGENT_CPUS = 4;
 
+const PING_MS = 3000;
+/** An agent is unreachable after five missed pings. The first may have been sent before it stopped. */
+export const MIN_UNREACHABLE_MS = 4 * PING_MS;
+
 const COMMON_FLAGS = ['--authenticate-http-readonly', '--authenticate-http-readwrite'];
 
 const MASTER_FLAGS = [
   '--authenticate-agents',
   '--authenticate-frameworks',
-  '--agent-ping-timeout=3secs',
+  `--agent-ping-timeout=${PING_MS}ms`,
   '--agent-reregister-timeout=30secs',
   '--preemption',
   '--preemption-wait=500ms',

@@ -1,6 +1,7 @@
 /** Starts and stops masters and agents as an operator does, who waits until each is in service. */
 import { OPERATOR } from './access.js';
-import type { Machine } from './cluster.js';
+import { type Machine, MIN_UNREACHABLE_MS } from './cluster.js';
+import { WEB } from './model.js';
 import type { Problem } from './promises.js';
 import type { World } from './world.js';
 
@@ -64,8 +65,19 @@ export function poweredAgents({ cluster }: World): Machine[] {
 
 /** The agent starts with the mete of the masters. */
 export async function restartAgent(world: World, agent: Machine, name: NodeJS.Signals): Promise<void> {
+  // An agent of 0.2.0 does not exit if it gets SIGTERM while it connects to a master.
+  if (agent.program === world.options.formerProgram && agent.process !== null) await registered(world, agent);
+
+  // On a very busy machine, a restart can outlast the master's timeout. The agent then counts as lost.
+  const overdue = setTimeout(() => {
+    world.log(`${agent.host} may become unreachable`);
+    world.model.allowOutage(WEB);
+    world.model.promised = null;
+  }, MIN_UNREACHABLE_MS);
+
   await world.cluster.stop(agent, name);
   agent.program = world.cluster.program;
   world.cluster.startAgent(agent);
   await registered(world, agent);
+  clearTimeout(overdue);
 }
