@@ -10,6 +10,7 @@
  */
 import type { CommandInfo, Resource } from '../protocol/messages/common.js';
 import type { ContainerInfo } from '../protocol/messages/container.js';
+import type { TaskInfo } from '../protocol/messages/task.js';
 import type { Device } from '../resources/devices.js';
 import type { ContainerGroup } from './cgroups/cgroups.js';
 import type { Container, ContainerOptions, FoundContainer } from './container.js';
@@ -24,6 +25,8 @@ export interface ContainerRequest {
   readonly command: CommandInfo;
   /** Those of the processes in the container. */
   readonly resources: readonly Resource[];
+  /** The `limits` of its task, for a containerizer with `hasOwnGroups`. */
+  readonly limits?: TaskInfo['limits'];
   /** The devices that the agent has assigned to it; absent: none. */
   readonly devices?: readonly Device[] | undefined;
   /** Absent: the agent does not limit the container. */

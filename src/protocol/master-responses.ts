@@ -23,7 +23,7 @@ export interface TaskFields {
   readonly slave_id: string;
   readonly state: TaskState;
   readonly resources: ResourceMap;
-  readonly limits?: Readonly<Record<string, number>>;
+  readonly limits?: Readonly<Record<string, number | 'Infinity'>>;
   readonly role: string;
   readonly statuses: readonly TaskStatusJson[];
   readonly user?: string;

@@ -21,6 +21,13 @@ export function viewStatus(status: Omit<TaskStatus, 'taskId'>): TaskStatusJson {
   };
 }
 
+/** JSON has no infinite numbers; Mesos prints this text. */
+export function viewLimits(limits: Readonly<Record<string, number>>): Record<string, number | 'Infinity'> {
+  return Object.fromEntries(
+    Object.entries(limits).map(([name, limit]) => [name, limit === Infinity ? 'Infinity' : limit]),
+  );
+}
+
 type Extras = Pick<TaskInfo, 'labels' | 'discovery' | 'container' | 'healthCheck'>;
 
 export function viewExtras({ labels, discovery, container, healthCheck: check }: Extras): Partial<TaskFields> {

@@ -84,6 +84,7 @@ export const CAPABILITIES: readonly AgentCapability[] = [
   'RESIZE_VOLUME',
   'AGENT_OPERATION_FEEDBACK',
   'AGENT_DRAINING',
+  'TASK_RESOURCE_LIMITS',
 ];
 
 /** Also the defaults of the flags of `mete agent`. */

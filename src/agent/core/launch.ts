@@ -17,6 +17,7 @@ import { addExecutorDeadline, log } from './send.js';
 import { graceMsOf } from './shutdown.js';
 import { agentIdOf, type AgentState, type Executor, type Framework } from './state.js';
 import { roleOf, userOfFramework } from './task-users.js';
+import { hasOwnCgroups } from '../../protocol/messages/container.js';
 
 /** The sandbox path of an executor run, in Mesos' layout. */
 export function sandboxPath(
@@ -125,7 +126,7 @@ export function describeLaunch(state: AgentState, executor: Executor, tasks: rea
   };
 }
 
-/** What the default executor needs for a task group. Only the agent can create volumes. */
+/** What the default executor needs for a task group. Only the agent can create volumes and cgroups. */
 function containersOf(
   { type }: ExecutorInfo,
   tasks: readonly TaskInfo[],
@@ -135,7 +136,8 @@ function containersOf(
   const hasVolumes = tasks.some(({ container, resources = [] }) => {
     return (container?.volumes ?? []).length > 0 || resources.some(({ disk }) => disk?.persistence !== undefined);
   });
-  return { startsContainers: startsImages || hasVolumes, startsImages };
+  const hasCgroups = tasks.some(({ container }) => hasOwnCgroups(container));
+  return { startsContainers: startsImages || hasVolumes || hasCgroups, startsImages };
 }
 
 /**

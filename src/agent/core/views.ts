@@ -9,7 +9,7 @@ import { containerStatus, discoveryInfo } from '../../protocol/messages/containe
 import { redactCommand } from '../../protocol/messages/redact-command.js';
 import type { AgentExecutorJson, AgentFrameworkJson, AgentStateJson } from '../../protocol/agent-responses.js';
 import type { DomainJson, TaskFields } from '../../protocol/master-responses.js';
-import { labelList, viewExtras, viewStatus } from '../../protocol/task-json.js';
+import { labelList, viewExtras, viewLimits, viewStatus } from '../../protocol/task-json.js';
 import { type Json, toV1Json } from '../../protocol/v1/json.js';
 import { resourcesFromMessages } from '../../resources/message-form.js';
 import { reservedByRole, resourceModel } from '../../resources/print-model.js';
@@ -177,7 +177,7 @@ function viewTask(task: Task): TaskFields {
     slave_id: info.agentId,
     state: task.state,
     resources: resourceModel(valueOf(info.resources)),
-    ...(info.limits === undefined ? {} : { limits: { ...info.limits } }),
+    ...(info.limits === undefined ? {} : { limits: viewLimits(info.limits) }),
     role: info.resources?.[0]?.allocationInfo?.role ?? '*',
     statuses: task.statuses.map(viewStatus),
     ...(user === undefined ? {} : { user }),

@@ -19,10 +19,10 @@ import {
   type InputPart,
   type MessageFromHost,
   type MessageToHost,
+  type NestedContainer,
 } from '../executor/protocol/messages.js';
 import { endOomProtection } from '../../containers/processes/oom-score.js';
 import { survivesHost } from '../../containers/launch/container-launcher.js';
-import type { ContainerSetup } from '../../containers/containerizer.js';
 import { withoutOpenFiles } from '../../containers/launch/open-files.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import { connectHost, type HostConnection } from './host-connection.js';
@@ -47,7 +47,7 @@ export interface HostedEvents {
   readonly started: (process: HostedProcess) => void;
   readonly exited: (status: number) => void;
   /** Prepares the container of a task in a group. */
-  readonly prepare?: (request: NestedRequest) => Promise<ContainerSetup | null>;
+  readonly prepare?: (request: NestedRequest) => Promise<NestedContainer>;
   readonly release?: (nestedId: string) => void;
   /** Called after a crash of the host; null: no task is left. */
   readonly describe: () => Description | null;
@@ -295,8 +295,8 @@ export class CommandHosts {
   private async prepare({ connection, containers }: Host, request: NestedRequest): Promise<void> {
     const { nestedId, containerId } = request;
     try {
-      const setup = (await containers.get(containerId)?.prepare?.(request)) ?? null;
-      connection.post({ type: 'PREPARED', nestedId, setup });
+      const prepared = (await containers.get(containerId)?.prepare?.(request)) ?? { setup: null };
+      connection.post({ type: 'PREPARED', nestedId, ...prepared });
     } catch (error) {
       connection.post({ type: 'PREPARED', nestedId, setup: null, error: (error as Error).message });
     }

@@ -1,5 +1,5 @@
 /** Resource usage and limits of executor containers as Mesos' ResourceStatistics, in seconds and bytes. */
-import { MIB } from '../../base/size.js';
+import { UNLIMITED_BYTES } from '../../containers/cgroups/cgroup-files.js';
 import {
   type AgentContainer,
   type ResourceStatistics,
@@ -8,10 +8,11 @@ import {
 import type { ContainerId } from '../../protocol/schema/schema.js';
 import { toV1Json } from '../../protocol/v1/json.js';
 import type { AgentState, Executor } from '../core/state.js';
-import { executorResources, viewContainers } from '../core/views.js';
+import { viewContainers } from '../core/views.js';
 import { isNested } from '../../containers/container-names.js';
 import type { Usage } from '../../containers/processes/usage.js';
 import type { AgentDriver } from './drive-agent.js';
+import { executorLimits } from './container-limits.js';
 
 export interface FiguresOptions {
   readonly state: AgentState;
@@ -19,10 +20,22 @@ export interface FiguresOptions {
   readonly nowMs: () => number;
 }
 
+/** With `limits` of tasks, the requests are the soft limits. Infinite limits are omitted. */
+function describeLimits(executor: Executor): Partial<ResourceStatistics> {
+  const { cpus, memoryBytes, maxCpus, maxMemoryBytes } = executorLimits(executor);
+  if (maxCpus === undefined || maxMemoryBytes === undefined) return { cpusLimit: cpus, memLimitBytes: memoryBytes };
+
+  return {
+    cpusSoftLimit: cpus,
+    memSoftLimitBytes: memoryBytes,
+    ...(maxCpus < Infinity ? { cpusLimit: maxCpus } : {}),
+    ...(maxMemoryBytes < UNLIMITED_BYTES ? { memLimitBytes: Math.floor(maxMemoryBytes) } : {}),
+  };
+}
+
 /** The statistics of a container's running processes. */
 function statisticsOf(executor: Executor, usage: Usage | undefined, nowMs: number): ResourceStatistics {
-  const held = executorResources(executor);
-  const limits = { cpusLimit: held.get('cpus') / 1000, memLimitBytes: Math.floor((held.get('mem') / 1000) * MIB) };
+  const limits = describeLimits(executor);
   const timestamp = nowMs / 1000;
   if (usage === undefined) return { timestamp, ...limits };
   const { userSeconds, systemSeconds, memoryBytes, processes } = usage;

@@ -16,7 +16,6 @@ import type {
   ExecutorEvent,
   MessageType,
 } from '../../protocol/messages/messages.js';
-import { isTerminal } from '../../protocol/messages/task.js';
 import { hideSecrets } from '../../protocol/messages/hidden-secrets.js';
 import { shortenMessage } from '../../protocol/messages/long-messages.js';
 import { repairMessage } from '../../protocol/schema/repair.js';
@@ -248,10 +247,19 @@ function executorsOf(
  * `wc` counts.
  */
 function checkLimitFirst(isolation: Isolation, state: AgentState, event: Incoming): void {
-  if (event.type !== 'MessageReceived' || event.message.type !== 'EXECUTOR_UPDATE') return;
-  if (!isTerminal(event.message.status.state)) return;
-  const executor = state.links.get(event.link);
-  if (executor !== undefined) isolation.checkMemoryLimit(executor.containerId);
+  if (event.type !== 'MessageReceived') return;
+
+  const { message } = event;
+  if (message.type === 'EXECUTOR_UPDATE') {
+    const executor = state.links.get(event.link);
+    if (executor !== undefined) message.status = isolation.checkStatus(executor, message.status);
+  } else if (message.type === 'EXECUTOR_SUBSCRIBE') {
+    // Tasks may have ended while the agent was down.
+    const executor = state.frameworks.get(message.frameworkId)?.executors.get(message.executorId);
+    if (executor === undefined) return;
+    for (const update of message.unacknowledgedUpdates ?? [])
+      update.status = isolation.checkStatus(executor, update.status);
+  }
 }
 
 function linksOf(

@@ -5,7 +5,7 @@
 import { chmodSync } from 'node:fs';
 import { withFields } from '../../base/with-fields.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
-import type { HostedContainer, HostedProcess } from '../executor/protocol/messages.js';
+import type { HostedContainer, HostedProcess, NestedContainer } from '../executor/protocol/messages.js';
 import type { ContainerGroup } from '../../containers/cgroups/cgroups.js';
 import type { Container } from '../../containers/container.js';
 import { type Containerizer, containerizerFor, type ContainerSetup, setupOf } from '../../containers/containerizer.js';
@@ -25,12 +25,14 @@ import { userOfGrouped } from '../core/task-users.js';
 import type { CommandHosts, GivenTask, HostedEvents, NestedRequest } from './command-hosts.js';
 import type { TaskSecrets } from './task-secrets.js';
 import { pathWithProgram, type WorkDir } from './work-dir.js';
+import type { Isolation } from './isolation.js';
 
 export interface HostedExecutorsOptions {
   readonly hosts: CommandHosts;
   readonly containerizers: readonly Containerizer[];
   readonly secrets: TaskSecrets;
   readonly state: AgentState;
+  readonly isolation?: Isolation | null;
   readonly workDir: WorkDir;
   readonly switchUser: boolean;
   /** Soft limit of open files for commands; null: inherited. */
@@ -131,13 +133,14 @@ export class HostedExecutors {
       const awaitsImage = containerizer.name === 'mesos' && hasImage(container) && areSent(uris);
       if (uris.length > 0 && !awaitsImage) await fetch(effect, user, signal);
 
-      const { command = {}, resources = [] } = effect.task ?? {};
+      const { command = {}, resources = [], limits } = effect.task ?? {};
       const { devices } = effect;
       const setup = await containerizer.prepare({
         containerId,
         container,
         command,
         resources,
+        limits,
         devices,
         group,
         directory,
@@ -180,7 +183,11 @@ export class HostedExecutors {
       },
       exited: (status) => executor.exited(status),
       prepare: (request) => this.prepareNested(executor, request),
-      release: (nestedId) => void this.releaseNested(nestedId),
+      release: (nestedId) => {
+        // With cgroups v1, the count of OOM kills is removed with the container.
+        this.options.isolation?.checkMemoryLimit(executor.containerId as ContainerId);
+        void this.releaseNested(nestedId);
+      },
       describe: () => {
         const known = state.containers.get(executor.containerId as ContainerId);
         const given = known === undefined ? undefined : givenTask(known);
@@ -196,9 +203,20 @@ export class HostedExecutors {
     };
   }
 
-  private async prepareNested(
-    { group, containerId, exitSignal, directory: parentDirectory }: HostedExecutor,
+  private async prepareNested(parent: HostedExecutor, request: NestedRequest): Promise<NestedContainer> {
+    const { state, isolation } = this.options;
+    const containerId = parent.containerId as ContainerId;
+    const task = state.containers.get(containerId)?.launched.get(request.task.taskId);
+    const own = task && isolation?.enterTask(containerId, task.info);
+
+    const setup = await this.setUpNested(parent, request, own ?? parent.group);
+    return own === undefined ? { setup } : { setup, entrances: own.entrances };
+  }
+
+  private async setUpNested(
+    { containerId, exitSignal, directory: parentDirectory }: HostedExecutor,
     { nestedId, task, directory }: NestedRequest,
+    group: ContainerGroup | undefined,
   ): Promise<ContainerSetup | null> {
     const { container, command = {}, resources = [] } = task;
     const { containerizers, state, switchUser, workDir, secrets } = this.options;

@@ -4,7 +4,7 @@
  */
 import { basename, join } from 'node:path';
 import { MeteError } from '../../base/errors.js';
-import { MIB } from '../../base/size.js';
+import { resourceLimits } from '../../containers/amounts.js';
 import {
   type Cgroups,
   type CgroupsOptions,
@@ -13,18 +13,24 @@ import {
 } from '../../containers/cgroups/cgroups.js';
 import { describeExcess, type ResourceLimits } from '../../containers/cgroups/cgroup-files.js';
 import { type DeviceAccess, deviceAccess } from '../../containers/cgroups/device-filter.js';
-import type { ContainerId } from '../../protocol/schema/schema.js';
+import { burstOomScore, setOomScore } from '../../containers/processes/oom-score.js';
+import { hasOwnCgroups } from '../../protocol/messages/container.js';
+import { isTerminal, type TaskInfo, type TaskStatus } from '../../protocol/messages/task.js';
+import type { ContainerId, TaskId } from '../../protocol/schema/schema.js';
 import { hasImage } from '../../protocol/container-images.js';
 import { devicesOfContainer } from '../core/device-state.js';
 import type { AgentOptions } from './agent-options.js';
 import type { CoreAccess } from './core-access.js';
 import type { AgentEffect } from '../core/events.js';
-import { type AgentState, isIdleWithoutCpus } from '../core/state.js';
-import { executorResources } from '../core/views.js';
+import { type AgentState, type Executor, isIdleWithoutCpus } from '../core/state.js';
+import { executorLimits } from './container-limits.js';
+import { TaskCgroups } from './task-cgroups.js';
 
 export interface Isolation {
   /** Creates the cgroup of a new container. `isPlain`: it has no image. Throws MeteError NOT_AVAILABLE. */
   enter(containerId: ContainerId, isPlain: boolean): ContainerGroup;
+  /** Creates the cgroup of a task in a group; undefined: it has none of its own. Throws like `enter`. */
+  enterTask(containerId: ContainerId, task: TaskInfo): ContainerGroup | undefined;
   /** Finds the cgroup of a container of a former run. */
   takeOver(containerId: ContainerId): ContainerGroup | undefined;
   /** Updates the limits of an executor whose tasks have changed. */
@@ -33,6 +39,8 @@ export interface Isolation {
   confine(containerId: ContainerId): void;
   /** Reports a container that exceeded its memory limit, before any other event of it. */
   checkMemoryLimit(containerId: ContainerId): void;
+  /** Takes a status of an executor before the core does, and returns the status that counts. */
+  checkStatus(executor: Executor, status: TaskStatus): TaskStatus;
   /** Removes an exited container. */
   leave(containerId: ContainerId): void;
   stop(): void;
@@ -49,8 +57,7 @@ const MAX_CONTAINERS_PER_POLL = 50;
 function limitsOf(state: AgentState, containerId: ContainerId): ResourceLimits {
   const executor = state.containers.get(containerId);
   if (executor === undefined) return { cpus: 0, memoryBytes: 0 };
-  const held = executorResources(executor);
-  return { cpus: held.get('cpus') / 1000, memoryBytes: Math.floor((held.get('mem') / 1000) * MIB) };
+  return executorLimits(executor);
 }
 
 /** Undefined: the agent filters nothing. The OCI runtime does so for a container with an image. */
@@ -106,13 +113,36 @@ export function createResizer(options: Resizable): (change: Resize) => void {
 
 export function createIsolation(cgroups: Cgroups, { state, push, now, warn }: CoreAccess): Isolation {
   const groups = new Map<ContainerId, ContainerGroup>();
+  /** Of the executors whose tasks have their own cgroups. */
+  const taskCgroups = new Map<ContainerId, TaskCgroups>();
 
   const checkMemoryLimit = (containerId: ContainerId, isThorough = true): void => {
+    const ofTasks = taskCgroups.get(containerId);
+    if (ofTasks !== undefined) return ofTasks.killExceeding();
+
     const excess = groups.get(containerId)?.excess(isThorough) ?? null;
     if (excess === null) return;
     groups.delete(containerId);
     const reason = 'REASON_CONTAINER_LIMITATION_MEMORY';
     push({ type: 'ExecutorLimited', at: now(), containerId, reason, message: describeExcess(excess) });
+  };
+
+  const resize = (containerId: ContainerId): void => {
+    try {
+      groups.get(containerId)?.resize(limitsOf(state, containerId));
+    } catch (error) {
+      // Without its cgroup the container has just ended.
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') warn('failed to resize a container', error as Error);
+    }
+  };
+
+  const raiseOomScore = ({ containerId, generated, launched }: Executor, taskId: TaskId): void => {
+    const info = launched.get(taskId)?.info;
+    if (info?.limits === undefined) return;
+
+    const score = burstOomScore(resourceLimits(info.resources ?? [], info.limits));
+    const group = generated ? groups.get(containerId) : taskCgroups.get(containerId)?.groups.get(taskId);
+    if (score !== null) for (const pid of group?.processes() ?? []) setOomScore(pid, score);
   };
 
   let waiting: ContainerId[] = [];
@@ -122,7 +152,8 @@ export function createIsolation(cgroups: Cgroups, { state, push, now, warn }: Co
     isPolling = true;
     if (waiting.length === 0) waiting = [...groups.keys()];
     for (const containerId of waiting.splice(-MAX_CONTAINERS_PER_POLL)) {
-      if ((await groups.get(containerId)?.hasOomKill()) === true) checkMemoryLimit(containerId, false);
+      const watched = taskCgroups.get(containerId)?.groups.values() ?? [groups.get(containerId)];
+      for (const group of watched) if ((await group?.hasOomKill()) === true) checkMemoryLimit(containerId, false);
     }
     isPolling = false;
   };
@@ -137,20 +168,28 @@ export function createIsolation(cgroups: Cgroups, { state, push, now, warn }: Co
       groups.set(containerId, group);
       return group;
     },
+    enterTask(containerId, task) {
+      if (!hasOwnCgroups(task.container) || !groups.has(containerId)) return undefined;
+
+      // With cgroups v1, the kernel refuses a quota above that of the parent.
+      resize(containerId);
+      const ofTasks = taskCgroups.get(containerId) ?? new TaskCgroups(cgroups, containerId);
+      taskCgroups.set(containerId, ofTasks);
+      return ofTasks.enter(task);
+    },
     takeOver(containerId) {
       const group = cgroups.find(containerId);
       if (group === null) return undefined;
       groups.set(containerId, group);
+
+      const ofTasks = new TaskCgroups(cgroups, containerId);
+      for (const { info } of state.containers.get(containerId)?.launched.values() ?? []) {
+        if (hasOwnCgroups(info.container)) ofTasks.takeOver(info.taskId);
+      }
+      if (ofTasks.groups.size > 0) taskCgroups.set(containerId, ofTasks);
       return group;
     },
-    resize(containerId) {
-      try {
-        groups.get(containerId)?.resize(limitsOf(state, containerId));
-      } catch (error) {
-        // Without its cgroup the container has just ended.
-        if ((error as NodeJS.ErrnoException).code !== 'ENOENT') warn('failed to resize a container', error as Error);
-      }
-    },
+    resize,
     confine(containerId) {
       const access = accessOf(state, containerId);
       try {
@@ -160,7 +199,20 @@ export function createIsolation(cgroups: Cgroups, { state, push, now, warn }: Co
       }
     },
     checkMemoryLimit: (containerId) => checkMemoryLimit(containerId),
-    leave: (containerId) => void groups.delete(containerId),
+    checkStatus(executor, status) {
+      if (status.state === 'TASK_RUNNING') raiseOomScore(executor, status.taskId);
+      if (!isTerminal(status.state)) return status;
+
+      const ofTasks = taskCgroups.get(executor.containerId);
+      if (ofTasks !== undefined) return ofTasks.leave(status);
+
+      checkMemoryLimit(executor.containerId);
+      return status;
+    },
+    leave(containerId) {
+      groups.delete(containerId);
+      taskCgroups.delete(containerId);
+    },
     stop: () => clearInterval(timer),
   };
 }

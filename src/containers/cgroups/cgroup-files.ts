@@ -10,6 +10,11 @@ export interface ResourceLimits {
   /** CPUs, possibly fractional. */
   readonly cpus: number;
   readonly memoryBytes: number;
+  /** Hard limits above these requests, possibly Infinity; absent: the requests. */
+  readonly maxCpus?: number;
+  readonly maxMemoryBytes?: number;
+  /** The hard CPU limit applies even without `enforcesCpus`. */
+  readonly needsQuota?: boolean;
 }
 
 /** Memory usage of a container that exceeded its limit. */
@@ -37,19 +42,45 @@ const MIN_QUOTA_US = 1_000;
 /** Minimum memory limit: no process starts with less. */
 const MIN_MEMORY_BYTES = 32 * 2 ** 20;
 
-/** CPU time for each period of CPU_PERIOD_US. */
-export const cfsQuotaUs = (cpus: number): number => Math.max(MIN_QUOTA_US, Math.round(cpus * CPU_PERIOD_US));
+/** Limits from these on count as infinite. No machine has that much, and the kernel refuses far larger numbers. */
+const UNLIMITED_CPUS = 1_000_000;
+export const UNLIMITED_BYTES = 2 ** 52;
+/** No limit, in cgroups v1 and for the Docker Engine. */
+export const NO_LIMIT = -1;
+
+/** CPU time for each period of CPU_PERIOD_US, or NO_LIMIT; null: the container needs no quota. */
+export function cfsQuotaUs(
+  { cpus, maxCpus = cpus, needsQuota = false }: ResourceLimits,
+  { enforcesCpus }: GroupRules,
+): number | null {
+  if (!needsQuota && !enforcesCpus) return null;
+  return maxCpus >= UNLIMITED_CPUS ? NO_LIMIT : Math.max(MIN_QUOTA_US, Math.round(maxCpus * CPU_PERIOD_US));
+}
+
 export const cpuShares = (cpus: number): number => Math.max(MIN_CPU_SHARES, Math.round(cpus * CPU_SHARES));
 export const memoryLimitBytes = (bytes: number): number => Math.max(MIN_MEMORY_BYTES, Math.floor(bytes));
 
-function cpuWrites(version: Place['version'], { cpus }: ResourceLimits, { enforcesCpus }: GroupRules): Write[] {
+export function hardLimitBytes({ memoryBytes, maxMemoryBytes = memoryBytes }: ResourceLimits): number {
+  return Math.min(UNLIMITED_BYTES, memoryLimitBytes(maxMemoryBytes));
+}
+
+export const QUOTA_FILES = { 1: 'cpu.cfs_quota_us', 2: 'cpu.max' } as const;
+
+function limitText(version: Place['version'], limit: number): string {
+  return version === 2 && limit === NO_LIMIT ? 'max' : String(limit);
+}
+
+function cpuWrites(version: Place['version'], limits: ResourceLimits, rules: GroupRules): Write[] {
+  const { cpus } = limits;
+  const quotaUs = cfsQuotaUs(limits, rules);
   if (version === 1) {
     const shares: Write = ['cpu.shares', String(cpuShares(cpus))];
     const period: Write = ['cpu.cfs_period_us', String(CPU_PERIOD_US)];
-    return enforcesCpus ? [shares, period, ['cpu.cfs_quota_us', String(cfsQuotaUs(cpus))]] : [shares];
+    return quotaUs === null ? [shares] : [shares, period, [QUOTA_FILES[1], String(quotaUs)]];
   }
+
   const weight: Write = ['cpu.weight', String(Math.min(MAX_WEIGHT, Math.max(1, Math.round(cpus * WEIGHT))))];
-  return enforcesCpus ? [weight, ['cpu.max', `${cfsQuotaUs(cpus)} ${CPU_PERIOD_US}`]] : [weight];
+  return quotaUs === null ? [weight] : [weight, [QUOTA_FILES[2], `${limitText(version, quotaUs)} ${CPU_PERIOD_US}`]];
 }
 
 /**
@@ -62,18 +93,19 @@ function memoryWrites(
   beforeBytes: number | null,
   { limitsSwap }: GroupRules,
 ): Write[] {
-  const bytes = memoryLimitBytes(limits.memoryBytes);
-  const text = String(bytes);
+  const requested = String(memoryLimitBytes(limits.memoryBytes));
+  const bytes = hardLimitBytes(limits);
+  const text = limitText(version, bytes === UNLIMITED_BYTES ? NO_LIMIT : bytes);
   const grows = beforeBytes === null || bytes > beforeBytes;
   if (version === 1) {
-    const soft: Write = ['memory.soft_limit_in_bytes', text];
+    const soft: Write = ['memory.soft_limit_in_bytes', requested];
     const hard: Write = ['memory.limit_in_bytes', text];
     const withSwap: Write[] = limitsSwap ? [['memory.memsw.limit_in_bytes', text]] : [];
     if (!grows) return [soft];
     // The limit with swap must never be below the one without.
     return beforeBytes === null ? [soft, hard, ...withSwap] : [soft, ...withSwap, hard];
   }
-  const low: Write = ['memory.low', text];
+  const low: Write = ['memory.low', requested];
   if (!grows) return [low];
   const swap: Write[] = limitsSwap ? [['memory.swap.max', '0']] : [];
   return [low, ['memory.max', text], ...swap, ['memory.oom.group', '1']];

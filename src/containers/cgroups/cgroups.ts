@@ -11,11 +11,14 @@ import { MeteError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
 import { readOrEmpty } from '../../platform/system/files.js';
 import {
+  cfsQuotaUs,
   type Excess,
   type GroupRules,
+  hardLimitBytes,
   hasOomKill,
   isOomKillByLimit,
   MEMORY_FILES,
+  QUOTA_FILES,
   type ResourceLimits,
   writesFor,
 } from './cgroup-files.js';
@@ -23,7 +26,7 @@ import { type Controller, findController, type Place } from './cgroup-mounts.js'
 import { signal } from '../processes/members.js';
 import { SET_USER } from '../launch/child.js';
 import { confine, type Cpuset, inheritCpuset } from './cpuset.js';
-import { delegatedDirectory, prepareUnified } from './delegation.js';
+import { delegatedDirectory, enableControllers, prepareUnified } from './delegation.js';
 import { type DeviceAccess, filterDevices } from './device-filter.js';
 import { cgroupMountPoints, readMountInfo } from '../processes/mounts.js';
 
@@ -45,6 +48,8 @@ export interface ContainerGroup {
   /** The cgroup below the mount point of each controller, starting with a slash. */
   readonly path: string;
   resize(limits: ResourceLimits): void;
+  /** Its processes, including those in nested cgroups. */
+  processes(): number[];
   /** Has no effect without the controller `devices`. Throws if the kernel refuses. */
   filterDevices(access: DeviceAccess): void;
   /**
@@ -70,7 +75,7 @@ export interface GroupKind {
 export interface Cgroups {
   /** Whether containers without an image have the controller `devices`. */
   readonly filtersDevices: boolean;
-  /** Throws MeteError NOT_AVAILABLE if the kernel refuses. */
+  /** `PARENT/NAME` is created in a cgroup with `hasNested`. Throws MeteError NOT_AVAILABLE if the kernel refuses. */
   create(containerId: string, limits: ResourceLimits, kind?: GroupKind): ContainerGroup;
   /** The cgroup of a container launched by a former run; null if it has none. */
   find(containerId: string): ContainerGroup | null;
@@ -90,14 +95,14 @@ function refused(value: string, reason: string, cause?: unknown): MeteError {
   return new MeteError('NOT_AVAILABLE', { field: 'isolation', value, reason, hint, cause });
 }
 
+/** In v2, devices are filtered without a controller. */
+function unifiedControllers(controllers: readonly Controller[]): Controller[] {
+  return controllers.filter((name) => name !== 'devices');
+}
+
 function prepareTree({ version, path, root, controllers }: Tree, directory: string): void {
   if (version === 1) mkdirSync(root, { recursive: true });
-  else
-    prepareUnified(
-      path,
-      directory,
-      controllers.filter((name) => name !== 'devices'),
-    );
+  else prepareUnified(path, directory, unifiedControllers(controllers));
 }
 
 /** In v2 the cgroup of a container with nested ones has no processes itself: they are in this child. */
@@ -156,6 +161,10 @@ function groupsIn(path: string): string[] {
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
 }
 
+function processesBelow(path: string): number[] {
+  return [...processesIn(path), ...groupsIn(path).flatMap((name) => processesBelow(join(path, name)))];
+}
+
 /** Also removes nested cgroups created by the container. */
 async function endGroup(path: string): Promise<void> {
   for (const name of groupsIn(path)) await endGroup(join(path, name));
@@ -187,7 +196,9 @@ function groupOf(
     return readOrEmpty(join(pathIn(memory), name));
   };
   const files = MEMORY_FILES[memory?.version ?? 2];
-  let limitBytes = isNew ? null : Number(read(files.limit));
+  const readLimit = (): number => Number(read(files.limit).replace('max', 'Infinity'));
+  let limitBytes = isNew ? null : readLimit();
+  let hasQuota = !isNew && trees.some((tree) => /^\d/.test(readOrEmpty(join(pathIn(tree), QUOTA_FILES[tree.version]))));
   let found: Excess | null = null;
   const excess = (isThorough = false): Excess | null => {
     if (found !== null) return found;
@@ -195,7 +206,7 @@ function groupOf(
     const nested = isThorough && memory?.version === 1 ? groupsIn(pathIn(memory)) : [];
     const ended = [read(files.ended), ...nested.map((name) => read(join(name, files.ended)))].filter(hasOomKill);
     if (ended.length === 0) return null;
-    const limit = Number(read(files.limit));
+    const limit = readLimit();
     const used = { limitBytes: limit, mostBytes: Number(read(files.most)) };
     if (ended.some((text) => isOomKillByLimit(text, used))) found = { ...used, mostBytes: used.mostBytes || limit };
     return found;
@@ -206,7 +217,10 @@ function groupOf(
       return trees.map((tree) => join(pathIn(tree), leafIn(tree), 'cgroup.procs'));
     },
     path: join('/', rules.directory, containerId),
-    resize(limits) {
+    resize(wanted) {
+      const needsQuota = cfsQuotaUs(wanted, rules) !== null;
+      // The quota of a task with a CPU limit is lifted when its executor gets a task without one.
+      const limits = hasQuota && !needsQuota ? { ...wanted, maxCpus: Infinity, needsQuota: true } : wanted;
       for (const tree of trees) {
         for (const controller of tree.controllers) {
           for (const [file, text] of writesFor(controller, tree.version, limits, limitBytes, rules)) {
@@ -214,8 +228,10 @@ function groupOf(
           }
         }
       }
-      limitBytes = Math.max(limitBytes ?? 0, limits.memoryBytes);
+      limitBytes = Math.max(limitBytes ?? 0, hardLimitBytes(limits));
+      hasQuota = needsQuota;
     },
+    processes: () => trees.slice(0, 1).map(pathIn).flatMap(processesBelow),
     filterDevices(access) {
       const tree = trees.find(({ controllers }) => controllers.includes('devices'));
       if (tree !== undefined) filterDevices(pathIn(tree), tree.version, access);
@@ -254,13 +270,17 @@ export function openCgroups(given: CgroupsOptions): Cgroups {
   const group = (containerId: string, own: readonly Tree[] = trees, isNew = false): ContainerGroup =>
     groupOf(own, others, containerId, isNew, options);
   const plainTrees = treesWith(trees, options.plainControllers ?? options.controllers);
+  const treesOf = (containerId: string): Tree[] => trees.filter(({ root }) => existsSync(join(root, containerId)));
   return {
     filtersDevices: plainTrees.some(({ controllers }) => controllers.includes('devices')),
     create(containerId, limits, { isPlain = false, hasNested = false, devices } = {}) {
-      const own = isPlain ? plainTrees : trees;
+      const parent = containerId.includes('/') ? dirname(containerId) : null;
+      const usual = isPlain ? plainTrees : trees;
+      const own = parent === null ? usual : treesOf(parent);
       const made = group(containerId, own, true);
       try {
         for (const { root, version, controllers } of own) {
+          if (version === 2 && parent !== null) enableControllers(join(root, parent), unifiedControllers(controllers));
           mkdirSync(join(root, containerId));
           if (version === 1 && controllers.includes('cpuset')) inheritCpuset(join(root, containerId));
           if (version === 2 && hasNested) mkdirSync(join(root, containerId, LEAF));
@@ -274,7 +294,7 @@ export function openCgroups(given: CgroupsOptions): Cgroups {
       }
     },
     find(containerId) {
-      const own = trees.filter(({ root }) => existsSync(join(root, containerId)));
+      const own = treesOf(containerId);
       return own.length === 0 ? null : group(containerId, own);
     },
     release() {

@@ -49,7 +49,7 @@ function moveToLeaf(cgroup: string): void {
 }
 
 /** Only missing controllers are written, since the cgroups above a delegated one are read-only. */
-function enableControllers(cgroup: string, controllers: readonly string[]): void {
+export function enableControllers(cgroup: string, controllers: readonly string[]): void {
   const file = join(cgroup, 'cgroup.subtree_control');
   const missing = controllers.filter((name) => !words(file).includes(name));
   for (let round = 0; missing.length > 0; round++) {

@@ -148,7 +148,7 @@ class DockerContainerizer implements Containerizer {
     const labels = { [WORK_DIR_LABEL]: workDir, [ID_LABEL]: containerId };
     const persistent = openVolumes(workDir, resources, directory);
     const about = { container, command, resources, directory, secretFiles, persistent, environment, labels };
-    const body = describeContainer({ ...about, user, devices: request.devices }, this.options);
+    const body = describeContainer({ ...about, user, devices: request.devices, limits: request.limits }, this.options);
     prepareSandboxVolumes(container, directory, persistent, user);
     // The user of the image may be any. On the machine others cannot enter the directory of the files.
     for (const file of secretFiles?.values() ?? []) chmodSync(file, 0o444);
@@ -206,12 +206,8 @@ class DockerContainerizer implements Containerizer {
   }
 
   private async resize(container: Promise<DockerContainer | null>, limits: ResourceLimits): Promise<void> {
-    const resources = [
-      { name: 'cpus', type: 'SCALAR', scalar: limits.cpus },
-      { name: 'mem', type: 'SCALAR', scalar: limits.memoryBytes / 2 ** 20 },
-    ] as const;
     const found = await container;
-    await found?.limits.change(limitsOf(resources, this.options)).catch((error: Error) => this.warn('resize', error));
+    await found?.limits.change(limitsOf(limits, this.options)).catch((error: Error) => this.warn('resize', error));
   }
 
   private list(): Promise<ListedContainer[]> {

@@ -4,15 +4,24 @@
  */
 import { isAbsolute, join, resolve } from 'node:path/posix';
 import { MIB } from '../../base/size.js';
-import { cfsQuotaUs, CPU_PERIOD_US, cpuShares, memoryLimitBytes } from '../cgroups/cgroup-files.js';
+import {
+  cfsQuotaUs,
+  CPU_PERIOD_US,
+  cpuShares,
+  hardLimitBytes,
+  memoryLimitBytes,
+  type ResourceLimits,
+} from '../cgroups/cgroup-files.js';
 import { containsList, type Cpuset } from '../cgroups/cpuset.js';
 import type { User } from '../launch/users.js';
 import { pathInSandbox, type PersistentVolume } from '../sandbox/persistent-volumes.js';
 import { checkHostPorts } from '../port-mappings.js';
 import type { CommandInfo, Resource } from '../../protocol/messages/common.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
+import type { TaskInfo } from '../../protocol/messages/task.js';
+import { burstOomScore } from '../processes/oom-score.js';
 import type { Device } from '../../resources/devices.js';
-import { amountOf, sharedMemoryMb } from '../amounts.js';
+import { resourceLimits, sharedMemoryMb } from '../amounts.js';
 import type { BindMount, CreateBody, HostConfig } from './create-body.js';
 import { applyParameter } from './parameters.js';
 
@@ -34,6 +43,7 @@ export interface DockerRequest {
   readonly container: ContainerInfo;
   readonly command: CommandInfo;
   readonly resources: readonly Resource[];
+  readonly limits?: TaskInfo['limits'];
   readonly devices?: readonly Device[] | undefined;
   /** The user of the task; null or absent: that of the agent. */
   readonly user?: User | null;
@@ -115,18 +125,17 @@ function publishPorts(body: CreateBody, { container, resources }: DockerRequest)
 }
 
 /** The limits of a container; also the body of `POST /containers/…/update`. */
-export function limitsOf(
-  resources: readonly Resource[],
-  { enforcesCpus, limitsSwap }: DockerRules,
-): Partial<HostConfig> {
-  const cpus = amountOf(resources, 'cpus');
-  const Memory = memoryLimitBytes(amountOf(resources, 'mem') * MIB);
+export function limitsOf(limits: ResourceLimits, rules: DockerRules): Partial<HostConfig> {
+  const Memory = hardLimitBytes(limits);
+  const MemoryReservation = memoryLimitBytes(limits.memoryBytes);
+  const CpuQuota = cfsQuotaUs(limits, rules);
   return {
-    CpuShares: cpuShares(cpus),
+    CpuShares: cpuShares(limits.cpus),
     Memory,
+    ...(MemoryReservation < Memory ? { MemoryReservation } : {}),
     // Without a value the engine allows as much swap as memory.
-    MemorySwap: limitsSwap ? Memory : -1,
-    ...(enforcesCpus ? { CpuPeriod: CPU_PERIOD_US, CpuQuota: cfsQuotaUs(cpus) } : {}),
+    MemorySwap: rules.limitsSwap ? Memory : -1,
+    ...(CpuQuota === null ? {} : { CpuPeriod: CPU_PERIOD_US, CpuQuota }),
   };
 }
 
@@ -195,6 +204,8 @@ export function describeContainer(request: DockerRequest, rules: DockerRules): C
     throw new Error('Privileged containers are not allowed; start the agent with --allow-privileged to allow them');
   }
   const variables = { ...environment, MESOS_SANDBOX: rules.sandboxDirectory };
+  const limits = resourceLimits(resources, request.limits);
+  const OomScoreAdj = burstOomScore(limits);
   const body: CreateBody = {
     Image: docker.image,
     Env: Object.entries(variables).map(([name, value]) => `${name}=${value}`),
@@ -207,7 +218,8 @@ export function describeContainer(request: DockerRequest, rules: DockerRules): C
       NetworkMode,
       PortBindings: {},
       ...(docker.privileged === true ? { Privileged: true } : {}),
-      ...limitsOf(resources, rules),
+      ...limitsOf(limits, rules),
+      ...(OomScoreAdj === null ? {} : { OomScoreAdj }),
       ShmSize: sharedMemoryMb(resources) * MIB,
       ...devicesOf(request.devices ?? []),
       ...(rules.cpuset?.cpus === undefined ? {} : { CpusetCpus: rules.cpuset.cpus }),

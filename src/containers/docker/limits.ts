@@ -2,6 +2,7 @@
  * Changes the limits of a running container of the Docker Engine. Each call takes the engine milliseconds, so changes
  * that are requested during a call are merged into the next one, and calls without an effect are omitted.
  */
+import { NO_LIMIT } from '../cgroups/cgroup-files.js';
 import type { HostConfig } from './create-body.js';
 import type { DockerEngine } from './engine.js';
 
@@ -12,6 +13,7 @@ export type Limits = Partial<
 export class ContainerLimits {
   private wanted: Limits | null = null;
   private isChanging = false;
+  private hasSetQuota = false;
   private readonly present: Limits;
 
   /** `name` is that of the container, `present` are its limits. */
@@ -47,7 +49,10 @@ export class ContainerLimits {
   }
 
   private async apply(limits: Limits): Promise<void> {
-    const body = this.allowed(limits);
+    // The quota of a task with a CPU limit is lifted when its executor gets a task without one.
+    const body = this.allowed(this.hasSetQuota ? { CpuQuota: NO_LIMIT, ...limits } : limits);
+    this.hasSetQuota ||= limits.CpuQuota !== undefined;
+
     const isNew = Object.entries(body).some(([name, value]) => this.present[name as keyof Limits] !== value);
     if (!isNew) return;
     await this.engine.json({ method: 'POST', path: `/containers/${this.name}/update`, body });
@@ -56,7 +61,7 @@ export class ContainerLimits {
 
   /** As in Mesos, only the soft limit of memory shrinks: with a lower hard limit processes could be killed. */
   private allowed({ Memory = 0, MemorySwap, ...others }: Limits): Limits {
-    const soft = { ...others, MemoryReservation: Memory };
+    const soft = { MemoryReservation: Memory, ...others };
     if (Memory <= (this.present.Memory ?? 0)) return soft;
     return { ...soft, Memory, ...(MemorySwap === undefined ? {} : { MemorySwap }) };
   }

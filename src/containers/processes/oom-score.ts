@@ -1,8 +1,12 @@
 /** When memory runs out, the kernel kills processes with a high OOM score first (proc_pid_oom_score_adj(5)). */
 import { readFileSync, writeFileSync } from 'node:fs';
+import { totalmem } from 'node:os';
 import { join } from 'node:path';
+import { orElse } from '../../base/or-else.js';
+import type { ResourceLimits } from '../cgroups/cgroup-files.js';
 
 const FILE = 'oom_score_adj';
+const MAX_SCORE = 1000;
 
 /**
  * Takes a new child process out of the protection that its parent has, such as by OOMScoreAdjust= in the unit of an
@@ -15,4 +19,18 @@ export function endOomProtection(pid: number | undefined, proc = '/proc'): void 
   } catch {
     // Not Linux, or the process has ended.
   }
+}
+
+/**
+ * The score of a task that may use more memory than it has requested; null for other tasks. As in Mesos, the kernel
+ * then kills a task that exceeds its request before any task that does not.
+ */
+export function burstOomScore({ memoryBytes, maxMemoryBytes = memoryBytes }: ResourceLimits): number | null {
+  if (maxMemoryBytes <= memoryBytes) return null;
+  return Math.max(0, MAX_SCORE - Math.floor((MAX_SCORE * memoryBytes) / totalmem()));
+}
+
+/** Has no effect on a process that has ended. */
+export function setOomScore(pid: number, score: number): void {
+  orElse(() => writeFileSync(`/proc/${pid}/${FILE}`, String(score)), undefined);
 }

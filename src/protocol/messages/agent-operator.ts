@@ -25,7 +25,7 @@ import {
   text,
   timeMs,
 } from '../schema/schema.js';
-import { executorInfo, task } from './task.js';
+import { executorInfo, limits, task } from './task.js';
 
 /** A call with an optional body. */
 function loose<T extends Type.TSchema>(typeNumber: number, field: number, body: T): OperatorForm<T> {
@@ -59,7 +59,7 @@ const control = object(
   {
     type: oneOf(['UNKNOWN', 'TTY_INFO', 'HEARTBEAT'], 'What.'),
     ttyInfo: optional(ttyInfo),
-    heartbeat: optional(object({ intervalMs: durationMs('Time between two.', 'interval') }, 'A heartbeat.')),
+    heartbeat: optional(object({ intervalMs: optional(durationMs('Time between two.', 'interval')) }, 'A heartbeat.')),
   },
   'Control data of the stream.',
 );
@@ -86,8 +86,9 @@ const standalone = object(
   {
     containerId: nestedId,
     command: optional(commandInfo),
-    resources: optional(list(resource, 'Limits.')),
+    resources: optional(list(resource, 'Requested resources.')),
     container: optional(containerInfo),
+    limits: optional(limits),
   },
   'A container that belongs to no framework, or is nested in that of an executor.',
 );
@@ -192,6 +193,8 @@ export const resourceStatistics = object(
     cpusLimit: optional(number('Limit.')),
     memRssBytes: optional(integer('Memory in use.')),
     memLimitBytes: optional(integer('Limit.')),
+    cpusSoftLimit: optional(number('Request, if tasks have `limits`.')),
+    memSoftLimitBytes: optional(integer('Request, if tasks have `limits`.')),
     processes: optional(integer('Running processes.')),
   },
   'Resource usage of a container.',

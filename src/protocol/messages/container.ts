@@ -132,6 +132,11 @@ export const containerInfo = object(
 export type ContainerInfo = Type.Static<typeof containerInfo>;
 export type NetworkInfos = NonNullable<ContainerInfo['networkInfos']>;
 
+/** Whether the container has its own cgroups instead of its executor's. */
+export function hasOwnCgroups(container: ContainerInfo | undefined): boolean {
+  return container?.linuxInfo?.shareCgroups === false;
+}
+
 export const containerStatus = object(
   {
     containerId: optional(containerId),

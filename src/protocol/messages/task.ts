@@ -133,7 +133,7 @@ export const executorInfo = object(
 );
 export type ExecutorInfo = Type.Static<typeof executorInfo>;
 
-const limits = map(
+export const limits = map(
   number('Amount, or Infinity.', { wrap: 'value', infinite: true }),
   'Limits of cpus and mem, above the requested resources.',
 );

@@ -32,6 +32,8 @@ export const AGENT_OPERATOR_SCHEMA_NUMBERS: readonly SchemaNumbers[] = [
       mem_rss_bytes: [5, 'uint64'],
       mem_limit_bytes: [6, 'uint64'],
       processes: [30, 'uint32'],
+      mem_soft_limit_bytes: [38, 'uint64'],
+      cpus_soft_limit: 45,
     },
   ],
   [
@@ -76,7 +78,7 @@ export const AGENT_OPERATOR_CALL_NUMBERS: Readonly<Partial<Record<AgentOperatorC
     process_io: [3, { type: [1, { UNKNOWN: 0, DATA: 1, CONTROL: 2 }], data: [2, DATA], control: [3, CONTROL] }],
   },
   ATTACH_CONTAINER_OUTPUT: OF_CONTAINER,
-  LAUNCH_CONTAINER: { container_id: 1, command: 2, resources: 3, container: 4 },
+  LAUNCH_CONTAINER: { container_id: 1, command: 2, resources: 3, container: 4, limits: 5 },
   WAIT_CONTAINER: OF_CONTAINER,
   KILL_CONTAINER: KILLING,
   REMOVE_CONTAINER: OF_CONTAINER,

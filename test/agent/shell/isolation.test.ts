@@ -4,13 +4,16 @@
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RunningAgent } from '../../../src/agent/shell/start-agent.js';
+import { QUOTA_FILES } from '../../../src/containers/cgroups/cgroup-files.js';
+import { findController } from '../../../src/containers/cgroups/cgroup-mounts.js';
+import { readMountInfo } from '../../../src/containers/processes/mounts.js';
 import { createMesosContainerizer } from '../../../src/containers/mesos-containerizer.js';
 import type { AgentListJson } from '../../../src/protocol/master-responses.js';
 import type { ContainerInfo } from '../../../src/protocol/messages/container.js';
@@ -162,4 +165,67 @@ test('tasks with and without an image share a group, which gains and loses GPUs 
 test('a task that exceeds its memory fails for that reason', { skip }, async () => {
   await scheduler.launch([task('large', 'yes | tail -c 400000000', 0)]);
   assert.equal((await scheduler.ended('large')).reason, 'REASON_CONTAINER_LIMITATION_MEMORY');
+});
+
+/** Holds this many MB until it ends. */
+const using = (mb: number): string => `dd if=/dev/zero of=/dev/null bs=${mb}M count=1`;
+
+/** A command that writes its pid to a file, and waits until the file is removed. */
+function pausing(name: string): string {
+  const file = fileOf(name);
+  return `echo $$ > ${file}.new; mv ${file}.new ${file}; while [ -e ${file} ]; do sleep 0.2; done`;
+}
+
+/** The CPU quota of a process in microseconds; -1: none. */
+function quotaOf(pid: string): number {
+  const { version, path } = findController('cpu', readMountInfo())!;
+  const line = version === 1 ? /[:,]cpu(?:,.*)?:(.*)/ : /^0::(.*?)(?:\/leaf)?$/m;
+  const group = line.exec(readFileSync(`/proc/${pid}/cgroup`, 'utf8'))![1]!;
+  return parseInt(readFileSync(join(path, group, QUOTA_FILES[version]), 'utf8').replace('max', '-1'));
+}
+
+test('[B72] a task may exceed its request, up to its limits', { skip }, async () => {
+  const limits = { cpus: 1.5, mem: 300 };
+  await scheduler.launch([
+    task('bursts', `${pausing('bursts')}; ${using(200)}`, 0, { limits }),
+    task('beyond', using(400), 0, { limits }),
+    task('free', `${pausing('free')}; ${using(400)}`, 0, { limits: { cpus: Infinity, mem: Infinity } }),
+  ]);
+  await scheduler.running('bursts');
+  const pid = await probeOf('bursts');
+  assert.equal(quotaOf(pid), 160_000, 'with 0.1 CPUs of the executor');
+  assert.ok(Number(readFileSync(`/proc/${pid}/oom_score_adj`, 'utf8')) > 0);
+  assert.equal(quotaOf(await probeOf('free')), -1);
+  assert.match((await scheduler.ended('beyond')).message!, /^Memory limit exceeded: Requested: 332MB/);
+
+  const shown = await (await fetch(`http://${cluster.master.address}/tasks`)).text();
+  assert.match(shown, /"limits":\{"cpus":"Infinity","mem":"Infinity"\}/);
+
+  for (const name of ['bursts', 'free']) {
+    rmSync(fileOf(name));
+    assert.equal((await scheduler.ended(name)).state, 'TASK_FINISHED');
+  }
+});
+
+test('[B72] tasks of groups have their own limits, also after a restart of the agent', { skip }, async () => {
+  const executor = { ...defaultExecutorOf('limited'), frameworkId: scheduler.frameworkId };
+  const container: ContainerInfo = { type: 'MESOS', linuxInfo: { shareCgroups: false } };
+  const launch = (name: string, value: string, limits: Record<string, number>, more = {}) =>
+    scheduler.launchGroup(executor, [task(name, value, 0, { container: { ...container, ...more }, limits })]);
+
+  await launch('stays', `${pausing('stays')}; ${using(200)}`, { cpus: 1, mem: Infinity });
+  assert.equal(quotaOf(await probeOf('stays')), 100_000);
+  await launch('grows', `${pausing('grows')}; ${using(200)}; sleep 900`, { cpus: 2, mem: 150 });
+  assert.equal(quotaOf(await probeOf('grows')), 200_000);
+  await launch('boxed', using(200), { mem: 140 }, IMAGE);
+  assert.match((await scheduler.ended('boxed')).message!, /^Memory limit exceeded: Requested: 140MB/);
+
+  await agent.close('leave');
+  agent = await addAgent(Number(agent.address.split(':')[1]));
+  rmSync(fileOf('grows'));
+  const { state, reason } = await scheduler.ended('grows');
+  assert.deepEqual([state, reason], ['TASK_FAILED', 'REASON_CONTAINER_LIMITATION_MEMORY']);
+
+  rmSync(fileOf('stays'));
+  assert.equal((await scheduler.ended('stays')).state, 'TASK_FINISHED');
 });

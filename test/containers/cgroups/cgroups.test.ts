@@ -51,6 +51,22 @@ test('limits are written in the format of v1 and v2; a memory limit never shrink
   );
 });
 
+test('[B72] requests are the soft limits, and a CPU limit needs no flag', () => {
+  const rules = { enforcesCpus: false, limitsSwap: false };
+  const texts = (version: 1 | 2, maxCpus: number, maxMemoryBytes: number): string => {
+    const wanted = { ...limits, maxCpus, maxMemoryBytes, needsQuota: true };
+    const writes = (['cpu', 'memory'] as const).flatMap((name) => writesFor(name, version, wanted, null, rules));
+    return writes.map(([, text]) => text).join();
+  };
+
+  assert.equal(texts(1, 2, 512 * MIB), '1536,100000,200000,268435456,536870912');
+  assert.equal(texts(2, 2, 512 * MIB), '150,200000 100000,268435456,536870912,1');
+  for (const huge of [1e30, Infinity]) {
+    assert.equal(texts(1, huge, huge), '1536,100000,-1,268435456,-1');
+    assert.equal(texts(2, huge, huge), '150,max 100000,268435456,max,1');
+  }
+});
+
 test('a machine without cgroups is an error with a hint', { skip: NO_CGROUPS }, () => {
   const options = { controllers: ['memory' as const], directory: 'mete/\0', ...RULES };
   assert.throws(() => openCgroups(options), { code: 'NOT_AVAILABLE', message: /--isolation=posix/ });

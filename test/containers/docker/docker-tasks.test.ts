@@ -110,6 +110,18 @@ test('[C72] a task whose user is not root runs as that user, whatever its parame
   assert.match((await scheduler.ended('bold')).message ?? '', /'user' is 'root', but the task runs as nobody/);
 });
 
+test('[B72] a task may exceed its request, up to its limits', { skip }, async () => {
+  const value = 'dd if=/dev/zero of=/dev/null bs=80M count=1';
+  await scheduler.launch([
+    task('bursts', { value }, { limits: { cpus: 2, mem: 128 } }),
+    task('unlimited', { value }, { limits: { cpus: Infinity, mem: Infinity } }),
+  ]);
+  for (const name of ['bursts', 'unlimited']) {
+    const { state, message } = await scheduler.ended(name);
+    assert.equal(state, 'TASK_FINISHED', message);
+  }
+});
+
 test('[C72] a task that exceeds its memory fails for that reason', { skip }, async () => {
   const value = 'x=$(dd if=/dev/zero bs=1M count=100 | tail -c 90000000); exit 1';
   await scheduler.launch([task('greedy', { value })]);

@@ -1,6 +1,6 @@
 /**
- * The tasks of a group with images. Each has a container of its own, which the agent prepares, and its sandbox is
- * `tasks/<task id>` below that of the executor.
+ * The tasks of a group with images, volumes or cgroups. Each has a container of its own, which the agent prepares, and
+ * its sandbox is `tasks/<task id>` below that of the executor.
  */
 import { dirname, join } from 'node:path';
 import type { HostedContainer } from '../protocol/messages.js';
@@ -54,9 +54,11 @@ export function nestedCommand({ container, nested, number, started, ...options }
       if (uris.length > 0) await fetchUris(container.directory, { uris, directory, user, signal });
       signal.throwIfAborted();
       const preparing = nested.prepare(containerId, nestedId, info, directory);
-      const setup = await unlessKilled(preparing, signal, () => nested.release(containerId, nestedId));
+      const { setup, entrances = container.entrances } = await unlessKilled(preparing, signal, () =>
+        nested.release(containerId, nestedId),
+      );
       launcher = launcherFor(setup, options.launcher);
-      const own = { ...container, containerId: nestedId, directory, user, setup };
+      const own = { ...container, containerId: nestedId, directory, user, setup, entrances };
       return launchOf(info, own, await options.openFiles(openFiles));
     },
     failed: () => nested.release(containerId, nestedId),

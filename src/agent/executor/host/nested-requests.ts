@@ -1,6 +1,5 @@
 /** Asks the agent to prepare the containers of a group's tasks. */
-import type { MessageFromHost, MessageToHost } from '../protocol/messages.js';
-import type { ContainerSetup } from '../../../containers/containerizer.js';
+import type { MessageFromHost, MessageToHost, NestedContainer } from '../protocol/messages.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 
 type Answer = Extract<MessageToHost, { type: 'PREPARED' }>;
@@ -16,12 +15,12 @@ export class NestedRequests {
   constructor(private readonly post: (message: MessageFromHost) => void) {}
 
   /** Rejects with the reason if the container cannot be created. */
-  prepare(containerId: string, nestedId: string, task: TaskInfo, directory: string): Promise<ContainerSetup | null> {
+  prepare(containerId: string, nestedId: string, task: TaskInfo, directory: string): Promise<NestedContainer> {
     return new Promise((resolve, reject) => {
       const request = { type: 'PREPARE', containerId, nestedId, task, directory } as const;
-      const take = ({ setup, error }: Answer): void => {
-        if (error === undefined) resolve(setup);
-        else reject(new Error(error));
+      const take = (answer: Answer): void => {
+        if (answer.error === undefined) resolve(answer);
+        else reject(new Error(answer.error));
       };
       this.waiting.set(nestedId, { request, take });
       this.post(request);

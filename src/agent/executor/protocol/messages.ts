@@ -33,6 +33,13 @@ export interface HostedContainer {
   readonly isDefault?: boolean;
 }
 
+/** The container of a task in a group. */
+export interface NestedContainer {
+  readonly setup: ContainerSetup | null;
+  /** Absent: it shares the control groups of its executor. */
+  readonly entrances?: readonly string[];
+}
+
 /** The process of a command; `pid` is 0 before it has started. */
 export interface HostedProcess {
   readonly containerId: string;
@@ -68,12 +75,7 @@ export type MessageToHost =
   /** Kills a command with all its descendants, and its executor. */
   | { readonly type: 'DESTROY'; readonly containerId: string }
   /** The answer to PREPARE. `error`: the container cannot be created. */
-  | {
-      readonly type: 'PREPARED';
-      readonly nestedId: string;
-      readonly setup: ContainerSetup | null;
-      readonly error?: string;
-    }
+  | ({ readonly type: 'PREPARED'; readonly nestedId: string; readonly error?: string } & NestedContainer)
   /** The host exits after its last command. */
   | { readonly type: 'END' };
 

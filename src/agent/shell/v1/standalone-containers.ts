@@ -5,8 +5,7 @@
 import { rmSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
-import { MIB } from '../../../base/size.js';
-import { amountOf } from '../../../containers/amounts.js';
+import { resourceLimits } from '../../../containers/amounts.js';
 import { commandOf, DEFAULT_PATH } from '../../../containers/launch/command.js';
 import { variablesOf } from '../../../containers/launch/command-variables.js';
 import type { Container } from '../../../containers/container.js';
@@ -92,7 +91,7 @@ export class StandaloneContainers {
   }
 
   private async start(
-    { containerId: { value: id }, command = {}, container, resources = [] }: StandaloneLaunch,
+    { containerId: { value: id }, command = {}, container, resources = [], limits }: StandaloneLaunch,
     containerizer: Containerizer,
     signal: AbortSignal,
   ): Promise<Container> {
@@ -117,15 +116,14 @@ export class StandaloneContainers {
     const ofDevices = deviceVariables(this.options.devices.all, devices, isPlain ? 'all' : 'own');
     const environment = { ...usual, ...own, ...variablesOf(command, resolveSecret), ...ofDevices };
     const secretFiles = isPlain ? undefined : createFiles();
-    const limits = { cpus: amountOf(resources, 'cpus'), memoryBytes: amountOf(resources, 'mem') * MIB };
-    const group = resources.length === 0 ? undefined : cgroups?.create(id, limits);
+    const group = resources.length === 0 ? undefined : cgroups?.create(id, resourceLimits(resources, limits));
     const prepareSandbox = (): Promise<void> => {
       if (isPlain) createFiles();
       return Promise.resolve();
     };
     const request = { containerId: id, container, command, resources, directory, user, resolveSecret, secretFiles };
     const child = { ...options, group, environment, prepareSandbox };
-    return containerizer.start(child, { ...request, devices, group, signal });
+    return containerizer.start(child, { ...request, limits, devices, group, signal });
   }
 
   private sandboxOf(id: string): string {

@@ -23,8 +23,3 @@ export function validateContainer(container: ContainerInfo): Refusal {
   const named = container.docker.parameters?.some((parameter) => parameter.key === 'name') ?? false;
   return named ? "Parameter in DockerInfo must not be 'name'" : null;
 }
-
-/** Whether the container has its own cgroups instead of its executor's. */
-export function hasOwnCgroups(container: ContainerInfo | undefined): boolean {
-  return container?.linuxInfo?.shareCgroups === false;
-}

@@ -1,10 +1,9 @@
 /** Validates task groups, whose tasks start together under one executor. One invalid task rejects the group. */
-import type { ContainerInfo } from '../../../protocol/messages/container.js';
+import { type ContainerInfo, hasOwnCgroups } from '../../../protocol/messages/container.js';
 import type { ExecutorId } from '../../../protocol/schema/schema.js';
 import type { ExecutorInfo, TaskInfo } from '../../../protocol/messages/task.js';
 import { Resources } from '../../../resources/resources.js';
 import { validateCommand } from './command.js';
-import { hasOwnCgroups } from './container.js';
 import { validateExecutor } from './executor.js';
 import { printResources, printResourcesJson } from './print-resources.js';
 import { equalMessages, printDouble, printMegabytes, type Refusal } from './refusal.js';

@@ -4,13 +4,15 @@
  * combined resources, and fields that only task groups may use.
  */
 import type { CommandInfo } from '../../../protocol/messages/common.js';
+import { hasOwnCgroups } from '../../../protocol/messages/container.js';
 import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { ExecutorInfo, TaskInfo } from '../../../protocol/messages/task.js';
 import { validateId } from '../../../protocol/valid-id.js';
+import { fromMilli, toMilli } from '../../../resources/amount.js';
 import type { Resources } from '../../../resources/resources.js';
 import { validateCheck, validateHealthCheck } from './check.js';
 import { validateCommand } from './command.js';
-import { hasOwnCgroups, validateContainer } from './container.js';
+import { validateContainer } from './container.js';
 import { type ExecutorContext, validateExecutor } from './executor.js';
 import { printResourceList, printResources, printResourcesJson } from './print-resources.js';
 import type { Refusal } from './refusal.js';
@@ -148,8 +150,8 @@ function validateLimits({ resources }: TaskInfo, limits: Readonly<Record<string,
     return "Only cpus and mem may be included in a task's resource limits";
   }
   const requested = (wanted: string): number | undefined => {
-    const amounts = (resources ?? []).filter(({ name }) => name === wanted).map(({ scalar }) => scalar ?? 0);
-    return amounts.length === 0 ? undefined : amounts.reduce((sum, amount) => sum + amount, 0);
+    const amounts = (resources ?? []).filter(({ name }) => name === wanted).map(({ scalar }) => toMilli(scalar ?? 0));
+    return amounts.length === 0 ? undefined : fromMilli(amounts.reduce((sum, amount) => sum + amount, 0));
   };
   const { cpus, mem } = limits;
   if (cpus !== undefined) {

@@ -1,6 +1,6 @@
 /** Tasks in /state and /tasks. */
 import type { TaskFields } from '../../../protocol/master-responses.js';
-import { viewExtras, viewStatus } from '../../../protocol/task-json.js';
+import { viewExtras, viewLimits, viewStatus } from '../../../protocol/task-json.js';
 import { resourceModel } from '../../../resources/print-model.js';
 import type { MasterState, Task } from '../state.js';
 import { printViews } from './print.js';
@@ -16,7 +16,7 @@ export function viewTask(task: Task): TaskFields {
     slave_id: task.agentId,
     state: task.state,
     resources: resourceModel(task.resources),
-    ...(limits === undefined ? {} : { limits: { ...limits } }),
+    ...(limits === undefined ? {} : { limits: viewLimits(limits) }),
     role: task.role,
     statuses: task.statuses.map(viewStatus),
     ...(task.user === undefined ? {} : { user: task.user }),

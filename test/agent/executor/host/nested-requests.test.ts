@@ -14,12 +14,12 @@ test('what an agent has not answered is requested from the next one', async () =
   const other = requests.prepare('b', 'b.1', task, '/b/1');
   const setup = { containerizer: 'mesos' };
   requests.answered({ type: 'PREPARED', nestedId: 'a.1', setup });
-  assert.equal(await first, setup);
+  assert.equal((await first).setup, setup);
   posted.length = 0;
   requests.resend('a');
   assert.deepEqual(posted, [{ type: 'PREPARE', containerId: 'a', nestedId: 'a.2', task, directory: '/a/2' }]);
   requests.answered({ type: 'PREPARED', nestedId: 'a.2', setup: null, error: 'no such image' });
   await assert.rejects(second, /no such image/);
   requests.answered({ type: 'PREPARED', nestedId: 'b.1', setup: null });
-  assert.equal(await other, null);
+  assert.equal((await other).setup, null);
 });
