@@ -55,6 +55,7 @@ export function coreOptions(config: MasterConfiguration): MasterOptions['core'] 
     registryMaxAgentCount: config.registryMaxAgentCount,
     maxExecutorsPerAgent: config.maxExecutorsPerAgent,
     requireAgentDomain: config.requireAgentDomain,
+    strictMesosApi: config.strictMesosApi,
     cluster: config.cluster,
     maxCompletedFrameworks: config.maxCompletedFrameworks,
     maxCompletedTasksPerFramework: config.maxCompletedTasksPerFramework,

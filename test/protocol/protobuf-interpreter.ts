@@ -4,6 +4,7 @@ import type { FieldLayout, MessageLayout, ValueLayout } from '../../src/protocol
 import protobuf from '../../src/protocol/protobuf/protobuf-package.js';
 import { Unreadable } from '../../src/protocol/protobuf/protobuf-reader.js';
 import { wireType } from '../../src/protocol/protobuf/write.js';
+import { clampDouble } from '../../src/protocol/v1/clamp.js';
 
 /** Maximum number of messages, items and entries in a body. */
 const MAX_VALUES = 2_000_000;
@@ -100,7 +101,7 @@ function readValue(value: ValueLayout, before: unknown, source: Source, end: num
     case 'bytes':
       return new Uint8Array(reader.bytes());
     case 'double':
-      return reader.double();
+      return value.isClamped ? clampDouble(reader.double()) : reader.double();
     case 'flag':
       return reader.bool();
     case 'presence':
@@ -110,7 +111,7 @@ function readValue(value: ValueLayout, before: unknown, source: Source, end: num
       return milliseconds(toNumber(reader.int64()) + 0);
     case 'integer':
       // The library returns -0 for an empty value.
-      return toNumber(reader[value.integer]()) + 0;
+      return Math.min(toNumber(reader[value.integer]()) + 0, value.isClamped ? Number.MAX_SAFE_INTEGER : Infinity);
     case 'word':
       return value.wordOf.get(reader.int32()) ?? value.fallback ?? undefined;
     case 'message':

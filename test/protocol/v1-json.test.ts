@@ -240,10 +240,13 @@ test('errors have the texts of Mesos', () => {
     "Failed to parse 'soon' as a JSON number for field 'refuse_seconds'",
   );
   says({ type: 'DECLINE', decline: { offer_ids: [{ value: 1 }] } }, "Not expecting a JSON number for field 'value'");
-  says({ type: 'ACCEPT', accept: { operations: [{ type: 'FLY' }] } }, "Failed to find enum for 'FLY'");
   says(
-    { type: 'ACCEPT', accept: { operations: [{}, {}] } },
-    'Missing required fields: accept.operations[0].type, accept.operations[1].type',
+    { type: 'REQUEST', request: { requests: [{ resources: [{ name: 'a', type: 'FLY' }] }] } },
+    "Failed to find enum for 'FLY'",
+  );
+  says(
+    { type: 'RECONCILE', reconcile: { tasks: [{}, {}] } },
+    'Missing required fields: reconcile.tasks[0].task_id, reconcile.tasks[1].task_id',
   );
   says(
     { type: 'ACKNOWLEDGE', acknowledge: { uuid: '!' } },

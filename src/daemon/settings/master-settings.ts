@@ -272,6 +272,11 @@ export const MASTER_SETTINGS = {
     'maximum number of operator event streams; a further one disconnects the oldest',
     'max_operator_event_stream_subscribers',
   ),
+  strictMesosApi: setting(
+    FLAG,
+    MASTER_DEFAULTS.strictMesosApi,
+    'send only the fields of Mesos 1.11 in the v1 scheduler and operator APIs (docs/mesos/compatibility.md)',
+  ),
   webuiDir: optional(PATH, 'directory of the web UI; default: the built-in one', 'webui_dir'),
   journal: optional(PATH, 'record all events in this file, for mete replay'),
   ...ENGINE_SETTINGS,

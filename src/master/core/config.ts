@@ -58,6 +58,8 @@ export interface MasterConfig {
   readonly heartbeatIntervalMs?: number;
   /** Rejects agents without a fault domain. */
   readonly requireAgentDomain?: boolean;
+  /** The v1 APIs send only the fields and enum values of Mesos. */
+  readonly strictMesosApi?: boolean;
   /** Whether frameworks may run as root. */
   readonly rootSubmissions?: boolean;
   /** Whitelist of the roles that frameworks may use; absent: all. */
@@ -114,6 +116,7 @@ export const MASTER_DEFAULTS = {
   maxUnreachableTasksPerFramework: 1000,
   heartbeatIntervalMs: 15 * SECOND,
   requireAgentDomain: false,
+  strictMesosApi: false,
   rootSubmissions: true,
   authenticateFrameworks: false,
   authenticateAgents: false,

@@ -162,7 +162,11 @@ export const unavailability = object(
 export type UnavailabilityMessage = Type.Static<typeof unavailability>;
 
 export const filters = object(
-  { refuseSeconds: optional(number('How long declined resources are not reoffered; 5 if absent.', { default: 5 })) },
+  {
+    refuseSeconds: optional(
+      number('How long declined resources are not reoffered; 5 if absent.', { default: 5, clamped: true }),
+    ),
+  },
   'Filters for declined resources.',
 );
 export type FiltersMessage = Type.Static<typeof filters>;

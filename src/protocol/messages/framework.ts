@@ -102,7 +102,7 @@ export const frameworkInfo = object(
     principal: optional(text('Principal.')),
     webuiUrl: optional(text('URL of its web UI.')),
     capabilities: optional(
-      list(object({ type: text('Name; unknown ones are ignored.') }, 'A capability.'), 'Capabilities.'),
+      list(object({ type: text('Name; unknown ones are ignored.', { open: true }) }, 'A capability.'), 'Capabilities.'),
     ),
     labels: optional(labels),
     offerFilters: optional(offerFilters),
@@ -123,7 +123,7 @@ export const masterInfo = object(
     version: optional(text('Version.')),
     address: optional(address),
     domain: optional(domainInfo),
-    capabilities: optional(list(object({ type: text('Name.') }, 'A capability.'), 'Capabilities.')),
+    capabilities: optional(list(object({ type: text('Name.', { open: true }) }, 'A capability.'), 'Capabilities.')),
   },
   'A master.',
 );

@@ -100,8 +100,8 @@ export const rlimitInfo = object(
         object(
           {
             type: optional(oneOf(['UNKNOWN', ...RLIMITS], 'Limited resource; see getrlimit(2).')),
-            hard: optional(integer('Hard limit; unlimited without both.')),
-            soft: optional(integer('Soft limit.')),
+            hard: optional(integer('Hard limit; unlimited without both.', { clamped: true })),
+            soft: optional(integer('Soft limit.', { clamped: true })),
           },
           'A limit.',
         ),

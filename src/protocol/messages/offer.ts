@@ -102,7 +102,7 @@ export type OperationStatus = Type.Static<typeof operationStatus>;
 
 export const operation = object(
   {
-    type: oneOf(OPERATION_TYPES, 'Which of the fields is set.'),
+    type: oneOf(OPERATION_TYPES, 'Which of the fields is set.', { open: true }),
     id: optional(operationId),
     launch: optional(object({ taskInfos: list(taskInfo, 'Tasks.') }, 'Tasks to launch, each on its own.')),
     launchGroup: optional(object({ executor: executorInfo, taskGroup }, 'Tasks to launch together.')),

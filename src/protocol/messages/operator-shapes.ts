@@ -108,7 +108,7 @@ export const drainInfo = object(
 );
 export type DrainInfo = Type.Static<typeof drainInfo>;
 
-const capability = object({ type: text('Name.') }, 'A capability.');
+const capability = object({ type: text('Name.', { open: true }) }, 'A capability.');
 
 export const operatorAgent = object(
   {

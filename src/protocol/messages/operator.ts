@@ -84,7 +84,11 @@ export const OPERATOR_CALLS = {
     8,
     5,
     object(
-      { path: text('Virtual path.'), offset: integer('First byte.'), length: optional(integer('Most bytes.')) },
+      {
+        path: text('Virtual path.'),
+        offset: integer('First byte.', { clamped: true }),
+        length: optional(integer('Most bytes.', { clamped: true })),
+      },
       'A part of a file.',
     ),
   ),

@@ -28,7 +28,7 @@ export const RESPONSES = operatorEnvelope(
   AGENT_OPERATOR_RESPONSES,
   AGENT_OPERATOR_RESPONSE_NUMBERS,
 );
-const IO = operatorEnvelope(layouts, 'ProcessIO', PROCESS_IO, PROCESS_IO_NUMBERS);
+export const IO = operatorEnvelope(layouts, 'ProcessIO', PROCESS_IO, PROCESS_IO_NUMBERS);
 
 export function agentOperatorCallFromProtobuf(bytes: Uint8Array): AgentOperatorRequest {
   return CALLS.decode(bytes) as AgentOperatorRequest;

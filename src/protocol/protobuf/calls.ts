@@ -85,7 +85,7 @@ function envelopesOf(api: V1Api): { readonly calls: Envelope; readonly events: E
   };
 }
 
-const ENVELOPES = { scheduler: envelopesOf('scheduler'), executor: envelopesOf('executor') };
+export const ENVELOPES = { scheduler: envelopesOf('scheduler'), executor: envelopesOf('executor') };
 
 /**
  * Parses a call; returns it with its caller. Throws MeteError with Mesos' text as `reason`: INVALID_MESSAGE for invalid

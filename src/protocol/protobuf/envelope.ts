@@ -48,6 +48,7 @@ export interface Decoded {
 }
 
 export interface Envelope {
+  readonly layout: MessageLayout;
   /**
    * Decodes an envelope. Throws MeteError (INVALID_MESSAGE) with Mesos' text, `Failed to parse body into Call
    * protobuf`.
@@ -65,6 +66,7 @@ export interface Envelope {
 export function createEnvelope(layouts: Layouts, { name, type, ids = [], forms, kept }: EnvelopeRules): Envelope {
   const typeField: FieldLayout = {
     name: 'type',
+    key: 'type',
     number: type,
     form: 'one',
     optional: true,
@@ -75,7 +77,7 @@ export function createEnvelope(layouts: Layouts, { name, type, ids = [], forms, 
   const bodied = forms.flatMap((form) => (form.body === null ? [] : [{ ...form, body: form.body }]));
   const bodyFields = bodied.map(({ key, field, body, numbers }): FieldLayout => {
     const value = layouts.layoutOf(body, numbers);
-    return { name: key, number: field, form: 'one', value, optional: true, maxLength: 0 };
+    return { name: key, key, number: field, form: 'one', value, optional: true, maxLength: 0 };
   });
   const layout = messageOf([typeField, ...idFields, ...bodyFields], name);
   const checks = compileChecks(bodied.map(({ body }) => body));
@@ -83,6 +85,7 @@ export function createEnvelope(layouts: Layouts, { name, type, ids = [], forms, 
   let write: WriteMessage | undefined;
 
   return {
+    layout,
     decode(bytes) {
       const read = parsed(name, layout, bytes);
       const given: Record<string, string> = {};
@@ -139,6 +142,7 @@ export function operatorEnvelope(
   });
   const envelope = createEnvelope(layouts, { name, type: 1, forms });
   return {
+    layout: envelope.layout,
     encode: ({ type, body }) => envelope.encode(type, type.toLowerCase(), body ?? null),
     decode(bytes) {
       const { type, bodies } = envelope.decode(bytes);
@@ -154,6 +158,7 @@ export function operatorEnvelope(
 }
 
 export interface OperatorEnvelope {
+  readonly layout: MessageLayout;
   readonly encode: (message: { readonly type: string; readonly body?: object | undefined }) => Uint8Array;
   /** Throws MeteError with Mesos' text: INVALID_MESSAGE for invalid bytes, INCOMPLETE_CALL without type or body. */
   readonly decode: (bytes: Uint8Array) => { readonly type: string; readonly body?: object };

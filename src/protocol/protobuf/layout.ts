@@ -1,14 +1,13 @@
 /**
  * Protobuf layouts of schemas, used for encoding and decoding. A layout combines a schema with a table of field
  * numbers. The schema defines the types; the table has the number of each field by its v1 name and, where the schema is
- * not sufficient, the integer type, the numbers of an enumeration, or the table of an unnamed object. An enumeration is
- * `open` if our schema requires a value and Mesos does not: absent and unknown values are then the word with the number
- * 0. A value that v1 wraps in an object is a message with the single field 1.
+ * not sufficient, the integer type, the numbers of an enumeration, or the table of an unnamed object. A value that v1
+ * wraps in an object is a message with the single field 1.
  */
 import type { Type } from 'typebox';
 import { MeteError } from '../../base/errors.js';
 import { type Node, nodeOf } from '../schema/shape.js';
-import { type ObjectNode, v1Fields } from '../v1/fields.js';
+import { type ObjectNode, snakeCase, v1Fields } from '../v1/fields.js';
 
 export type IntegerKind = 'int32' | 'uint32' | 'int64' | 'uint64';
 
@@ -16,7 +15,7 @@ export type IntegerKind = 'int32' | 'uint32' | 'int64' | 'uint64';
 export interface Numbers {
   readonly [name: string]: Entry;
 }
-export type Entry = number | readonly [number: number, what: IntegerKind | Numbers, open?: 'open'];
+export type Entry = number | readonly [number: number, what: IntegerKind | Numbers];
 
 /** The table of a named schema. */
 export type SchemaNumbers = readonly [schema: Type.TSchema, numbers: Numbers];
@@ -38,8 +37,9 @@ export interface WordLayout {
 
 /** The encoding of a value. */
 export type ValueLayout =
-  | { readonly kind: 'text' | 'double' | 'flag' | 'bytes' | 'presence' | 'nanoseconds' }
-  | { readonly kind: 'integer'; readonly integer: IntegerKind }
+  | { readonly kind: 'text' | 'flag' | 'bytes' | 'presence' | 'nanoseconds' }
+  | { readonly kind: 'double'; readonly isClamped: boolean }
+  | { readonly kind: 'integer'; readonly integer: IntegerKind; readonly isClamped: boolean }
   | WordLayout
   | MessageLayout
   /** A message with the value as its only field. */
@@ -48,6 +48,8 @@ export type ValueLayout =
 export interface FieldLayout {
   /** Our name. */
   readonly name: string;
+  /** The name in Mesos. */
+  readonly key: string;
   readonly number: number;
   /** A list is a repeated field; a map is a repeated message of key (1) and value (2). */
   readonly form: 'one' | 'list' | 'map';
@@ -88,9 +90,9 @@ export function createLayouts(tables: readonly SchemaNumbers[]): Layouts {
     const fields = v1Fields(node).map(({ name, key, optional, node: field }) => {
       const entry = Object.hasOwn(numbers, key) ? numbers[key] : undefined;
       if (entry === undefined) throw unusable(key, `it has no number in ${node.description}`);
-      const [number, what, open] = typeof entry === 'number' ? [entry] : entry;
+      const [number, what] = typeof entry === 'number' ? [entry] : entry;
       const layout = fieldOf(name, field, number, what);
-      const value = open === 'open' && layout.value.kind === 'word' ? opened(layout.value) : layout.value;
+      const value = field.v1.open === true && layout.value.kind === 'word' ? opened(layout.value) : layout.value;
       return { ...layout, value, optional };
     });
     const surplus = Object.keys(numbers).find((key) => !v1Fields(node).some((field) => field.key === key));
@@ -101,7 +103,7 @@ export function createLayouts(tables: readonly SchemaNumbers[]): Layouts {
   }
 
   function fieldOf(name: string, node: Node, number: number, what?: IntegerKind | Numbers): FieldLayout {
-    const base = { name, number, optional: true, maxLength: 0 };
+    const base = { name, key: node.v1.name ?? snakeCase(name), number, optional: true, maxLength: 0 };
     if (node.v1.wrap !== undefined) return { ...base, form: 'one', value: valueOf(node, what) };
     if (node.kind === 'list') {
       return { ...base, form: 'list', value: valueOf(node.item, what), maxLength: node.maxLength };
@@ -111,15 +113,18 @@ export function createLayouts(tables: readonly SchemaNumbers[]): Layouts {
   }
 
   function valueOf(node: Node, what?: IntegerKind | Numbers): ValueLayout {
-    if (node.v1.wrap !== undefined) return { kind: 'wrap', field: fieldOf('', unwrapped(node), 1, what) };
+    const { wrap } = node.v1;
+    if (wrap !== undefined) return { kind: 'wrap', field: { ...fieldOf('', unwrapped(node), 1, what), key: wrap } };
+
+    const isClamped = node.v1.clamped === true;
     switch (node.kind) {
       case 'text':
         return typeof what === 'object' ? wordsOf(what) : { kind: 'text' };
       case 'number':
-        return { kind: node.v1.nanoseconds === true ? 'nanoseconds' : 'double' };
+        return node.v1.nanoseconds === true ? { kind: 'nanoseconds' } : { kind: 'double', isClamped };
       case 'integer':
         if (typeof what !== 'string') throw unusable(node.description, 'the kind of an integer is missing');
-        return { kind: 'integer', integer: what };
+        return { kind: 'integer', integer: what, isClamped };
       case 'flag':
         return { kind: node.v1.presence === true ? 'presence' : 'flag' };
       case 'bytes':

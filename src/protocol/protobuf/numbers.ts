@@ -148,7 +148,7 @@ const CONTAINERS: readonly SchemaNumbers[] = [
     {
       type: [1, { APPC: 1, DOCKER: 2 }],
       appc: [2, { name: 1, id: 2, labels: 3 }],
-      docker: [3, { name: 1, config: 2 }],
+      docker: [3, { name: 1, config: 3 }],
       cached: 4,
     },
   ],
@@ -310,7 +310,7 @@ const INFOS: readonly SchemaNumbers[] = [
       hostname: 7,
       principal: 8,
       webui_url: 9,
-      capabilities: [10, { type: [1, FRAMEWORK_CAPABILITIES, 'open'] }],
+      capabilities: [10, { type: [1, FRAMEWORK_CAPABILITIES] }],
       labels: 11,
       roles: 12,
       offer_filters: [13, { min_allocatable_resources: [1, { quantities: 1 }] }],
@@ -340,7 +340,7 @@ const INFOS: readonly SchemaNumbers[] = [
       version: 6,
       address: 7,
       domain: 8,
-      capabilities: [9, { type: [1, MASTER_CAPABILITIES, 'open'] }],
+      capabilities: [9, { type: [1, MASTER_CAPABILITIES] }],
     },
   ],
   [agentInfo, { hostname: 1, resources: 3, attributes: 5, id: 6, port: [8, 'int32'], domain: 10 }],
@@ -486,7 +486,7 @@ const OFFERS: readonly SchemaNumbers[] = [
   [
     operation,
     {
-      type: [1, OPERATION_TYPES, 'open'],
+      type: [1, OPERATION_TYPES],
       launch: [2, { task_infos: 1 }],
       reserve: [3, { resources: 1, source: 2 }],
       unreserve: [4, { resources: 1 }],

@@ -66,7 +66,7 @@ export const OPERATOR_SCHEMA_NUMBERS: readonly SchemaNumbers[] = [
       total_resources: 7,
       allocated_resources: 8,
       offered_resources: 9,
-      capabilities: [10, { type: [1, AGENT_CAPABILITIES, 'open'] }],
+      capabilities: [10, { type: [1, AGENT_CAPABILITIES] }],
       deactivated: 12,
       drain_info: 13,
       estimated_drain_start_time: 14,

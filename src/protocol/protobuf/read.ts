@@ -6,6 +6,7 @@
  * values have limits, so a small input cannot use much memory.
  */
 import { makeFunctions } from '../schema/make-functions.js';
+import { clampDouble, clampInteger } from '../v1/clamp.js';
 import type { FieldLayout, MessageLayout, ValueLayout } from './layout.js';
 import { ProtobufReader, Unreadable } from './protobuf-reader.js';
 import { tagOf, wireType } from './write.js';
@@ -41,7 +42,7 @@ function compileRead(layout: MessageLayout): ReadFields {
   const parts: Parts = { functions: [], names: new Map(), words: [] };
   const name = functionFor(layout, parts, () => messageBody(layout, parts));
   const source = `${parts.functions.join('\n')}\nreturn [${name}];`;
-  return makeFunctions<ReadFields>(source, { words: parts.words, Unreadable })[0]!;
+  return makeFunctions<ReadFields>(source, { words: parts.words, Unreadable, clampDouble, clampInteger })[0]!;
 }
 
 /** The name of the function for a message, a wrapper or a map entry. Its parameter `o` is the value so far. */
@@ -135,15 +136,17 @@ function valueOf(value: ValueLayout, before: string, parts: Parts): string {
     case 'bytes':
       return 'new Uint8Array(values.bytes())';
     case 'double':
-      return 'values.double()';
+      return value.isClamped ? 'clampDouble(values.double())' : 'values.double()';
     case 'flag':
       return 'values.bool()';
     case 'presence':
       return '(values.skipType(2), true)';
     case 'nanoseconds':
       return 'r.milliseconds()';
-    case 'integer':
-      return `r.toNumber(values.${value.integer}())`;
+    case 'integer': {
+      const integer = `r.toNumber(values.${value.integer}())`;
+      return value.isClamped ? `clampInteger(${integer})` : integer;
+    }
     case 'word': {
       const word = `words[${parts.words.push(value.wordOf) - 1}].get(values.int32())`;
       return value.fallback === null ? word : `(${word} ?? ${JSON.stringify(value.fallback)})`;

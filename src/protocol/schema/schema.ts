@@ -30,6 +30,10 @@ export interface V1 {
   readonly presence?: true;
   /** Infinity is valid; it is the text "Infinity" in JSON. */
   readonly infinite?: true;
+  /** Numbers beyond the range of ours are valid, and become the nearest one (v1/clamp.ts). */
+  readonly clamped?: true;
+  /** An enum value that our schema requires and Mesos does not: an absent or unknown one is UNKNOWN. */
+  readonly open?: true;
   /** Always written, with this value when unset. */
   readonly default?: unknown;
   /** The field exists only between mete processes. */

@@ -54,6 +54,8 @@ function emptyOf({ kind }: Node): string {
 
 function bare(node: Node, v: string, parts: Parts): string {
   const converted = (): string => `scalar(nodes[${parts.nodes.push(node) - 1}], ${v})`;
+  if (node.v1.clamped === true) return converted();
+
   switch (node.kind) {
     case 'text':
       return `text(${v})`;
@@ -125,5 +127,6 @@ function objectBody(node: ObjectNode, parts: Parts): string {
 /** The value of a required field that is unset. */
 function defaultOf({ node }: V1Field): string {
   if (node.v1.presence === true) return 'false';
+  if (node.v1.open === true) return '"UNKNOWN"';
   return node.v1.wrap === undefined ? emptyOf(node) : 'fail()';
 }

@@ -8,6 +8,7 @@
 import type { Type } from 'typebox';
 import { MeteError } from '../../base/errors.js';
 import { fromBase64 } from './base64.js';
+import { clampDouble, clampInteger } from './clamp.js';
 import { findFault } from '../schema/refusal.js';
 import { FORBIDDEN_KEYS, type Node, nodeOf } from '../schema/shape.js';
 import { type ObjectNode, v1Fields } from './fields.js';
@@ -93,9 +94,10 @@ function readBare(node: Node, json: unknown, path: string, reading: Reading): un
 function readScalar(node: ScalarNode, json: unknown, path: string = ''): unknown {
   switch (node.kind) {
     case 'number':
+      if (node.v1.clamped === true) return clampDouble(readDouble(json, path));
       return node.v1.nanoseconds === true ? milliseconds(readNumber(json, path)) : readDouble(json, path);
     case 'integer':
-      return Math.trunc(readNumber(json, path));
+      return Math.trunc(node.v1.clamped === true ? clampInteger(readNumber(json, path)) : readNumber(json, path));
     case 'flag':
       return node.v1.presence === true ? readObject(json, path) !== undefined : readFlag(json, path);
     case 'bytes':
@@ -124,6 +126,8 @@ function readFields(
     const value = interpretV1(field, inner, at, reading);
     if (value !== undefined) {
       out[name] = value;
+    } else if (field.v1.open === true) {
+      out[name] = 'UNKNOWN';
     } else if (!optional) {
       if (field.kind === 'word' && typeof inner === 'string') throw unknownWord(inner, at);
       if (field.v1.presence === true) out[name] = false;

@@ -55,7 +55,7 @@ const MASTER: Topics = {
   Agents: 'agent-* max-agent-ping-timeouts recovery-agent-removal-limit require-agent-domain max-executors-per-agent',
   'History (docs/run/history.md)': 'history history-*',
   'Limits of memory': 'max-*',
-  Process: `${PROCESS} journal webui-dir`,
+  Process: `${PROCESS} journal webui-dir strict-mesos-api`,
 };
 
 const AGENT: Topics = {

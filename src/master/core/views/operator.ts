@@ -2,6 +2,7 @@
  * Large reads of the operator API as lists, independent of the encoding. The items of a list are fixed when it is
  * created; each item is described when it is serialized.
  */
+import type { Type } from 'typebox';
 import { inverseOffer, offer } from '../../../protocol/messages/offer.js';
 import { agentInfo } from '../../../protocol/messages/framework.js';
 import {
@@ -15,7 +16,8 @@ import {
   operatorFramework,
   type OperatorFramework,
 } from '../../../protocol/messages/operator-shapes.js';
-import { task, type TaskMessage } from '../../../protocol/messages/task.js';
+import { task } from '../../../protocol/messages/task.js';
+import { strictMessage } from '../../../protocol/protobuf/strict.js';
 import { printV1Json } from '../../../protocol/v1/json.js';
 import {
   describeAgent,
@@ -56,37 +58,49 @@ export interface ViewMessage {
   readonly lists: readonly ViewList[];
 }
 
-function listOf<T, D extends object>(
+function asSent<D>({ settings }: MasterState, schema: Type.TSchema, described: D): D {
+  return settings.strictMesosApi ? strictMessage(schema, described) : described;
+}
+
+function listOf<T, S extends Type.TSchema>(
+  state: MasterState,
   name: string,
   items: readonly T[],
-  describe: (item: T) => D,
-  print: (described: D) => string,
+  describeItem: (item: T) => Type.Static<S> & object,
+  schema: S,
   batch = 32,
 ): ViewList {
+  const describe = (item: T): Type.Static<S> & object => asSent(state, schema, describeItem(item));
   return {
     name,
     v1Name: name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
     size: items.length,
     batch,
-    print: () => printItems(items, (item) => print(describe(item))),
+    print: () => printItems(items, (item) => printV1Json(schema, describe(item))),
     describe: (from, to) => items.slice(from, to).map(describe),
     inside: null,
   };
 }
 
 /** Frameworks; their offers may be as numerous as the agents. */
-function listOfFrameworks(name: string, frameworks: readonly Framework[], visibility: Visibility): ViewList {
+function listOfFrameworks(
+  state: MasterState,
+  name: string,
+  frameworks: readonly Framework[],
+  visibility: Visibility,
+): ViewList {
   const describe = (item: Framework): OperatorFramework => visibleFramework(visibility, describeFrameworkFully(item));
-  const print = (item: Framework): string => printV1Json(operatorFramework, describe(item));
+  const print = (item: Framework): string =>
+    printV1Json(operatorFramework, asSent(state, operatorFramework, describe(item)));
   const inside = ({ offers, inverseOffers }: Framework): ViewMessage => ({
     schema: operatorFramework,
     lists: [
-      listOf('offers', [...offers], offerMessage, (item) => printV1Json(offer, item)),
-      listOf('inverseOffers', [...inverseOffers], describeInverseOffer, (item) => printV1Json(inverseOffer, item)),
+      listOf(state, 'offers', [...offers], offerMessage, offer),
+      listOf(state, 'inverseOffers', [...inverseOffers], describeInverseOffer, inverseOffer),
     ],
   });
   return {
-    ...listOf(name, frameworks, describe, () => '', 1),
+    ...listOf(state, name, frameworks, describe, operatorFramework, 1),
     print: () => printNested(frameworks.map((item) => printMessage(inside(item), () => print(item)))),
     inside: (index) => inside(frameworks[index]!),
   };
@@ -103,11 +117,10 @@ export function viewTaskLists(state: MasterState, visibility: Visibility = null)
     for (const item of framework.unreachableTasks.values()) if (sees(item)) unreachable.push(item);
     for (const item of framework.completedTasks.toArray()) if (sees(item)) completed.push(item);
   }
-  const print = (item: TaskMessage): string => printV1Json(task, item);
   const lists = [
-    listOf('tasks', tasks, describeTask, print),
-    listOf('completedTasks', completed, describeTask, print),
-    listOf('unreachableTasks', unreachable, describeTask, print),
+    listOf(state, 'tasks', tasks, describeTask, task),
+    listOf(state, 'completedTasks', completed, describeTask, task),
+    listOf(state, 'unreachableTasks', unreachable, describeTask, task),
   ];
   return { schema: getTasks, lists };
 }
@@ -117,13 +130,13 @@ export function viewExecutorLists(state: MasterState, visibility: Visibility = n
   for (const framework of visibleItems(visibility, 'framework', state.frameworks.values())) {
     executors.push(...visibleItems(visibility, 'executor', framework.executors));
   }
-  const list = listOf('executors', executors, describeExecutor, (item) => printV1Json(operatorExecutor, item));
+  const list = listOf(state, 'executors', executors, describeExecutor, operatorExecutor);
   return { schema: getExecutors, lists: [list] };
 }
 
 export function viewFrameworkLists(state: MasterState, visibility: Visibility = null): ViewMessage {
   const list = (name: string, frameworks: Iterable<Framework>): ViewList =>
-    listOfFrameworks(name, visibleItems(visibility, 'framework', frameworks), visibility);
+    listOfFrameworks(state, name, visibleItems(visibility, 'framework', frameworks), visibility);
   const { frameworks, completedFrameworks } = state;
   const lists = [list('frameworks', frameworks.values()), list('completedFrameworks', completedFrameworks.values())];
   return { schema: getFrameworks, lists };
@@ -131,16 +144,11 @@ export function viewFrameworkLists(state: MasterState, visibility: Visibility = 
 
 export function viewAgentLists(state: MasterState, visibility: Visibility = null): ViewMessage {
   const describe = (agent: Agent): OperatorAgent => visibleAgent(visibility, describeAgent(state, agent));
-  const agents = listOf('agents', [...state.agents.values()], describe, (item) => printV1Json(operatorAgent, item));
+  const agents = listOf(state, 'agents', [...state.agents.values()], describe, operatorAgent);
   const infos = [...state.recoveredAgents.values()].map((info) => {
     return visibility === null ? info : { ...info, resources: visibleResources(visibility, info.resources ?? []) };
   });
-  const recovered = listOf(
-    'recoveredAgents',
-    infos,
-    (info) => info,
-    (info) => printV1Json(agentInfo, info),
-  );
+  const recovered = listOf(state, 'recoveredAgents', infos, (info) => info, agentInfo);
   return { schema: getAgents, lists: [agents, recovered] };
 }
 

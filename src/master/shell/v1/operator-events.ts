@@ -13,6 +13,7 @@ import { JSON_TYPE, PROTOBUF_TYPE } from '../../../platform/http/v1-call.js';
 import type { OperatorEvent } from '../../../protocol/messages/operator.js';
 import { printOperatorEventV1 } from '../../../protocol/v1/operator-json.js';
 import { operatorEventToProtobuf } from '../../../protocol/protobuf/operator.js';
+import { strictOperatorEvent } from '../../../protocol/protobuf/strict.js';
 import type { MasterState } from '../../core/state.js';
 import * as views from '../../core/views/index.js';
 import type { MasterDriver } from '../drive-master.js';
@@ -113,13 +114,15 @@ export function createSubscribers(options: SubscriberOptions): Subscribers {
     subscriber.stream.close();
     remove(subscriber);
   };
+  const toSend = (event: OperatorEvent): OperatorEvent =>
+    state.settings.strictMesosApi ? strictOperatorEvent(event) : event;
   driver.onPublish((event) => {
     const records: Partial<{ [F in Form]: EventRecord }> = {};
     for (const subscriber of [...subscribers]) {
       const { form, stream, pending, visibility } = subscriber;
       if (visibility !== null) publishVisible(subscriber, visibility, event);
-      else if (pending === null) stream.write((records[form] ??= CODECS[form].event(event)));
-      else if (pending.push(event) > MAX_PENDING_EVENTS) end(subscriber);
+      else if (pending === null) stream.write((records[form] ??= CODECS[form].event(toSend(event))));
+      else if (pending.push(toSend(event)) > MAX_PENDING_EVENTS) end(subscriber);
     }
   });
 
@@ -132,8 +135,8 @@ export function createSubscribers(options: SubscriberOptions): Subscribers {
     const { form, stream, pending } = subscriber;
     const visible = views.visibleEvent(state, visibility, event);
     if (visible === null) return;
-    if (pending === null) stream.write(CODECS[form].event(visible));
-    else if (pending.push(visible) > MAX_PENDING_EVENTS) end(subscriber);
+    if (pending === null) stream.write(CODECS[form].event(toSend(visible)));
+    else if (pending.push(toSend(visible)) > MAX_PENDING_EVENTS) end(subscriber);
   };
 
   const failed = (subscriber: Subscriber, error: unknown): void => {

@@ -10,6 +10,7 @@ import {
   type MaintenanceSchedule,
   role as roleSchema,
 } from '../../../protocol/messages/operator-shapes.js';
+import { strictResponse } from '../../../protocol/protobuf/strict.js';
 import type { QuotaEntry } from '../../../protocol/stored/registry.js';
 import type { Resource } from '../../../protocol/messages/common.js';
 import { printV1Json } from '../../../protocol/v1/json.js';
@@ -38,6 +39,15 @@ function* within(type: OperatorResponseType, pieces: Pieces): Generator<string> 
   yield `{"type":"${type}","${type.toLowerCase()}":`;
   yield* pieces;
   yield '}';
+}
+
+/** Prints a response that can contain extensions. */
+function printResponse<T extends OperatorResponseType>(
+  { settings }: MasterState,
+  type: T,
+  body: OperatorResponseBody<T>,
+): string {
+  return printResponseV1(type, settings.strictMesosApi ? strictResponse(type, body) : body);
 }
 
 type QuotaStatus = OperatorResponseBody<'GET_QUOTA'>['status'];
@@ -168,7 +178,7 @@ export const OPERATOR_READS: Readonly<Partial<Record<OperatorRequest['type'], Re
   },
   GET_OPERATIONS({ state, access }, principal) {
     const operations = views.viewOperations(state, views.visibilityOf(access.authorizer, principal));
-    return [printResponseV1('GET_OPERATIONS', { operations })];
+    return [printResponse(state, 'GET_OPERATIONS', { operations })];
   },
   GET_ROLES: (context, principal) => within('GET_ROLES', printRoles(context, principal)),
   GET_WEIGHTS: (context, principal) => [printResponseV1('GET_WEIGHTS', { weightInfos: weightsOf(context, principal) })],
@@ -176,7 +186,7 @@ export const OPERATOR_READS: Readonly<Partial<Record<OperatorRequest['type'], Re
     const { masterInfo, startMs } = state.settings;
     const elected = state.electedMs === null ? {} : { electedTime: state.electedMs / 1000 };
     const body = { masterInfo, startTime: startMs / 1000, ...elected };
-    return [printResponseV1('GET_MASTER', body)];
+    return [printResponse(state, 'GET_MASTER', body)];
   },
   GET_MAINTENANCE_STATUS: (context, principal) => [
     printResponseV1('GET_MAINTENANCE_STATUS', { status: statusOf(context, principal) }),

@@ -7,6 +7,7 @@ import type { LinkId, LogFunction } from '../../../base/core.js';
 import type { Exchange } from '../../../base/exchange.js';
 import { openRecordStream } from '../../../platform/http/record-stream.js';
 import type { Message, SchedulerEvent } from '../../../protocol/messages/messages.js';
+import { strictSchedulerEvent } from '../../../protocol/protobuf/strict.js';
 import type { MasterState } from '../../core/state.js';
 import type { MasterDriver } from '../drive-master.js';
 import type { SchedulerCodec } from './scheduler-codec.js';
@@ -57,7 +58,11 @@ export function openStream(exchange: Exchange, codec: SchedulerCodec, options: S
       const { frameworkId } = event;
       capabilities = () => state.frameworks.get(frameworkId)?.capabilities ?? NO_CAPABILITIES;
     }
-    records.write(codec.encodeEvent(adaptEvent(capabilities(), event)));
+
+    const adapted = adaptEvent(capabilities(), event);
+    // A framework that states its demand has asked for `gang` and `request`, and cannot use its offers without them.
+    const isStrict = state.settings.strictMesosApi && !(event.type === 'OFFERS' && capabilities().has('DEMAND'));
+    records.write(codec.encodeEvent(isStrict ? strictSchedulerEvent(adapted) : adapted));
   };
   const end = (reason: string): void => {
     if (!records.isOpen) return;
