@@ -34,5 +34,8 @@ export const TESTED_ELSEWHERE = [
 export const WITHOUT_TASK = [
   ...inFolder('start', 'concepts which-command'),
   'run/docker.md',
-  ...inFolder('operate', 'acl-lists agent-recovery file-store platforms rate-limits scale security timeouts webui'),
+  ...inFolder(
+    'operate',
+    'acl-lists agent-recovery file-store platforms promises rate-limits scale security shared-folders timeouts webui',
+  ),
 ];
