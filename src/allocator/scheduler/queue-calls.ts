@@ -103,6 +103,10 @@ export class QueueCalls {
     if (record !== undefined) noteTaskEnd(this.state, record, agentId);
   }
 
+  isTaskOfService(name: ClientName, taskName: string): boolean {
+    return this.find(name)?.byId.get(requestOfTask(taskName))?.queued.isService ?? false;
+  }
+
   /** The present priority of a task's request; undefined if it is in no queue. */
   priorityOfTask(name: ClientName, taskName: string): number | undefined {
     const record = this.find(name)?.byId.get(requestOfTask(taskName));

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PREEMPTION_DEFAULTS } from '../../../src/master/core/preemption/settings.js';
 import { ControlledCluster, ends } from './controlled-cluster.js';
-import { shown } from './queue-views.js';
+import { shown, why } from './queue-views.js';
 
 const REAL_TIMEOUTS = { agentPingTimeoutMs: 15_000, maxAgentPingTimeouts: 5, agentReregisterTimeoutMs: 600_000 };
 const WIDE = { count: 2, gang: true, duration: '1hrs', user: 'bob' };
@@ -36,6 +36,11 @@ for (const what of ['agents', 'quota']) {
 
     submit(on, 'endless', 1, { role });
     submit(on, 'long', 1, { role, duration: '61mins' });
+    if (what === 'agents') {
+      assert.match(JSON.stringify(why(on, 'wide').reasons), /without a time limit: job notebook"/);
+      assert.match(JSON.stringify(why(on, 'long').reasons), /job notebook.*duration of at most 1h/);
+    }
+
     submit(on, 'short', 1, { role, count: 100, duration: '1hrs', labels: ends('finish', 20_000) });
     assert.deepEqual(running(on, 'endless', 'long', 'short'), [0, 0, 15]);
 

@@ -9,7 +9,7 @@ import { freeAfterLimits } from '../cluster/rows.js';
 import type { Board, Claim, ClaimPart } from '../model.js';
 
 /** Whether its tasks would not fit on the agent even after all tasks with a time limit. */
-function isBlocked(board: Board, { claim, row, tasks }: ClaimPart): boolean {
+export function isBlocked(board: Board, { claim, row, tasks }: ClaimPart): boolean {
   const { shape } = claim.owner;
   const pools = poolsFor(board, shape, row);
   const free = freeAfterLimits(row);

@@ -3,6 +3,7 @@ import { compareRequest } from '../../demand/stated-demand.js';
 import type { AllocatorState } from '../../state.js';
 import { hasReservations } from '../claims/choice.js';
 import { claimOf } from '../claims/claims.js';
+import { isBlocked } from '../claims/lending.js';
 import {
   afterMaintenance,
   binds,
@@ -65,6 +66,10 @@ export interface QueueExplanation {
   readonly otherGpus: readonly string[];
   /** Agents with enough free resources that are held for other requests. */
   readonly heldForOthers: readonly { readonly agentId: string; readonly by: RequestName }[];
+  /** A claim there would lend to it if it were short. */
+  readonly couldBorrow: boolean;
+  /** The agents on which its own claim, or else that one, waits for tasks without a time limit. */
+  readonly blocked: readonly string[];
   /** Agents that are held for it. */
   readonly held: readonly string[];
   /** Other jobs of its role that come first and wait for the same agents. */
@@ -112,6 +117,11 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   const isQuotaHeld = hasQuota && !lacksQuota && isShortOf(board, quotaRoomNow(board, entry, lane, clockMs), lane);
   const [quotaClaim] = isQuotaHeld ? claimsOnQuota(board, entry, clockMs, lane.durationMs) : [];
   const asHead = { ...lane, entries: [entry] };
+  const lender = rest
+    .flatMap(({ parts }) => parts)
+    .find(({ claim }) => claim.isLending && binds(claim, asHead, clockMs))?.claim;
+  const own = claimOf(entry)?.parts ?? [];
+  const claimed = own.length > 0 ? own : (lender?.parts ?? []);
   const ownClaims = [...entry.places, claimOf(entry) ?? []].flat();
 
   return {
@@ -135,6 +145,8 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
       const part = parts.find(({ claim }) => claim.owner !== entry && binds(claim, asHead, clockMs));
       return part === undefined ? [] : [{ agentId: agent.id, by: nameOf(part.claim.owner) }];
     }),
+    couldBorrow: lender !== undefined && !lane.isService,
+    blocked: claimed.filter((part) => isBlocked(board, part)).map(({ row }) => row.agent.id),
     held: ownClaims.flatMap(({ parts }) => parts.map(({ row }) => row.agent.id)),
     before: countBefore(state, board, entry),
   };

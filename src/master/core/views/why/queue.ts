@@ -8,6 +8,8 @@ import type { Framework, MasterState } from '../../state.js';
 import type { Visibility } from '../visibility.js';
 import { cutName, nameOf } from './text.js';
 import { jobOfRequest } from '../../../../protocol/messages/request-id.js';
+import { requestOfTask } from '../../../../allocator/scheduler/requests/records.js';
+import { isLive } from '../../preemption/task-facts.js';
 
 interface Context {
   readonly state: MasterState;
@@ -104,6 +106,27 @@ function causesByAgent(found: QueueExplanation): Map<string, ReasonJson> {
   return causes;
 }
 
+/** Names the work without a time limit that a claim waits for, and the way past that claim. */
+function unlimitedReasons(context: Context, { blocked, couldBorrow }: QueueExplanation): ReasonJson[] {
+  const { agents, allocator } = context.state;
+  const holders = new Set<string>();
+  for (const task of blocked.flatMap((id) => [...(agents.get(id as AgentId)?.tasks ?? [])])) {
+    const client = { frameworkId: task.framework.id, role: task.role };
+    if (task.latestEndMs !== undefined || !isLive(task) || allocator.queue.isTaskOfService(client, task.name)) continue;
+
+    holders.add(holderText(context, { ...client, id: requestOfTask(task.name) }));
+  }
+
+  const named = [...holders].slice(0, 3);
+  const more = holders.size > named.length ? ` and ${holders.size - named.length} more` : '';
+  const reasons: ReasonJson[] = [];
+  if (named.length > 0)
+    reasons.push({ reason: 'no-limit', text: `in the way, without a time limit: ${named.join(', ')}${more}` });
+  if (couldBorrow)
+    reasons.push({ reason: 'loan', text: 'with a duration of at most 1h, it could use the held resources now' });
+  return reasons;
+}
+
 /** Null if no such request waits in these roles. */
 export function queueReasons(
   context: Context,
@@ -127,6 +150,7 @@ export function queueReasons(
       const text = `what becomes free on ${hostsText(context.state, found.held)} is held for it`;
       reasons.push({ reason: 'holding', text });
     }
+    reasons.push(...unlimitedReasons(context, found));
     return { cause, reasons, byAgent: causesByAgent(found) };
   }
   return null;
