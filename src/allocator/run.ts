@@ -105,9 +105,36 @@ function runPending(state: AllocatorState, dueMs: number, offers: OfferColumns):
 /** The next time at which `run` has work; the current time if a run is pending. */
 export function nextDeadlineMs(state: AllocatorState): number {
   if (state.pending && !state.paused) return state.clockMs;
-  const { filters, windows, gangs, paused, nextBatchMs, resumeAtMs } = state;
-  const holdMs = gangs.gathering?.untilMs ?? Infinity;
-  return Math.min(paused ? Infinity : nextBatchMs, resumeAtMs, filters.nextDeadlineMs(), windows.nextMs(), holdMs);
+  return Math.min(state.paused ? Infinity : state.nextBatchMs, nextExpiryMs(state));
+}
+
+/** The next deadline besides that of the batch. */
+export function nextExpiryMs({ filters, windows, gangs, resumeAtMs }: AllocatorState): number {
+  return Math.min(resumeAtMs, filters.nextDeadlineMs(), windows.nextMs(), gangs.gathering?.untilMs ?? Infinity);
+}
+
+/**
+ * Counts batches as run without running them: the number of a run seeds its order of agents. The last batch before
+ * `untilMs` or the next expiry is left to run, and sets the clock.
+ * REQUIRES: the latest batch has offered nothing, no stated demand waits, and there is no call before `untilMs`.
+ */
+export function skipBatches(state: AllocatorState, untilMs: number): void {
+  const { clockMs, nextBatchMs } = state;
+  const intervalMs = state.settings.allocationIntervalMs;
+  const count = Math.ceil((Math.min(untilMs, nextExpiryMs(state)) - nextBatchMs) / intervalMs) - 1;
+  if (count <= 0 || count === Infinity || state.pending || state.paused) return;
+
+  // One long decay would be rounded differently from many short ones.
+  for (let i = 0; state.usage !== null && i < count; i++) {
+    state.clockMs = nextBatchMs + i * intervalMs;
+    advanceUsage(state);
+  }
+
+  state.clockMs = clockMs;
+  state.nextBatchMs += count * intervalMs;
+  state.generation += count;
+  state.run += count;
+  state.runsMade += count;
 }
 
 export function pause(state: AllocatorState): void {

@@ -8,6 +8,7 @@ import type { AgentRecord } from '../agents/agent-record.js';
 import { agentOf, frameworkOf } from '../checks/checks.js';
 import { countTasks } from '../demand/demand.js';
 import type { Client, RequestRecord, ReturnedOffer } from '../model.js';
+import { nextExpiryMs, skipBatches } from '../run.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAgent, triggerAll } from '../triggers.js';
 
@@ -23,6 +24,15 @@ export class SteeringCalls {
 
   get intervalMs(): number {
     return this.currentState().settings.allocationIntervalMs;
+  }
+
+  get nextExpiryMs(): number {
+    return nextExpiryMs(this.currentState());
+  }
+
+  /** For a master in virtual time; see `skipBatches`. */
+  skipBatches(untilMs: number): void {
+    skipBatches(this.currentState(), untilMs);
   }
 
   /** Reduces the windows that `reviveOffers` has just opened to this size. Returns how many it has reduced. */

@@ -46,6 +46,8 @@ export interface SimulationOptions {
   readonly master?: Omit<MasterConfig, 'masterInfo' | 'startMs' | 'allocator'>;
   /** Message latency in milliseconds; default 1. */
   readonly latencyMs?: number;
+  /** The master runs its timers in idle time, too. That is slow, and has the same results. */
+  readonly runsIdleTime?: boolean;
   /** Rewrites messages to the master; absent: unchanged. */
   readonly toMaster?: (message: ToMaster) => ToMaster;
   /** Called for every offer, with the index of its framework. */
@@ -63,11 +65,12 @@ export interface OfferCounts {
 
 const STUCK_MS = 600_000;
 
-/** Reoffer interval as in `mete master`. Nothing fails here, so pings are rare and completed tasks are not kept. */
+/** Reoffer interval as in `mete master`. Nothing fails here, so timers for failures are rare and completed tasks are not kept. */
 const MASTER = {
   reofferIntervalMs: 5,
   agentPingTimeoutMs: 900_000,
   heartbeatIntervalMs: 86_400_000,
+  registryGcIntervalMs: 86_400_000,
   maxCompletedTasksPerFramework: 0,
 };
 
@@ -84,6 +87,8 @@ export class Simulation {
   private runningTasks = 0;
   /** Time of the last submission or step of a task. */
   private changedMs: number;
+  /** The end of the current `advance`, after which the caller may read or change the master. */
+  private advanceEndMs = 0;
 
   constructor(private readonly options: SimulationOptions) {
     const { workload, seed, allocator, world = createWorld(), latencyMs = 1 } = options;
@@ -91,7 +96,8 @@ export class Simulation {
     const config = { ...MASTER, weights, ...options.master, allocator: { seed, ...allocator } };
     this.world = world;
     this.changedMs = world.nowMs;
-    this.master = createVirtualMaster({ world, latencyMs, config, rewrite: options.toMaster });
+    const quietUntilMs = options.runsIdleTime === true ? undefined : (): number => this.quietUntilMs();
+    this.master = createVirtualMaster({ world, latencyMs, config, rewrite: options.toMaster, quietUntilMs });
     const configs = [...quotasOfWorkload(workload), ...(options.quotas ?? [])];
     if (configs.length > 0) this.master.operate({ type: 'UPDATE_QUOTA', configs, force: true });
     const agents = options.agents ?? Array.from(eachAgent(workload.agents), createSimulatedAgent);
@@ -115,12 +121,21 @@ export class Simulation {
   advance(ms: number, isOver?: () => boolean): boolean {
     const { world } = this;
     const endMs = world.nowMs + ms;
+    this.advanceEndMs = endMs;
     while (world.nextMs() <= endMs) {
       if (isOver?.() === true) return false;
       world.step();
     }
     world.runUntil(endMs);
     return true;
+  }
+
+  /** While stated demand waits, time alone changes plans, gangs and preemption, so none may be skipped. */
+  private quietUntilMs(): number {
+    const isDemanded = this.frameworks.some(
+      ({ plan, backlog }) => backlog.count > 0 && plan.behavior.statesDemand === true,
+    );
+    return isDemanded ? this.world.nowMs : Math.min(this.world.nextMs(), this.advanceEndMs);
   }
 
   private addAgent(agent: SimulatedAgent): void {

@@ -11,6 +11,7 @@ import type { MasterState } from '../../master/core/state.js';
 import type { AgentCall, AgentEvent, SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
 import { createRunner } from '../../platform/runner/runner.js';
 import type { World } from '../cluster/world.js';
+import { createSkippingCore } from './idle-time.js';
 
 export type ToMaster = SchedulerCall | AgentCall;
 export type FromMaster = SchedulerEvent | AgentEvent;
@@ -35,14 +36,22 @@ export interface VirtualMasterOptions {
   readonly latencyMs: number;
   /** Rewrites messages to the master; absent: unchanged. */
   readonly rewrite?: ((message: ToMaster) => ToMaster) | undefined;
+  /** As for `createSkippingCore`; absent: the master runs all its timers. */
+  readonly quietUntilMs?: (() => number) | undefined;
 }
 
-export function createVirtualMaster({ world, config, latencyMs, rewrite }: VirtualMasterOptions): VirtualMaster {
+export function createVirtualMaster({
+  world,
+  config,
+  latencyMs,
+  rewrite,
+  quietUntilMs,
+}: VirtualMasterOptions): VirtualMaster {
   const receivers = new Map<LinkId, (messages: readonly FromMaster[]) => void>();
   const masterInfo = { id: 'M', ip: 0x0100007f, port: 5050, hostname: 'master' };
   const state = createMaster({ ...config, masterInfo, startMs: world.nowMs });
   const runner = createRunner<MasterState, MasterEvent, MasterEffect, FromMaster>({
-    core: { reduce: reduceMaster },
+    core: quietUntilMs === undefined ? { reduce: reduceMaster } : createSkippingCore(quietUntilMs),
     state,
     clock: {
       nowMs: () => world.nowMs,

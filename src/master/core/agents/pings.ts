@@ -10,6 +10,10 @@ function pingTimer(agent: Agent): string {
   return `ping/${agent.id}`;
 }
 
+export function isPingTimer(timer: string): boolean {
+  return timer.startsWith('ping/');
+}
+
 export function startPings(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
   agent.pingTimeouts = 0;
   ping(state, agent, effects);
