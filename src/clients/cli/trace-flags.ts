@@ -21,7 +21,7 @@ export interface TraceFileFlags {
 const COUNT = integer({ min: 1, max: 1e9 });
 const ABOVE_ZERO = number({ min: 1e-6 });
 const DECIMAL = oneOf(['.', ',']);
-const DATES = oneOf(['dmy', 'mdy']);
+const DATES = oneOf(['dmy', 'mdy', 'serial']);
 const FORMAT = oneOf(Object.keys(TRACE_FORMATS) as TraceFormatName[]);
 
 export type AddFlag = <T>(command: Command, name: string, kind: ValueType<T>, doc: string, fallback?: T) => void;
@@ -41,7 +41,12 @@ export function withTraceFiles(trace: Command, context: CommandContext): Command
   trace.argument('<files...>');
   flag(trace, 'format', FORMAT, 'format of the files, see below (default: detected)');
   flag(trace, 'decimal', DECIMAL, 'decimal separator (default: detected)');
-  flag(trace, 'dates', DATES, 'order of day and month in dates such as 03/04/2026 (default: detected)');
+  flag(
+    trace,
+    'dates',
+    DATES,
+    'order of day and month in dates such as 03/04/2026 (default: detected); serial: numbers are days, as in spreadsheets',
+  );
   flag(trace, 'frameworks', COUNT, 'maximum number of frameworks; further users of the trace share them', 1000);
   flag(trace, 'limit', COUNT, 'maximum number of tasks to read');
   flag(trace, 'speed-up', ABOVE_ZERO, 'factor by which task arrivals are accelerated', 1);

@@ -110,6 +110,10 @@ export async function openTrace(options: TraceOptions): Promise<Trace> {
   };
 }
 
+const SERIAL_WARNING =
+  'warning: the times were read as seconds, but look like serial dates (days) of a\n' +
+  'spreadsheet. If they are, set --dates serial; if not, name the unit: submit_secs';
+
 function summaryOf(format: string, found: Found): string {
   const { tasks, leftOut, notes, splitGangs, unknownColumns, renamedColumns, isLimited } = found;
   const skipped = [...leftOut].map(([reason, count]) => `; skipped: ${count} ${reason}`);
@@ -119,8 +123,9 @@ function summaryOf(format: string, found: Found): string {
   const pairs = [...renamedColumns].map(([name, column]) => `${name.replace(NOT_IN_NAMES, '_')} as ${column}`);
   const renamed = pairs.length === 0 ? '' : `; columns: ${pairs.join(', ')}`;
   const noted = [...notes].map(([what, count]) => `; ${what}: ${count}`);
+  const warning = found.mayBeSerial === true ? `\n${SERIAL_WARNING}` : '';
   const limit = isLimited ? '; reading stopped at --limit' : '';
-  return `${counted(tasks, 'task')}, read as ${format}${skipped.join('')}${split}${renamed}${ignored}${noted.join('')}${limit}`;
+  return `${counted(tasks, 'task')}, read as ${format}${skipped.join('')}${split}${renamed}${ignored}${noted.join('')}${limit}${warning}`;
 }
 
 interface Found {
@@ -129,6 +134,8 @@ interface Found {
   /** Counts of other things that were left out or replaced. */
   readonly notes: Map<string, number>;
   isLimited: boolean;
+  /** The times of a file could all be serial dates. */
+  mayBeSerial?: boolean;
   gangs: number;
   /** Gangs that do not fit even on idle agents. */
   splitGangs: number;
@@ -192,12 +199,14 @@ async function readAll(
   try {
     const reader = format.reader({ machine, addTasks, skip, note, createOrderedRows });
     const known = (): number => found.tasks + reader.waiting;
+    let style: TraceLine['head']['numbers'] | undefined;
     const take = (line: TraceLine): boolean => {
       if (format.aliases !== undefined) {
         for (const name of line.head.unknown ?? []) found.unknownColumns.add(name);
         for (const [name, column] of line.head.renamed ?? []) found.renamedColumns.set(name, column);
       }
       reader.line(line);
+      style = line.head.numbers;
       return known() < limit;
     };
     const lengths = files.map(fileSize);
@@ -209,6 +218,7 @@ async function readAll(
         onProgress?.(lengths[i] === 0 ? 0 : (beforeBytes + readBytes) / wholeBytes, known());
       };
       await readTrace(file, format, take, { decimal, dates, note, onRead });
+      if (style?.mayBeSerial === true) found.mayBeSerial = true;
       found.isLimited = known() >= limit;
       if (found.isLimited) break;
       beforeBytes += lengths[i]!;

@@ -1,13 +1,15 @@
 /** Parses dates and durations as databases, spreadsheets and batch systems print them. */
 import { parseDuration } from '../../../base/duration.js';
 
-/** The order of day and month in dates such as 03/04/2026. */
-export type DateOrder = 'dmy' | 'mdy';
+/** The order of day and month in dates such as 03/04/2026. `serial`: numbers are days, as in spreadsheets. */
+export type DateOrder = 'dmy' | 'mdy' | 'serial';
 
 /** The date format of a file. */
 export interface DateStyle {
   /** Absent until a date or an option determines it. */
   dates?: DateOrder | undefined;
+  /** Whether all plain numbers that were read as seconds so far could be serial dates; absent before the first. */
+  mayBeSerial?: boolean;
 }
 
 /** Why a text is not a date. */
@@ -71,6 +73,18 @@ export function readDate(given: string, style: DateStyle): number | DateError {
 
   const zone = (sign === '-' ? -1 : 1) * (60 * Number(zoneHours) + Number(zoneMinutes));
   return ((daysOf(day) * 24 + hour) * 60 + Number(minutes) - zone) * 60_000 + Math.round(second * 1000);
+}
+
+/** The serial dates of 1970, 1990 and 2060: spreadsheets count days since 30 December 1899. */
+const SERIAL = { epoch: 25_569, earliest: 32_874, latest: 58_441 };
+
+export function couldBeSerial(number: number): boolean {
+  return number >= SERIAL.earliest && number < SERIAL.latest;
+}
+
+/** Milliseconds since 1970. */
+export function serialDateMs(days: number): number {
+  return Math.round((days - SERIAL.epoch) * 86_400_000);
 }
 
 /** `[D-][HH:]MM:SS` of Slurm, or `2 days 03:00:00` of PostgreSQL and pandas. */

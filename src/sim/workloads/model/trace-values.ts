@@ -2,7 +2,7 @@
 import { MIB, parseSize } from '../../../base/size.js';
 import { cellError, numberError, numberIn, textIn, type TraceLine } from './trace-line.js';
 import { readNumber } from './trace-number.js';
-import { readDate, readDuration } from './trace-time.js';
+import { couldBeSerial, readDate, readDuration, serialDateMs } from './trace-time.js';
 
 const NO_VALUE = /^(|null|\\n|n\/?a|nan|nat|none|unknown|unlimited|partition_limit|invalid|-|0?\?)$/i;
 
@@ -24,14 +24,16 @@ export function timeIn(line: TraceLine, column: string): number | null {
   if (typeof number === 'number') {
     const unitMs = units?.[column];
     if (unitMs !== undefined) return number * unitMs;
+    if (numbers.dates === 'serial') return serialDateMs(number);
 
+    numbers.mayBeSerial = numbers.mayBeSerial !== false && couldBeSerial(number);
     let ms = number * 1000;
     while (ms >= MAX_SECONDS * 1000) ms /= 1000;
     return ms;
   }
   if (number !== 'none') throw numberError(line, column, number);
 
-  const date = readDate(text, numbers);
+  const date = readDate(text, numbers.dates === 'serial' ? {} : numbers);
   if (typeof date === 'number') return date;
   if (date === 'none') throw cellError(line, column, 'it is not a time');
   throw cellError(
