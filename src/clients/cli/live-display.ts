@@ -31,6 +31,8 @@ export interface LiveClock {
 }
 
 const REDRAW_MS = 80;
+/** Interval of progress lines in a file or pipe. */
+const APPEND_MS = 3000;
 const DEFAULT_COLUMNS = 80;
 const DEFAULT_ROWS = 24;
 
@@ -43,12 +45,14 @@ const REAL_CLOCK: LiveClock = {
 
 /**
  * Live lines for synchronous work that blocks the event loop: due redraws run when lines are shown. `nowMs` is a
- * monotonic clock.
+ * monotonic clock. Without a terminal, lines are printed every few seconds, so short work prints none.
  */
 export function createSyncLiveDisplay(
   target: Target = process.stderr,
   nowMs = (): number => performance.now(),
 ): LiveDisplay {
+  if (target.isTTY !== true) return createProgressLog(target, nowMs);
+
   let waiting: { readonly atMs: number; readonly run: () => void } | null = null;
   const live = createLiveDisplay(target, {
     after(milliseconds, run) {
@@ -64,6 +68,24 @@ export function createSyncLiveDisplay(
       const { run } = waiting;
       waiting = null;
       run();
+    },
+  };
+}
+
+/** Appends the lines at most every few seconds, also on a terminal. */
+export function createProgressLog(
+  target: Target = process.stderr,
+  nowMs = (): number => performance.now(),
+): LiveDisplay {
+  const display = appendingDisplay(target);
+  let shownMs = nowMs();
+  return {
+    ...display,
+    show(lines) {
+      if (nowMs() - shownMs < APPEND_MS) return;
+
+      shownMs = nowMs();
+      display.show(lines);
     },
   };
 }

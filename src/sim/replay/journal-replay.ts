@@ -69,8 +69,11 @@ export class JournalReplay {
 }
 
 /** Throws MeteError INVALID_JOURNAL if it cannot be read or is not the journal of a master. */
-export function openReplay(path: string, engine: EngineFactory): JournalReplay {
-  const reader = openJournal<MasterEvent>(path);
+export function openReplay(
+  path: string,
+  engine: EngineFactory,
+  reader = openJournal<MasterEvent>(path),
+): JournalReplay {
   const { header } = reader;
   if (header.core !== 'master') {
     reader.close();

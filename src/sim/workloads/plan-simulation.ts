@@ -39,7 +39,7 @@ export function combined(outcomes: readonly PlanOutcome[]): PlanOutcome {
 export function simulateWithMaster(
   workload: Workload,
   order: PlanOrder,
-  options: Pick<SimulateOptions, 'engine' | 'seed'>,
+  options: Pick<SimulateOptions, 'engine' | 'seed' | 'onProgress'>,
 ): PlanOutcome {
   const settings = { ...options, policy: 'durations', allocator: { planOrder: order } } as const;
   const { jobs, used, makespanMs } = simulateWorkload(workload, settings);
@@ -109,8 +109,12 @@ const PLAIN = {
 } as const;
 
 /** Runs all jobs of the workload in this order. */
-export function simulatePlan(workload: Workload, order: PlanOrder): PlanOutcome {
-  return new PlanSimulation(workload, order).run();
+export function simulatePlan(
+  workload: Workload,
+  order: PlanOrder,
+  onProgress?: (elapsedMs: number) => void,
+): PlanOutcome {
+  return new PlanSimulation(workload, order).run(onProgress);
 }
 
 function scalarsOf(
@@ -151,7 +155,7 @@ class PlanSimulation {
     }
   }
 
-  run(): PlanOutcome {
+  run(onProgress?: (elapsedMs: number) => void): PlanOutcome {
     const arrivals = this.workload.batches()[Symbol.iterator]();
     let arrival = arrivals.next();
     const firstMs = arrival.done === true ? 0 : arrival.value.atMs;
@@ -168,6 +172,7 @@ class PlanSimulation {
       for (; arrival.done !== true && arrival.value.atMs <= nextMs; arrival = arrivals.next())
         this.submit(arrival.value);
       this.startOffered(this.allocator.allocate(nextMs).offers);
+      onProgress?.(nextMs - firstMs);
     }
     this.allocator.close();
 

@@ -15,7 +15,7 @@ import {
   workloadOf,
 } from '../../../sim/load/scenarios.js';
 import { agentGroupsOf } from '../../../sim/load/mixed-workload.js';
-import { openTrace } from '../../../sim/workloads/trace-workload.js';
+import { openTraceWithProgress } from '../trace-progress.js';
 import type { Workload } from '../../../sim/workloads/model/workload.js';
 
 type Given = Partial<Config<typeof SCENARIO_SETTINGS>> & { readonly seed: number };
@@ -80,7 +80,7 @@ export async function openWorkload(setup: Setup): Promise<OpenWorkload> {
     return { workload, tasks: countTasks(setup, workload), close: () => undefined };
   }
   const files = source.files.map((file) => resolve(file));
-  const trace = await openTrace({ ...source, files, agents: agentGroupsOf(parameters) });
+  const trace = await openTraceWithProgress({ ...source, files, agents: agentGroupsOf(parameters) });
   const { workload, tasks, summary: note } = trace;
   return { workload: played(workload, parameters), tasks, note, close: () => trace.close() };
 }

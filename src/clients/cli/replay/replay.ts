@@ -6,7 +6,6 @@ import { packageVersion } from '../../../base/package-folder.js';
 import { duration } from '../../../platform/settings/value-types.js';
 import { readTextFile } from '../../../platform/settings/text-file.js';
 import { chooseEngine } from '../../../allocator/native/create-engine.js';
-import type { MasterEvent } from '../../../master/core/events.js';
 import { openJournal, type TornTail } from '../../../platform/runner/journal-reader.js';
 import { replay } from '../../../platform/runner/replay.js';
 import { compareEngines, compareJournals, type Comparison } from '../../../sim/replay/compare.js';
@@ -18,6 +17,7 @@ import { type JournalReplay, openReplay } from '../../../sim/replay/journal-repl
 import { createReplayStepper, type ReplayStepper } from '../../../sim/replay/replay-stepper.js';
 import { masterTarget } from '../../../sim/replay/replay-cores.js';
 import { engineOfFlags } from '../engine-flags.js';
+import { openJournalWithProgress, openReplayWithProgress } from './journal-progress.js';
 import { keysOf } from './keys.js';
 import { serve } from '../../../daemon/lifecycle.js';
 import { checkOutputs, writeOutput } from '../../../platform/storage/output-file.js';
@@ -90,7 +90,7 @@ function warnAboutTornTail(torn: TornTail | null, context: CommandContext): void
 
 function printDigests(path: string, flags: ReplayFlags, context: CommandContext): number {
   const { factory, name } = engineOfFlags(flags, context);
-  const reader = openJournal<MasterEvent>(path);
+  const reader = openJournalWithProgress(path);
   try {
     const { core, engine, program } = reader.header;
     context.out(`${path}: ${core} of mete ${program}, recorded with the ${engine} engine, replayed with ${name}`);
@@ -194,7 +194,7 @@ function engineNamed(name: string): EngineFactory {
 function diffEngines(path: string, flags: ReplayFlags, context: CommandContext): number {
   const [first = '', second = ''] = flags.diff!.split(',');
   const factories = [engineNamed(first), engineNamed(second)] as const;
-  const comparison = compareEngines(() => [openReplay(path, factories[0]), openReplay(path, factories[1])]);
+  const comparison = compareEngines(() => [openReplayWithProgress(path, factories[0]), openReplay(path, factories[1])]);
   return printComparison(comparison, [first, second], context);
 }
 
@@ -211,7 +211,7 @@ function isJournal(path: string): boolean {
 function diffAgainst(path: string, flags: ReplayFlags, context: CommandContext): number {
   const { factory, name } = engineOfFlags(flags, context);
   const other = flags.against!;
-  const tracks: JournalReplay[] = [openReplay(path, factory)];
+  const tracks: JournalReplay[] = [openReplayWithProgress(path, factory)];
   try {
     if (isJournal(other)) {
       tracks.push(openReplay(other, factory));
@@ -240,10 +240,10 @@ function diffAgainst(path: string, flags: ReplayFlags, context: CommandContext):
 function explain(path: string, flags: ReplayFlags, context: CommandContext): number {
   const { factory } = engineOfFlags(flags, context);
   const { explain: subject = '', fromEvent, at } = flags;
-  const first = openReplay(path, factory);
+  const first = openReplayWithProgress(path, factory);
   const atMs = at === undefined ? undefined : timeOf(at, first.startMs, context);
   first.close();
-  const lines = explainOffers(() => openReplay(path, factory), subject, { fromEvent, atMs });
+  const lines = explainOffers(() => openReplayWithProgress(path, factory), subject, { fromEvent, atMs });
   if (lines === null) {
     const hint = 'use an offer ID (O3) or a framework from --step; --at must be before its end';
     const reason = 'no allocation has this offer or framework';
@@ -283,7 +283,7 @@ function exportJournal(path: string, flags: ReplayFlags, context: CommandContext
 type Left = ReadonlyMap<string, number>;
 
 function writeScenario(path: string, file: string, engine: EngineFactory, { out }: CommandContext): Left {
-  const { text, skipped } = exportScenario(() => openReplay(path, engine), engine);
+  const { text, skipped } = exportScenario(() => openReplayWithProgress(path, engine), engine);
   writeOutput('--export', file, [text]);
   out(`exported the scenario to ${file}; run it with mete sim scenario ${file}`);
   return skipped;
@@ -291,7 +291,7 @@ function writeScenario(path: string, file: string, engine: EngineFactory, { out 
 
 /** Exports the tasks and prints the command to simulate them on the same agents. */
 function writeTrace(path: string, file: string, engine: EngineFactory, context: CommandContext): Left {
-  const track = openReplay(path, engine);
+  const track = openReplayWithProgress(path, engine);
   try {
     const { text, tasks, agents, skipped } = exportTrace(track);
     writeOutput('--export', file, [text]);
@@ -311,7 +311,7 @@ function makerOf(engine: string): string {
 
 function writeDigests(path: string, flags: ReplayFlags, context: CommandContext): number {
   const { factory, name } = engineOfFlags(flags, context);
-  const track = openReplay(path, factory);
+  const track = openReplayWithProgress(path, factory);
   try {
     const lines = digestsOf(track, flags.every ?? DEFAULT_EVERY, makerOf(name));
     writeOutput('--digests', flags.digests!, [`${lines.join('\n')}\n`]);

@@ -35,7 +35,7 @@ export function measureForecasts(
   const live = createSyncLiveDisplay();
   const results = Object.entries(SOURCES).map(([needs, statesDemand]) => {
     const onProgress = (elapsedMs: number, forecasts: number): void => {
-      if (live.redraws) live.show([`${needs}: ${valueText(elapsedMs, 'ms')} of virtual time, ${forecasts} forecasts`]);
+      live.show([`${needs}: ${valueText(elapsedMs, 'ms')} of virtual time, ${forecasts} forecasts`]);
     };
     const options = { engine: factory, seed: flags.seed, everyMs, untilMs: flags.until, statesDemand, onProgress };
     return { needs, forecasts: checkForecasts(workload, options) };

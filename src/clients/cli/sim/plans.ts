@@ -97,8 +97,14 @@ export function simulatePlans(workload: Workload, flags: SimulationFlags & PlanF
   const results = orders.map((order) => {
     return combined(
       parts.map((part, i) => {
-        if (live.redraws) live.show([`${order}: ${i} of ${parts.length} simulations done`]);
-        return master === null ? simulatePlan(part, order) : simulateWithMaster(part, order, master);
+        const onProgress = (elapsedMs: number): void => {
+          live.show([
+            `${order}: simulation ${i + 1} of ${parts.length}, ${valueText(elapsedMs, 'ms')} of virtual time`,
+          ]);
+        };
+        return master === null
+          ? simulatePlan(part, order, onProgress)
+          : simulateWithMaster(part, order, { ...master, onProgress });
       }),
     );
   });

@@ -12,7 +12,7 @@ import {
   simulateWorkload,
   type SimulationResult,
 } from '../../../sim/workloads/simulate-workload.js';
-import { openTrace } from '../../../sim/workloads/trace-workload.js';
+import { openTraceWithProgress } from '../trace-progress.js';
 import { inRacks } from '../../../sim/workloads/model/agent-groups.js';
 import { type JobTraits, withJobTraits } from '../../../sim/workloads/model/job-traits.js';
 import { PRESETS } from '../../../sim/workloads/model/presets.js';
@@ -89,21 +89,14 @@ export function simulateSynthetic(flags: SyntheticFlags, context: CommandContext
 export async function simulateTrace(files: string[], flags: TraceFlags, context: CommandContext): Promise<number> {
   const { format, decimal, dates, frameworks, limit, speedUp } = flags;
   checkOutputs({ '--json': flags.json, '--html': flags.html }, files);
-  const live = createSyncLiveDisplay();
-  const onProgress = (share: number, tasks: number): void => {
-    live.show([`reading: ${Math.floor(share * 100)} % of the files, ${tasks} tasks`]);
-  };
-  const trace = await openTrace({
+  const trace = await openTraceWithProgress({
     files,
     decimal,
     dates,
     frameworks,
     speedUp,
-    ...(live.redraws ? { onProgress } : {}),
     agents: inRacks(agentGroups(flags.agents ?? [TRACE_AGENTS]), flags.racks),
     ...defined({ format, limit }),
-  }).finally(() => {
-    live.close();
   });
   try {
     context.out(trace.summary);
@@ -193,7 +186,6 @@ function simulatePolicies(
   const run = (more: Partial<SimulateOptions>): SimulationResult[] =>
     policiesOf(flags).map((policy) => {
       const common = { ...options, ...more, engine: factory, policy };
-      if (!live.redraws) return simulateWorkload(played, common);
       const onProgress = (elapsedMs: number, ended: number): void => {
         live.show([`${policy}: ${valueText(elapsedMs, 'ms')} of virtual time, ${ended} tasks done`]);
       };

@@ -4,6 +4,7 @@ import type { Fields } from '../../../base/fields.js';
 import { readTextFile } from '../../../platform/settings/text-file.js';
 import type { Play } from '../../../sim/faults/play.js';
 import { engineOfFlags } from '../engine-flags.js';
+import { createSyncLiveDisplay } from '../live-display.js';
 import { type CommandContext, ExitCode } from '../context.js';
 
 export type SeedFlags = Fields & { readonly seed: number; readonly runs?: number; readonly for?: number };
@@ -23,14 +24,22 @@ export async function simulateSeeds(flags: SeedFlags, context: CommandContext): 
   const startMs = performance.now();
   const forMs = flags.for ?? Infinity;
   let preempted = 0;
+  let done = 0;
+  const live = createSyncLiveDisplay();
   const result = runSeeds({
     playOf: await playMakerOf(flags),
-    progress: (_, run) => (preempted += run.preempted),
+    progress: (_, run) => {
+      preempted += run.preempted;
+      live.show([`runs done: ${++done}`]);
+    },
     firstSeed: flags.seed,
     runs: flags.runs ?? (flags.for === undefined ? DEFAULT_RUNS : Infinity),
     engine: factory,
     goesOn: () => performance.now() - startMs < forMs,
   });
+  live.clear();
+  live.close();
+
   const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
   const ends = Object.entries(result.ends).map(([state, count]) => `${count} ${state}`);
   context.out(`${result.runs} runs from seed ${flags.seed} with the ${name} engine in ${seconds} s:`);

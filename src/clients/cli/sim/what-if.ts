@@ -109,7 +109,6 @@ export async function whatIf(flags: WhatIfFlags, context: CommandContext): Promi
   const live = createSyncLiveDisplay();
   const outlook = (which: string, changes: Changes): Forecast[] => {
     const options = { engine, seed: flags.seed, afterMs: flags.after, allocator: own.allocator, master: own.master };
-    if (!live.redraws) return forecast(snapshot, changes, options);
     const whole = valueText(flags.after, 'ms');
     const onProgress = (elapsedMs: number): void => {
       live.show([`${which}: ${valueText(elapsedMs, 'ms')} of ${whole} of virtual time`]);
