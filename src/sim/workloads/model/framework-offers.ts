@@ -127,10 +127,13 @@ function launch(
   let job: { batch: TaskBatch; name: string; command: CommandInfo } | undefined;
   for (const [i, { id, agentId }] of offers.entries()) {
     framework.offers.delete(id);
+    let task: LaunchedTask | undefined;
     for (const { batch, resources } of taken[i]!) {
       // Simulated agents identify tasks by id alone, so ids must be unique in the cluster.
       const taskId = `${prefix}.${++framework.taskNumber}` as TaskId;
-      const task: LaunchedTask = { batch, agentId, launchedMs: atMs, runningMs: null, gang };
+      if (framework.sharesRecords !== true || task?.batch !== batch) {
+        task = { batch, agentId, launchedMs: atMs, runningMs: null, gang, started: undefined };
+      }
       gang?.tasks.add(taskId);
       framework.tasks.set(taskId, task);
       outlet.stepped('launched', task, atMs);

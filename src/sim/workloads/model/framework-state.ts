@@ -15,6 +15,8 @@ export interface LaunchedTask {
   runningMs: number | null;
   /** Absent: it was launched on its own. */
   readonly gang?: LaunchedGang | undefined;
+  /** Of a shared record: the record of those of its tasks that have started last. */
+  started?: LaunchedTask | undefined;
 }
 
 /** If a task of a gang is lost, the others are killed. When the last one has ended, they wait again as one gang. */
@@ -55,6 +57,8 @@ export interface SimulatedFramework {
   /** Start of the ids of its tasks; null: its name. */
   taskPrefix: string | null;
   taskNumber: number;
+  /** Tasks with equal records share one, so a record does not identify its task. That shortens garbage collections. */
+  readonly sharesRecords?: boolean;
 }
 
 export function createSimulatedFramework(plan: FrameworkPlan, seed: number): SimulatedFramework {

@@ -180,8 +180,12 @@ function running(
   atMs: number,
   outlet: FrameworkOutlet,
 ): void {
-  task.runningMs = atMs;
-  outlet.stepped('running', task, atMs);
+  if (framework.sharesRecords === true) {
+    if (task.started?.runningMs !== atMs) task.started = { ...task, runningMs: atMs, started: undefined };
+    framework.tasks.set(taskId, task.started);
+  } else task.runningMs = atMs;
+  outlet.stepped('running', task.started ?? task, atMs);
+
   const { random, plan } = framework;
   if (plan.behavior.killShare === 0 || !random.chance(plan.behavior.killShare)) return;
   const { lengthMs } = task.batch;
