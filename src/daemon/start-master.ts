@@ -442,6 +442,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
   };
   const served = { state, driver, history, metrics, printMetrics, recentUse, version, log, level, onFault, nowMs };
   handlers.routes = createRoutes({
+    transportName: options.transport.name,
     ...served,
     ...routeOptions(options),
     leadershipStatus,

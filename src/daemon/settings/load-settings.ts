@@ -157,7 +157,7 @@ const MASTER_UNDER_TEST = {
 
 /** The end of a test, and its results. */
 const MEASUREMENT = {
-  drainMs: setting(duration(), 60_000, 'timeout for running tasks at the end of the test'),
+  drainMs: optional(duration(), 'timeout for running tasks at the end of the test; default: 1mins, with jobs 10mins'),
   allowOverload: setting(FLAG, false, 'exit with 0 even if the rate was not held'),
   processes: optional(integer({ min: 1, max: 64 }), 'load generator processes; default: one per 20,000 agents'),
   seed: SEED,

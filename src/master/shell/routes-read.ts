@@ -50,6 +50,7 @@ export interface ReadOptions {
   readonly printMetrics?: (() => Promise<string>) | undefined;
   readonly nowMs: () => number;
   readonly version: string;
+  readonly transportName?: string | undefined;
   readonly recentUse: Pick<RecentUse, 'view'>;
   /** The position in a journal that is replayed; absent: a running master. */
   readonly journal?: () => { readonly event: number; readonly events: number };
@@ -188,7 +189,18 @@ export function readRoutes(options: ReadOptions): Route[] {
   });
   return [
     { method: 'GET', path: '/health', handle: (exchange) => respondText(exchange, 200, '') },
-    json('/version', () => whole({ version: MESOS_VERSION, mete_version: version, ...views.BUILD }), PUBLIC),
+    json(
+      '/version',
+      () =>
+        whole({
+          version: MESOS_VERSION,
+          mete_version: version,
+          mete_engine: state.allocator.engineName,
+          mete_transport: options.transportName,
+          ...views.BUILD,
+        }),
+      PUBLIC,
+    ),
     json('/state', (_query, principal) => views.printState(state, visibilityFor(principal))),
     json('/state-summary', (_query, principal) => views.printSummary(state, visibilityFor(principal))),
     json('/slaves', (query, principal) => {

@@ -43,6 +43,7 @@ export interface RouteOptions {
   readonly driver: MasterDriver;
   readonly nowMs: () => number;
   readonly version: string;
+  readonly transportName?: string;
   readonly metrics: ProcessMetrics;
   /** The text of `/metrics`; absent: there is no such route. */
   readonly printMetrics?: () => Promise<string>;
@@ -118,6 +119,7 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
       quickMetrics,
       nowMs,
       version,
+      transportName: options.transportName,
       roster: options.roster,
       recentUse: options.recentUse,
       printMetrics: options.printMetrics,

@@ -52,6 +52,8 @@ export interface DrivenAgents {
 interface Fleet {
   registered: number;
   reregistered: number;
+  /** Of the agents that have not left. Samples are too frequent to visit thousands of agents for it. */
+  tasks: number;
   /** Frameworks that are not of this test have launched tasks. */
   hasOthers: boolean;
   readonly observe: AgentObserver | undefined;
@@ -85,7 +87,7 @@ export function driveAgents(
   observe?: AgentObserver,
 ): DrivenAgents {
   const all: DrivenAgent[] = [];
-  const fleet: Fleet = { registered: 0, reregistered: 0, hasOthers: false, observe };
+  const fleet: Fleet = { registered: 0, reregistered: 0, tasks: 0, hasOthers: false, observe };
   const countOwnTasks = ({ tasks }: SimulatedAgent): number => {
     let count = 0;
     for (const { frameworkInfo } of tasks.values()) if (frameworkInfo.name.endsWith(context.nameSuffix)) count++;
@@ -114,7 +116,7 @@ export function driveAgents(
       return fleet.reregistered;
     },
     advance: retrySome,
-    tasks: () => all.reduce((sum, { agent }) => sum + (fleet.hasOthers ? countOwnTasks(agent) : agent.tasks.size), 0),
+    tasks: () => (fleet.hasOthers ? all.reduce((sum, { agent }) => sum + countOwnTasks(agent), 0) : fleet.tasks),
     drop: (unit) => all[Math.floor(unit * all.length)]?.drop(),
     replace(unit) {
       const position = Math.floor(unit * all.length);
@@ -139,6 +141,7 @@ function driveAgent(options: SimulatedAgentOptions, context: WorkerContext, flee
   const backoff = new ReconnectBackoff(context.setRefusal);
   let isClosed = false;
   let isLeaving = false;
+  let isDropped = false;
   const timerHandler = { due: (atMs: number, key: string) => onTaskTimer(agent, atMs, key as TaskId, outlet) };
   const setTimer = (atMs: number, taskId: TaskId): void => timers.add(atMs, timerHandler, taskId);
   const outlet = { send: outbox.send, sendStatus: outbox.sendStatus, setTimer };
@@ -150,6 +153,7 @@ function driveAgent(options: SimulatedAgentOptions, context: WorkerContext, flee
     countReceived(context, countRows(messages), bytes.length);
     const atMs = nowMs();
     const wasRegistered = agent.isRegistered;
+    const tasksBefore = agent.tasks.size;
     for (const message of messages) {
       if (message.type === 'RUN_TASK') fleet.hasOthers ||= !message.frameworkInfo.name.endsWith(context.nameSuffix);
       if (message.type === 'AGENT_REREGISTERED') fleet.reregistered++;
@@ -163,6 +167,7 @@ function driveAgent(options: SimulatedAgentOptions, context: WorkerContext, flee
       }
       resetAgent(agent, link);
     }
+    if (!isLeaving) fleet.tasks += agent.tasks.size - tasksBefore;
     if (!agent.isRegistered || wasRegistered) return;
     fleet.registered++;
     backoff.succeeded();
@@ -174,6 +179,8 @@ function driveAgent(options: SimulatedAgentOptions, context: WorkerContext, flee
     agent.isRegistered = false;
     if (wasRegistered) fleet.registered--;
     if (isClosed || (isLeaving && UNREGISTERED.test(reason))) return;
+    if (wasRegistered && !isDropped && !isLeaving) context.measures.counts.disconnects++;
+    isDropped = false;
     if (wasRegistered) return connect();
     backoff.failed(refusal ?? (REJECTED.test(reason) ? reason : null));
     setTimeout(connect, backoff.delayMs).unref();
@@ -196,9 +203,13 @@ function driveAgent(options: SimulatedAgentOptions, context: WorkerContext, flee
   return {
     agent,
     retryUpdates: (atMs) => retryUpdates(agent, atMs, outlet),
-    drop: () => outbox.link?.close('connection dropped by the load test'),
+    drop() {
+      isDropped = outbox.link !== null;
+      outbox.link?.close('connection dropped by the load test');
+    },
     leave() {
       isLeaving = true;
+      fleet.tasks -= agent.tasks.size;
       unregister(agent, outbox);
     },
     close(leave) {

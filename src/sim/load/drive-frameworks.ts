@@ -176,7 +176,7 @@ function driveFramework(
   const plan = generation === 1 ? given : { ...given, name: `${given.name}-${generation}` };
   // Renamed after its random generator was created: the same seed gives the same behavior under any name.
   const named = { ...plan, name: `${plan.name}${context.nameSuffix}` };
-  const framework = { ...createSimulatedFramework(plan, context.seed), plan: named };
+  const framework = { ...createSimulatedFramework(plan, context.seed), plan: named, sharesRecords: true };
   const isProbe = plan.isProbe === true;
   const timerHandler = { due: (atMs: number, key: string) => onFrameworkTimer(framework, key, atMs, outlet) };
   const handlers: ConnectionHandlers = {
@@ -189,6 +189,7 @@ function driveFramework(
       }
     },
     lost() {
+      if (framework.subscribedMs !== null && driven.phase !== 'left') measures.counts.disconnects++;
       framework.subscribedMs = null;
       if (driven.phase === 'left') connection.close();
     },

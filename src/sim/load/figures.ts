@@ -17,6 +17,8 @@ export interface Moment {
   readonly master: Readonly<Record<string, number>>;
   /** Of the machine that runs the test. */
   readonly processors: ProcessorTimes;
+  /** The longest pause of a process of the generator in the current second. */
+  readonly pauseMs?: number;
 }
 
 export interface Figure {
@@ -157,6 +159,12 @@ export const FIGURES = {
       const uptimeMs = increase(now, before, 'uptimeMs');
       return uptimeMs > 0 ? increase(now, before, 'busyMs') / uptimeMs : undefined;
     },
+  },
+  generatorPauseMs: {
+    about: 'event loop delay of the load generator',
+    unit: 'ms',
+    over: 'most',
+    of: (now) => now.pauseMs,
   },
   generatorTaskMs: {
     about: 'CPU time of the load generator per task, counted the same way',

@@ -3,13 +3,15 @@ import { counted } from '../../base/counted.js';
 import { workText } from '../../master/core/preemption/text.js';
 import type { LineChart, Part, Point, Report, Section, Series } from '../report/report.js';
 import { valueText } from '../../charts/units.js';
+import { countAgents } from '../workloads/model/amounts.js';
 import { type Figure, FIGURE_NAMES } from './figures.js';
 import { LATENCIES, type Latency, LATENCY_NAMES } from './histograms.js';
 import { jobFacts } from './jobs/job-figures.js';
+import { agentGroupsOf } from './mixed-workload.js';
 import { rampFacts, rampSections } from './ramp.js';
 import type { LoadResult } from './result.js';
-import { longestTaskMs } from './scenarios.js';
-import { lackText, OUTCOME_TEXTS, utilizationText } from './verdict.js';
+import { loadKindOf, longestTaskMs } from './scenarios.js';
+import { lackText, OUTCOME_TEXTS, utilizationText, verdictText } from './verdict.js';
 
 type Lines = readonly (readonly [figure: string, name: string])[];
 
@@ -70,6 +72,7 @@ const MASTER: readonly Chart[] = [
     unit: 'ms',
     lines: [
       ['masterLoopDelayMs', 'event loop delay, maximum'],
+      ['generatorPauseMs', 'pause of the generator, maximum'],
       ['allocationMs', 'allocation cycle, p99'],
     ],
   },
@@ -95,10 +98,10 @@ function lineChart(result: LoadResult, { title, unit, lines }: Chart): LineChart
   return { kind: 'lines', title, unit, series, marks: marksOf(result) };
 }
 
-function marksOf({ marks, setup }: LoadResult): NonNullable<LineChart['marks']> {
+function marksOf({ marks, events = [], setup }: LoadResult): NonNullable<LineChart['marks']> {
   const { warmUpMs } = setup.parameters;
   const warm = warmUpMs > 0 ? [{ at: warmUpMs, text: 'end of warm-up' }] : [];
-  return [...warm, ...marks.map(({ atMs, text }) => ({ at: atMs, text }))];
+  return [...warm, ...[...marks, ...events].map(({ atMs, text }) => ({ at: atMs, text }))];
 }
 
 function latencyCharts(result: LoadResult): LineChart[] {
@@ -125,6 +128,7 @@ export function factsOf(result: LoadResult): [name: string, value: string][] {
   const facts: [string, string][] = [
     ...rampFacts(result),
     ...verdictFacts(result),
+    ...(result.events ?? []).map(({ atMs, text }): [string, string] => [`event at ${valueText(atMs, 'ms')}`, text]),
     ...makespanFacts(result),
     ...jobFacts(result.jobs, steady),
     ['tasks submitted', figure('submittedPerSecond')],
@@ -134,6 +138,8 @@ export function factsOf(result: LoadResult): [name: string, value: string][] {
     ['task latency p50, p99', latency('taskLatencyMs')],
     ['CPU time per task', `master ${figure('masterTaskMs')}, generator ${figure('generatorTaskMs')}`],
     ['CPUs used', `master ${figure('masterCpus')}, generator ${figure('generatorCpus')}`],
+    ['longest pause of master', figure('masterPauseMs')],
+    ['longest generator pause', figure('generatorPauseMs')],
     ['master memory', figure('masterRssBytes')],
   ];
   const { bytesPerAgent, bytesPerTask } = memory;
@@ -143,18 +149,47 @@ export function factsOf(result: LoadResult): [name: string, value: string][] {
     facts.push(['probe latency p50, p99', latency('probeLatencyMs')]);
   }
   if (steady['submitLatencyMs.p50'] !== undefined) facts.push(['submit latency p50, p99', latency('submitLatencyMs')]);
-  if (unfinishedTasks > 0)
-    facts.push(['unfinished', `${counted(unfinishedTasks, 'task')}; they count with their wait so far`]);
-  facts.push(...failoverFacts(result));
+  facts.push(...unfinishedFacts(result), ...failoverFacts(result));
   return [
     ...facts,
     ...turnoverFacts(result),
     ...preemptionFacts(result),
     ...settingFacts(result),
-    ['master', `${masterText(master)}, ${master.engine} engine`],
+    ...loadFacts(result),
+    ['master', `${masterText(master)}, ${master.engine} engine, ${master.transport ?? 'unknown'} transport`],
     ['generator', `${counted(processes, 'process', 'processes')}, API ${apiText(result)}`],
     ['machine', `${machineText(result)}, load before ${machine.load.toFixed(1)}`],
     ['when', `${startedAt}, mete ${program}`],
+  ];
+}
+
+/** What ran. */
+function loadFacts({ setup, rows, objective }: LoadResult): [name: string, value: string][] {
+  const { rate, growth, stepMs, warmUpMs, durationMs } = setup.parameters;
+  const agents = counted(countAgents(agentGroupsOf(setup.parameters)), 'agent');
+  const growing = growth === 1 ? '' : `, times ${growth} every ${valueText(stepMs, 'ms')}`;
+  const hasRate = rate > 0 && (objective !== undefined || loadKindOf(setup) === 'rate');
+  const drainingMs = rows.find(({ phase }) => phase === 'draining')?.atMs ?? rows.at(-1)?.atMs ?? 0;
+  // Rows are a second apart, so the planned duration is more exact if the test has reached it.
+  const isAsPlanned = durationMs > 0 && Math.abs(drainingMs - durationMs) < 1500;
+  const duration = isAsPlanned ? valueText(durationMs, 'ms') : `about ${valueText(Math.max(0, drainingMs), 'ms')}`;
+  return [
+    ['scenario', `${setup.scenario}, ${agents}`],
+    ['requested rate', hasRate ? `${valueText(rate, 'tasks/s')}${growing}` : 'as the workload submits'],
+    ['duration', `${duration}${warmUpMs > 0 ? `, with a warm-up of ${valueText(warmUpMs, 'ms')}` : ''}`],
+  ];
+}
+
+/** Tasks without a final latency. If the check at the end has passed, the test itself has ended them early. */
+function unfinishedFacts(result: LoadResult): [name: string, value: string][] {
+  const { unfinishedTasks = 0, jobs } = result;
+  if (unfinishedTasks === 0) return [];
+
+  const tasks = `${counted(unfinishedTasks, 'task')}; they count with their wait so far`;
+  if (faultOf(result) !== null) return [['unfinished', tasks]];
+  return [
+    ['open at end of measuring', tasks],
+    ['these were then', `${jobs === undefined ? 'withdrawn' : 'ended early or withdrawn'} by the test, not lost`],
   ];
 }
 
@@ -171,7 +206,7 @@ function verdictFacts({ verdict, steady, processes, setup, objective }: LoadResu
   }
   if (outcome === 'inconclusive') return [['verdict', OUTCOME_TEXTS[outcome]]];
   return [
-    ['verdict', OUTCOME_TEXTS[outcome]],
+    ['verdict', verdictText(verdict)],
     ['backlog', `from ${valueText(backlog.first, '')} to ${valueText(backlog.last, 'tasks')}`],
     ['utilization', utilizationText(steady, processes)],
   ];

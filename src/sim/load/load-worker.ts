@@ -104,8 +104,12 @@ export function createWorker(options: WorkerOptions): LoadWorker {
     return [...measures.withdrawn.pack(), ...recorder.pack()];
   };
   let isChanging = false;
+  let tickMs = nowMs();
+  let longestTickMs = 0;
   const timer = setInterval(() => {
     const atMs = nowMs();
+    longestTickMs = Math.max(longestTickMs, atMs - tickMs);
+    tickMs = atMs;
     timers.advance(atMs);
     work.advance(atMs);
     agents.advance(atMs);
@@ -130,6 +134,9 @@ export function createWorker(options: WorkerOptions): LoadWorker {
       work.stop(withdraw);
     },
     sample(detail) {
+      const pauseMs = Math.max(TICK_MS, longestTickMs, nowMs() - tickMs) - TICK_MS;
+      longestTickMs = 0;
+
       const cpu = process.cpuUsage();
       const { active, idle } = performance.eventLoopUtilization();
       const now = {
@@ -145,6 +152,7 @@ export function createWorker(options: WorkerOptions): LoadWorker {
       };
       return {
         counts: { ...measures.counts, ...now },
+        pauseMs,
         latencies: detail === 'counts' ? [] : measures.latencies.take(),
         ...(detail === 'unfinished' ? { unfinished: unfinished() } : {}),
         ...(refusal === null ? {} : { refusal }),

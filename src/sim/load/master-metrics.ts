@@ -46,6 +46,7 @@ export function createMasterMetrics({ leader, all: addresses, requestAt }: Maste
   };
   const fetchOne = async (address: string, path: string): Promise<Metrics> => {
     const metrics = (await requestAt(address)(path)) as Metrics;
+    if (!meters.has(address)) meters.set(address, createCpuMeter(cpuSecsOf(metrics)));
     meters.get(address)?.update(metrics);
     return metrics;
   };
@@ -68,8 +69,12 @@ export function createMasterMetrics({ leader, all: addresses, requestAt }: Maste
   };
 }
 
-/** CPU time of all processes that have run at one address. */
-function createCpuMeter(): { readonly update: (metrics: Metrics) => void; readonly secs: () => number } {
+function cpuSecsOf(metrics: Metrics): number {
+  return (metrics['process/cpu_user_secs'] ?? 0) + (metrics['process/cpu_system_secs'] ?? 0);
+}
+
+/** CPU time of all processes that have run at one address, without what a new leader had used as a standby. */
+function createCpuMeter(standbySecs = 0): { readonly update: (metrics: Metrics) => void; readonly secs: () => number } {
   let previousSecs = 0;
   const last = { cpuSecs: 0, uptimeSecs: 0 };
   return {
@@ -77,9 +82,9 @@ function createCpuMeter(): { readonly update: (metrics: Metrics) => void; readon
       const uptimeSecs = metrics['process/uptime_secs'] ?? 0;
       if (uptimeSecs < last.uptimeSecs) previousSecs += last.cpuSecs;
       last.uptimeSecs = uptimeSecs;
-      last.cpuSecs = (metrics['process/cpu_user_secs'] ?? 0) + (metrics['process/cpu_system_secs'] ?? 0);
+      last.cpuSecs = cpuSecsOf(metrics);
     },
-    secs: () => previousSecs + last.cpuSecs,
+    secs: () => previousSecs + last.cpuSecs - standbySecs,
   };
 }
 

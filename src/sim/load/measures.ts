@@ -20,6 +20,7 @@ export const COUNTERS = {
   live: 'tasks launched and not yet ended',
   agents: 'registered agents',
   frameworks: 'subscribed frameworks',
+  disconnects: 'connections of agents and frameworks that were lost, except those that the test closed',
   agentsLeft: 'agents that unregistered and were replaced',
   frameworksLeft: 'frameworks that were torn down after their last task and replaced',
   jobsAccepted: 'jobs that the master accepted',
@@ -43,6 +44,8 @@ export type SampleDetail = 'counts' | 'latencies' | 'unfinished';
 
 export interface WorkerSample {
   readonly counts: Counts;
+  /** The longest pause of the process since the previous sample. */
+  readonly pauseMs?: number;
   /** The latencies since the previous sample that had them. */
   readonly latencies: PeriodLatencies;
   /** Lower bounds for the latencies of tasks that have not ended, or were withdrawn. */

@@ -159,7 +159,7 @@ function* jobs(
   submissionRate: SubmissionRate,
   random: Random,
 ): Generator<TaskBatch> {
-  const { tasks, arrivals, growth, stepMs, lengthSpread } = parameters;
+  const { tasks, arrivals, lengthSpread } = parameters;
   const { rate, atOnce } = submissionRate;
   const members = all.flatMap(({ profile }, framework) =>
     profile.isProbe === true ? [] : [{ shape: shapeOf(profile, parameters), framework }],
@@ -175,8 +175,23 @@ function* jobs(
     yield { atMs, framework, job, count, need, lengthMs };
     submitted += count;
     if (submitted < atOnce) continue;
-    const rateNow = growth === 1 ? rate : rate * growth ** Math.floor(atMs / stepMs);
-    atMs += (ARRIVALS[arrivals](random) * count * 1000) / rateNow;
+    atMs = afterGap(atMs, (ARRIVALS[arrivals](random) * count * 1000) / rate, parameters);
+  }
+}
+
+/** The end of a gap that would last `gapMs` at the first rate. Its rest shrinks whenever the rate grows. */
+function afterGap(fromMs: number, gapMs: number, { growth, stepMs }: MixParameters): number {
+  if (growth === 1) return fromMs + gapMs;
+
+  let atMs = fromMs;
+  let leftMs = gapMs;
+  for (let step = Math.floor(fromMs / stepMs); ; step++) {
+    const speed = growth ** step;
+    const endMs = (step + 1) * stepMs;
+    if (atMs + leftMs / speed <= endMs) return atMs + leftMs / speed;
+
+    leftMs -= (endMs - atMs) * speed;
+    atMs = endMs;
   }
 }
 

@@ -1,12 +1,14 @@
 /** The objective of a load test: a figure, an operator and a bound, such as `offerLatencyMs.p99 > 100`. */
 import { DURATION_EXAMPLES, parseDuration } from '../../base/duration.js';
 import { invalid } from '../../base/errors.js';
-import { FIGURE_NAMES, type Row } from './figures.js';
+import { FIGURE_NAMES, FIGURES, type Row } from './figures.js';
 
 export interface Objective {
   readonly text: string;
   readonly figure: string;
   readonly bound: number;
+  /** The figure is a percentile of a latency. */
+  readonly isLatency: boolean;
   /** Whether these figures satisfy the objective. */
   readonly isReached: (row: Row) => boolean;
 }
@@ -43,5 +45,11 @@ export function parseObjective(text: string): Objective {
     throw invalid('--until', text, `${bound} is not a valid bound of ${figure}`, `write ${numbers}`);
   }
   const compare = OPERATORS[operator]!;
-  return { text: text.trim(), figure, bound: limit, isReached: (row) => compare(row[figure]!, limit) };
+  return {
+    text: text.trim(),
+    figure,
+    bound: limit,
+    isLatency: !(figure in FIGURES),
+    isReached: (row) => compare(row[figure]!, limit),
+  };
 }

@@ -3,7 +3,7 @@ import type { LineChart, Part, Point, Section } from '../report/report.js';
 import { valueText } from '../../charts/units.js';
 import { parseObjective } from './objective.js';
 import type { LoadResult, Step, Trial } from './result.js';
-import { isLimited, OUTCOME_TEXTS, utilizationText } from './verdict.js';
+import { hasFailed, isLimited, utilizationText, verdictText } from './verdict.js';
 
 /** Columns after the rate. The unit is in the title where all rows share it. */
 const COLUMNS = [
@@ -14,6 +14,7 @@ const COLUMNS = [
   ['task p99', 'taskLatencyMs.p99', 'ms'],
   ['master cpus', 'masterCpus', ''],
   ['generator cpus', 'generatorCpus', ''],
+  ['generator pause', 'generatorPauseMs', 'ms'],
   ['machine', 'machineUse', 'share'],
   ['cluster', 'clusterUse', 'share'],
   ['loop delay', 'masterLoopDelayMs', 'ms'],
@@ -27,16 +28,49 @@ export function heldRate({ objective, search }: Rates): number | null {
 
   const passed = objective.isReached ? objective.steps.slice(0, -1) : objective.steps;
   // Earlier versions did not judge steps.
-  return passed.filter(({ verdict }) => (verdict?.outcome ?? 'held') === 'held').at(-1)?.rate ?? null;
+  const held = passed.findLast(({ verdict }) => (verdict?.outcome ?? 'held') === 'held');
+  return held === undefined ? null : achievedRate(held);
+}
+
+function achievedRate({ rate, verdict }: Step): number {
+  return verdict?.rate ?? rate;
+}
+
+/** Whether there are steps or runs, and none of them has a sample of the figure in its condition. */
+export function lacksSamples({ objective, search }: Rates): boolean {
+  const text = objective?.text ?? search?.limit;
+  const steps: readonly Step[] = objective?.steps ?? search?.trials ?? [];
+  if (text === undefined || steps.length === 0) return false;
+
+  const { figure } = parseObjective(text);
+  return steps.every(({ figures }) => figures[figure] === undefined);
+}
+
+/** What the steps have shown of their objective. */
+function reachText(text: string, steps: readonly Step[]): string {
+  const { figure, isReached } = parseObjective(text);
+  const sampled = steps.filter(({ figures }) => figures[figure] !== undefined);
+  const last = sampled.at(-1);
+  if (last === undefined) return 'no samples';
+  if (isReached(last.figures)) return `reached at ${valueText(achievedRate(last), 'tasks/s')}`;
+
+  const judged = sampled.findLast(({ verdict }) => verdict?.outcome !== 'inconclusive');
+  return judged === undefined
+    ? 'no step had enough data'
+    : `not reached up to ${valueText(achievedRate(judged), 'tasks/s')}`;
 }
 
 function outcomeText({ verdict }: Step): string {
-  return verdict === undefined ? '–' : OUTCOME_TEXTS[verdict.outcome];
+  return verdict === undefined ? '–' : verdictText(verdict);
 }
 
 export function trialText(trial: Trial): string {
   const isOverLimit = !trial.hasPassed && trial.verdict?.outcome === 'held';
-  const outcome = isOverLimit ? 'held, but not passed' : trial.hasPassed ? 'passed' : outcomeText(trial);
+  const outcome = isOverLimit
+    ? verdictText(trial.verdict, 'held, but not passed')
+    : trial.hasPassed
+      ? 'passed'
+      : outcomeText(trial);
   return trial.isLong ? `long run: ${outcome}` : outcome;
 }
 
@@ -60,14 +94,20 @@ export function rampFacts(result: LoadResult): [name: string, value: string][] {
   const held = heldRate(result);
   const heldText = held === null ? 'none' : valueText(held, 'tasks/s');
   const failedAt = (step: Step, limit: string): [string, string][] => {
-    const reason = step.verdict !== undefined && isLimited(step.verdict) ? outcomeText(step) : limit;
+    const { verdict } = step;
+    const reason = verdict === undefined ? limit : verdictText(verdict, isLimited(verdict) ? undefined : limit);
     return [
       ['first failure', `${valueText(step.rate, 'tasks/s')}: ${reason}; ${utilizationText(step.figures, processes)}`],
     ];
   };
 
   if (search !== undefined) {
-    const above = search.trials.filter(({ rate, hasPassed }) => !hasPassed && rate > (held ?? 0));
+    if (lacksSamples(result)) return [['highest rate', `none; limit: ${search.limit}: no samples`]];
+
+    const above = search.trials.filter(
+      ({ rate, hasPassed, verdict }) =>
+        !hasPassed && (verdict === undefined || hasFailed(verdict)) && rate > (held ?? 0),
+    );
     const [failed] = above.sort((a, b) => a.rate - b.rate);
     return [
       ['highest rate', `${heldText}; limit: ${search.limit}`],
@@ -80,10 +120,9 @@ export function rampFacts(result: LoadResult): [name: string, value: string][] {
   const last = steps.at(-1);
   if (last === undefined) return [['objective', `${text}: the test ended during the first step`]];
 
-  const reach = parseObjective(text).isReached(last.figures) ? 'reached at' : 'not reached up to';
   return [
     ['sustained rate', heldText],
-    ['objective', `${text}: ${reach} ${valueText(last.rate, 'tasks/s')}`],
+    ['objective', `${text}: ${reachText(text, steps)}`],
     ...(isReached
       ? failedAt(last, parseObjective(text).isReached(last.figures) ? text : 'tasks were not launched')
       : []),

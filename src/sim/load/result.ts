@@ -57,6 +57,8 @@ export interface Measured {
   /** What a scenario of jobs has measured itself. */
   readonly jobs?: JobFigures;
   readonly marks: readonly Mark[];
+  /** Outages of the master that the test has not caused. Absent in results of earlier versions. */
+  readonly events?: readonly Mark[];
   /**
    * With an objective: the steps until one failed. `isReached`: the last step has failed.
    */
@@ -86,7 +88,7 @@ export interface LoadResult extends Measured {
     readonly address: string;
     readonly isOwn: boolean;
     readonly engine: string;
-    /** Absent if the master was not started for the test, or in results of earlier versions. */
+    /** Absent if it is unknown, or in results of earlier versions. */
     readonly transport?: string;
     /** Number of masters in the election, and the session timeout of its servers. */
     readonly elected?: { readonly from: number; readonly sessionTimeoutMs: number };

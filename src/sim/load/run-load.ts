@@ -8,18 +8,19 @@ import type { Workload } from '../workloads/model/workload.js';
 import { checkEnd } from './end-check.js';
 import { packLatencies } from './histograms.js';
 import type { JobProgress } from './jobs/job-figures.js';
+import { type Judged, type JudgeOptions, judgeSpan } from './judge-span.js';
 import { lostWorkOf } from './lost-work.js';
 import type { Counts } from './measures.js';
 import { memoryOf, rssOf } from './memory.js';
-import type { Objective } from './objective.js';
+import { type OutageOptions, Outages } from './outages.js';
 import { createRestart, isSubmitted, joinTimeout, type Restart, type RestartOptions } from './restart.js';
 import type { Measured } from './result.js';
-import { loadKindOf, longestTaskMs } from './scenarios.js';
-import { type Judged, Steps } from './steps.js';
-import { isLimited, judge } from './verdict.js';
+import { loadKindOf } from './scenarios.js';
+import { Steps } from './steps.js';
+import { isLimited } from './verdict.js';
 import { type Span, Watch, type WatchOptions } from './watch.js';
 
-export interface LoadOptions extends WatchOptions, RestartOptions {
+export interface LoadOptions extends WatchOptions, RestartOptions, JudgeOptions, OutageOptions {
   readonly workload: Pick<Workload, 'agents' | 'frameworks'>;
   /** The number of tasks of a workload that ends with its last task; undefined: it does not end by itself. */
   readonly allTasks?: number | undefined;
@@ -31,10 +32,6 @@ export interface LoadOptions extends WatchOptions, RestartOptions {
   readonly readAll: () => Promise<Readonly<Record<string, number>>>;
   /** The number of this test's jobs that the master lists as active; absent without jobs. */
   readonly countActiveJobs?: () => Promise<number>;
-  /** The rate grows until this objective is reached. */
-  readonly objective: Objective | null;
-  /** If the rate is not held, the waiting tasks are withdrawn at the end. */
-  readonly isTrial?: boolean;
   /** Maximum wait at the end for tasks that have not ended. */
   readonly drainMs: number;
   /** Gets the error that has ended the test early. The result then has what was measured until then. */
@@ -53,19 +50,22 @@ interface Findings {
   steady: (() => Span) | null;
   steps: Steps | null;
   restart: Restart | null;
+  /** Null if the test kills the master itself. */
+  outages: Outages | null;
   readonly problems: string[];
   more: Pick<Measured, 'makespanMs' | 'lostWork'>;
 }
 
 /** Resolves to the results, however the test ends. */
 export async function runLoad(options: LoadOptions): Promise<Measured> {
-  const watch = new Watch(options);
+  const watch = new Watch(options, () => found.outages?.update());
   const found: Findings = {
     before: {},
     joined: { members: 0, bytes: 0 },
     steady: null,
     steps: null,
     restart: null,
+    outages: null,
     problems: [],
     more: {},
   };
@@ -99,6 +99,7 @@ async function submitAll(watch: Watch, options: LoadOptions, found: Findings): P
   const { warmUpMs, durationMs, tasks } = parameters;
   found.before = await readAll();
   const { agents, frameworks } = await waitForAll(watch, options);
+  if (parameters.restartAtMs === 0) found.outages = new Outages(watch, options);
   // All metrics of 1,000 frameworks cost the master a second, and leave garbage for the test.
   found.joined = { members: agents + frameworks, bytes: rssOf(await options.readMaster()) || rssOf(await readAll()) };
 
@@ -116,8 +117,7 @@ async function submitAll(watch: Watch, options: LoadOptions, found: Findings): P
 
   const endSteady = watch.window();
   const restart = createRestart(watch, options, { agents, frameworks });
-  const steps =
-    objective === null ? null : new Steps(watch, parameters, objective, workers.length, longestTaskMs(setup));
+  const steps = objective === null ? null : new Steps(watch, options, objective);
   Object.assign(found, { steady: endSteady, restart, steps });
   const isOver = (counts: Counts): boolean => {
     const isDone = jobPhase(watch) === 'done' || (allTasks === Infinity && isSubmitted(counts, tasks));
@@ -151,20 +151,14 @@ function jobPhase({ jobs }: Watch): JobProgress['phase'] | undefined {
 
 /** Waits for the last task, and checks that none was lost. */
 async function drain(watch: Watch, options: LoadOptions, found: Findings): Promise<void> {
-  const { setup, workers, drainMs, objective, isTrial = false, isStopped, readAll } = options;
+  const { setup, workers, drainMs, objective, limit, isStopped, readAll } = options;
   const { linkDrops, restartAtMs } = setup.parameters;
   const isOverloaded = (): boolean => isLimited(judgedOf(watch, options, found).verdict);
-  const withdraws = objective !== null || loadKindOf(setup) !== 'rate' || (isTrial && isOverloaded());
+  const withdraws = objective !== null || loadKindOf(setup) !== 'rate' || (limit !== undefined && isOverloaded());
   for (const worker of workers) worker.stop(withdraws);
 
-  let endMs = watch.elapsedMs() + drainMs;
-  let { ended } = watch.last.counts;
-  await watch.until('draining', (counts) => {
-    // Each accepted job must run, however long the backlog is.
-    if (watch.jobs !== null && counts.ended > ended) endMs = watch.elapsedMs() + drainMs;
-    ({ ended } = counts);
-    return isDrained(counts) || watch.elapsedMs() >= endMs;
-  });
+  const endMs = watch.elapsedMs() + drainMs;
+  await watch.until('draining', (counts) => isDrained(counts) || watch.elapsedMs() >= endMs);
   if (isStopped()) return;
 
   found.problems.push(...(await problemsAt(watch, options, linkDrops > 0 || restartAtMs > 0)));
@@ -172,18 +166,9 @@ async function drain(watch: Watch, options: LoadOptions, found: Findings): Promi
 }
 
 /** The whole steady state. It is empty if the test has ended before. */
-function judgedOf(watch: Watch, { setup, workers }: LoadOptions, { steady }: Findings): Judged {
+function judgedOf(watch: Watch, options: LoadOptions, { steady }: Findings): Judged {
   const span = steady?.() ?? { ...watch.window()(), backlog: [] };
-  const measured = watch.figuresOf(span);
-  const filledAtMs = watch.clockAt(longestTaskMs(setup));
-  const verdict = judge({
-    ...span,
-    kind: loadKindOf(setup),
-    figures: measured.figures,
-    processes: workers.length,
-    filledAtMs,
-  });
-  return { ...measured, verdict };
+  return judgeSpan(watch, options, span);
 }
 
 function measuredOf(
@@ -201,6 +186,7 @@ function measuredOf(
     unfinishedTasks: unfinished,
     verdict,
     marks: restart?.marks ?? [],
+    events: found.outages?.events ?? [],
     ...(steps === undefined ? {} : { objective: steps.objective }),
     ...(watch.jobs === null ? {} : { jobs: watch.jobs.figures }),
     ...more,
@@ -270,7 +256,7 @@ async function problemsAt(
       master: await readAll(),
       activeJobs,
       nameSuffix,
-      mayRepeat,
+      mayRepeat: mayRepeat || watch.last.counts.disconnects > 0,
       drainMs,
     });
     if (problems.length === 0 || watch.elapsedMs() >= endMs || isStopped()) return problems;

@@ -4,9 +4,10 @@
  */
 import type { Objective } from './objective.js';
 import type { Measured, Search, Trial } from './result.js';
+import { hasPassed as isPass, USUAL_LIMIT } from './verdict.js';
 
 /** The condition that fails a run, unless the user sets another. */
-export const DEFAULT_LIMIT = 'taskLatencyMs.p99 >= 100';
+export const DEFAULT_LIMIT = `${USUAL_LIMIT.figure} >= ${USUAL_LIMIT.bound}`;
 
 /** Bisection ends when the failed rate is at most this many times the passed one. */
 const PRECISION = 1.05;
@@ -41,13 +42,12 @@ export async function searchRate<R extends Measured>(
   let last!: R;
   const search = (): Search => {
     const confirmed = trials.find(({ isLong, hasPassed }) => isLong && hasPassed);
-    return { limit: limit.text, trials, rate: confirmed?.rate ?? null };
+    return { limit: limit.text, trials, rate: confirmed?.verdict?.rate ?? confirmed?.rate ?? null };
   };
   const run = async (rate: number, isLong: boolean): Promise<Trial> => {
     last = await runAt(rate, isLong);
     const { steady: figures, verdict } = last;
-    const isWithin = figures[limit.figure] !== undefined && !limit.isReached(figures);
-    const hasPassed = verdict?.outcome === 'held' && isWithin && !isBroken(last);
+    const hasPassed = verdict !== undefined && isPass(verdict) && !isBroken(last);
     const trial = { rate, figures, ...(verdict === undefined ? {} : { verdict }), isLong, hasPassed };
     trials.push(trial);
     onTrial(trial, last, search());
@@ -59,7 +59,8 @@ export async function searchRate<R extends Measured>(
   let high = Infinity;
   for (let rate = firstRate; rate >= MIN_RATE && rate <= MAX_RATE && rate > low && rate < high;) {
     const { hasPassed, verdict } = await run(rate, false);
-    if (isBroken(last)) return { last, search: search() };
+    // Another rate would have no samples of the limit either.
+    if (isBroken(last) || verdict?.lacks === 'samples') return { last, search: search() };
 
     if (hasPassed || verdict?.outcome === 'inconclusive') low = rate;
     else high = rate;

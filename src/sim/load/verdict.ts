@@ -1,12 +1,16 @@
-/** Judges a load test, or one of its steps: whether the rate was held, and if not, what limited it. */
+/** Judges a load test, a step or a run of a search: whether rate and objective were kept, and if not, why. */
 import { valueText } from '../../charts/units.js';
 import type { Row } from './figures.js';
+import type { Objective } from './objective.js';
 
-/** `master`, `cluster` and `generator` name the limit. */
-export type Outcome = 'held' | 'master' | 'cluster' | 'generator' | 'inconclusive';
+/** `master`, `cluster`, `generator` and `machine` name the limit. */
+export type Outcome = 'held' | 'master' | 'cluster' | 'generator' | 'machine' | 'inconclusive';
 
 /** What a test without enough data lacks. `ends`: it was over before its tasks ended as fast as they started. */
-export type Lack = 'tasks' | 'batches' | 'time' | 'ends';
+export type Lack = 'tasks' | 'batches' | 'time' | 'ends' | 'rate' | 'samples';
+
+/** What can delay tasks besides the master: pauses of the generator, and a saturated machine. */
+export type Distortion = 'generator' | 'machine';
 
 export interface Verdict {
   readonly outcome: Outcome;
@@ -14,6 +18,12 @@ export interface Verdict {
   readonly lacks?: Lack;
   /** The backlog near the start and near the end of the submissions. */
   readonly backlog: { readonly first: number; readonly last: number };
+  /** The achieved rate, if it was below the requested one. The verdict says nothing about higher rates. */
+  readonly rate?: number;
+  /** The condition of the objective is true. */
+  readonly isReached?: boolean;
+  /** What explains a missed latency, if the master need not be its cause. */
+  readonly distortion?: Distortion;
 }
 
 export interface BacklogSample {
@@ -39,7 +49,27 @@ export interface Evidence {
   readonly processes: number;
   /** When the first of the longest tasks of this rate ends, by the clock of the samples. Until then the cluster fills. */
   readonly filledAtMs?: number;
+  /** Tasks per second; absent if tasks do not arrive at a rate for the whole time. */
+  readonly requestedRate?: number | undefined;
+  readonly objective?: Objective | null;
+  /** Tasks waited all the time and none was launched, or too many wait to go on. */
+  readonly isStuck?: boolean;
+  /** The master runs on another machine than the one in the figures. */
+  readonly isRemote?: boolean;
 }
+
+/** The latency that counts as missed without an objective. */
+export const USUAL_LIMIT = { figure: 'taskLatencyMs.p99', bound: 100 } as const;
+
+/** The share of the requested rate that counts as all of it, and the share below which it was not tested. */
+const FULL_RATE = 0.95;
+const LEAST_RATE = 0.5;
+
+/** Shorter pauses of the generator are its normal work. */
+const LONG_PAUSE_MS = 20;
+
+/** A master that gets this much CPU time would gain little from an idle machine. */
+const UNHINDERED_CPUS = 0.75;
 
 /** A 99th percentile needs 100 tasks, and a trend needs some time. */
 const MIN_TASKS = 100;
@@ -66,7 +96,56 @@ export function isLimited({ outcome }: Verdict): boolean {
   return outcome !== 'held' && outcome !== 'inconclusive';
 }
 
+export function hasPassed(verdict: Verdict): boolean {
+  return verdict.outcome === 'held' && verdict.isReached !== true;
+}
+
+/** A step without enough data has neither passed nor failed. */
+export function hasFailed(verdict: Verdict): boolean {
+  return isLimited(verdict) || verdict.isReached === true;
+}
+
 export function judge(evidence: Evidence): Verdict {
+  const { figures, objective, requestedRate = 0, isStuck = false } = evidence;
+  const { submittedPerSecond: rate = 0 } = figures;
+  const byBacklog = judgeBacklog(evidence);
+  const distortion = distortionOf(evidence);
+  const verdict: Verdict = {
+    ...(isStuck ? { outcome: limitOf(evidence), backlog: byBacklog.backlog } : byBacklog),
+    ...(rate < FULL_RATE * requestedRate ? { rate } : {}),
+    ...(objective?.isReached(figures) === true ? { isReached: true } : {}),
+    ...(distortion === null ? {} : { distortion }),
+  };
+  if (verdict.outcome !== 'held') return verdict;
+
+  if (rate < LEAST_RATE * requestedRate) return { ...verdict, outcome: 'inconclusive', lacks: 'rate' };
+  if (objective && figures[objective.figure] === undefined)
+    return { ...verdict, outcome: 'inconclusive', lacks: 'samples' };
+  return verdict;
+}
+
+function distortionOf(evidence: Evidence): Distortion | null {
+  const { kind, figures, objective } = evidence;
+  const { figure, bound } = objective?.isLatency === true ? objective : USUAL_LIMIT;
+  const excessMs = (figures[figure] ?? -Infinity) - bound;
+  if (kind !== 'rate' || excessMs < 0) return null;
+
+  if (hasPausedFor(excessMs, figures)) return 'generator';
+  return lacksCpus(evidence) && !isFull(figures) ? 'machine' : null;
+}
+
+/** Whether the generator has paused this long. A pause that the master had as well is not the generator's own. */
+function hasPausedFor(ms: number, { generatorPauseMs = 0, masterPauseMs = 0 }: Row): boolean {
+  return generatorPauseMs >= Math.max(ms, LONG_PAUSE_MS, 2 * masterPauseMs);
+}
+
+/** Whether the machine was saturated, so that master or generator waited for a CPU. */
+function lacksCpus({ figures, isRemote = false }: Evidence): boolean {
+  const { machineUse = 0, masterCpus = Infinity, generatorUse = 0 } = figures;
+  return machineUse >= SATURATED && masterCpus < UNHINDERED_CPUS && (!isRemote || generatorUse >= IDLE);
+}
+
+function judgeBacklog(evidence: Evidence): Verdict {
   const { kind } = evidence;
   const samples = kind === 'rate' ? whileSubmitting(evidence.backlog) : evidence.backlog;
   const compared = kind === 'rate' ? beforeArrivals(samples) : samples;
@@ -147,12 +226,28 @@ function limitOf(evidence: Evidence): Outcome {
     !isStarved &&
     seconds.every((second) => second['masterCpus'] !== undefined);
   const startsPromptly = (figures['startLatencyMs.p50'] ?? 0) <= PROMPT_START_MS;
-  return startsPromptly && (isFull(figures) || isIdle) ? 'cluster' : busiest(evidence);
+  if (startsPromptly && isFull(figures)) return 'cluster';
+  if (hasPausedFor((figures[USUAL_LIMIT.figure] ?? Infinity) / 2, figures)) return 'generator';
+  return startsPromptly && isIdle ? 'cluster' : busiest(evidence);
 }
 
-function busiest({ figures, processes }: Evidence): Outcome {
-  const { masterCpus = Infinity, generatorUse = 0, generatorCpus = 0 } = figures;
-  return generatorUse >= SATURATED && generatorCpus / processes > masterCpus ? 'generator' : 'master';
+function busiest(evidence: Evidence): Outcome {
+  const { masterCpus = Infinity, generatorUse = 0, generatorCpus = 0 } = evidence.figures;
+  const ownCpus = generatorCpus / evidence.processes;
+  if (lacksCpus(evidence) && ownCpus < UNHINDERED_CPUS) return 'machine';
+  return generatorUse >= SATURATED && ownCpus > masterCpus ? 'generator' : 'master';
+}
+
+const DISTORTION_TEXTS: Readonly<Record<Distortion, string>> = {
+  generator: 'pauses of the generator explain the latency',
+  machine: 'the saturated machine adds to the latency',
+};
+
+/** `outcomeText` with what explains a missed latency, unless the outcome names that already. */
+export function verdictText({ outcome, distortion }: Verdict, outcomeText = OUTCOME_TEXTS[outcome]): string {
+  return distortion === undefined || distortion === outcome
+    ? outcomeText
+    : `${outcomeText}; ${DISTORTION_TEXTS[distortion]}`;
 }
 
 export const OUTCOME_TEXTS: Readonly<Record<Outcome, string>> = {
@@ -160,6 +255,7 @@ export const OUTCOME_TEXTS: Readonly<Record<Outcome, string>> = {
   master: 'limited by the master',
   cluster: "limited by the cluster's size",
   generator: 'limited by the load generator',
+  machine: 'limited by the saturated machine',
   inconclusive: 'not enough data',
 };
 
@@ -170,6 +266,8 @@ export function lackText(lacks: Lack, timeFlag: string, longestTaskMs: number): 
     tasks: `fewer than ${MIN_TASKS} tasks were submitted after the warm-up; raise --rate or ${timeFlag}`,
     batches: `fewer than three batches of tasks arrived after the warm-up; lower --job-tasks, or raise ${timeFlag}`,
     time: `tasks arrived for less than ${MIN_SUBMITTING_MS} ms after the warm-up; raise ${timeFlag} or --tasks`,
+    rate: `less than half of the requested rate was submitted; lower --job-tasks, or raise ${timeFlag}`,
+    samples: 'the objective has no samples; change --until',
     ends: `tasks take ${taskTime}, so the cluster was still filling; submit for twice that time (${timeFlag}), or lower --task-length`,
   };
   return texts[lacks];

@@ -72,7 +72,10 @@ export class Watch {
   private rowStart: Moment | null = null;
   private inRow = createLatencySet();
 
-  constructor(private readonly options: WatchOptions) {}
+  constructor(
+    private readonly options: WatchOptions,
+    private readonly onSample?: () => void,
+  ) {}
 
   /** Sets time 0. */
   start(): void {
@@ -131,7 +134,7 @@ export class Watch {
     const { rowStart } = this;
     const isRow = rowStart === null || performance.now() - rowStart.atMs >= ROW_MS;
     const detail = isRow && least === 'counts' ? 'latencies' : least;
-    const { samples, moment } = await this.unlessStopped(readMoment(this.options, detail, this.last));
+    const { samples, moment } = await this.unlessStopped(readMoment(this.options, detail, this.last, rowStart));
 
     const { submitted, waiting, starting } = moment.counts;
     this.last = moment;
@@ -141,6 +144,7 @@ export class Watch {
     this.refusal = samples.find((one) => one.refusal !== undefined)?.refusal ?? null;
     this.jobs = samples[0]?.jobs ?? null;
     if (detail !== 'counts') this.addSamples(samples);
+    this.onSample?.();
     if (!isRow) return;
 
     if (rowStart !== null) {
@@ -184,6 +188,7 @@ async function readMoment(
   { workers, readMaster }: WatchOptions,
   detail: SampleDetail,
   before: Moment,
+  rowStart: Moment | null,
 ): Promise<{ samples: WorkerSample[]; moment: Moment }> {
   const counted = async (): Promise<{ samples: WorkerSample[]; atMs: number }> => {
     const samples = await Promise.all(workers.map((worker) => worker.sample(detail)));
@@ -195,7 +200,9 @@ async function readMoment(
     detail === 'counts' ? before.master : readMaster(),
   ]);
   const processors = detail === 'counts' ? before.processors : processorTimes();
-  return { samples, moment: { atMs, counts: summed(samples), master, processors } };
+  const earlierMs = before === rowStart ? 0 : (before.pauseMs ?? 0);
+  const pauseMs = Math.max(earlierMs, ...samples.map((sample) => sample.pauseMs ?? 0));
+  return { samples, moment: { atMs, counts: summed(samples), master, processors, pauseMs } };
 }
 
 function summed(samples: readonly WorkerSample[]): Counts {

@@ -8,7 +8,7 @@ import { type LoadResult, resultOf, type Step } from '../../../src/sim/load/resu
 import { findScenario } from '../../../src/sim/load/scenarios.js';
 import type { Outcome, Verdict } from '../../../src/sim/load/verdict.js';
 
-const CALM: Row = { masterCpus: 0.4, generatorCpus: 0.2, clusterUse: 0.3, machineUse: 0.5 };
+const CALM: Row = { masterCpus: 0.4, generatorCpus: 0.2, clusterUse: 0.3, machineUse: 0.5, 'offerLatencyMs.p99': 5 };
 
 function step(rate: number, figures: Row): Step {
   return { rate, figures: { submittedPerSecond: rate, launchesPerSecond: rate, ...CALM, ...figures } };
@@ -112,4 +112,16 @@ test('sustained rates are compared', () => {
   const text = comparisonText(['a', 'b'], [ramp(true, step(1000, {}), step(2000, {})), ramp(false, step(1500, {}))]);
   assert.match(text, /^heldRate +1,000 tasks\/s +1,500 tasks\/s \(1\.50×\)$/m);
   assert.doesNotMatch(text, /^setting /m);
+});
+
+test('the summary says what ran, and claims nothing that was not observed', () => {
+  assert.match(resultText(result()), /^scenario +steady, 100 agents\nrequested rate +1,000 tasks\/s\nduration /m);
+  assert.match(resultText(ramp(false, { rate: 1000, figures: {} })), /^objective .*: no samples$/m);
+
+  const steps = [
+    { ...step(100, {}), verdict: { ...verdictOf('held'), rate: 80 } },
+    { ...step(1024, {}), verdict: verdictOf('inconclusive') },
+  ];
+  assert.match(resultText(ramp(false, ...steps)), /^sustained rate +80 .*\n.*not reached up to 80 tasks/m);
+  assert.doesNotMatch(resultText(result({ unfinishedTasks: 7 })), /unfinished/);
 });

@@ -283,7 +283,7 @@ test('a master that stops launching tasks reaches a latency objective, because w
 });
 
 test('a step whose backlog grows fails, whatever the objective is', async (t) => {
-  const more = { objective: parseObjective('startLatencyMs.p99 > 100') };
+  const more = { objective: parseObjective('offerLatencyMs.p99 > 100000') };
   const { objective } = await runQueue(t, STOPS_AFTER_THREE_STEPS, 50_000, more);
   assert.deepEqual(
     objective?.steps.map(({ verdict }) => verdict?.outcome),
@@ -321,4 +321,46 @@ test('a step that spans a growth of the rate reports the lower rate', async (t) 
   const parameters = { ...given.setup.parameters, ...periods, growth: 2 };
   const { objective } = await runLoad({ ...given, setup: { ...given.setup, parameters } });
   assert.equal(objective?.steps[0]?.rate, 2000);
+});
+
+test('no step passes an objective without samples', async (t) => {
+  const more = { objective: parseObjective('probeLatencyMs.p99 > 0') };
+  const { objective } = await runQueue(t, { capacity: () => 100, stepMs: 1000 }, 2000, more);
+  assert.deepEqual(
+    objective?.steps.map(({ verdict }) => verdict?.lacks),
+    ['samples', 'samples'],
+  );
+});
+
+test('a failover that the test has not caused is followed and recorded, and may repeat updates', async () => {
+  const counts = { ...noCounts(), agents: 100, frameworks: 20 };
+  const own = worker(
+    {},
+    {
+      begin: () => void Object.assign(counts, { agents: 0, disconnects: 100, live: 1 }),
+      follow: () => void Object.assign(counts, { agents: 100, endedAgain: 3, live: 0 }),
+      sample: () => Promise.resolve({ counts: { ...counts }, latencies: [] }),
+    },
+  );
+  const { events, problems } = await runLoad(options(own, 100, { findNewLeader: () => Promise.resolve('other:1') }));
+  assert.deepEqual(
+    events?.map(({ text }) => text),
+    ['connections to the master lost', 'failover to other:1', 'all have reconnected'],
+  );
+  assert.deepEqual(problems, []);
+});
+
+test('each step of a growing rate gets its tasks, however long the first gap is', () => {
+  const parameters = {
+    ...findScenario('steady').parameters,
+    rate: 2,
+    growth: 8,
+    stepMs: 2000,
+    arrivals: 'even',
+    tasks: 2400,
+  };
+  const byStep = [0, 0, 0, 0];
+  for (const { atMs, count } of workloadOf({ scenario: 'steady', parameters, seed: 1 }).batches())
+    byStep[Math.floor(atMs / 2000)] += count;
+  assert.deepEqual(byStep, [100, 0, 200, 2100]);
 });

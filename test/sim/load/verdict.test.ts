@@ -11,15 +11,17 @@ import { type Evidence, judge, type Outcome } from '../../../src/sim/load/verdic
 const BUSY: Row = { masterCpus: 0.95, generatorCpus: 0.4, generatorUse: 0.5, clusterUse: 0.2, machineUse: 0.7 };
 
 /** Ten seconds at 1,000 tasks per second, with this backlog at each millisecond. */
-function outcomeOf(backlogAt: (ms: number) => number, figures: Row = {}, more: Partial<Evidence> = {}): Outcome {
+function verdictOf(backlogAt: (ms: number) => number, figures: Row = {}, more: Partial<Evidence> = {}) {
   const backlog = Array.from({ length: 201 }, (_, i) => ({
     atMs: 50 * i,
     submitted: 50 * i,
     tasks: backlogAt(50 * i),
   }));
   const all = { ...BUSY, ...figures };
-  return judge({ kind: 'rate', backlog, figures: all, seconds: [all], processes: 1, ...more }).outcome;
+  return judge({ kind: 'rate', backlog, figures: all, seconds: [all], processes: 1, ...more });
 }
+
+const outcomeOf = (...given: Parameters<typeof verdictOf>): Outcome => verdictOf(...given).outcome;
 
 const growing = (ms: number): number => ms * 0.03;
 
@@ -92,7 +94,7 @@ test('the verdict names the limit', () => {
   assert.equal(outcomeOf(growing, { clusterUse: 1 }), 'cluster');
   assert.equal(outcomeOf(growing, idle), 'cluster', 'the tasks fit nowhere');
   assert.equal(outcomeOf(growing, { ...idle, machineUse: 1, masterLoopDelayMs: 20 }), 'cluster', 'others are busy');
-  assert.equal(outcomeOf(growing, { ...idle, machineUse: 1, masterLoopDelayMs: 900 }), 'master', 'it gets no cpu');
+  assert.equal(outcomeOf(growing, { ...idle, machineUse: 1, masterLoopDelayMs: 900 }), 'machine', 'it gets no cpu');
   assert.equal(outcomeOf(growing, { clusterUse: 1, 'startLatencyMs.p50': 900 }), 'master', 'its view is out of date');
   assert.equal(outcomeOf(growing, { ...idle, 'startLatencyMs.p50': 900 }), 'master', 'its responses are slow');
   assert.equal(outcomeOf(growing, idle, { seconds: [BUSY, {}] }), 'master', 'it did not respond for a second');
@@ -130,12 +132,29 @@ test('a rate is not held while the cluster still fills, but a limit shows at any
   assert.equal(outcomeOf(growing, {}, { filledAtMs: 30_000 }), 'master');
 });
 
+test('a verdict is about the achieved rate', () => {
+  const [full, lower, untested] = [1020, 1500, 8000].map((requestedRate) =>
+    verdictOf(() => 0, { submittedPerSecond: 1000 }, { requestedRate }),
+  );
+  assert.deepEqual([full.rate, lower.rate, lower.outcome, untested.lacks], [undefined, 1000, 'held', 'rate']);
+});
+
+test('a missed latency is put down to the generator or the machine only if they explain it', () => {
+  const causeOf = (figures: Row) => verdictOf(() => 0, { 'taskLatencyMs.p99': 200, ...figures }).distortion;
+  assert.equal(causeOf({ generatorPauseMs: 150, masterPauseMs: 15 }), 'generator');
+  assert.equal(causeOf({ generatorPauseMs: 30, masterPauseMs: 15 }), undefined);
+  assert.equal(causeOf({ generatorPauseMs: 150, masterPauseMs: 180 }), undefined);
+  assert.equal(causeOf({ machineUse: 1, masterCpus: 0.18 }), 'machine');
+  assert.equal(causeOf({ machineUse: 1 }), undefined, 'the master had a whole CPU');
+  assert.equal(causeOf({ machineUse: 1, masterCpus: 0.18, 'taskLatencyMs.p99': 50 }), undefined);
+});
+
 function measured(outcome: Outcome, p99: number, more: Partial<Measured> = {}): Measured {
   return {
     rows: [],
     steady: { 'taskLatencyMs.p99': p99 },
     latencies: {},
-    verdict: { outcome, backlog: { first: 0, last: 0 } },
+    verdict: { outcome, isReached: p99 >= 100, backlog: { first: 0, last: 0 } },
     marks: [],
     counts: noCounts(),
     memory: { bytesPerAgent: null, bytesPerTask: null },

@@ -5,7 +5,7 @@ import { checkOutputs, writeOutput } from '../../../platform/storage/output-file
 import { comparisonReport } from '../../../sim/load/comparison.js';
 import { loadReport } from '../../../sim/load/load-report.js';
 import { parseObjective } from '../../../sim/load/objective.js';
-import { heldRate } from '../../../sim/load/ramp.js';
+import { heldRate, lacksSamples } from '../../../sim/load/ramp.js';
 import { type LoadResult, readResult, type Search, type Trial } from '../../../sim/load/result.js';
 import { loadKindOf, longestTaskMs, type Setup } from '../../../sim/load/scenarios.js';
 import { DEFAULT_LIMIT, searchRate } from '../../../sim/load/search.js';
@@ -88,6 +88,7 @@ export async function findHighestRate(
       objective: null,
       masterSource,
       trial: ends.length,
+      limit,
     };
     await runOneTest(plan, context, interrupts, (end) => ends.push(end));
     return ends.at(-1)!.result;
@@ -150,6 +151,11 @@ function report({ result, failure }: TestEnd, config: TestConfiguration, { out, 
   if (problems.length > 0) return ExitCode.FAILED;
 
   out(`no tasks lost: ${counts.ended} tasks completed exactly once; no resources are left allocated`);
+  if (lacksSamples(result)) {
+    err('mete: the objective has no samples; give --until a measurement that this scenario has');
+    return ExitCode.FAILED;
+  }
+
   const overload = config.allowOverload ? null : overloadOf(result);
   if (overload === null) return ExitCode.OK;
 

@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import { type EnsembleUrl, ensembleUrlText, printEnsembleUrl, printServer } from '../../../base/ensemble-url.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { LOAD_SETTINGS, type TestConfiguration } from '../../../daemon/settings/load-settings.js';
-import { findMaster } from '../../../platform/ha/master-watch.js';
 import { openElection } from '../../../platform/ha/open-election.js';
 import { removePath } from '../../../platform/ha/remove-path.js';
 import type { Failover } from '../../../sim/load/restart.js';
@@ -17,6 +16,7 @@ import { masterHostPort } from '../../../protocol/stored/master-znode.js';
 import { Tls, type TlsFiles } from '../../../platform/tls/tls.js';
 import { clientAt, type MasterClient } from '../master-client.js';
 import { lastLine, type ChildDaemon } from '../../../daemon/child-process.js';
+import { openRunningMaster, type RunningMaster } from './running-master.js';
 
 export type ServingMember = ChildDaemon & { readonly address: string };
 
@@ -25,15 +25,15 @@ export interface TestProcesses {
   readonly workDir: string;
   /** Aborted if the start of the test is cancelled. */
   readonly signal: AbortSignal;
-  readonly start: (name: string, args: readonly string[]) => Promise<ServingMember>;
+  readonly start: (name: string, args: readonly string[], nodeFlags?: readonly string[]) => Promise<ServingMember>;
   /** Registers cleanup to run after all processes have exited. */
   readonly atEnd: (clean: () => Promise<void>) => void;
 }
 
-export interface LoadedMaster {
+export interface LoadedMaster extends Partial<RunningMaster> {
   /** `host:port` of the leader. */
   readonly address: () => string;
-  /** `host:port` of all masters. */
+  /** `host:port` of all masters that the test has started. */
   readonly addresses: readonly string[];
   readonly isOwn: boolean;
   /** Kills the leader; resolves when a master serves again. Null for an existing master. */
@@ -73,8 +73,8 @@ export async function openMaster(
     const reason = 'only a master that is started for the test can be killed';
     throw invalid('--restart-at', `${restartAtMs}ms`, reason, 'omit --master, or set --restart-at 0secs');
   }
-  const address = await findMaster(master, tls === null ? null : new Tls(tls), processes.signal);
-  return { address: () => address, addresses: [address], isOwn: false, kill: null, check: () => undefined };
+  const running = await openRunningMaster(master, tls === null ? null : new Tls(tls), processes.signal);
+  return { ...running, addresses: [], isOwn: false, kill: null, check: () => undefined };
 }
 
 /** One warning for each flag that has no effect. They are no errors, since scripts for earlier versions may have them. */

@@ -1,15 +1,13 @@
 /** One load test: starts its processes, shows its progress, and stops them. */
 import { randomBytes } from 'node:crypto';
-import { rmSync, writeFileSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { availableParallelism, cpus, loadavg } from 'node:os';
-import { join } from 'node:path';
 import { invalid } from '../../../base/errors.js';
 import { makeTemporaryDirectory } from '../../../platform/system/temporary-directory.js';
 import { packageVersion } from '../../../base/package-folder.js';
 import { credentialOfClient, type PrincipalSecret } from '../../../platform/settings/credentials.js';
 import type { TestConfiguration } from '../../../daemon/settings/load-settings.js';
 import { tlsFilesOf, warnIfUnverified } from '../../../daemon/settings/tls-settings.js';
-import { chooseEngine } from '../../../allocator/native/create-engine.js';
 import { checkUnused, countIdleFrameworks, createMasterMetrics, setQuotas } from '../../../sim/load/master-metrics.js';
 import type { Objective } from '../../../sim/load/objective.js';
 import { openRemoteWorker, type RemoteWorker } from '../../../sim/load/worker-channel.js';
@@ -17,12 +15,12 @@ import { type LoadResult, type Measured, resultOf } from '../../../sim/load/resu
 import { runLoad } from '../../../sim/load/run-load.js';
 import { checkTasksFit, jobCaseOf, type Setup } from '../../../sim/load/scenarios.js';
 import { checkOpenFiles, type LoadSizes, sourceAddresses } from '../../../sim/load/system-limits.js';
-import { createAuthority, issueCertificate } from '../../../platform/tls/certificates.js';
 import { Tls, type TlsFiles } from '../../../platform/tls/tls.js';
 import { countAgents, quotasOfWorkload } from '../../../sim/workloads/model/amounts.js';
 import { createLiveDisplay, type LiveDisplay } from '../live-display.js';
 import { rowLine, rowTable } from './output.js';
 import type { OpenWorkload } from './setup.js';
+import { certificatesIn, withoutSettings } from './surroundings.js';
 import { ignoredFlags, type LoadedMaster, openMaster, type TestProcesses } from './master-under-test.js';
 import { type MasterClient, clientAt } from '../master-client.js';
 import { type ChildDaemon, waitUntilReady, startChild, stopChild } from '../../../daemon/child-process.js';
@@ -37,6 +35,15 @@ const AGENTS_PER_PROCESS = 20_000;
 /** Request timeout for a master under load. */
 const REQUEST_TIMEOUT_MS = 30_000;
 
+/**
+ * Each pause of a generator counts as latency. A small young generation keeps scavenges short. They use no helper
+ * threads, which would wait for the core of the master. A heap that may grow fourfold makes full collections rare.
+ */
+const GENERATOR_FLAGS = ['--max-semi-space-size=8', '--no-parallel-scavenge', '--heap-growing-percent=300'];
+
+/** Defaults of --drain. Accepted jobs are not withdrawn, so their whole backlog must run. */
+const DRAIN_MS = { tasks: 60_000, jobs: 600_000 };
+
 export interface TestPlan {
   readonly setup: Setup;
   readonly opened: OpenWorkload;
@@ -46,6 +53,8 @@ export interface TestPlan {
   readonly masterSource: string;
   /** Of a search for the highest rate: the number of runs before this one. */
   readonly trial?: number;
+  /** Of a search: the condition that fails the run. */
+  readonly limit?: Objective;
 }
 
 export interface TestEnd {
@@ -90,6 +99,9 @@ export async function runOneTest<T>(
     const nameSuffix = master.isOwn ? '' : `-${randomBytes(4).toString('hex')}`;
     const access = { credential, userSecret, tls, nameSuffix };
 
+    const identity = tls === null ? null : new Tls(tls);
+    const parts = await partsOf(clientAt(master.address(), credential, REQUEST_TIMEOUT_MS, identity, interrupts.start));
+
     let failure: TestEnd['failure'] = null;
     const test = { ...plan, sizes, master, processes, live, ...access };
     const measured = await measure(test, interrupts, (error) => (failure = { error }));
@@ -108,7 +120,7 @@ export async function runOneTest<T>(
         node: process.version,
         load: before,
       },
-      master: aboutMaster(master, config),
+      master: aboutMaster(master, parts, config),
     });
     return onEnd({ result, failure });
   } finally {
@@ -145,25 +157,8 @@ export function tlsFilesIn(config: TestConfiguration, environment: CommandContex
   return config.master === undefined && files?.cert === undefined ? null : files;
 }
 
-/** Makes certificates for the master, agents and frameworks of a test. */
-function certificatesIn(directory: string, curves: string | undefined): TlsFiles {
-  const authority = createAuthority({ name: 'mete load', days: 1 });
-  const { cert, key } = issueCertificate(authority, { name: 'load', hosts: ['127.0.0.1'], days: 1 });
-  const files = { ca: join(directory, 'ca.crt'), cert: join(directory, 'tls.crt'), key: join(directory, 'tls.key') };
-  writeFileSync(files.ca, authority.cert);
-  writeFileSync(files.cert, cert);
-  writeFileSync(files.key, key, { mode: 0o600 });
-  return { ...files, curves };
-}
-
 interface Processes extends TestProcesses {
   readonly close: () => Promise<void>;
-}
-
-/** Removes settings from the environment: masters of a test are configured by flags only. */
-function withoutSettings(environment: CommandContext['environment']): Record<string, string | undefined> {
-  const others = Object.entries(environment).filter(([name]) => !/^(METE_(?!ADDON)|MESOS_)/.test(name));
-  return Object.fromEntries(others);
 }
 
 function createProcesses({ self, environment }: CommandContext, start: AbortSignal): Processes {
@@ -175,8 +170,8 @@ function createProcesses({ self, environment }: CommandContext, start: AbortSign
     workDir,
     signal: start,
     atEnd: (clean) => void cleaners.push(clean),
-    async start(name, args) {
-      const child = startChild(name, args, workDir, self, inherited);
+    async start(name, args, nodeFlags = []) {
+      const child = startChild(name, args, workDir, { ...self, args: [...nodeFlags, ...self.args] }, inherited);
       children.push(child);
       return { ...child, address: await waitUntilReady(child, start) };
     },
@@ -225,10 +220,12 @@ async function measure(test: Test, interrupts: Interrupts, onFailure: (error: un
     workload,
     allTasks,
     objective,
-    isTrial: test.trial !== undefined,
+    limit: test.limit,
+    isRemote: master.isRemote ?? false,
+    findNewLeader: master.findNewLeader,
     ...(jobCaseOf(setup) === null ? {} : { countActiveJobs }),
     onFailure,
-    drainMs: config.drainMs,
+    drainMs: config.drainMs ?? (jobCaseOf(setup) === null ? DRAIN_MS.tasks : DRAIN_MS.jobs),
     killMaster: master.kill,
     principal: credential?.principal,
     nameSuffix,
@@ -253,16 +250,27 @@ function openParts({ setup, config, sizes, master, processes, live, ...more }: T
   const common = { setup, master: master.address(), workers, api: config.api, leaves: !master.isOwn };
   const own = { ...common, awaitsResponses: config.awaitResponses, credential, tls, nameSuffix, periods, jobs };
   const open = async (worker: number): Promise<RemoteWorker> => {
-    const { child } = await processes.start(`part-${worker}`, ['load-part']);
+    const { child } = await processes.start(`part-${worker}`, ['load-part'], GENERATOR_FLAGS);
     const sources = sourceAddresses(worker, sizes, master.address());
     return openRemoteWorker(child, { ...own, worker, sources }, (text) => live.say(`mete: ${text}`));
   };
   return Promise.all(Array.from({ length: workers }, (_, worker) => open(worker)));
 }
 
-function aboutMaster({ address, addresses, isOwn }: LoadedMaster, config: TestConfiguration): LoadResult['master'] {
-  const { engine, transport, zk, zkSessionTimeoutMs: sessionTimeoutMs } = config;
-  const own = isOwn ? { engine: chooseEngine(engine).name, transport } : { engine: 'its own' };
-  const about = { address: address(), isOwn, ...own };
+type MasterParts = Pick<LoadResult['master'], 'engine' | 'transport'>;
+
+/** The engine and the transport that the master really uses. Versions before 0.3.0 do not report them. */
+async function partsOf(request: MasterClient): Promise<MasterParts> {
+  const version = (await request('/version')) as { mete_engine?: string; mete_transport?: string } | null;
+  return { engine: version?.mete_engine ?? 'unknown', transport: version?.mete_transport ?? 'unknown' };
+}
+
+function aboutMaster(
+  { address, addresses, isOwn }: LoadedMaster,
+  parts: MasterParts,
+  config: TestConfiguration,
+): LoadResult['master'] {
+  const { zk, zkSessionTimeoutMs: sessionTimeoutMs } = config;
+  const about = { address: address(), isOwn, ...parts };
   return zk === undefined ? about : { ...about, elected: { from: addresses.length, sessionTimeoutMs } };
 }

@@ -39,15 +39,11 @@ export function jobFacts(
 ): [name: string, value: string][] {
   if (figures === undefined) return [];
 
-  const { jobsPerSecond = 0, masterJobMs = NaN, masterPauseMs = NaN } = steady;
+  const { jobsPerSecond = 0, masterJobMs = NaN } = steady;
   const own = Object.entries(JOB_FIGURES).flatMap(([name, { about, unit }]): [string, string][] => {
     const value = figures[name as JobFigure];
     return value === undefined ? [] : [[about, valueText(value, unit)]];
   });
   const accepted = `${valueText(jobsPerSecond, 'jobs/s')}; CPU time of the master per job ${valueText(masterJobMs, 'ms')}`;
-  return [
-    ...own,
-    ['jobs accepted', jobsPerSecond > 0 ? accepted : 'none'],
-    ['longest pause of master', valueText(masterPauseMs, 'ms')],
-  ];
+  return [...own, ['jobs accepted', jobsPerSecond > 0 ? accepted : 'none']];
 }

@@ -1,0 +1,73 @@
+/** Records restarts and failovers of the master that the test has not caused, and follows a new leader. */
+import type { Moment } from './figures.js';
+import type { Counts } from './measures.js';
+import type { Mark } from './result.js';
+import type { Watch, WatchOptions } from './watch.js';
+
+export interface OutageOptions extends Pick<WatchOptions, 'workers'> {
+  /** Resolves to `host:port` of the leader if it has changed since the last call, else to null. Never rejects. */
+  readonly findNewLeader?: (() => Promise<string | null>) | undefined;
+}
+
+const SEARCH_INTERVAL_MS = 250;
+
+/** The master's metrics may be read this long after the time of their sample. */
+const READ_DELAY_MS = 1000;
+
+export class Outages {
+  readonly events: Mark[] = [];
+  private readonly expected: Counts;
+  private previous: Moment;
+  private isDown = false;
+  /** A master process that has started after this time is a new one; Infinity: no outage is left to explain. */
+  private lostAtMs = Infinity;
+  private nextSearchMs = 0;
+
+  /** REQUIRES: all agents and frameworks are registered. */
+  constructor(
+    private readonly watch: Pick<Watch, 'last' | 'elapsedMs'>,
+    private readonly options: OutageOptions,
+  ) {
+    this.previous = watch.last;
+    this.expected = watch.last.counts;
+  }
+
+  /** Called with each sample. */
+  update(): void {
+    const { previous, expected } = this;
+    const { atMs, counts, master } = this.watch.last;
+    this.previous = this.watch.last;
+    if (!this.isDown && counts.disconnects > previous.counts.disconnects) {
+      this.isDown = true;
+      this.lostAtMs = previous.atMs;
+      this.record('connections to the master lost');
+    }
+
+    // Most samples repeat the master's metrics of an earlier one.
+    const uptimeSecs = master === previous.master ? undefined : master['process/uptime_secs'];
+    if (uptimeSecs !== undefined && atMs - 1000 * uptimeSecs > this.lostAtMs - READ_DELAY_MS) {
+      this.lostAtMs = Infinity;
+      this.record('the master has restarted');
+    }
+    if (!this.isDown) return;
+
+    this.isDown = counts.agents < expected.agents || counts.frameworks < expected.frameworks;
+    if (!this.isDown) this.record('all have reconnected');
+    else if (atMs >= this.nextSearchMs) void this.followLeader();
+  }
+
+  private async followLeader(): Promise<void> {
+    this.nextSearchMs = Infinity;
+    const leader = (await this.options.findNewLeader?.()) ?? null;
+    this.nextSearchMs = this.watch.last.atMs + SEARCH_INTERVAL_MS;
+    if (leader === null) return;
+
+    this.lostAtMs = Infinity;
+    this.record(`failover to ${leader}`);
+    for (const worker of this.options.workers) worker.follow(leader);
+  }
+
+  private record(text: string): void {
+    this.events.push({ atMs: Math.round(this.watch.elapsedMs()), text });
+  }
+}
