@@ -47,6 +47,8 @@ function measure(line: string, title: string | undefined, image: string | undefi
     return `\`\`\`console\n$ mete ${line}\n${inside}\`\`\`\n${after}`;
   };
   if (title === undefined || image === undefined) return block(mete(words));
+  if (words[1] === 'curves') return `${block(mete([...words, '--svg', join('docs', image)]))}\n![${title}](${image})\n`;
+
   const directory = mkdtempSync(join(tmpdir(), 'mete-figures-'));
   try {
     const file = join(directory, 'record.json');

@@ -39,6 +39,8 @@ export function forkingRunner(script: string, stop: AbortSignal): Runner {
   const execArgv = [...process.execArgv.filter((arg) => arg !== '--expose-gc'), '--expose-gc'];
   return (job) =>
     new Promise((done) => {
+      if (stop.aborted) return done({ error: 'interrupted' });
+
       const child = fork(script, [JOB_FLAG, JSON.stringify(job)], { execArgv, detached: true });
       const end = (): void => {
         if (child.pid !== undefined) process.kill(-child.pid, stop.reason as NodeJS.Signals);

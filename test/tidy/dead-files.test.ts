@@ -51,6 +51,7 @@ test('all files of src, bench, scripts and test are used', () => {
   const tests = files.map((file) => file.path).filter((path) => path.endsWith('.test.ts'));
   const programs = ['bench/run.ts', 'test/vectors/run.ts', 'test/protocol/write-document.ts', 'test/e2e/large.ts'];
   programs.push(
+    'bench/curves/serve-relay.ts',
     'bench/master/cluster/no-op.ts',
     'bench/agent/command-tasks/peers/measure.ts',
     'bench/scheduling/preemption/philly.ts',
@@ -69,6 +70,7 @@ test('all files of src, bench, scripts and test are used', () => {
   const shipped = files.filter((file) => /^(src|bench)\//.test(file.path));
   const benchEntryPoints = [
     'bench/run.ts',
+    'bench/curves/serve-relay.ts',
     'bench/master/cluster/no-op.ts',
     'bench/agent/command-tasks/peers/measure.ts',
   ];

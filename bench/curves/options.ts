@@ -1,0 +1,93 @@
+/** The command line of `mete bench curves`. */
+import { parseArgs } from 'node:util';
+import { errorMessage, invalid } from '../../src/base/errors.js';
+import { checkOutputs } from '../../src/platform/storage/output-file.js';
+import { type Contender, CONTENDERS, type Path, PATHS } from './paths.js';
+
+export const HELP = `Usage: mete bench curves [options]
+
+measure latency against rate on a whole master, with both engines, beside a bare
+relay and Kubernetes. It takes about an hour, and needs a quiet machine
+
+Options:
+  --svg FILE           draw the curves
+  --json FILE          write every run
+  --peers              also run Kubernetes; micromamba installs it
+  --path NAME,…        of ${PATHS.map(({ name }) => name).join(', ')}; default: all
+  --contender NAME,…   of ${Object.keys(CONTENDERS).join(', ')}
+  --rates N,…          tasks or jobs per second; default: those of each path
+  --agents N           default: those of each path
+  --repeats N          runs at each rate; default: 3
+  --seconds N          of a run; its first third is the warm-up. Default: 15`;
+
+export interface CurveOptions {
+  readonly paths: readonly Path[];
+  readonly contenders: readonly Contender[];
+  readonly repeats: number;
+  readonly durationMs: number;
+  readonly svg: string | undefined;
+  readonly json: string | undefined;
+}
+
+const TEXT = { type: 'string' } as const;
+const FLAGS = {
+  svg: TEXT,
+  json: TEXT,
+  path: TEXT,
+  contender: TEXT,
+  rates: TEXT,
+  agents: TEXT,
+  repeats: TEXT,
+  seconds: TEXT,
+  peers: { type: 'boolean' },
+} as const;
+
+function countOf(flag: string, text: string): number {
+  if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
+  throw invalid(flag, text, 'it is not a whole number from 1 to 999999', 'write only its digits');
+}
+
+function namesOf<Name extends string>(flag: string, text: string, known: readonly Name[]): Name[] {
+  const given = text.split(',');
+  const unknown = given.find((name) => !known.includes(name as Name));
+  if (unknown !== undefined) throw invalid(flag, unknown, 'unknown name', `use some of ${known.join(',')}`);
+  return known.filter((name) => given.includes(name));
+}
+
+function flagsIn(args: readonly string[]): ReturnType<typeof parseArgs<{ options: typeof FLAGS }>>['values'] {
+  try {
+    return parseArgs({ args: [...args], options: FLAGS }).values;
+  } catch (error) {
+    throw invalid('options', args.join(' '), errorMessage(error), 'see mete bench curves --help');
+  }
+}
+
+/** Throws MeteError INVALID_ARGUMENT. */
+export function readCurveOptions(args: readonly string[]): CurveOptions {
+  const flags = flagsIn(args);
+  const { svg, json, agents, repeats = '3', seconds = '15', contender = 'native,typescript,relay' } = flags;
+  checkOutputs({ '--svg': svg, '--json': json });
+
+  const allNames = PATHS.map(({ name }) => name);
+  const names = flags.path === undefined ? allNames : namesOf('--path', flags.path, allNames);
+  const rates = flags.rates?.split(',').map((text) => countOf('--rates', text));
+  const paths = PATHS.filter(({ name }) => names.includes(name)).map((path) => ({
+    ...path,
+    agents: agents === undefined ? path.agents : countOf('--agents', agents),
+    rates: [...new Set(rates ?? path.rates)].sort((a, b) => a - b),
+  }));
+
+  const wanted = flags.peers === true ? `${contender},kubernetes` : contender;
+  const contenders = namesOf('--contender', wanted, Object.keys(CONTENDERS) as Contender[]);
+  if (contenders.includes('kubernetes') && !names.includes('jobs')) {
+    throw invalid('--path', flags.path, 'Kubernetes runs only on the path jobs', 'add jobs, or run without Kubernetes');
+  }
+  return {
+    paths,
+    contenders,
+    repeats: countOf('--repeats', repeats),
+    durationMs: 1000 * countOf('--seconds', seconds),
+    svg,
+    json,
+  };
+}

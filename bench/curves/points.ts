@@ -1,0 +1,71 @@
+/** The results of runs, and their summary as points of curves and as a table. */
+import { valueText } from '../../src/charts/units.js';
+import { isLimited, type Verdict } from '../../src/sim/load/verdict.js';
+import { type Estimate, estimate } from '../harness/spread.js';
+import { type Contender, CONTENDERS, type Path } from './paths.js';
+
+export interface Observed {
+  readonly verdict: Verdict;
+  readonly achievedRate: number;
+  /** Absent without samples. */
+  readonly p50Ms: number | undefined;
+  readonly p99Ms: number | undefined;
+  /** CPU time of the servers for a task or job. */
+  readonly cpuMs: number | undefined;
+}
+
+export interface CurveRun extends Observed {
+  readonly path: string;
+  readonly contender: Contender;
+  readonly rate: number;
+}
+
+/** The runs at one rate: their median, with the lowest and the highest. */
+export interface CurvePoint {
+  readonly rate: number;
+  readonly p50: Estimate;
+  readonly p99: Estimate;
+  /** In every run. */
+  readonly isHeld: boolean;
+  /** In any run. */
+  readonly isOverloaded: boolean;
+}
+
+export function curveOf(runs: readonly CurveRun[], path: Path, contender: Contender): CurvePoint[] {
+  return path.rates.flatMap((rate) => {
+    const own = runs.filter((run) => run.path === path.name && run.contender === contender && run.rate === rate);
+    const sampled = own.filter(({ p99Ms }) => p99Ms !== undefined);
+    if (sampled.length === 0) return [];
+
+    return {
+      rate,
+      p50: estimate(sampled.map(({ p50Ms }) => [p50Ms!])),
+      p99: estimate(sampled.map(({ p99Ms }) => [p99Ms!])),
+      isHeld: own.every(({ verdict }) => verdict.outcome === 'held'),
+      isOverloaded: own.some(({ verdict }) => isLimited(verdict)),
+    };
+  });
+}
+
+export function contendersIn(runs: readonly CurveRun[]): Contender[] {
+  return (Object.keys(CONTENDERS) as Contender[]).filter((name) => runs.some(({ contender }) => contender === name));
+}
+
+function cellOf(curve: readonly CurvePoint[], { rates }: Path): string {
+  if (curve.length === 0) return '';
+
+  const held = curve.findLast(({ isHeld }) => isHeld);
+  if (held === undefined) return 'none';
+  return `${held.rate === rates.at(-1) ? '≥ ' : ''}${valueText(held.rate, '')}/s, ${valueText(held.p99.median, 'ms')}`;
+}
+
+/** In Markdown: the highest rate that every run has held, with its median p99. */
+export function summaryTable(runs: readonly CurveRun[], paths: readonly Path[]): string {
+  const contenders = contendersIn(runs);
+  const rows = [
+    ['highest rate held, p99', ...contenders.map((name) => CONTENDERS[name].title)],
+    ['---', ...contenders.map(() => '---:')],
+    ...paths.map((path) => [path.title, ...contenders.map((name) => cellOf(curveOf(runs, path, name), path))]),
+  ];
+  return rows.map((cells) => `| ${cells.join(' | ')} |`).join('\n');
+}
