@@ -141,7 +141,7 @@ function hasPausedFor(ms: number, { generatorPauseMs = 0, masterPauseMs = 0 }: R
 
 /** Whether the machine was saturated, so that master or generator waited for a CPU. */
 function lacksCpus({ figures, isRemote = false }: Evidence): boolean {
-  const { machineUse = 0, masterCpus = Infinity, generatorUse = 0 } = figures;
+  const { machineUse = 0, masterCpus = 0, generatorUse = 0 } = figures;
   return machineUse >= SATURATED && masterCpus < UNHINDERED_CPUS && (!isRemote || generatorUse >= IDLE);
 }
 
