@@ -37,6 +37,8 @@ function options(own: RemoteWorker, durationMs: number, more: Partial<LoadOption
     readAll: none,
     readMaster: none,
     killMaster: null,
+    // Otherwise the verdict would depend on how busy this machine is.
+    isRemote: true,
     onRow: () => undefined,
     isStopped: () => false,
     onFailure: (error) => assert.fail(String(error)),
