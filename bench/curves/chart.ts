@@ -9,7 +9,7 @@ import { contendersIn, curveOf, type CurvePoint, type CurveRun } from './points.
 const PANEL = { width: 380, height: 240, margin: { left: 44, right: 14, top: 40, bottom: 24 } };
 const COLUMNS = 2;
 const PADDING = 10;
-const KEY = { height: 50, itemWidth: 180 };
+const KEY = { height: 50, itemWidth: 205 };
 
 /** Room beside the first and the last rate, as a factor. */
 const RATE_MARGIN = 1.2;

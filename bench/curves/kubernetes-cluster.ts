@@ -7,6 +7,7 @@ import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { createSecureContext } from 'node:tls';
 import { promisify } from 'node:util';
 import { sleep } from '../../src/base/wait.js';
 import { certificatesIn } from '../../src/clients/cli/load/surroundings.js';
@@ -55,7 +56,8 @@ export class KubernetesCluster {
     private readonly signal: AbortSignal,
   ) {
     this.tls = certificatesIn(directory);
-    this.agent = new Agent({ keepAlive: true, maxSockets: CONNECTIONS, ca: readFileSync(this.tls.ca!) });
+    const secureContext = createSecureContext({ ca: readFileSync(this.tls.ca!) });
+    this.agent = new Agent({ keepAlive: true, maxSockets: CONNECTIONS, secureContext });
   }
 
   async startApiServer(): Promise<void> {
