@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { runCli } from '../../../src/clients/cli/program.js';
+import { backupOf, writeBackup } from '../../../src/clients/cli/registry/backup.js';
+import { startMaintenance, setSchedule } from '../../../src/protocol/messages/maintenance.js';
 import { REGISTRY_FORM } from '../../../src/protocol/stored/registry-form.js';
 import type { AgentId } from '../../../src/protocol/schema/schema.js';
 import { lmdbPlaces, openLmdbBackend } from '../../../src/platform/storage/lmdb-backend.js';
@@ -45,8 +47,8 @@ async function inDirectory(body: (directory: string) => Promise<void>): Promise<
 async function fill(workDir: string, ...names: string[]): Promise<void> {
   const { registrar } = await registrarOn(await openLmdbBackend(lmdbPlaces(workDir)));
   for (const name of names) assert.equal(await admit(registrar, name), true);
-  const drain = { type: 'DRAIN_AGENT', agentId: names[0] as AgentId, config: {} } as const;
-  await new Promise((resolve) => registrar.store([drain], resolve));
+  const deactivate = { type: 'DEACTIVATE_AGENT', agentId: names[0] as AgentId } as const;
+  await new Promise((resolve) => registrar.store([deactivate], resolve));
   await registrar.close();
 }
 
@@ -94,12 +96,37 @@ test('[B17] shows, checks, backs up and restores a registry, also after corrupti
     // A master uses the restored registry.
     const { registrar } = await registrarOn(await openLmdbBackend(lmdbPlaces(one)));
     assert.deepEqual([...registrar.registry.agents.keys()], ['S0', 'S1', 'S2']);
-    assert.ok(registrar.registry.draining.has('S0' as AgentId));
+    assert.ok(registrar.registry.deactivated.has('S0' as AgentId));
     assert.equal(await admit(registrar, 'S3'), true);
     assert.equal((await contents('--work-dir', one)).agents.length, 4, 'a master at work is not disturbed');
     const locked = await mete('registry', 'restore', file, '--force', '--work-dir', one);
     assert.match(locked.err, /REGISTRY_IN_USE/);
     await registrar.close();
+  });
+});
+
+test('a restore repeats no drain and no maintenance, which would kill newer tasks', async () => {
+  await inDirectory(async (directory) => {
+    const file = join(directory, 'backup.json');
+    const { registrar } = await registrarOn(await openLmdbBackend(lmdbPlaces(directory)));
+    await admit(registrar, 'S0');
+    const drain = { type: 'DRAIN_AGENT', agentId: 'S0' as AgentId, config: {} } as const;
+    await new Promise((resolve) => registrar.store([drain], resolve));
+    await registrar.close();
+
+    const { registry } = registrar;
+    const machineIds = [{ hostname: 'node7' }];
+    setSchedule(registry.maintenance, { windows: [{ machineIds, unavailability: { startMs: 1 } }] });
+    startMaintenance(registry.maintenance, machineIds);
+    writeBackup(file, backupOf(registry, null, 1));
+
+    const { err } = await mete('registry', 'restore', file, '--force', '--work-dir', directory);
+    assert.match(err, /agent S0 has a drain in the backup.*machine node7 is down in the backup/s);
+
+    const { registrar: restored } = await registrarOn(await openLmdbBackend(lmdbPlaces(directory)));
+    assert.deepEqual([restored.registry.draining.size, [...restored.registry.deactivated]], [0, ['S0']]);
+    assert.equal([...restored.registry.maintenance.machines.values()][0]!.mode, 'DRAINING');
+    await restored.close();
   });
 });
 

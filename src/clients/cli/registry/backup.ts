@@ -29,6 +29,26 @@ export function backupOf(registry: Registry, leader: MasterInfo | null, version:
   return { mete: 'registry', form: snapshotForm(snapshot), version, leader, registry: snapshot };
 }
 
+/**
+ * Removes the orders of a backup that end tasks, and returns a warning for each. An agent may be back in service since
+ * the backup, and an old drain or maintenance would kill all that it runs now.
+ */
+export function dropEvictions({ draining, maintenance }: Registry): string[] {
+  const warnings = [...draining.keys()].map(
+    (id) => `agent ${id} has a drain in the backup, and is now only deactivated; drain or undrain it`,
+  );
+  draining.clear();
+
+  for (const [key, machine] of maintenance.machines) {
+    if (machine.mode !== 'DOWN') continue;
+
+    maintenance.machines.set(key, { ...machine, mode: 'DRAINING' });
+    const name = machine.id.hostname ?? machine.id.ip ?? key;
+    warnings.push(`machine ${name} is down in the backup; its maintenance is now only scheduled; start or cancel it`);
+  }
+  return warnings;
+}
+
 /** Throws MeteError ALREADY_EXISTS if the file exists. */
 export function refuseExisting(path: string): void {
   if (!existsSync(path)) return;

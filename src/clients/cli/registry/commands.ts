@@ -23,7 +23,7 @@ import { markBackup } from '../../../jobs/shell/store/backup-mark.js';
 import { referencesOf } from '../../../jobs/shell/store/references.js';
 import type { ObjectBackend } from '../../../platform/storage/objects/object-backend.js';
 import { defaultStoreIn, openObjects } from '../../../platform/storage/objects/open-objects.js';
-import { backupOf, readBackup, refuseExisting, writeBackup } from './backup.js';
+import { backupOf, dropEvictions, readBackup, refuseExisting, writeBackup } from './backup.js';
 import { requireIntact, storeOfBackup, visitFiles } from './stored-files.js';
 import { type ShowFlags, withTlsFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
@@ -226,7 +226,7 @@ async function backup(file: string, flags: Flags, { out, err, environment }: Com
   }
 }
 
-async function restore(file: string, flags: Flags, { out, environment }: CommandContext): Promise<void> {
+async function restore(file: string, flags: Flags, { out, err, environment }: CommandContext): Promise<void> {
   const registry = readBackup(file);
   const location = locationOf(flags, environment);
   const references = referencesOf(registry.jobs);
@@ -236,6 +236,8 @@ async function restore(file: string, flags: Flags, { out, environment }: Command
   // The files come first, so that no master finds a job without them.
   const saved = await openObjects(storeOfBackup(file), environment);
   const copied = store && (await visitFiles(references, saved, store));
+
+  for (const warning of dropEvictions(registry)) err(`mete: warning: ${warning}`);
 
   const backend = await location.open();
   try {
