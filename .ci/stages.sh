@@ -106,6 +106,12 @@ stage_servers() {
   npm run --silent test:servers
 }
 
+# Each attempt to shrink a failure is a further play, so only a few fit into the time limit.
+stage_weeks() {
+  need bindfs
+  npm run --silent test:weeks -- --shrink 4
+}
+
 need_java() {
   need_program javac default-jdk-headless
   need_program mvn maven
