@@ -61,7 +61,7 @@ export function shortPlan(seed: number): Step[][] {
 }
 
 /**
- * A cluster is upgraded only once, so there is a play for each kind that can follow the upgrade. The N other kinds stand
+ * A cluster is upgraded only once, so each kind follows the upgrade in a play of its own. The N other kinds stand
  * in a circle. Each play starts at another of them, and all advance by the distances 0 to N - 1 in the same order. So
  * each distance is taken once from each kind, which gives every pair.
  */
