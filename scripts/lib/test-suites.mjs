@@ -130,6 +130,7 @@ export const LONG = [
   'sim/cluster-snapshot',
   'sim/connections',
   'sim/first-offers',
+  'sim/idle-frameworks',
   'sim/invariants',
   'sim/journals',
   'sim/load/run-load',

@@ -53,6 +53,16 @@ export class SteeringCalls {
     }
   }
 
+  /** Reports a launch to the scheduler. An agent may report a task before the allocator knows it or the framework. */
+  noteLaunch(frameworkId: string, role: string, agentId: string): void {
+    const { scheduler, frameworks, agents } = this.currentState();
+    if (scheduler.board === null || scheduler.board.entries.size === 0) return;
+
+    const client = frameworks.get(frameworkId)?.clients.get(role);
+    const agent = agents.get(agentId);
+    if (client !== undefined && agent !== undefined) scheduler.noteLaunch(client, agent.index);
+  }
+
   /** Requests a run for those of the recovered offers whose agent one of the takers wants, and returns them. */
   passOn<O extends ReturnedOffer>(offers: readonly O[], takers: readonly Taker[]): O[] {
     const state = this.currentState();

@@ -55,6 +55,8 @@ export class SchedulerTable {
   readonly gpus = new Map<number, readonly Gpu[]>();
   /** Roles that get no new promise before a time, by name. */
   readonly cooldowns = new Map<string, number>();
+  /** The agents on which clients have launched tasks with offers of the cycle, since the last complete pass. */
+  readonly launches = new Map<Client, Set<number>>();
   readonly queues = new QueueTable();
   /** Null until a request waits, and again some time after the last one. */
   board: Board | null = null;
@@ -93,6 +95,14 @@ export class SchedulerTable {
 
     this.isStale = true;
     this.changedClients.add(client);
+  }
+
+  /** A client has launched a task, which may have overtaken waiting requests. */
+  noteLaunch(client: Client, index: number): void {
+    if (this.queues.byClient.has(client) || this.onlyPlanned.has(client)) return;
+
+    this.isStale = true;
+    this.launches.set(client, (this.launches.get(client) ?? new Set<number>()).add(index));
   }
 
   /** An agent is removed. */

@@ -1,6 +1,9 @@
 /**
  * Competitors: clients that wait for offers of the engine. The pass runs first, so it leaves them their fair share: a
  * start waits for the engine's cycle unless enough stays free for competitors without a higher share to catch up with it.
+ *
+ * Progress: a competitor that uses no offers keeps its low share for ever. What is left for it must not go to
+ * competitors with a higher share than the waiting request again and again.
  */
 import { isPlanned } from '../../demand/demand.js';
 import { NodeState } from '../../engine/opcodes.js';
@@ -8,12 +11,16 @@ import type { Client } from '../../model.js';
 import type { TreeNode } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
 import { withoutRank } from '../../demand/priorities.js';
-import type { Board, Entry } from '../model.js';
+import { roomOn } from '../cluster/filters.js';
+import type { Board, Entry, Lane, Placement, Row } from '../model.js';
 import { isQueued } from '../requests/records.js';
 import { shareOfNode, shareOfStart, weightOf } from './shares.js';
 
+const NO_NODES: ReadonlySet<TreeNode> = new Set();
+
 /** A node of either sorter. */
 interface Party {
+  readonly node: TreeNode;
   /** It includes the starts of this round, which the engine does not know yet. */
   share: number;
   readonly weight: number;
@@ -25,8 +32,8 @@ interface Party {
 
 /** Valid for one round. */
 export class Competitors {
-  /** The nodes of competitors and those above them. */
-  private found: Set<TreeNode> | null = null;
+  /** The nodes of competitors and those above them, each with the number of its competitors. */
+  private found: Map<TreeNode, number> | null = null;
   private readonly parties = new Map<TreeNode, Party>();
 
   constructor(
@@ -35,18 +42,18 @@ export class Competitors {
   ) {}
 
   /** Most rounds need no competitors, so they are looked for on demand. */
-  private get nodes(): Set<TreeNode> {
+  private get nodes(): Map<TreeNode, number> {
     if (this.found !== null) return this.found;
 
     const { state } = this;
-    this.found = new Set();
+    this.found = new Map();
     for (const client of state.clients.records) {
       if (client === undefined || client.node.state !== NodeState.ACTIVE) continue;
       if (state.scheduler.onlyPlanned.has(client)) continue;
       if (client.demand?.some((request) => request.wanted > 0 && !isPlanned(request)) === false) continue;
 
       this.partyOf(client.node, client);
-      for (const node of this.pathOf(client)) this.found.add(node);
+      for (const node of this.pathOf(client)) this.found.set(node, (this.found.get(node) ?? 0) + 1);
     }
     return this.found;
   }
@@ -56,26 +63,45 @@ export class Competitors {
   }
 
   /** Whether a start with these amounts, by the kinds of its shape, would leave too little for competitors to catch up. */
-  comeBefore(entry: Entry, amounts: readonly number[]): boolean {
+  comeBefore(entry: Entry, amounts: readonly number[], placements: readonly Placement[]): boolean {
     if (this.isEmpty) return false;
 
     const { free, total } = this.board;
-    const deficit = this.deficitAfter(entry, shareOfStart(this.state, this.board, entry, amounts));
-    return (
+    const share = shareOfStart(this.state, this.board, entry, amounts);
+    const leavesLessThan = (deficit: number): boolean =>
       deficit > 0 &&
-      entry.shape.kinds!.some((kind, at) => amounts[at]! + Math.round(deficit * total[kind]!) > free[kind]!)
-    );
+      entry.shape.kinds!.some((kind, at) => amounts[at]! + Math.round(deficit * total[kind]!) > free[kind]!);
+
+    // Filters are read only for a start that would wait otherwise.
+    if (!leavesLessThan(this.deficitAfter(entry, share))) return false;
+    return leavesLessThan(this.deficitAfter(entry, share, this.nodesRefusing(placements)));
+  }
+
+  /** Whether a client that comes after the lane's head has just launched a task on an agent that the head waits for. */
+  haveOvertaken(lane: Lane): boolean {
+    const { state, board } = this;
+    for (const [client, agents] of state.scheduler.launches) {
+      if (state.clients.records[client.index] !== client || !this.comesAfter(client, lane.entries[0]!)) continue;
+
+      for (const index of agents) {
+        const row = board.rowOf.get(index);
+        if (row !== undefined && roomOn(board, lane, row) > 0) return true;
+      }
+    }
+    return false;
   }
 
   /** The part of the cluster that competitors need to catch up after a start of this share, which may be 0. */
-  deficitAfter(entry: Entry, share: number): number {
+  deficitAfter(entry: Entry, share: number, ignored: ReadonlySet<TreeNode> = NO_NODES): number {
     if (this.isEmpty) return 0;
 
     let deficit = 0;
     for (const node of this.pathOf(entry.client)) {
       const own = this.partyOf(node, entry.client);
       own.rivals ??= this.rivalsOf(node);
-      for (const rival of own.rivals) deficit += deficitOf(rival, own, entry, share / own.weight);
+      for (const rival of own.rivals) {
+        if (!ignored.has(rival.node)) deficit += deficitOf(rival, own, entry, share / own.weight);
+      }
     }
     return deficit;
   }
@@ -90,6 +116,36 @@ export class Competitors {
     }
   }
 
+  /** Compares a client and a request at the level of the sorters at which their paths part. */
+  private comesAfter(client: Client, entry: Entry): boolean {
+    const path = this.pathOf(client);
+    return this.pathOf(entry.client).some((node) => {
+      const sibling = path.find((other) => other !== node && other.parent === node.parent);
+      if (sibling === undefined) return false;
+
+      return deficitOf(this.partyOf(sibling, client), this.partyOf(node, entry.client), entry, 0) === 0;
+    });
+  }
+
+  /** The nodes whose competitors have all declined these agents, so that the cycle would skip them. */
+  private nodesRefusing(placements: readonly Placement[]): Set<TreeNode> {
+    const refusing = placements.map(({ row }) => this.clientsRefusing(row));
+    const counts = new Map<TreeNode, number>();
+    for (const index of refusing[0]!) {
+      const client = this.state.clients.records[index]!;
+      if (!this.nodes.has(client.node) || !refusing.every((clients) => clients.has(index))) continue;
+
+      for (const node of this.pathOf(client)) counts.set(node, (counts.get(node) ?? 0) + 1);
+    }
+    return new Set([...counts.keys()].filter((node) => counts.get(node) === this.nodes.get(node)));
+  }
+
+  private clientsRefusing({ agent }: Row): Set<number> {
+    const { filters, scheduler } = this.state;
+    const withheld = scheduler.withheld.get(agent.index);
+    return filters.clientsRefusing(agent, withheld === undefined ? agent.available : agent.available.minus(withheld));
+  }
+
   /** In the order of names: a sum over them must not depend on the numbers of clients. */
   private rivalsOf(node: TreeNode): Party[] {
     const siblings = node.parent!.children.filter((sibling) => sibling !== node && this.nodes.has(sibling));
@@ -102,7 +158,7 @@ export class Competitors {
     if (party === undefined) {
       const client = owner?.node === node ? owner : null;
       const weight = client === null ? weightOf(this.state, node) : 1;
-      party = { share: shareOfNode(this.state, node), weight, client, rivals: null };
+      party = { node, share: shareOfNode(this.state, node), weight, client, rivals: null };
       this.parties.set(node, party);
     }
     return party;

@@ -35,6 +35,7 @@ export function runPass(state: AllocatorState, moment: Moment): PassResult {
   const board = updateBoard(state);
   if (board === null || board.entries.size === 0) {
     withholdNothing(state);
+    scheduler.launches.clear();
     scheduler.isStale = false;
     return NOTHING;
   }
@@ -57,6 +58,7 @@ export function runPass(state: AllocatorState, moment: Moment): PassResult {
   starts.finish();
   withhold(state, board);
 
+  if (end === 'complete') scheduler.launches.clear();
   scheduler.passedMs = clockMs;
   scheduler.isStale = end !== 'complete' || starts.isAnyLeft;
   return { offers: starts.offers, end };

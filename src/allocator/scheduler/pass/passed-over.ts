@@ -58,12 +58,14 @@ export class PassedOver {
     });
   }
 
-  /** The cycle takes what becomes free piece by piece. So requests that are not ahead of its frameworks get claims. */
+  /**
+   * The cycle takes what becomes free piece by piece. So a request gets a claim if no competitor comes before it, or if
+   * one that comes after it has launched a task: then those before it had no use for the resources.
+   */
   claimBeforeCycle(competitors: Competitors): void {
     this.claimFor((lane) => {
-      return (
-        this.isProtected(lane, null) && !competitors.isEmpty && competitors.deficitAfter(lane.entries[0]!, 0) === 0
-      );
+      if (!this.isProtected(lane, null) || competitors.isEmpty) return false;
+      return competitors.deficitAfter(lane.entries[0]!, 0) === 0 || competitors.haveOvertaken(lane);
     });
   }
 

@@ -98,7 +98,8 @@ export class Round {
     }
 
     const amounts = amountsOn(board, lane, placements);
-    if (this.moment === 'before cycle' && claimOf(entry) === null && this.competitors.comeBefore(entry, amounts)) {
+    const mayWait = this.moment === 'before cycle' && claimOf(entry) === null;
+    if (mayWait && this.competitors.comeBefore(entry, amounts, placements)) {
       turns.skipRole();
       return 'deferred';
     }

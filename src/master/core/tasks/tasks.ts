@@ -125,7 +125,7 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
   framework.tasks.set(task.id, task);
   agent.tasks.add(task);
   framework.counters.live[state]++;
-  noteLaunch(master, framework);
+  noteLaunch(master, framework, task.role, agent.id);
   if (!hasReleasedResources(state)) addSums(master.counters.used, task.resources, 1);
   return task;
 }
