@@ -97,6 +97,23 @@ for (const [name, begin] of Object.entries(NO_WISHES)) {
   });
 }
 
+for (const refuseSeconds of [5, 0]) {
+  test(`a framework that has long been idle gets its turns beside ten that decline for ${refuseSeconds} s`, () => {
+    const { world, busy, sleepers } = setUp(ten(refuseSeconds));
+    busy.respond = (offers) => decline(busy.peer, offers);
+    world.play(65_500);
+
+    for (let period = 0; period < 3; period++) {
+      const startMs = world.nowMs;
+      world.play(22_000);
+
+      const offers = [busy, ...sleepers].map(({ times }) => times.filter((atMs) => atMs >= startMs));
+      assert.ok(offers[0].length > 0);
+      assert.ok(offers.flat().length <= 22);
+    }
+  });
+}
+
 test('any idle frameworks let a busy one have the agent, and get it about once in an interval at most', () => {
   const anyIdle = fc.record({
     refuseSeconds: fc.constantFrom(0, 0.1, 1, 5),

@@ -66,15 +66,21 @@ export class SteeringCalls {
   /** Requests a run for those of the recovered offers whose agent one of the takers wants, and returns them. */
   passOn<O extends ReturnedOffer>(offers: readonly O[], takers: readonly Taker[]): O[] {
     const state = this.currentState();
+    const wanted = this.wanted(offers, takers);
+    for (const { agentId } of wanted) triggerAgent(state, agentOf(state, agentId));
+    return wanted;
+  }
+
+  /** Those of the recovered offers whose agent one of the takers wants. */
+  wanted<O extends ReturnedOffer>(offers: readonly O[], takers: readonly Taker[]): O[] {
+    const state = this.currentState();
     const wishes = takers.flatMap((taker) => wishesOf(state, taker));
     if (wishes.length === 0) return [];
 
     return offers.filter(({ agentId }) => {
       const agent = agentOf(state, agentId);
       const refusing = state.filters.clientsRefusing(agent, agent.available);
-      const isWanted = wishes.some((wish) => !refusing.has(wish.client.index) && wish.isMetBy(agent));
-      if (isWanted) triggerAgent(state, agent);
-      return isWanted;
+      return wishes.some((wish) => !refusing.has(wish.client.index) && wish.isMetBy(agent));
     });
   }
 

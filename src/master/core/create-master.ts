@@ -61,6 +61,7 @@ export function createMaster(config: MasterConfig): MasterState {
     awaitedSince: new Map(),
     awaited: new Set(),
     takers: new Set(),
+    rotation: null,
     counters: createCounters(),
     demandChecks: noDemandChecks(),
     preemption: settings.preemption === undefined ? null : createPreemptionState(settings.preemption),

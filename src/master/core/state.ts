@@ -27,7 +27,7 @@ import type { DemandChecks } from './demand-checks.js';
 import type { History } from './history.js';
 import type { AllocatorBatches } from './allocator-batches.js';
 import type { RecordOfLink } from './link-record.js';
-import type { OfferUse, Round } from './offers/offer-use.js';
+import type { OfferUse, Rotation, Round } from './offers/offer-use.js';
 import type { PreemptionState } from './preemption/records.js';
 import type { Listed, TaskList } from './tasks/task-list.js';
 import type { UpdateUuid } from './tasks/update-uuid.js';
@@ -353,6 +353,7 @@ export interface MasterState {
   readonly awaited: Set<FrameworkId>;
   /** Active frameworks, among them all that may want a declined agent (offers/passing-on.ts). */
   readonly takers: Set<Framework>;
+  rotation: Rotation | null;
   readonly counters: Counters;
   readonly demandChecks: DemandChecks<Framework>;
   /** Null: preemption is off. */

@@ -1,9 +1,15 @@
 /** What a master remembers of how frameworks use offers. first-window.ts and passing-on.ts decide with it. */
+import type { FrameworkId } from '../../../protocol/schema/schema.js';
+
+/** The master extends a filter to at most so many allocation intervals. */
+export const MAX_ROUND_INTERVALS = 64;
 
 export interface OfferUse {
   /** The latest launch, or report of a task by an agent, and the latest decline; -Infinity: none. */
   launchedMs: number;
   declinedMs: number;
+  /** When the filter that its latest decline has asked for ends. */
+  refusesUntilMs: number;
   /** Whether it has declined an offer since its latest launch or REVIVE. */
   hasDeclined: boolean;
   /** Its latest response to an offer. */
@@ -28,6 +34,7 @@ export function noOfferUse(): OfferUse {
   return {
     launchedMs: -Infinity,
     declinedMs: -Infinity,
+    refusesUntilMs: -Infinity,
     hasDeclined: false,
     respondedMs: -Infinity,
     awaitedOfferMs: -Infinity,
@@ -39,6 +46,14 @@ export function noOfferUse(): OfferUse {
     widenAtMs: Infinity,
     suppressLagMs: 0,
   };
+}
+
+/** The turns of idle frameworks (rotation.ts). */
+export interface Rotation {
+  readonly madeMs: number;
+  readonly starved: readonly FrameworkId[];
+  /** How long an agent takes to reach every framework. */
+  readonly lengthMs: number;
 }
 
 /** A time in which an agent that is passed on is offered to each decliner once. */

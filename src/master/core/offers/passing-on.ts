@@ -5,16 +5,16 @@
  * - Progress: an agent that another framework wants reaches it after one response of each framework before it.
  * - Bound: a framework without stated demand gets resources that it has declined once in a round. A round lasts at
  *   least an allocation interval.
- * - An agent that no other framework wants waits for the batch, with only the filter that its decliner has asked for.
+ * - An agent that no other framework wants waits for the batch (rotation.ts).
  */
 import type { Filters } from '../../../allocator/model.js';
 import type { Taker } from '../../../allocator/offers/steering-calls.js';
 import type { Framework, MasterState, Offer } from '../state.js';
+import { MAX_ROUND_INTERVALS } from './offer-use.js';
+import { rotate } from './rotation.js';
 
 /** A framework counts as busy for this time after a launch, even if it declines offers. */
 const BUSY_MS = 60_000;
-
-const MAX_ROUND_INTERVALS = 64;
 
 /** Resources that a framework has returned unused. */
 export type Declined = Pick<Offer, 'frameworkId' | 'agentId' | 'agent' | 'role' | 'resources' | 'madeMs'>;
@@ -57,13 +57,20 @@ export function passOnDeclined(
 
   framework.offerUse.declinedMs = state.nowMs;
   framework.offerUse.hasDeclined = true;
+  framework.offerUse.refusesUntilMs = state.nowMs + 1000 * (filters.refuseSeconds ?? 0);
 
   // A filter of the master would outlast the next change of a stated demand. Without any, the agent would come back.
   const takesFilter = ({ role }: Declined): boolean => !framework.usesQueue && !framework.demandRoles.has(role);
   const movable = filters.refuseSeconds === 0 ? offers.filter(takesFilter) : offers;
-  for (const offer of passOn(state, framework, movable)) {
+  const passed = new Set(passOn(state, framework, movable));
+  for (const offer of passed) {
     if (takesFilter(offer)) state.allocator.steering.filterUntil(offer, roundEndMs(state, framework, offer));
   }
+
+  if (!passesOn(state) || isBusy(framework, state.nowMs)) return;
+
+  const waiting = offers.filter((offer) => takesFilter(offer) && !passed.has(offer));
+  rotate(state, waiting);
 }
 
 /** Call it when the rest of used offers is recovered. Without a filter, the framework wants the rest again. */
