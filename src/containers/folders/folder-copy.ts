@@ -1,7 +1,8 @@
 /** One copy of a fetched tree: separates what a task has made of it, and repairs it for the next task. */
-import { constants, fchmodSync, fstatSync, lstatSync, mkdirSync, renameSync } from 'node:fs';
+import { constants, fchmodSync, fstatSync, lstatSync, mkdirSync, realpathSync, renameSync } from 'node:fs';
 import type { FileCalls } from '../../allocator/native/load-addon.js';
 import { pathOf } from '../../base/file-names.js';
+import { LeftProcesses } from './left-processes.js';
 import { writeRecord } from './sandbox-view.js';
 import { TreeChanges } from './tree-changes.js';
 import type { TreeLayout } from './tree-layout.js';
@@ -14,9 +15,11 @@ export class TooManyResults extends Error {}
 
 export class FolderCopy {
   private readonly changes: TreeChanges;
+  private readonly processes: LeftProcesses;
   /** By folder that differs from the original, the names in it that are new, replaced or missing. */
   private readonly differences = new Map<string, Set<string>>();
   private readonly downloaded = new Set<string>();
+  private isLeftInUse = false;
   private repairs = 0;
 
   constructor(
@@ -24,6 +27,7 @@ export class FolderCopy {
     private readonly calls: Partial<FileCalls>,
   ) {
     this.changes = new TreeChanges(layout, calls);
+    this.processes = new LeftProcesses(layout);
   }
 
   /** Call it when the files are written, before their first task starts. */
@@ -42,6 +46,9 @@ export class FolderCopy {
    */
   async separate(root: string, to: string, original: string, maxFiles: number): Promise<void> {
     const { layout, changes, differences } = this;
+    // In the other order, a process could write after the search for changes, and end before this check.
+    this.isLeftInUse = await this.processes.areIn(realpathSync.native(root));
+
     const affected = new Map<string, Set<string>>();
     for (let name of await changes.find(root)) {
       for (; name !== ''; name = parentOf(name)) setIn(affected, parentOf(name)).add(name);
@@ -85,6 +92,8 @@ export class FolderCopy {
    * succeeded, and `root` is now in a folder of the agent. It builds each entry at `scratch`, a path there.
    */
   async repair(root: string, original: string, scratch: string): Promise<void> {
+    if (this.isLeftInUse) throw new Error('a process of the former task still uses the copy');
+
     const { layout, differences, calls } = this;
     for (const name of this.downloaded) setIn(differences, parentOf(name)).add(name);
     this.downloaded.clear();

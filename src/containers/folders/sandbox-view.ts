@@ -1,5 +1,5 @@
 /** Shows the folder of an ended task as the task has left it: its own files over the original of the sent ones. */
-import { lstatSync, writeFileSync } from 'node:fs';
+import { existsSync, lstatSync, writeFileSync } from 'node:fs';
 import { lstat, readdir, readlink, realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { nameOf, pathOf } from '../../base/file-names.js';
@@ -7,6 +7,7 @@ import { orElse } from '../../base/or-else.js';
 import { MIB } from '../../base/size.js';
 import type { FolderView } from '../../platform/http/folder-view.js';
 import { readUntrusted } from '../../platform/system/files.js';
+import { REMOVAL_MARK } from '../../protocol/file-store.js';
 import { parentOf } from './user-trees.js';
 
 const RECORD_FILE = '.mete-sent';
@@ -56,6 +57,7 @@ export interface ViewOwner {
 export class SandboxView implements FolderView {
   isStale = false;
   private readonly layers = new Map<string, Layer | null>();
+  private readonly realPaths = new Map<string, Promise<string>>();
 
   /** `sandbox` is a path without links. */
   constructor(
@@ -75,14 +77,15 @@ export class SandboxView implements FolderView {
 
   async locate(path: string): Promise<string> {
     const sent = this.inOriginal(path);
-    return sent === null || (await lstat(pathOf(path)).catch(() => null)) !== null ? path : sent;
+    if (sent === null || (await lstat(pathOf(path)).catch(() => null)) !== null) return path;
+    return (await this.isFreeOfLinks(dirname(sent))) ? sent : path;
   }
 
   async namesIn(path: string, own: readonly string[]): Promise<readonly string[]> {
     const folder = this.inOriginal(path);
     if (folder === null) return own;
 
-    const sent = await readdir(pathOf(folder), 'buffer').catch(() => []);
+    const sent = (await this.isFreeOfLinks(folder)) ? await readdir(pathOf(folder), 'buffer').catch(() => []) : [];
     const names = new Set([...own, ...sent.map(nameOf).filter((name) => this.inOriginal(join(path, name)) !== null)]);
     if (this.layerOf(path)?.folder === path) names.delete(RECORD_FILE);
     return [...names];
@@ -90,6 +93,13 @@ export class SandboxView implements FolderView {
 
   close(opened?: string): void {
     this.owner.closed(opened);
+  }
+
+  /** The user can later create a folder where the original has a link, which may lead anywhere on the agent. */
+  private async isFreeOfLinks(sentFolder: string): Promise<boolean> {
+    const real = this.realPaths.get(sentFolder) ?? realpath(pathOf(sentFolder), 'buffer').then(nameOf, () => '');
+    this.realPaths.set(sentFolder, real);
+    return (await real) === sentFolder;
   }
 
   /** A record is at the top of the sandbox, or in the folder of an index of a range. */
@@ -116,7 +126,10 @@ export class SandboxView implements FolderView {
 
     const name = path.slice(layer.folder.length);
     for (let outer = name; outer !== ''; outer = parentOf(outer)) if (layer.hidden.has(outer)) return null;
-    return layer.original + name;
+
+    // After an eviction, each sent folder has the mark. A client so tells them from the task's own, which are complete.
+    const mark = join(layer.original, REMOVAL_MARK);
+    return basename(name) === REMOVAL_MARK && existsSync(mark) ? mark : layer.original + name;
   }
 
   /** As realpath(3). A link of the task may lead to a sent file, and a sent link to a file of the task. */

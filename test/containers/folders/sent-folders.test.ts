@@ -1,5 +1,7 @@
 /** Downloads, volumes, removals and the bound on the disk, while copies of sent files are reused. */
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -84,6 +86,15 @@ test('copies count once; beyond the bound the oldest files go, also after a rest
   assert.equal(await namesOf(agent, running), 'a d to');
 });
 
+test('after an eviction, sent folders have the mark, and those of the task do not', async (t) => {
+  const agent = new AgentFolders(t, { maxBytes: 0 });
+  const files = agent.filesOf(await agent.run('mkdir out; touch out/new d/new'));
+  await agent.run(':', 'other');
+
+  assert.equal((await files.read('/x/d/.mete-removed', 0)).size, 0);
+  await assert.rejects(files.read('/x/out/.mete-removed', 0), { status: 404 });
+});
+
 test('a sandbox that is removed gives no copy away, and originals expire with their sandboxes', async (t) => {
   const agent = new AgentFolders(t);
   const forgotten = await agent.run();
@@ -117,5 +128,38 @@ test('an invalid record is a file like any other', async (t) => {
   ]) {
     fs.writeFileSync(join(sandbox, '.mete-sent'), text);
     assert.equal(await namesOf(agent, sandbox), '.mete-sent a d to');
+  }
+});
+
+test('a folder that is later made in the place of a sent link shows nothing of its target', async (t) => {
+  const agent = new AgentFolders(t);
+  const sandbox = await agent.run();
+  await agent.run();
+  fs.mkdirSync(join(sandbox, 'to'));
+
+  assert.deepEqual(await agent.filesOf(sandbox).list('/x/to'), []);
+  await assert.rejects(agent.filesOf(sandbox).read('/x/to/c', 0), { status: 404 });
+});
+
+test('a daemon of an ended task cannot write to the next one', { skip: process.platform !== 'linux' }, async (t) => {
+  const agent = new AgentFolders(t);
+  for (const [start, write] of [
+    [':', 'echo late >> d/b'],
+    ['cd d', 'echo late > new'],
+    ['exec 3>> d/b; cd /', 'echo late >&3'],
+  ]) {
+    const sandbox = await agent.start();
+    const daemon = spawn('sh', ['-c', `${start}; echo; read go; ${write}`], { cwd: sandbox });
+    t.after(() => daemon.kill());
+    await once(daemon.stdout, 'data');
+    await agent.finish(sandbox, 'echo mine > a');
+
+    const next = await agent.start();
+    const fresh = await onDisk(next);
+    daemon.stdin.end('\n');
+    await once(daemon, 'exit');
+    assert.deepEqual(await onDisk(next), fresh);
+    assert.equal(String((await agent.filesOf(sandbox).read('/x/a', 0)).data), 'mine\n');
+    await agent.finish(next);
   }
 });

@@ -72,6 +72,7 @@ function failure(server: string, error: unknown): MeteError {
   const code = error instanceof StatusError ? (CODES[error.status] ?? 'UNAVAILABLE') : 'UNAVAILABLE';
   const cause = error instanceof Error ? (error.cause ?? error) : error;
   const explained = cause instanceof Error ? explainTls(cause, 'server') : null;
+  const isRefused = error instanceof StatusError && error.status === 400;
   return new MeteError(code, {
     field: 'agent',
     value: server,
@@ -83,7 +84,9 @@ function failure(server: string, error: unknown): MeteError {
         FORBIDDEN:
           'the principal needs access_sandboxes for the user of the task, or read_jobs for the role of its job',
         NOT_FOUND: 'the sandbox may have been removed',
-        UNAVAILABLE: 'files are read from the agent directly: check that its address can be reached from here',
+        UNAVAILABLE: isRefused
+          ? 'give a path within the sandbox; a volume can be read only while its task runs'
+          : 'files are read from the agent directly: check that its address can be reached from here',
       }[code],
     cause: error,
   });

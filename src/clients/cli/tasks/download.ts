@@ -1,11 +1,13 @@
 /** `mete files --download`: copies files and directories from the sandboxes of tasks to this machine. */
-import { closeSync, existsSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { closeSync, existsSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { counted } from '../../../base/counted.js';
 import { MeteError } from '../../../base/errors.js';
 import { pathOf, quoteName, unquoteName } from '../../../base/file-names.js';
 import { printableCell } from '../../../base/printable.js';
 import { printRoundBytes } from '../../../base/size.js';
+import { REMOVAL_MARK } from '../../../protocol/file-store.js';
 import type { AgentFiles } from './agent-files.js';
 
 const PROGRESS_MS = 2_000;
@@ -70,12 +72,11 @@ function permissionsOf(mode: string): number {
   return [...mode.slice(1, 10)].reduce((bits, letter) => 2 * bits + Number(/[a-z]/.test(letter)), 0) | 0o600;
 }
 
-/** A file that cannot be read completely is removed. */
+/** The file gets its name when it is complete, so an interrupted download leaves no part of it under that name. */
 async function copyFile({ files, report }: Transfer, from: string, to: string, mode: string): Promise<void> {
   makeDirectories(dirname(to));
-  // An existing link is replaced, not followed.
-  rmSync(pathOf(to), { force: true });
-  const file = openSync(pathOf(to), 'wx', permissionsOf(mode));
+  const partial = pathOf(join(dirname(to), `.mete-partial-${randomUUID()}`));
+  const file = openSync(partial, 'wx', permissionsOf(mode));
   let failure: Error | undefined;
   try {
     await files.read(from, { from: 0 }, (bytes) => {
@@ -86,9 +87,11 @@ async function copyFile({ files, report }: Transfer, from: string, to: string, m
       }
       report.addBytes(bytes.length);
     });
+    // An existing link is replaced, not followed.
+    renameSync(partial, pathOf(to));
     report.addFile();
   } catch (error) {
-    rmSync(pathOf(to), { force: true });
+    rmSync(partial, { force: true });
     // The reader would blame the agent for a full disk here.
     throw failure ?? error;
   } finally {
@@ -116,7 +119,7 @@ async function copyDirectory(transfer: Transfer, from: string, to: string, above
   makeDirectories(to);
   const seen = new Set<string>();
   for (const { path: name, mode } of entries) {
-    if (['', '.', '..'].includes(name)) continue;
+    if (['', '.', '..', REMOVAL_MARK].includes(name)) continue;
 
     const source = `${from}/${name}`;
     const target = join(to, localName(name));
@@ -147,7 +150,11 @@ export async function download(transfer: Transfer, sandbox: string, path: string
       );
       return await copyFile(transfer, source, target, listed?.mode ?? '');
     }
-    if ((await files.list(source)) !== null) return await copyDirectory(transfer, source, target, []);
+    if ((await files.list(source)) !== null) {
+      await copyDirectory(transfer, source, target, []);
+      if ((await files.size(posix.join(source, REMOVAL_MARK))) !== null) transfer.report.isComplete = false;
+      return;
+    }
   } catch (cause) {
     if (cause instanceof MeteError) throw cause;
     const reason = (cause as Error).message;

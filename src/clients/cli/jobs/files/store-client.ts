@@ -166,7 +166,7 @@ export class StoreClient {
       if (performance.now() - reportedMs >= PROGRESS_MS) {
         reportedMs = performance.now();
         const done = printRoundBytes(Math.min(totalBytes, bytesOfParts(parts)));
-        this.options.report(`mete: uploading files: ${done} of ${total}`);
+        this.options.report(`mete: ${sentBytes === 0 ? 'checking' : 'uploading'} files: ${done} of ${total}`);
       }
       parts.push(...batch.map(describe));
     }
