@@ -21,10 +21,10 @@ export interface Needs {
 export interface InputFile {
   /** Index among the inputs, used by `read`. */
   readonly index: number;
-  /** Its absolute path on the machine of `mete run`. */
+  /** Its absolute path: `originalPath`, or that of the driver's copy if a detached module can open files. */
   readonly path: string;
-  /** Where `split` and `finish` can open it if they run on another machine, as with `--detach`. */
-  readonly copyPath?: string;
+  /** Its absolute path on the machine of `mete run`. Absent: the driver is older than 0.3.0. */
+  readonly originalPath?: string;
   readonly bytes: number;
   /** Modification time in milliseconds since 1970. */
   readonly mtimeMs: number;

@@ -223,14 +223,49 @@ test('run and map take files as they are at the call, and the exports of a modul
   assert.deepEqual(await programResult(imports, body), ['one1', 'one1', 'second1', 'second1', 'INVALID_ARGUMENT']);
 });
 
-test('a module with a driver sees the paths of its inputs on the machine of the user', async () => {
-  const parts = `split: ([{ path, copyPath }]) => ({ units: 1, unit: 'items', piece: () => [path, readFileSync(copyPath, 'utf8')] }),
+test('a module with a driver sees the original paths of its inputs, and no ignored ones', async () => {
+  const parts = `split: (all) => ({ units: 1, unit: 'items', piece: () => all.map(({ path }) => path) }),
     run: (piece) => piece,`;
-  for (const name of ['notes/a', 'stdout']) {
-    project.write({ [name]: 'text' });
-    project.write({ 'mine.mjs': moduleText(parts, "import { readFileSync } from 'node:fs';") });
-    const ended = await project.mete('run', '--retries', '1', './mine.mjs', '--input', name);
-    assert.deepEqual(resultOf(ended), [join(project.directory, name), 'text']);
+  project.write({ 'notes/a': '', 'notes/key': '', 'notes/.meteignore': 'key', 'mine.mjs': moduleText(parts) });
+  for (const flags of [[], ['--retries', '1']]) {
+    const ended = await project.mete('run', ...flags, './mine.mjs', '--input', 'notes');
+    assert.deepEqual(resultOf(ended), [join(project.directory, 'notes/a')]);
+    assert.match(ended.stderr, /skipped notes\/key/);
+  }
+});
+
+test('a module with a driver can open its inputs where the originals do not exist', async () => {
+  const parts = `split([{ path, originalPath }]) {
+      rmSync(originalPath, { force: true });
+      return { units: 1, unit: 'items', piece: () => [originalPath, readFileSync(path, 'utf8')] };
+    },
+    run: (piece) => piece,`;
+  project.write({ stdout: 'text', 'mine.mjs': moduleText(parts, "import { readFileSync, rmSync } from 'node:fs';") });
+  const ended = await project.mete('run', '--retries', '1', './mine.mjs', '--input', 'stdout');
+  assert.deepEqual(resultOf(ended), [join(project.directory, 'stdout'), 'text']);
+});
+
+test('linked TypeScript that resolves modules finds them in its sent folder, also with a driver', async () => {
+  project.write({
+    'typed/package.json': manifest({ name: 'typed', main: 'src/index.ts' }),
+    'typed/src/index.ts': `import { createRequire } from 'node:module'; import find from './find.cts';
+      const require = createRequire(import.meta.url);
+      export const places = (): string[] => [require('../place.cjs'), require('extra'), find()];`,
+    'typed/src/find.cts': "module.exports = (): string => require.resolve('../place.cjs');",
+    'typed/place.cjs': 'module.exports = __filename;',
+    'node_modules/extra/package.json': manifest(),
+    'node_modules/extra/index.js': 'module.exports = __filename;',
+    'mine.mjs': moduleText(
+      "split: () => ({ units: 1, unit: 'items', piece: () => 0 }), run: places,",
+      "import { places } from 'typed';",
+    ),
+  });
+  symlinkSync('../typed', join(project.directory, 'node_modules/typed'));
+
+  for (const flags of [[], ['--retries', '1']]) {
+    const places = resultOf(await project.mete('run', ...flags, './mine.mjs')) as string[];
+    const inSandbox = places.map((place) => /\/runs\/.*\/node_modules\/(.*)/.exec(place)?.[1] ?? place);
+    assert.deepEqual(inSandbox, ['typed/place.cjs', 'extra/index.js', 'typed/place.cjs']);
   }
 });
 

@@ -180,3 +180,24 @@ test('an empty directory is valid and has no files', async () => {
   mkdirSync(join(root, 'void'));
   assert.deepEqual(await names(['void']), []);
 });
+
+test('.meteignore holds inside a folder, also behind links; named files and patterns are sent', async () => {
+  const project = join(root, 'project');
+  for (const folder of ['.git', 'data/private', 'data/keys']) mkdirSync(join(project, folder), { recursive: true });
+  for (const name of ['.env', 'data/a', 'data/keys/b.pem', 'data/private/c']) writeFileSync(join(project, name), '');
+  writeFileSync(join(project, '.meteignore'), '.env\n*.pem\nprivate/\n/data\n');
+  symlinkSync('../.env', join(project, 'data/link'));
+
+  const warnings: string[] = [];
+  const sent = async (word: string): Promise<string[]> => {
+    const inputs = await gatherInputs([join(project, word)], 1, (text) => warnings.push(text));
+    return inputs.map(({ path }) => path.slice(project.length + 1));
+  };
+  assert.deepEqual(await sent('data'), ['data/a']);
+  assert.match(warnings.pop()!, /^skipped .*b\.pem and 2 more inputs, which \.meteignore names$/);
+  assert.deepEqual(await sent('data/keys/*'), ['data/keys/b.pem']);
+  assert.match(warnings.pop()!, /b\.pem, despite \.meteignore$/);
+
+  assert.deepEqual([await sent('data/private'), await sent('.env'), warnings], [['data/private/c'], ['.env'], []]);
+  await assert.rejects(sent('data/keys'), /names all files in it/);
+});

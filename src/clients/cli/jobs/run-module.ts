@@ -52,6 +52,8 @@ export function moduleOptions(
   const given = {
     inputs: request.inputs,
     inputOrigin: originIn(environment),
+    // The inputs of a driver have left the user's machine already.
+    onIgnored: driver === undefined ? warn : undefined,
     copies: request.copies,
     out: request.out,
     task: taskOf(request, config),

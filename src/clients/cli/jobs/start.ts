@@ -49,7 +49,7 @@ async function runModules(
     return await Promise.all(
       modules.map((request) =>
         runModule({
-          ...moduleOptions(request, config, [master], { environment: {} }),
+          ...moduleOptions(request, config, [master], { environment: {} }, (text) => progress.say(`mete: ${text}`)),
           signal,
           onProgress: (state) => progress.update(request.module, state),
         }),

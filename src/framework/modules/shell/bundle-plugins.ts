@@ -10,6 +10,7 @@ import { decodeText } from '../../../base/text-decoder.js';
 import type { BundlePackages } from './bundle-packages.js';
 import { latePackages, resolvesLate } from './late-imports.js';
 import { folderOf, isCommonJs, isNative, needsItsFolder, packageOf } from './package-folders.js';
+import { SENT_PLACE, serveSentPlaces, withSentPlace } from './place-in-package.js';
 
 /** Replacements for the names by which a module knows its place. */
 export const OWN_PLACE = {
@@ -44,6 +45,15 @@ function noteNeeds(packages: BundlePackages, path: string, text: string): void {
   }
 }
 
+function withPlace(packages: BundlePackages, path: string, text: string): string {
+  if (!/\b__(dir|file)name\b|\bimport\.meta\b|\brequire\.resolve\b/.test(text)) return text;
+
+  const body = text.replace(/^\uFEFF?#!/, '//');
+  const owner = CODE.test(path) ? null : packages.ownerOf(path);
+  if (owner === null || !packages.travelling.has(owner.folder)) return placeStatement(path) + body;
+  return withSentPlace(body, packages.import(owner), relative(owner.folder, path).replaceAll(sep, '/'));
+}
+
 /**
  * Adds the place of a file that uses it, and notes the packages that need their folder. Also decodes other encodings:
  * esbuild would replace their bytes.
@@ -52,17 +62,17 @@ export function sourceFiles(packages: BundlePackages): Plugin {
   return {
     name: 'sources',
     setup(set) {
+      serveSentPlaces(set);
       set.onLoad({ filter: /\.([cm]?[jt]sx?|json|txt)$/, namespace: 'file' }, async ({ path }) => {
         const bytes = await readFile(path);
         const isPlain = isUtf8(bytes) && !bytes.includes(0);
         const text = isPlain ? bytes.toString() : decodeText(bytes, { field: 'module', value: path });
 
-        if (CODE.test(path)) noteNeeds(packages, path, text);
+        const isData = /\.(json|txt)$/.test(path);
+        if (!isData) noteNeeds(packages, path, text);
 
-        if (/\.(json|txt)$/.test(path) || !/\b__(dir|file)name\b|\bimport\.meta\b/.test(text)) {
-          return isPlain ? null : { contents: text, loader: 'default' };
-        }
-        return { contents: placeStatement(path) + text.replace(/^\uFEFF?#!/, '//'), loader: 'default' };
+        const contents = isData ? text : withPlace(packages, path, text);
+        return isPlain && contents === text ? null : { contents, loader: 'default' };
       });
     },
   };
@@ -70,7 +80,12 @@ export function sourceFiles(packages: BundlePackages): Plugin {
 
 const RESOLVING = Symbol('resolving');
 /** The namespace of modules that only `require` a file of a package that travels. */
-export const REQUIRED = 'required';
+const REQUIRED = 'required';
+
+/** Whether an input of a build is no file. */
+export function isGenerated(input: string): boolean {
+  return [REQUIRED, SENT_PLACE].some((namespace) => input.startsWith(`${namespace}:`));
+}
 
 class ImportRules {
   /** Fixed for one build, so that its result does not depend on the order in which files are loaded. */

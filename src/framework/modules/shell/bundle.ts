@@ -16,7 +16,7 @@ import type { AnyModule } from '../../../modules/definition.js';
 import { definitionOf } from '../../../modules/check-module.js';
 import { linkPackage } from '../worker/load-code.js';
 import { BundlePackages, type Placed } from './bundle-packages.js';
-import { importRules, OWN_PLACE, REQUIRED, sourceFiles } from './bundle-plugins.js';
+import { importRules, isGenerated, OWN_PLACE, sourceFiles } from './bundle-plugins.js';
 import { folderOf, isNative, linkedPackageAround, packageOf } from './package-folders.js';
 import { createStackMapper, type StackMapper, thrownText } from './stack-mapper.js';
 import { loadEsbuild } from './esbuild-package.js';
@@ -152,7 +152,7 @@ async function build(stdin: StdinOptions, { keepNames, plugins, packages, hint }
   });
 
   const [map, code] = outputFiles;
-  const files = Object.keys(metafile.inputs).filter((name) => name !== '<stdin>' && !name.startsWith(`${REQUIRED}:`));
+  const files = Object.keys(metafile.inputs).filter((name) => name !== '<stdin>' && !isGenerated(name));
   return { code: code!.contents, map: map!.text, sources: files.map((name) => resolve(name)) };
 }
 
@@ -222,10 +222,15 @@ function packagesBeside(path: string): Map<string, string> {
   );
 }
 
+/** The text of a bundle without the start that all have. */
+export function bodyOf(code: Uint8Array): string {
+  const text = Buffer.from(code).toString();
+  return text.startsWith(REQUIRE_FOR_CJS) ? text.slice(REQUIRE_FOR_CJS.length) : text;
+}
+
 /** A bundle as a module that can be bundled again, with its source map. */
 export function asModule({ code, map, folders }: ModuleBundle): string {
-  const text = Buffer.from(code).toString();
-  const body = text.startsWith(REQUIRE_FOR_CJS) ? text.slice(REQUIRE_FOR_CJS.length) : text;
+  const body = bodyOf(code);
   const parsed = JSON.parse(map) as { readonly sources: readonly string[] };
   const sources = parsed.sources.map((source) => pathToFileURL(resolve(source)).href);
   const inline = Buffer.from(JSON.stringify({ ...parsed, sources })).toString('base64');

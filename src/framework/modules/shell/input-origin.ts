@@ -1,6 +1,10 @@
-/** The driver of a detached module has copies of its inputs. The module sees the paths of the originals all the same. */
+/**
+ * The driver of a detached module has copies of its inputs. The module sees the paths of the originals all the same,
+ * unless it could try to open them: the driver's machine may lack those files, or have others there.
+ */
 import type { InputFile } from '../../../modules/definition.js';
 import { pathBelow } from '../../task/shell/ignore-rules.js';
+import { bodyOf, type Bundled } from './bundle.js';
 
 /** The variables of a driver: the folder in its sandbox that has the copies, and the one that it stands for. */
 const COPIES_VARIABLE = 'METE_INPUT_COPIES';
@@ -21,15 +25,29 @@ export function originIn(environment: Readonly<Record<string, string | undefined
   return copies === undefined || origin === undefined ? undefined : { copies, origin };
 }
 
-/** The inputs as the module sees them. */
-export function withOrigin(inputs: readonly InputFile[], given: InputOrigin | undefined): readonly InputFile[] {
-  if (given === undefined) return inputs;
+/** The parts of Node that take a path, and an import whose name is computed. */
+const FILE_ACCESS = [
+  /(?:\bfrom |\bimport\(|require\d*\()["'](?:node:)?(?:fs|child_process|cluster|module|sqlite|wasi|worker_threads)\b/,
+  /\b(?:getBuiltinModule|loadEnvFile|dlopen)\b/,
+  /(?:\bimport|require\d*)\((?!\s*(?:"[^"\n]*"\s*[,)]|\)))/,
+];
 
-  const { copies, origin } = given;
+/** The code of packages outside the bundle is unknown, so they count, too. */
+function canOpenFiles({ code, folders }: Bundled): boolean {
+  const text = bodyOf(code);
+  return folders.size > 0 || FILE_ACCESS.some((pattern) => pattern.test(text));
+}
+
+function originalOf(path: string, { copies, origin }: InputOrigin): string {
+  const name = pathBelow(copies, path);
+  return name === null ? path : origin + name.replaceAll('/', origin.slice(-1));
+}
+
+/** The inputs as the module of a bundle sees them. */
+export function withOrigin(inputs: readonly InputFile[], given: InputOrigin | undefined, bundle: Bundled): InputFile[] {
+  const needsCopies = given !== undefined && canOpenFiles(bundle);
   return inputs.map((input) => {
-    const name = pathBelow(copies, input.path);
-    return name === null
-      ? input
-      : { ...input, path: origin + name.replaceAll('/', origin.slice(-1)), copyPath: input.path };
+    const originalPath = given === undefined ? input.path : originalOf(input.path, given);
+    return { ...input, path: needsCopies ? input.path : originalPath, originalPath };
   });
 }

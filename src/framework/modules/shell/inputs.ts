@@ -17,6 +17,7 @@ import { compareUtf8 } from '../../../base/utf8.js';
 import { errorMessage, MeteError } from '../../../base/errors.js';
 import type { InputFile } from '../../../modules/definition.js';
 import { completeReads } from './complete-reads.js';
+import { type Warn, warnOfIgnored, withoutIgnored } from './ignored-inputs.js';
 import { withoutLinkLoops } from './link-loops.js';
 
 /** Maximum number of input files, copies included. */
@@ -26,12 +27,12 @@ const BATCH_SIZE = 256;
 
 /**
  * Finds the input files. A word is a file, a directory (all files below it except hidden ones) or a glob pattern for
- * both.
- * `copies` repeats the list. Throws MeteError INVALID_ARGUMENT or LIMIT_EXCEEDED.
+ * both. `copies` repeats the list. With `onIgnored`, `.meteignore` applies.
+ * Throws MeteError INVALID_ARGUMENT or LIMIT_EXCEEDED.
  */
-export async function gatherInputs(words: readonly string[], copies = 1): Promise<InputFile[]> {
+export async function gatherInputs(words: readonly string[], copies = 1, onIgnored?: Warn): Promise<InputFile[]> {
   const found = new Set<string>();
-  for (const word of words) for (const path of await filesOf(word)) found.add(path);
+  for (const word of words) for (const path of await filesOf(word, onIgnored)) found.add(path);
   const paths = [...found].sort(compareUtf8);
   if (paths.length * copies > MAX_INPUTS) {
     throw new MeteError('LIMIT_EXCEEDED', {
@@ -81,14 +82,19 @@ function patternsOf(word: string): string[] {
   return /(^|[^*])\*$/.test(pattern) ? [pattern, `${pattern}/**`] : [word];
 }
 
-async function filesOf(word: string): Promise<string[]> {
+async function filesOf(word: string, onIgnored: Warn | undefined): Promise<string[]> {
   const found = await stat(pathOf(word)).catch(() => null);
   if (found?.isFile() === true) return [resolve(word)];
-  if (found?.isDirectory() === true) return filesIn('**', word);
+  if (found?.isDirectory() === true) {
+    const files = await filesIn('**', word);
+    return onIgnored === undefined ? files : withoutIgnored(files, word, onIgnored);
+  }
+
   if (found !== null) throw refusal(word, 'not a regular file or directory', 'pass files or directories');
   if (!isDynamicPattern(word)) throw refusal(word, 'no such file or directory', 'check the path');
   const matches = await filesIn(patternsOf(word));
   if (matches.length === 0) throw refusal(word, 'no file matches the pattern', 'check the pattern, and quote it');
+  if (onIgnored !== undefined) warnOfIgnored(matches, onIgnored);
   return matches;
 }
 

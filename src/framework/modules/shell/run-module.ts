@@ -56,6 +56,8 @@ export interface RunModuleOptions extends Omit<ClientOptions, 'connectTimeoutMs'
   readonly inputs?: readonly string[];
   /** Of inputs that are copies from another machine. */
   readonly inputOrigin?: InputOrigin;
+  /** Gets warnings about inputs that `.meteignore` names. Absent: its rules do not apply. */
+  readonly onIgnored?: (text: string) => void;
   /** Repeats each input so many times, as separate files. */
   readonly copies?: number;
   /** Also writes the result to this file. */
@@ -110,7 +112,7 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
     const [bundle, runner, inputs, place] = await Promise.all([
       bundleModule(given.module, directory),
       bundleRunner(),
-      gatherInputs(given.inputs ?? [], given.copies),
+      gatherInputs(given.inputs ?? [], given.copies, given.onIgnored),
       placeTowards(masters.towards, masters.tls !== null, given),
     ]);
     const { module } = bundle;
@@ -118,7 +120,7 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
     // Checked again with all sources known: the result must not overwrite them.
     checkOutputs({ out: given.out }, new Set([...bundle.sources, ...inputs.map(({ path }) => path)]));
     const options = readOptions(module.options ?? {}, given.options ?? {});
-    const shown = withOrigin(inputs, given.inputOrigin);
+    const shown = withOrigin(inputs, given.inputOrigin, bundle);
     const work = splitWork(bundle, shown, options);
     let state: ModuleState | null = null;
     const code = codeForAgents(runner, bundle);

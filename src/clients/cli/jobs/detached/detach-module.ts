@@ -223,7 +223,7 @@ export async function detachModule(given: DetachedRequest, context: CommandConte
     const code = isBuiltIn ? null : await packCode(bundle, directory);
     const packages = (bundle.archive?.files ?? []).map(({ path, name }) => packed(path, name));
     const taken = [...(code === null ? [] : [code.name]), ...(packages.length === 0 ? [] : ['node_modules'])];
-    const inputs = request.inputs === undefined ? null : await packInputs(request.inputs, taken);
+    const inputs = request.inputs === undefined ? null : await packInputs(request.inputs, taken, context);
     const { copies, out } = request;
     if (returnsOut(given)) checkOutputs({ out }, [...bundle.sources, ...(inputs ?? []).map(({ path }) => path)]);
     const flags = [

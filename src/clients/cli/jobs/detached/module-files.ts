@@ -27,8 +27,12 @@ function commonDirectory(paths: readonly string[]): string {
 }
 
 /** Inputs below the working directory keep their paths, as the files of a command do. `taken`: names in the sandbox. */
-export async function packInputs(inputs: readonly string[], taken: readonly string[]): Promise<PackedFile[]> {
-  const paths = (await gatherInputs(inputs)).map(({ path }) => path);
+export async function packInputs(
+  inputs: readonly string[],
+  taken: readonly string[],
+  { err }: CommandContext,
+): Promise<PackedFile[]> {
+  const paths = (await gatherInputs(inputs, 1, (text) => err(`mete: ${text}`))).map(({ path }) => path);
 
   const names = paths.flatMap((path) => pathBelow('.', path) ?? []);
   const isFree = (name: string): boolean => ![...RESERVED_NAMES, ...taken].includes(name.split('/')[0]!);
