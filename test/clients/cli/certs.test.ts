@@ -347,3 +347,23 @@ test('a new authority takes three stages, in which certificates keep their names
   await certs('revoke', 'guest');
   for (const one of [old.leaver, old.guest, certificateOf('guest')]) assert.ok(trust().revoked.has(certificateId(one)));
 });
+
+test('agents get the port that --set has given the masters', async (t) => {
+  const { dir, certs } = certsIn(t);
+  await certs('init');
+  await certs('issue', '--etcd', ...MEMBERS, '--set', 'port=15050');
+  await certs('issue', '--etcd', 'm1', '--renew');
+  await certs('issue', 'm2', '--renew', '--set', 'port=16050');
+  await certs('issue', 'a1=10.77.0.4', '--set', 'port=15051');
+
+  assert.match(readFileSync(join(dir, 'a1/agent.json'), 'utf8'), /"master": "10.77.0.1:15050,10.77.0.2:16050"/);
+});
+
+test('the revocation of a user warns that their jobs need a takeover', async (t) => {
+  const { certs } = certsIn(t);
+  await certs('init');
+  await certs('issue', 'm1=10.77.0.1', 'dave');
+
+  assert.match((await certs('revoke', 'dave')).out, /start no more instances.*takes it over with mete apply/s);
+  assert.doesNotMatch((await certs('revoke', 'm1')).out, /jobs/);
+});

@@ -36,7 +36,7 @@ import {
   givenSettings,
   isGenerated,
 } from './configuration.js';
-import { environmentOf, membersIn, settingsOfCluster, withMembers, writeMembers } from './etcd.js';
+import { environmentOf, membersIn, settingsOfCluster, withMembers, withPort, writeMembers } from './etcd.js';
 import { hashedCredentials, hasPassword, randomPassword } from './passwords.js';
 import { writeFile as write } from './write-file.js';
 
@@ -218,7 +218,11 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
     rejectValue('--set', set[0], 'users have no settings', 'name a machine, or leave it out');
   }
 
-  const members = withMembers(membersIn(dir), etcd ? planned.map(machineOf) : []);
+  const members = withPort(
+    withMembers(membersIn(dir), etcd ? planned.map(machineOf) : []),
+    planned.filter(({ purpose }) => purpose === 'master').map(({ name }) => name),
+    set,
+  );
   const purposes = new Map([...known].map(([name, certificate]) => [name, purposeIn(certificate)]));
   for (const { name, purpose } of planned) purposes.set(name, purpose);
   const isStrict = ![...purposes.values()].includes(null);
@@ -231,7 +235,7 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
     return { ...plan, settings, made };
   });
   writeIssued(dir, issued);
-  if (etcd) writeMembers(dir, members);
+  if (members.length > 0) writeMembers(dir, members);
 
   for (const certificate of certificates) {
     const { name, hosts, purpose, settings, made } = certificate;
@@ -324,6 +328,13 @@ export function revokeCertificates(
   writeRevocations(dir, all);
   writeTrust(dir);
   out(`revoked ${names.join(', ')}; copy ${join(dir, FILES.ca)} to all machines, which read it within a second`);
+
+  const hasUser = issued.some(([name, , purpose]) => (purpose ?? 'user') === 'user' && names.includes(name));
+  if (hasUser) {
+    out('warning: the jobs that they submitted last will start no more instances, not');
+    out('even after a crash. To keep one, a colleague takes it over with mete apply,');
+    out('before or after the copy; mete jobs then shows those that are still blocked');
+  }
 
   const members = membersIn(dir).filter(({ name }) => existsSync(join(dir, name)));
   const hasMaster = issued.some(([name, , purpose]) => purpose === 'master' && names.includes(name));

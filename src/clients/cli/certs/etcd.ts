@@ -9,8 +9,9 @@ import { join } from 'node:path';
 import { hostPort } from '../../../base/host-port.js';
 import { rejectValue } from '../../../platform/settings/setting.js';
 import { readJsonFile } from '../../../platform/settings/text-file.js';
+import { integer } from '../../../platform/settings/value-types.js';
 import { namesOfPurposes } from '../../../platform/tls/purposes.js';
-import { FILES, type MachineSettings } from './configuration.js';
+import { FILES, givenSettings, type MachineSettings } from './configuration.js';
 import { writeFile } from './write-file.js';
 
 const MEMBERS = 'etcd.json';
@@ -19,6 +20,8 @@ const MEMBERS = 'etcd.json';
 const INSTALLED = '/etc/mete';
 
 const PORTS = { client: 2379, peer: 2380, master: 5050 } as const;
+
+const PORT = integer({ min: 1, max: 65_535 });
 
 interface Machine {
   readonly name: string;
@@ -29,6 +32,8 @@ interface Machine {
 export interface Member {
   readonly name: string;
   readonly ip: string;
+  /** Of its master, if `--set` has named one. */
+  readonly port?: number;
 }
 
 const ipOf = ({ hosts }: Machine): string | undefined => hosts.find((host) => isIP(host) !== 0);
@@ -45,9 +50,17 @@ export function withMembers(former: readonly Member[], machines: readonly Machin
   for (const machine of machines) {
     const { name } = machine;
     const ip = ipOf(machine) ?? rejectValue('--etcd', name, 'it has no IP address', `write ${name}=ADDRESS`);
-    members.set(name, { name, ip });
+    members.set(name, { ...members.get(name), name, ip });
   }
   return [...members.values()];
+}
+
+/** Notes the port that `--set` gives these masters, since agents may be issued later. Throws MeteError. */
+export function withPort(members: readonly Member[], names: readonly string[], set: readonly string[]): Member[] {
+  return members.map((member) => {
+    const text = names.includes(member.name) ? givenSettings(set, 'master')['master.json']?.['port'] : undefined;
+    return typeof text === 'string' ? { ...member, port: PORT.read(text, '--set port') } : member;
+  });
 }
 
 export function writeMembers(dir: string, members: readonly Member[]): void {
@@ -56,11 +69,12 @@ export function writeMembers(dir: string, members: readonly Member[]): void {
 
 /** The settings with which a machine joins the cluster. The work directories are those of the systemd units. */
 export function settingsOfCluster(machine: Machine, members: readonly Member[]): MachineSettings {
-  const addresses = (port: number): string => members.map(({ ip }) => hostPort(ip, port)).join(',');
+  const servers = members.map(({ ip }) => hostPort(ip, PORTS.client)).join(',');
+  const masters = members.map(({ ip, port = PORTS.master }) => hostPort(ip, port)).join(',');
   const own = { ip: ipOf(machine), hostname: machine.hosts[0] };
   return {
-    'master.json': { ...own, work_dir: '/var/lib/mete-master', zk: `etcds://${addresses(PORTS.client)}/mete` },
-    'agent.json': { ...own, work_dir: '/var/lib/mete-agent', master: addresses(PORTS.master) },
+    'master.json': { ...own, work_dir: '/var/lib/mete-master', zk: `etcds://${servers}/mete` },
+    'agent.json': { ...own, work_dir: '/var/lib/mete-agent', master: masters },
   };
 }
 
