@@ -1,6 +1,6 @@
 /**
  * Checks of what a master depends on: disks, the file store and the election servers. A scrape of `/metrics` starts
- * them, so they cost nothing on a cluster without monitoring.
+ * them, and `/masters` the last one, so they cost nothing on a cluster without monitoring.
  */
 import type { LogFunction } from '../base/core.js';
 import { errorMessage } from '../base/errors.js';
@@ -14,6 +14,13 @@ import type { Sample } from '../platform/telemetry/typed-metrics.js';
 
 /** A scrape waits so long for a check, and then gets its former result. */
 const WAIT_MS = 500;
+
+/** A result of this age may mislead, so the next check gets more time; less than Prometheus' timeout of 10 s. */
+const STALE_MS = 10_000;
+const STALE_WAIT_MS = 4_000;
+
+/** Each open web UI polls `/masters`, and a check connects to all election servers. */
+const SERVERS_MAX_AGE_MS = 5_000;
 
 /** S3 charges for writes, so a store that works gets one only this often. */
 const WRITE_INTERVAL_MS = 60_000;
@@ -41,16 +48,23 @@ export interface ProbeOptions {
 }
 
 /** Runs one check at a time, so that those of a hung disk do not pile up. REQUIRES: `check` does not reject. */
-function probe<T>(initial: T, check: () => Promise<T>): () => Promise<T> {
+function probe<T>(initial: T, check: () => Promise<T>): (maxAgeMs?: number) => Promise<T> {
   let latest = initial;
+  let latestMs = -Infinity;
+  let deadlineMs = 0;
   let running: Promise<void> | null = null;
 
-  return async () => {
+  return async (maxAgeMs = 0) => {
+    const nowMs = performance.now();
+    if (nowMs - latestMs < maxAgeMs) return latest;
+
+    if (running === null) deadlineMs = nowMs - latestMs > STALE_MS ? nowMs + STALE_WAIT_MS : nowMs;
     running ??= check().then((result) => {
       latest = result;
+      latestMs = performance.now();
       running = null;
     });
-    await atMost(WAIT_MS, running);
+    await atMost(Math.max(WAIT_MS, deadlineMs - nowMs), running);
     return latest;
   };
 }
@@ -97,15 +111,21 @@ function storeCheck({ store, log }: ProbeOptions): () => Promise<StoreFigures | 
   };
 }
 
+export interface Probes {
+  readonly all: () => Promise<ProbedFigures>;
+  readonly electionServers: () => Promise<ProbedFigures['electionServers']>;
+}
+
 /** Standbys check, too: they need the same parts to take over. */
-export function createProbes(options: ProbeOptions): () => Promise<ProbedFigures> {
+export function createProbes(options: ProbeOptions): Probes {
   const none = new Map<string, boolean>();
   const ofDisks = probe([], diskCheck(options));
   const ofStore = probe(null, storeCheck(options));
   const ofServers = probe(none, async () => (await options.election?.checkServers?.()) ?? none);
 
-  return async () => {
+  const all = async (): Promise<ProbedFigures> => {
     const [disks, store, electionServers] = await Promise.all([ofDisks(), ofStore(), ofServers()]);
     return { disks, store, electionServers };
   };
+  return { all, electionServers: () => ofServers(SERVERS_MAX_AGE_MS) };
 }

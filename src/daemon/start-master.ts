@@ -411,7 +411,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     state.allocator.close();
   };
   const leadershipStatus = (): LeadershipStatus => leadership.status();
-  const probe = createProbes({
+  const probes = createProbes({
     workDir: options.workDir,
     historyDir: options.history?.directory,
     store: options.store?.backend,
@@ -419,7 +419,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     log,
   });
   const printMetrics = async (): Promise<string> => {
-    const probed = await probe();
+    const probed = await probes.all();
     const space = registrar?.space?.();
     const { jobBudget = DEFAULT_JOB_BUDGET, tls = null } = options;
     return exporter.print({
@@ -447,6 +447,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     ...routeOptions(options),
     leadershipStatus,
     roster,
+    electionServers: probes.electionServers,
     jobRoutes: (access) => jobRoutes({ state, access, leadershipStatus, jobs, store }),
   });
   log('info', 'master listening', { address: masterInfo.pid, id: masterInfo.id, engine: state.allocator.engineName });

@@ -295,6 +295,8 @@ export interface OverviewFields {
   readonly start_time: number;
   readonly elected_time: number;
   readonly agents: Readonly<Record<'active' | 'inactive' | 'draining' | 'unreachable' | 'awaited', number>>;
+  /** Number of agents that get no new work because their disk is nearly full; absent: none. */
+  readonly disk_pressure_agents?: number;
   readonly tasks: Readonly<Record<TaskState, number>>;
   readonly resources: Readonly<Record<string, AmountsJson>>;
   readonly offers: number;
@@ -438,6 +440,13 @@ export interface FileJson {
   readonly mode: string;
   readonly uid: string;
   readonly gid: string;
+}
+
+/** The response of `/masters`. */
+export interface MasterListJson {
+  readonly masters: readonly MasterJson[];
+  /** The members of etcd, as the leader reaches them. */
+  readonly election_servers?: readonly { readonly address: string; readonly up: boolean }[];
 }
 
 /** An entry of `/masters`. */

@@ -1,5 +1,5 @@
 /** The columns of masters, for `mete masters` and the web UI. */
-import type { MasterJson } from '../../protocol/master-responses.js';
+import type { MasterJson, MasterListJson } from '../../protocol/master-responses.js';
 import type { SharedColumn } from './column.js';
 
 function aclsText({ state, same_acls: isSame }: MasterJson): string {
@@ -17,3 +17,8 @@ export const MASTER_COLUMNS: Readonly<Record<(typeof MASTER_LIST)[number], Share
   version: { title: 'Version', value: ({ release }) => release ?? 'unknown' },
   acls: { title: 'ACLs', value: aclsText },
 };
+
+/** A line for each member of etcd that is down. */
+export function electionProblems({ election_servers: servers = [] }: Partial<MasterListJson>): string[] {
+  return servers.filter(({ up }) => !up).map(({ address }) => `etcd at ${address} does not respond, or has no quorum`);
+}

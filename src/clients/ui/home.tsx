@@ -1,5 +1,6 @@
 /** Home page: summary of the cluster, and its tasks. */
 import type { JSX } from 'preact';
+import { counted } from '../../base/counted.js';
 import type { TaskState } from '../../protocol/messages/task.js';
 import { RecentCharts } from './charts.jsx';
 import { usePageContext } from './context.js';
@@ -44,7 +45,7 @@ const AGENTS = [
 
 export function Home(): JSX.Element {
   const { overview } = usePageContext();
-  const { cluster, hostname, port, agents, tasks, resources } = overview;
+  const { cluster, hostname, port, agents, tasks, resources, disk_pressure_agents: full = 0 } = overview;
   const states = (Object.keys(tasks) as TaskState[]).filter((state) => MAIN_STATES.has(state) || tasks[state] > 0);
   return (
     <Page title="Cluster" hasHeading={false}>
@@ -60,6 +61,11 @@ export function Home(): JSX.Element {
           { name: 'Log', value: overview.journal === undefined ? <a href={link(['log'])}>follow</a> : '' },
         ]}
       />
+      {full === 0 ? null : (
+        <p class="notice" role="status">
+          The disk is nearly full on <a href={link(['agents'])}>{counted(full, 'agent')}</a>. No new work starts there.
+        </p>
+      )}
       <div class="glance">
         <ResourceBars of={Object.entries(resources).filter(([kind, { total }]) => total > 0 || MAIN_KINDS.has(kind))} />
         <Counts

@@ -1,7 +1,7 @@
 /** The table of masters on the page of the cluster. */
 import type { JSX } from 'preact';
-import type { MasterJson } from '../../protocol/master-responses.js';
-import { MASTER_COLUMNS, MASTER_LIST } from '../columns/masters.js';
+import type { MasterJson, MasterListJson } from '../../protocol/master-responses.js';
+import { electionProblems, MASTER_COLUMNS, MASTER_LIST } from '../columns/masters.js';
 import { Status, Time } from './components.jsx';
 import { usePageContext } from './context.js';
 import { requestJson } from './http-client.js';
@@ -28,17 +28,24 @@ function problemOf({ state, same_acls: isSame, seen_time: seen }: MasterJson): J
 
 export function Masters(): JSX.Element | null {
   const isLive = usePageContext().overview.journal === undefined;
-  const { data } = usePoll<{ masters: readonly MasterJson[] }>(isLive ? 'masters' : null, requestJson);
+  const { data } = usePoll<MasterListJson>(isLive ? 'masters' : null, requestJson);
   if (data === null) return null;
 
   return (
-    <Table
-      name="masters"
-      title="Masters"
-      rows={data.masters}
-      columns={COLUMNS}
-      keyOf={({ address }) => address}
-      details={problemOf}
-    />
+    <>
+      {electionProblems(data).map((problem) => (
+        <p key={problem} class="notice" role="status">
+          {problem}
+        </p>
+      ))}
+      <Table
+        name="masters"
+        title="Masters"
+        rows={data.masters}
+        columns={COLUMNS}
+        keyOf={({ address }) => address}
+        details={problemOf}
+      />
+    </>
   );
 }

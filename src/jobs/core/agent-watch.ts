@@ -14,6 +14,7 @@ export interface AgentFacts extends Pick<OfferMessage, 'hostname' | 'attributes'
   /** `inactive`: disconnected, deactivated or out of disk. `absent`: it has not reregistered since the failover. */
   readonly status: 'active' | 'inactive' | 'draining' | 'absent';
   readonly isConnected: boolean;
+  readonly hasDiskPressure: boolean;
   /** The ids of its persistent volumes. */
   readonly volumes: readonly string[];
 }
@@ -43,8 +44,9 @@ function factsOf(
   status: AgentFacts['status'],
   volumes: string[],
   isConnected = false,
+  hasDiskPressure = false,
 ): AgentFacts {
-  return { hostname: info.hostname, attributes: info.attributes ?? [], status, isConnected, volumes };
+  return { hostname: info.hostname, attributes: info.attributes ?? [], status, isConnected, hasDiskPressure, volumes };
 }
 
 /**
@@ -70,14 +72,15 @@ export function watchAgents(
     let isChanged = isForced || sizes !== before;
     const tasks: ReportedTask[] = [];
     for (const agent of agents.values()) {
-      const { id, link, checkpointed } = agent;
+      const { id, link, checkpointed, hasDiskPressure } = agent;
       const status = draining.has(id) ? 'draining' : agent.active ? 'active' : 'inactive';
       const last = seen.get(id);
-      if (last?.link === link && last.checkpointed === checkpointed && last.facts.status === status) continue;
+      const hasSameStatus = last?.facts.status === status && last.facts.hasDiskPressure === hasDiskPressure;
+      if (hasSameStatus && last.link === link && last.checkpointed === checkpointed) continue;
 
       isChanged = true;
       const volumes = checkpointed.lots.flatMap(({ descriptor }) => descriptor.disk?.persistence?.id ?? []);
-      seen.set(id, { link, checkpointed, facts: factsOf(agent.info, status, volumes, link !== null) });
+      seen.set(id, { link, checkpointed, facts: factsOf(agent.info, status, volumes, link !== null, hasDiskPressure) });
       if (last?.link === link) continue;
 
       if (findings !== null) collectFindings(findings, agent);

@@ -168,6 +168,13 @@ function homeStatusOf({ agents }: ControllerState, instance: Instance): AgentFac
   return home === null ? undefined : agents?.get(home)?.status;
 }
 
+/** Why the only agent of an instance takes no new task. REQUIRES: its status is `inactive`. */
+function inactivityOf({ agents }: ControllerState, instance: Instance): string {
+  const { isConnected, hasDiskPressure } = agents!.get(homeOf(instance)!)!;
+  if (!isConnected) return 'is disconnected';
+  return hasDiskPressure ? 'has a nearly full disk' : 'is deactivated';
+}
+
 /** Whether an update leaves a healthy instance running for now, because its only agent takes no new task. */
 function isIrreplaceable(state: ControllerState, instance: Instance): boolean {
   return instance.isHealthy && isOld(instance) && homeStatusOf(state, instance) === 'inactive';
@@ -215,12 +222,11 @@ export function delayOf(state: ControllerState, instance: Instance): string | nu
   if (phase === 'ready') {
     const status = homeStatusOf(state, instance);
     if (status === 'draining') return `waits${placeText(instance)}: that agent is drained`;
-    if (status === 'inactive')
-      return `waits${placeText(instance)}: that agent is deactivated or disconnected, or its disk is full`;
+    if (status === 'inactive') return `waits${placeText(instance)}: that agent ${inactivityOf(state, instance)}`;
     return `waits for resources${placeText(instance)}`;
   }
   if (phase === 'running' && isIrreplaceable(state, instance)) {
-    return `is not replaced while agent ${instance.agentId} is deactivated or disconnected, or its disk is full`;
+    return `is not replaced while agent ${instance.agentId} ${inactivityOf(state, instance)}`;
   }
   if (isHealthy || revision < job.stored.revision || phase === 'stopping') return null;
   if (phase === 'delayed') return `has ended: ${message}`;

@@ -11,6 +11,7 @@ import { respondText } from '../../platform/http/responses.js';
 import { respondPieces } from '../../platform/http/json-stream.js';
 import { numify } from '../../platform/http/query-number.js';
 import type { Route } from '../../platform/http/router.js';
+import type { MasterListJson } from '../../protocol/master-responses.js';
 import { MESOS_VERSION } from '../../protocol/mesos-version.js';
 import {
   clusterStatus,
@@ -43,6 +44,8 @@ import type { MasterRoster } from './master-roster.js';
 export interface ReadOptions {
   /** Absent: no masters are listed, as in a replay. */
   readonly roster?: MasterRoster | undefined;
+  /** Whether each election server is up, by address. */
+  readonly electionServers?: (() => Promise<ReadonlyMap<string, boolean>>) | undefined;
   readonly context: ReadContext;
   readonly leadershipStatus: () => LeadershipStatus;
   /** Metrics that are cheap for any cluster size: process, connections, queue, usage, allocator. */
@@ -244,13 +247,29 @@ export function readRoutes(options: ReadOptions): Route[] {
       const login = query.get('login') ?? 'root';
       return whole({ user: replacesLogin(state, principal, login) ? 'root' : login });
     }),
-    json('/masters', () => whole({ masters: options.roster?.list() ?? [] })),
+    mastersRoute(options),
     json('/masters/self', () => whole(options.roster?.ownReport() ?? {}), PUBLIC),
     permissionsRoute(context, leadershipStatus),
     ...metricsRoutes(context, quickMetrics, json),
     ...(options.printMetrics === undefined ? [] : [typedMetricsRoute(context, options.printMetrics)]),
     { method: '*', path: '/redirect', handle: (exchange) => redirect(exchange, context, leadershipStatus()) },
   ];
+}
+
+function mastersRoute({ context: { access }, leadershipStatus, roster, electionServers }: ReadOptions): Route {
+  return {
+    method: 'GET',
+    path: '/masters',
+    async handle(exchange) {
+      const client = authenticatePrincipal(access, exchange, 'readonly');
+      if (client === REFUSED || !isLeading(exchange, leadershipStatus())) return;
+
+      const servers = [...((await electionServers?.()) ?? [])].map(([address, up]) => ({ address, up }));
+      const masters = roster?.list() ?? [];
+      const list: MasterListJson = servers.length === 0 ? { masters } : { masters, election_servers: servers };
+      await respondPieces(exchange, [JSON.stringify(list)]);
+    },
+  };
 }
 
 /** The permissions of other principals reveal the ACLs, as `/flags` does. */

@@ -47,6 +47,7 @@ export interface RouteOptions {
   readonly metrics: ProcessMetrics;
   /** The text of `/metrics`; absent: there is no such route. */
   readonly printMetrics?: () => Promise<string>;
+  readonly electionServers?: () => Promise<ReadonlyMap<string, boolean>>;
   /** Samples of the last hour, for /history. */
   readonly recentUse: Pick<RecentUse, 'view'>;
   /** The routes of jobs, which are a layer above the master. */
@@ -123,6 +124,7 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
       roster: options.roster,
       recentUse: options.recentUse,
       printMetrics: options.printMetrics,
+      electionServers: options.electionServers,
     }),
     ...historyRoutes({ access, leadershipStatus, history: options.history }),
     ...writeRoutes({ access, leadershipStatus, operatorRequests }),

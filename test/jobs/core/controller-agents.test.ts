@@ -133,10 +133,7 @@ for (const spec of [
     on.advance(2000);
     on.applyAll([{ ...spec, command: 'y', update: { progressDeadline: '1mins' } }]);
     on.advance(30_000);
-    assert.equal(
-      on.job().message,
-      `instance 0 is not replaced while agent ${agentId} is deactivated or disconnected, or its disk is full`,
-    );
+    assert.equal(on.job().message, `instance 0 is not replaced while agent ${agentId} is deactivated`);
     on.advance(60_000);
     assert.match(on.job().message, /^revision 2 was rolled back: no progress for 1mins: instance 0 is not replaced/);
     assert.deepEqual([commands(), on.launched.length, on.job().state], [['x'], 1, 'RUNNING']);
@@ -352,4 +349,17 @@ test('fields of placement that cannot work are rejected with a fix', () => {
     [{ parallelism: 2 }, 'all instances of a service run'],
   ] as const)
     refuses('INVALID_ARGUMENT', () => checkJob({ ...WEB, ...fields }), wanted);
+});
+
+test('an update that waits for an agent names its full disk', () => {
+  const on = new ControlledCluster(1);
+  on.apply({ ...DB, count: 1 });
+  on.advance(10_000);
+  const agent = on.cluster.agents.get('a1')!.process;
+  agent.push({ type: 'DiskPressureChanged', at: agent.now(), hasPressure: true, freeBytes: 0, freeInodes: 0 });
+  on.advance(2000);
+  on.apply({ ...DB, count: 1, command: 'y' });
+  on.advance(2000);
+
+  assert.equal(on.job().message, `instance 0 is not replaced while agent ${idOf(on, 'a1')} has a nearly full disk`);
 });

@@ -103,7 +103,10 @@ async function outputOf(view: View, request: MasterClient, flags: ViewFlags, con
   // Apache Mesos does not count them.
   const total = shown === DEFAULT_LIMIT ? await countTasks(request).catch(() => 0) : 0;
   const text = flags.json === true ? JSON.stringify(response, null, 2) : tableOf(view, response, context);
-  return { text, notes: missingTexts({ ...(response as Partial<TaskListJson>), total }, shown) };
+  return {
+    text,
+    notes: view.notes?.(response) ?? missingTexts({ ...(response as Partial<TaskListJson>), total }, shown),
+  };
 }
 
 async function show(view: View, flags: ViewFlags, context: CommandContext): Promise<void> {

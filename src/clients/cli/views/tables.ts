@@ -4,7 +4,7 @@
  */
 import type { Fields } from '../../../base/fields.js';
 import { FRAMEWORK_COLUMNS, FRAMEWORK_LISTS, type FrameworkRow } from '../../columns/frameworks.js';
-import { MASTER_COLUMNS, MASTER_LIST } from '../../columns/masters.js';
+import { electionProblems, MASTER_COLUMNS, MASTER_LIST } from '../../columns/masters.js';
 import { OFFER_COLUMNS, OFFER_LISTS } from '../../columns/offers.js';
 import { ROLE_COLUMNS, ROLE_LISTS, type RoleRow } from '../../columns/roles.js';
 import { TASK_COLUMNS, TASK_LISTS } from '../../columns/tasks.js';
@@ -21,6 +21,8 @@ export interface View {
   /** One with all that the table shows and without tasks; Apache Mesos has none. */
   readonly shortPath?: string;
   readonly table: (response: Fields, terminal: TerminalSize) => Rows;
+  /** Problems that the table does not show; printed on stderr. */
+  readonly notes?: (response: Fields) => string[];
 }
 
 function list<Row = Fields>(value: unknown): Row[] {
@@ -97,6 +99,7 @@ export const VIEWS: readonly View[] = [
     summary: 'list the leader and the standby masters',
     path: '/masters',
     table: ({ masters }) => scriptTable(MASTER_COLUMNS, MASTER_LIST, list<MasterJson>(masters)),
+    notes: electionProblems,
   },
   {
     name: 'roles',

@@ -77,6 +77,7 @@ export function printOverview(
   const counts = countsOf([...active, ...completed]);
   // The master's counters include evicted frameworks; they are shown only without a visibility filter.
   if (visibility === null) for (const taskState of TERMINAL_STATES) counts[taskState] = state.counters.ended[taskState];
+  const full = [...state.agents.values()].filter(({ hasDiskPressure }) => hasDiskPressure).length;
   const head: OverviewFields = {
     now: seconds(atMs),
     ...(cluster === undefined ? {} : { cluster }),
@@ -89,6 +90,7 @@ export function printOverview(
     start_time: seconds(startMs),
     elected_time: seconds(state.electedMs ?? 0),
     agents: viewAgentCounts(state),
+    ...(full === 0 ? {} : { disk_pressure_agents: full }),
     tasks: counts,
     resources: viewResources(state),
     offers: state.offers.size,
