@@ -45,7 +45,8 @@ export async function clientLog(name: string, options: LogOptions, print: (line:
       if (level === 'warn' && typeof reason === 'string') failure = { ...fields };
       if (LOG_LEVELS.indexOf(level) < LOG_LEVELS.indexOf(logLevel)) return;
       logger?.log(level, text, fields);
-      if (json) return;
+      // A client tries the masters in turn, so a standby is no fault. If none leads, `explain` says so.
+      if (json || (reason === NOT_LEADING && logLevel !== 'debug')) return;
       const line = `mete: ${text}${reason === undefined ? '' : ` (${String(reason)})`}`;
       if (line !== last) print(line);
       last = line;

@@ -45,7 +45,7 @@ test('prints log lines of a client with their reason, without duplicates', async
   const lines: string[] = [];
   const { log } = await clientLog('run', { logLevel: 'warn' }, (line) => lines.push(line));
   log('info', 'hidden');
-  for (const reason of ['a', 'a', 'b']) log('warn', 'no link', { reason });
+  for (const reason of ['a', 'a', 'not the leading master', 'b']) log('warn', 'no link', { reason });
   assert.deepEqual(lines, ['mete: no link (a)', 'mete: no link (b)']);
 });
 

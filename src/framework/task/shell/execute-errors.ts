@@ -57,7 +57,7 @@ export function noMasterError({ masters, connectTimeoutMs }: Connection, cause?:
 export function rejectedError(name: string, { message, facts = {} }: Rejection, field = 'framework'): MeteError {
   const hint =
     facts.acl === 'register_frameworks'
-      ? 'choose a role that the ACL register_frameworks permits to your principal'
+      ? 'choose a role (--role) that the ACL register_frameworks permits to your principal; mete permissions lists them'
       : 'check its role, user and principal; `mete help connection` has the flags for passwords and certificates';
   return new MeteError('FORBIDDEN', { field, value: name, reason: message, hint, facts });
 }
