@@ -89,6 +89,8 @@ export interface InstanceView {
   /** Of an instance that has ended: those of its last task. */
   readonly task_id: string | null;
   readonly agent_id: string | null;
+  /** The framework of that task, if the job has inherited the task from another principal. */
+  readonly framework_id?: string;
   /** When that task began to run, and when it ended. Absent from older masters. */
   readonly started?: number | null;
   readonly ended?: number | null;
@@ -178,6 +180,10 @@ export type RangeObstacle = Extract<
 
 export interface JobView extends JobSummary {
   readonly framework_id: string | null;
+  /** After a takeover: the frameworks of its former principals, which have the tasks that started before. */
+  readonly former_framework_ids?: readonly string[];
+  /** After a restore: the launch of the oldest running task that it has taken back, if that is before `created`. */
+  readonly first_launch?: number;
   /** Names its request in the demand of that framework, for `/why`. */
   readonly request_id: string;
   readonly spec: JobSpec;

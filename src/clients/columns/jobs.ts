@@ -3,7 +3,7 @@ import { counted } from '../../base/counted.js';
 import { hostPort } from '../../base/host-port.js';
 import { shellQuote } from '../../base/shell-quote.js';
 import { changeText, notifyText } from '../../protocol/job-changes.js';
-import type { DrainedTask, InstanceView, JobSummary, VersionView } from '../../protocol/job-responses.js';
+import type { DrainedTask, InstanceView, JobSummary, JobView, VersionView } from '../../protocol/job-responses.js';
 import { launchTimeOf } from '../../protocol/legacy-text.js';
 import type { TaskJson } from '../../protocol/master-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
@@ -42,10 +42,26 @@ export function jobNameOf({ name, of_job: isOfJob }: TaskJson): string | undefin
   return isOfJob === true ? name.slice(0, name.lastIndexOf('.')) : undefined;
 }
 
+/** The frameworks that may have tasks of a job. */
+export function frameworksOfJob({ framework_id: own, former_framework_ids: former = [] }: JobView): readonly string[] {
+  return own === null ? former : [...former, own];
+}
+
+export function frameworkOfInstance(job: JobView, instance: InstanceView): string | null {
+  return instance.framework_id ?? job.framework_id;
+}
+
+/** In seconds. Earlier tasks with the name of a job are those of a former job. */
+export function tasksSince(job: Pick<JobView, 'created' | 'first_launch'>): number {
+  return job.first_launch ?? job.created;
+}
+
 /** Of some tasks, those that a job has launched since a time in seconds; each once, the oldest first. */
-export function instanceTasks(job: JobSummary, tasks: readonly TaskJson[], since = job.created): TaskJson[] {
+export function instanceTasks(job: JobSummary, tasks: readonly TaskJson[], since = tasksSince(job)): TaskJson[] {
   const own = tasks.filter((task) => task.name === `${job.name}.${indexOf(task)}`);
-  const recent = own.filter((task) => launchTimeOf(task) >= Math.floor(since * 1000) / 1000);
+  // `first_launch` comes from an id. A restored master has other times only from agents, whose clocks may be behind.
+  const timeOf = (task: TaskJson): number => launchTimeOf(since < job.created ? { id: task.id } : task);
+  const recent = own.filter((task) => timeOf(task) >= Math.floor(since * 1000) / 1000);
   return [...new Map(recent.map((task) => [task.id, task])).values()].sort((a, b) => launchTimeOf(a) - launchTimeOf(b));
 }
 

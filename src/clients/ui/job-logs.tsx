@@ -1,7 +1,7 @@
 /** The output of all instances of a job in one view. Lines have no times, so they are in the order of their arrival. */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { indexOf, instanceTasks, latestTasks } from '../columns/jobs.js';
+import { frameworksOfJob, indexOf, instanceTasks, latestTasks } from '../columns/jobs.js';
 import { LIVE_STATES } from '../columns/tasks.js';
 import type { JobView } from '../../protocol/job-responses.js';
 import type { AgentJson, AgentListJson, TaskJson, TaskListJson } from '../../protocol/master-responses.js';
@@ -95,10 +95,12 @@ function createReader(name: string, only: string): () => Promise<Seen> {
   const read = async (): Promise<Seen> => {
     const job = await requestJson<JobView>(`jobs/${encodeURIComponent(name)}?limit=0`);
     const selection = only === '' ? { search: `${name}.` } : { task_name: `${name}.${only}` };
-    const query = new URLSearchParams({ ...selection, framework_id: job.framework_id ?? '', limit: '1000' });
     const listed: TaskJson[] = [];
-    for (const list of ['active', 'completed']) {
-      listed.push(...(await requestJson<TaskListJson>(`tasks/${list}?${query}`)).tasks);
+    for (const id of frameworksOfJob(job)) {
+      const query = new URLSearchParams({ ...selection, framework_id: id, limit: '1000' });
+      for (const list of ['active', 'completed']) {
+        listed.push(...(await requestJson<TaskListJson>(`tasks/${list}?${query}`)).tasks);
+      }
     }
     const all = instanceTasks(job, listed);
     const latest = latestTasks(all);

@@ -1,6 +1,15 @@
 /** Page of all jobs that the master looks after; page of a job with its instances and runs. */
 import type { JSX } from 'preact';
-import { addressesOf, changesOf, inOrder, provenTitle, restartsText, shownState, specFacts } from '../columns/jobs.js';
+import {
+  addressesOf,
+  frameworkOfInstance,
+  changesOf,
+  inOrder,
+  provenTitle,
+  restartsText,
+  shownState,
+  specFacts,
+} from '../columns/jobs.js';
 import type { InstanceView, JobSummary, JobView, RunView, VersionView } from '../../protocol/job-responses.js';
 import { FactList, Id, Page, ResourceBars, Status, Time } from './components.jsx';
 import { usePageContext } from './context.js';
@@ -116,7 +125,7 @@ export function JobsPage(): JSX.Element {
 }
 
 function instanceColumns(job: JobView, now: number): Column<InstanceView>[] {
-  const { name, service, spec, framework_id: frameworkId } = job;
+  const { name, service, spec } = job;
   const secondsOf = ({ started, ended }: InstanceView): number => Math.max(0, (ended ?? now) - (started ?? Infinity));
   const health: Column<InstanceView> = { title: 'Healthy', value: ({ healthy }) => (healthy ? 'yes' : 'no') };
   const address: Column<InstanceView> = { title: 'Address', value: (instance) => addressesOf(instance).join(', ') };
@@ -136,8 +145,11 @@ function instanceColumns(job: JobView, now: number): Column<InstanceView>[] {
     {
       title: 'Task',
       value: ({ task_id: task }) => task ?? '',
-      show: ({ task_id: task }) =>
-        task === null ? '' : <a href={link(['frameworks', frameworkId ?? '', 'tasks', task])}>{task}</a>,
+      show: (instance) => {
+        const task = instance.task_id;
+        const framework = frameworkOfInstance(job, instance) ?? '';
+        return task === null ? '' : <a href={link(['frameworks', framework, 'tasks', task])}>{task}</a>;
+      },
     },
     {
       title: 'Agent',

@@ -80,6 +80,8 @@ export interface JobControllers {
   /** The job that has an instance with this task. */
   findByTask(taskId: TaskId): FoundJob | undefined;
   list(): FoundJob[];
+  /** The id of the framework that runs the jobs of a principal. */
+  frameworkOf(principal: string | null): string | undefined;
   /** The jobs that a restored registry lacks, but whose tasks or volumes are on agents. */
   missingNames(isVisible: Parameters<typeof foundNames>[1]): string[];
   /** Gives the archive the jobs that controllers have just removed. Until their next write, neither has them. */
@@ -178,6 +180,10 @@ class Controllers implements JobControllers {
       if (job !== undefined) return { state, job };
     }
     return undefined;
+  }
+
+  frameworkOf(principal: string | null): string | undefined {
+    return this.controllers.get(principal)?.state.driver.frameworkId ?? undefined;
   }
 
   archiveRemoved(): void {

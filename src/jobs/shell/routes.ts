@@ -10,7 +10,7 @@ import { withFields } from '../../base/with-fields.js';
 import { oneOf } from '../../platform/settings/value-types.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { isDryRun, isSubmission, type JobCall, namesOf, specsOf } from '../core/events.js';
-import { noticeOf, summarizeJob, viewJob, viewService, withoutSecrets } from '../core/view.js';
+import { noticeOf, summarizeJob, viewService, withoutSecrets } from '../core/view.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../platform/http/access.js';
 import { respondPieces } from '../../platform/http/json-stream.js';
 import { respondJson, respondRejection, respondText } from '../../platform/http/responses.js';
@@ -112,7 +112,7 @@ const READS: Readonly<Record<string, Handler>> = {
       });
     }
 
-    const job = queue.complete(viewJob(found.state, found.job, limit, indices), found);
+    const job = queue.complete(session.view(found, limit, indices), found);
     const view = {
       ...job,
       may_delete_volumes: session.mayDeleteVolumes(found),

@@ -8,9 +8,10 @@ import { type Change, isSubmission, type JobCall, namesOf, specsOf } from '../co
 import { countOf } from '../core/policies.js';
 import { roleOf } from '../core/state.js';
 import { previousOf } from '../core/versions.js';
+import { viewJob } from '../core/view.js';
 import { mayViewPart } from '../../authorizer/viewing.js';
 import type { Authorizer } from '../../platform/http/access.js';
-import type { AppliedJob } from '../../protocol/job-responses.js';
+import type { AppliedJob, JobView } from '../../protocol/job-responses.js';
 import { withChanges } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { ListedJob } from './archive.js';
@@ -23,6 +24,7 @@ import { factsOf } from './job-record.js';
 import { ownerConflict } from './names.js';
 import { deletePastJob, findPastJobs, type PastJob } from './past-jobs.js';
 import type { JobPolicy, Submitter } from './policy.js';
+import { withTaskOrigins } from './task-origins.js';
 
 /** Calls that end running instances in order to start others. */
 const REPLACING: readonly Change['type'][] = ['RESTART', 'ROLLBACK', 'REQUEUE'];
@@ -118,6 +120,11 @@ export class JobSession {
     return found !== undefined && this.mayView(factsOf(found)) ? found : undefined;
   }
 
+  view(found: FoundJob, limit: number, indices?: readonly number[]): JobView {
+    const view = viewJob(found.state, found.job, limit, indices);
+    return withTaskOrigins(view, found, (principal) => this.jobs.frameworkOf(principal || null));
+  }
+
   /** Whether a job with this name or number exists that the client may not view. */
   isHidden(text: string): boolean {
     const found = this.lookUp(text);
@@ -179,9 +186,8 @@ export class JobSession {
     const principal = ownerOf(found);
     // The job gets the credential of its owner's call, which ends a revocation. A call that ends work must not do that.
     const isSigned = principal === this.client.principal && started !== null;
-    const blocked = isSigned || !REPLACING.includes(call.type) ? '' : found.job.refusal;
-    if (blocked !== '') {
-      return answer(409, `${call.name} could not start again: ${blocked}; take it over with mete apply`);
+    if (this.needsTakeover(call)) {
+      return answer(409, `${call.name} could not start again: ${found.job.refusal}; take it over with mete apply`);
     }
 
     const made = call.type === 'ROLLBACK' && !isSigned ? { ...call, by: this.client.principal ?? '' } : call;
@@ -194,10 +200,17 @@ export class JobSession {
     return existing.filter((found) => ownerOf(found) !== this.client.principal && this.mayManage(roleOf(found.job)));
   }
 
-  /** Whether a call describes a job of another principal that it can neither take over nor replace. */
+  /** Whether a call conflicts with a job because that belongs to another principal, so that no retry helps. */
   meetsOtherOwner(call: JobCall): boolean {
+    if (!isSubmission(call)) return this.needsTakeover(call);
+
     const others = specsOf(call).flatMap(({ name }) => (this.isOfOther(name) ? [this.jobs.find(name)!.job] : []));
     return others.some((job) => !this.mayManage(roleOf(job)) && ownerConflict(job) !== null);
+  }
+
+  /** Whether a call would end instances of another principal that may start no new ones. */
+  private needsTakeover({ type, name }: Change): boolean {
+    return REPLACING.includes(type) && this.isOfOther(name) && this.jobs.find(name)!.job.refusal !== '';
   }
 
   private mayManage(role: string): boolean {
@@ -223,7 +236,11 @@ export class JobSession {
     const found = this.jobs.find(spec.name);
     // An agent with another default user may have registered since the last refresh.
     if (this.policy.refusal(this.client, spec) !== null) this.policy.refresh();
-    return this.policy.refusal(this.client, spec) ?? (found === undefined ? null : this.stopRefusal(found));
+    const refusal = this.policy.refusal(this.client, spec);
+    if (refusal !== null || found === undefined) return refusal;
+
+    const taken = this.stopRefusal(found);
+    return taken && { ...taken, message: `${taken.message}; use a different name` };
   }
 
   private stopRefusal(found: FoundJob): Rejection | null {

@@ -2,6 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
+import { jobChanges } from '../../../src/clients/cli/registry/restored-jobs.js';
+import { instanceTasks } from '../../../src/clients/columns/jobs.js';
+import { withTaskOrigins } from '../../../src/jobs/shell/task-origins.js';
+import type { TaskJson } from '../../../src/protocol/master-responses.js';
+import { RegistryForm } from '../../../src/protocol/stored/registry-form.js';
 import { noticeOf } from '../../../src/jobs/core/view.js';
 import { restoreRegistry } from '../../../src/protocol/stored/registry-snapshot.js';
 import fc from '../../property.js';
@@ -156,4 +161,44 @@ test('whatever was deployed since, a service keeps an instance while it returns 
     assert.equal(on.job(spec.name).state, 'RUNNING');
   });
   fc.assert(property, { numRuns: 20 });
+});
+
+test('clients find the tasks that a job has taken back, although they are older than the job', () => {
+  const on = new ControlledCluster();
+  const restore = backUp(on);
+  on.apply(WEB);
+  on.advance(SETTLE_MS);
+  assertUndisturbed(on, restore, () => on.apply(WEB));
+
+  const { state } = on.cluster.jobs!;
+  const view = withTaskOrigins(on.view(), { state, job: state.jobs.get('web')! }, () => undefined);
+  const tasks = on.infos().map(({ name, taskId }) => ({ name, id: String(taskId) }) as TaskJson);
+  assert.equal(instanceTasks(view, [...tasks, { name: 'web.0', id: 'web.0.1' } as TaskJson]).length, 2);
+});
+
+test('a restore names the jobs that it loses or changes, and a service names it as the cause', () => {
+  const on = running(WEB);
+  const stored = () => restoreRegistry(on.cluster.masters.disk.load());
+  on.apply({ ...WEB, name: 'same' });
+  const { jobs } = stored().jobs;
+  const restore = backUp(on);
+  on.apply({ ...WEB, command: 'two' });
+  on.apply({ name: 'cron', command: 'x', schedule: '0 2 * * *' });
+  on.advance(SETTLE_MS);
+
+  const entries = new RegistryForm(stored())
+    .writesOfAll()
+    .flatMap(([key, value]) => (value === null ? [] : [[key, value] as const]));
+  assert.deepEqual(jobChanges({ version: 1, entries }, jobs), [
+    'job cron is lost: the backup lacks it',
+    'job web loses its changes since the backup',
+  ]);
+  assert.match(jobChanges({ version: 1, entries: [['head', Buffer.from('?')]] }, jobs).join(), /unreadable/);
+
+  restore();
+  on.advance(SETTLE_MS);
+  assert.deepEqual(
+    [on.job().message, on.job('same').message],
+    ['a restore has returned it to the version of the backup', ''],
+  );
 });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { readAcls } from '../../../src/authorizer/acls.js';
 import { createAuthorizer } from '../../../src/authorizer/authorizer.js';
+import { taskTextOf } from '../../../src/clients/cli/lookup/job-tasks.js';
 import { clientAt } from '../../../src/clients/cli/master-client.js';
 import type { MasterOptions } from '../../../src/daemon/start-master.js';
 import type { Realm } from '../../../src/platform/http/access.js';
@@ -91,13 +92,15 @@ test('after a restart, jobs of a principal without password or permissions say w
   const stored = { openRegistrar: () => Promise.resolve(registrar) };
   const first = await serve(t, {}, stored);
   for (const name of ['ann', 'bob']) assert.match(await first.ask(name, '/jobs', { ...JOB, name }), /^200/);
-  const { job, ask } = await serve(t, { register_frameworks: only('bob', 'roles') }, stored, ['bob', 'ops']);
+  const { port, job, ask } = await serve(t, { register_frameworks: only('bob', 'roles') }, stored, ['bob', 'ops']);
   assert.match((await job('ann')).message, /ann is no longer in the master's --credentials/);
   assert.match((await job('bob')).message, /bob is not authorized to use the role \*/);
   assert.match(
     await ask('ops', '/jobs/ann/restart', {}),
     /^409 .*could not start again: ann is no longer .*take it over/,
   );
+  const asOperator = clientAt(`127.0.0.1:${port}`, { principal: 'ops', secret: 'secret' }, 600_000);
+  await assert.rejects(asOperator('/jobs/ann/restart', {}), { code: 'FORBIDDEN' });
   await waitFor('a framework without roles', async () => /"principal":"bob"/.test(await ask('ops', '/frameworks')));
 });
 
@@ -171,4 +174,25 @@ test('only a rule of manage_jobs permits a takeover, and only in its roles', asy
   assert.match(await ask('bob', '/jobs/web', { ...web, role: 'ads' }), /^409/);
   assert.match(await ask('bob', '/jobs/ads', ads), /^200/);
   assert.deepEqual([(await job('ads')).principal, (await job('web')).principal], ['bob', 'ann']);
+});
+
+test('after a takeover, commands find the running task by the name of its job', async (t) => {
+  const { port, ask, job } = await serve(t, { operators: ['ops'], permissive: true });
+  const agent = await TestAgent.join(t, port);
+  const service = { ...JOB, restart: 'always' };
+  await ask('ann', '/jobs', service);
+  const { task, frameworkInfo } = await agent.next('RUN_TASK');
+  agent.update(frameworkInfo.id!, task.taskId, 'TASK_RUNNING');
+  await waitFor('the instance', async () => (await job('web')).running === 1);
+
+  assert.match(await ask('ops', '/jobs/web', service), /^200/);
+  const request = clientAt(`127.0.0.1:${port}`, { principal: 'ops', secret: 'secret' }, 600_000);
+  assert.equal(await taskTextOf(request, 'web'), task.taskId);
+  assert.equal((await job('web')).instances[0]!.framework_id, frameworkInfo.id);
+});
+
+test('the refusal of a name that another team uses says so', async (t) => {
+  const { ask } = await serve(t, { teardown_frameworks: only('bob', 'framework_principals') });
+  await ask('ann', '/jobs', JOB);
+  assert.match(await ask('bob', '/jobs', JOB), /^403 .*belongs to another principal.*use a different name$/);
 });

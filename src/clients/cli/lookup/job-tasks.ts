@@ -1,7 +1,7 @@
 /** Finds a job of the master from what a user typed, and the tasks of its instances. */
 import { randomBytes } from 'node:crypto';
 import { invalid, MeteError } from '../../../base/errors.js';
-import { hasEnded, instanceTasks } from '../../columns/jobs.js';
+import { frameworksOfJob, hasEnded, instanceTasks, tasksSince } from '../../columns/jobs.js';
 import type { JobSummary, JobView } from '../../../protocol/job-responses.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
@@ -98,10 +98,9 @@ export async function jobInsteadOfTask(request: MasterClient, text: string, isTa
 }
 
 /** The tasks of a job that the master knows and has launched since a time in seconds; the oldest first. */
-export async function tasksOfJob(request: MasterClient, job: JobView, since = job.created): Promise<TaskJson[]> {
-  if (job.framework_id === null) return [];
-  const found = await listTasks(request, { search: `${job.name}.`, framework_id: job.framework_id });
-  return instanceTasks(job, found, since);
+export async function tasksOfJob(request: MasterClient, job: JobView, since = tasksSince(job)): Promise<TaskJson[]> {
+  const lists = frameworksOfJob(job).map((id) => listTasks(request, { search: `${job.name}.`, framework_id: id }));
+  return instanceTasks(job, (await Promise.all(lists)).flat(), since);
 }
 
 /** Whether a job is one command that runs once, so that its task stands for it. */

@@ -24,6 +24,7 @@ import { referencesOf } from '../../../jobs/shell/store/references.js';
 import type { ObjectBackend } from '../../../platform/storage/objects/object-backend.js';
 import { defaultStoreIn, openObjects } from '../../../platform/storage/objects/open-objects.js';
 import { backupOf, dropEvictions, readBackup, refuseExisting, writeBackup } from './backup.js';
+import { jobChanges } from './restored-jobs.js';
 import { requireIntact, storeOfBackup, visitFiles } from './stored-files.js';
 import { type ShowFlags, withTlsFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
@@ -242,6 +243,7 @@ async function restore(file: string, flags: Flags, { out, err, environment }: Co
   const backend = await location.open();
   try {
     const image = before ? await location.inTime(backend, backend.load()) : null;
+    const changes = image === null ? [] : jobChanges(image, registry.jobs.jobs);
     registry.jobs.restore = { atMs: Date.now() };
     const form = new RegistryForm(registry);
     const writes = form.writesOfAll();
@@ -250,6 +252,7 @@ async function restore(file: string, flags: Flags, { out, err, environment }: Co
     const version = await location.inTime(backend, backend.commit(image?.version ?? 0, [...removed, ...writes]));
     await backend.close();
     out(`${location.name}: version ${version}, ${counted(registry.agents.size, 'agent')}`);
+    for (const line of changes) out(line);
   } catch (error) {
     // Closing may hang after a timeout, so do not wait for it.
     backend.close().catch(() => undefined);

@@ -3,6 +3,7 @@ import { nextBackoffMs } from '../../../base/backoff.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { exitCodeOfTask } from '../../../framework/task/shell/exit-code.js';
 import { accessOf, type ClientFlags, clientOf } from '../client-flags.js';
+import { tasksSince } from '../../columns/jobs.js';
 import { type CommandContext, ExitCode } from '../context.js';
 import { taskAgain } from '../lookup/list-objects.js';
 import { jobInsteadOfTask, tasksRefusal } from '../lookup/job-tasks.js';
@@ -164,7 +165,7 @@ export async function printLogs(texts: readonly string[], given: LogFlags, conte
   const open: FollowedJob['open'] = ({ name }) => sourceOf(name);
   const arrayOutput = keepsOrder ? 'ordered' : 'lines';
   const common = { request, access, streams, start: startOf(flags), open, arrayOutput } as const;
-  const followed = jobs.map((job) => followJob({ ...common, job, since: job.created }, context));
+  const followed = jobs.map((job) => followJob({ ...common, job, since: tasksSince(job) }, context));
   const codes = await Promise.all([...tasks.map(print), ...followed]);
   const code = codes.find((one) => one !== ExitCode.OK) ?? ExitCode.OK;
   if (code !== ExitCode.OK && last === '' && tasks.length === 0 && flags.stderr !== true) {

@@ -15,7 +15,7 @@ import type { TaskJson } from '../../../protocol/master-responses.js';
 import { viewExit } from '../../../protocol/messages/command-exit.js';
 import { rangeTaskOf } from '../../../protocol/messages/ranges.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
-import { hasEnded, indexOf, instanceTasks, latestTasks } from '../../columns/jobs.js';
+import { frameworkOfInstance, hasEnded, indexOf, instanceTasks, latestTasks, tasksSince } from '../../columns/jobs.js';
 import type { CommandContext } from '../context.js';
 import { jobOfText, noTaskError, tasksOfJob, tasksRefusal } from '../lookup/job-tasks.js';
 import { listObjects } from '../lookup/list-objects.js';
@@ -99,7 +99,9 @@ async function instancesOf(request: MasterClient, { name, count }: JobView): Pro
 }
 
 /** The task that an instance names, if any. */
-export function taskOfInstance({ name, framework_id }: JobView, instance: InstanceView): TaskJson[] {
+export function taskOfInstance(job: JobView, instance: InstanceView): TaskJson[] {
+  const { name } = job;
+  const framework_id = frameworkOfInstance(job, instance);
   const { index, state, task_id: id, agent_id, message } = instance;
   const taskState = TASK_STATES[state];
   if (taskState === undefined || id === null || agent_id === null || framework_id === null) return [];
@@ -113,7 +115,7 @@ export function taskOfInstance({ name, framework_id }: JobView, instance: Instan
 export async function instanceRuns(lookup: Lookup, name: string, job: JobView | null): Promise<TaskJson[]> {
   const { request, isPrevious = false, maxIndices } = lookup;
   // The previous run may be that of an earlier job with this name.
-  const since = job === null || isPrevious ? 0 : job.created;
+  const since = job === null || isPrevious ? 0 : tasksSince(job);
   const indices = Math.min(maxIndices, job?.count || Infinity);
   const lastIndex = parseIndices(job?.spec.indices ?? '')?.[indices - 1] ?? indices - 1;
   const select = (tasks: readonly TaskJson[]): TaskJson[] => {

@@ -5,6 +5,7 @@ import { parseIndices } from '../../../base/index-set.js';
 import type { InstanceView } from '../../../protocol/job-responses.js';
 import { resourceText } from '../../columns/column.js';
 import { demandText } from '../../columns/frameworks.js';
+import { frameworkOfInstance } from '../../columns/jobs.js';
 import type { ExplanationJson, PlanJson } from '../../../protocol/master-responses.js';
 import { clientOf, type ShowFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
@@ -79,9 +80,15 @@ function printExplanation(explanation: ExplanationJson, { terminal }: CommandCon
 }
 
 /** Null if the master does not know the task. */
-async function explainTask(request: MasterClient, job: JobView, task: string): Promise<ExplanationJson | null> {
-  if (job.framework_id === null) return null;
-  const query = new URLSearchParams({ framework: job.framework_id, task });
+async function explainTask(
+  request: MasterClient,
+  job: JobView,
+  instance: InstanceView,
+): Promise<ExplanationJson | null> {
+  const framework = frameworkOfInstance(job, instance);
+  if (framework === null || instance.task_id === null) return null;
+
+  const query = new URLSearchParams({ framework, task: instance.task_id });
   return (await unlessNotFound(request(`/why?${query.toString()}`))) as ExplanationJson | null;
 }
 
@@ -89,9 +96,9 @@ async function explainTask(request: MasterClient, job: JobView, task: string): P
 async function noticesOf(request: MasterClient, name: string): Promise<string[]> {
   const job = await readJob(request, name, MAX_INSTANCES);
   const notices: string[] = [];
-  for (const { task_id: task, state } of job.instances) {
-    if (task === null || (state !== 'RUNNING' && state !== 'STOPPING')) continue;
-    const found = await explainTask(request, job, task).catch(() => null);
+  for (const instance of job.instances) {
+    if (instance.state !== 'RUNNING' && instance.state !== 'STOPPING') continue;
+    const found = await explainTask(request, job, instance).catch(() => null);
     if (found?.reasons.some(({ reason }) => reason === 'preemption') === true) notices.push(found.summary);
   }
   return notices;
@@ -152,7 +159,7 @@ async function jobIndexOf(request: MasterClient, text: string): Promise<JobIndex
 /** Explains an instance by its state, which is newer than its tasks. Null: it waits for what its job waits for. */
 async function explainInstance(request: MasterClient, { job, instance }: JobIndex): Promise<ExplanationJson | null> {
   if (instance === undefined || instance.state === 'WAITING') return null;
-  const { index, state, message, task_id: task, retry } = instance;
+  const { index, state, message, retry } = instance;
   const name = `Instance ${job.name}.${index}`;
   const explanation = (reason: string, text: string): ExplanationJson => {
     const summary = `${name} ${text}${message === '' ? '' : `: ${message.replace(/\.$/, '')}`}.`;
@@ -160,7 +167,7 @@ async function explainInstance(request: MasterClient, { job, instance }: JobInde
     return { summary, reasons: [{ reason, text }, ...held], agents: [] };
   };
   if (retry !== null) return explanation('backoff', backoffText(retry));
-  const ofTask = task === null || state === 'CANCELLED' ? null : await explainTask(request, job, task);
+  const ofTask = state === 'CANCELLED' ? null : await explainTask(request, job, instance);
   return ofTask ?? explanation('demand-met', `does not wait for resources; it is ${state}`);
 }
 

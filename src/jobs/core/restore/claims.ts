@@ -35,6 +35,8 @@ import { type Findings, type FoundTask, foundTasks, type FoundVolume, foundVolum
 /** The revision of an instance that runs another description than its job has. An update replaces it. */
 const OTHER_REVISION = 0;
 
+const RETURNED = 'a restore has returned it to the version of the backup';
+
 const NAMED_IDS = 3;
 
 function mayClaim(state: ControllerState, { principal, role }: FoundTask | FoundVolume): boolean {
@@ -105,6 +107,9 @@ function claimTasks(state: ControllerState, findings: Findings, job: Job, effect
     if (verdict !== 'adopt') continue;
 
     const isCurrent = !isService(spec) || runsSpec(job, found) === true;
+    const isReturned = !isCurrent && job.stored.changedMs <= findings.restoredMs;
+    if (isReturned) amend(state, job, { message: RETURNED, changeFailed: undefined });
+
     markStarted(state, job);
     adoptTask(state, job, found, isCurrent ? revision : OTHER_REVISION, effects);
     if (principal !== state.principal) hosts[task.id] = principal ?? '';

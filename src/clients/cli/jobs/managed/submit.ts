@@ -18,6 +18,7 @@ import { jobCalled } from '../../lookup/job-tasks.js';
 import { clientFor, type MasterClient } from '../../master-client.js';
 import { reachMaster } from '../../reach-master.js';
 import { withShortIds } from '../../short-ids.js';
+import { printableCell } from '../../table.js';
 import type { AgentAccess } from '../../tasks/agent-files.js';
 import { type ArrayOutput, followJob, printedOutput } from '../../tasks/job-output.js';
 import { flagOfField } from '../command-flags.js';
@@ -132,8 +133,12 @@ async function createOrUpdate(request: MasterClient, spec: JobSpec, { err }: Com
   const isSameKind = restart === 'always' ? former?.service : typeof former?.schedule === 'string';
   if (former === null || isSameKind !== true) return (await request('/jobs', spec)) as JobSummary;
   const job = (await request(`/jobs/${name}?version=${former.version}`, spec)) as JobSummary;
+
+  const isTakenOver = job.principal !== former.principal;
+  if (isTakenOver) err(`mete: you have taken over ${name} from ${printableCell(former.principal ?? 'another client')}`);
   if (job.version !== former.version) err(`mete: ${name} is now at version ${job.version}`);
-  else err(`mete: ${name} is unchanged${job.service ? `; mete restart ${name} replaces its instances` : ''}`);
+  else if (!isTakenOver)
+    err(`mete: ${name} is unchanged${job.service ? `; mete restart ${name} replaces its instances` : ''}`);
   return job;
 }
 
