@@ -1,6 +1,5 @@
 /** Home page: summary of the cluster, and its tasks. */
 import type { JSX } from 'preact';
-import { counted } from '../../base/counted.js';
 import type { TaskState } from '../../protocol/messages/task.js';
 import { RecentCharts } from './charts.jsx';
 import { usePageContext } from './context.js';
@@ -63,7 +62,7 @@ export function Home(): JSX.Element {
       />
       {full === 0 ? null : (
         <p class="notice" role="status">
-          The disk is nearly full on <a href={link(['agents'])}>{counted(full, 'agent')}</a>. No new work starts there.
+          Agents that get no new work because their disk is nearly full: <a href={link(['agents'])}>{count(full)}</a>
         </p>
       )}
       <div class="glance">
