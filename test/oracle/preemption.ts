@@ -20,7 +20,7 @@ export function preempt(running, waiting, nowMs) {
   const lossOf = (tasks) => sum(tasks, ({ cpus, startMs }) => cpus * (nowMs - startMs));
   const byPrice = (a, b) => classOf(a) - classOf(b) || lossOf(a) - lossOf(b);
 
-  const free = new Map(running.map(({ agent }) => [agent, 0]));
+  const free = new Map<string, number>(running.map(({ agent }) => [agent, 0]));
   const victims = new Set();
 
   const cheapestRoom = ({ cpus, priority }) => {

@@ -31,7 +31,7 @@ export class CounterWatch {
     for (const { name, read } of metrics.filter(({ type }) => type === 'counter')) {
       const found = read(source as never);
       for (const [value, ...labels] of typeof found === 'number' ? [[found]] : found)
-        now.set(`${name}{${labels.join()}}`, value!);
+        now.set(`${name}{${labels.join()}}`, value);
     }
     this.known.set(source.state, now);
 

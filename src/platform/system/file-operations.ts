@@ -12,7 +12,32 @@ export interface FileFacts extends Pick<FileSystem.Stats, 'size' | 'mtimeMs' | '
 }
 
 /** Each operation closes what it opens, since its caller may have given up by then. New files are private. */
-export function fileOperations(fs: typeof FileSystem) {
+export interface FileOperations {
+  readonly stat: (path: string) => FileFacts;
+  readonly space: (path: string) => { totalBytes: number; freeBytes: number };
+  readonly list: (path: string) => string[];
+  /** Returns if the disk of a path responds. NFS may answer `stat` from its cache, but asks its server to open. */
+  readonly probe: (path: string) => void;
+  readonly read: (path: string) => Uint8Array;
+  /** The result is shorter than `length` only at the end of the file. */
+  readonly readPart: (path: string, at: number, length: number) => Uint8Array;
+  /** At offset 0 it creates or replaces the file. After a failure, the same call overwrites what was written. */
+  readonly write: (path: string, at: number, bytes: Uint8Array) => void;
+  readonly writeAndFlush: (path: string, at: number, bytes: Uint8Array) => void;
+  /** Makes new names durable. Windows cannot flush directories. */
+  readonly flushDirectory: (path: string) => void;
+  /** With its parents. Returns the first one that it has created. */
+  readonly makeDirectory: (path: string) => string | undefined;
+  readonly rename: (from: string, to: string) => void;
+  readonly remove: (path: string, recursive?: boolean) => void;
+  /** Returns the number of bytes that an open file has taken. */
+  readonly append: (file: number, bytes: Uint8Array) => number;
+  /** Replaces a file that is open for appending, if its path now leads to another file or to none. */
+  readonly reopen: (file: number, path: string) => number;
+  readonly close: (file: number) => void;
+}
+
+export function fileOperations(fs: typeof FileSystem): FileOperations {
   const files = {
     use<T>(path: string, flags: string | number, work: (file: number) => T): T {
       const file = fs.openSync(path, flags, 0o600);
@@ -29,31 +54,29 @@ export function fileOperations(fs: typeof FileSystem) {
   };
 
   return {
-    stat(path: string): FileFacts {
+    stat(path) {
       const stats = fs.statSync(path);
       const { size, mtimeMs, ino, mode, uid, gid } = stats;
       return { size, mtimeMs, ino, mode, uid, gid, isFile: stats.isFile(), isDirectory: stats.isDirectory() };
     },
-    space(path: string): { totalBytes: number; freeBytes: number } {
+    space(path) {
       const { blocks, bavail, bsize } = fs.statfsSync(path);
       return { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
     },
-    list(path: string): string[] {
+    list(path) {
       return fs.readdirSync(path);
     },
-    /** Returns if the disk of a path responds. NFS may answer `stat` from its cache, but asks its server to open. */
-    probe(path: string): void {
+    probe(path) {
       try {
         if (fs.statSync(path).isFile()) files.use(path, 'r', (file) => fs.readSync(file, new Uint8Array(1)));
       } catch {
         // An error is a response, too.
       }
     },
-    read(path: string): Uint8Array {
+    read(path) {
       return fs.readFileSync(path);
     },
-    /** The result is shorter than `length` only at the end of the file. */
-    readPart(path: string, at: number, length: number): Uint8Array {
+    readPart(path, at, length) {
       return files.use(path, 'r', (file) => {
         const bytes = Buffer.allocUnsafeSlow(length);
         let done = 0;
@@ -65,36 +88,31 @@ export function fileOperations(fs: typeof FileSystem) {
         return bytes.subarray(0, done);
       });
     },
-    /** At offset 0 it creates or replaces the file. After a failure, the same call overwrites what was written. */
-    write(path: string, at: number, bytes: Uint8Array): void {
+    write(path, at, bytes) {
       files.use(path, at === 0 ? 'w' : 'r+', (file) => files.writeAll(file, bytes, at));
     },
-    writeAndFlush(path: string, at: number, bytes: Uint8Array): void {
+    writeAndFlush(path, at, bytes) {
       files.use(path, at === 0 ? 'w' : 'r+', (file) => {
         files.writeAll(file, bytes, at);
         fs.fdatasyncSync(file);
       });
     },
-    /** Makes new names durable. Windows cannot flush directories. */
-    flushDirectory(path: string): void {
+    flushDirectory(path) {
       if (process.platform !== 'win32') files.use(path, 'r', fs.fsyncSync);
     },
-    /** With its parents. Returns the first one that it has created. */
-    makeDirectory(path: string): string | undefined {
+    makeDirectory(path) {
       return fs.mkdirSync(path, { recursive: true, mode: 0o700 });
     },
-    rename(from: string, to: string): void {
+    rename(from, to) {
       fs.renameSync(from, to);
     },
-    remove(path: string, recursive = false): void {
+    remove(path, recursive = false) {
       fs.rmSync(path, { force: true, recursive });
     },
-    /** Returns the number of bytes that an open file has taken. */
-    append(file: number, bytes: Uint8Array): number {
+    append(file, bytes) {
       return fs.writeSync(file, bytes);
     },
-    /** Replaces a file that is open for appending, if its path now leads to another file or to none. */
-    reopen(file: number, path: string): number {
+    reopen(file, path) {
       const found = fs.statSync(path, { throwIfNoEntry: false });
       const own = fs.fstatSync(file);
       if (found?.ino === own.ino && found.dev === own.dev) return file;
@@ -103,13 +121,11 @@ export function fileOperations(fs: typeof FileSystem) {
       fs.closeSync(file);
       return next;
     },
-    close(file: number): void {
+    close(file) {
       fs.closeSync(file);
     },
   };
 }
-
-export type FileOperations = ReturnType<typeof fileOperations>;
 
 /** Calls are numbered from 1. */
 export type FileRequest = readonly [number: bigint, name: keyof FileOperations, args: readonly unknown[]];

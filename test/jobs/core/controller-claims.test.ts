@@ -127,7 +127,7 @@ for (const [what, more, count] of [
   ['any port', { count: 10 }, 9],
   ['any port and a higher priority', { count: 9, priority: 1 }, 9],
   ['the same fixed port', { hostPorts: { http: 31000 } }, 0],
-]) {
+] as const) {
   test(`a job with ${what} leaves a restarting service its fixed port`, () => {
     const on = clusterOf(1);
     submit(on, 'db', 1, { restart: 'always', ports: ['db'], hostPorts: { db: 31000 }, labels: ends('fail', 100) });

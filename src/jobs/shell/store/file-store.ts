@@ -255,7 +255,7 @@ export class FileStore {
     if (this.referenced.get(key) === undefined && !this.options.references().some(isSame)) return null;
 
     this.referenced.set(key, true);
-    return await this.locate(space, digest);
+    return this.locate(space, digest);
   }
 
   private inventory(): Promise<Inventory> {
