@@ -43,18 +43,21 @@ double millisecondsOf(timespec time) {
 }
 
 int stampFiles(const Call& call) {
+  constexpr size_t STAMP_LENGTH = 5;
   const int root = descriptorAt(call, 0);
   const Buffer<double> stamps = call.doubles(2);
   double* stamp = stamps.data;
 
-  for (const char* path : pathsAt(call, 1, stamps.length / 2)) {
+  for (const char* path : pathsAt(call, 1, stamps.length / STAMP_LENGTH)) {
     struct stat found {};
     if (fstatat(root, path, &found, AT_SYMLINK_NOFOLLOW) == 0) {
       stamp[0] = static_cast<double>(found.st_ino);
-      stamp[1] = millisecondsOf(found.st_ctim) + millisecondsOf(found.st_mtim) + static_cast<double>(found.st_size) +
-                 found.st_mode;
+      stamp[1] = millisecondsOf(found.st_ctim);
+      stamp[2] = millisecondsOf(found.st_mtim);
+      stamp[3] = static_cast<double>(found.st_size);
+      stamp[4] = found.st_mode;
     }
-    stamp += 2;
+    stamp += STAMP_LENGTH;
   }
   return 0;
 }

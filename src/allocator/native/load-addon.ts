@@ -13,7 +13,7 @@ import { findPackageFolder } from '../../base/package-folder.js';
 
 /** For src/containers/folders, on Linux. Each of `paths` ends with NUL; relative ones begin at the open folder `root`. */
 export interface FileCalls {
-  /** Writes two numbers for each path that exists: its inode, and the sum of its times, size and mode. Returns 0. */
+  /** Writes five numbers for each path that exists: its inode, ctime, mtime, size and mode. Returns 0. */
   readonly stampFiles: (root: number, paths: Uint8Array, stamps: Float64Array) => number;
   /** Swaps two paths atomically; returns 0 or an errno value. */
   readonly exchangeFiles: (paths: Uint8Array) => number;

@@ -15,6 +15,8 @@ import { inFolder, pauseIfDue } from './user-trees.js';
 const TICK_MS = 20;
 /** A watch keeps replaced inodes in the kernel's memory, so it is renewed after so many. */
 const MAX_REPLACED = 10_000;
+/** The stamp of an entry has the number of its inode, its ctime, mtime, size and mode. */
+export const STAMP_LENGTH = 5;
 
 const events = new Float64Array(256);
 
@@ -26,7 +28,6 @@ interface Watch {
 }
 
 export class TreeChanges {
-  /** For each entry, the number of its inode, and the sum of its times, size and mode. */
   private readonly stamps: Float64Array;
   private readonly changed = new Set<string>();
   private watch: Watch | null = null;
@@ -37,11 +38,11 @@ export class TreeChanges {
     private readonly layout: TreeLayout,
     private readonly calls: Partial<FileCalls>,
   ) {
-    this.stamps = new Float64Array(2 * layout.names.length);
+    this.stamps = new Float64Array(STAMP_LENGTH * layout.names.length);
   }
 
   inodeOf(name: string): number {
-    return this.stamps[2 * this.layout.indices.get(name)!]!;
+    return this.stamps[STAMP_LENGTH * this.layout.indices.get(name)!]!;
   }
 
   /** Takes a copy as unchanged. `trees` are new since the last call, and `folders` have new attributes. */
@@ -56,7 +57,7 @@ export class TreeChanges {
     await inFolder(root, '', async (opened, descriptor) => {
       for (const batch of batches) {
         await pauseIfDue();
-        this.stamps.set(this.stampsOf(opened, descriptor, batch), 2 * batch.from);
+        this.stamps.set(this.stampsOf(opened, descriptor, batch), STAMP_LENGTH * batch.from);
       }
       if (watches && this.canWatch) await this.addToWatch(descriptor, batches);
 
@@ -80,7 +81,8 @@ export class TreeChanges {
         await pauseIfDue();
         const now = this.stampsOf(opened, descriptor, batch);
         for (let i = 0; i < now.length; i++) {
-          if (now[i] !== this.stamps[2 * batch.from + i]) this.changed.add(this.layout.names[batch.from + (i >> 1)]!);
+          if (now[i] === this.stamps[STAMP_LENGTH * batch.from + i]) continue;
+          this.changed.add(this.layout.names[batch.from + Math.floor(i / STAMP_LENGTH)]!);
         }
       }
     });
@@ -94,12 +96,13 @@ export class TreeChanges {
   }
 
   private stampsOf(root: string, descriptor: number, { from, to, paths }: Batch): Float64Array {
-    const stamps = new Float64Array(2 * (to - from)).fill(NaN);
+    const stamps = new Float64Array(STAMP_LENGTH * (to - from)).fill(NaN);
     if (this.calls.stampFiles?.(descriptor, paths, stamps) === 0) return stamps;
 
     for (const [i, name] of this.layout.names.slice(from, to).entries()) {
       const found = orElse(() => lstatSync(pathOf(`${root}/.${name}`)), null);
-      if (found !== null) stamps.set([found.ino, found.ctimeMs + found.mtimeMs + found.size + found.mode], 2 * i);
+      if (found === null) continue;
+      stamps.set([found.ino, found.ctimeMs, found.mtimeMs, found.size, found.mode], STAMP_LENGTH * i);
     }
     return stamps;
   }

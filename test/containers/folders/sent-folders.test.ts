@@ -2,10 +2,13 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import * as fs from 'node:fs';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { nativeFiles } from '../../../src/containers/folders/native-files.js';
+import { STAMP_LENGTH, TreeChanges } from '../../../src/containers/folders/tree-changes.js';
+import { TreeLayout } from '../../../src/containers/folders/tree-layout.js';
 import { linkVolumes } from '../../../src/containers/sandbox/persistent-volumes.js';
 import { temporaryFolder } from '../../jobs/shell/store/stores.js';
 import { AgentFolders, describeTree, onDisk } from './agent-folders.js';
@@ -21,7 +24,7 @@ test('an ended sandbox stores only its changes, and a watched copy is not scanne
   const calls: typeof native = {
     ...native,
     stampFiles: (root, paths, stamps) => {
-      stamped += stamps.length / 2;
+      stamped += stamps.length / STAMP_LENGTH;
       return native.stampFiles?.(root, paths, stamps) ?? -1;
     },
     readWatch: (watch, keys) => {
@@ -139,6 +142,27 @@ test('a folder that is later made in the place of a sent link shows nothing of i
 
   assert.deepEqual(await agent.filesOf(sandbox).list('/x/to'), []);
   await assert.rejects(agent.filesOf(sandbox).read('/x/to/c', 0), { status: 404 });
+});
+
+test('a scan finds a chmod that lowers the mode by as much as it raises the ctime', async (t) => {
+  const root = temporaryFolder(t);
+  fs.writeFileSync(join(root, 'a'), '');
+  const changes = new TreeChanges(await TreeLayout.read(root, []), {});
+
+  const { lstatSync } = fs;
+  const mocked = t.mock.method(fs, 'lstatSync', (path: string) => {
+    const found = lstatSync(path);
+    return Object.assign(found, { ctimeMs: 1e6 - found.mode });
+  });
+  syncBuiltinESMExports();
+  try {
+    await changes.reset(root, [''], [], false);
+    fs.chmodSync(join(root, 'a'), 0o400);
+    assert.deepEqual([...(await changes.find(root))], ['/a']);
+  } finally {
+    mocked.mock.restore();
+    syncBuiltinESMExports();
+  }
 });
 
 test('a daemon of an ended task cannot write to the next one', { skip: process.platform !== 'linux' }, async (t) => {
