@@ -62,7 +62,11 @@ test('all files of src, bench, scripts and test are used', () => {
   programs.push('test/daemon/settings/write-page.ts', 'test/agent/shell/v1/executor-script.mjs');
   programs.push('test/agent/shell/agent-child.ts', 'test/faults/suite.ts', 'test/mesos-clients/real/run.ts');
   programs.push('test/mesos-clients/mesos-framework-executor.mjs', 'test/mesos-clients/seed-executor.mjs');
-  programs.push('test/e2e/returning-executor.mjs', 'test/compat/record-release.ts');
+  programs.push(
+    'test/e2e/returning-executor.mjs',
+    'test/compat/record-release.ts',
+    'test/protocol/mesos-api/record.mjs',
+  );
   programs.push('test/faults/soak.ts', 'test/faults/gc-on-signal.mjs', 'test/weeks/run.ts');
   programs.push('test/compat/allocator-snapshot.mjs', 'test/compat/held-tasks.mjs', 'test/install/matrix.ts');
   const manifest = projectFiles(/^package\.json$/)[0]?.text ?? '{}';

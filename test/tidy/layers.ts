@@ -86,7 +86,7 @@ export const MODULES: readonly SourceModule[] = [
     'allocator/native',
     1,
     {},
-    { importedOnlyBy: ['allocator/native/create-engine.ts', 'platform/storage', 'containers/folders', 'bin'] },
+    { importedOnlyBy: ['allocator/native/create-engine.ts', 'platform/storage', 'containers', 'bin'] },
   ),
   impure('allocator/native/create-engine.ts', 2),
 

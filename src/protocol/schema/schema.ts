@@ -180,3 +180,7 @@ export function since<T extends Type.TSchema>(version: number, schema: T): T {
   const mark = { value: version, enumerable: true, configurable: true, writable: true };
   return Object.defineProperties({}, { ...Object.getOwnPropertyDescriptors(schema), since: mark }) as T;
 }
+
+/** For code outside of `protocol`, which does not import TypeBox. */
+export type Schema = Type.TSchema;
+export type ValueOf<S extends Schema> = Type.Static<S>;

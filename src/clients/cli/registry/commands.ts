@@ -19,7 +19,7 @@ import { openRegistryAt } from '../../../platform/ha/open-registry.js';
 import { readRegistry, RegistryForm, type StoredRegistry } from '../../../protocol/stored/registry-form.js';
 import { lmdbPlaces, openLmdbBackend, readLmdbRegistry } from '../../../platform/storage/lmdb-backend.js';
 import { printRoundBytes } from '../../../base/size.js';
-import { markBackup } from '../../../jobs/shell/store/backup-mark.js';
+import { markBackup } from './mark-backup.js';
 import { referencesOf } from '../../../jobs/shell/store/references.js';
 import type { ObjectBackend } from '../../../platform/storage/objects/object-backend.js';
 import { defaultStoreIn, openObjects } from '../../../platform/storage/objects/open-objects.js';

@@ -2,7 +2,7 @@
  * Large reads of the operator API as lists, independent of the encoding. The items of a list are fixed when it is
  * created; each item is described when it is serialized.
  */
-import type { Type } from 'typebox';
+import type { Schema, ValueOf } from '../../../protocol/schema/schema.js';
 import { inverseOffer, offer } from '../../../protocol/messages/offer.js';
 import { agentInfo } from '../../../protocol/messages/framework.js';
 import {
@@ -58,19 +58,19 @@ export interface ViewMessage {
   readonly lists: readonly ViewList[];
 }
 
-function asSent<D>({ settings }: MasterState, schema: Type.TSchema, described: D): D {
+function asSent<D>({ settings }: MasterState, schema: Schema, described: D): D {
   return settings.strictMesosApi ? strictMessage(schema, described) : described;
 }
 
-function listOf<T, S extends Type.TSchema>(
+function listOf<T, S extends Schema>(
   state: MasterState,
   name: string,
   items: readonly T[],
-  describeItem: (item: T) => Type.Static<S> & object,
+  describeItem: (item: T) => ValueOf<S> & object,
   schema: S,
   batch = 32,
 ): ViewList {
-  const describe = (item: T): Type.Static<S> & object => asSent(state, schema, describeItem(item));
+  const describe = (item: T): ValueOf<S> & object => asSent(state, schema, describeItem(item));
   return {
     name,
     v1Name: name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
