@@ -55,6 +55,9 @@ describe('disks', { skip: !canMount && 'it needs FUSE and a mount namespace', co
     hang(agent, shared);
     await mete('run -d --name before -- true');
     await mete('wait before');
+    // A query of an empty archive does not need the disk.
+    await mete('run -d --name archived -- true');
+    await mete('delete archived');
 
     const release = hang(master, shared);
     const body = JSON.stringify({ parts: [[`sha256:${'0'.repeat(64)}`, 1]] });
