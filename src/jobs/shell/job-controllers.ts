@@ -88,7 +88,8 @@ export interface JobControllers {
   archiveRemoved(): void;
   /**
    * An authorized call for a job of `owner`, or for a job that it will own. It is always answered, unless ended jobs
-   * are removed to make room for it: then `retry` is called, which must authorize it again.
+   * are removed to make room for it, or its room depends on other calls: then `retry` is called, which must authorize it
+   * again.
    */
   call(owner: Submitter, call: JobCall, answer: JobCallback, takenOver?: readonly FoundJob[], retry?: () => void): void;
   /** Warns the owner of a job that the files of this description have something at the path of its volume. */
@@ -226,6 +227,10 @@ class Controllers implements JobControllers {
     const bytes = bytesOfSpecs(specs);
     const excess = this.excessOf(principal, given, bytes);
     if (excess !== null) {
+      // While a job is being written, both the registry and its call count it. That alone may cause the excess.
+      const unansweredBytes = excess.isOwn ? this.waiting.bytesOf(principal) : this.waiting.bytes;
+      if (retry !== undefined && excess.bytes > 0 && excess.bytes <= unansweredBytes) return this.waiting.defer(retry);
+
       const states = [...this.controllers.values()].map(({ state }) => state);
       const owners = states.filter((state) => !excess.isOwn || state.principal === principal);
       const evicted = evictableJobs(owners, given, excess.bytes);

@@ -22,6 +22,7 @@ export class WaitingCalls {
   /** By the name in lower case, the oldest first. No list is empty. */
   private readonly names = new Map<string, readonly NameInUse[]>();
   private readonly principalBytes = new Map<string | null, number>();
+  private readonly deferred: (() => void)[] = [];
   private totalBytes = 0;
   private lastNumber = 0;
 
@@ -57,7 +58,13 @@ export class WaitingCalls {
     }
     this.count(call, -1);
     this.calls.delete(number);
+    for (const retry of this.deferred.splice(0)) retry();
     return call;
+  }
+
+  /** Calls `retry` when the next call is taken. REQUIRES: a call waits. */
+  defer(retry: () => void): void {
+    this.deferred.push(retry);
   }
 
   takeAll(): WaitingCall[] {

@@ -10,6 +10,7 @@ import { openRegistrar } from '../../../src/platform/storage/registrar.js';
 import type { JobRecordsJson } from '../../../src/protocol/job-records.js';
 import type { AppliedJob, JobView } from '../../../src/protocol/job-responses.js';
 import { master, TestAgent } from '../../master/shell/v1/fixtures.js';
+import { until } from '../../wait.js';
 
 interface Answer {
   readonly status: number;
@@ -214,6 +215,38 @@ test('jobs beyond the budget of their principal, or of all, are refused until ot
   await ask('/jobs/e/stop', {}, 'bob');
   assert.equal((await ask('/jobs/e/delete', {}, 'bob')).status, 200);
   assert.equal((await submit('f', 'bob')).status, 200);
+});
+
+test('a job that is being written counts once for the budget', async (t) => {
+  const held: (() => void)[] = [];
+  let isHolding = true;
+  const { ask } = await serving(t, {
+    jobBudget: { totalBytes: 250_000, principalBytes: 250_000 },
+    openRegistrar: async (leader, onFailure) => {
+      const timeouts = { fetchTimeoutMs: 60_000, storeTimeoutMs: 60_000 };
+      const registrar = await openRegistrar({ backend: createMemoryBackend(), leader, onFailure, ...timeouts });
+      const store = registrar.store.bind(registrar);
+      const space = registrar.space!.bind(registrar);
+
+      // The first job is confirmed only after the second one has been compared with the budget.
+      registrar.store = (operations, done) =>
+        store(operations, (...result) => {
+          if (isHolding && space().usedBytes > 100_000) held.push(() => done(...result));
+          else done(...result);
+        });
+      registrar.space = () => {
+        isHolding &&= held.length === 0;
+        for (const confirm of held.splice(0)) setImmediate(confirm);
+        return space();
+      };
+      return registrar;
+    },
+  });
+  const submit = (name) => ask('/jobs', { name, command: 'x', hold: true, env: { A: name.repeat(100_000) } });
+
+  const first = submit('a');
+  await until(() => held.length > 0);
+  assert.deepEqual([(await submit('b')).status, (await first).status], [200, 200]);
 });
 
 test('the oldest ended jobs give way to a submission beyond a budget, and a metric shows its use', async (t) => {
