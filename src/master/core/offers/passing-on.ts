@@ -39,11 +39,10 @@ export function noteTaker({ takers, nowMs }: MasterState, framework: Framework):
   if (mayTake(framework, nowMs)) takers.add(framework);
 }
 
-export function noteLaunch(state: MasterState, framework: Framework, role: string, agentId: string): void {
+export function noteLaunch(state: MasterState, framework: Framework): void {
   framework.offerUse.launchedMs = state.nowMs;
   framework.offerUse.hasDeclined = false;
   noteTaker(state, framework);
-  if (state.settings.adaptiveOffers) state.allocator.steering.noteLaunch(framework.id, role, agentId);
 }
 
 /** Call it when whole offers were declined and are recovered. */

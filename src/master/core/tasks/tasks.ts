@@ -125,7 +125,13 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
   framework.tasks.set(task.id, task);
   agent.tasks.add(task);
   framework.counters.live[state]++;
-  noteLaunch(master, framework, task.role, agent.id);
+  noteLaunch(master, framework);
+
+  // A running task of a returning agent overtakes no request. Using the allocator would also end the batch of agents.
+  if (state === 'TASK_STAGING' && master.settings.adaptiveOffers) {
+    master.allocator.steering.noteLaunch(framework.id, task.role, agent.id);
+  }
+
   if (!hasReleasedResources(state)) addSums(master.counters.used, task.resources, 1);
   return task;
 }
