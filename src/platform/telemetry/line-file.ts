@@ -52,7 +52,8 @@ export class LineFile implements LineSink {
     if (this.isWriting || this.retry !== null) return;
 
     this.flush();
-    if (!this.isSlow) this.disk.waitAtMost(FAST_MS);
+    // This wait does not count the start of the thread, which says nothing about the disk.
+    this.isSlow ||= !this.disk.waitAtMost(FAST_MS);
   }
 
   close(): void {
@@ -90,7 +91,7 @@ export class LineFile implements LineSink {
     const silence = setTimeout(() => this.report(new DiskTimeout('write')), SILENT_MS).unref();
     const done = (error: Error | null): void => {
       clearTimeout(silence);
-      this.isSlow = performance.now() - startMs > FAST_MS;
+      this.isSlow &&= performance.now() - startMs > FAST_MS;
       this.written(error);
     };
 
