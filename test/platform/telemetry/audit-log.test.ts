@@ -105,7 +105,7 @@ test('counts what exceeds the memory for entries', async (t) => {
   rmSync(path);
   writeFileSync(path, '');
   await until(
-    () => linesIn(path).length > 0,
+    () => /ENTRIES_LOST.*\n$/.test(readFileSync(path, 'utf8')),
     () => undefined,
   );
   const lines = linesIn(path);
