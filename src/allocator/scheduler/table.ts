@@ -24,7 +24,7 @@ export interface PromisedStart {
   readonly frameworkId: string;
   readonly role: string;
   readonly request: string;
-  /** It tells the request from a later one with its id. */
+  /** Distinguishes the request from a later one with the same id. */
   readonly sinceMs: number;
   readonly fromMs: number;
   readonly parts: readonly { readonly agentId: string; readonly tasks: number }[];

@@ -10,7 +10,7 @@ import { namesIn, readOrEmpty } from '../../platform/system/files.js';
 import { REMOVAL_MARK } from '../../protocol/file-store.js';
 import { removeEntry } from './user-trees.js';
 
-/** Stands for each original that was evicted. It has only the mark that tells clients so. */
+/** The placeholder for evicted originals. It contains only the eviction marker, which clients read. */
 const EVICTED = 'evicted';
 const SIZE = '.size';
 

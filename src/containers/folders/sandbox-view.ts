@@ -127,7 +127,7 @@ export class SandboxView implements FolderView {
     const name = path.slice(layer.folder.length);
     for (let outer = name; outer !== ''; outer = parentOf(outer)) if (layer.hidden.has(outer)) return null;
 
-    // After an eviction, each sent folder has the mark. A client so tells them from the task's own, which are complete.
+    // After an eviction, each sent folder has the marker. Folders that the task created are complete, and lack it.
     const mark = join(layer.original, REMOVAL_MARK);
     return basename(name) === REMOVAL_MARK && existsSync(mark) ? mark : layer.original + name;
   }

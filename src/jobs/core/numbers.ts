@@ -23,7 +23,7 @@ export function takeNumbers(state: { readonly numbering: Numbering; usedNumber: 
   return first;
 }
 
-/** Whether a job may be named after its number. Nobody submits such a job again under the same name. */
+/** Whether a job may be named after its number. A resubmission of such a job gets another name. */
 export function isNumberName(name: string): boolean {
   return /^\d{1,15}$/.test(name);
 }

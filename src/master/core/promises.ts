@@ -13,7 +13,7 @@ const MAX_CHARACTERS = 500_000;
 
 export const NO_PROMISES = JSON.stringify([]);
 
-/** A new leader counts on a promised agent for as long as any leader counts on one that does not answer its pings. */
+/** A new leader waits for a promised agent until the ping timeout that would mark a registered one unreachable. */
 export function recoverPromises({ allocator, settings, promises }: MasterState, stored: StoredPromises): void {
   const { agentPingTimeoutMs, maxAgentPingTimeouts, agentReregisterTimeoutMs } = settings;
   allocator.queue.recoverPromises(

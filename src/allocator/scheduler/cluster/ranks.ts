@@ -16,7 +16,7 @@ const WEIGHTS: ReadonlyMap<string, number> = new Map([
 /** Fractions are added as whole numbers of this many parts, so that their sum does not depend on their order. */
 const PARTS = 2 ** 40;
 
-/** The id comes last, because it tells when the agent first registered. */
+/** The id is the last tie-breaker, because it depends on the order of registration. */
 export function sortKeyOf({ hostname, total, attributes, id }: AgentRecord): string {
   return [naturalKey(hostname), total.toString(), JSON.stringify(attributes), naturalKey(id)].join(' ');
 }

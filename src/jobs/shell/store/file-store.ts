@@ -148,7 +148,7 @@ export class FileStore {
 
   /**
    * The space that has a content completely: `space` if that does; null if none does. The versions of a job stay in the
-   * spaces of those who have sent them, whoever takes the job over. REQUIRES: a job has the digest, or it is confirmed.
+   * spaces of their uploaders, also after a takeover. REQUIRES: a job has the digest, or it is confirmed.
    */
   async locate(space: string, digest: string): Promise<string | null> {
     const inventory = await this.inventory();

@@ -10,7 +10,7 @@ import type { PreemptionState } from './model.js';
 import { checkIntervalMs } from './settings.js';
 import { runStage } from './stage.js';
 
-/** A stage that was cut while it found victims goes on after this pause. */
+/** A stage that stopped early while it was still finding victims resumes after this delay. */
 const CONTINUE_MS = 100;
 
 /** An allocation in which freed room goes to its claimants, and offers remember the priority of their request. */
