@@ -1,20 +1,20 @@
 /**
- * The registry storage of a simulated cluster, shared by all masters. It keeps versions with checksums and uses
+ * The registry storage of a simulated cluster, shared by all masters. It keeps versions with their lengths and uses
  * compare-and-swap: a write succeeds only if it is based on the latest version. A write interrupted by a crash is lost,
- * complete or torn; a torn one is detected by its checksum, and the previous version applies.
+ * complete or torn; a torn one is detected by its length, and the previous version applies.
  */
-import { nameSalt } from '../../base/mix32.js';
 import { applyToRegistry, type Registry, type RegistryOperation } from '../../protocol/stored/registry.js';
 import { type RegistrySnapshot, restoreRegistry, snapshotRegistry } from '../../protocol/stored/registry-snapshot.js';
 
 interface Version {
   readonly number: number;
   readonly text: string;
-  readonly checksum: number;
+  /** Of the whole text. */
+  readonly length: number;
 }
 
-function isIntact({ text, checksum }: Version): boolean {
-  return nameSalt(text) === checksum;
+function isIntact({ text, length }: Version): boolean {
+  return text.length === length;
 }
 
 /** Outcome of a write whose master exits before it is done. */
@@ -39,7 +39,7 @@ export class RegistryDisk {
   }
 
   private whole(): Version | undefined {
-    return this.versions.findLast((version) => version.number === this.seen?.number || isIntact(version));
+    return this.versions.findLast(isIntact);
   }
 
   /** The latest intact version as a registry, for reading. */
@@ -56,7 +56,7 @@ export class RegistryDisk {
     const kept = fate === 'torn' ? text.slice(0, text.length >> 1) : text;
     const number = expected + 1;
     const before = this.whole();
-    this.versions = [...(before === undefined ? [] : [before]), { number, text: kept, checksum: nameSalt(text) }];
+    this.versions = [...(before === undefined ? [] : [before]), { number, text: kept, length: text.length }];
     return number;
   }
 }
