@@ -12,7 +12,8 @@ import { completeGangs, expireGathering, makeGangsDue, returnPieces, startGangs 
 import { takeGrants } from './offers/grants.js';
 import { makeInverseOffers } from './offers/inverse-offers.js';
 import { OfferColumns } from './offers/offer-rows.js';
-import type { Allocation } from './model.js';
+import type { Allocation, Used } from './model.js';
+import { addOpenOffers } from './scheduler/pass/open-offers.js';
 import { type PassResult, runPass } from './scheduler/pass/pass.js';
 import type { Moment } from './scheduler/pass/round.js';
 import { sendRanks } from './demand/priorities.js';
@@ -172,6 +173,7 @@ function cycle(state: AllocatorState, candidates: AgentSet | null, due: Due, off
   takeGrants(state, grants, offers);
   offers.addAll(completeGangs(state));
   const offered = grants < state.settings.offersPerRun ? null : offers.agentIds.slice(firstRow, offers.count);
+  if (scheduler.openOffers !== null) addOpenOffers(state, offersFrom(offers, firstRow));
   if (passEnd === 'deferred') offerPlanned(state, offers, 'after cycle');
   if (state.inMaintenance.size > 0) {
     offers.inverseOffers = offers.inverseOffers.concat(makeInverseOffers(state, candidates, due.dueMs, due.generation));
@@ -182,6 +184,12 @@ function cycle(state: AllocatorState, candidates: AgentSet | null, due: Due, off
   else leaveRest(state, candidates === null, offered);
   if (state.gangs.queue.size > 0 || state.needsAnotherRun) returnPieces(state);
   if (startedMs !== undefined) noteTimes(state, startedMs, stopwatch!());
+}
+
+function* offersFrom(offers: OfferColumns, firstRow: number): Generator<Used> {
+  for (let row = firstRow; row < offers.count; row++) {
+    yield { frameworkId: offers.frameworkId(row), role: offers.role(row), resources: offers.resources(row) };
+  }
 }
 
 /** A run that ended early leaves its candidates without an offer to the next one. */
@@ -196,6 +204,7 @@ function leaveRest(state: AllocatorState, hadAllAgents: boolean, offered: readon
 function offerPlanned(state: AllocatorState, offers: OfferColumns, moment: Moment): PassResult['end'] {
   const pass = runPass(state, moment);
   offers.addAll(pass.offers);
+  state.scheduler.unfit = pass.unfit;
   if (pass.end === 'cut') state.needsAnotherRun = true;
   return pass.end;
 }

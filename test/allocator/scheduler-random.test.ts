@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
 import { createRandom } from '../../src/base/random.js';
 import { Resources } from '../../src/resources/resources.js';
-import { ReferenceScheduler } from '../oracle/scheduler.js';
+import { FRAMEWORK, ReferenceScheduler } from '../oracle/scheduler.js';
 import { ENGINES } from './engines.js';
 import { quantities, quota } from './fixtures.js';
 
@@ -15,6 +15,7 @@ const FIRST_SEED = Number(process.env['METE_SEED'] ?? 1);
 const RUNS = Number(process.env['METE_RUNS'] ?? 40);
 const STEPS = 60;
 const ROLES = ['a', 'b'];
+const KINDS = ['cpus', 'mem', 'gpus'];
 const MARGIN_MS = 10_000;
 
 const NO_LISTS = { endedOn: [], avoided: [], failedOn: [], excluded: [] };
@@ -56,6 +57,19 @@ class Play {
     }
 
     this.hasServices = random.chance(0.4);
+    this.hasFramework = random.chance(0.4);
+    this.reference.hasCompetitor = this.hasFramework;
+    if (this.hasFramework) {
+      this.allocator.addFramework({ id: FRAMEWORK, roles: [FRAMEWORK], capabilities: ['GPU_RESOURCES'] });
+    }
+  }
+
+  /** The framework begins or ceases to want offers. */
+  switchFramework() {
+    const { allocator, reference } = this;
+    reference.hasCompetitor = !reference.hasCompetitor;
+    if (reference.hasCompetitor) allocator.reviveOffers(FRAMEWORK, [FRAMEWORK]);
+    else allocator.suppressOffers(FRAMEWORK, [FRAMEWORK]);
   }
 
   submit() {
@@ -132,6 +146,12 @@ class Play {
     const resources = Resources.fromScalars(
       withoutZeros(job.isWhole ? { ...agent.total, mem: job.need.mem } : job.need),
     );
+    if (job.role === FRAMEWORK) {
+      this.allocator.recoverResources(FRAMEWORK, agent.id, FRAMEWORK, resources);
+      this.reference.end(task);
+      return;
+    }
+
     const held = { frameworkId: job.role, role: job.role, agentId: agent.id, resources };
     this.allocator.queue.taskEnded(held, `j${job.serial}.0`, agent.id);
     this.allocator.moveEnd(held, endMs, Infinity);
@@ -154,29 +174,50 @@ class Play {
     const waiting = reference.jobs.filter(({ left, isService }) => left > 0 && !isService);
     for (let n = waiting.length < 12 ? random.whole(0, 2) : 0; n > 0; n--) this.submit();
     if (waiting.length > 0 && random.chance(0.08)) this.state(Object.assign(random.pick(waiting), { left: 0 }));
+    if (this.hasFramework && random.chance(0.1)) this.switchFramework();
 
     const { offers } = allocator.allocate(this.nowMs);
-    const started = reference.pass(this.nowMs);
+    const all = reference.pass(this.nowMs);
+    const started = all.filter(({ job }) => job.role !== FRAMEWORK);
     const offered = offers.flatMap(({ planned, agentId, resources }) => {
+      if (planned === undefined) return `${KINDS.map((kind) => resources.amount(kind)).join()} of ${agentId}`;
+
       const { need, isWhole } = reference.jobs[planned.serial - 1];
       const each = isWhole ? reference.agents.find(({ id }) => id === agentId).total.cpus : need.cpus;
       return Array(resources.amount('cpus') / each).fill(`${planned.request} on ${agentId}`);
     });
-    const expected = started.map(({ job, agent }) => `j${job.serial} on ${agent.id}`);
+    const expected = all.map(({ job, agent }) => {
+      if (job.role === FRAMEWORK) return `${KINDS.map((kind) => job.need[kind]).join()} of ${agent.id}`;
+      return `j${job.serial} on ${agent.id}`;
+    });
     assert.deepEqual(offered.sort(), expected.sort(), place);
 
-    for (const task of started) task.realEndMs = Math.min(task.endMs, this.nowMs + random.whole(2000, 60_000));
+    for (const task of all) task.realEndMs = Math.min(task.endMs, this.nowMs + random.whole(2000, 60_000));
     for (const { job } of started) this.state(job);
     allocator.queue.checkInvariants();
     this.checkClaims(place);
+    this.checkUnfit(place);
 
     this.seen.starts += started.length;
+    this.seen.frameworkOffers += all.length - started.length;
+    this.seen.overtakings += reference.overtakings.filter(({ endMs }) => endMs === this.nowMs).length;
     this.seen.restarts += due.length;
     this.seen.loans += reference.claims.filter(
       (claim) => claim.fromMs === Infinity && reference.lendsTo(claim, 1),
     ).length;
     this.seen.gangs += started.filter(({ job }) => job.isGang).length;
     this.seen.whole += started.filter(({ job }) => job.isWhole).length;
+  }
+
+  /** Preemption gets every job that waits and could start, and none that does not wait. */
+  checkUnfit(place) {
+    const { preemption } = this.allocator;
+    const ids = preemption.shortages().flatMap((one) => [...preemption.requestsOf(one)].map(({ id }) => id));
+    for (const job of this.reference.jobs) {
+      if (job.left > 0 && !this.reference.couldEverStart(job)) continue;
+
+      assert.equal(ids.includes(`j${job.serial}`), job.left > 0, `${place}, job ${job.serial}`);
+    }
   }
 
   checkClaims(place) {
@@ -208,6 +249,8 @@ test(`the scheduler and its reference agree after every step of ${RUNS} random p
     otherClaims: 0,
     restarts: 0,
     loans: 0,
+    frameworkOffers: 0,
+    overtakings: 0,
   };
   for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
     const play = new Play(seed, seen);

@@ -2,13 +2,16 @@
  * The policy of docs/run/queue.md as a slow program; preemption.ts continues it. It imports nothing of mete, and keeps
  * nothing between steps but agents, jobs, tasks and claims.
  *
- * It covers roles, priorities, users, durations, gangs, services, whole agents, `maxPerAgent`, constraints to one agent
- * and quota limits. Steps must be an allocation interval apart, and no task may be late.
+ * It covers roles, priorities, users, durations, gangs, services, whole agents, `maxPerAgent`, constraints to one agent,
+ * quota limits, and a framework in a role of its own (docs/internals/scheduler.md). Steps must be an allocation interval
+ * apart, and no task may be late.
  */
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const LAST_MS = Number.MAX_VALUE;
 const KINDS = ['cpus', 'mem', 'gpus'];
+
+export const FRAMEWORK = 'framework';
 
 export class ReferenceScheduler {
   /** `{ id, total }`, in the order of their names. */
@@ -26,6 +29,10 @@ export class ReferenceScheduler {
   limits = new Map();
   /** When a task of a user last started or ended. */
   servedMs = new Map();
+  /** Whether the framework wants offers. What it holds are tasks of its role, without an end. */
+  hasCompetitor = false;
+  /** The claims that have led to a start while the framework was behind. `endMs` is the time of that start. */
+  overtakings = [];
   nowMs = 0;
 
   constructor(doublingMs) {
@@ -39,17 +46,60 @@ export class ReferenceScheduler {
     else this.servedMs.set(userOf(job), this.nowMs);
   }
 
-  /** Goes through the waiting jobs, and again as long as that costs a claim something. Returns the tasks that start. */
+  /** Jobs start, the framework gets the rest, and roles that have let it go first follow. Returns the new tasks. */
   pass(nowMs) {
     this.nowMs = nowMs;
     this.claims = this.claims.filter(({ job }) => job.left > 0);
     const restarting = this.jobs.filter(({ places }) => places.length > 0);
 
-    let losers = [...this.chooseAgain(() => true), ...this.walk(restarting)];
-    while (losers.length > 0)
-      losers = [...this.chooseAgain((claim) => !this.hasEnough(claim)), ...this.walk(restarting)];
+    const upset = this.chooseAgain(() => true);
+    const yielding = this.settle(upset, restarting, (...start) => this.leavesTooLittle(...start));
+    if (this.hasCompetitor) this.offerTheRest();
+    if (yielding.size > 0) this.settle(this.repairClaims(), restarting, () => false);
 
     return this.tasks.filter(({ startMs }) => startMs === nowMs);
+  }
+
+  /** Goes through the waiting jobs, and again as long as that costs a claim something. Returns the roles that yield. */
+  settle(upset, restarting, mustYield) {
+    const { losses, yielding } = this.walk(restarting, mustYield);
+    if (yielding.size > 0 || upset.length + losses.length === 0) return yielding;
+
+    return this.settle(this.repairClaims(), restarting, mustYield);
+  }
+
+  // The framework
+
+  offerTheRest() {
+    const anyTask = { role: FRAMEWORK, durationMs: Infinity };
+    for (const agent of this.agents) {
+      const amounts = KINDS.map((kind) => [kind, this.freeOn(agent, kind) - this.keptFrom(anyTask, agent, kind)]);
+      const job = { ...anyTask, need: Object.fromEntries(amounts) };
+      if (job.need.cpus > 0 || job.need.mem > 0) this.tasks.push({ job, agent, startMs: this.nowMs, endMs: Infinity });
+    }
+  }
+
+  /** How far the framework would be behind the role of a job after these tasks; 0 if it is ahead now. */
+  deficitAfter(job, tasks, shares) {
+    const lead = shares.get(job.role) - this.shareOf(this.tasks.filter((task) => task.job.role === FRAMEWORK));
+    return this.hasCompetitor && lead >= 0 ? lead + this.shareOf(tasks) : 0;
+  }
+
+  /** Whether the framework could not catch up with what a start leaves free. */
+  leavesTooLittle(job, tasks, shares) {
+    const deficit = this.deficitAfter(job, tasks, shares);
+    const isShort = (kind) => {
+      const taken = sum(tasks, ({ agent }) => needOn(job, agent, kind));
+      const owed = deficit * sum(this.agents, ({ total }) => total[kind]);
+      return taken + owed > sum(this.agents, (agent) => this.freeOn(agent, kind));
+    };
+    return deficit > 0 && KINDS.some((kind) => (job.need[kind] > 0 || job.isWhole) && isShort(kind));
+  }
+
+  /** After a claim has overtaken the framework, its role gets no promise for as long as that claim had existed. */
+  owesTurn({ role }) {
+    const last = this.overtakings.findLast(({ job }) => job.role === role);
+    return last !== undefined && this.nowMs - last.endMs < last.endMs - last.sinceMs;
   }
 
   // Order
@@ -112,16 +162,18 @@ export class ReferenceScheduler {
   // Starts
 
   /**
-   * A job that fits starts, and one that does not is passed over. Returns the losses of claims, `{ job, agents }`. Agents
-   * that a claim gives up are left to the next walk, so that they go to the first jobs in the order.
+   * A job that fits starts, and one that does not is passed over. Returns the losses of claims, `{ job, agents }`, and
+   * the roles that let the framework go first. Agents that a claim gives up are left to the next walk, so that they go to
+   * the first jobs in the order.
    */
-  walk(restarting) {
+  walk(restarting, mustYield) {
     for (const claim of this.claims) this.lookAhead(claim);
 
     const shares = this.shares();
     const before = this.tasks.length;
     const losses = [];
     const passed = [];
+    const yielding = new Set();
     const place = (job) =>
       this.place(
         job,
@@ -129,7 +181,11 @@ export class ReferenceScheduler {
       );
     const unclaimed = () => passed.map(({ job }) => job).filter((job) => this.claimOf(job) === undefined);
 
-    for (const job of this.order(shares, (one) => this.standsForLine(one, passed) || place(one) !== null)) {
+    const matters = (job) => !yielding.has(job.role) && (this.standsForLine(job, passed) || place(job) !== null);
+
+    for (const job of this.order(shares, matters)) {
+      if (yielding.has(job.role)) continue;
+
       const placed = place(job);
       if (placed === null) {
         if (!this.standsForLine(job, passed)) continue;
@@ -137,6 +193,11 @@ export class ReferenceScheduler {
         const standing = { job, role: shares.get(job.role), user: shares.get(userOf(job)) };
         if (!passed.some((other) => hasSmallerShare(other, standing))) losses.push(...this.promise(job, unclaimed()));
         passed.push(standing);
+        continue;
+      }
+
+      if (this.claimOf(job) === undefined && mustYield(job, this.tasksOf(job, placed), shares)) {
+        yielding.add(job.role);
         continue;
       }
 
@@ -149,11 +210,17 @@ export class ReferenceScheduler {
       if (this.claims.length === claims) losses.push(...this.start(job, placed, shares));
     }
 
+    // The framework is about to get the rest, which overtakes the jobs that come before it.
+    for (const job of this.hasCompetitor ? unclaimed() : []) {
+      const comesFirst = this.deficitAfter(job, [], shares) === 0;
+      if (comesFirst && this.mustNotBeOvertaken(job, { role: FRAMEWORK })) losses.push(...this.claim(job));
+    }
+
     for (const { job, endMs } of this.tasks.slice(before)) {
       this.servedMs.set(userOf(job), this.nowMs);
       job.servedUntilMs = endMs;
     }
-    return losses;
+    return { losses, yielding };
   }
 
   /** A user has one claim for the jobs of a tier that need the same agents: for the first that does not fit. */
@@ -175,10 +242,18 @@ export class ReferenceScheduler {
     return [...placed.keys()].some((agent) => this.roomOn(job, agent) > 0 && !lacksGpu(agent));
   }
 
+  tasksOf(job, placed) {
+    const times = { startMs: this.nowMs, endMs: this.nowMs + job.durationMs };
+    return [...placed].flatMap(([agent, length]) => Array.from({ length }, () => ({ job, agent, ...times })));
+  }
+
   /** Returns the losses of claims: of the job's own, of its place if it starts elsewhere, and of lower tiers. */
   start(job, placed, shares) {
-    const times = { startMs: this.nowMs, endMs: this.nowMs + job.durationMs };
-    const tasks = [...placed].flatMap(([agent, length]) => Array.from({ length }, () => ({ job, agent, ...times })));
+    const tasks = this.tasksOf(job, placed);
+    const own = this.claimOf(job);
+    if (own !== undefined && this.deficitAfter(job, tasks, shares) > 0)
+      this.overtakings.push({ ...own, endMs: this.nowMs });
+
     this.tasks.push(...tasks);
     job.left -= job.together;
     for (const key of job.isService ? [job.role] : [job.role, userOf(job)])
@@ -186,7 +261,8 @@ export class ReferenceScheduler {
 
     const losses = [];
     for (const { job: owner, parts } of this.claims) {
-      const taken = [...placed.keys()].filter((agent) => parts.has(agent) && outranks(job, owner));
+      const mayTake = outranks(job, owner) || (job.isService && job.need.gpus > 0);
+      const taken = [...placed.keys()].filter((agent) => parts.has(agent) && mayTake);
       if (owner === job) losses.push({ job, agents: [...parts.keys()] });
       else if (taken.length > 0) losses.push({ job: owner, agents: job.need.gpus > 0 || job.isWhole ? taken : [] });
     }
@@ -392,7 +468,8 @@ export class ReferenceScheduler {
   promise(job, earlier) {
     const isRunningArray = !job.isGang && (job.servedUntilMs ?? 0) > this.nowMs;
     const choice = () => this.choose(this.newClaim(job));
-    if (this.claimOf(job) !== undefined || isRunningArray || choice().fromMs === Infinity) return [];
+    if (this.claimOf(job) !== undefined || isRunningArray || this.owesTurn(job) || choice().fromMs === Infinity)
+      return [];
 
     const losses = earlier.filter((other) => this.mustNotBeOvertaken(other, job)).flatMap((other) => this.claim(other));
     return choice().fromMs === Infinity ? losses : [...losses, ...this.claim(job, choice())];
@@ -404,6 +481,10 @@ export class ReferenceScheduler {
     return (
       parts.size > 0 && [...parts].every(([agent, count]) => Math.min(roomBy(agent), this.roomOn(job, agent)) >= count)
     );
+  }
+
+  repairClaims() {
+    return this.chooseAgain((claim) => !this.hasEnough(claim));
   }
 
   /** Lets claims choose their agents, the oldest first. Returns those whose choice a later one has upset. */

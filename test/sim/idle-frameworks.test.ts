@@ -67,8 +67,7 @@ const WORK = {
   'an array': jobs(1, { count: 8 }),
   'an array with a duration': jobs(1, { count: 8, duration: '2hrs' }),
   'an array of small tasks': jobs(1, { count: 16, resources: { cpus: 1, mem: 32 } }),
-  // It asks for only half: open offers count in the share of the idle frameworks' role, so it could get more.
-  'an array in another role': jobs(1, { count: 4, role: 'lab' }),
+  'an array in another role': jobs(1, { count: 8, role: 'lab' }),
   'a series of single jobs': jobs(8, {}),
   'a series of gangs': jobs(4, { count: 2, gang: true }),
   'a service': jobs(1, { count: 4, restart: 'always' }),
@@ -100,4 +99,30 @@ for (const [work, submit] of Object.entries(WORK)) {
       assert.ok(cpus >= HALF_OF_CPUS && cpus <= HALF_OF_CPUS + 4, `it holds ${cpus} cpus`);
     });
   }
+}
+
+for (const hoarders of [1, 3]) {
+  test(`jobs get the agents that ${hoarders} frameworks hold without a response, and only if they can use them`, () => {
+    const on = new SharedCluster(2, [], REAL_SETTINGS);
+    for (let n = 0; n < hoarders; n++) {
+      on.cluster.addFramework({
+        name: `mute${n}`,
+        info: { user: 'root', name: `mute${n}` },
+        policy: 'manual',
+        seed: 1,
+      });
+    }
+    on.advance(3000);
+    const offerIds = () => [...on.cluster.master.state.offers.keys()];
+    const held = offerIds();
+    assert.equal(held.length, 2);
+
+    on.create({ name: 'huge', restart: 'never', count: 3, gang: true, resources: { cpus: 8 } });
+    on.advance(30_000);
+    assert.deepEqual(offerIds(), held);
+
+    jobs(1, { count: 8, role: 'lab' })(on);
+    on.advance(hoarders * 25_000);
+    assert.equal(on.cpusOf('work'), 2 * HALF_OF_CPUS);
+  });
 }

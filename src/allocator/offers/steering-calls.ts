@@ -7,8 +7,9 @@ import { amountsFor } from '../../resources/task-resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { agentOf, frameworkOf } from '../checks/checks.js';
 import { countTasks } from '../demand/demand.js';
-import type { Client, RequestRecord, ReturnedOffer } from '../model.js';
+import type { Client, RequestRecord, ReturnedOffer, Used } from '../model.js';
 import { nextExpiryMs, skipBatches } from '../run.js';
+import { addOpenOffers } from '../scheduler/pass/open-offers.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAgent, triggerAll } from '../triggers.js';
 
@@ -63,6 +64,18 @@ export class SteeringCalls {
     if (client !== undefined && agent !== undefined) scheduler.noteLaunch(client, agent.index);
   }
 
+  /** Makes a run in which the scheduler can tell these offers from tasks. They are read only if requests may wait. */
+  withOpenOffers<T>(offers: Iterable<Used>, run: () => T): T {
+    const state = this.currentState();
+    const { scheduler } = state;
+    const { board, queues, changedClients } = scheduler;
+    if ((board?.lanes.size ?? 0) + queues.changed.size + changedClients.size > 0) addOpenOffers(state, offers);
+
+    const result = run();
+    scheduler.openOffers = null;
+    return result;
+  }
+
   /** Requests a run for those of the recovered offers whose agent one of the takers wants, and returns them. */
   passOn<O extends ReturnedOffer>(offers: readonly O[], takers: readonly Taker[]): O[] {
     const state = this.currentState();
@@ -81,6 +94,19 @@ export class SteeringCalls {
       const agent = agentOf(state, agentId);
       const refusing = state.filters.clientsRefusing(agent, agent.available);
       return wishes.some((wish) => !refusing.has(wish.client.index) && wish.isMetBy(agent));
+    });
+  }
+
+  /** The open offers of those agents that one of the takers would want if these offers were recovered. */
+  inTheWay<O extends ReturnedOffer>(byAgent: ReadonlyMap<string, readonly O[]>, takers: readonly Taker[]): O[] {
+    const state = this.currentState();
+    const wishes = takers.flatMap((taker) => wishesOf(state, taker));
+    if (wishes.length === 0) return [];
+
+    return [...byAgent].flatMap(([agentId, offers]) => {
+      const agent = agentOf(state, agentId);
+      const free = state.arithmetic.share(offers.reduce((sum, { resources }) => sum.plus(resources), agent.available));
+      return wishes.some((wish) => wish.isMetBy(agent, free)) ? offers : [];
     });
   }
 
@@ -103,9 +129,8 @@ class Wish {
     private readonly requests: readonly RequestRecord[] | null,
   ) {}
 
-  isMetBy(agent: AgentRecord): boolean {
+  isMetBy(agent: AgentRecord, available = agent.available): boolean {
     const { framework, role } = this.client;
-    const { available } = agent;
     if (framework.constraints?.isAgentExcluded(role.name, agent) === true) return false;
     if (this.requests === null) return !available.allocatableTo(role.name).isEmpty;
 
@@ -139,7 +164,9 @@ function waitingRequests({ scheduler }: AllocatorState, client: Client): Request
 
   const requests: RequestRecord[] = [];
   for (const queue of scheduler.board?.queuesOf.get(client.role) ?? []) {
-    if (queue.client === client) for (const { sample } of queue.lanes) requests.push(sample);
+    if (queue.client !== client) continue;
+
+    for (const { sample, hasRoom } of queue.lanes) if (hasRoom !== false) requests.push(sample);
   }
   return requests;
 }

@@ -23,6 +23,7 @@ import { viewWaitingClient } from '../explain/waiting-client.js';
 import { consumedByRoles, heldByRoles } from './loads.js';
 import { inOrder, type Portion } from './shortage-order.js';
 import {
+  allShortages,
   recordsOf,
   renewed,
   searchKeyOf,
@@ -68,7 +69,7 @@ export class PreemptionCalls {
 
   /** What the last run has left waiting: of jobs, and of frameworks that state demand. */
   shortages(): Shortage[] {
-    return this.clientsWithDemand().flatMap((client) => shortagesOf(this.state, client));
+    return allShortages(this.state);
   }
 
   /** Those of one client, in the tiers above one. */
@@ -130,12 +131,6 @@ export class PreemptionCalls {
   /** The part of some resources that so many tasks of a request take. REQUIRES: it has no layout. */
   partFor(name: ClientName, index: number, tasks: number, resources: Resources): Resources {
     return partFor(this.state, requestAt(this.state, this.clientOf(name), index), tasks, resources);
-  }
-
-  private clientsWithDemand(): Client[] {
-    return [...this.state.roles.values()].flatMap(({ clients }) =>
-      [...clients].filter(({ demand }) => demand !== null),
-    );
   }
 
   /** Clients with another priority than 0: the next run offers them tasks with this priority. */

@@ -107,15 +107,31 @@ function ofStated(state: AllocatorState, client: Client): Shortage[] {
   });
 }
 
-/** What the last run has left waiting of a client, in the tiers above one. Jobs that no agent could run are left out. */
-export function shortagesOf(state: AllocatorState, client: Client, aboveTier = -Infinity): Shortage[] {
-  const { board, queues } = state.scheduler;
-  if (!queues.byClient.has(client)) return ofStated(state, client).filter(({ queue }) => queue.tier > aboveTier);
-  if (board === null || !isActive(client)) return [];
+/** The jobs among the lanes that the pass has returned. Those that no agent could run are left out. */
+function ofUnfit(state: AllocatorState, unfit: readonly Lane[]): Shortage[] {
+  const { board } = state.scheduler;
+  const mayRun = (lane: Lane): boolean =>
+    board?.lanes.get(lane.key) === lane && isQueued(lane.sample) && isActive(lane.client) && isFeasible(board, lane);
 
-  const ofRole = [...(board.queuesOf.get(client.role) ?? [])];
-  const lanes = ofRole.flatMap((queue) => (queue.client === client && queue.tier > aboveTier ? queue.lanes : []));
-  return lanes.flatMap((lane) => (isFeasible(board, lane) ? (ofLane(state, lane) ?? []) : []));
+  return unfit.filter(mayRun).flatMap((lane) => ofLane(state, lane) ?? []);
+}
+
+/** What the last run has left waiting: the jobs that its pass has returned, and stated demand that is not met. */
+export function allShortages(state: AllocatorState): Shortage[] {
+  const { unfit, queues } = state.scheduler;
+  const all = [...state.roles.values()].flatMap(({ clients }) => [...clients]);
+  const stating = all.filter((client) => client.demand !== null && !queues.byClient.has(client));
+
+  return [...ofUnfit(state, unfit), ...stating.flatMap((client) => ofStated(state, client))];
+}
+
+/** Those of one client, in the tiers above one. */
+export function shortagesOf(state: AllocatorState, client: Client, aboveTier = -Infinity): Shortage[] {
+  const { unfit, queues } = state.scheduler;
+  if (!queues.byClient.has(client)) return ofStated(state, client).filter(({ queue }) => queue.tier > aboveTier);
+
+  const own = unfit.filter((lane) => lane.client === client && lane.line.queue.tier > aboveTier);
+  return ofUnfit(state, own);
 }
 
 /** A shortage of an earlier run as it is now; null if none of its tasks waits. */

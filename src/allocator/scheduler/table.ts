@@ -5,8 +5,9 @@
 import type { Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 import type { Client } from '../model.js';
+import type { TreeNode } from '../roles/sorter-tree.js';
 import type { ClaimSnapshot } from '../snapshot/snapshot-format.js';
-import type { Board, Gpu } from './model.js';
+import type { Board, Gpu, Lane } from './model.js';
 import { QueueTable } from './requests/records.js';
 
 /** A part of a client's holding on an agent that ends at a known time. */
@@ -60,6 +61,10 @@ export class SchedulerTable {
   readonly queues = new QueueTable();
   /** Null until a request waits, and again some time after the last one. */
   board: Board | null = null;
+  /** What the last pass has returned as not fitting. Passes are far more frequent than checks for preemption. */
+  unfit: readonly Lane[] = [];
+  /** During a master's run: the amounts of the open offers of each node of the sorters (pass/open-offers.ts). */
+  openOffers: Map<TreeNode, Map<string, number>> | null = null;
   /** The claims while there is no board. */
   savedClaims: readonly ClaimSnapshot[] = [];
   /** The promises of the former leader that are no ordinary claims yet. */

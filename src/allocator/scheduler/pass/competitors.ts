@@ -14,6 +14,7 @@ import { withoutRank } from '../../demand/priorities.js';
 import { roomOn } from '../cluster/filters.js';
 import type { Board, Entry, Lane, Placement, Row } from '../model.js';
 import { isQueued } from '../requests/records.js';
+import { pathOf } from './open-offers.js';
 import { shareOfNode, shareOfStart, weightOf } from './shares.js';
 
 const NO_NODES: ReadonlySet<TreeNode> = new Set();
@@ -53,7 +54,7 @@ export class Competitors {
       if (client.demand?.some((request) => request.wanted > 0 && !isPlanned(request)) === false) continue;
 
       this.partyOf(client.node, client);
-      for (const node of this.pathOf(client)) this.found.set(node, (this.found.get(node) ?? 0) + 1);
+      for (const node of pathOf(this.state, client)) this.found.set(node, (this.found.get(node) ?? 0) + 1);
     }
     return this.found;
   }
@@ -96,7 +97,7 @@ export class Competitors {
     if (this.isEmpty) return 0;
 
     let deficit = 0;
-    for (const node of this.pathOf(entry.client)) {
+    for (const node of pathOf(this.state, entry.client)) {
       const own = this.partyOf(node, entry.client);
       own.rivals ??= this.rivalsOf(node);
       for (const rival of own.rivals) {
@@ -110,7 +111,7 @@ export class Competitors {
   charge({ client }: Entry, share: number): void {
     if (this.isEmpty) return;
 
-    for (const node of this.pathOf(client)) {
+    for (const node of pathOf(this.state, client)) {
       const party = this.partyOf(node, client);
       party.share += share / party.weight;
     }
@@ -118,8 +119,8 @@ export class Competitors {
 
   /** Compares a client and a request at the level of the sorters at which their paths part. */
   private comesAfter(client: Client, entry: Entry): boolean {
-    const path = this.pathOf(client);
-    return this.pathOf(entry.client).some((node) => {
+    const path = pathOf(this.state, client);
+    return pathOf(this.state, entry.client).some((node) => {
       const sibling = path.find((other) => other !== node && other.parent === node.parent);
       if (sibling === undefined) return false;
 
@@ -135,7 +136,7 @@ export class Competitors {
       const client = this.state.clients.records[index]!;
       if (!this.nodes.has(client.node) || !refusing.every((clients) => clients.has(index))) continue;
 
-      for (const node of this.pathOf(client)) counts.set(node, (counts.get(node) ?? 0) + 1);
+      for (const node of pathOf(this.state, client)) counts.set(node, (counts.get(node) ?? 0) + 1);
     }
     return new Set([...counts.keys()].filter((node) => counts.get(node) === this.nodes.get(node)));
   }
@@ -158,16 +159,10 @@ export class Competitors {
     if (party === undefined) {
       const client = owner?.node === node ? owner : null;
       const weight = client === null ? weightOf(this.state, node) : 1;
-      party = { node, share: shareOfNode(this.state, node), weight, client, rivals: null };
+      party = { node, share: shareOfNode(this.state, node, weight), weight, client, rivals: null };
       this.parties.set(node, party);
     }
     return party;
-  }
-
-  private pathOf({ node, role }: Client): TreeNode[] {
-    const path = [node];
-    for (let at = this.state.roleSorter.leafOf(role.name); at.parent !== null; at = at.parent) path.push(at);
-    return path;
   }
 }
 

@@ -4,7 +4,7 @@ import { mayClaim } from '../claims/choice.js';
 import { addClaim, claimOf, endClaim, newClaim, setParts, updateKept } from '../claims/claims.js';
 import { amountsOn } from '../cluster/quotas.js';
 import { takeFrom } from '../cluster/rows.js';
-import type { Board, Claim, Entry, Line, Placement, Row } from '../model.js';
+import type { Board, Claim, Entry, Lane, Line, Placement, Row } from '../model.js';
 import { isOverdue, outranks } from '../order.js';
 import { leaveLane } from '../requests/lanes.js';
 import { Competitors } from './competitors.js';
@@ -27,6 +27,12 @@ export type Moment = 'before cycle' | 'after cycle';
  */
 const ENDS = ['complete', 'reopened', 'deferred', 'cut'] as const;
 export type RoundEnd = (typeof ENDS)[number];
+
+export interface RoundResult {
+  readonly end: RoundEnd;
+  /** The lanes that were examined and do not fit, user by user, each user's in their order. */
+  readonly unfit: readonly Lane[];
+}
 
 function combined(a: RoundEnd, b: RoundEnd): RoundEnd {
   return ENDS.indexOf(a) < ENDS.indexOf(b) ? b : a;
@@ -51,7 +57,7 @@ export class Round {
   }
 
   /** Nothing starts on the rows that are `closed`. */
-  run(closed: readonly Row[]): RoundEnd {
+  run(closed: readonly Row[]): RoundResult {
     const { state, board, search, opened } = this;
     board.round++;
     board.opened = new Set();
@@ -72,7 +78,7 @@ export class Round {
     }
     for (const lane of board.lanes.values()) lane.isFresh = (lane.isFresh && hasSkipped) || search.limited.has(lane);
 
-    return board.unchosen.size > 0 ? combined(end, 'reopened') : end;
+    return { end: board.unchosen.size > 0 ? combined(end, 'reopened') : end, unfit: turns.passedLanes() };
   }
 
   /** Moves a user's cursor to the next lane that fits, or that is first in its line. */
@@ -133,7 +139,7 @@ export class Round {
     return 'reopened';
   }
 
-  /** Books tasks on an agent. That reopens the order if it affects a claim of a lower tier, or a place elsewhere. */
+  /** Books tasks on an agent. That reopens the order if it affects another claim, or a place elsewhere. */
   private occupy(entry: Entry, placement: Placement): RoundEnd {
     const { state, board, search } = this;
     const { row, tasks } = placement;
@@ -150,10 +156,14 @@ export class Round {
     if (row.parts.length > 0) updateKept(board, row);
 
     // A claim that has lost a GPU to this task no longer keeps cpus. They go by the order, as when a claim ends.
-    const hasLowerClaim = row.parts.some(({ claim }) => claim.kind === 'start' && outranks(entry, claim.owner));
-    if (hasLowerClaim && lane.kinds!.some((kind) => board.isSpecial[kind])) search.close([row]);
+    // The place of a service comes before the claims of other roles, too.
+    const takesSpecial = lane.kinds!.some((kind) => board.isSpecial[kind]);
+    const affectsClaim = row.parts.some(
+      ({ claim }) => claim.kind === 'start' && (outranks(entry, claim.owner) || (lane.isService && takesSpecial)),
+    );
+    if (affectsClaim && takesSpecial) search.close([row]);
 
-    return hasLowerClaim || place !== row ? 'reopened' : 'complete';
+    return affectsClaim || place !== row ? 'reopened' : 'complete';
   }
 
   /** An instance of a service uses up its place on this row, or else its first one. Returns that row, or this one. */

@@ -3,17 +3,25 @@ import { withoutRank } from '../../demand/priorities.js';
 import { type TreeNode, VIRTUAL_LEAF } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
 import type { Board, Entry, UserQueue } from '../model.js';
+import { countedPart } from './open-offers.js';
 
 let nodeRow = new Float64Array(0);
 
-/** The share of a node of a sorter, past use and weight included. */
-export function shareOfNode({ program }: AllocatorState, { id }: TreeNode): number {
+/** The share of a node of a sorter, past use and weight included. Open offers count only in part. */
+export function shareOfNode(state: AllocatorState, node: TreeNode, weight = 1): number {
+  const { program, scheduler, encoding } = state;
   program.flush();
 
   const { engine } = program;
   if (nodeRow.length !== 2 + engine.kinds) nodeRow = new Float64Array(2 + engine.kinds);
-  engine.readNode(id, nodeRow);
-  return nodeRow[0]!;
+  engine.readNode(node.id, nodeRow);
+
+  const offered = scheduler.openOffers?.get(node);
+  if (offered === undefined) return nodeRow[0]!;
+
+  const held = new Map(encoding.kindNames().map((name, kind) => [name, nodeRow[2 + kind]!]));
+  const pastUseAndRank = nodeRow[0]! - dominantShare(state, held) / weight;
+  return pastUseAndRank + dominantShare(state, countedPart(state, held, offered)) / weight;
 }
 
 /** The weight of a node of the role sorter. */

@@ -3,7 +3,7 @@ import { groupBy } from '../../../base/group-by.js';
 import { Heap } from '../../../base/heap.js';
 import type { TreeNode } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
-import type { Board, Entry, Shape, UserQueue } from '../model.js';
+import type { Board, Entry, Lane, Shape, UserQueue } from '../model.js';
 import { comesFirst } from '../order.js';
 import { servedMsOf, shareOfNode, shareOfUser, weightOf } from './shares.js';
 
@@ -74,6 +74,7 @@ function sortAgain(tier: TurnNode): void {
 export class Turns<T extends Waiting = Entry> {
   private readonly root = newNode(null, 0, 0, null);
   private readonly heads = new Map<TurnNode, T>();
+  private readonly cursors: Cursor[] = [];
   private current: TurnNode | null = null;
 
   /** `advance` moves a cursor to the user's next request that needs a turn, and returns it; null if there is none. */
@@ -85,8 +86,10 @@ export class Turns<T extends Waiting = Entry> {
     const roles = new Map<TreeNode, TurnNode>();
     const nodeOf = (node: TreeNode): TurnNode => {
       if (node.parent === null) return this.root;
-      if (!roles.has(node))
-        roles.set(node, newNode(nodeOf(node.parent), shareOfNode(state, node), 1 / weightOf(state, node), null));
+      if (!roles.has(node)) {
+        const weight = weightOf(state, node);
+        roles.set(node, newNode(nodeOf(node.parent), shareOfNode(state, node, weight), 1 / weight, null));
+      }
       return roles.get(node)!;
     };
 
@@ -100,6 +103,7 @@ export class Turns<T extends Waiting = Entry> {
           user.namesakes = users.get(queue.owner) ?? user.namesakes;
           user.namesakes.push(user);
           users.set(queue.owner, user.namesakes);
+          this.cursors.push(user.cursor!);
           this.enter(user);
         }
         this.enter(node);
@@ -161,6 +165,15 @@ export class Turns<T extends Waiting = Entry> {
       node.parent.leastPassed = Math.min(node.parent.leastPassed, node.share);
     }
     return isBehind;
+  }
+
+  /** The lanes that the cursors have moved past. */
+  passedLanes(): Lane[] {
+    const lanes: Lane[] = [];
+    for (const { queue, at } of this.cursors) {
+      for (let i = 0; i < at; i++) lanes.push(queue.lanes[i]!);
+    }
+    return lanes;
   }
 
   /** The role of the current turn gets no further one. */

@@ -12,6 +12,8 @@ export interface OfferUse {
   refusesUntilMs: number;
   /** Whether it has declined an offer since its latest launch or REVIVE. */
   hasDeclined: boolean;
+  /** Whether it has ever kept an offer from a waiting job (hoarding.ts). */
+  hasHoarded: boolean;
   /** Its latest response to an offer. */
   respondedMs: number;
   /** When the latest offers were made for which a response is awaited (responses.ts). */
@@ -36,6 +38,7 @@ export function noOfferUse(): OfferUse {
     declinedMs: -Infinity,
     refusesUntilMs: -Infinity,
     hasDeclined: false,
+    hasHoarded: false,
     respondedMs: -Infinity,
     awaitedOfferMs: -Infinity,
     needs: [],

@@ -17,6 +17,7 @@ import { toFramework, warn } from '../send.js';
 import type { Agent, Framework, Gang, InverseOffer, MasterState, Offer } from '../state.js';
 import { validateInverseOffers } from '../validation/index.js';
 import { widenAfterResponse } from './first-window.js';
+import { filterHoarders, hoardedOffers } from './hoarding.js';
 import { passOnDeclined } from './passing-on.js';
 import { awaitedFrameworks, offersSent, responded, stopAwaiting } from './responses.js';
 import { watchSilence } from './silence.js';
@@ -28,6 +29,10 @@ export function newOfferId(state: MasterState): OfferId {
 /** Runs the allocator and sends OFFERS and INVERSE_OFFERS. */
 export function allocate(state: MasterState, effects: MasterEffect[]): void {
   const { allocator, nowMs } = state;
+  const hoarded = hoardedOffers(state);
+  for (const offer of hoarded) rescindOffer(state, offer, effects);
+  if (hoarded.length > 0) filterHoarders(state, hoarded);
+
   state.allocateAtMs = Infinity;
   const hasReturns = state.reofferAtMs <= nowMs;
   if (hasReturns) state.reofferAtMs = Infinity;
@@ -35,7 +40,17 @@ export function allocate(state: MasterState, effects: MasterEffect[]): void {
   if (state.scheduled.gapsEndMs <= nowMs) rescindEndedGaps(state, effects);
   renewExpectedEnds(state);
   const awaited = awaitedFrameworks(state);
-  sendRows(state, hasReturns ? allocator.allocateRows(nowMs, awaited) : allocator.runRows(nowMs, awaited), effects);
+  const run = (): OfferRows =>
+    hasReturns ? allocator.allocateRows(nowMs, awaited) : allocator.runRows(nowMs, awaited);
+  sendRows(
+    state,
+    state.settings.adaptiveOffers ? allocator.steering.withOpenOffers(openOffers(state), run) : run(),
+    effects,
+  );
+}
+
+function* openOffers({ frameworks }: MasterState): Generator<Offer> {
+  for (const { usesQueue, offers } of frameworks.values()) if (!usesQueue && offers.size > 0) yield* offers;
 }
 
 /** Sends offers that were made outside of a run. */

@@ -1,0 +1,47 @@
+/**
+ * Offers that frameworks without stated demand have not responded to. The engine counts them in full, as Mesos does. But
+ * such an offer has all that is free on its agent. If the cpus are busy, the spare memory goes from one framework to the
+ * next, and their role would seem to hold most of the cluster. Jobs of other roles would then take all cpus from it.
+ */
+import type { Quantities } from '../../../resources/quantities.js';
+import type { Client, Used } from '../../model.js';
+import type { TreeNode } from '../../roles/sorter-tree.js';
+import type { AllocatorState } from '../../state.js';
+import { addTimes } from '../requests/records.js';
+
+const NEEDED_BY_TASKS = ['cpus', 'mem'];
+
+/** The node of a client, that of its role, and those of the roles above. */
+export function pathOf({ roleSorter }: AllocatorState, { node, role }: Client): TreeNode[] {
+  const path = [node];
+  for (let at = roleSorter.leafOf(role.name); at.parent !== null; at = at.parent) path.push(at);
+  return path;
+}
+
+function addTo<Key>(sums: Map<Key, Map<string, number>>, key: Key, amounts: Quantities): void {
+  if (!sums.has(key)) sums.set(key, new Map());
+  addTimes(sums.get(key)!, amounts, 1);
+}
+
+export function addOpenOffers(state: AllocatorState, offers: Iterable<Used>): void {
+  const byClient = new Map<Client, Map<string, number>>();
+  for (const { frameworkId, role, resources } of offers) {
+    const client = state.frameworks.get(frameworkId)?.clients.get(role);
+    if (client?.demand === null) addTo(byClient, client, resources.scalarQuantities());
+  }
+
+  state.scheduler.openOffers ??= new Map();
+  for (const [client, amounts] of byClient) {
+    for (const node of pathOf(state, client)) addTo(state.scheduler.openOffers, node, amounts);
+  }
+}
+
+/** What counts of held amounts. Offered ones count with the smaller of their fractions of the cpus and of the memory. */
+export function countedPart({ totals }: AllocatorState, held: Quantities, offered: Quantities): Quantities {
+  const needed = [...totals.amounts()].filter(([name, total]) => total > 0 && NEEDED_BY_TASKS.includes(name));
+  const fraction = Math.min(...needed.map(([name, total]) => (offered.get(name) ?? 0) / total));
+
+  const counted = new Map([...held].map(([name, amount]) => [name, amount - (offered.get(name) ?? 0)]));
+  for (const [name, total] of needed) counted.set(name, (counted.get(name) ?? 0) + Math.round(fraction * total));
+  return counted;
+}
