@@ -72,7 +72,16 @@ export function reportOf(status: number, excess: Excess | null = null, missing: 
     const message = describeExcess(excess);
     return { state: 'TASK_FAILED', reason: 'REASON_CONTAINER_LIMITATION_MEMORY', message };
   }
-  if (status === UNKNOWN_STATUS) return { state: 'TASK_FAILED', message: 'Failed to get exit status for Command' };
+
+  // The parent of the command has died, often together with it. With this reason, jobs count a loss and no failure.
+  if (status === UNKNOWN_STATUS) {
+    return {
+      state: 'TASK_FAILED',
+      reason: 'REASON_EXECUTOR_TERMINATED',
+      message: 'Failed to get exit status for Command',
+    };
+  }
+
   const state = isSuccess(status) && missing === 0 ? 'TASK_FINISHED' : 'TASK_FAILED';
   const loss = `${missing} bytes of its output are missing, since the disk of the agent was full`;
   const message = `Command ${describeWaitStatus(status)}${missing === 0 ? '' : `, but ${loss}`}`;

@@ -232,3 +232,16 @@ test('commands of a crashed host also survive an upgrade of the agent', async ()
   assert.match(message!, /^(?:Command exited with status 3|Failed to get exit status for Command)$/);
   await waitFor('the former host to end', () => hostsOf(again).length === 0);
 });
+
+test('a command that vanishes with its host and launcher is reported as the end of its executor', async () => {
+  const work = await startWork('vanished');
+  await work.agent.close('leave');
+
+  const pids = new Set([...hostsOf(work.agent), readProcess(work.pid)!.parent, work.pid]);
+  for (const pid of pids) process.kill(pid, 'SIGKILL');
+  await waitFor('all to end', () => [...pids].every((pid) => readProcess(pid) === null));
+  await work.restart();
+
+  const { state, reason } = await work.scheduler.ended('t');
+  assert.deepEqual([state, reason], ['TASK_FAILED', 'REASON_EXECUTOR_TERMINATED']);
+});
