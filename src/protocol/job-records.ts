@@ -90,6 +90,8 @@ export interface JobRecord {
   readonly ended: number | null;
   /** By the plan, or the `notBefore` that is still to come. */
   readonly planned_start: number | null;
+  /** Only with `?active`, for a job that waits in the queue: its position there, from 1. */
+  readonly position?: number;
   /** Null if no instance waits. */
   readonly waits_for: WaitReason | null;
   /** Only if the quota limit of its role is too small for it. `waits_for` is then `larger-agents`. */

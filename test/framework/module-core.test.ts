@@ -32,7 +32,7 @@ test('offers are filled with as many tasks as fit, on all agents, and no offer i
   assertCovered(cluster, units);
   assert.equal(cluster.tally.most, 12);
   assert.equal(new Set(cluster.tally.pieces.map((piece) => piece.agent)).size, 3);
-  assert.equal(cluster.state.scheduler.offers.size, 0);
+  assert.equal(cluster.state.driver.offers.size, 0);
   assert.equal(cluster.tally.offers, cluster.tally.accepted + cluster.tally.declined);
   assert.equal(cluster.tally.calls.get('TEARDOWN'), 1);
 });
@@ -237,9 +237,9 @@ test('the scheduler of a detached module subscribes, and keeps its framework unt
     const cluster = new FakeCluster(job, agents(1));
     const { calls } = cluster.tally;
     assert.deepEqual(cluster.run(), { type: 'finished' });
-    assert.equal(cluster.state.scheduler.phase, 'SUBSCRIBED');
+    assert.equal(cluster.state.driver.phase, 'SUBSCRIBED');
     cluster.give({ type: 'ResultDelivered', at: cluster.nowMs });
-    assert.equal(cluster.state.scheduler.phase, 'STOPPED');
+    assert.equal(cluster.state.driver.phase, 'STOPPED');
     assert.deepEqual([calls.get('SUBSCRIBE'), calls.get('UPDATE_FRAMEWORK'), calls.get('TEARDOWN')], [1, 1, undefined]);
     const killed = new FakeCluster(job, agents(1));
     killed.run();

@@ -46,7 +46,7 @@ test('a module states its GPUs and constraints, and launches only on offers that
       resources: resourcesToMessages(parseResources(`cpus:8;mem:4096;gpus:${gpus}`)),
     }) as OfferMessage;
   const offers = [offerOf('a', 'r2', 2), offerOf('b', 'r1', 0), offerOf('c', 'r1', 2)];
-  Object.assign(state.scheduler, { phase: 'SUBSCRIBED', link: 1, frameworkId: 'f' });
+  Object.assign(state.driver, { phase: 'SUBSCRIBED', link: 1, frameworkId: 'f' });
   matchOffers(state, offers, []);
   assert.deepEqual(
     [...state.attempts.values()].map(({ agentId }) => agentId),

@@ -38,11 +38,11 @@ import {
 } from './state.js';
 import { updateByAgent } from './task-status.js';
 
-type Claimant = Task | Executor;
+type Consumer = Task | Executor;
 
 /** What a task or an executor needs of one kind of devices. */
 interface Need {
-  readonly claimant: Claimant;
+  readonly consumer: Consumer;
   readonly resource: string;
   readonly count: number;
   /** As for `modelPattern`; absent: any. */
@@ -50,11 +50,11 @@ interface Need {
 }
 
 /** Those with a model come first, since the others can take what is left. */
-function needsOf(all: readonly Device[], claimants: readonly Claimant[]): Need[] {
-  const needs = claimants.flatMap((claimant) =>
-    [...deviceCounts(all, claimant.info.resources)].map(([resource, count]) => {
-      const model = claimant.info.labels?.find(({ key }) => key === modelKey(resource))?.value;
-      return { claimant, resource, count, model };
+function needsOf(all: readonly Device[], consumers: readonly Consumer[]): Need[] {
+  const needs = consumers.flatMap((consumer) =>
+    [...deviceCounts(all, consumer.info.resources)].map(([resource, count]) => {
+      const model = consumer.info.labels?.find(({ key }) => key === modelKey(resource))?.value;
+      return { consumer, resource, count, model };
     }),
   );
   return needs.sort((a, b) => Number(a.model === undefined) - Number(b.model === undefined));
@@ -131,8 +131,8 @@ function serve(state: AgentState, executor: Executor, free: Set<Device>, effects
     if (!isStarted) executorExited(state, exit, effects);
     return true;
   }
-  const claimants = isStarted ? tasks : [executor, ...tasks];
-  const needs = needsOf(devices.all, claimants);
+  const consumers = isStarted ? tasks : [executor, ...tasks];
+  const needs = needsOf(devices.all, consumers);
   const unmet = unmetBy(
     devices.all.filter(({ isLost, isWithheld }) => isLost !== true && isWithheld !== true),
     needs,
@@ -143,11 +143,11 @@ function serve(state: AgentState, executor: Executor, free: Set<Device>, effects
   }
   const grants = needs.map((need) => ({ need, taken: takeFor(need, free) }));
   if (grants.some(({ need, taken }) => taken.length < need.count)) return false;
-  for (const claimant of claimants) {
-    const own = grants.filter(({ need }) => need.claimant === claimant).flatMap(({ taken }) => taken);
+  for (const consumer of consumers) {
+    const own = grants.filter(({ need }) => need.consumer === consumer).flatMap(({ taken }) => taken);
     hold(
       devices,
-      claimant,
+      consumer,
       own.map(({ id }) => id),
     );
   }
@@ -156,7 +156,7 @@ function serve(state: AgentState, executor: Executor, free: Set<Device>, effects
     if (grants.length > 0) confine(state, executor, effects);
     deliver(state, executor, effects);
   } else {
-    if (needs.some(({ claimant }) => claimant === executor)) checkpointExecutor(executor, effects);
+    if (needs.some(({ consumer }) => consumer === executor)) checkpointExecutor(executor, effects);
     startExecutor(
       state,
       executor,
@@ -241,15 +241,15 @@ export function adoptDevices(state: AgentState, cdiNamesOf: (containerId: string
   const all = [...state.containers.values()].flatMap((executor) => [executor, ...executor.launched.values()]);
   const unknown = all.filter(({ deviceIds = [] }) => deviceIds.length === 0);
   const free = new Set(freeDevices(devices));
-  const namesOf = (claimant: Claimant): readonly string[] => {
-    if (!isTask(claimant)) return cdiNamesOf(claimant.containerId);
-    return cdiNamesOf(claimant.statuses.at(-1)?.containerStatus?.containerId ?? claimant.executor.containerId);
+  const namesOf = (consumer: Consumer): readonly string[] => {
+    if (!isTask(consumer)) return cdiNamesOf(consumer.containerId);
+    return cdiNamesOf(consumer.statuses.at(-1)?.containerStatus?.containerId ?? consumer.executor.containerId);
   };
-  const needs = needsOf(devices.all, unknown).map((need) => ({ need, names: namesOf(need.claimant) }));
+  const needs = needsOf(devices.all, unknown).map((need) => ({ need, names: namesOf(need.consumer) }));
   for (const { need, names } of needs.sort((a, b) => b.names.length - a.names.length)) {
     const named = [...free].filter(({ cdiName = '' }) => names.includes(cdiName));
     const taken = takeFor(need, new Set(named.length > 0 ? named : free));
     for (const device of taken) free.delete(device);
-    hold(devices, need.claimant, [...(need.claimant.deviceIds ?? []), ...taken.map(({ id }) => id)]);
+    hold(devices, need.consumer, [...(need.consumer.deviceIds ?? []), ...taken.map(({ id }) => id)]);
   }
 }

@@ -156,6 +156,10 @@ function rowOf(job: JobRecord, index: string | null, instances: readonly Instanc
   const isUnmet = state === 'CANCELLED' && (first ?? job).unmet === true;
   const ofEnd = isUnmet ? NEVER_SATISFIED : (END_REASONS[state] ?? 'None');
   const other = instances.some((one) => one.state === 'UNREACHABLE') ? 'NodeDown' : ofEnd;
+
+  // Several instances of a gang of `mete run` may share a node.
+  const allHosts = run === undefined ? [] : instances.flatMap(({ host }) => host ?? []);
+  const hosts = job.labels['slurm.nodes'] === undefined ? [...new Set(allHosts)] : allHosts;
   const nodes = nodesOf(job, run !== undefined);
   const sizes = run?.resources === undefined ? [requestedBy(job, nodes)] : instances.map((one) => one.resources ?? {});
   return {
@@ -165,8 +169,8 @@ function rowOf(job: JobRecord, index: string | null, instances: readonly Instanc
     index,
     state,
     reason: state === 'PENDING' ? waitReasonOf(job) : state === 'FAILED' ? failure : other,
-    hosts: run === undefined ? [] : instances.flatMap(({ host }) => host ?? []),
-    nodes,
+    hosts,
+    nodes: hosts.length < allHosts.length ? hosts.length : nodes,
     cpus: totalOf(sizes, 'cpus'),
     sizes,
     started,

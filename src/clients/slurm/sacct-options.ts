@@ -13,7 +13,7 @@ export const SACCT_OPTIONS = {
   array: { help: 'one line for each member of an array' },
   brief: { short: 'b', help: 'only JobID, State and ExitCode' },
   delimiter: { value: 'TEXT', help: 'what separates parsable fields; default: |' },
-  duplicates: { short: 'D', help: 'refused if a listed job was requeued, since only its last run is known' },
+  duplicates: { short: 'D', help: 'warn if a listed job was requeued, since only its last run is known' },
   endtime: { short: 'E', value: 'TIME', help: 'the end of the period' },
   format: { short: 'o', aliases: ['fields'], value: 'FIELDS', help: 'the columns, such as JobID,State%20' },
   helpformat: { short: 'e', help: 'list the fields' },

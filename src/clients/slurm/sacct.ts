@@ -233,6 +233,11 @@ export const sacct: SlurmCommand = {
       .filter(
         (row) => (row.ended ?? since) >= since && (states?.some((state) => wasIn(row, state, since, until)) ?? true),
       );
+
+    for (const { id } of options.has('duplicates') ? rows.filter(({ restarts }) => restarts > 0) : []) {
+      context.err(`sacct: warning: only the last run of job ${id} is listed; mete history has all`);
+    }
+
     const hasSteps = !options.has('allocations');
     const keysOf = (named?: JobId[]): Set<string> | undefined => named && new Set(rowsWithIds(jobs, named).map(keyOf));
     const ofJobs = keysOf(ids?.filter(({ step }) => step !== 'batch' || !hasSteps));

@@ -140,6 +140,11 @@ const FIELDS: readonly Field<JobRow>[] = [
 
 export const fieldOfJob = (row: JobRow, name: string): FieldValue => fieldOf(FIELDS, 1, name)[3](row);
 
+/** Rows that do not wait in the queue come after those that do. */
+function positionOf({ state, job }: JobRow): number {
+  return (state === 'PENDING' ? job.position : undefined) ?? Number.MAX_SAFE_INTEGER;
+}
+
 function standardFormat(options: Options): string {
   if (options.has('only-job-state')) return '%.18i %.2t';
   if (options.has('start')) return '%.18i %.9P %.8j %.8u %.2t %.19S %.6D %20Y %R';
@@ -172,6 +177,9 @@ export const squeue: SlurmCommand = {
       context.err(`slurm_load_jobs error: ${UNKNOWN_JOB}`);
       return 1;
     }
+
+    // Slurm's priorities decide its order. Here shares and durations do, too, so the queue orders equal rows.
+    rows.sort((a, b) => positionOf(a) - positionOf(b));
     const keys = options.list('sort') ?? (options.has('start') ? ['S'] : ['P', 't', '-Q']);
     context.write(printRows(columns, sortRows(FIELDS, rows, keys), options, context.environment['SLURM_TIME_FORMAT']));
     return 0;

@@ -180,7 +180,9 @@ export async function submit(
   const singleton = isSingleton(options.get('dependency') ?? '') ? '&singleton' : '';
   const path = `/jobs?key=${key}${singleton}`;
   const summary = (await request(path, job).catch((error: unknown) => {
-    if (!(error instanceof MeteError) || error.code !== 'INVALID_ARGUMENT') throw error;
+    // Only a master before 0.3.0 refuses the patterns, since no option of the user is in them.
+    if (!(error instanceof MeteError) || !error.field.startsWith('envPatterns.')) throw error;
+
     return request(path, { ...job, envPatterns: formerPatterns(job.envPatterns) });
   })) as JobSummary & { number: number };
 

@@ -15,6 +15,14 @@ export interface Obstacle {
   readonly blocker: string | null;
 }
 
+/** How far a predecessor has come, be it in the registry or in the archive. A result is null before the end. */
+export interface Results {
+  hasIndex(index: number): boolean;
+  isRunning(index: number): boolean;
+  ofIndex(index: number): boolean | null;
+  ofJob(): boolean | null;
+}
+
 /** Whether an index has succeeded; null if it has not ended. One that a stop cut short has failed. */
 function resultOfIndex({ instances, stored }: Job, index: number): boolean | null {
   const phase = instances.get(index)?.phase;
@@ -24,17 +32,31 @@ function resultOfIndex({ instances, stored }: Job, index: number): boolean | nul
   return hasFailed ? false : null;
 }
 
-/** Null if the condition is met. A job that lacks the index counts as a whole. */
+function resultsOf(job: Job): Results {
+  return {
+    hasIndex: (index) => hasIndex(job.stored.spec, index),
+    isRunning: (index) => job.instances.get(index)?.phase === 'running',
+    ofIndex: (index) => resultOfIndex(job, index),
+    ofJob: () => resultOf(job),
+  };
+}
+
 function obstacleIn({ jobs }: ControllerState, condition: InstanceCondition, index: number): Obstacle | null {
-  const { job: name, state = 'succeeded' } = condition;
+  const { job: name } = condition;
   const job = jobs.get(name);
   if (job === undefined) return { condition, subject: `job ${name}`, blocker: `job ${name} no longer exists` };
 
-  const isOwn = hasIndex(job.stored.spec, index);
+  return obstacleAmong(resultsOf(job), condition, index);
+}
+
+/** Null if the condition is met. A job that lacks the index counts as a whole. */
+export function obstacleAmong(results: Results, condition: InstanceCondition, index: number): Obstacle | null {
+  const { job: name, state = 'succeeded' } = condition;
+  const isOwn = results.hasIndex(index);
   const subject = isOwn ? `instance ${index} of job ${name}` : `job ${name}`;
-  const succeeded = isOwn ? resultOfIndex(job, index) : resultOf(job);
+  const succeeded = isOwn ? results.ofIndex(index) : results.ofJob();
   if (succeeded === null) {
-    const hasStarted = state === 'started' && job.instances.get(index)?.phase === 'running';
+    const hasStarted = state === 'started' && results.isRunning(index);
     return hasStarted ? null : { condition, subject, blocker: null };
   }
 

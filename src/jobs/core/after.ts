@@ -81,7 +81,12 @@ export function resultOf(job: Job): boolean | null {
   }
   if (!isOver(job) || (isService(spec) && stopped !== true)) return null;
   const { succeeded, failed } = job.counts;
-  return failed === 0 && (stopped !== true || (succeeded > 0 && succeeded >= countOf(spec)));
+  return failed === 0 && (stopped !== true || wasComplete(succeeded, countOf(spec)));
+}
+
+/** Whether a stopped job counts as succeeded: the stop came after the success of all its instances. */
+export function wasComplete(succeeded: number, count: number): boolean {
+  return succeeded > 0 && succeeded >= count;
 }
 
 /** Whether all instances of a job have begun to run. */

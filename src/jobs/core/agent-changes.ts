@@ -8,7 +8,7 @@ import type { ControllerEffects } from './events.js';
 import { startIfDue } from './lifecycle.js';
 import { noteMisplaced } from './misplaced.js';
 import { killStray } from './restore/adopt-task.js';
-import { claimFindings } from './restore/claims.js';
+import { adoptFindings } from './restore/adoption.js';
 import { isUndecided } from './restore/findings.js';
 import { type ControllerState, setHealthy } from './state.js';
 import { continueUpdateSoon } from './update.js';
@@ -18,7 +18,7 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
   state.agents = list.agents;
   for (const [id, { hostname }] of list.agents) state.hostnames.set(id, hostname);
   adoptFramework(state);
-  claimFindings(state, state.jobs.values(), effects);
+  adoptFindings(state, state.jobs.values(), effects);
   killUnknownTasks(state, list, effects);
   relistReturned(state, list, effects);
   noteMisplaced(state, list, effects);

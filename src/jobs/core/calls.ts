@@ -62,8 +62,6 @@ function change(state: ControllerState, call: Change, effects: ControllerEffects
       return null;
     case 'CANCEL':
       return cancel(state, job, call.indices);
-    case 'DURATION':
-      return setFields(state, job, { duration: call.duration }, effects);
     case 'ADJUST':
       return setFields(state, job, call.changes, effects);
     case 'HOLD':

@@ -14,7 +14,7 @@ import { migratedJob, migratedVersions, migrateInputs } from './migrate.js';
 import type { Numbering } from './numbers.js';
 import { rolesInUse, usersOf } from './permissions.js';
 import { countOf, isBatch, isService, maxSurgeOf, shutdownDelayMsOf } from './policies.js';
-import { recoverFollowers } from './ranges.js';
+import { recoverTrailers } from './ranges.js';
 import {
   addInstance,
   type ControllerState,
@@ -178,7 +178,7 @@ export function recoverJob(state: ControllerState, entry: JobEntry): void {
   state.ending.add(job);
   checkSoon(state, job);
   if (!job.isHeld && !isBetweenRuns(job) && stopped !== true) addMissing(state, job);
-  for (const one of instances) recoverFollowers(state, job, one);
+  for (const one of instances) recoverTrailers(state, job, one);
 }
 
 function phaseOf({ state, retryMs = 0, stopping }: StoredInstance, isNeeded: boolean, nowMs: number): Phase {

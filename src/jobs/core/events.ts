@@ -45,8 +45,6 @@ export type Change =
   | { readonly type: 'STOP'; readonly name: string; readonly ifActive?: boolean }
   /** Stops some indices. */
   | { readonly type: 'CANCEL'; readonly name: string; readonly indices: readonly number[] }
-  /** Changes the duration of a job that waits or runs; null removes it. */
-  | { readonly type: 'DURATION'; readonly name: string; readonly duration: string | null }
   /** Changes the duration and live fields of a job that waits or runs. */
   | { readonly type: 'ADJUST'; readonly name: string; readonly changes: JobChanges }
   | { readonly type: 'HOLD'; readonly name: string }

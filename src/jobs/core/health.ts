@@ -73,6 +73,6 @@ export function killIfDue(state: ControllerState, instance: Instance, effects: C
   const { taskId, agentId, phase, killMs } = instance;
   if (taskId === null || phase !== 'stopping' || state.nowMs < killMs) return;
   // Its task may run another index by now.
-  if (instance.isCancelled && (instance.followers?.length ?? 0) > 0) return;
+  if (instance.isCancelled && (instance.trailers?.length ?? 0) > 0) return;
   call(state.driver, { type: 'KILL', taskId, ...(agentId === null ? {} : { agentId }) }, effects);
 }

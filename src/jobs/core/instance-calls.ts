@@ -8,7 +8,7 @@ import { badRequest, conflict, type ControllerEffects, type Refusal } from './ev
 import { stopTask } from './health.js';
 import { stopJob } from './lifecycle.js';
 import { countOf, hasIndex, isBatch, isService } from './policies.js';
-import { hasFollowers } from './ranges.js';
+import { hasTrailers } from './ranges.js';
 import { announceRun } from './runs.js';
 import {
   addInstance,
@@ -111,7 +111,7 @@ export function requeue(state: ControllerState, job: Job, indices: Indices | und
   const ended = instances.filter(hasEnded);
   if (isIdle(job)) changeSpec(state, job, spec);
   // The task of a range may run any of its indices; they count as waiting.
-  for (const instance of instances) if (mayRun(instance) && !hasFollowers(instance)) stopTask(state, instance);
+  for (const instance of instances) if (mayRun(instance) && !hasTrailers(instance)) stopTask(state, instance);
   if (ended.length > 0) startAfresh(state, job, ended);
   return null;
 }

@@ -1,10 +1,10 @@
 /**
  * Runs consecutive indices of an array of short commands in one task (src/protocol/messages/ranges.ts).
  *
- * The task belongs to the first instance, the leader. The others are its followers: they are `starting` and have no
+ * The task belongs to the first instance, the leader. The others are its trailers: they are `starting` and have no
  * task, and the registry has only their number, in the entry of the leader. The TASK_RUNNING of the executor splits the
  * range: the first instances have succeeded, the next one gets the task, and the rest is `ready` again. That status is
- * acknowledged when the split is stored. So no follower starts elsewhere while the task may run it.
+ * acknowledged when the split is stored. So no trailer starts elsewhere while the task may run it.
  */
 import type { RangeObstacle } from '../../protocol/job-responses.js';
 import { exitOf } from '../../protocol/messages/command-exit.js';
@@ -21,7 +21,7 @@ import { endMsOf } from './run-times.js';
 import {
   addInstance,
   type ControllerState,
-  countFollowers,
+  countTrailers,
   describeEnd,
   forgetTask,
   type Instance,
@@ -88,39 +88,39 @@ export function withRange(state: ControllerState, leader: Instance, task: TaskIn
   const { job, index, revision } = leader;
   const { rangeSize = 1 } = job;
   if (rangeSize === 1 || rangeObstacleOf(job.stored.spec) !== null) return task;
-  const followers: Instance[] = [];
-  while (followers.length < rangeSize - 1) {
-    const next = job.instances.get(index + followers.length + 1);
+  const trailers: Instance[] = [];
+  while (trailers.length < rangeSize - 1) {
+    const next = job.instances.get(index + trailers.length + 1);
     // A range counts as one instance for `parallelism`, so it may take those that wait for their turn.
     if (next?.phase !== 'ready' && next?.phase !== 'queued') break;
     if (next.taskId !== null || restartsOf(next) !== restartsOf(leader)) break;
     next.revision = revision;
     setPhase(state, next, 'starting');
-    followers.push(next);
+    trailers.push(next);
   }
-  if (followers.length === 0) return task;
-  leader.followers = followers;
-  countFollowers(job, followers.length);
-  return { ...task, labels: [...(task.labels ?? []), lastIndexLabel(index + followers.length)] };
+  if (trailers.length === 0) return task;
+  leader.trailers = trailers;
+  countTrailers(job, trailers.length);
+  return { ...task, labels: [...(task.labels ?? []), lastIndexLabel(index + trailers.length)] };
 }
 
-/** Restores the followers of a stored instance, also those that are no longer wanted. */
-export function recoverFollowers(state: ControllerState, job: Job, { index, followers: count }: StoredInstance): void {
+/** Restores the trailers of a stored instance, also those that are no longer wanted. */
+export function recoverTrailers(state: ControllerState, job: Job, { index, followers: count }: StoredInstance): void {
   const leader = job.instances.get(index);
   if (count === undefined || leader === undefined) return;
-  leader.followers = Array.from({ length: count }, (_, i) => {
-    const follower = job.instances.get(index + i + 1) ?? addInstance(state, job, index + i + 1);
-    follower.revision = leader.revision;
-    setPhase(state, follower, 'starting');
-    return follower;
+  leader.trailers = Array.from({ length: count }, (_, i) => {
+    const trailer = job.instances.get(index + i + 1) ?? addInstance(state, job, index + i + 1);
+    trailer.revision = leader.revision;
+    setPhase(state, trailer, 'starting');
+    return trailer;
   });
-  countFollowers(job, count);
+  countTrailers(job, count);
 }
 
 /** The task of a single index has ended: after a short one the next task has two indices. */
 export function noteRunTime({ nowMs }: ControllerState, instance: Instance, status: TaskStatus): void {
-  const { job, startedMs, followers } = instance;
-  if (status.state !== 'TASK_FINISHED' || followers !== undefined || startedMs === null) return;
+  const { job, startedMs, trailers } = instance;
+  if (status.state !== 'TASK_FINISHED' || trailers !== undefined || startedMs === null) return;
 
   const runMs = endMsOf(instance, status, nowMs) - startedMs;
   if (runMs <= TARGET_MS / 2) job.rangeSize = Math.max(job.rangeSize ?? 1, 2);
@@ -133,8 +133,8 @@ function nextSize(succeededMs: readonly number[]): number {
   return Math.max(1, Math.min(2 * (succeededMs.length + 1), Math.floor(TARGET_MS / meanMs), MAX_RANGE_INDICES));
 }
 
-export function hasFollowers({ followers }: Instance): boolean {
-  return followers !== undefined && followers.length > 0;
+export function hasTrailers({ trailers }: Instance): boolean {
+  return trailers !== undefined && trailers.length > 0;
 }
 
 /** Whether a status says which index its task runs. Those that the master repeats do not. */
@@ -149,8 +149,8 @@ function idInRange(taskId: TaskId, index: number): TaskId {
 }
 
 /** The id of the task of an instance in lists and in the history. */
-export function listedTaskId({ taskId, index, followers }: Instance): TaskId | null {
-  return taskId !== null && followers?.length === 0 ? idInRange(taskId, index) : taskId;
+export function listedTaskId({ taskId, index, trailers }: Instance): TaskId | null {
+  return taskId !== null && trailers?.length === 0 ? idInRange(taskId, index) : taskId;
 }
 
 /**
@@ -163,14 +163,14 @@ export function splitRange(
   { taskId, labels, timestamp }: TaskStatus,
   end: (instance: Instance, status: TaskStatus) => void,
 ): Instance {
-  const { job, agentId, followers = [] } = leader;
-  if (followers.length === 0 || agentId === null) return leader;
+  const { job, agentId, trailers = [] } = leader;
+  if (trailers.length === 0 || agentId === null) return leader;
   const reportedMs = succeededIn(labels);
-  const succeededMs = (reportedMs ?? []).slice(0, followers.length);
-  const succeeded = [leader, ...followers.splice(0, succeededMs.length)];
-  countFollowers(job, 1 - succeeded.length);
+  const succeededMs = (reportedMs ?? []).slice(0, trailers.length);
+  const succeeded = [leader, ...trailers.splice(0, succeededMs.length)];
+  countTrailers(job, 1 - succeeded.length);
   const current = succeeded.pop() ?? leader;
-  // Only a cancellation stops the leader without its followers.
+  // Only a cancellation stops the leader without its trailers.
   const isStopping = leader.phase === 'stopping' && !leader.isCancelled;
   job.rangeSize = nextSize(succeededMs);
   forgetTask(state, leader);
@@ -192,7 +192,7 @@ export function splitRange(
   }
   setTask(state, current, taskId, agentId);
   if (reportedMs !== null) current.startedMs = startedMs;
-  current.followers = reportedMs === null ? undefined : [];
+  current.trailers = reportedMs === null ? undefined : [];
   state.changedInstances.add(current);
   setPhase(state, current, 'starting');
   if (isStopping || current.isCancelled || !isWanted(job, current.index)) stopTask(state, current);
@@ -216,8 +216,8 @@ function isRepeated({ source, reason, uuid }: TaskStatus): boolean {
  * gone. Then the master may repeat the state of any index, and the range counts as lost.
  */
 export function endOfIndex(instance: Instance, status: TaskStatus): TaskStatus {
-  if (instance.followers === undefined) return status;
-  if (!hasFollowers(instance)) return { ...status, taskId: idInRange(status.taskId, instance.index) };
+  if (instance.trailers === undefined) return status;
+  if (!hasTrailers(instance)) return { ...status, taskId: idInRange(status.taskId, instance.index) };
   const isOfAnyIndex = status.state === 'TASK_FINISHED' || isRepeated(status);
   return isOfAnyIndex ? { ...status, state: 'TASK_LOST' } : status;
 }

@@ -28,7 +28,7 @@ export function recordOf(instance: Instance): StoredInstance {
   if (taskId !== null && instance.isChecked) stored.checked = true;
   if (instance.isHealthy) stored.healthy = true;
   if (phase === 'stopping') stored.stopping = true;
-  if (instance.followers !== undefined) stored.followers = instance.followers.length;
+  if (instance.trailers !== undefined) stored.followers = instance.trailers.length;
   if (failures !== backoffs) stored.totalFailures = failures;
   if (instance.ended !== null) stored.ended = instance.ended;
   if (instance.isCancelled) stored.cancelled = true;

@@ -23,7 +23,7 @@ import { deliver, post, webhookPosted } from './notify.js';
 import { checkPermissions, joinRoles } from './permissions.js';
 import { isBatch } from './policies.js';
 import { hasChangesToStore, jobsStored, storeChanges } from './record.js';
-import { claimFindings } from './restore/claims.js';
+import { adoptFindings } from './restore/adoption.js';
 import { resumeSchedule, runIfDue } from './schedule.js';
 import { amend, type ControllerState, type Instance, isOver, type Job, removeInstance } from './state.js';
 import { awaitRetry, handleStatus, retryTimerFired } from './statuses.js';
@@ -69,7 +69,7 @@ function reduceOne(state: ControllerState, event: ControllerEvent, effects: Cont
     checkFollowers(state);
     keepGangsTogether(state);
     handleEnds(state, effects);
-    claimFindings(state, state.amended, effects);
+    adoptFindings(state, state.amended, effects);
   } while (hasFollowersToCheck(state));
   checkWaiting(state, effects);
   if (state.amended.size > 0) {

@@ -109,7 +109,7 @@ export interface Instance {
   /** The registry has an entry for it. */
   isStored: boolean;
   /** Other instances that its task may run (ranges.ts); empty if it is the last one of a range. */
-  followers: Instance[] | undefined;
+  trailers: Instance[] | undefined;
 }
 
 export interface Job {
@@ -145,8 +145,8 @@ export interface Job {
   /** The most indices for its next task (ranges.ts); absent: one. */
   rangeSize?: number;
   /** How many instances follow another one in a range; absent: none. */
-  followerCount?: number;
-  /** Followers that a range has not run, by index. Under `parallelism` they go before the other `queued` ones. */
+  trailerCount?: number;
+  /** Trailers that a range has not run, by index. Under `parallelism` they go before the other `queued` ones. */
   released?: Instance[];
   /** Tasks that were launched before its duration changed (time-limits.ts). */
   withFormerLimit?: Set<TaskId>;
@@ -497,7 +497,7 @@ export function addInstance(state: ControllerState, job: Job, at: number, phase:
     failedOn: null,
     keptOn: null,
     isStored: false,
-    followers: undefined,
+    trailers: undefined,
   };
   job.instances.set(at, instance);
   job.counts[phase]++;
@@ -536,28 +536,28 @@ export function setTask(state: ControllerState, instance: Instance, taskId: Task
   state.byTask.set(taskId, instance);
 }
 
-export function countFollowers(job: Job, change: number): void {
-  job.followerCount = (job.followerCount ?? 0) + change;
+export function countTrailers(job: Job, change: number): void {
+  job.trailerCount = (job.trailerCount ?? 0) + change;
 }
 
 /** The task of a range will not run these instances. */
-function releaseFollowers(state: ControllerState, { job, followers = [] }: Instance): void {
-  if (followers.length === 0) return;
+function releaseTrailers(state: ControllerState, { job, trailers = [] }: Instance): void {
+  if (trailers.length === 0) return;
 
   const isLimited = job.stored.spec.parallelism !== undefined;
-  countFollowers(job, -followers.length);
-  if (isLimited) job.released = [...(job.released ?? []), ...followers].sort((a, b) => a.index - b.index);
+  countTrailers(job, -trailers.length);
+  if (isLimited) job.released = [...(job.released ?? []), ...trailers].sort((a, b) => a.index - b.index);
 
-  for (const follower of followers) {
-    if (!isWanted(follower.job, follower.index)) removeInstance(state, follower);
-    else if (follower.isCancelled) setCancelled(state, follower);
-    else setPhase(state, follower, isLimited ? 'queued' : 'ready');
+  for (const trailer of trailers) {
+    if (!isWanted(trailer.job, trailer.index)) removeInstance(state, trailer);
+    else if (trailer.isCancelled) setCancelled(state, trailer);
+    else setPhase(state, trailer, isLimited ? 'queued' : 'ready');
   }
 }
 
 export function forgetTask(state: ControllerState, instance: Instance): void {
-  releaseFollowers(state, instance);
-  instance.followers = undefined;
+  releaseTrailers(state, instance);
+  instance.trailers = undefined;
   if (instance.taskId !== null) {
     state.byTask.delete(instance.taskId);
     state.changedDemand.add(instance.job);

@@ -69,7 +69,7 @@ export function handleStatus(
     taskEnded(state, instance, endOfIndex(instance, status), effects);
     state.recording.add(taskId);
     state.continuations.push({ type: 'acknowledge', status });
-  } else if (instance.followers !== undefined && splitsRange(status)) {
+  } else if (instance.trailers !== undefined && splitsRange(status)) {
     const end = (index: Instance, success: TaskStatus): void => taskEnded(state, index, success, effects);
     isAlive(state, splitRange(state, instance, status, end), status, receivedMs, effects);
     state.continuations.push({ type: 'acknowledge', status });

@@ -23,7 +23,7 @@ import { misplacedText } from './misplaced.js';
 import { FAILING_MS } from './notify.js';
 import { isService } from './policies.js';
 import { listedTaskId, rangeObstacleOf } from './ranges.js';
-import { unclaimedText } from './restore/claims.js';
+import { unadoptedText } from './restore/adoption.js';
 import {
   type ControllerState,
   type Instance,
@@ -133,7 +133,7 @@ function standstillOf(state: ControllerState, job: Job): string | null {
 
 /** What the owner of a job must look into, although the job may run. */
 export function noticeOf(state: ControllerState, job: Job): string {
-  return [coveredVolumeText(job), unclaimedText(state, job)].filter((text) => text !== '').join('; ');
+  return [coveredVolumeText(job), unadoptedText(state, job)].filter((text) => text !== '').join('; ');
 }
 
 export interface JobMessage {

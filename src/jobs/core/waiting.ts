@@ -34,10 +34,10 @@ export function awaitBegin(state: ControllerState, job: Job, effects: Controller
 
 /** Lower indices start first. Instances in their backoff count; running ones are not stopped for a lower limit. */
 function limitParallelism(state: ControllerState, job: Job): void {
-  const { instances, counts, ready, queued, followerCount = 0, released = [] } = job;
+  const { instances, counts, ready, queued, trailerCount = 0, released = [] } = job;
   const { parallelism = Infinity } = job.stored.spec;
   const idle = counts.succeeded + counts.failed + counts.queued + counts.blocked;
-  let free = parallelism - (instances.size - idle - followerCount);
+  let free = parallelism - (instances.size - idle - trailerCount);
   if (free < 0 && ready.size > 0) {
     for (const instance of [...ready].slice(free)) setPhase(state, instance, 'queued');
   }

@@ -3,33 +3,40 @@ import { invalid } from '../../base/errors.js';
 import { parseIndices } from '../../base/index-set.js';
 import type { JobRecord } from '../../protocol/job-records.js';
 import type { InstanceCondition, JobSpec } from '../../protocol/messages/job.js';
-import { awaitedJobsOf, inputOf, isMet, VERBS } from '../core/after.js';
+import { awaitedJobsOf, inputOf, VERBS, wasComplete } from '../core/after.js';
+import { obstacleAmong, type Results } from '../core/after-instances.js';
 import { namesOf, specsOf, type Submission } from '../core/events.js';
 import { countOf } from '../core/policies.js';
 import type { PastJob } from './past-jobs.js';
 import { succeededIn } from './past-view.js';
 import type { JobSession } from './session.js';
 
-/** A job may have been stopped after it had succeeded. */
 function hasSucceeded(record: JobRecord): boolean {
-  return record.state === 'SUCCEEDED' || (record.count > 0 && succeededIn(record) === record.count);
+  return record.state === 'SUCCEEDED' || wasComplete(succeededIn(record), record.count);
+}
+
+function resultsIn(record: JobRecord): Results {
+  const byIndex = new Map(record.instances.map((one) => [one.index, one.state === 'SUCCEEDED']));
+  for (const unstarted of parseIndices(record.unstarted) ?? []) byIndex.set(unstarted, false);
+  const succeeded = hasSucceeded(record);
+
+  return {
+    hasIndex: (index) => byIndex.has(index),
+    isRunning: () => false,
+    ofIndex: (index) => byIndex.get(index)!,
+    ofJob: () => succeeded,
+  };
 }
 
 /** Throws MeteError unless the condition holds for every instance of the follower. */
-function checkCondition(
-  follower: JobSpec,
-  { job, index, state = 'succeeded' }: InstanceCondition,
-  record: JobRecord,
-): void {
-  const results = new Map(record.instances.map((one) => [one.index, one.state === 'SUCCEEDED']));
-  for (const unstarted of parseIndices(record.unstarted) ?? []) results.set(unstarted, false);
-  if (index !== undefined && !results.has(index)) {
+function checkCondition(follower: JobSpec, condition: InstanceCondition, results: Results): void {
+  const { job, index, state = 'succeeded' } = condition;
+  if (index !== undefined && !results.hasIndex(index)) {
     throw invalid('afterInstances', job, `that job has no index ${index}`, `mete job ${job} lists its instances`);
   }
 
   const own = follower.indices === undefined ? [...Array(countOf(follower)).keys()] : parseIndices(follower.indices)!;
-  const ofWhole = hasSucceeded(record);
-  const unmet = (index === undefined ? own : [index]).find((one) => !isMet(state, results.get(one) ?? ofWhole));
+  const unmet = (index === undefined ? own : [index]).find((one) => obstacleAmong(results, condition, one) !== null);
   if (unmet === undefined) return;
 
   const reason = `its instance ${unmet} did not ${VERBS[state]}, and only the history has the job`;
@@ -43,7 +50,7 @@ function withoutMetConditions(spec: JobSpec, past: ReadonlyMap<string, PastJob>)
   for (const condition of afterInstances) {
     const job = past.get(condition.job);
     if (job === undefined) open.push(condition);
-    else checkCondition(spec, condition, job.record);
+    else checkCondition(spec, condition, resultsIn(job.record));
   }
   return open.length === 0 ? rest : { ...rest, afterInstances: open };
 }

@@ -1,4 +1,5 @@
 /** What only the master knows of a job: its planned start, and whether the agents can run it at all. */
+import type { ClientName } from '../../allocator/preemption/preemption-calls.js';
 import { requestFromMessage } from '../../allocator/demand/demand-message.js';
 import type { PlannedStartView } from '../../allocator/scheduler/views/view.js';
 import type { LayoutFields } from '../../allocator/scheduler/requests/records.js';
@@ -32,6 +33,7 @@ interface Warning {
 export class QueueView {
   private readonly warnings = new Map<string, Warning | null>();
   private readonly positions = new Map<FoundJob, number>();
+  private positionOfRequest: ((client: ClientName, id: string) => number) | undefined;
 
   /** Without `hasEstimates`, only promised starts are shown. An estimate books the whole queue, and is for reads. */
   constructor(
@@ -149,15 +151,17 @@ export class QueueView {
     return null;
   }
 
+  /** From 1; Infinity if the job does not wait in the queue. The first call sorts the whole queue. */
+  positionOf({ state, job }: FoundJob): number {
+    const ofRequest = (this.positionOfRequest ??= this.master.allocator.queue.positions());
+    const client = { frameworkId: state.driver.frameworkId ?? '', role: roleOf(job) };
+    return job.placement.stated.reduce((least, { id }) => Math.min(least, ofRequest(client, id)), Infinity);
+  }
+
   /** Those of the jobs that wait in the queue, in its order. `complete` then adds their positions. */
   inOrder(jobs: readonly FoundJob[]): FoundJob[] {
-    const positionOf = this.master.allocator.queue.positions();
     for (const found of jobs) {
-      const client = { frameworkId: found.state.driver.frameworkId ?? '', role: roleOf(found.job) };
-      const first = found.job.placement.stated.reduce(
-        (least, { id }) => Math.min(least, positionOf(client, id)),
-        Infinity,
-      );
+      const first = this.positionOf(found);
       if (first < Infinity) this.positions.set(found, first);
     }
     return [...this.positions].sort(([, a], [, b]) => a - b).map(([found]) => found);

@@ -147,9 +147,9 @@ export const CHANGES: Readonly<Record<string, ReadCall>> = {
   '/jobs/:name/scale': async (exchange, name) => ({ type: 'SCALE', name, count: countIn(await bodyOf(exchange)) }),
   '/jobs/:name/stop': (exchange, name) => ({ type: 'STOP', name, ifActive: parameterIn(exchange, 'active') !== null }),
   '/jobs/:name/duration': async (exchange, name) => ({
-    type: 'DURATION',
+    type: 'ADJUST',
     name,
-    duration: durationIn(await bodyOf(exchange)),
+    changes: { duration: durationIn(await bodyOf(exchange)) },
   }),
   '/jobs/:name/adjust': async (exchange, name) => ({
     type: 'ADJUST',

@@ -20,7 +20,11 @@ function* presentJobs(session: JobSession, filter: JobFilter, queue: QueueView):
 
     const [found, facts] = match;
     const summary = queue.complete(summarizeJob(found.state, found.job), found);
-    yield { facts, json: JSON.stringify(recordOf(found, summary, filter.isActiveOnly)) };
+    const record = recordOf(found, summary, filter.isActiveOnly);
+
+    // Workflow tools poll their jobs by number or by time, which must not sort a long queue.
+    const position = filter.isActiveOnly && found.job.ready.size > 0 ? queue.positionOf(found) : Infinity;
+    yield { facts, json: JSON.stringify(position === Infinity ? record : Object.assign(record, { position })) };
   }
 }
 

@@ -288,7 +288,6 @@ function startedSpec(call: Change, { job }: FoundJob): JobSpec | null {
       return call.count <= countOf(spec) ? null : spec;
     case 'ADJUST':
       return checkJob(withChanges(spec, call.changes));
-    case 'DURATION':
     case 'RESTART':
     case 'RETRY':
     case 'RELEASE':

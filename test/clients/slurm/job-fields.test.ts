@@ -64,6 +64,16 @@ DependencyNeverSatisfied`,
   'a waiting job shows the nodes that its tasks need': `$ submit -H -n6 --wrap true; squeue -h -j $J -o '%D %C'; scancel $J
 2 6`,
 
+  'waiting jobs are listed in the order of the queue': `$ submit -J line -N2 --exclusive --wrap 'sleep 100'; await $J %T RUNNING
+$ for minutes in 5 60 20; do submit -J line -c4 -t $minutes --wrap true; done; squeue -h -n line -t PD -o %l | xargs
+5:00 20:00 1:00:00
+$ scancel -n line`,
+
+  'sacct says that it omits earlier runs': `$ submit --wrap true; recorded $J COMPLETED; scontrol requeue $J; recorded $J COMPLETED
+$ sacct -DXnP -j $J -o State 2>&1 | sed "s/$J/J/"
+sacct: warning: only the last run of job J is listed; mete history has all
+COMPLETED`,
+
   'a job beyond its quota says so': `$ mete() { $(sed -n 's/^exec \\(.*\\) slurm sbatch.*/\\1/p' $(command -v sbatch) | tr -d "'") "$@"; }
 $ mete quota set small --limit cpus:1 > /dev/null; submit -A small -c2 --wrap true; squeue -h -j $J -o %r; scancel $J
 AssociationResourceLimit`,

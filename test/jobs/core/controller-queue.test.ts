@@ -689,7 +689,7 @@ test('the duration of a job that waits or runs can change; the promise behind it
   const before = shown(on, 'next').planned_start;
   const tasks = on.tasks();
 
-  assert.equal(on.call({ type: 'DURATION', name: 'running', duration: '11mins' }).status, 200);
+  assert.equal(on.call({ type: 'ADJUST', name: 'running', changes: { duration: '11mins' } }).status, 200);
   on.apply({ ...on.view('next').spec, duration: '2mins' });
   on.advance(2000);
   assert.deepEqual([on.tasks(), Math.round(shown(on, 'next').planned_start - before)], [tasks, 600]);
@@ -700,7 +700,7 @@ test('the duration of a job that waits or runs can change; the promise behind it
     on.infos().map(({ name, maxCompletionTimeMs }) => [name, maxCompletionTimeMs]),
     [['next.0', 120_000]],
   );
-  assert.equal(on.call({ type: 'DURATION', name: 'running', duration: null }).status, 400);
+  assert.equal(on.call({ type: 'ADJUST', name: 'running', changes: { duration: null } }).status, 400);
 });
 
 for (const [launched, changed, startsIn] of [
@@ -712,7 +712,7 @@ for (const [launched, changed, startsIn] of [
     const on = clusterOf(1);
     submit(on, 'running', 7, launched === undefined ? {} : { duration: launched });
     on.advance(2000);
-    on.call({ type: 'DURATION', name: 'running', duration: changed });
+    on.call({ type: 'ADJUST', name: 'running', changes: { duration: changed } });
     submit(on, 'wide', 8, { duration: '1mins' });
     on.advance(2000);
     const before = shown(on, 'wide').planned_start;

@@ -44,7 +44,7 @@ interface OpenOffer {
 
 /** Accepts or declines every offer. */
 export function matchOffers(state: ModuleState, offers: readonly OfferMessage[], effects: ModuleEffects): void {
-  const { scheduler, config } = state;
+  const { driver, config } = state;
   if (state.awaitsOffers) effects.push({ type: 'ClearTimer', timer: MODULE_TIMERS.offers });
   state.awaitsOffers = false;
   const suitable = wantsOffers(state) ? offers.filter((offer) => template.mayRunOn(config.task, offer)) : [];
@@ -57,11 +57,11 @@ export function matchOffers(state: ModuleState, offers: readonly OfferMessage[],
     unused.delete(offer.id);
     const operations = [{ type: 'LAUNCH' as const, launch: { taskInfos: tasks } }];
     const filters = { refuseSeconds: REST_REFUSE_SECONDS };
-    call(scheduler, { type: 'ACCEPT', offerIds: [offer.id], operations, filters }, effects);
+    call(driver, { type: 'ACCEPT', offerIds: [offer.id], operations, filters }, effects);
   }
   if (unused.size > 0) {
     const filters = { refuseSeconds: REFUSE_SECONDS };
-    call(scheduler, { type: 'DECLINE', offerIds: [...unused], filters }, effects);
+    call(driver, { type: 'DECLINE', offerIds: [...unused], filters }, effects);
   }
   updateSuppression(state, effects);
 }
@@ -69,15 +69,15 @@ export function matchOffers(state: ModuleState, offers: readonly OfferMessage[],
 /** Sends SUPPRESS or REVIVE if the demand for offers has changed. */
 export function updateSuppression(state: ModuleState, effects: ModuleEffects): void {
   if (state.ended) return;
-  const suppressed = state.scheduler.suppressedRoles.length > 0;
+  const suppressed = state.driver.suppressedRoles.length > 0;
   const wanted = wantsOffers(state);
   if (wanted !== suppressed) return;
   if (wanted) revive(state, effects);
-  else call(state.scheduler, { type: 'SUPPRESS' }, effects);
+  else call(state.driver, { type: 'SUPPRESS' }, effects);
 }
 
 function revive(state: ModuleState, effects: ModuleEffects): void {
-  call(state.scheduler, { type: 'REVIVE', demand: moduleDemand(state) }, effects);
+  call(state.driver, { type: 'REVIVE', demand: moduleDemand(state) }, effects);
 }
 
 /** No agent can run a task. The first request is a task that starts its executor. */
@@ -102,12 +102,12 @@ export function awaitOffers(state: ModuleState, effects: ModuleEffects): void {
   if (state.awaitsOffers || !wantsOffers(state)) return;
   state.awaitsOffers = true;
   const waitMs = state.attempts.size === 0 && state.launchedTasks === 0 ? NO_OFFERS_MS : PROMPT_MS;
-  effects.push({ type: 'SetTimer', timer: MODULE_TIMERS.offers, atMs: state.scheduler.nowMs + waitMs });
+  effects.push({ type: 'SetTimer', timer: MODULE_TIMERS.offers, atMs: state.driver.nowMs + waitMs });
 }
 
 export function offersTimerFired(state: ModuleState, effects: ModuleEffects): void {
   state.awaitsOffers = false;
-  if (state.scheduler.phase !== 'SUBSCRIBED' || !wantsOffers(state)) return;
+  if (state.driver.phase !== 'SUBSCRIBED' || !wantsOffers(state)) return;
   if (state.attempts.size === 0 && state.launchedTasks === 0 && state.blockedReason === '') {
     setBlockedReason(state, `a task needs ${needsText(state)}, and no agent has offered that yet`, effects);
   }
@@ -196,15 +196,15 @@ function speculateOn(state: ModuleState, agentId: AgentId): Piece | null {
 /** Whether to skip an agent: tasks keep failing there and another agent is available. */
 function isAvoided(state: ModuleState, agentId: AgentId): boolean {
   const { avoidUntilMs, unusableUntilMs } = agentOf(state, agentId);
-  if (unusableUntilMs > state.scheduler.nowMs) return true;
-  if (avoidUntilMs <= state.scheduler.nowMs) return false;
-  for (const agent of state.agents.values()) if (agent.avoidUntilMs <= state.scheduler.nowMs) return true;
+  if (unusableUntilMs > state.driver.nowMs) return true;
+  if (avoidUntilMs <= state.driver.nowMs) return false;
+  for (const agent of state.agents.values()) if (agent.avoidUntilMs <= state.driver.nowMs) return true;
   return false;
 }
 
 /** A piece returns to an agent on which it failed only if it failed on all, or has waited too long. */
 function mayRunOn(state: ModuleState, piece: Piece, agentId: AgentId): boolean {
-  if (!piece.avoid.has(agentId) || state.scheduler.nowMs - piece.waitingMs > OTHER_AGENT_WAIT_MS) return true;
+  if (!piece.avoid.has(agentId) || state.driver.nowMs - piece.waitingMs > OTHER_AGENT_WAIT_MS) return true;
   for (const id of state.agents.keys()) if (!piece.avoid.has(id)) return false;
   return true;
 }
@@ -224,13 +224,13 @@ function launch(state: ModuleState, piece: Piece, openOffer: OpenOffer): TaskInf
     taskId,
     piece,
     agentId,
-    launchedMs: state.scheduler.nowMs,
+    launchedMs: state.driver.nowMs,
     runningMs: null,
     doneUnits: 0,
     unreachable: false,
   });
   state.launchedTasks++;
-  state.firstLaunchMs ??= state.scheduler.nowMs;
+  state.firstLaunchMs ??= state.driver.nowMs;
   const { name, task, executor, encodeTask } = state.config;
   // The offer had a free slot.
   const share = template.shareOf(task, openOffer.left)!;

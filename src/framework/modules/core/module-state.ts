@@ -89,7 +89,7 @@ export interface AgentRecord {
 
 export interface ModuleState {
   readonly config: ModuleConfig & Readonly<Record<keyof typeof DEFAULTS, number>>;
-  readonly scheduler: SchedulerState;
+  readonly driver: SchedulerState;
   readonly splitter: WorkSplitter;
   readonly pieces: Map<number, Piece>;
   /** Pieces to relaunch, oldest first. */
@@ -129,7 +129,7 @@ export const MODULE_TIMERS = { master: 'job-master', stragglers: 'job-stragglers
 export function createModule(config: ModuleConfig): ModuleState {
   const state: ModuleState = {
     config: { ...DEFAULTS, ...config },
-    scheduler: createScheduler(config.scheduler),
+    driver: createScheduler(config.scheduler),
     splitter: createWorkSplitter(config.work),
     pieces: new Map(),
     waiting: [],
@@ -153,7 +153,7 @@ export function createModule(config: ModuleConfig): ModuleState {
     blockedReason: '',
     loggedFailures: new Set(),
   };
-  state.scheduler.demand = new Map(Object.entries(moduleDemand(state)));
+  state.driver.demand = new Map(Object.entries(moduleDemand(state)));
   return state;
 }
 
@@ -228,7 +228,7 @@ export function viewProgress(state: ModuleState): ModuleProgress {
   let agents = 0;
   for (const agent of state.agents.values()) if (agent.hasExecutor) agents++;
   return {
-    frameworkId: state.scheduler.frameworkId,
+    frameworkId: state.driver.frameworkId,
     totalUnits: state.config.work.units,
     unit: state.config.work.unit,
     doneUnits: state.doneUnits + running,
@@ -237,7 +237,7 @@ export function viewProgress(state: ModuleState): ModuleProgress {
     failedTasks: state.failedTasks,
     lostTasks: state.lostTasks,
     agents,
-    subscribed: state.scheduler.phase === 'SUBSCRIBED' || state.ended,
+    subscribed: state.driver.phase === 'SUBSCRIBED' || state.ended,
     blockedReason: state.blockedReason,
   };
 }

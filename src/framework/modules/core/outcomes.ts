@@ -48,10 +48,10 @@ function noteStart(state: ModuleState, attempt: Attempt): void {
   const agent = agentOf(state, attempt.agentId);
   if (attempt.runningMs === null && agent.hasExecutor) {
     if (state.startTimesMs.length === START_TIMES_KEPT) state.startTimesMs.shift();
-    state.startTimesMs.push(state.scheduler.nowMs - attempt.launchedMs);
+    state.startTimesMs.push(state.driver.nowMs - attempt.launchedMs);
   }
-  attempt.runningMs ??= state.scheduler.nowMs;
-  state.firstRunningMs ??= state.scheduler.nowMs;
+  attempt.runningMs ??= state.driver.nowMs;
+  state.firstRunningMs ??= state.driver.nowMs;
   agent.hasExecutor = true;
 }
 
@@ -59,7 +59,7 @@ function noteStart(state: ModuleState, attempt: Attempt): void {
 function killUnknownTask(state: ModuleState, status: TaskStatus, effects: ModuleEffects): void {
   const { taskId, agentId } = status;
   if (!needsKill(status)) return;
-  call(state.scheduler, { type: 'KILL', taskId, ...(agentId === undefined ? {} : { agentId }) }, effects);
+  call(state.driver, { type: 'KILL', taskId, ...(agentId === undefined ? {} : { agentId }) }, effects);
 }
 
 function finished(state: ModuleState, attempt: Attempt, status: TaskStatus, effects: ModuleEffects): void {
@@ -108,8 +108,8 @@ function ended(state: ModuleState, attempt: Attempt, status: TaskStatus, effects
   }
   const agent = agentOf(state, agentId);
   const isExecutorLost = status.state !== 'TASK_FAILED' && reason === 'REASON_EXECUTOR_TERMINATED';
-  if (isExecutorLost) agent.unusableUntilMs = state.scheduler.nowMs + EXECUTOR_END_MS;
-  if (++agent.failuresInRow >= FAILURES_IN_ROW) agent.avoidUntilMs = state.scheduler.nowMs + AVOID_MS;
+  if (isExecutorLost) agent.unusableUntilMs = state.driver.nowMs + EXECUTOR_END_MS;
+  if (++agent.failuresInRow >= FAILURES_IN_ROW) agent.avoidUntilMs = state.driver.nowMs + AVOID_MS;
   const { maxFailures, maxLosses } = state.config;
   if (piece.state !== 'merging' && (piece.failures >= maxFailures || piece.losses >= maxLosses)) {
     endModule(state, { type: 'failed', unavailable: false, reasons: failureTexts(piece.failureLog) }, effects);
@@ -135,7 +135,7 @@ function launchAgain(state: ModuleState, piece: Piece, avoid: AgentId | null): v
   if (piece.state !== 'running') return;
   for (const taskId of piece.attempts) if (state.attempts.get(taskId)?.unreachable === false) return;
   piece.state = 'waiting';
-  piece.waitingMs = state.scheduler.nowMs;
+  piece.waitingMs = state.driver.nowMs;
   setSpeculation(state, piece, 'none');
   state.waiting.push(piece);
 }
@@ -160,13 +160,13 @@ export function resultMerged(state: ModuleState, id: number, runMs: number, effe
   for (const taskId of piece.attempts) {
     const attempt = state.attempts.get(taskId);
     state.attempts.delete(taskId);
-    if (attempt === undefined || !state.scheduler.tasks.has(taskId)) continue;
-    call(state.scheduler, { type: 'KILL', taskId, agentId: attempt.agentId }, effects);
+    if (attempt === undefined || !state.driver.tasks.has(taskId)) continue;
+    call(state.driver, { type: 'KILL', taskId, agentId: attempt.agentId }, effects);
   }
   logRecovered(state, piece, effects);
   state.doneUnits += piece.to - piece.from;
   state.finishedTasks++;
-  state.lastResultMs = state.scheduler.nowMs;
+  state.lastResultMs = state.driver.nowMs;
   measure(state.splitter, piece.to - piece.from, runMs);
   if (isDone(state)) endModule(state, { type: 'finished' }, effects);
   else watchStragglers(state, effects);
@@ -182,7 +182,7 @@ export function resultRejected(state: ModuleState, id: number, reason: string, e
   recordFailure(piece, { where: `result of piece ${id}`, what: reason }, effects);
   for (const taskId of piece.attempts) {
     const attempt = state.attempts.get(taskId);
-    if (attempt === undefined || state.scheduler.tasks.has(taskId)) continue; // still running
+    if (attempt === undefined || state.driver.tasks.has(taskId)) continue; // still running
     removeAttempt(state, attempt);
     piece.avoid.add(attempt.agentId);
   }
@@ -212,5 +212,5 @@ export function handleFailure(
 export function endModule(state: ModuleState, end: ModuleEnd, effects: ModuleEffects): void {
   if (!state.ended) effects.push({ type: 'ModuleEnded', end });
   state.ended = true;
-  if (state.config.ownTaskId === undefined || end.type === 'cancelled') stop(state.scheduler, false, null, effects);
+  if (state.config.ownTaskId === undefined || end.type === 'cancelled') stop(state.driver, false, null, effects);
 }

@@ -9,7 +9,7 @@ import { stepScheduler } from '../../driver/core/reduce-scheduler.js';
 import { stragglerTimerFired, watchStragglers } from './stragglers.js';
 
 export function reduceModule(state: ModuleState, event: ModuleInput, effects: ModuleEffect[]): void {
-  if (event.at > state.scheduler.nowMs) state.scheduler.nowMs = event.at;
+  if (event.at > state.driver.nowMs) state.driver.nowMs = event.at;
   switch (event.type) {
     case 'ResultMerged':
       resultMerged(state, event.piece, event.runMs, effects);
@@ -18,7 +18,7 @@ export function reduceModule(state: ModuleState, event: ModuleInput, effects: Mo
       resultRejected(state, event.piece, event.reason, effects);
       return;
     case 'ResultDelivered':
-      leave(state.scheduler, effects);
+      leave(state.driver, effects);
       return;
     case 'ProgressReported': {
       const attempt = state.attempts.get(event.taskId as never);
@@ -48,7 +48,7 @@ export function reduceModule(state: ModuleState, event: ModuleInput, effects: Mo
       break;
     default:
   }
-  for (const notice of stepScheduler(state.scheduler, event, effects)) handleNotice(state, notice, effects);
+  for (const notice of stepScheduler(state.driver, event, effects)) handleNotice(state, notice, effects);
 }
 
 function handleNotice(state: ModuleState, notice: Notice, effects: ModuleEffects): void {
@@ -70,7 +70,7 @@ function handleNotice(state: ModuleState, notice: Notice, effects: ModuleEffects
       break;
     case 'UPDATE':
       handleStatus(state, notice.status, effects);
-      acknowledge(state.scheduler, notice.status, effects);
+      acknowledge(state.driver, notice.status, effects);
       break;
     case 'DEMAND_UNMET':
       demandUnmet(state, notice.requests, effects);
@@ -89,13 +89,13 @@ function handleNotice(state: ModuleState, notice: Notice, effects: ModuleEffects
 
 /** The module fails if it is not subscribed within this time. */
 function awaitMaster(state: ModuleState, waitMs: number, effects: ModuleEffects): void {
-  effects.push({ type: 'SetTimer', timer: MODULE_TIMERS.master, atMs: state.scheduler.nowMs + waitMs });
+  effects.push({ type: 'SetTimer', timer: MODULE_TIMERS.master, atMs: state.driver.nowMs + waitMs });
 }
 
 function timerFired(state: ModuleState, timer: string, effects: ModuleEffects): void {
   if (timer === MODULE_TIMERS.stragglers) stragglerTimerFired(state, effects);
   if (timer === MODULE_TIMERS.offers) offersTimerFired(state, effects);
-  if (timer !== MODULE_TIMERS.master || state.scheduler.phase === 'SUBSCRIBED') return;
+  if (timer !== MODULE_TIMERS.master || state.driver.phase === 'SUBSCRIBED') return;
   const { masters } = state.config.scheduler;
   const where = masters.length === 0 ? 'no leading master' : `no master at ${masters.join(', ')}`;
   const reasons = [`${where}: ${state.noMasterReason}`];

@@ -14,7 +14,7 @@ const LATE_MS = 1000;
 /** Sets the timer of the straggler check if there is nothing else to launch. */
 export function watchStragglers(state: ModuleState, effects: ModuleEffects): void {
   if (state.ended || state.splitter.unassignedUnits > 0 || state.waiting.length > 0 || state.agents.size < 2) return;
-  effects.push({ type: 'SetTimer', timer: MODULE_TIMERS.stragglers, atMs: state.scheduler.nowMs + LATE_MS });
+  effects.push({ type: 'SetTimer', timer: MODULE_TIMERS.stragglers, atMs: state.driver.nowMs + LATE_MS });
 }
 
 export function stragglerTimerFired(state: ModuleState, effects: ModuleEffects): void {
@@ -25,7 +25,7 @@ export function stragglerTimerFired(state: ModuleState, effects: ModuleEffects):
 }
 
 function isLate(state: ModuleState, piece: Piece): boolean {
-  const { splitter, scheduler } = state;
+  const { splitter, driver } = state;
   const speed = speedOf(splitter);
   if (piece.state !== 'running' || piece.speculation !== 'none') return false;
   if (speed === null || splitter.measuredMs === 0) return false;
@@ -33,7 +33,7 @@ function isLate(state: ModuleState, piece: Piece): boolean {
   for (const taskId of piece.attempts) {
     const attempt = state.attempts.get(taskId);
     if (attempt === undefined) continue;
-    if (scheduler.nowMs - attempt.launchedMs < LATE_FACTOR * expectedMs + LATE_MS) return false;
+    if (driver.nowMs - attempt.launchedMs < LATE_FACTOR * expectedMs + LATE_MS) return false;
   }
   return true;
 }

@@ -8,7 +8,7 @@ import { quantitiesToRecord } from '../../../resources/quantities.js';
 import type { ControllerEffects } from '../events.js';
 import { layoutOf } from '../layout.js';
 import { hasHealth, isService } from '../policies.js';
-import { keepResult, recoverFollowers } from '../ranges.js';
+import { keepResult, recoverTrailers } from '../ranges.js';
 import {
   addInstance,
   amend,
@@ -36,11 +36,11 @@ export function finishedInRange({ statuses }: Task): number | null {
   return succeededIn(statuses.find(({ labels }) => labels !== undefined)?.labels)?.length ?? null;
 }
 
-/** The backup may list an instance as the follower in a range that has been split since. */
+/** The backup may list an instance as the trailer in a range that has been split since. */
 function leaveRange(state: ControllerState, instance: Instance): void {
   if (instance.phase !== 'starting' || instance.taskId !== null) return;
 
-  const leader = [...state.byTask.values()].find(({ followers }) => followers?.includes(instance));
+  const leader = [...state.byTask.values()].find(({ trailers }) => trailers?.includes(instance));
   if (leader !== undefined) dropRange(state, leader);
 }
 
@@ -58,7 +58,7 @@ function isWaiting(instance: Instance | undefined): instance is Instance {
 function adoptRange(state: ControllerState, instance: Instance, { task, index: first }: FoundTask): void {
   const { job, index } = instance;
   if (finishedInRange(task) !== null) {
-    instance.followers = [];
+    instance.trailers = [];
     for (let at = first; at < index; at++) {
       const finished = job.instances.get(at);
       if (isWaiting(finished)) keepResult(state, finished);
@@ -67,9 +67,9 @@ function adoptRange(state: ControllerState, instance: Instance, { task, index: f
   }
 
   const last = rangeOf({ taskId: task.id, labels: task.extras.labels ?? [] })?.last ?? index;
-  let followers = 0;
-  while (index + followers < last && isWaiting(job.instances.get(index + followers + 1))) followers++;
-  if (followers > 0) recoverFollowers(state, job, { index, state: 'LAUNCHED', followers });
+  let trailers = 0;
+  while (index + trailers < last && isWaiting(job.instances.get(index + trailers + 1))) trailers++;
+  if (trailers > 0) recoverTrailers(state, job, { index, state: 'LAUNCHED', followers: trailers });
 }
 
 /** An update stops old instances at once unless they are healthy, so this cannot wait for the next status. */

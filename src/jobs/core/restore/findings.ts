@@ -39,7 +39,7 @@ export interface Findings {
   areAgentsAwaited: boolean;
   /** This leader or a former one has waited for the agents. */
   isSettled: boolean;
-  /** The tasks that no job has claimed, by the name of their job. */
+  /** The tasks that no job has adopted, by the name of their job. */
   readonly tasks: Map<string, Map<TaskId, FoundTask>>;
   /** The tasks that a job has adopted or rejected. The usual rules apply to them. */
   readonly decided: Set<TaskId>;
@@ -80,7 +80,7 @@ function predatesRestore({ isInGrace, restoredMs }: Findings, id: string): boole
   return isInGrace || launchMsIn(id) <= restoredMs;
 }
 
-/** Whether a task that no instance has must keep running, because a job may still claim it. */
+/** Whether a task that no instance has must keep running, because a job may still adopt it. */
 export function isUndecided(findings: Findings | null, taskId: TaskId): boolean {
   if (findings === null || findings.decided.has(taskId)) return false;
 
@@ -130,7 +130,7 @@ export function updateFindings(
   return isInGrace !== findings.isInGrace || areAgentsAwaited !== findings.areAgentsAwaited;
 }
 
-/** The unclaimed tasks of a job that their agents still have. */
+/** The unadopted tasks of a job that their agents still have. */
 export function foundTasks({ tasks }: Findings, name: string): FoundTask[] {
   return [...(tasks.get(name)?.values() ?? [])].filter(({ task }) => task.agent !== null);
 }

@@ -2,9 +2,9 @@
  * Which tasks and volumes from before a restore belong to a job (docs/operate/backup.md).
  *
  * 1. Such a task is killed only if its index has had a later one, or its job was stopped after its launch.
- * 2. A job claims only what has its name and role, and its principal or one whose jobs it may take over.
+ * 2. A job adopts only what has its name and role, and its principal or one whose jobs it may take over.
  * 3. A job that may have tasks or volumes on an agent that is still awaited starts and replaces no instance.
- * 4. What no job claims stays as it is, until a job does.
+ * 4. What no job adopts stays as it is, until a job does.
  */
 import { reconcileKnown } from '../../../framework/driver/core/reconciliation.js';
 import { launchMsIn } from '../../../protocol/legacy-text.js';
@@ -14,7 +14,7 @@ import { SPEC_HASH_LABEL, specHashOf } from '../changed-fields.js';
 import type { ControllerEffects } from '../events.js';
 import { isNumberName } from '../numbers.js';
 import { isService } from '../policies.js';
-import { hasFollowers } from '../ranges.js';
+import { hasTrailers } from '../ranges.js';
 import { startRun } from '../schedule.js';
 import {
   amend,
@@ -39,7 +39,7 @@ const RETURNED = 'a restore has returned it to the version of the backup';
 
 const NAMED_IDS = 3;
 
-function mayClaim(state: ControllerState, { principal, role }: FoundTask | FoundVolume): boolean {
+function mayAdopt(state: ControllerState, { principal, role }: FoundTask | FoundVolume): boolean {
   return principal === state.principal || state.mayManage(role);
 }
 
@@ -55,7 +55,7 @@ function verdictOn(state: ControllerState, job: Job, found: FoundTask): 'adopt' 
   const launchMs = launchMsIn(task.id);
   const isEarlier = launchMs < createdMs;
   const isInOtherFramework = principal === state.principal && task.framework.id !== state.driver.frameworkId;
-  if (role !== roleOf(job) || !mayClaim(state, found) || isInOtherFramework) return 'leave';
+  if (role !== roleOf(job) || !mayAdopt(state, found) || isInOtherFramework) return 'leave';
 
   // The end of other work with this name must not become the result of the job.
   const isSameWork = runsSpec(job, found) ?? !(isEarlier && isNumberName(spec.name));
@@ -87,7 +87,7 @@ function markStarted(state: ControllerState, job: Job): void {
 }
 
 /** Returns whether the job has adopted a task. */
-function claimTasks(state: ControllerState, findings: Findings, job: Job, effects: ControllerEffects): boolean {
+function adoptTasks(state: ControllerState, findings: Findings, job: Job, effects: ControllerEffects): boolean {
   const { spec, revision, inherited } = job.stored;
   const hosts: Record<string, string> = {};
   let hasAdopted = false;
@@ -96,7 +96,7 @@ function claimTasks(state: ControllerState, findings: Findings, job: Job, effect
     const { task, principal } = found;
     const known = state.byTask.get(task.id);
     // The status that has split this range was acknowledged after the backup, and is not sent again.
-    if (known !== undefined && hasFollowers(known) && finishedInRange(task) !== null) dropRange(state, known);
+    if (known !== undefined && hasTrailers(known) && finishedInRange(task) !== null) dropRange(state, known);
 
     const verdict = state.byTask.has(task.id) ? null : verdictOn(state, job, found);
     if (verdict === 'leave') continue;
@@ -124,7 +124,7 @@ function claimTasks(state: ControllerState, findings: Findings, job: Job, effect
 }
 
 /** Each index gets its latest volume: the one in the backup may have been lost or deleted since. */
-function claimVolumes(state: ControllerState, findings: Findings, job: Job): void {
+function adoptVolumes(state: ControllerState, findings: Findings, job: Job): void {
   const { spec } = job.stored;
   if (spec.volume === undefined) return;
 
@@ -133,7 +133,7 @@ function claimVolumes(state: ControllerState, findings: Findings, job: Job): voi
     const { volumes = [] } = job.stored;
     const own = volumes.find((volume) => volume.index === index);
     const isLatest = own === undefined || launchMsIn(idOf(own)) < launchMsIn(id);
-    if (!isLatest || role !== roleOf(job) || !mayClaim(state, found)) continue;
+    if (!isLatest || role !== roleOf(job) || !mayAdopt(state, found)) continue;
 
     const reservation = resource.reservations?.at(-1);
     const reserved = reservation?.type === 'DYNAMIC' && (reservation.principal ?? null) === principal;
@@ -152,15 +152,15 @@ function awaitsAgents(findings: Findings, { stored: { spec, createdMs, volumes }
 }
 
 /** Gives these jobs what belongs to them, and decides whether they must wait for more. */
-export function claimFindings(state: ControllerState, jobs: Iterable<Job>, effects: ControllerEffects): void {
+export function adoptFindings(state: ControllerState, jobs: Iterable<Job>, effects: ControllerEffects): void {
   const { findings, driver } = state;
   if (findings === null) return;
 
   const rejected = findings.rejected.size;
   let needsStatuses = false;
   for (const job of [...jobs]) {
-    claimVolumes(state, findings, job);
-    const hasAdopted = claimTasks(state, findings, job, effects);
+    adoptVolumes(state, findings, job);
+    const hasAdopted = adoptTasks(state, findings, job, effects);
     const wasWaiting = job.awaitsAgents;
     job.awaitsAgents = awaitsAgents(findings, job);
     if (!hasAdopted && wasWaiting === job.awaitsAgents) continue;
@@ -183,14 +183,14 @@ function listOf(ids: readonly string[]): string {
 }
 
 /** Names the tasks and volumes that have the name of a job, but that it has not taken back; empty if there are none. */
-export function unclaimedText(state: ControllerState, job: Job): string {
+export function unadoptedText(state: ControllerState, job: Job): string {
   const { findings } = state;
   if (findings === null) return '';
 
   const { spec, volumes: own = [] } = job.stored;
   const ownIds = new Set(own.map(idOf));
-  const tasks = foundTasks(findings, spec.name).filter((one) => mayClaim(state, one) && !isTerminal(one.task.state));
-  const volumes = foundVolumes(findings, spec.name).filter((one) => mayClaim(state, one) && !ownIds.has(one.id));
+  const tasks = foundTasks(findings, spec.name).filter((one) => mayAdopt(state, one) && !isTerminal(one.task.state));
+  const volumes = foundVolumes(findings, spec.name).filter((one) => mayAdopt(state, one) && !ownIds.has(one.id));
 
   const parts: string[] = [];
   if (tasks.length > 0) parts.push(`the tasks ${listOf(tasks.map(({ task }) => task.id))} (see mete tasks)`);
