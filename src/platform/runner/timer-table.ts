@@ -5,38 +5,58 @@
  */
 import { Heap } from '../../base/heap.js';
 
-interface Entry {
+/**
+ * A name keeps its slot when its timer has fired or is cleared. A Map of V8 keeps deleted keys in their bucket until it
+ * is rebuilt, so beside the timers of 5,000 agents, a key that is deleted and set in every turn becomes slow to find.
+ */
+interface Slot {
   readonly timer: string;
+  /** Null: the timer is not set. */
+  current: Entry | null;
+}
+
+interface Entry {
+  readonly slot: Slot;
   readonly atMs: number;
   readonly order: number;
 }
 
-/** Number of stale entries that never cause a rebuild, so that small tables are not rebuilt all the time. */
+/** Number of stale entries or slots that never cause a rebuild, so that small tables are not rebuilt all the time. */
 const STALE_ALLOWANCE = 64;
 
 export class TimerTable {
   private readonly heap = new Heap<Entry>(before);
-  private readonly live = new Map<string, Entry>();
+  private readonly slots = new Map<string, Slot>();
+  private active = 0;
   private orders = 0;
 
   /** Number of active timers. */
   get size(): number {
-    return this.live.size;
+    return this.active;
   }
 
   set(timer: string, atMs: number): void {
-    const entry: Entry = { timer, atMs, order: this.orders++ };
-    this.live.set(timer, entry);
-    this.heap.push(entry);
-    if (this.heap.size > this.live.size * 2 + STALE_ALLOWANCE) this.heap.reset(this.live.values());
+    let slot = this.slots.get(timer);
+    if (slot === undefined) {
+      slot = { timer, current: null };
+      this.slots.set(timer, slot);
+    }
+
+    if (slot.current === null) this.active++;
+    slot.current = { slot, atMs, order: this.orders++ };
+    this.heap.push(slot.current);
+
+    if (Math.max(this.heap.size, this.slots.size) > this.active * 2 + STALE_ALLOWANCE) this.rebuild();
   }
 
   clear(timer: string): void {
-    this.live.delete(timer);
+    const slot = this.slots.get(timer);
+    if (slot !== undefined) this.unset(slot);
   }
 
   clearAll(): void {
-    this.live.clear();
+    this.active = 0;
+    this.slots.clear();
     this.heap.reset();
   }
 
@@ -49,17 +69,32 @@ export class TimerTable {
   takeDue(nowMs: number): string | undefined {
     const entry = this.first();
     if (entry === undefined || entry.atMs > nowMs) return undefined;
-    this.live.delete(entry.timer);
+
+    this.unset(entry.slot);
     this.heap.pop();
-    return entry.timer;
+    return entry.slot.timer;
+  }
+
+  private unset(slot: Slot): void {
+    if (slot.current !== null) this.active--;
+    slot.current = null;
   }
 
   private first(): Entry | undefined {
     for (;;) {
       const entry = this.heap.first();
-      if (entry === undefined || this.live.get(entry.timer) === entry) return entry;
+      if (entry === undefined || entry.slot.current === entry) return entry;
       this.heap.pop();
     }
+  }
+
+  private rebuild(): void {
+    const entries: Entry[] = [];
+    for (const { timer, current } of this.slots.values()) {
+      if (current === null) this.slots.delete(timer);
+      else entries.push(current);
+    }
+    this.heap.reset(entries);
   }
 }
 
