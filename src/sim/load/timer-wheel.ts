@@ -1,6 +1,6 @@
 /**
  * A timer wheel for everything that one process simulates: a million task ends share one timer. Deadlines are grouped
- * into slots of a few milliseconds. A slot is a list, so adding and firing cost the same however many timers are
+ * into slots of a millisecond. A slot is a list, so adding and firing cost the same however many timers are
  * pending.
  */
 
@@ -9,8 +9,8 @@ export interface TimerHandler {
   due(atMs: number, key: string): void;
 }
 
-/** Maximum delay of a timer; timers never fire early. */
-const SLOT_MS = 4;
+/** Timers never fire early. A task that waits for the end of its slot ends late, which would count as latency. */
+const SLOT_MS = 1;
 
 interface Slot {
   readonly handlers: TimerHandler[];
@@ -39,8 +39,11 @@ export class TimerWheel {
 
   /** Fires all timers whose slot has passed, in slot order. */
   advance(nowMs: number): void {
-    for (const end = Math.floor(nowMs / SLOT_MS); this.next <= end;) {
-      const number = this.next++; // timers added meanwhile go into a later slot
+    // Timers that the handlers add go into a later slot.
+    const first = this.next;
+    this.next = Math.max(first, Math.floor(nowMs / SLOT_MS) + 1);
+
+    for (let number = first; number < this.next; number++) {
       const slot = this.slots.get(number);
       if (slot === undefined) continue;
       this.slots.delete(number);
