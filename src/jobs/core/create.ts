@@ -26,7 +26,7 @@ import {
   type Phase,
   setTask,
 } from './state.js';
-import { BACKOFF_MAX_MS } from './statuses.js';
+import { BACKOFF_MAX_MS, recoverCrashLoop } from './statuses.js';
 import { addMissing } from './update.js';
 
 export interface ControllerOptions {
@@ -207,6 +207,7 @@ function recoverInstance(state: ControllerState, job: Job, stored: StoredInstanc
   instance.isCancelled = stored.cancelled === true;
   instance.isUnmet = stored.unmet === true;
   instance.size = stored.size ?? null;
+  if (isService(spec)) recoverCrashLoop(state, instance);
   if (stored.state !== 'LAUNCHED' || taskId === undefined || agentId === undefined) return;
   if ((revision < job.stored.revision || !isRegular(job, index)) && isService(spec)) state.updating.add(job);
   setTask(state, instance, taskId, agentId);

@@ -242,6 +242,16 @@ function handleCrashLoop(
   notifyFailing(state, job, why);
 }
 
+/** A new leader reports a crash loop at once. With a long backoff, the next crash is minutes away. */
+export function recoverCrashLoop({ nowMs }: ControllerState, instance: Instance): void {
+  const { job, index, failures, backoffs, revision, ended, message } = instance;
+  const keepsFailing = failures >= MAX_FAILURES && backoffs > 0 && revision === job.stored.revision;
+  if (!keepsFailing || ended === null || ended.endedMs <= (job.crash?.atMs ?? -Infinity)) return;
+
+  const text = `instance ${index} kept failing${message === '' ? '' : `: ${message}`}`;
+  job.crash = { text, atMs: Math.min(ended.endedMs, nowMs) };
+}
+
 /** The delay before the next start after so many runs that ended soon. */
 export function restartDelayMs(backoffs: number): number {
   return backoffs === 0 ? 0 : backoffMs(backoffs - 1, BACKOFF_MS, BACKOFF_MAX_MS);

@@ -168,16 +168,23 @@ function homeStatusOf({ agents }: ControllerState, instance: Instance): AgentFac
   return home === null ? undefined : agents?.get(home)?.status;
 }
 
-/** Why the only agent of an instance takes no new task. REQUIRES: its status is `inactive`. */
+/** Why the only agent of an instance takes no new task. REQUIRES: it is neither active nor draining. */
 function inactivityOf({ agents }: ControllerState, instance: Instance): string {
-  const { isConnected, hasDiskPressure } = agents!.get(homeOf(instance)!)!;
-  if (!isConnected) return 'is disconnected';
-  return hasDiskPressure ? 'has a nearly full disk' : 'is deactivated';
+  const facts = agents?.get(homeOf(instance)!);
+  if (facts?.isConnected !== true) return 'is disconnected';
+  return facts.hasDiskPressure ? 'has a nearly full disk' : 'is deactivated';
 }
 
-/** Whether an update leaves a healthy instance running for now, because its only agent takes no new task. */
+/**
+ * Whether an update leaves an instance running for now, because its only agent may take no new task. The list of
+ * agents is polled, so an agent that returns can confirm its instance before the list has its status. Health does not
+ * matter: while its agent is silent, an instance that serves counts as unhealthy.
+ */
 function isIrreplaceable(state: ControllerState, instance: Instance): boolean {
-  return instance.isHealthy && isOld(instance) && homeStatusOf(state, instance) === 'inactive';
+  if (!isOld(instance) || homeOf(instance) === null) return false;
+
+  const status = homeStatusOf(state, instance);
+  return status !== 'active' && status !== 'draining';
 }
 
 /** The next step of an update. */

@@ -363,3 +363,32 @@ test('an update that waits for an agent names its full disk', () => {
 
   assert.equal(on.job().message, `instance 0 is not replaced while agent ${idOf(on, 'a1')} has a nearly full disk`);
 });
+
+test('an update goes on waiting for a full disk, whenever the agent returns to a new leader', () => {
+  const on = new ControlledCluster(1);
+  on.apply({ ...DB, count: 1 });
+  on.advance(10_000);
+  const agent = on.cluster.agents.get('a1')!.process;
+  agent.push({ type: 'DiskPressureChanged', at: agent.now(), hasPressure: true, freeBytes: 0, freeInodes: 0 });
+  on.advance(2000);
+  on.apply({ ...DB, count: 1, command: 'y' });
+  const before = on.tasks();
+
+  for (let downMs = 0; downMs < 3000; downMs += 130) {
+    on.failOver(downMs);
+    on.advance(10_000);
+    assert.deepEqual(on.tasks(), before, `after an outage of ${downMs} ms`);
+  }
+});
+
+test('a service that waits for its next crash is still failing after a failover', () => {
+  const on = new ControlledCluster(1);
+  on.applyAll([{ ...WEB, count: 1, labels: ends('fail', 100) }]);
+  on.advance(400_000);
+  const { failing, message } = on.job();
+  assert.ok(failing.restarts >= 3);
+
+  on.failOver();
+  on.advance(2000);
+  assert.deepEqual([on.job().failing, on.job().message], [failing, message]);
+});
