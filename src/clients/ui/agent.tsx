@@ -141,6 +141,12 @@ function One({ agent, parents }: { readonly agent: AgentJson; readonly parents: 
   return (
     <Page title={agentName(agent)} parents={parents.slice(0, -1)}>
       <FactList of={factsOf(agent, usage)} />
+      {agent.disk_pressure !== true ? null : (
+        <p class="notice" role="status">
+          The disk of its work directory is nearly full, so it gets no new work. The bars show what is allocated, not
+          what is used.
+        </p>
+      )}
       <AgentActions agent={agent} />
       <ResourceBars of={bars} />
       <Table name="devices" title="Devices" rows={agent.devices ?? []} columns={DEVICES} keyOf={({ id }) => id} />

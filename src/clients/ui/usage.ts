@@ -55,7 +55,7 @@ export function useUsageFacts(agent: AgentJson | undefined, ids?: ExecutorIds): 
   const cpus = ids === undefined ? amountOf(agent.resources, 'cpus') : sum('cpus_limit');
   const memoryMb = ids === undefined ? amountOf(agent.resources, 'mem') : sum('mem_limit_bytes') / MB;
   return [
-    { name: 'CPU usage', value: before === null ? '' : `${cpusBetween(before, shown).toFixed(2)} of ${cpus}` },
+    { name: 'CPU usage', value: before === null ? '…' : `${cpusBetween(before, shown).toFixed(2)} of ${cpus}` },
     { name: 'Memory usage', value: memoryText(sum('mem_rss_bytes') / MB, memoryMb) },
     { name: 'Processes', value: count(sum('processes')) },
   ];

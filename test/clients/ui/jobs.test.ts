@@ -102,7 +102,7 @@ describe('jobs in the web UI', { skip: NO_BROWSER }, () => {
 
     await page.getByRole('link', { name: /^shop\.0/ }).click();
     await page.getByText('the user of the agent').waitFor();
-    await page.getByText('CPU usage').waitFor();
+    await page.getByText(/^\d+\.\d\d of [\d.]+$/).waitFor();
     await page.getByRole('link', { name: 'shop', exact: true }).click();
     await page.getByRole('link', { name: /S0$/ }).click();
     await page.getByText(/ of 512.MB, /).waitFor();
