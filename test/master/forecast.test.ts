@@ -30,18 +30,25 @@ function inRole(name: string, role: string, cpus?: number): Partial<FrameworkInf
 }
 
 /** Runs a task on the whole agent that ends after a time. */
-function runTask(world: World, framework: FrameworkPeer, agent: AgentPeer, id: string, lengthMs: number): void {
+function runTask(
+  world: World,
+  framework: FrameworkPeer,
+  agent: AgentPeer,
+  id: string,
+  lengthMs: number,
+  end = {},
+): void {
   const offer = framework.offers().find(({ agentId }) => agentId === agent.id);
   assert.ok(offer, `an offer for ${id}`);
   framework.launch(offer, task(id, offer, '', { resources: offer.resources }));
-  const send = (state: 'TASK_RUNNING' | 'TASK_FINISHED'): void => {
-    agent.update(framework.id, agent.status(id, state, { timestamp: world.nowMs / 1000 }));
+  const send = (state: 'TASK_RUNNING' | 'TASK_FINISHED', fields = {}): void => {
+    agent.update(framework.id, agent.status(id, state, { timestamp: world.nowMs / 1000, ...fields }));
     for (const status of framework.statuses()) framework.acknowledge(status);
   };
   send('TASK_RUNNING');
   if (lengthMs === Infinity) return;
   world.advance(lengthMs);
-  send('TASK_FINISHED');
+  send('TASK_FINISHED', end);
   world.advance(1_000);
 }
 
@@ -183,6 +190,31 @@ test('without ended tasks there is no estimate', () => {
   world.advance(5_000);
   assert.match(forecastOf(world, waiting).text, /^no estimate: only 1 task has ended so far/);
   assert.ok(world.nowMs > START_MS);
+});
+
+test('the ends of preempted tasks give no estimate', () => {
+  const world = new World();
+  const agent = world.agent('cpus:8;mem:4096');
+  const busy = world.framework(inRole('busy', 'ads'));
+  world.advance(1_000);
+  const preempted = { state: 'TASK_KILLED', reason: 'REASON_CONTAINER_PREEMPTED' };
+  for (let i = 0; i < 8; i++) runTask(world, busy, agent, `t${i}`, 10_000, preempted);
+  runTask(world, busy, agent, 'last', Infinity);
+
+  const waiting = world.framework(inRole('waiting', 'eng', 4));
+  world.advance(5_000);
+  assert.match(forecastOf(world, waiting).text, /^no estimate/);
+});
+
+test('there is no estimate while another framework keeps the offers', () => {
+  const world = new World();
+  world.agent('cpus:8;mem:4096');
+  world.framework(inRole('silent', 'ads'));
+  world.advance(1_000);
+
+  const waiting = world.framework(inRole('waiting', 'eng', 4));
+  world.advance(5_000);
+  assert.equal(forecastOf(world, waiting).text, 'no estimate: it depends on how soon other frameworks decline');
 });
 
 test('a wait longer than all simulated ones is at least as long as the text says', () => {

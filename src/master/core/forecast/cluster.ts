@@ -183,7 +183,7 @@ class ClusterCopy {
       const endMs = endOf(task);
       if (startMs === null || endMs === null || endMs < startMs) continue;
       const lengths = this.lengthsOf(task.framework, task.role, this.sizeOf(task.resources));
-      lengths.observe(Math.max(0, sinceMs - startMs), endMs - startMs, true);
+      lengths.observe(Math.max(0, sinceMs - startMs), endMs - startMs, !wasPreempted(task));
       this.startsOf(this.shares.leafOf(task.framework, task.role)).push(Math.max(0, nowMs - startMs));
     }
   }
@@ -305,4 +305,9 @@ export function startOf({ statuses }: Task): number | null {
 export function endOf(task: Task | undefined): number | null {
   const last = task?.statuses.at(-1);
   return last?.timestamp === undefined || !isTerminal(last.state) ? null : last.timestamp * 1000;
+}
+
+/** A preempted task would have run longer, so its end says nothing about when others like it end. */
+export function wasPreempted({ statuses }: Task): boolean {
+  return statuses.at(-1)?.reason === 'REASON_CONTAINER_PREEMPTED';
 }

@@ -6,7 +6,7 @@ import type { ExpectedEnd } from '../../../allocator/model.js';
 import { heldBy } from '../offers/time-limits.js';
 import type { Executor, Framework, MasterState, Task } from '../state.js';
 import { hasReleasedResources } from '../usage.js';
-import { endOf, startOf } from './cluster.js';
+import { endOf, startOf, wasPreempted } from './cluster.js';
 import { TaskLengths } from './task-lengths.js';
 
 /** Estimates are renewed after this time, and a millisecond for each task. */
@@ -38,7 +38,7 @@ function expectedEnds(state: MasterState, running: readonly Task[]): ExpectedEnd
   for (const { completedTasks } of [...state.frameworks.values(), ...state.completedFrameworks.values()]) {
     for (const task of completedTasks.toArray().slice(-MOST_ENDED)) {
       const lengthMs = (endOf(task) ?? NaN) - (startOf(task) ?? NaN);
-      if (lengthMs >= 0) lengths.of(task).observe(0, lengthMs, true);
+      if (lengthMs >= 0) lengths.of(task).observe(0, lengthMs, !wasPreempted(task));
     }
   }
   const ageOf = (task: Task): number => Math.max(0, nowMs - (startOf(task) ?? nowMs));

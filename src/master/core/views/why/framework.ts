@@ -172,9 +172,12 @@ function* forecastOf(
 
   if (forecast === null) return {};
 
-  // A forecast knows when resources are free, but not how long they then take to pass the decliners.
-  const isUpToDecliners = hasDecliners && forecast.type === 'interval' && forecast.toMs <= JUST_NOW_MS;
-  const delay = isUpToDecliners ? 'it depends on how soon other frameworks decline' : null;
+  // A forecast counts offered resources as free. It does not know how long other frameworks keep those offers.
+  const isHeld = obstacles.some(
+    ({ reason, firstMs }) => reason === 'offered' && nowMs - (firstMs ?? nowMs) > JUST_NOW_MS,
+  );
+  const isUpToOthers = (hasDecliners || isHeld) && forecast.type === 'interval' && forecast.toMs <= JUST_NOW_MS;
+  const delay = isUpToOthers ? 'it depends on how soon other frameworks decline' : null;
   return { forecast: forecastJson(forecast, nowMs, doubt ?? delay) };
 }
 
