@@ -61,6 +61,8 @@ forEachSetup((setup) => {
     assert.equal(await statusOf('wait', 'mixed'), 1);
     assert.equal((await mete('logs', 'good')).stdout, 'fine\n');
     assert.match((await mete('job', 'mixed')).stdout, /1\/2 succeeded/);
+    assert.match((await mete('history', 'a good one')).stdout, /good\.0/);
+    assert.match((await mete('jobs', '--all', 'good')).stderr, /see mete job good/);
     assert.match((await mete('stop', 'good')).stdout, /SUCCEEDED/);
     assert.match((await mete('retry', 'mixed')).stderr, /keeps only its result/);
   });

@@ -4,14 +4,16 @@ import { GROUPINGS } from '../../columns/history.js';
 import { type Prices, PRICES } from '../../../platform/settings/prices.js';
 import { integer, oneOf, TEXT } from '../../../platform/settings/value-types.js';
 import type { Grouping } from '../../../protocol/history-responses.js';
+import type { JobView } from '../../../protocol/job-responses.js';
 import { clientOf, type ShowFlags, withClientFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
-import { jobOfText, tasksRefusal } from '../lookup/job-tasks.js';
+import { jobCalled, jobOfText, tasksRefusal } from '../lookup/job-tasks.js';
+import type { MasterClient } from '../master-client.js';
 import { OUTPUT_FORMATS, withOutput } from '../output-format.js';
 import { collect, flagReader } from '../settings-flags.js';
 import { readStates } from '../views/task-list.js';
 import { type PeriodFlags, readPeriod } from './period.js';
-import { type Format, printTasks, printUsage, SHOWN_ROWS } from './print.js';
+import { type Format, hasTasksNamed, printTasks, printUsage, SHOWN_ROWS } from './print.js';
 
 const FILTERS = ['role', 'user', 'framework', 'agent'] as const;
 
@@ -75,6 +77,12 @@ function formatOf({ json, output }: HistoryFlags, { terminal }: CommandContext):
   return output === 'csv' ? 'csv' : terminal.isTerminal ? 'table' : 'lines';
 }
 
+/** The job whose number or display name the user has given. Tasks with that very name come first. */
+async function jobBehind(request: MasterClient, text: string): Promise<JobView | null> {
+  const job = await jobCalled(request, text).catch(() => null);
+  return job === null || (await hasTasksNamed(request, text)) ? null : job;
+}
+
 async function showHistory(name: string | undefined, flags: HistoryFlags, context: CommandContext): Promise<void> {
   const parameters = parametersOf(name, flags);
   const format = formatOf(flags, context);
@@ -82,8 +90,15 @@ async function showHistory(name: string | undefined, flags: HistoryFlags, contex
   const limit = flags.limit ?? (format === 'table' && flags.all !== true ? SHOWN_ROWS : Infinity);
   const request = clientOf(flags, context, '--master', undefined, TIMEOUT_MS);
   const named = name === undefined ? null : await jobOfText(request, name);
-  const refusal = named === null ? null : tasksRefusal(named);
+  const called = name === undefined || named !== null ? null : await jobBehind(request, name);
+  const meant = named ?? called;
+  const refusal = meant === null ? null : tasksRefusal(meant);
   if (refusal !== null) throw refusal;
+
+  if (called !== null) {
+    parameters['name'] = called.name;
+    context.err(`mete: showing job ${called.name}`);
+  }
 
   const job = { request, parameters, format, limit, context };
   const notes = await (flags.by === undefined ? printTasks(job) : printUsage(job, flags.by));

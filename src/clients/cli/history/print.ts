@@ -60,6 +60,12 @@ async function requestHistory<T extends PeriodJson>(request: MasterClient, path:
   throw new MeteError('NOT_FOUND', { field: 'master', value: undefined, reason, hint });
 }
 
+export async function hasTasksNamed(request: MasterClient, name: string): Promise<boolean> {
+  const query = new URLSearchParams({ name, limit: '1' });
+  const { tasks } = await requestHistory<HistoryTasksJson>(request, `tasks?${query.toString()}`);
+  return tasks.length > 0;
+}
+
 /** The lines of a table, the first with the headings. */
 function linesOf<Row>(columns: readonly SharedColumn<Row>[], rows: readonly Row[], printing: Printing): string[] {
   const {

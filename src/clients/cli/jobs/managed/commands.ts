@@ -27,7 +27,10 @@ export function addManagedJobCommands(program: Command, context: CommandContext,
   withOutput(withClientFlags(program.command('jobs')), context, "print the master's full response as JSON")
     .description('list the services and other jobs that the master looks after')
     .argument('[word...]', 'only jobs whose name, role, principal or state contains each word')
-    .option('-a, --all', 'on a terminal: list more than 1000 jobs, and those that have ended long ago')
+    .option(
+      '-a, --all',
+      'on a terminal: list more than 1000 jobs, and all ended ones that have not moved to the history',
+    )
     .option('--queue', 'only the jobs that wait for resources, in the order of the queue')
     .option('--limit <n>', 'list at most so many: services first, then running, waiting and ended jobs')
     .option('--offset <n>', 'skip so many')

@@ -7,6 +7,7 @@ import type { RangeObstacle, RunView } from '../../../../protocol/job-responses.
 import { clientOf, type ShowFlags } from '../../client-flags.js';
 import type { CommandContext } from '../../context.js';
 import { listJobs } from '../../lookup/job-list.js';
+import { jobCalled } from '../../lookup/job-tasks.js';
 import { ageText, clockText, factLines, shortIdsAmong, timeText } from '../../object-text.js';
 import { printableCell, printTable, type TerminalSize, wrapWords } from '../../table.js';
 import { missingTasks } from '../../tasks/task-table.js';
@@ -153,6 +154,9 @@ export async function showJobs(words: readonly string[], flags: ShowJobFlags, co
   if (isEmpty)
     context.err(`mete: ${isSelection ? 'no job matches' : 'there are no jobs; docs/run/services.md has examples'}`);
   else context.out(jobTable(shown, context.terminal));
+
+  const past = search !== '' && !isQueue && all.length === 0 ? await jobCalled(request, search) : null;
+  if (past?.archived === true) context.err(`mete: the history has a job with this name; see mete job ${past.name}`);
 
   const next = offset + all.length;
   const later = Math.max(0, (response.total ?? 0) - next);
