@@ -1,4 +1,5 @@
 /** Compares the figures of two versions that were measured alternately. */
+import { markdownTable } from '../harness/markdown.js';
 import { duration } from '../harness/numbers.js';
 import { summarize } from '../harness/statistics.js';
 
@@ -39,8 +40,7 @@ function timeText(ms: number): string {
 export function comparisonTable(comparisons: readonly Comparison[], otherName: string): string {
   const rows = comparisons.map(({ name, ownMs, otherMs, isRegression }) => {
     const speed = otherMs === null ? '–' : `${(otherMs / ownMs).toFixed(2)}${isRegression ? ' REGRESSION' : ''}`;
-    return `| ${name} | ${timeText(ownMs)} | ${otherMs === null ? '–' : timeText(otherMs)} | ${speed} |`;
+    return [name, timeText(ownMs), otherMs === null ? '–' : timeText(otherMs), speed];
   });
-  const head = `| median | this checkout | ${otherName} | speed ÷ ${otherName} |`;
-  return [head, '| --- | ---: | ---: | ---: |', ...rows].join('\n');
+  return markdownTable(['median', 'this checkout', otherName, `speed ÷ ${otherName}`], rows);
 }

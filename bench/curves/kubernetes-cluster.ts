@@ -34,6 +34,7 @@ export async function installKubernetes(prefix: string, signal: AbortSignal): Pr
     '--quiet',
     '--prefix',
     prefix,
+    '--override-channels',
     '--channel',
     'conda-forge',
     'kubernetes-server',
@@ -88,6 +89,8 @@ export class KubernetesCluster {
       // These plugins wait for controllers that do not run here.
       '--disable-admission-plugins=ServiceAccount,TaintNodesByCondition',
       '--enable-priority-and-fairness=false',
+      '--max-requests-inflight=0',
+      '--max-mutating-requests-inflight=0',
       '--profiling=false',
     ]);
     await this.until(() =>

@@ -1,6 +1,7 @@
 /** The results of runs, and their summary as points of curves and as a table. */
 import { valueText } from '../../src/charts/units.js';
 import { isLimited, type Verdict } from '../../src/sim/load/verdict.js';
+import { markdownTable } from '../harness/markdown.js';
 import { type Estimate, estimate } from '../harness/spread.js';
 import { type Contender, CONTENDERS, type Path } from './paths.js';
 
@@ -18,6 +19,12 @@ export interface CurveRun extends Observed {
   readonly path: string;
   readonly contender: Contender;
   readonly rate: number;
+}
+
+/** The part of the file of `--json` from which charts and tables are made. */
+export interface CurveRecord {
+  readonly paths: readonly Path[];
+  readonly runs: readonly CurveRun[];
 }
 
 /** The runs at one rate: their median, with the lowest and the highest. */
@@ -62,10 +69,8 @@ function cellOf(curve: readonly CurvePoint[], { rates }: Path): string {
 /** In Markdown: the highest rate that every run has held, with its median p99. */
 export function summaryTable(runs: readonly CurveRun[], paths: readonly Path[]): string {
   const contenders = contendersIn(runs);
-  const rows = [
+  return markdownTable(
     ['highest rate held, p99', ...contenders.map((name) => CONTENDERS[name].title)],
-    ['---', ...contenders.map(() => '---:')],
-    ...paths.map((path) => [path.title, ...contenders.map((name) => cellOf(curveOf(runs, path, name), path))]),
-  ];
-  return rows.map((cells) => `| ${cells.join(' | ')} |`).join('\n');
+    paths.map((path) => [path.title, ...contenders.map((name) => cellOf(curveOf(runs, path, name), path))]),
+  );
 }

@@ -44,6 +44,8 @@ export const CONTENDERS: Readonly<Record<ContenderName, Contender>> = {
   cluster: { name: 'cluster', engine: 'none', incremental: false, title: 'a master, agents, executors' },
   'one-worker': { name: 'one-worker', engine: 'none', incremental: false, title: 'one Piscina worker' },
   'two-workers': { name: 'two-workers', engine: 'none', incremental: false, title: 'two Piscina workers' },
+  'one-thread': { name: 'one-thread', engine: 'none', incremental: false, title: 'one plain thread' },
+  'two-threads': { name: 'two-threads', engine: 'none', incremental: false, title: 'two plain threads' },
   coreutils: { name: 'coreutils', engine: 'none', incremental: false, title: 'tr, sort, uniq', program: 'uniq' },
   mawk: { name: 'mawk', engine: 'none', incremental: false, title: 'mawk', program: 'mawk' },
   python: { name: 'python', engine: 'none', incremental: false, title: 'Python', program: 'python3' },

@@ -16,8 +16,8 @@ export type TransportContender = 'uws' | 'ws' | 'memory';
 /** The code of a task in threads or on a cluster, and equivalent system programs. */
 export type JobContender = 'worker' | 'threads' | 'cluster' | 'coreutils' | 'mawk' | 'python' | 'xargs';
 
-/** The size of an executor's pool. */
-export type PoolContender = 'one-worker' | 'two-workers';
+/** The size of an executor's pool, and as many threads without a cluster. */
+export type PoolContender = 'one-worker' | 'two-workers' | 'one-thread' | 'two-threads';
 
 /** A registry backend. */
 export type RegistryContender = 'memory' | 'lmdb' | 'zookeeper' | 'etcd';

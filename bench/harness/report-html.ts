@@ -25,6 +25,8 @@ const COLORS: Readonly<Record<ContenderName | 'mesos', string>> = {
   cluster: '#0b6e4f',
   'one-worker': '#7b8794',
   'two-workers': '#0b6e4f',
+  'one-thread': '#b08fc7',
+  'two-threads': '#1f6f8b',
   coreutils: '#b08fc7',
   mawk: '#e08e45',
   python: '#8fbcca',

@@ -2,6 +2,7 @@
  * `npm run bench -- submissions --peers`: compares Slurm with mete's commands of the same names, on the same work. It
  * needs root, Java and Maven. METE_SLURM_JOBS sets the sizes, and METE_WORKFLOW_JOBS that of the workflows alone.
  */
+import { markdownTable } from '../../harness/markdown.js';
 import { duration } from '../../harness/numbers.js';
 import { compareWithPeers } from '../../harness/peers.js';
 import { summarize } from '../../harness/statistics.js';
@@ -21,9 +22,8 @@ function tableOf(titles: ReadonlyMap<string, string>, samples: ReadonlyMap<strin
     });
     return [title, ...medians];
   });
-  const head = ['wall time', ...[...samples.keys()].map((name) => titles.get(name))];
-  const rule = head.map((_, i) => (i === 0 ? '---' : '---:'));
-  return [head, rule, ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
+  const head = ['wall time', ...[...samples.keys()].map((name) => titles.get(name)!)];
+  return markdownTable(head, rows);
 }
 
 /** One run takes several minutes, so there is no second. */

@@ -1,4 +1,5 @@
 /** Compares `connect` with other pools of workers. */
+import { markdownTable } from '../../harness/markdown.js';
 import { duration } from '../../harness/numbers.js';
 import { compareWithPeers } from '../../harness/peers.js';
 import { PEERS, type Sample } from './pools.js';
@@ -17,11 +18,10 @@ function tableOf(titles: ReadonlyMap<string, string>, samples: ReadonlyMap<strin
   const rows = [...samples].flatMap(([name, all]) =>
     all.map(({ callMs, perSecond, largeMs, efficientMs, otherMs }) => {
       const rate = `${Math.round(perSecond).toLocaleString('en')}/s`;
-      return [titles.get(name), time(callMs), rate, time(largeMs), time(efficientMs), time(otherMs)];
+      return [titles.get(name)!, time(callMs), rate, time(largeMs), time(efficientMs), time(otherMs)];
     }),
   );
-  const alignment = HEAD.map((_, i) => (i === 0 ? '---' : '---:'));
-  return [HEAD, alignment, ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
+  return markdownTable(HEAD, rows);
 }
 
 export function comparePeers(): Promise<boolean> {

@@ -8,7 +8,8 @@ import type { Workspace } from './text.js';
 
 const CHUNK_BYTES = 1024 * 1024;
 
-export function countByWorker({ text, out }: Workspace): void {
+/** Counts the words that start in one of several equal parts of a file. */
+export function countPart(text: string, part: number, parts: number): WordTable {
   const file = openSync(text, 'r');
   const buffer = new Uint8Array(CHUNK_BYTES);
   const read = function* (_input: number, from: number, to: number): Iterable<Uint8Array> {
@@ -19,10 +20,21 @@ export function countByWorker({ text, out }: Workspace): void {
       yield buffer.subarray(0, length);
     }
   };
+
+  const { size } = fstatSync(file);
+  const startOf = (number: number): number => Math.floor((size * number) / parts);
   const table = new WordTable();
-  countRange(new WordScanner(table), read, { input: 0, from: 0, to: fstatSync(file).size });
+  countRange(new WordScanner(table), read, { input: 0, from: startOf(part), to: startOf(part + 1) });
   closeSync(file);
-  const written = openSync(out, 'w');
+  return table;
+}
+
+export function writeCounts(table: WordTable, path: string): void {
+  const written = openSync(path, 'w');
   for (const block of wordCounts(table).lines()) writeSync(written, block);
   closeSync(written);
+}
+
+export function countByWorker({ text, out }: Workspace): void {
+  writeCounts(countPart(text, 0, 1), out);
 }

@@ -1,4 +1,5 @@
 /** Compares mete with other programs that run commands. */
+import { markdownTable } from '../../../harness/markdown.js';
 import { duration } from '../../../harness/numbers.js';
 import { compareWithPeers } from '../../../harness/peers.js';
 import { summarize } from '../../../harness/statistics.js';
@@ -12,10 +13,10 @@ function tableOf(titles: ReadonlyMap<string, string>, samples: ReadonlyMap<strin
   };
   const rows = [...samples].map(([name, all]) => {
     const figures = [all.map((one) => one.commandMs), all.map((one) => one.cpuMs), all.map((one) => one.latencyMs)];
-    return `| ${[titles.get(name), ...figures.map(median)].join(' | ')} |`;
+    return [titles.get(name)!, ...figures.map(median)];
   });
-  const head = '| program | wall time per command | CPU time per command | one command, from the start of a client |';
-  return [head, '| --- | ---: | ---: | ---: |', ...rows].join('\n');
+  const head = ['program', 'wall time per command', 'CPU time per command', 'one command, from the start of a client'];
+  return markdownTable(head, rows);
 }
 
 export function comparePeers(): Promise<boolean> {

@@ -1,0 +1,7 @@
+/** Tables of figures in Markdown. */
+
+/** The first column has names; the others are aligned to the right. */
+export function markdownTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  const alignments = head.map((_, column) => (column === 0 ? '---' : '---:'));
+  return [head, alignments, ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
+}
