@@ -223,6 +223,16 @@ test('run and map take files as they are at the call, and the exports of a modul
   assert.deepEqual(await programResult(imports, body), ['one1', 'one1', 'second1', 'second1', 'INVALID_ARGUMENT']);
 });
 
+test('a function finds a sent file beside its module from any working directory', async () => {
+  project.write({
+    'site/views/a.html': 'page',
+    'site/src/view.mjs': `import { readFileSync } from 'node:fs';
+      export const view = () => readFileSync(new URL('../views/a.html', import.meta.url), 'utf8');`,
+  });
+  const body = "process.chdir('site/src'); results.push(await cluster.run(view, 0, { files: ['../views'] }))";
+  assert.deepEqual(await programResult("import { view } from './site/src/view.mjs'", body), ['page']);
+});
+
 test('a module with a driver sees the original paths of its inputs, and no ignored ones', async () => {
   const parts = `split: (all) => ({ units: 1, unit: 'items', piece: () => all.map(({ path }) => path) }),
     run: (piece) => piece,`;

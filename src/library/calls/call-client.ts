@@ -9,6 +9,7 @@ import { noMasterError } from '../../framework/task/shell/execute-errors.js';
 import type { SharedFiles } from '../../framework/task/shell/file-server.js';
 import { rejectionIn } from '../../platform/tls/tls-errors.js';
 import { Call, type CallCode, type CallSpec, type Shape } from './call.js';
+import { originOf } from './exec-files.js';
 import { checkNames } from '../check-options.js';
 import type { CallOptions, Cluster, ConnectOptions, MapOptions, RemoteCall } from './cluster-types.js';
 import { interruptible, mapCalls } from './map-calls.js';
@@ -213,7 +214,7 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
   ): Promise<Prepared> {
     this.checkOpen();
     checkPaths(paths);
-    const directory = process.cwd();
+    const directory = originOf(paths);
     const sharing = paths.length === 0 ? undefined : this.host.share?.(paths);
 
     try {

@@ -1,6 +1,6 @@
 /** The option `files`. The agent downloads each named file from this process, and all folders as one archive. */
 import { createWriteStream, rmSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { invalid } from '../../base/errors.js';
 import type { FileServer, SharedFiles } from '../../framework/task/shell/file-server.js';
@@ -28,6 +28,12 @@ export function sentFiles(paths: readonly string[]): TreeEntry[] {
   const missing = missingPackages(entries);
   if (missing !== null) warn(missing);
   return entries;
+}
+
+/** The folder of this machine for which the sandbox stands: the working directory, or the one around the first path. */
+export function originOf(paths: readonly string[]): string {
+  const isBelow = paths.some((path) => resolve(nameInSandbox(path)) === resolve(path));
+  return paths.length === 0 || isBelow ? process.cwd() : dirname(resolve(paths[0]!));
 }
 
 /** The files of `exec`. Programs for 0.2.0 expect each path under its base name, so that is a link if it is free. */

@@ -8,6 +8,8 @@ import type { TreeEntry } from './tree-entry.js';
 
 const IN_PNPM_STORE = /^.*[\\/]\.pnpm[\\/]([^\\/]+)[\\/]node_modules(?=[\\/])/;
 const OUTERMOST_MODULES = /^(?:[^/]+\/)*?node_modules\//;
+const PROGRAM_IN_STORE = /"\$basedir\/([^"]*\/\.pnpm\/[^"]*)"/;
+const WAY_TO_STORE = /"\$basedir\/[^"]*?\/\.pnpm\//g;
 const MAX_NAMED = 5;
 
 /**
@@ -32,10 +34,28 @@ function missingDependencies({ path, name }: TreeEntry, tree: ReadonlySet<string
   return Object.keys(dependencies).filter((wanted) => !isSent(wanted) && isAbove(wanted));
 }
 
-/** Whether a script of `node_modules/.bin` starts its program by a path through the root of a pnpm workspace. */
-function leavesTree({ path, name }: TreeEntry): boolean {
-  const [, target] = /"\$basedir\/([^"]*\/\.pnpm\/[^"]*)"/.exec(readFileSync(path, 'utf8')) ?? [];
-  return target !== undefined && posix.join(posix.dirname(name), target).startsWith('../');
+/** The sandbox path of the program that a script of `node_modules/.bin` starts in pnpm's store; null for other files. */
+function programOf({ path, name, content }: Pick<TreeEntry, 'path' | 'name' | 'content'>): string | null {
+  if (name.includes('/.pnpm/') || !posix.dirname(name).endsWith('node_modules/.bin')) return null;
+
+  const [, target] = PROGRAM_IN_STORE.exec(orElse(() => String(content ?? readFileSync(path)), '')) ?? [];
+  return target === undefined ? null : posix.join(posix.dirname(name), target);
+}
+
+/**
+ * A script of `node_modules/.bin` may reach pnpm's store through the root of the workspace. If that root is outside the
+ * sent folder `top`, returns the script with the path to the store of `pnpmFolderOf`. Null for other files.
+ */
+export function movedScript(path: string, name: string, top: string): Buffer | null {
+  const program = programOf({ path, name });
+  if (program === null) return null;
+
+  const isSent = top === '' ? !program.startsWith('../') : program.startsWith(`${top}/`);
+  const [modules] = OUTERMOST_MODULES.exec(name) ?? [];
+  if (isSent || modules === undefined) return null;
+
+  const store = posix.relative(posix.dirname(`/${name}`), `/${modules}.pnpm`);
+  return Buffer.from(readFileSync(path, 'utf8').replaceAll(WAY_TO_STORE, () => `"$basedir/${store}/`));
 }
 
 /** A warning if the apps in a tree need what their workspace has elsewhere; else null. */
@@ -49,9 +69,10 @@ export function missingPackages(entries: readonly TreeEntry[]): string | null {
 
     if (posix.basename(name) === 'package.json') {
       for (const wanted of orElse(() => missingDependencies(entry, tree), [])) missing.add(wanted);
-    } else if (posix.dirname(name).endsWith('node_modules/.bin') && orElse(() => leavesTree(entry), false)) {
-      missing.add(`.bin/${posix.basename(name)}`);
     }
+
+    const program = programOf(entry);
+    if (program !== null && !tree.has(program)) missing.add(`.bin/${posix.basename(name)}`);
   }
   if (missing.size === 0) return null;
 

@@ -100,6 +100,9 @@ function* tarFile(entry: TreeEntry): Generator<Uint8Array> {
 
 /** The bytes of one entry; none if it is skipped. Throws MeteError INVALID_ARGUMENT. */
 export function* tarEntry(entry: TreeEntry): Generator<Uint8Array> {
+  const { content } = entry;
+  if (content !== undefined) return yield* [...headersOf(entry, content.length), content, paddingAfter(content.length)];
+
   try {
     yield* entry.kind === 'file' ? tarFile(entry) : headersOf(entry, 0);
   } catch (error) {

@@ -13,6 +13,8 @@ export interface TreeEntry {
   readonly bytes: number;
   /** Of a file or folder that the user has sent. */
   readonly mtimeMs?: number;
+  /** Of a file that is sent with other bytes than it has here. */
+  readonly content?: Buffer;
   /** Of a link; relative. */
   readonly target?: string;
   /** Reports that it cannot be sent after all. Absent if that is an error, as for a path that the user has named. */

@@ -14,7 +14,7 @@ import { isMissing } from '../../../base/errors.js';
 import { nameOf, pathOf } from '../../../base/file-names.js';
 import { orElse } from '../../../base/or-else.js';
 import { type IgnoreRules, isIgnored, pathBelow, rulesAbove, rulesBelow, rulesIn } from './ignore-rules.js';
-import { pnpmFolderOf } from './node-packages.js';
+import { movedScript, pnpmFolderOf } from './node-packages.js';
 import { type TreeEntry, Unsendable, whyUnsendable } from './tree-entry.js';
 
 export interface WalkOptions {
@@ -95,7 +95,10 @@ export class TreeWalk {
 
     if (found.isFile()) {
       accessSync(pathOf(path), constants.R_OK);
-      yield { ...entry, kind: 'file', bytes: found.size };
+      const content = this.options.keepsLinks && !isNamed ? movedScript(path, name, place.roots[0]!.name) : null;
+      yield content === null
+        ? { ...entry, kind: 'file', bytes: found.size }
+        : { ...entry, kind: 'file', bytes: content.length, content };
       return;
     }
     if (!found.isDirectory()) throw new Unsendable('it is not a regular file');

@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { isClosed, OWN_DIRECTORY } from '../../../platform/system/closed-directory.js';
 
-/** Of an executor with files: the URL of the caller's working directory, with a slash at its end. */
+/** Of an executor with files: the URL of the caller's folder for which the sandbox stands, with a slash at its end. */
 export const CALLER_VARIABLE = 'METE_CALLER_DIRECTORY';
 
 /** Defines the function that `placeStatement` calls, if the executor of this thread has files. */

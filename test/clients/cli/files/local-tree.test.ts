@@ -125,6 +125,8 @@ test('an app of a pnpm workspace runs, with each package once; hoisted packages 
   write(root, {
     [`${outer}/@s/outer/index.js`]: 'module.exports = require("inner")',
     [`${inner}/inner/index.js`]: 'module.exports = {}',
+    [`${inner}/inner/cli.sh`]: 'echo ran',
+    'app/node_modules/.bin/inner': `basedir=$(dirname "$0"); exec sh "$basedir/../../../${inner}/inner/cli.sh"`,
     'node_modules/hoisted/index.js': '',
     'lib/index.js': 'module.exports = require("inner")',
     'lib/.env': '',
@@ -149,6 +151,8 @@ test('an app of a pnpm workspace runs, with each package once; hoisted packages 
   assert.equal(missingPackages(treeOf(root, '.')), null);
   execFileSync('tar', ['-xf', '-'], { cwd: to, input: Buffer.concat([...partsOf(tree)]) });
   assert.equal(execFileSync(process.execPath, ['index.js'], { cwd: to }).toString(), 'true\n');
+  assert.equal(execFileSync('sh', ['node_modules/.bin/inner'], { cwd: to }).toString(), 'ran\n');
+  assert.match(missingPackages(treeOf(root, 'app'))!, /workspace \(hoisted\)/);
   assert.ok(!fs.existsSync(join(to, 'node_modules/lib/.env')));
 });
 
