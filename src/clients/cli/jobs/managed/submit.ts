@@ -199,7 +199,8 @@ export async function submitJob(
     } catch (error) {
       if (!signal.aborted) throw error;
       await changeJob(request, name, 'stop');
-      context.err(`mete: ${name} was stopped; mete restart ${name} runs it again`);
+      const hint = count === 1 ? `mete restart ${name} runs it again` : `mete retry ${name} runs the rest`;
+      context.err(`mete: ${name} was stopped; ${hint}`);
       return ExitCode.CANCELLED;
     }
   });
