@@ -8,7 +8,7 @@ import { watchSignals } from '../../src/clients/cli/load/interrupts.js';
 import { printError } from '../../src/clients/cli/report-error.js';
 import { writeOutput } from '../../src/platform/storage/output-file.js';
 import { makeTemporaryDirectory } from '../../src/platform/system/temporary-directory.js';
-import { isLimited, verdictText } from '../../src/sim/load/verdict.js';
+import { verdictText } from '../../src/sim/load/verdict.js';
 import { missingReason } from '../harness/contenders.js';
 import { commitOf, describeMachine, packageVersion } from '../harness/machine.js';
 import { BUSY_WARNING, isMachineBusy, withProgress } from '../harness/watched-runner.js';
@@ -20,24 +20,19 @@ import { type CurveOptions, HELP, readCurveOptions } from './options.js';
 import type { RunPlan } from './paths.js';
 import { type CurveRun, type Observed, summaryTable } from './points.js';
 
-/** A contender that is not held, and has this p99, is not run at higher rates of that round. */
-const COLLAPSED_MS = 1000;
-
 /** Contenders take turns, and each round has all runs, so that a slow time of the machine shows as spread. */
-function* plansOf({ paths, contenders, repeats, durationMs }: CurveOptions): Generator<RunPlan> {
-  const warmUpMs = Math.round(durationMs / 3);
+function* plansOf({ paths, contenders, repeats, stepMs }: CurveOptions): Generator<RunPlan> {
   for (let seed = 1; seed <= repeats; seed++) {
     for (const path of paths) {
       const own = contenders.filter((name) => name !== 'kubernetes' || path.work === 'jobs');
-      for (const rate of path.rates)
-        yield* own.map((contender) => ({ path, contender, rate, seed, warmUpMs, durationMs }));
+      yield* own.map((contender) => ({ path, contender, seed, stepMs }));
     }
   }
 }
 
-function observedText({ verdict, achievedRate, p50Ms = NaN, p99Ms = NaN, cpuMs = NaN }: Observed): string {
+function observedText({ rate, verdict, p50Ms = NaN, p99Ms = NaN, cpuMs = NaN }: Observed): string {
   const latencies = `p50 ${valueText(p50Ms, 'ms')}, p99 ${valueText(p99Ms, 'ms')}`;
-  return `  ${valueText(achievedRate, '')}/s, ${latencies}, CPU time ${valueText(cpuMs, 'ms')} each\n  ${verdictText(verdict)}`;
+  return `  ${valueText(rate, '')}/s: ${latencies}, CPU time ${valueText(cpuMs, 'ms')} each\n    ${verdictText(verdict)}`;
 }
 
 class Session {
@@ -57,25 +52,23 @@ class Session {
 
   async runAll(): Promise<void> {
     const plans = [...plansOf({ ...this.options, contenders: await this.available() })];
-    const collapsed = new Set<string>();
     for (const [i, plan] of plans.entries()) {
-      const { path, contender, rate, seed } = plan;
+      const { path, contender, seed } = plan;
       const curve = `${path.name}, ${contender}, round ${seed}`;
-      if (collapsed.has(curve)) continue;
       if (await isMachineBusy()) this.notes.add(`warning: ${BUSY_WARNING}`);
 
       try {
-        const observed = await withProgress(`${i + 1} of ${plans.length}: ${curve}, ${rate}/s`, () => this.run(plan));
-        console.error(observedText(observed));
-        this.runs.push({ path: path.name, contender, rate, ...observed });
-        if (isLimited(observed.verdict) && (observed.p99Ms ?? Infinity) >= COLLAPSED_MS) collapsed.add(curve);
+        const steps = await withProgress(`${i + 1} of ${plans.length}: ${curve}`, () => this.run(plan));
+        for (const observed of steps) {
+          console.error(observedText(observed));
+          this.runs.push({ path: path.name, contender, ...observed });
+        }
       } catch (error) {
         if (this.signal.aborted) return;
 
         console.error('  failed');
-        this.notes.add(`FAILED ${curve}, ${rate}/s: ${errorMessage(error)}`);
+        this.notes.add(`FAILED ${curve}: ${errorMessage(error)}`);
         this.hasFailed = true;
-        collapsed.add(curve);
       }
       this.save();
     }
@@ -97,7 +90,7 @@ class Session {
     return [...contenders];
   }
 
-  private async run(plan: RunPlan): Promise<Observed> {
+  private async run(plan: RunPlan): Promise<Observed[]> {
     const directory = mkdtempSync(join(this.directory, 'run-'));
     try {
       if (plan.contender === 'kubernetes')
@@ -111,14 +104,14 @@ class Session {
   /** After each run, so that an interrupt loses nothing. */
   private save(): void {
     const { runs, notes, kubernetesVersion } = this;
-    const { svg, json, paths, durationMs } = this.options;
+    const { svg, json, paths, stepMs } = this.options;
     const conditions = {
       version: packageVersion(),
       commit: commitOf(),
       node: process.version,
       machine: describeMachine(),
     };
-    const record = { ...conditions, kubernetesVersion, durationMs, paths, runs, notes: [...notes] };
+    const record = { ...conditions, kubernetesVersion, stepMs, paths, runs, notes: [...notes] };
     if (json !== undefined) writeOutput('--json', json, [`${JSON.stringify(record, null, 1)}\n`]);
     if (svg !== undefined) writeOutput('--svg', svg, [curvesChart(runs, paths)]);
   }

@@ -5,11 +5,10 @@
 import { createInterface } from 'node:readline';
 import { sleep } from '../../src/base/wait.js';
 import { findScenario, workloadOf } from '../../src/sim/load/scenarios.js';
-import { type BacklogSample, judge } from '../../src/sim/load/verdict.js';
+import { type BacklogSample, isLimited, judge } from '../../src/sim/load/verdict.js';
 import { quantile } from '../harness/statistics.js';
 import { KubernetesCluster } from './kubernetes-cluster.js';
-import { DRAIN_MS } from './load-run.js';
-import type { RunPlan } from './paths.js';
+import { GROWTH, type RunPlan, warmUpRate } from './paths.js';
 import type { Observed } from './points.js';
 
 const PODS = '/api/v1/namespaces/default/pods';
@@ -21,6 +20,9 @@ const CAPACITY = { cpu: '10000', memory: '10000Gi', pods: '100000' };
 /** The intervals of the load generator. */
 const TICK_MS = 4;
 const SAMPLE_MS = 50;
+
+/** A run ends this long after its last submission. After an overload, its latencies are lower bounds. */
+const DRAIN_MS = 3000;
 
 interface Pods {
   /** The times of bindings, by the name of the pod. */
@@ -42,60 +44,104 @@ async function watchPods(cluster: KubernetesCluster): Promise<Pods> {
   return pods;
 }
 
-function arrivalsOf({ rate, seed, durationMs }: RunPlan): number[] {
-  const parameters = { ...findScenario('jobs').parameters, rate };
+function arrivalsOf({ path, seed, stepMs }: RunPlan): number[] {
+  const parameters = { ...findScenario('jobs').parameters, rate: warmUpRate(path), growth: GROWTH, stepMs };
   const times: number[] = [];
   for (const { atMs } of workloadOf({ scenario: 'jobs', parameters, seed }).batches()) {
-    if (atMs >= durationMs) break;
+    if (atMs >= (path.rates.length + 1) * stepMs) break;
     times.push(atMs);
   }
   return times;
 }
 
-async function measure(cluster: KubernetesCluster, pods: Pods, plan: RunPlan): Promise<Observed> {
-  const { rate, warmUpMs, durationMs } = plan;
-  const { boundMs } = pods;
-  const arrivals = arrivalsOf(plan);
-  const backlog: BacklogSample[] = [];
-  const startMs = performance.now();
-  let submitted = 0;
+/** What happened in a step. */
+interface Span {
+  readonly rate: number;
+  readonly fromMs: number;
+  readonly backlog: readonly BacklogSample[];
+  readonly cpuMs: number;
+  readonly bound: number;
+}
 
-  const runUntil = async (endMs: number): Promise<{ cpuMs: number; bound: number }> => {
-    for (let atMs = performance.now() - startMs; atMs < endMs; atMs = performance.now() - startMs) {
+class Ramp {
+  private readonly arrivals: readonly number[];
+  private readonly startMs: number;
+  private submitted = 0;
+
+  constructor(
+    private readonly cluster: KubernetesCluster,
+    private readonly pods: Pods,
+    private readonly plan: RunPlan,
+  ) {
+    this.arrivals = arrivalsOf(plan);
+    this.startMs = performance.now();
+  }
+
+  async run(): Promise<Observed[]> {
+    const { path, stepMs } = this.plan;
+    await this.runStep(warmUpRate(path), 0);
+
+    const spans: Span[] = [];
+    for (const [i, rate] of path.rates.entries()) {
+      const span = await this.runStep(rate, (i + 1) * stepMs);
+      spans.push(span);
+      if (isLimited(this.observedIn(span).verdict)) break;
+    }
+
+    await sleep(DRAIN_MS);
+    return spans.map((span) => this.observedIn(span));
+  }
+
+  private async runStep(rate: number, fromMs: number): Promise<Span> {
+    const { cluster, pods, startMs } = this;
+    const toMs = fromMs + this.plan.stepMs;
+    const before = { cpuMs: cluster.cpuMs(), bound: pods.boundMs.size };
+    const backlog: BacklogSample[] = [];
+
+    for (let atMs = fromMs; atMs < toMs;) {
+      await sleep(TICK_MS);
       cluster.check();
       if (pods.error !== null) throw pods.error;
-      if (atMs >= durationMs && boundMs.size === arrivals.length) break;
 
-      while ((arrivals[submitted] ?? Infinity) <= atMs) {
-        cluster
-          .send(PODS, { metadata: { name: `pod-${submitted++}` }, spec: POD })
-          .catch((error: unknown) => (pods.error ??= error as Error));
-      }
-      if (atMs >= (backlog.at(-1)?.atMs ?? warmUpMs) + SAMPLE_MS)
-        backlog.push({ atMs, submitted, tasks: submitted - boundMs.size });
-      await sleep(TICK_MS);
+      atMs = performance.now() - startMs;
+      this.submitUntil(Math.min(atMs, toMs));
+
+      const { submitted } = this;
+      const isSampleDue = atMs >= (backlog.at(-1)?.atMs ?? fromMs) + SAMPLE_MS;
+      if (isSampleDue) backlog.push({ atMs, submitted, tasks: submitted - pods.boundMs.size });
     }
-    return { cpuMs: cluster.cpuMs(), bound: boundMs.size };
-  };
-  const first = await runUntil(warmUpMs);
-  const last = await runUntil(durationMs);
-  await runUntil(durationMs + DRAIN_MS);
+    return { rate, fromMs, backlog, cpuMs: cluster.cpuMs() - before.cpuMs, bound: pods.boundMs.size - before.bound };
+  }
 
-  const nowMs = performance.now();
-  const waits = arrivals
-    .flatMap((atMs, i) => (atMs < warmUpMs ? [] : (boundMs.get(`pod-${i}`) ?? nowMs) - startMs - atMs))
-    .sort((a, b) => a - b);
-  const [p50Ms, p99Ms] = waits.length === 0 ? [] : [quantile(waits, 0.5), quantile(waits, 0.99)];
-  const seconds = (durationMs - warmUpMs) / 1000;
-  const bound = last.bound - first.bound;
-  const figures = { submittedPerSecond: waits.length / seconds, 'taskLatencyMs.p99': p99Ms ?? Infinity };
-  return {
-    verdict: judge({ kind: 'rate', backlog, figures, seconds: [], processes: 1, requestedRate: rate }),
-    achievedRate: bound / seconds,
-    p50Ms,
-    p99Ms,
-    cpuMs: bound === 0 ? undefined : (last.cpuMs - first.cpuMs) / bound,
-  };
+  private submitUntil(atMs: number): void {
+    while ((this.arrivals[this.submitted] ?? Infinity) <= atMs) {
+      this.cluster
+        .send(PODS, { metadata: { name: `pod-${this.submitted++}` }, spec: POD })
+        .catch((error: unknown) => (this.pods.error ??= error as Error));
+    }
+  }
+
+  /** A pod that is not bound counts with its wait so far. */
+  private observedIn({ rate, fromMs, backlog, cpuMs, bound }: Span): Observed {
+    const { arrivals, pods, startMs, plan } = this;
+    const nowMs = performance.now();
+    const isInStep = (atMs: number): boolean => atMs >= fromMs && atMs < fromMs + plan.stepMs;
+    const waits = arrivals
+      .flatMap((atMs, i) => (isInStep(atMs) ? (pods.boundMs.get(`pod-${i}`) ?? nowMs) - startMs - atMs : []))
+      .sort((a, b) => a - b);
+
+    const [p50Ms, p99Ms] = waits.length === 0 ? [] : [quantile(waits, 0.5), quantile(waits, 0.99)];
+    const seconds = plan.stepMs / 1000;
+    const figures = { submittedPerSecond: waits.length / seconds, 'taskLatencyMs.p99': p99Ms ?? Infinity };
+    return {
+      rate,
+      verdict: judge({ kind: 'rate', backlog, figures, seconds: [], processes: 1, requestedRate: rate }),
+      achievedRate: bound / seconds,
+      p50Ms,
+      p99Ms,
+      cpuMs: bound === 0 ? undefined : cpuMs / bound,
+    };
+  }
 }
 
 export async function runKubernetes(
@@ -103,7 +149,7 @@ export async function runKubernetes(
   prefix: string,
   directory: string,
   signal: AbortSignal,
-): Promise<Observed> {
+): Promise<Observed[]> {
   const cluster = new KubernetesCluster(prefix, directory, signal);
   try {
     await cluster.startApiServer();
@@ -117,7 +163,7 @@ export async function runKubernetes(
     await cluster.send(PODS, { metadata: { name: 'pod-first' }, spec: POD });
     await cluster.until(() => pods.boundMs.delete('pod-first'));
 
-    return await measure(cluster, pods, plan);
+    return await new Ramp(cluster, pods, plan).run();
   } finally {
     await cluster.close();
   }

@@ -6,35 +6,40 @@ import { packageFolder } from '../../src/base/package-folder.js';
 import { certificatesIn, withoutSettings } from '../../src/clients/cli/load/surroundings.js';
 import { type ChildDaemon, lastLine, startChild, stopChild, waitUntilReady } from '../../src/daemon/child-process.js';
 import { type LoadResult, readResult } from '../../src/sim/load/result.js';
-import type { RunPlan } from './paths.js';
+import { GROWTH, type RunPlan, warmUpRate } from './paths.js';
 import type { Observed } from './points.js';
 
 const METE = 'dist/bin/mete.js';
 const RELAY = 'dist/bench/curves/serve-relay.js';
 
-/** An overloaded run ends this long after its last submission. Its latencies are then lower bounds. */
-export const DRAIN_MS = 5000;
+/** Lets the last step end before the test does. */
+const MARGIN_MS = 100;
 
-/** Throws if the run has failed for another reason than overload. */
-function observedIn(result: LoadResult, { path }: RunPlan): Observed {
-  const { steady, verdict, failure, problems, counts } = result;
-  const isDrained = counts.waiting + counts.live === 0;
-  const fault = failure ?? (isDrained || verdict?.outcome === 'held' ? problems[0] : undefined);
-  if (fault !== undefined) throw new Error(fault);
-
-  // The time of a job ends when its agent has it, since a pod's ends with its binding.
-  const latency = path.work === 'jobs' ? 'offerLatencyMs' : 'taskLatencyMs';
-  return {
-    verdict: verdict!,
-    achievedRate: steady['launchesPerSecond'] ?? 0,
-    p50Ms: steady[`${latency}.p50`],
-    p99Ms: steady[`${latency}.p99`],
-    cpuMs: steady['masterTaskMs'],
-  };
+/**
+ * The end of a task may fall into the next step, so its time ends when it runs. That of a job ends when its agent has
+ * it, since a pod's ends with its binding.
+ */
+function latencyOf({ path }: RunPlan): string {
+  return path.work === 'jobs' ? 'offerLatencyMs' : 'startupLatencyMs';
 }
 
-export async function runUnderLoad(plan: RunPlan, directory: string, signal: AbortSignal): Promise<Observed> {
-  const { path, contender, rate, seed, warmUpMs, durationMs } = plan;
+/** Throws if the run has failed for another reason than overload. */
+function observedIn({ objective, failure, problems }: LoadResult, plan: RunPlan): Observed[] {
+  const fault = failure ?? problems[0];
+  if (fault !== undefined) throw new Error(fault);
+
+  return objective!.steps.map(({ rate, verdict, figures }) => ({
+    rate,
+    verdict: verdict!,
+    achievedRate: figures['launchesPerSecond'] ?? 0,
+    p50Ms: figures[`${latencyOf(plan)}.p50`],
+    p99Ms: figures[`${latencyOf(plan)}.p99`],
+    cpuMs: figures['masterTaskMs'],
+  }));
+}
+
+export async function runUnderLoad(plan: RunPlan, directory: string, signal: AbortSignal): Promise<Observed[]> {
+  const { path, contender, seed, stepMs } = plan;
   const environment = { ...withoutSettings(process.env), XDG_CONFIG_HOME: directory };
   const children: ChildDaemon[] = [];
   const start = (name: string, program: string, args: readonly string[]): ChildDaemon => {
@@ -49,8 +54,15 @@ export async function runUnderLoad(plan: RunPlan, directory: string, signal: Abo
   const registry = path.work === 'jobs' ? `--work-dir=${join(directory, 'registry')}` : '--registry=memory';
   const masterFlags = ['--ip=127.0.0.1', '--port=0', '--log-level=warn', `--engine=${contender}`, registry];
   const file = join(directory, 'result.json');
-  const size = [`--agents=${path.agents}`, `--rate=${rate}`, `--seed=${seed}`];
-  const times = [`--warm-up=${warmUpMs}ms`, `--duration=${durationMs}ms`, `--drain=${DRAIN_MS}ms`];
+  const size = [`--agents=${path.agents}`, `--seed=${seed}`];
+  const ramp = [
+    `--rate=${warmUpRate(path)}`,
+    `--growth=${GROWTH}`,
+    `--step=${stepMs}ms`,
+    `--until=${latencyOf(plan)}.p50 > ${stepMs}`,
+  ];
+  const durationMs = (path.rates.length + 1) * stepMs + MARGIN_MS;
+  const times = [`--warm-up=${stepMs}ms`, `--duration=${durationMs}ms`];
 
   try {
     const server =
@@ -58,7 +70,7 @@ export async function runUnderLoad(plan: RunPlan, directory: string, signal: Abo
         ? start('relay', RELAY, [directory, JSON.stringify(tls)])
         : start('master', METE, ['master', ...masterFlags, ...tlsFlags]);
     const target = [`--master=${await waitUntilReady(server, signal)}`, ...tlsFlags];
-    const load = start('load', METE, ['load', ...path.flags, ...size, ...times, ...target, `--json=${file}`]);
+    const load = start('load', METE, ['load', ...path.flags, ...size, ...ramp, ...times, ...target, `--json=${file}`]);
     await Promise.race([load, server].map(({ child }) => once(child, 'exit', { signal })));
 
     if (!existsSync(file)) throw new Error(`${lastLine(load.log)}; ${server.name}: ${lastLine(server.log)}`);

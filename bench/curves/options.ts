@@ -2,12 +2,12 @@
 import { parseArgs } from 'node:util';
 import { errorMessage, invalid } from '../../src/base/errors.js';
 import { checkOutputs } from '../../src/platform/storage/output-file.js';
-import { type Contender, CONTENDERS, type Path, PATHS } from './paths.js';
+import { type Contender, CONTENDERS, type Path, PATHS, ratesFrom } from './paths.js';
 
 export const HELP = `Usage: mete bench curves [options]
 
 measure latency against rate on a whole master, with both engines, beside a bare
-relay and Kubernetes. It takes about an hour, and needs a quiet machine
+relay and Kubernetes. It takes half an hour, and needs a quiet machine
 
 Options:
   --svg FILE           draw the curves
@@ -15,16 +15,17 @@ Options:
   --peers              also run Kubernetes; micromamba installs it
   --path NAME,…        of ${PATHS.map(({ name }) => name).join(', ')}; default: all
   --contender NAME,…   of ${Object.keys(CONTENDERS).join(', ')}
-  --rates N,…          tasks or jobs per second; default: those of each path
+  --rate N             the first rate, per second; default: that of each path
+  --steps N            rates, each twice the one before; default: 6, for jobs 7
   --agents N           default: those of each path
-  --repeats N          runs at each rate; default: 3
-  --seconds N          of a run; its first third is the warm-up. Default: 15`;
+  --repeats N          runs of each contender; default: 3
+  --seconds N          of each step, and of the warm-up; default: 5`;
 
 export interface CurveOptions {
   readonly paths: readonly Path[];
   readonly contenders: readonly Contender[];
   readonly repeats: number;
-  readonly durationMs: number;
+  readonly stepMs: number;
   readonly svg: string | undefined;
   readonly json: string | undefined;
 }
@@ -35,16 +36,20 @@ const FLAGS = {
   json: TEXT,
   path: TEXT,
   contender: TEXT,
-  rates: TEXT,
+  rate: TEXT,
+  steps: TEXT,
   agents: TEXT,
   repeats: TEXT,
   seconds: TEXT,
   peers: { type: 'boolean' },
 } as const;
 
-function countOf(flag: string, text: string): number {
-  if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
-  throw invalid(flag, text, 'it is not a whole number from 1 to 999999', 'write only its digits');
+/** The last rate is then half a million times the first. */
+const MAX_STEPS = 20;
+
+function countOf(flag: string, text: string, most = 999_999): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= most) return Number(text);
+  throw invalid(flag, text, `it is not a whole number from 1 to ${most}`, 'write only its digits');
 }
 
 function namesOf<Name extends string>(flag: string, text: string, known: readonly Name[]): Name[] {
@@ -65,16 +70,18 @@ function flagsIn(args: readonly string[]): ReturnType<typeof parseArgs<{ options
 /** Throws MeteError INVALID_ARGUMENT. */
 export function readCurveOptions(args: readonly string[]): CurveOptions {
   const flags = flagsIn(args);
-  const { svg, json, agents, repeats = '3', seconds = '15', contender = 'native,typescript,relay' } = flags;
+  const { svg, json, agents, rate, steps, repeats = '3', seconds = '5', contender = 'native,typescript,relay' } = flags;
   checkOutputs({ '--svg': svg, '--json': json });
 
   const allNames = PATHS.map(({ name }) => name);
   const names = flags.path === undefined ? allNames : namesOf('--path', flags.path, allNames);
-  const rates = flags.rates?.split(',').map((text) => countOf('--rates', text));
   const paths = PATHS.filter(({ name }) => names.includes(name)).map((path) => ({
     ...path,
     agents: agents === undefined ? path.agents : countOf('--agents', agents),
-    rates: [...new Set(rates ?? path.rates)].sort((a, b) => a - b),
+    rates: ratesFrom(
+      rate === undefined ? path.rates[0]! : countOf('--rate', rate),
+      steps === undefined ? path.rates.length : countOf('--steps', steps, MAX_STEPS),
+    ),
   }));
 
   const wanted = flags.peers === true ? `${contender},kubernetes` : contender;
@@ -86,7 +93,7 @@ export function readCurveOptions(args: readonly string[]): CurveOptions {
     paths,
     contenders,
     repeats: countOf('--repeats', repeats),
-    durationMs: 1000 * countOf('--seconds', seconds),
+    stepMs: 1000 * countOf('--seconds', seconds),
     svg,
     json,
   };

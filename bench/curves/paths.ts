@@ -14,7 +14,7 @@ export interface Path {
   /** Jobs are stored on disk, use TLS, and have a peer. */
   readonly work: 'tasks' | 'jobs';
   readonly agents: number;
-  /** Per second, ascending. */
+  /** Per second, from `ratesFrom`. */
   readonly rates: readonly number[];
   /** Of `mete load`. */
   readonly flags: readonly string[];
@@ -23,13 +23,20 @@ export interface Path {
 /** Each task has another command, and a framework launches one task on an offer. */
 const SINGLE = '--mix ci:20 --job-tasks 1 --task-length 1secs --length-spread 0.2 --task-mem 32'.split(' ');
 
+/** The factor between the rates of two steps. */
+export const GROWTH = 2;
+
+export function ratesFrom(first: number, steps: number): number[] {
+  return Array.from({ length: steps }, (_, step) => first * GROWTH ** step);
+}
+
 export const PATHS: readonly Path[] = [
   {
     name: 'bulk',
     title: 'Equal tasks in bulk',
     work: 'tasks',
     agents: 5000,
-    rates: [4000, 8000, 16_000, 32_000],
+    rates: ratesFrom(4000, 6),
     flags: ['steady'],
   },
   {
@@ -37,7 +44,7 @@ export const PATHS: readonly Path[] = [
     title: 'Each task on its own offer',
     work: 'tasks',
     agents: 15_000,
-    rates: [500, 1000, 2000, 4000],
+    rates: ratesFrom(500, 6),
     flags: ['steady', ...SINGLE],
   },
   {
@@ -45,7 +52,7 @@ export const PATHS: readonly Path[] = [
     title: 'The v1 API with JSON',
     work: 'tasks',
     agents: 5000,
-    rates: [1000, 2000, 4000, 8000],
+    rates: ratesFrom(1000, 6),
     flags: ['steady', '--api', 'json'],
   },
   {
@@ -53,18 +60,20 @@ export const PATHS: readonly Path[] = [
     title: 'Single stored jobs with TLS',
     work: 'jobs',
     agents: 1000,
-    rates: [30, 75, 150, 400, 1000],
+    rates: ratesFrom(40, 7),
     flags: ['jobs'],
   },
 ];
 
-/** One run of one contender. */
+/** One run of one contender: a step that warms up, and a step for each rate until one is not held. */
 export interface RunPlan {
   readonly path: Path;
   readonly contender: Contender;
-  readonly rate: number;
   readonly seed: number;
-  readonly warmUpMs: number;
-  /** Including the warm-up. */
-  readonly durationMs: number;
+  readonly stepMs: number;
+}
+
+/** The rate of the step that warms up. */
+export function warmUpRate({ rates }: Path): number {
+  return rates[0]! / GROWTH;
 }

@@ -5,7 +5,9 @@ import { markdownTable } from '../harness/markdown.js';
 import { type Estimate, estimate } from '../harness/spread.js';
 import { type Contender, CONTENDERS, type Path } from './paths.js';
 
+/** One step of a run. */
 export interface Observed {
+  readonly rate: number;
   readonly verdict: Verdict;
   readonly achievedRate: number;
   /** Absent without samples. */
@@ -18,7 +20,6 @@ export interface Observed {
 export interface CurveRun extends Observed {
   readonly path: string;
   readonly contender: Contender;
-  readonly rate: number;
 }
 
 /** The part of the file of `--json` from which charts and tables are made. */
@@ -39,17 +40,20 @@ export interface CurvePoint {
 }
 
 export function curveOf(runs: readonly CurveRun[], path: Path, contender: Contender): CurvePoint[] {
+  const all = runs.filter((run) => run.path === path.name && run.contender === contender);
   return path.rates.flatMap((rate) => {
-    const own = runs.filter((run) => run.path === path.name && run.contender === contender && run.rate === rate);
+    const own = all.filter((run) => run.rate === rate);
     const sampled = own.filter(({ p99Ms }) => p99Ms !== undefined);
     if (sampled.length === 0) return [];
 
+    // A run that fails at a lower rate does not get to this one.
+    const isOverloaded = all.some((run) => run.rate <= rate && isLimited(run.verdict));
     return {
       rate,
       p50: estimate(sampled.map(({ p50Ms }) => [p50Ms!])),
       p99: estimate(sampled.map(({ p99Ms }) => [p99Ms!])),
-      isHeld: own.every(({ verdict }) => verdict.outcome === 'held'),
-      isOverloaded: own.some(({ verdict }) => isLimited(verdict)),
+      isHeld: !isOverloaded && own.every(({ verdict }) => verdict.outcome === 'held'),
+      isOverloaded,
     };
   });
 }

@@ -12,7 +12,7 @@ import { curveOf, summaryTable } from '../../bench/curves/points.js';
 import { readResult } from '../../src/sim/load/result.js';
 
 test('a point has the spread of its runs, and a rate counts only if all of them held it', () => {
-  const { paths } = readCurveOptions(['--path', 'jobs', '--rates', '200,100']);
+  const { paths } = readCurveOptions(['--path', 'jobs', '--rate', '100', '--steps', '3']);
   const run = (rate, p99Ms, outcome = 'held') => ({
     path: 'jobs',
     contender: 'native',
@@ -21,15 +21,15 @@ test('a point has the spread of its runs, and a rate counts only if all of them 
     p99Ms,
     verdict: { outcome },
   });
-  const runs = [run(100, 10), run(100, 90), run(100, 20), run(200, 30), run(200, 900, 'master')];
+  const runs = [run(100, 10), run(100, 90), run(100, 20), run(200, 30), run(200, 900, 'master'), run(400, 50)];
 
   assert.deepEqual(curveOf(runs, paths[0], 'native')[0].p99, { median: 20, low: 10, high: 90, count: 3 });
   assert.match(summaryTable(runs, paths), /\| 100\/s, 20 ms \|$/);
-  assert.equal(curvesChart(runs, paths).match(/>×</g)?.length, 1);
+  assert.equal(curvesChart(runs, paths).match(/>×</g)?.length, 2);
 });
 
 test('invalid options are refused before anything runs', () => {
-  for (const line of ['--rates 1,000', '--path none', '--repeats 0', '--path bulk --peers', '--other']) {
+  for (const line of ['--rate 1,000', '--steps 99', '--path none', '--repeats 0', '--path bulk --peers', '--other']) {
     assert.throws(() => readCurveOptions(line.split(' ')), { code: 'INVALID_ARGUMENT' }, line);
   }
 });
@@ -40,15 +40,14 @@ for (const path of PATHS) {
     t.after(() => rmSync(directory, { recursive: true }));
 
     const plan = {
-      path: { ...path, agents: 5 },
+      path: { ...path, agents: 5, rates: [200] },
       contender: 'relay',
-      rate: 100,
       seed: 1,
-      warmUpMs: 0,
-      durationMs: 2000,
+      stepMs: 1500,
     };
     await runUnderLoad(plan, directory, t.signal);
-    const { counts, problems } = readResult(join(directory, 'result.json'));
+    const { counts, problems, steady } = readResult(join(directory, 'result.json'));
+    if (path.work === 'tasks') assert.ok(steady['startupLatencyMs.max'] >= steady['offerLatencyMs.max']);
     assert.ok(counts.ended >= 100);
     assert.deepEqual(problems, []);
   });

@@ -74,6 +74,7 @@ export function driveFrameworks(workload: Workload, context: WorkerContext): Dri
       const submittedMs = clock.startMs + batch.atMs;
       const isProbe = workload.frameworks[batch.framework]!.isProbe === true;
       recorder.record('offerLatencyMs', nowMs - (batch.lostMs ?? submittedMs), batch.atMs, count);
+      recorder.record('startupLatencyMs', nowMs - (batch.lostMs ?? submittedMs), batch.atMs, count);
       if (batch.lengthMs < Infinity) recorder.record(endLatency(isProbe), nowMs - submittedMs, batch.atMs, count);
     };
     for (const batch of admission.pending()) record(batch, batch.count);
@@ -223,7 +224,10 @@ function recordLaunched(
   nowMs: number,
 ): void {
   for (const { batch, launchedMs, runningMs } of tasks.values()) {
-    if (runningMs === null) recorder.record('startLatencyMs', nowMs - launchedMs, batch.atMs);
+    if (runningMs === null) {
+      recorder.record('startLatencyMs', nowMs - launchedMs, batch.atMs);
+      recorder.record('startupLatencyMs', nowMs - (batch.lostMs ?? startMs + batch.atMs), batch.atMs);
+    }
     if (batch.lengthMs === Infinity) continue;
 
     const lateMs = Math.max(launchedMs, nowMs - batch.lengthMs) - (startMs + batch.atMs);
@@ -245,6 +249,7 @@ function recordStep(
   if (step === 'launched') latencies.record('offerLatencyMs', atMs - (batch.lostMs ?? submittedMs), batch.atMs);
   else if (step === 'running') {
     latencies.record('startLatencyMs', atMs - launchedMs, batch.atMs);
+    latencies.record('startupLatencyMs', atMs - (batch.lostMs ?? submittedMs), batch.atMs);
     if (batch.job === EXTRA.job) counts.runningAfterKill++;
   }
   // A task killed early has no expected end, so it has no latency.

@@ -10,6 +10,7 @@ import {
 export const LATENCIES = {
   offerLatencyMs: 'from the scheduled submission of a task to its launch on an offer',
   startLatencyMs: 'from the launch of a task to its TASK_RUNNING update',
+  startupLatencyMs: 'from the scheduled submission of a task to its TASK_RUNNING update',
   taskLatencyMs: 'from the scheduled submission of a task to its terminal update, minus its run time',
   probeLatencyMs: 'task latency of the single tasks of probe frameworks',
   submitLatencyMs: 'from the scheduled submission of a job to the response of the master',

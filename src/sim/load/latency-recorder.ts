@@ -3,7 +3,14 @@
  * however late it ends.
  */
 import { recordDuration } from '../workloads/model/duration-histogram.js';
-import { createLatencySet, type Latency, type LatencySet, type PackedLatencies, packLatencies } from './histograms.js';
+import {
+  createLatencySet,
+  type Latency,
+  LATENCY_NAMES,
+  type LatencySet,
+  type PackedLatencies,
+  packLatencies,
+} from './histograms.js';
 
 export interface Periods {
   readonly warmUpMs: number;
@@ -22,27 +29,36 @@ export function periodAt({ warmUpMs, stepMs }: Periods, atMs: number): number {
 /** Serialized latencies. A period may have several entries. */
 export type PeriodLatencies = readonly { readonly period: number; readonly latencies: PackedLatencies }[];
 
+/** Consecutive equal values of a latency. */
+interface Run {
+  readonly name: Latency;
+  ms: number;
+  period: number;
+  count: number;
+}
+
 export class LatencyRecorder {
   private readonly sets = new Map<number, LatencySet>();
   /** The tasks of a message mostly have the same latency, so it is added to its histogram once. */
-  private readonly run = { name: 'offerLatencyMs' as Latency, ms: 0, period: 0, count: 0 };
+  private readonly runs = new Map<Latency, Run>(
+    LATENCY_NAMES.map((name) => [name, { name, ms: 0, period: 0, count: 0 }]),
+  );
 
   constructor(readonly periods: Periods) {}
 
   /** `plannedMs`: the planned submission, since the start of the workload. */
   record(name: Latency, ms: number, plannedMs: number, count = 1): void {
-    const { run } = this;
+    const run = this.runs.get(name)!;
     const period = periodAt(this.periods, plannedMs);
-    if (name !== run.name || ms !== run.ms || period !== run.period) this.flush();
+    if (ms !== run.ms || period !== run.period) this.flush(run);
 
-    run.name = name;
     run.ms = ms;
     run.period = period;
     run.count += count;
   }
 
   pack(): PeriodLatencies {
-    this.flush();
+    for (const run of this.runs.values()) this.flush(run);
     return [...this.sets].map(([period, set]) => ({ period, latencies: packLatencies(set) }));
   }
 
@@ -53,8 +69,8 @@ export class LatencyRecorder {
     return packed;
   }
 
-  private flush(): void {
-    const { run, sets } = this;
+  private flush(run: Run): void {
+    const { sets } = this;
     if (run.count === 0) return;
 
     if (!sets.has(run.period)) sets.set(run.period, createLatencySet());

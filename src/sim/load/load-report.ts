@@ -24,6 +24,7 @@ interface Chart {
 const LATENCY_TITLES: Readonly<Record<Latency, string>> = {
   offerLatencyMs: 'Offer latency',
   startLatencyMs: 'Launch to running',
+  startupLatencyMs: 'Submission to running',
   taskLatencyMs: 'Task latency',
   probeLatencyMs: 'Probe latency',
   submitLatencyMs: 'Submission latency',
