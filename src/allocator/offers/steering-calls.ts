@@ -27,6 +27,12 @@ export class SteeringCalls {
     return this.currentState().settings.allocationIntervalMs;
   }
 
+  /** Whether a run over all agents is due, so that no agent needs to be passed on. */
+  get isFullRunDue(): boolean {
+    const { pending, pendingAll } = this.currentState();
+    return pending && pendingAll;
+  }
+
   get nextExpiryMs(): number {
     return nextExpiryMs(this.currentState());
   }
@@ -87,7 +93,8 @@ export class SteeringCalls {
   /** Those of the recovered offers whose agent one of the takers wants. */
   wanted<O extends ReturnedOffer>(offers: readonly O[], takers: readonly Taker[]): O[] {
     const state = this.currentState();
-    const wishes = takers.flatMap((taker) => wishesOf(state, taker));
+    const wishes: Wish[] = [];
+    for (const taker of takers) addWishes(state, taker, wishes);
     if (wishes.length === 0) return [];
 
     return offers.filter(({ agentId }) => {
@@ -144,9 +151,8 @@ class Wish {
   }
 }
 
-function wishesOf(state: AllocatorState, { frameworkId, isBusy }: Taker): Wish[] {
+function addWishes(state: AllocatorState, { frameworkId, isBusy }: Taker, wishes: Wish[]): void {
   const { roles, suppressed, clients } = frameworkOf(state, frameworkId);
-  const wishes: Wish[] = [];
   for (const role of roles) {
     const client = clients.get(role)!;
     // A client that has used up its window gets a run for all agents when the window grows.
@@ -155,7 +161,6 @@ function wishesOf(state: AllocatorState, { frameworkId, isBusy }: Taker): Wish[]
     const requests = waitingRequests(state, client);
     if (requests === null ? isBusy : requests.length > 0) wishes.push(new Wish(client, requests));
   }
-  return wishes;
 }
 
 /** Null if the client states no demand. A queue may have a hundred thousand requests, so equal ones count once. */

@@ -75,7 +75,9 @@ export function passOnDeclined(
 /** Call it when the rest of used offers is recovered. Without a filter, the framework wants the rest again. */
 export function passOnRest(state: MasterState, framework: Framework, rest: Declined, filters: Filters): void {
   rest.agent.round = null;
-  if (filters.refuseSeconds !== 0 && !rest.resources.isEmpty) passOn(state, framework, [rest]);
+  if (filters.refuseSeconds === 0 || rest.resources.isEmpty || state.allocator.steering.isFullRunDue) return;
+
+  passOn(state, framework, [rest]);
 }
 
 /** Returns the offers that another framework wants. */
