@@ -4,6 +4,7 @@
  */
 import { createInterface } from 'node:readline';
 import { sleep } from '../../src/base/wait.js';
+import { TICK_MS } from '../../src/sim/load/load-worker.js';
 import { findScenario, workloadOf } from '../../src/sim/load/scenarios.js';
 import { type BacklogSample, isLimited, judge } from '../../src/sim/load/verdict.js';
 import { quantile } from '../harness/statistics.js';
@@ -17,8 +18,7 @@ const POD = { containers: [{ name: 'job', image: 'none', resources: { requests: 
 /** Pods never end here, so nodes are large enough for all pods of a run. */
 const CAPACITY = { cpu: '10000', memory: '10000Gi', pods: '100000' };
 
-/** The intervals of the load generator. */
-const TICK_MS = 4;
+/** As in a load test. */
 const SAMPLE_MS = 50;
 
 /** A run ends this long after its last submission. After an overload, its latencies are lower bounds. */

@@ -36,7 +36,7 @@ interface Driven {
 }
 
 /** Maximum kills per framework and tick. */
-const MAX_KILLS_PER_TICK = 100;
+const MAX_KILLS_PER_TICK = 50;
 
 /** Retry interval for kills. */
 const KILL_RETRY_MS = 5000;

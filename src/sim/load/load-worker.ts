@@ -48,7 +48,8 @@ export interface LoadWorker {
   readonly close: (leave: boolean) => void;
 }
 
-const TICK_MS = 4;
+/** A task is submitted and ended at a tick, so on average one tick counts towards its latency. */
+export const TICK_MS = 2;
 
 /** What a worker drives. */
 interface Driven {
@@ -108,14 +109,15 @@ export function createWorker(options: WorkerOptions): LoadWorker {
   let longestTickMs = 0;
   const timer = setInterval(() => {
     const atMs = nowMs();
-    longestTickMs = Math.max(longestTickMs, atMs - tickMs);
+    const elapsedMs = atMs - tickMs;
+    longestTickMs = Math.max(longestTickMs, elapsedMs);
     tickMs = atMs;
     timers.advance(atMs);
     work.advance(atMs);
     agents.advance(atMs);
     if (!isChanging) return;
     for (const { perSecond, change } of changes) {
-      const count = randomCount((perSecond * TICK_MS) / 1000 / workers, random);
+      const count = randomCount((perSecond * elapsedMs) / 1000 / workers, random);
       for (let i = 0; i < count; i++) change(random.unit());
     }
   }, TICK_MS);
