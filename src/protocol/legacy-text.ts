@@ -281,6 +281,11 @@ export function factsInResponse(body: string): ErrorFacts {
     : denialIn(body);
 }
 
+/** Whether a master of 0.2.0 has refused a specifier in `envPatterns`. It names the field only in its text. */
+export function refusesEnvPattern(reason: string): boolean {
+  return /^INVALID_ARGUMENT: envPatterns\.\w+ "%\w": %\w has no meaning; /.test(reason);
+}
+
 /** Adds `shortage` to a job in the response of an older master. */
 export function withShortage<T extends Pick<JobSummary, 'warning' | 'shortage'>>(job: T): T {
   if (job.shortage !== undefined) return job;

@@ -9,6 +9,7 @@ import {
   factsInResponse,
   launchMsIn,
   launchTimeOf,
+  refusesEnvPattern,
   storableInstance,
   storableJob,
   storableStatus,
@@ -164,4 +165,9 @@ test('reads the facts of the error responses of released masters and agents', ()
     ['This master was started with --no-jobs', {}],
   ] as const;
   for (const [body, facts] of cases) assert.deepEqual(factsInResponse(body), facts, body);
+});
+
+test('the refusal of a new specifier by 0.2.0 is told from other invalid jobs', () => {
+  assert.ok(refusesEnvPattern('INVALID_ARGUMENT: envPatterns.SLURM_JOB_START_TIME "%S": %S has no meaning; use %j'));
+  assert.ok(!refusesEnvPattern('INVALID_ARGUMENT: stdout "%S": %S has no meaning; use %j'));
 });

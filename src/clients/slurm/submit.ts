@@ -5,7 +5,7 @@ import { defined } from '../../base/defined.js';
 import { MeteError } from '../../base/errors.js';
 import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
 import type { JobSummary } from '../../protocol/job-responses.js';
-import { withShortage } from '../../protocol/legacy-text.js';
+import { refusesEnvPattern, withShortage } from '../../protocol/legacy-text.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { type Allocation, allocationOf } from './allocation.js';
@@ -180,8 +180,7 @@ export async function submit(
   const singleton = isSingleton(options.get('dependency') ?? '') ? '&singleton' : '';
   const path = `/jobs?key=${key}${singleton}`;
   const summary = (await request(path, job).catch((error: unknown) => {
-    // Only a master before 0.3.0 refuses the patterns, since no option of the user is in them.
-    if (!(error instanceof MeteError) || !error.field.startsWith('envPatterns.')) throw error;
+    if (!(error instanceof MeteError) || !refusesEnvPattern(error.reason)) throw error;
 
     return request(path, { ...job, envPatterns: formerPatterns(job.envPatterns) });
   })) as JobSummary & { number: number };
