@@ -2,8 +2,8 @@
  * dist/cjs/: our own modules as one CommonJS file, which loads the dependencies from node_modules. It has two uses:
  *
  * - The library for loaders that cannot require ES modules: Node before 20.19 and 22.12, Jest and Yarn's Plug'n'Play.
- * - The commands that run masters, agents and jobs, because loading their modules one by one takes longer than
- *   everything else at their start.
+ * - The commands that run masters, agents and jobs, or open a registry, because loading their modules one by one takes
+ *   longer than everything else at their start.
  *
  * All entry points share the file, so that they have the same classes; it initializes a module when it is first needed.
  */
@@ -15,11 +15,11 @@ import { licencesOf } from './licences.mjs';
 import { externalDependencies, NODE_BUNDLE, WITH_IMPORT_META } from './node-bundle.mjs';
 import { ROOT } from './process.mjs';
 
-export const SERVER_COMMANDS = ['up', 'master', 'agent', 'run', 'start', 'driver'];
+export const SERVER_COMMANDS = ['up', 'master', 'agent', 'run', 'start', 'driver', 'registry'];
 
 /** Node 20.3 cannot require this package, which is an ES module. */
 const COPIED = ['log-update'];
-const OTHER_COMMANDS = /^(?:bench|src\/clients\/cli\/(?!program|daemons|jobs|operators\/agents))/;
+const OTHER_COMMANDS = /^(?:bench|src\/clients\/cli\/(?!program|daemons|jobs|registry|operators\/agents))/;
 
 /** Leaves the other commands to dist/src. @type {import('esbuild').Plugin} */
 const otherCommands = {

@@ -1,7 +1,7 @@
 /** Runs a play in namespaces of its own. When it ends, the kernel removes its processes, mounts and network. */
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { hasProgram } from '../platform/ha/server-process.js';
@@ -25,8 +25,10 @@ export function obstacle(): string | null {
 export async function playIsolated(options: PlayOptions): Promise<Outcome> {
   mkdirSync(options.directory);
 
-  // The plays of a run share a home directory, and so the code cache of the commands.
-  const env = { PATH: process.env['PATH'], HOME: dirname(options.directory) };
+  // The plays of a run share a home directory, and so the code cache of the commands. From version 22 on, Node
+  // caches the code of the servers, too.
+  const home = dirname(options.directory);
+  const env = { PATH: process.env['PATH'], HOME: home, NODE_COMPILE_CACHE: join(home, '.cache-node') };
   const node = [process.execPath, '--import', 'tsx', PLAY, JSON.stringify(options)];
   const args = ['--pdeathsig', 'KILL', 'unshare', ...NAMESPACES, ...INIT, ...node];
 
