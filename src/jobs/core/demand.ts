@@ -13,6 +13,7 @@ import { requestOf } from './needs.js';
 import { joinRoles } from './permissions.js';
 import { isService, maxPerAgentOf, volumeMbOf } from './policies.js';
 import { type ControllerState, isStartable, type Job, lastRunOf, requestIdOf, roleOf } from './state.js';
+import { agentsKeptByVolumes } from './volumes.js';
 import { agentOfRequest } from '../../protocol/messages/request-id.js';
 
 /** The number of requests in one call. */
@@ -93,7 +94,7 @@ function requestsOf({ followers }: ControllerState, job: Job): QueuedRequestMess
       keptOn: waitingIds.has(id) ? (keptOn.get(id) ?? []) : [],
       avoided: failing,
       failedOn: spec.gang === true ? recent : ofRetry,
-      excluded: [...placement.excluded.keys()],
+      excluded: [...placement.excluded.keys(), ...(id === name && first !== undefined ? agentsKeptByVolumes(job) : [])],
     };
     if (isLimited) request.limited = true;
     if (id === name && (job.withFormerLimit?.size ?? 0) > 0) request.movesLimits = true;

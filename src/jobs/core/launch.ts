@@ -26,7 +26,7 @@ import {
   setTask,
 } from './state.js';
 import { type MadeTask, siblingTaskOf, sizeOf, taskOf, templateOf } from './task.js';
-import { shareWithVolume, withVolume } from './volumes.js';
+import { roomForVolumes, shareWithVolume, withVolume } from './volumes.js';
 import { jobOfRequest } from '../../protocol/messages/request-id.js';
 
 /** Bounds of one ACCEPT: its tasks, and the characters of their descriptions. The rest is offered again. */
@@ -84,10 +84,12 @@ function launchGang(state: ControllerState, offers: readonly OfferMessage[], eff
 }
 
 /** How many more instances `maxPerAgent` allows. Those that stop count, and so does the old task of a `ready` one. */
-function roomOn({ stored, instances }: Job, { agentId }: OfferMessage): number {
+function roomOn(job: Job, { agentId, request }: OfferMessage): number {
+  const { stored, instances } = job;
   let { maxPerAgent: room = Infinity } = stored.spec;
   if (room < Infinity) for (const instance of instances.values()) if (instance.agentId === agentId) room--;
-  return room;
+
+  return request === stored.spec.name ? Math.min(room, roomForVolumes(job, agentId)) : room;
 }
 
 /**

@@ -19,11 +19,30 @@ import type { ControllerEffects } from './events.js';
 import { templateOn } from './layout.js';
 import { notify } from './notify.js';
 import type { Launch } from './placement.js';
-import { volumeMbOf, volumeNameOf } from './policies.js';
+import { isService, volumeMbOf, volumeNameOf } from './policies.js';
 import { amend, type ControllerState, homeOf, type Instance, type Job, updateRequest, volumeOf } from './state.js';
 
 export function idOf({ resource }: StoredVolume): string {
   return resource.disk?.persistence?.id ?? '';
+}
+
+/**
+ * How many more volumes of a service an agent may get. Its instances cannot move, so one beyond `maxPerAgent`, or a
+ * second one with the same fixed ports, could never run.
+ */
+export function roomForVolumes({ stored: { spec, volumes = [] } }: Job, agentId: AgentId): number {
+  const { volume, hostPorts = {}, maxPerAgent = Infinity } = spec;
+  const limit = Object.keys(hostPorts).length > 0 ? 1 : maxPerAgent;
+  if (volume === undefined || limit === Infinity || !isService(spec)) return Infinity;
+
+  return limit - volumes.filter((one) => one.agentId === agentId).length;
+}
+
+/** The agents whose remaining places are kept for indices that have their volume there, but no task. */
+export function agentsKeptByVolumes(job: Job): AgentId[] {
+  const { volumes = [] } = job.stored;
+  const idle = volumes.filter(({ index }) => (job.instances.get(index)?.taskId ?? null) === null);
+  return idle.map(({ agentId }) => agentId).filter((agentId) => roomForVolumes(job, agentId) <= 0);
 }
 
 /**

@@ -86,6 +86,27 @@ test('a call that no repetition cures is refused with 400', () => {
   );
 });
 
+for (const limit of [{ maxPerAgent: 1 }, { ports: ['http'], hostPorts: { http: 31000 } }]) {
+  test(`a new index leaves an agent to the index that has its volume there: ${JSON.stringify(limit)}`, () => {
+    const on = new ControlledCluster(2);
+    for (const count of [2, 1, 3]) {
+      on.applyAll([{ ...DB, ...limit, count }]);
+      on.advance(10_000);
+    }
+    assert.deepEqual(
+      on
+        .infos()
+        .map(({ name }) => name)
+        .sort(),
+      ['web.0', 'web.1'],
+    );
+
+    on.cluster.addAgent('a3', 'cpus:8;mem:4096;disk:1000;ports:[31000-31009]');
+    on.advance(10_000);
+    assert.equal(on.job().running, 3);
+  });
+}
+
 test('a volume is at the path of the version that runs', () => {
   const on = new ControlledCluster(1);
   for (const path of ['data', 'other', 'data']) {
