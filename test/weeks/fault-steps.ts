@@ -5,7 +5,7 @@ import { fillDisk } from './disks.js';
 import { undrain } from './operator-steps.js';
 import type { Random } from './random.js';
 import { ensureStandby, leaderProblem, registered, restartAgent } from './servers.js';
-import { type Action, type Condition, succeed, type World } from './world.js';
+import { type Action, type Condition, expectStatus, succeed, type World } from './world.js';
 
 const SHORT_MS = 5000;
 /** Longer than a master waits for the pings of an agent, or for its shared folder. */
@@ -68,7 +68,7 @@ const loseAgent: Action = async (world, random) => {
     world.gone.push(id);
 
     const successor = cluster.addAgent();
-    await succeed(world, OPERATOR, ['agent', 'mark-gone', id]);
+    await expectStatus(world, OPERATOR, ['agent', 'mark-gone', id], 0);
     await registered(world, successor);
   }
 

@@ -5,6 +5,8 @@ import { WEB } from './model.js';
 import type { Problem } from './promises.js';
 import type { World } from './world.js';
 
+const FORMER_STOP_MS = 4000;
+
 /** The leader must answer a read, and a write to the registry. */
 export async function leaderProblem({ client }: World, to: Machine): Promise<Problem> {
   await client.read(OPERATOR, '/jobs?limit=1', { to });
@@ -65,8 +67,9 @@ export function poweredAgents({ cluster }: World): Machine[] {
 
 /** The agent starts with the mete of the masters. */
 export async function restartAgent(world: World, agent: Machine, name: NodeJS.Signals): Promise<void> {
-  // An agent of 0.2.0 does not exit if it gets SIGTERM while it connects to a master.
-  if (agent.program === world.options.formerProgram && agent.process !== null) await registered(world, agent);
+  // An agent of 0.2.0 does not exit if it gets SIGTERM while it connects to a master, or launches a task.
+  const former = agent.program === world.options.formerProgram ? agent.process : null;
+  if (former !== null) setTimeout(() => former.kill('SIGKILL'), FORMER_STOP_MS);
 
   // On a very busy machine, a restart can outlast the master's timeout. The agent then counts as lost.
   const overdue = setTimeout(() => {

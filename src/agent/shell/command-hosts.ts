@@ -249,6 +249,12 @@ export class CommandHosts {
   }
 
   private currentHost(): Promise<Host> {
+    // A launch may outlast the agent's stop, as when it fetches files. A new connection would keep the process alive.
+    if (this.isClosing) {
+      const detail = { field: 'command host', value: this.options.directory, reason: 'the agent is stopping' };
+      return Promise.reject(new MeteError('NOT_AVAILABLE', { ...detail, hint: 'start the agent again' }));
+    }
+
     if (this.current !== null) return this.current;
     const known = [...this.hosts].find((host) => this.isCurrent(host));
     const names = new Set([...this.hosts].map(({ directory }) => directory));

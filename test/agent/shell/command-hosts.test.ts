@@ -1,13 +1,15 @@
 /** Command tasks survive restarts and crashes of their agent and of their command host. */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { ensureDist } from '../../../scripts/lib/dist.mjs';
 import { ROOT } from '../../../scripts/lib/process.mjs';
 import type { AgentOptions } from '../../../src/agent/shell/agent-options.js';
+import { CommandHosts, type HostedEvents } from '../../../src/agent/shell/command-hosts.js';
 import type { RunningAgent } from '../../../src/agent/shell/start-agent.js';
-import { HOST_VARIABLE } from '../../../src/agent/executor/protocol/messages.js';
+import { HOST_VARIABLE, type HostedContainer } from '../../../src/agent/executor/protocol/messages.js';
 import { environmentOf, listProcesses, readProcess } from '../../../src/containers/processes/proc.js';
 import type { TaskId } from '../../../src/protocol/schema/schema.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
@@ -244,4 +246,14 @@ test('a command that vanishes with its host and launcher is reported as the end 
 
   const { state, reason } = await work.scheduler.ended('t');
   assert.deepEqual([state, reason], ['TASK_FAILED', 'REASON_EXECUTOR_TERMINATED']);
+});
+
+test('a launch that outlasts the stop of its agent starts no command host', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'mete-hosts-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const hosts = await CommandHosts.open({ directory, program: ['false'], bootId: '', version: '', log: () => undefined });
+  await hosts.close();
+
+  await assert.rejects(hosts.start({} as HostedContainer, {} as HostedEvents), /the agent is stopping/);
+  assert.deepEqual(readdirSync(directory), []);
 });

@@ -49,6 +49,21 @@ async function findUnreachable(request: MasterClient, texts: readonly string[]):
   return found;
 }
 
+/** An agent that becomes unreachable between the two requests is in neither response, so a failure is checked again. */
+async function findWithUnreachable(
+  request: MasterClient,
+  texts: readonly string[],
+): Promise<{ lost: Map<string, Change>; agents: Agent[] }> {
+  const lost = await findUnreachable(request, texts);
+  const others = texts.filter((text) => !lost.has(text));
+  try {
+    return { lost, agents: await findTargets(request, ['agent'], others) };
+  } catch (error) {
+    if ((await findUnreachable(request, others)).size === 0) throw error;
+    return findWithUnreachable(request, texts);
+  }
+}
+
 async function markGone(
   request: MasterClient,
   change: Change,
@@ -66,12 +81,7 @@ export async function markAgentsGone(
   context: CommandContext,
 ): Promise<void> {
   const request = clientOf(flags, context);
-  const lost = await findUnreachable(request, texts);
-  const agents = await findTargets(
-    request,
-    ['agent'],
-    texts.filter((text) => !lost.has(text)),
-  );
+  const { lost, agents } = await findWithUnreachable(request, texts);
   await reportChanges(flags, context, async (report) => {
     const changes = [...lost.values(), ...agents.map((agent) => changeOf('mark-gone', agent))];
     for (const change of changes) await markGone(request, change, flags, report);
@@ -122,12 +132,10 @@ async function startDrain(
 /** Moves or kills the tasks of agents, which get no new ones. */
 export async function drainAgents(texts: readonly string[], flags: DrainFlags, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
-  const lost = flags.markGone === true ? await findUnreachable(request, texts) : new Map<string, Change>();
-  const agents = await findTargets(
-    request,
-    ['agent'],
-    texts.filter((text) => !lost.has(text)),
-  );
+  const { lost, agents } =
+    flags.markGone === true
+      ? await findWithUnreachable(request, texts)
+      : { lost: new Map<string, Change>(), agents: await findTargets(request, ['agent'], texts) };
   const started: Agent[] = [];
   const start = async (agent: Agent, report: ReportChange): Promise<void> => {
     const tasks = await searchTasks(request, 'active', { slave_id: agent.id });
