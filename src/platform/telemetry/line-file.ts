@@ -1,6 +1,7 @@
 /**
  * Appends lines to the file of a log. While the disk is fast, a line is in the file when `write` returns, so that a
- * crash loses none. While it is slow, full or silent, lines wait in memory, and the process continues.
+ * crash loses none; but see `isBatched`. While it is slow, full or silent, lines wait in memory, and the process
+ * continues.
  */
 import type { LineSink } from '../../base/audit.js';
 import { DiskTimeout, FileThread } from '../system/file-thread.js';
@@ -17,13 +18,27 @@ const CHECK_MS = 1000;
 /** A write that takes so long is reported as a failure. */
 const SILENT_MS = 8000;
 
+const BATCH_MS = 20;
+const BATCH_BYTES = MAX_WAITING_BYTES / 4;
+
 export interface LineFileOptions {
+  /**
+   * Lines within `BATCH_MS` after another are written together, because a call of the thread costs more than a line.
+   * They are also written when the process exits, but not when it is killed.
+   */
+  readonly isBatched?: boolean;
   /** If this path leads to another file, or to none, it is opened again. */
   readonly rotatedPath?: string;
   /** The line that stands for dropped ones. */
   readonly lossLine?: (count: number) => string;
   /** Called once for each period in which writes fail. */
   readonly onFailure?: (error: Error) => void;
+}
+
+const batching = new Set<LineFile>();
+
+function closeBatching(): void {
+  for (const file of batching) file.close();
 }
 
 export class LineFile implements LineSink {
@@ -34,6 +49,7 @@ export class LineFile implements LineSink {
   private waitingBytes = 0;
   private lost = 0;
   private retry: NodeJS.Timeout | null = null;
+  private batch: NodeJS.Timeout | null = null;
   private isWriting = false;
   private isSlow = false;
   private hasFailed = false;
@@ -49,9 +65,12 @@ export class LineFile implements LineSink {
     if (this.isClosed) return;
 
     this.add(line);
-    if (this.isWriting || this.retry !== null) return;
+    if (this.options.isBatched === true && this.waitingBytes < BATCH_BYTES) {
+      if (this.batch === null) this.startBatch();
+      return;
+    }
 
-    this.flush();
+    this.flushIfIdle();
     // This wait does not count the start of the thread, which says nothing about the disk.
     this.isSlow ||= !this.disk.waitAtMost(FAST_MS);
   }
@@ -59,9 +78,32 @@ export class LineFile implements LineSink {
   close(): void {
     if (this.isClosed) return;
     this.isClosed = true;
+    this.endBatch();
 
     if (!this.isWriting) this.flush();
     this.disk.waitAtMost(FAST_MS);
+  }
+
+  private startBatch(): void {
+    this.flushIfIdle();
+
+    if (batching.size === 0) process.prependListener('exit', closeBatching);
+    batching.add(this);
+    this.batch = setTimeout(() => {
+      this.endBatch();
+      if (this.waiting.length > 0) this.startBatch();
+    }, BATCH_MS).unref();
+  }
+
+  private endBatch(): void {
+    if (this.batch !== null) clearTimeout(this.batch);
+    this.batch = null;
+
+    if (batching.delete(this) && batching.size === 0) process.off('exit', closeBatching);
+  }
+
+  private flushIfIdle(): void {
+    if (!this.isWriting && this.retry === null) this.flush();
   }
 
   private add(line: string): void {
@@ -122,7 +164,8 @@ export class LineFile implements LineSink {
     this.isWriting = false;
     if (error === null) {
       this.hasFailed = false;
-      return this.flush();
+      if (this.batch === null || this.waitingBytes >= BATCH_BYTES) this.flush();
+      return;
     }
 
     if (!this.isClosed) this.retry = setTimeout(() => this.flush(), CHECK_MS).unref();

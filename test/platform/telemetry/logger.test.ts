@@ -1,5 +1,6 @@
 /** Log lines: fields, formats, log file. */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -117,4 +118,24 @@ test('keeps running if the disk of the log file is full', { skip: NO_FULL_DISK }
   logger.log('info', 'still here');
   assert.match(out.lines.at(-1)!, /still here/);
   logger.close();
+});
+
+test('a log file has the lines from just before a crash', (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'mete-log-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+
+  const logFile = join(directory, 'master.log');
+  const source = new URL('../../../src/platform/telemetry/logger.ts', import.meta.url);
+  const program = `
+    const { createLogger } = await import(${JSON.stringify(source)});
+    const logger = createLogger('master', ${JSON.stringify({ logLevel: 'info', logFile })}, { write() {} });
+    for (let i = 0; i < 100; i++) logger.log('info', String(i));
+    throw new Error('crash');`;
+  spawnSync(process.execPath, ['--import', 'tsx', '--input-type=module', '--eval', program]);
+
+  const lines = readFileSync(logFile, 'utf8').trimEnd().split('\n');
+  assert.deepEqual(
+    lines.map((line) => Number(JSON.parse(line).text)),
+    [...Array(100).keys()],
+  );
 });
