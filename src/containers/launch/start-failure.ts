@@ -9,6 +9,7 @@ import { withExitCode } from '../../base/start-error.js';
 import { START_EXIT_CODES, type StartErrorCode } from '../../protocol/messages/command-exit.js';
 import { type Child, needsPreparation } from './child.js';
 import { programOf } from './command.js';
+import { findOnHost } from '../processes/host-files.js';
 import { parseMounts, readMountInfo } from '../processes/mounts.js';
 import type { User } from './users.js';
 
@@ -53,9 +54,9 @@ function directoriesTo(path: string): string[] {
   return parent === path ? [] : [...directoriesTo(parent), parent];
 }
 
-/** Follows symbolic links. */
+/** Follows symbolic links. Throws DiskTimeout if the path is on a shared folder that hangs. */
 function find(path: string): Stats | null {
-  return statSync(path, { throwIfNoEntry: false }) ?? null;
+  return findOnHost(path) === null ? null : statSync(path);
 }
 
 /** Why a user cannot access a file; null if its modes allow it. */
