@@ -12,7 +12,7 @@ import { amountOf } from '../columns/column.js';
 import { toneOf } from './agent-status.js';
 import { requestJson } from './http-client.js';
 import { agentName } from './format.js';
-import { Id, Status, NoAgents, Page } from './components.jsx';
+import { Status, NoAgents, Page } from './components.jsx';
 import { usePoll } from './poll.js';
 import { link } from './route.js';
 import { webColumn, webColumns } from './shared-columns.jsx';
@@ -34,7 +34,7 @@ function columnsFor(agents: readonly AgentJson[]): readonly Column<AgentJson>[] 
 
 const AWAITED: readonly Column<AwaitedAgentJson>[] = [
   { title: 'Agent', value: agentName },
-  { title: 'ID', value: ({ id }) => id, show: ({ id }) => <Id of={id} /> },
+  webColumn({ title: 'ID', value: ({ id }) => id, format: 'id' }),
 ];
 
 const UNREACHABLE: readonly Column<UnreachableAgentJson>[] = [
@@ -43,7 +43,7 @@ const UNREACHABLE: readonly Column<UnreachableAgentJson>[] = [
     value: ({ id, hostname, port = 0 }) => (hostname === undefined ? id : agentName({ hostname, port })),
   },
   webColumn({ title: 'Unreachable', value: ({ unreachable_time: at }) => at, format: 'time' }),
-  { title: 'ID', value: ({ id }) => id, show: ({ id }) => <Id of={id} /> },
+  webColumn({ title: 'ID', value: ({ id }) => id, format: 'id' }),
 ];
 
 export function AgentsPage(): JSX.Element {

@@ -5,7 +5,7 @@ import type { TaskState } from '../../protocol/messages/task.js';
 import type { AmountsJson } from '../../protocol/master-responses.js';
 import { usePageContext } from './context.js';
 import { stateText, TONES } from './task-states.js';
-import { amount, exact, hostPort, kindName, percent, relative, shortId } from './format.js';
+import { amount, exact, hostPort, kindName, percent, relative } from './format.js';
 
 /** The maximum JavaScript date, in seconds: timestamps of executors can have any value. */
 const LAST_TIME = 8_640_000_000_000;
@@ -95,11 +95,6 @@ export function Page({ title, parents = [], hasHeading = true, children }: PageP
       {children}
     </>
   );
-}
-
-/** A shortened ID, with the full one as tooltip. */
-export function Id({ of: id }: { readonly of: string }): JSX.Element {
-  return <span title={id}>{shortId(id)}</span>;
 }
 
 /** Instructions for a cluster without agents. */

@@ -47,11 +47,6 @@ export function amounts(resources: Readonly<Record<string, number | string>>): s
     .join(', ');
 }
 
-/** An ID without the prefix of its master: `S12`, `0003`. */
-export function shortId(id: string): string {
-  return id.replace(/^[0-9a-f-]{36}-/, '');
-}
-
 /** The hostname of an agent, with its port if that is not the default. */
 export function agentName({ hostname, port }: { readonly hostname: string; readonly port: number }): string {
   return port === 5051 ? hostname : hostPort(hostname, port);

@@ -21,7 +21,8 @@ import type {
 } from '../../protocol/history-responses.js';
 import { FactList, Page, State } from './components.jsx';
 import { usePageContext } from './context.js';
-import { count, exact, shortId } from './format.js';
+import { shortId } from '../columns/ids.js';
+import { count, exact } from './format.js';
 import { requestJson } from './http-client.js';
 import { type Polled, usePoll } from './poll.js';
 import { link, setParameters } from './route.js';

@@ -11,7 +11,7 @@ import {
   specFacts,
 } from '../columns/jobs.js';
 import type { InstanceView, JobSummary, JobView, RunView, VersionView } from '../../protocol/job-responses.js';
-import { FactList, Id, Page, ResourceBars, Status, Time } from './components.jsx';
+import { FactList, Page, ResourceBars, Status, Time } from './components.jsx';
 import { usePageContext } from './context.js';
 import { ErrorNotice } from './error-notice.jsx';
 import { count, duration, exact } from './format.js';
@@ -22,7 +22,7 @@ import { Lines } from './job-logs.jsx';
 import { usePoll } from './poll.js';
 import { RoleShares } from './roles.jsx';
 import { link } from './route.js';
-import { type Column, Table } from './table.jsx';
+import { type Column, Id, Table } from './table.jsx';
 import { WhyPanel } from './why.jsx';
 
 /** States of jobs, instances and runs by their color; the others are on their way, or need attention. */
@@ -154,6 +154,7 @@ function instanceColumns(job: JobView, now: number): Column<InstanceView>[] {
     {
       title: 'Agent',
       value: ({ agent_id: agent }) => agent ?? '',
+      id: ({ agent_id: agent }) => agent ?? '',
       show: ({ agent_id: agent }) =>
         agent === null ? (
           ''

@@ -1,9 +1,9 @@
 /** Shows the columns that commands print, too: short ids, relative times, amounts with units. */
 import type { ComponentChildren } from 'preact';
 import type { SharedColumn } from '../columns/column.js';
-import { Id, Time, Use } from './components.jsx';
+import { Time, Use } from './components.jsx';
 import { amount } from './format.js';
-import type { Column } from './table.jsx';
+import { type Column, Id } from './table.jsx';
 
 /** The columns with these keys. `changes` are links and other things that only the web UI has. */
 export function webColumns<Row, Key extends string>(
@@ -23,7 +23,10 @@ export function webColumn<Row>({ title, value, rounded, format, use }: SharedCol
     return { title, value, show, isNumber: true };
   }
   if (format === 'time') return { title, value, show: (row) => <Time at={Number(value(row))} /> };
-  if (format === 'id') return { title, value, show: (row) => <Id of={String(value(row))} /> };
+  if (format === 'id') {
+    const id = (row: Row): string => String(value(row));
+    return { title, value, id, show: (row) => <Id of={id(row)} /> };
+  }
   if (format === undefined) return { title, value };
   return { title, value, show: (row) => amount(Number(value(row)), format), isNumber: true };
 }

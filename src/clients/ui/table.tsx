@@ -2,8 +2,9 @@
  * Tables with sorting, search and pagination. Only the rows of the current page are in the document. The state of a
  * table is in the URL.
  */
-import type { ComponentChildren, JSX } from 'preact';
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { type ComponentChildren, createContext, type JSX } from 'preact';
+import { useContext, useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { shortId, shortIdsAmong } from '../columns/ids.js';
 import { usePageContext } from './context.js';
 import { amount, count } from './format.js';
 import { setParameters } from './route.js';
@@ -13,6 +14,8 @@ export interface Column<T> {
   /** The value for sorting and search, and for display if there is no `show`. */
   readonly value: (row: T) => string | number;
   readonly show?: (row: T) => ComponentChildren;
+  /** The ID that `show` passes to `Id`. */
+  readonly id?: (row: T) => string;
   /** Numbers are right-aligned. */
   readonly isNumber?: boolean;
   /** Left out on phones. */
@@ -45,6 +48,13 @@ const FEWER_ROWS = 20;
 /** Minimum rows to show the search field. */
 const SEARCHED_FROM = 8;
 const TYPING_MS = 250;
+
+const ShortIds = createContext(shortId);
+
+/** A shortened ID that differs from the others in its table, with the full one as tooltip. */
+export function Id({ of: id }: { readonly of: string }): JSX.Element {
+  return <span title={id}>{useContext(ShortIds)(id)}</span>;
+}
 
 const collator = new Intl.Collator('en', { numeric: true });
 
@@ -197,6 +207,9 @@ export function Table<T>(props: Props<T>): JSX.Element | null {
   const found = useMemo(() => {
     return sorted(total === undefined ? searched(rows ?? [], columns, search) : (rows ?? []), columns, sort);
   }, [rows, columns, search, sort]);
+  const shorten = useMemo(() => {
+    return shortIdsAmong(columns.flatMap(({ id }) => (id === undefined ? [] : (rows ?? []).map(id))));
+  }, [rows, columns]);
   const size = name === '' ? PAGE_ROWS : FEWER_ROWS;
   const pages = Math.max(1, Math.ceil(found.length / size));
   const page = Math.min(pages, Math.max(1, Number(at('page')) || 1)) - 1;
@@ -234,7 +247,9 @@ export function Table<T>(props: Props<T>): JSX.Element | null {
                 ))}
               </tr>
             </thead>
-            <Body {...props} columns={columns} rows={shown} />
+            <ShortIds.Provider value={shorten}>
+              <Body {...props} columns={columns} rows={shown} />
+            </ShortIds.Provider>
           </table>
         </div>
       )}

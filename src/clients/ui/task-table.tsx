@@ -7,12 +7,12 @@ import type { OverviewJson, TaskJson, TaskListJson } from '../../protocol/master
 import { requestJson } from './http-client.js';
 import { usePageContext } from './context.js';
 import { executorOf, executorPath } from './executor-ids.js';
-import { agentName, shortId } from './format.js';
+import { agentName } from './format.js';
 import { State } from './components.jsx';
 import { usePoll } from './poll.js';
 import { link } from './route.js';
 import { webColumns } from './shared-columns.jsx';
-import { type Column, parameterOf, Table } from './table.jsx';
+import { type Column, Id, parameterOf, Table } from './table.jsx';
 import { EXPLAINED, stateText } from './task-states.js';
 
 type List = 'active' | 'unreachable' | 'completed';
@@ -49,9 +49,12 @@ const SHARED = webColumns(TASK_COLUMNS, TASK_LISTS.web, {
   cpus: { isMinor: true },
   mem: { isMinor: true },
   agent: {
+    id: (task) => task.slave_id,
     show: (task) =>
       task.hostname === '' ? (
-        <span title={task.slave_id}>{shortId(task.slave_id)}, not registered</span>
+        <span>
+          <Id of={task.slave_id} />, not registered
+        </span>
       ) : (
         <a href={link(['agents', task.slave_id])}>{agentName(task)}</a>
       ),

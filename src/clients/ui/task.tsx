@@ -18,7 +18,8 @@ import { ErrorNotice } from './error-notice.jsx';
 import { executorOf } from './executor-ids.js';
 import { type FileSource, fileQuery } from './file-source.js';
 import { browse, FileList } from './files.jsx';
-import { agentName, amounts, shortId } from './format.js';
+import { shortId } from '../columns/ids.js';
+import { agentName, amounts } from './format.js';
 import { requestJson } from './http-client.js';
 import { usePoll } from './poll.js';
 import { link } from './route.js';
@@ -38,6 +39,12 @@ async function findTask(query: string): Promise<TaskJson | null> {
     if (tasks[0] !== undefined) return tasks[0];
   }
   return null;
+}
+
+/** A task that has ended before its job was taken over is in the framework of the former owner. */
+async function findTaskOfJob(id: string): Promise<TaskJson | null> {
+  const { tasks } = await requestJson<TaskListJson>(`tasks/completed?${new URLSearchParams({ task_id: id })}`);
+  return tasks.find((task) => jobNameOf(task) !== undefined) ?? null;
 }
 
 /** Bytes of the error output that are shown. */
@@ -173,7 +180,7 @@ function parentsOf(job: string | undefined, frameworkId: string, frameworkName =
 export function TaskPage({ frameworkId, id }: { readonly frameworkId: string; readonly id: string }): JSX.Element {
   const { frameworks, completed_frameworks: completed } = usePageContext().overview;
   const query = String(new URLSearchParams({ framework_id: frameworkId, task_id: id }));
-  const { data, error } = usePoll(query, async () => ({ found: await findTask(query) }));
+  const { data, error } = usePoll(query, async () => ({ found: (await findTask(query)) ?? (await findTaskOfJob(id)) }));
   const name = [...frameworks, ...completed].find((framework) => framework.id === frameworkId)?.name;
   const found = data?.found;
   const agentPath = found ? `slaves?${new URLSearchParams({ slave_id: found.slave_id })}` : null;

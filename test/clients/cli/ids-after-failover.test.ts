@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findTarget } from '../../../src/clients/cli/lookup/find-object.js';
-import { shortIdsAmong } from '../../../src/clients/cli/object-text.js';
+import { shortIdsAmong } from '../../../src/clients/columns/ids.js';
 import { loadRegistry } from '../../../src/master/core/create-master.js';
 import { newFrameworkId } from '../../../src/master/core/frameworks/frameworks.js';
 import { restoreRegistry } from '../../../src/protocol/stored/registry-snapshot.js';

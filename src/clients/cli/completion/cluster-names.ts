@@ -4,7 +4,7 @@ import type { AgentJson, FrameworkJson, RoleJson, TaskJson } from '../../../prot
 import { listJobs } from '../lookup/job-list.js';
 import type { ObjectKind } from '../lookup/records.js';
 import type { MasterClient } from '../master-client.js';
-import { shortIdsAmong } from '../object-text.js';
+import { shortIdsAmong } from '../../columns/ids.js';
 
 export interface Candidate {
   readonly value: string;

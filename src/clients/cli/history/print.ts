@@ -11,6 +11,7 @@ import {
   usageRows,
   usedColumns,
 } from '../../columns/history.js';
+import { shortIdsAmong } from '../../columns/ids.js';
 import { csvLine } from '../../columns/spreadsheet.js';
 import type {
   Grouping,
@@ -75,7 +76,11 @@ function linesOf<Row>(columns: readonly SharedColumn<Row>[], rows: readonly Row[
   const head = columns.map(headingOf);
   const forPeople = columns.map(({ exact: _exact, ...column }) => column);
   const isTable = format === 'table';
-  const cells = rows.map((row) => (isTable ? forPeople : columns).map((column) => cellOf(column, row, isTable)));
+  const idColumns = columns.filter((column) => column.format === 'id');
+  const shorten = shortIdsAmong(idColumns.flatMap(({ value }) => rows.map((row) => String(value(row)))));
+  const cells = rows.map((row) =>
+    (isTable ? forPeople : columns).map((column) => cellOf(column, row, isTable, shorten)),
+  );
   return format === 'csv' ? [head, ...cells].map(csvLine) : printTable(head, cells, terminal).split('\n');
 }
 

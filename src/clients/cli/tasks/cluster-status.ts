@@ -5,7 +5,8 @@ import { frameworkState } from '../../columns/frameworks.js';
 import type { FrameworkJson, OverviewJson } from '../../../protocol/master-responses.js';
 import type { CommandContext } from '../context.js';
 import type { MasterClient } from '../master-client.js';
-import { factLines, shortIdsAmong, timeText } from '../object-text.js';
+import { shortIdsAmong } from '../../columns/ids.js';
+import { factLines, timeText } from '../object-text.js';
 import { printTable } from '../table.js';
 import { FAILED, searchTasks, taskTable } from './task-table.js';
 

@@ -14,7 +14,7 @@ import { type JobView, readJob } from '../jobs/managed/requests.js';
 import { findObject } from '../lookup/find-object.js';
 import { jobCalled, jobInsteadOfTask } from '../lookup/job-tasks.js';
 import { type MasterClient, unlessNotFound } from '../master-client.js';
-import { shortIdsAmong } from '../object-text.js';
+import { shortIdsAmong } from '../../columns/ids.js';
 import { printableCell, printTable, wrapWords } from '../table.js';
 
 /** Number of agents printed; `--json` has all that the master lists. */

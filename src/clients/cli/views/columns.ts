@@ -1,6 +1,7 @@
 /** Prints the columns that commands share with the web UI. */
 import type { SharedColumn } from '../../columns/column.js';
-import { ageText, shortId } from '../object-text.js';
+import { shortId } from '../../columns/ids.js';
+import { ageText } from '../object-text.js';
 
 export interface Rows {
   readonly columns: readonly string[];

@@ -9,7 +9,7 @@ import { cancellable } from '../interrupts.js';
 import { createLiveDisplay } from '../live-display.js';
 import { type MasterClient, unlessNotFound } from '../master-client.js';
 import type { CommandContext } from '../context.js';
-import { shortIdsAmong } from '../object-text.js';
+import { shortIdsAmong } from '../../columns/ids.js';
 import { withOutput } from '../output-format.js';
 import { printTable } from '../table.js';
 import { searchTasks } from '../tasks/task-table.js';
