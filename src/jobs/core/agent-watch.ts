@@ -60,6 +60,8 @@ export function watchAgents(
 ): (isForced?: boolean, nowMs?: number) => AgentList | null {
   const seen = new Map<AgentId, Seen>();
   let sizes = '';
+  if (findings?.isSettled === false) master.reports.ofJobs = [];
+
   return (isForced = false, nowMs = master.nowMs) => {
     if (!master.isRecovered) return null;
     const { agents, recoveredAgents, goneAgents, draining } = master;
@@ -67,7 +69,8 @@ export function watchAgents(
     sizes = `${agents.size} ${recoveredAgents.size} ${goneAgents.size} ${[...goneAgents.keys()].at(-1)}`;
     const silentMs = nowMs - (master.electedMs ?? nowMs);
     const { agentPingTimeoutMs, maxAgentPingTimeouts } = master.settings;
-    const areAbsentOverdue = recoveredAgents.size > 0 && silentMs >= agentPingTimeoutMs * maxAgentPingTimeouts;
+    const isOverdue = silentMs >= agentPingTimeoutMs * maxAgentPingTimeouts;
+    const areAbsentOverdue = recoveredAgents.size > 0 && isOverdue;
     sizes += ` ${areAbsentOverdue}`;
     let isChanged = isForced || sizes !== before;
     const tasks: ReportedTask[] = [];
@@ -89,7 +92,7 @@ export function watchAgents(
         tasks.push({ frameworkId: framework.id, agentId: id, taskId });
       }
     }
-    if (findings !== null && updateFindings(findings, master, silentMs, areAbsentOverdue)) isChanged = true;
+    if (findings !== null && updateFindings(findings, master, silentMs, isOverdue)) isChanged = true;
     if (!isChanged) return null;
     const listed = new Map([...recoveredAgents].map(([id, info]) => [id, factsOf(info, 'absent', [])]));
     for (const [id, { facts }] of seen) {

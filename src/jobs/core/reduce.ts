@@ -70,7 +70,7 @@ function reduceOne(state: ControllerState, event: ControllerEvent, effects: Cont
     keepGangsTogether(state);
     handleEnds(state, effects);
     adoptFindings(state, state.amended, effects);
-  } while (hasFollowersToCheck(state));
+  } while (hasFollowersToCheck(state) || state.ending.size > 0);
   checkWaiting(state, effects);
   if (state.amended.size > 0) {
     for (const job of state.amended) awaitBegin(state, job, effects);

@@ -64,6 +64,11 @@ export function handleStatus(
     acknowledge(state.driver, status, effects);
     return;
   }
+  if (mayHaveCompleted(state, instance, status)) {
+    state.findings!.missing.set(taskId, status);
+    return;
+  }
+
   if (hasEnded(status)) {
     noteRunTime(state, instance, status);
     taskEnded(state, instance, endOfIndex(instance, status), effects);
@@ -79,6 +84,12 @@ export function handleStatus(
     acknowledge(state.driver, status, effects);
   }
   continueUpdateSoon(state, instance.job, effects);
+}
+
+/** A restored master does not know a task that has ended since the backup, but its agent may still report the end. */
+function mayHaveCompleted({ findings }: ControllerState, { job, phase }: Instance, status: TaskStatus): boolean {
+  if (!job.awaitsAgents || phase === 'stopping' || findings?.completed.has(job.stored.spec.name) !== true) return false;
+  return status.reason === 'REASON_RECONCILIATION' && outcomeOf(status) === 'lost';
 }
 
 function isAgentListed({ agents }: ControllerState, { agentId }: TaskStatus): boolean {
@@ -155,7 +166,12 @@ function describeTaskEnd(instance: Instance, status: TaskStatus): void {
   describeEnd(instance, text, exitOf(status));
 }
 
-function taskEnded(state: ControllerState, instance: Instance, status: TaskStatus, effects: ControllerEffects): void {
+export function taskEnded(
+  state: ControllerState,
+  instance: Instance,
+  status: TaskStatus,
+  effects: ControllerEffects,
+): void {
   const { job, index, phase, agentId, runningMs, address } = instance;
   const { spec } = job.stored;
   const port = status.takenPort ?? null;

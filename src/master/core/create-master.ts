@@ -52,7 +52,7 @@ export function createMaster(config: MasterConfig): MasterState {
     sendsColumns: false,
     changes: null,
     endedTasks: null,
-    reports: { unrequested: new Set(), requested: new Set(), received: new Map(), isTimerSet: false },
+    reports: { unrequested: new Set(), requested: new Set(), received: new Map(), ofJobs: null, isTimerSet: false },
     registering: new Set(),
     transitions: new Map(),
     stores: new Map(),

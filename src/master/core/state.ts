@@ -244,6 +244,8 @@ export interface Reports {
   readonly requested: Set<AgentId>;
   /** Tasks that are not in `completedTasks` of their frameworks yet. */
   readonly received: Map<FrameworkId, { readonly framework: Framework; readonly tasks: Task[] }>;
+  /** After a restore: the received tasks of jobs, until the driver of the job controllers takes them. Else null. */
+  ofJobs: Task[] | null;
   isTimerSet: boolean;
 }
 

@@ -251,7 +251,13 @@ test('a command that vanishes with its host and launcher is reported as the end 
 test('a launch that outlasts the stop of its agent starts no command host', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'mete-hosts-'));
   t.after(() => rmSync(directory, { recursive: true }));
-  const hosts = await CommandHosts.open({ directory, program: ['false'], bootId: '', version: '', log: () => undefined });
+  const hosts = await CommandHosts.open({
+    directory,
+    program: ['false'],
+    bootId: '',
+    version: '',
+    log: () => undefined,
+  });
   await hosts.close();
 
   await assert.rejects(hosts.start({} as HostedContainer, {} as HostedEvents), /the agent is stopping/);

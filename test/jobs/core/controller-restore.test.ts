@@ -27,8 +27,8 @@ function backUp(on: ControlledCluster): () => void {
   };
 }
 
-function running(spec: JobSpec): ControlledCluster {
-  const on = new ControlledCluster();
+function running(spec: JobSpec, maxReportedTasks = 10_000): ControlledCluster {
+  const on = new ControlledCluster(2, [], { maxReportedTasks });
   on.apply(spec);
   on.advance(SETTLE_MS);
   return on;
@@ -99,15 +99,67 @@ test('a service that was resumed after the backup keeps running', () => {
 });
 
 test('an index that runs is not started again, and its result counts', () => {
-  const on = running({ name: 'sweep', command: 'x', count: 4, parallelism: 2, labels: ends('finish', 200_000) });
+  const on = running({ name: 'sweep', command: 'x', count: 4, parallelism: 2, labels: ends('finish', 200_000) }, 0);
   const restore = backUp(on);
   on.advance(200_000);
 
   assertUndisturbed(on, restore);
   on.advance(600_000);
   assert.equal(on.job('sweep').succeeded, 4);
-  assert.deepEqual(on.launched.slice(4).sort(), ['sweep.0', 'sweep.1'], 'the backup lacks the results of these');
+  assert.deepEqual(on.launched.slice(4).sort(), ['sweep.0', 'sweep.1'], 'no agent reports the results of these');
 });
+
+const SWEEP: JobSpec = { name: 'sweep', command: 'x', count: 4, parallelism: 2, labels: ends('finish', 100_000) };
+const BATCHES: Record<string, JobSpec> = {
+  'an array': SWEEP,
+  'an array that fails': { ...SWEEP, labels: ends('fail', 100_000) },
+  'an array that must not run twice': { ...SWEEP, requeue: false },
+  'a gang': { name: 'sweep', command: 'x', count: 2, gang: true, labels: ends('finish', 100_000) },
+};
+
+for (const [kind, spec] of Object.entries(BATCHES)) {
+  test(`${kind} and its followers keep the results that they have reached since the backup`, () => {
+    const on = running(spec);
+    on.apply({ ...SWEEP, name: 'second', after: { sweep: 'ended' } });
+    on.apply({ ...SWEEP, name: 'third', after: { second: 'succeeded' } });
+    const restore = backUp(on);
+    on.advance(700_000);
+
+    const instances = () => ['sweep', 'second', 'third'].flatMap((name) => on.view(name).instances);
+    const results = () => instances().map((one) => [one.state, one.task_id, one.exit_code]);
+    const before = results();
+    assertUndisturbed(on, restore);
+    assert.deepEqual([results(), on.job('third').state], [before, 'SUCCEEDED']);
+    assertUndisturbed(on, () => on.failOver());
+  });
+}
+
+test('indices that have run in ranges since the backup keep their results', () => {
+  const on = running(WEB);
+  on.apply({ ...SWEEP, count: 300, labels: ends('finish', 5) });
+  on.advance(300);
+  assert.equal(on.job('sweep').state, 'RUNNING');
+  const restore = backUp(on);
+  on.advance(SETTLE_MS);
+  assert.ok(on.launched.length < 300);
+
+  assertUndisturbed(on, restore);
+  assert.equal(on.job('sweep').succeeded, 300);
+});
+
+for (const type of ['RESTART', 'REQUEUE'] as const) {
+  test(`a restore does not take the results from before a ${type} for new ones`, () => {
+    const on = running({ ...SWEEP, parallelism: 1 });
+    on.apply({ ...SWEEP, name: 'second', after: { sweep: 'succeeded' } });
+    on.advance(type === 'RESTART' ? 700_000 : 300_000);
+    assert.equal(on.call({ type, name: 'sweep' }).status, 200);
+    on.advance(10_000);
+
+    backUp(on)();
+    on.advance(SETTLE_MS);
+    assert.equal(on.job('sweep').succeeded, 0);
+  });
+}
 
 test('a run of a schedule that began after the backup is not started again', () => {
   const on = running({ name: 'report', command: 'x', schedule: '@yearly' });

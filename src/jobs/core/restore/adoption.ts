@@ -31,6 +31,7 @@ import { continueUpdateSoon, matchCount } from '../update.js';
 import { idOf } from '../volumes.js';
 import { adoptTask, dropRange, finishedInRange } from './adopt-task.js';
 import { type Findings, type FoundTask, foundTasks, type FoundVolume, foundVolumes } from './findings.js';
+import { adoptResults } from './results.js';
 
 /** The revision of an instance that runs another description than its job has. An update replaces it. */
 const OTHER_REVISION = 0;
@@ -123,6 +124,20 @@ function adoptTasks(state: ControllerState, findings: Findings, job: Job, effect
   return hasAdopted;
 }
 
+/** A follower takes its results when its predecessors have released it. */
+function adoptCompleted(state: ControllerState, findings: Findings, job: Job, effects: ControllerEffects): void {
+  const { name } = job.stored.spec;
+  const completed = findings.completed.get(name);
+  if (completed === undefined || job.awaitsAgents || (job.isHeld && job.instances.size === 0)) return;
+
+  findings.completed.delete(name);
+  const own = completed.filter(
+    (one) => one.role === roleOf(job) && mayAdopt(state, one) && runsSpec(job, one) !== false,
+  );
+  const tasks = own.map(({ task }) => task);
+  adoptResults(state, findings, job, tasks, effects);
+}
+
 /** Each index gets its latest volume: the one in the backup may have been lost or deleted since. */
 function adoptVolumes(state: ControllerState, findings: Findings, job: Job): void {
   const { spec } = job.stored;
@@ -163,6 +178,7 @@ export function adoptFindings(state: ControllerState, jobs: Iterable<Job>, effec
     const hasAdopted = adoptTasks(state, findings, job, effects);
     const wasWaiting = job.awaitsAgents;
     job.awaitsAgents = awaitsAgents(findings, job);
+    adoptCompleted(state, findings, job, effects);
     if (!hasAdopted && wasWaiting === job.awaitsAgents) continue;
 
     needsStatuses ||= hasAdopted;

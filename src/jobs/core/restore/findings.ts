@@ -6,10 +6,11 @@ import type { Agent, MasterState, Task } from '../../../master/core/state.js';
 import { launchMsIn } from '../../../protocol/legacy-text.js';
 import type { Resource } from '../../../protocol/messages/common.js';
 import { rangeIdsOf } from '../../../protocol/messages/ranges.js';
-import { isTerminal } from '../../../protocol/messages/task.js';
+import { isTerminal, type TaskStatus } from '../../../protocol/messages/task.js';
 import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { JobRegistry } from '../../../protocol/stored/jobs.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
+import { isService } from '../policies.js';
 
 /** A restored master starts nothing for this time: agents that have joined after the backup cannot be awaited by id. */
 const RESTORE_GRACE_MS = 8_000;
@@ -35,12 +36,16 @@ export interface Findings {
   readonly restoredMs: number;
   /** `RESTORE_GRACE_MS` has not passed. */
   isInGrace: boolean;
-  /** Agents of the registry have not reregistered, and are not overdue. */
+  /** Agents of the registry have not reregistered or not reported their completed tasks, and are not overdue. */
   areAgentsAwaited: boolean;
   /** This leader or a former one has waited for the agents. */
   isSettled: boolean;
   /** The tasks that no job has adopted, by the name of their job. */
   readonly tasks: Map<string, Map<TaskId, FoundTask>>;
+  /** The completed tasks of each batch job of the backup, until it has taken their results. */
+  readonly completed: Map<string, FoundTask[]>;
+  /** The statuses that call tasks of these jobs lost. They count only if no agent reports the real end. */
+  readonly missing: Map<TaskId, TaskStatus>;
   /** The tasks that a job has adopted or rejected. The usual rules apply to them. */
   readonly decided: Set<TaskId>;
   /** Rejected tasks that the controller of their framework has yet to kill. */
@@ -52,16 +57,19 @@ export interface Findings {
 }
 
 /** Null if the registry was never restored. */
-export function createFindings({ restore }: JobRegistry): Findings | null {
+export function createFindings({ restore, jobs }: JobRegistry): Findings | null {
   if (restore === undefined) return null;
 
   const { atMs, settled = false } = restore;
+  const batchJobs = settled ? [] : [...jobs.values()].filter(({ job }) => !isService(job.spec));
   return {
     restoredMs: atMs,
     isInGrace: !settled,
     areAgentsAwaited: true,
     isSettled: settled,
     tasks: new Map(),
+    completed: new Map(batchJobs.map(({ job }) => [job.spec.name, []])),
+    missing: new Map(),
     decided: new Set(),
     rejected: new Set(),
     volumes: new Map(),
@@ -112,17 +120,33 @@ export function collectFindings(findings: Findings, agent: Agent): void {
   }
 }
 
+function collectCompleted({ completed }: Findings, { reports }: MasterState): void {
+  for (const task of reports.ofJobs?.splice(0) ?? []) {
+    const owner = ownerIn(task.id);
+    const principal = task.framework.info.principal ?? null;
+    if (owner !== null) completed.get(owner.name)?.push({ task, index: owner.index, principal, role: task.role });
+  }
+}
+
+function areReportsAwaited({ isSettled, completed }: Findings, { reports, agents }: MasterState): boolean {
+  if (isSettled || completed.size === 0) return false;
+  return [...reports.unrequested, ...reports.requested].some((id) => (agents.get(id)?.link ?? null) !== null);
+}
+
 /** Ends the waits whose time is over, and forgets the volumes of lost agents. Returns whether a wait has ended. */
 export function updateFindings(
   findings: Findings,
   master: MasterState,
   leadingMs: number,
-  areAbsentOverdue: boolean,
+  isOverdue: boolean,
 ): boolean {
   const { isInGrace, areAgentsAwaited } = findings;
   findings.isInGrace &&= leadingMs < RESTORE_GRACE_MS;
-  findings.areAgentsAwaited = master.recoveredAgents.size > 0 && !areAbsentOverdue;
+  findings.areAgentsAwaited = !isOverdue && (master.recoveredAgents.size > 0 || areReportsAwaited(findings, master));
   findings.isSettled ||= !findings.isInGrace && !findings.areAgentsAwaited;
+
+  collectCompleted(findings, master);
+  if (findings.isSettled) master.reports.ofJobs = null;
 
   for (const volumes of findings.volumes.values()) {
     for (const { id, agent } of volumes.values()) if (master.agents.get(agent.id) !== agent) volumes.delete(id);

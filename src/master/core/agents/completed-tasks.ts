@@ -84,6 +84,7 @@ export function completedTasksReported(
     task.agent = null;
     takeOverPast(state, task, reported, agent);
     tasks.push(task);
+    if (framework.info.runsJobs === true) reports.ofJobs?.push(task);
   }
   if (!reports.isTimerSet && reports.received.size > 0) setTimer(state, STEP_MS, effects);
 }
