@@ -48,6 +48,8 @@ export interface AgentStateJson extends Pick<AwaitedAgentJson, 'id' | 'hostname'
   readonly reserved_resources_allocated: Readonly<Record<string, ResourceMap>>;
   readonly unreserved_resources_allocated: ResourceMap;
   readonly resource_providers: readonly never[];
+  /** The disk of the work directory, as measured. */
+  readonly work_disk?: { readonly total_bytes: number; readonly free_bytes: number };
   readonly master_hostname?: string;
   readonly frameworks: readonly AgentFrameworkJson[];
   readonly completed_frameworks: readonly AgentFrameworkJson[];

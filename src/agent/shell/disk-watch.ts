@@ -2,6 +2,7 @@
 import { type StatsFs, statfsSync } from 'node:fs';
 import { orElse } from '../../base/or-else.js';
 import { MIB } from '../../base/size.js';
+import type { AgentStateJson } from '../../protocol/agent-responses.js';
 import type { DiskPressure } from '../core/events.js';
 
 const CHECK_MS = 1000;
@@ -25,6 +26,13 @@ export function isNearlyFull(space: Space, wasFull: boolean, minFreeBytes?: numb
   const minBytes = minFreeBytes ?? Math.min(blocks * bsize * MIN_FREE_SHARE, ENOUGH_BYTES);
   const minInodes = Math.min(files * MIN_FREE_SHARE, ENOUGH_INODES);
   return bavail * bsize < minBytes * factor || ffree < minInodes * factor;
+}
+
+export function viewWorkDisk(workDir: string): Pick<AgentStateJson, 'work_disk'> {
+  const space = orElse(() => statfsSync(workDir), null);
+  if (space === null || space.blocks === 0) return {};
+
+  return { work_disk: { total_bytes: space.blocks * space.bsize, free_bytes: space.bavail * space.bsize } };
 }
 
 /** Checks at once and then periodically, until the result is called. */

@@ -26,6 +26,7 @@ import { outputsRoute } from './outputs-route.js';
 import { MetricsExporter } from '../../platform/telemetry/typed-metrics.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
 import { AGENT_METRICS } from './metrics.js';
+import { viewWorkDisk } from './disk-watch.js';
 import type { SandboxGc } from './sandbox-gc.js';
 import { sandboxRoots, type SandboxRootsOptions } from './sandbox-roots.js';
 import { inputRoute } from './task-input.js';
@@ -167,6 +168,7 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
     },
     read('/state', ({ state: seen }, subject) => ({
       ...withRoles(viewState(seen), rolesOf(subject)),
+      ...viewWorkDisk(options.workDir),
       ...(showsFlags(subject) ? { ...logs, flags: flagsOf(options) } : {}),
     })),
     read('/containers', (seen) => viewContainersInUse(seen), endpoint('/containers')),

@@ -17,7 +17,7 @@ import { link } from './route.js';
 import { webColumn } from './shared-columns.jsx';
 import { type Column, Table } from './table.jsx';
 import { TaskTable } from './task-table.jsx';
-import { useUsageFacts } from './usage.js';
+import { diskFacts, useUsageFacts } from './usage.js';
 
 function held(executors: readonly AgentExecutorJson[], kind: string): number {
   return executors.reduce((sum, { resources }) => sum + amountOf(resources, kind), 0);
@@ -60,8 +60,13 @@ const RUN: readonly Column<AgentFrameworkJson>[] = [
 ];
 
 /** Running and completed frameworks on an agent. */
-function Frameworks({ agent }: { readonly agent: AgentJson }): JSX.Element | null {
-  const state = useAgent<AgentStateJson>(agent, 'state');
+function Frameworks({
+  agent,
+  state,
+}: {
+  readonly agent: AgentJson;
+  readonly state: Polled<AgentStateJson>;
+}): JSX.Element | null {
   if (usePageContext().overview.journal !== undefined) return null;
   const common = { keyOf: ({ id }: AgentFrameworkJson) => id, empty: 'None.', failure: failureOf(state) };
   const columns = frameworkColumns(agent.id);
@@ -129,7 +134,8 @@ function factsOf(agent: AgentJson, usage: readonly Fact[]): readonly Fact[] {
 
 function One({ agent, parents }: { readonly agent: AgentJson; readonly parents: ParentPages }): JSX.Element {
   const { resources, used_resources: used, offered_resources: offered, reserved_resources: reserved } = agent;
-  const usage = useUsageFacts(agent);
+  const state = useAgent<AgentStateJson>(agent, 'state');
+  const usage = [...useUsageFacts(agent), ...diskFacts(state.data)];
   const kinds = Object.keys(resources).filter((kind) => amountOf(resources, kind) > 0);
   const bars = kinds.map((kind) => {
     const total = amountOf(resources, kind);
@@ -152,7 +158,7 @@ function One({ agent, parents }: { readonly agent: AgentJson; readonly parents: 
       <Table name="devices" title="Devices" rows={agent.devices ?? []} columns={DEVICES} keyOf={({ id }) => id} />
       <Table name="reserved" title="Reservations" rows={roles} columns={RESERVED} keyOf={keyOf} />
       <TaskTable list="active" of={{ slave_id: agent.id }} />
-      <Frameworks agent={agent} />
+      <Frameworks agent={agent} state={state} />
       <TaskTable list="completed" of={{ slave_id: agent.id }} />
     </Page>
   );

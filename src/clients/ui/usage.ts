@@ -1,6 +1,6 @@
-/** The CPU time and memory that containers really use, as their agent measures them. */
+/** The CPU time, memory and disk that are really in use, as their agent measures them. */
 import { useRef } from 'preact/hooks';
-import type { ContainerUseJson } from '../../protocol/agent-responses.js';
+import type { AgentStateJson, ContainerUseJson } from '../../protocol/agent-responses.js';
 import type { AgentJson } from '../../protocol/master-responses.js';
 import { amountOf } from '../columns/column.js';
 import { useAgent } from './agent-client.jsx';
@@ -36,9 +36,19 @@ function usePrevious<T>(value: T | null): T | null {
   return known.current.previous;
 }
 
-function memoryText(usedMb: number, limitMb: number): string {
+function sizeText(usedMb: number, limitMb: number): string {
   const used = amount(usedMb, 'mem');
   return limitMb > 0 ? `${used} of ${amount(limitMb, 'mem')}, ${percent(usedMb / limitMb)}` : used;
+}
+
+/** All files on the disk count, also those of other programs. */
+export function diskFacts(state: AgentStateJson | null): Fact[] {
+  if (state?.work_disk === undefined) return [];
+
+  const { total_bytes: total, free_bytes: free } = state.work_disk;
+  return [
+    { name: 'Disk usage', value: `${sizeText((total - free) / MB, total / MB)}; ${amount(free / MB, 'mem')} free` },
+  ];
 }
 
 /** The usage of one executor, or of all on an agent that the user may see. */
@@ -56,7 +66,7 @@ export function useUsageFacts(agent: AgentJson | undefined, ids?: ExecutorIds): 
   const memoryMb = ids === undefined ? amountOf(agent.resources, 'mem') : sum('mem_limit_bytes') / MB;
   return [
     { name: 'CPU usage', value: before === null ? '…' : `${cpusBetween(before, shown).toFixed(2)} of ${cpus}` },
-    { name: 'Memory usage', value: memoryText(sum('mem_rss_bytes') / MB, memoryMb) },
+    { name: 'Memory usage', value: sizeText(sum('mem_rss_bytes') / MB, memoryMb) },
     { name: 'Processes', value: count(sum('processes')) },
   ];
 }

@@ -159,6 +159,7 @@ describe('pages of the web UI', { skip: NO_BROWSER }, () => {
       await page.getByText('Your browser cannot reach the agent').waitFor();
       await page.unroute('**/slave(1)/state');
       await row(page, 'Completed frameworks', 'mete pi').waitFor();
+      await page.getByText('Disk usage').waitFor();
     } finally {
       await page.close();
     }
