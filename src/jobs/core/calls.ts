@@ -49,7 +49,7 @@ export function handleCall(state: ControllerState, event: JobCalled, effects: Co
   state.continuations.push({ type: 'answer', request, name, applied: outcome });
 }
 
-function change(state: ControllerState, call: Change, effects: ControllerEffects): Refusal | null {
+export function change(state: ControllerState, call: Change, effects: ControllerEffects): Refusal | null {
   const job = state.jobs.get(call.name);
   if (job === undefined) return { status: 404, message: `there is no job ${call.name}; mete jobs lists them` };
   runIfDue(state, job, effects); // a change must not drop a run that is due
@@ -74,6 +74,8 @@ function change(state: ControllerState, call: Change, effects: ControllerEffects
     case 'SIGNAL':
       return sendSignal(state, job, call, effects);
     case 'RESTART':
+      // A job that was refused continues under its new principal.
+      if (call.takesOver === true && isUnfinishedRun(job)) return null;
       return restart(state, job, effects);
     case 'RETRY':
       return retry(state, job, effects);
@@ -82,6 +84,11 @@ function change(state: ControllerState, call: Change, effects: ControllerEffects
     case 'REMOVE':
       return remove(state, job, call.volumes === true, call.makesRoom !== true);
   }
+}
+
+function isUnfinishedRun(job: Job): boolean {
+  const { spec, stopped } = job.stored;
+  return !isService(spec) && stopped !== true && !isOver(job) && !isBetweenRuns(job);
 }
 
 function scale(state: ControllerState, job: Job, count: number, effects: ControllerEffects): Refusal | null {

@@ -53,11 +53,17 @@ export type Change =
   | { readonly type: 'REQUEUE'; readonly name: string; readonly indices?: readonly number[] }
   | ({ readonly type: 'SIGNAL'; readonly name: string; readonly indices?: readonly number[] } & TaskSignal)
   /** Replaces all instances, starts a job that has ended again, or a run of a job with a schedule. */
-  | { readonly type: 'RESTART'; readonly name: string }
+  | { readonly type: 'RESTART'; readonly name: string; readonly takesOver?: boolean }
   /** Runs failed instances again. */
   | { readonly type: 'RETRY'; readonly name: string }
   /** Returns to a former version; by default the latest that was healthy. `by`: the caller, unless it owns the job. */
-  | { readonly type: 'ROLLBACK'; readonly name: string; readonly revision?: number; readonly by?: string }
+  | {
+      readonly type: 'ROLLBACK';
+      readonly name: string;
+      readonly revision?: number;
+      readonly by?: string;
+      readonly takesOver?: boolean;
+    }
   /** Removes a job that has no tasks. One with volumes needs `volumes`; they stay on their agents. */
   | {
       readonly type: 'REMOVE';

@@ -9,8 +9,9 @@ import type { TaskId } from '../../protocol/schema/schema.js';
 import { type JobEntry, noJobs } from '../../protocol/stored/jobs.js';
 import { awaitedJobsOf } from './after.js';
 import { submit } from './apply.js';
+import { change } from './calls.js';
 import { createController, recoverJob } from './create.js';
-import { conflict, type Refusal, type Submission } from './events.js';
+import { conflict, isSubmission, type JobCall, type Refusal } from './events.js';
 import { forgetJob } from './lifecycle.js';
 import { recordOf } from './record.js';
 import { amend, type ControllerState, type Job } from './state.js';
@@ -61,11 +62,11 @@ function chainRefusal(foreign: readonly ForeignJob[]): Refusal | null {
   return null;
 }
 
-/** What a submission would do after these jobs were handed over. It is made on a copy of the controller. */
+/** What a call would do after these jobs were handed over. It is made on a copy of the controller. */
 export function planTakeover(
   to: ControllerState,
   foreign: readonly ForeignJob[],
-  call: Submission,
+  call: JobCall,
 ): AppliedJob[] | Refusal {
   const refusal = chainRefusal(foreign);
   if (refusal !== null) return refusal;
@@ -76,7 +77,7 @@ export function planTakeover(
   }
   const { principal, user, master, timeZones, seed, nowMs } = to;
   const copy = createController({ principal, user, master, timeZones, seed, nowMs, registry });
-  return submit(copy, call, []);
+  return isSubmission(call) ? submit(copy, call, []) : (change(copy, call, []) ?? []);
 }
 
 /** Moves a job. Each controller must then get an event: `JobTakenOver`, and `JobsInherited`. */

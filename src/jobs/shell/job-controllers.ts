@@ -13,7 +13,6 @@ import {
   type ControllerEvent,
   expectedVersion,
   isDryRun,
-  isSubmission,
   type JobCall,
   namesOf,
   specsOf,
@@ -238,7 +237,7 @@ class Controllers implements JobControllers {
       if (!isDryRun(given)) return this.evict(evicted, (isDone) => (isDone ? retry() : answer(409, excess.message)));
     }
     const controller = this.controllerOf(principal);
-    if (takenOver.length > 0 && isSubmission(given)) {
+    if (takenOver.length > 0) {
       const plans = planTakeover(controller.state, takenOver, given);
       if ('status' in plans) return answer(plans.status, plans.message);
       if (isDryRun(given)) return answer(200, '', plans);

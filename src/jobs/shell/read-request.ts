@@ -165,9 +165,14 @@ export const CHANGES: Readonly<Record<string, ReadCall>> = {
     ...signalOf(exchange),
     ...someIndicesIn(exchange),
   }),
-  '/jobs/:name/restart': (_exchange, name) => ({ type: 'RESTART', name }),
+  '/jobs/:name/restart': (exchange, name) => ({ type: 'RESTART', name, ...takeoverIn(exchange) }),
   '/jobs/:name/retry': (_exchange, name) => ({ type: 'RETRY', name }),
-  '/jobs/:name/rollback': (exchange, name) => ({ type: 'ROLLBACK', name, ...numberIn(exchange, 'revision') }),
+  '/jobs/:name/rollback': (exchange, name) => ({
+    type: 'ROLLBACK',
+    name,
+    ...numberIn(exchange, 'revision'),
+    ...takeoverIn(exchange),
+  }),
   '/jobs/:name/cancel': (exchange, name) => ({ type: 'CANCEL', name, ...indicesIn(exchange) }),
   '/jobs/:name/delete': (exchange, name) => ({
     type: 'REMOVE',
@@ -175,3 +180,7 @@ export const CHANGES: Readonly<Record<string, ReadCall>> = {
     volumes: parameterIn(exchange, 'volumes') === 'forget',
   }),
 };
+
+function takeoverIn(exchange: Exchange): { readonly takesOver?: boolean } {
+  return parameterIn(exchange, 'take_over') === 'true' ? { takesOver: true } : {};
+}

@@ -183,11 +183,19 @@ export class JobSession {
     const started = startedSpec(call, found);
     const refusal = started === null ? this.stopRefusal(found) : this.startRefusal(found, started);
     if (refusal !== null) return deny(refusal);
+    if (asksForTakeover(call) && this.isOfOther(call.name)) {
+      if (this.mayManage(roleOf(found.job))) return this.jobs.call(this.client, call, answer, [found]);
+
+      const message = `The job ${call.name} belongs to another principal; taking it over needs the ACL manage_jobs`;
+      return deny(aclDenial(message, 'manage_jobs', this.client.principal));
+    }
+
     const principal = ownerOf(found);
     // The job gets the credential of its owner's call, which ends a revocation. A call that ends work must not do that.
     const isSigned = principal === this.client.principal && started !== null;
     if (this.needsTakeover(call)) {
-      return answer(409, `${call.name} could not start again: ${found.job.refusal}; take it over with mete apply`);
+      const hint = 'take it over with mete apply, or with --take-over of mete restart or rollback';
+      return answer(409, `${call.name} could not start again: ${found.job.refusal}; ${hint}`);
     }
 
     const made = call.type === 'ROLLBACK' && !isSigned ? { ...call, by: this.client.principal ?? '' } : call;
@@ -196,7 +204,8 @@ export class JobSession {
 
   /** The jobs of other principals that a call takes over with their instances and volumes. */
   takenOverBy(call: JobCall): FoundJob[] {
-    const existing = specsOf(call).flatMap(({ name }) => this.jobs.find(name) ?? []);
+    const names = asksForTakeover(call) ? namesOf(call) : specsOf(call).map(({ name }) => name);
+    const existing = names.flatMap((name) => this.jobs.find(name) ?? []);
     return existing.filter((found) => ownerOf(found) !== this.client.principal && this.mayManage(roleOf(found.job)));
   }
 
@@ -272,6 +281,11 @@ export class JobSession {
     const isVisible = mayViewPart(authorizer, principal, 'VIEW_TASK', { runsJobs: true, user });
     return (isVisible && authorizer.approves(principal, 'VIEW_ROLE', role)) || this.mayRead(role);
   }
+}
+
+/** The caller must ask for it, since a description that another principal has written then runs with its permissions. */
+function asksForTakeover(call: JobCall): boolean {
+  return (call.type === 'RESTART' || call.type === 'ROLLBACK') && call.takesOver === true;
 }
 
 /** The description of which a call may start instances; null if it starts none. Throws MeteError if it is invalid. */

@@ -104,6 +104,32 @@ test('after a restart, jobs of a principal without password or permissions say w
   await waitFor('a framework without roles', async () => /"principal":"bob"/.test(await ask('ops', '/frameworks')));
 });
 
+test('a restart or rollback takes over the job of a leaver, if a manager of its role asks for that', async (t) => {
+  const registrar = createMemoryRegistrar();
+  const stored = { openRegistrar: () => Promise.resolve(registrar) };
+  const first = await serve(t, {}, stored);
+  for (const command of ['one', 'two']) {
+    const jobs = ['web', 'db'].map((name) => ({ name, command, restart: 'always' }));
+    assert.match(await first.ask('ann', '/apply', { jobs }), /^200/);
+  }
+  await first.ask('ann', '/jobs', { name: 'rows', command: 'three' });
+
+  const acls = { manage_jobs: [{ principals: { values: ['ops'] }, roles: { type: 'ANY' } }] };
+  const { port, job, ask } = await serve(t, acls, stored, ['bob', 'ops']);
+  assert.match(await ask('bob', '/jobs/web/restart?take_over=true', {}), /^403 .*manage_jobs/);
+  assert.match(await ask('ops', '/jobs/web/restart', {}), /^409 .*--take-over/);
+  assert.match(await ask('ops', '/jobs/web/rollback?take_over=true&revision=9', {}), /^400/);
+  assert.equal((await job('web')).principal, 'ann');
+
+  const agent = await TestAgent.join(t, port, 'cpus:8;mem:4096');
+  const paths = { one: 'web/rollback?revision=1&', two: 'db/restart?', three: 'rows/restart?' };
+  for (const [command, path] of Object.entries(paths)) {
+    assert.match(await ask('ops', `/jobs/${path}take_over=true`, {}), /^200/);
+    const { task, frameworkInfo } = await agent.next('RUN_TASK');
+    assert.deepEqual([task.command!.value, frameworkInfo.principal], [command, 'ops']);
+  }
+});
+
 test("the token of a module's driver subscribes a framework of its principal while its task runs", async (t) => {
   const { port, log, ask } = await serve(t, {});
   const agent = await TestAgent.join(t, port);

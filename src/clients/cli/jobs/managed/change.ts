@@ -28,6 +28,8 @@ export interface JobFlags extends ChangeFlags {
   readonly wait?: boolean;
   /** Of `rollback`: the revision. */
   readonly to?: number;
+  /** Of `restart` and `rollback`. */
+  readonly takeOver?: boolean;
   /** Of `signal`. */
   readonly signal?: string;
   readonly target?: string;
@@ -73,16 +75,18 @@ async function targetOf(
   request: MasterClient,
   verb: string,
   text: string,
-  { to, signal, target }: JobFlags,
+  { to, takeOver, signal, target }: JobFlags,
 ): Promise<readonly [name: string, action: string]> {
   const [, job = text, indices] = (TAKING_INDICES.includes(verb) ? INDICES.exec(text) : null) ?? [];
   const name = await nameOfJob(request, job, true);
-  const query = new URLSearchParams(defined({ indices, signal, target })).toString();
-  if (query !== '') return [name, `${verb === 'stop' ? 'cancel' : verb}?${query}`];
-  if (to === undefined) return [name, verb];
   // An older master would ignore the revision.
-  if ((await readJob(request, name)).versions !== undefined) return [name, `${verb}?revision=${to}`];
-  throw invalid('--to', to, 'the master is an older version, which keeps only one former version', 'remove it');
+  if (to !== undefined && (await readJob(request, name)).versions === undefined) {
+    throw invalid('--to', to, 'the master is an older version, which keeps only one former version', 'remove it');
+  }
+
+  const parameters = { indices, signal, target, revision: to?.toString(), take_over: takeOver?.toString() };
+  const query = new URLSearchParams(defined(parameters)).toString();
+  return [name, query === '' ? verb : `${verb === 'stop' ? 'cancel' : verb}?${query}`];
 }
 
 /** The operands of `stop` in a safe order. Those that name no job come last, so that their error spares no job. */

@@ -23,6 +23,8 @@ const VERBS = [
   ['requeue', 'start jobs again that run or have ended, or indices of one, such as sweep.7'],
 ] as const;
 
+const TAKE_OVER = ['--take-over', 'from now on run the jobs as you, as after the revocation of their owner'] as const;
+
 export function addManagedJobCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
   withOutput(withClientFlags(program.command('jobs')), context, "print the master's full response as JSON")
     .description('list the services and other jobs that the master looks after')
@@ -81,7 +83,10 @@ function addChangeCommands(program: Command, context: CommandContext, done: (cod
       await (await import('./change.js')).changeJobs('stop', names, {}, flags, context);
     });
   for (const [verb, description] of VERBS) {
-    withClientFlags(program.command(verb).description(description))
+    const command = withClientFlags(program.command(verb).description(description));
+    if (verb === 'restart') command.option(...TAKE_OVER);
+
+    command
       .argument('<name...>')
       .option(...JSON_CHANGES)
       .action(async (names: string[], flags: JobFlags) => {
@@ -102,6 +107,7 @@ function addChangeCommands(program: Command, context: CommandContext, done: (cod
     .description('return services to their last healthy version')
     .argument('<name...>')
     .option('--to <revision>', 'one of those that mete job lists', flagReader(integer({ min: 1 }), '--to', context))
+    .option(...TAKE_OVER)
     .option(...JSON_CHANGES)
     .action(async (names: string[], flags: JobFlags) => {
       await (await import('./change.js')).changeJobs('rollback', names, {}, flags, context);
