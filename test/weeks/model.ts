@@ -45,6 +45,8 @@ export interface Service {
   isStopped: boolean;
   /** False after the restore of a backup that lacks it. Its instances run on. */
   isListed: boolean;
+  /** It is not listed, and 0.2.0 may have started its instances. */
+  mayLackVersions?: boolean;
   readonly revisions: Map<number, Release>;
 }
 
@@ -140,10 +142,14 @@ export class Model {
 
     for (const name of SERVICES) {
       const isSpared = this.steady.has(name) && this.running(name).every((run) => run.host !== host);
+      const service = this.services.get(name);
+
+      // An instance that has yet to report its start may be on this host.
+      if (this.running(name).length !== service?.count) this.steady.delete(name);
       if (isSpared) continue;
 
       this.steady.delete(name);
-      if (cause === 'loss' || name === DB) this.available.delete(name);
+      if (cause === 'loss' || name === DB || service?.isListed === false) this.available.delete(name);
     }
 
     for (const batch of this.batches.values()) {

@@ -58,7 +58,10 @@ const restore: Action = async (world, random) => {
   for (const { host } of world.drained) model.closed.delete(host);
 
   // Tasks that 0.2.0 has started do not state their version, so a rolling update replaces them.
-  if (!isUpgraded) model.steady.clear();
+  if (!isUpgraded) {
+    model.steady.clear();
+    for (const service of model.services.values()) service.mayLackVersions = !service.isListed;
+  }
 
   await startLeader(world);
   await correctAgents(world);

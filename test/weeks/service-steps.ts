@@ -32,7 +32,8 @@ async function applyServices(world: World, owner: string, releaseOf: (name: stri
     const count = before?.count ?? 2;
     const revisions = before?.isListed ? before.revisions : new Map();
 
-    if (before?.release.id !== release.id || before.owner !== owner) model.steady.delete(name);
+    if (before?.release.id !== release.id || before.owner !== owner || before.mayLackVersions)
+      model.steady.delete(name);
     model.services.set(name, { release, owner, count, isStopped: false, isListed: true, revisions });
     return serviceJob(world, name, release, count);
   });

@@ -15,7 +15,7 @@ import { killIfDue, noteHealth } from './health.js';
 import { notifyFailing } from './notify.js';
 import { isService, restartOf, waitsForAgents } from './policies.js';
 import { endOfIndex, noteRunTime, splitRange, splitsRange } from './ranges.js';
-import { isUndecided } from './restore/findings.js';
+import { isUndecided, ownerIn } from './restore/findings.js';
 import { noteStart } from './run-times.js';
 import {
   type ControllerState,
@@ -60,7 +60,7 @@ export function handleStatus(
     // The master forgets a task whose end is acknowledged, and its job would then run the index again.
     if (mayBeAdopted && hasEnded(status) && !isAgentListed(state, status)) return;
 
-    if (!mayBeAdopted) killUnknown(state, status, effects);
+    if (!mayBeAdopted || holdsUpDrain(state, status)) killUnknown(state, status, effects);
     acknowledge(state.driver, status, effects);
     return;
   }
@@ -90,6 +90,11 @@ export function handleStatus(
 function mayHaveCompleted({ findings }: ControllerState, { job, phase }: Instance, status: TaskStatus): boolean {
   if (!job.awaitsAgents || phase === 'stopping' || findings?.completed.has(job.stored.spec.name) !== true) return false;
   return status.reason === 'REASON_RECONCILIATION' && outcomeOf(status) === 'lost';
+}
+
+/** A drain waits for a service to move its instance, but nothing moves one whose job the restored backup lacks. */
+function holdsUpDrain({ numbering }: ControllerState, { taskId, reason }: TaskStatus): boolean {
+  return reason === 'REASON_AGENT_DRAINING' && !numbering.isNameTaken(ownerIn(taskId)!.name);
 }
 
 function isAgentListed({ agents }: ControllerState, { agentId }: TaskStatus): boolean {

@@ -19,6 +19,23 @@ describe('jobs in the web UI', { skip: NO_BROWSER }, () => {
   });
   after(() => browser?.close());
 
+  test('finds an ended task of a job that is in another framework, as after a takeover', async (t) => {
+    const { port } = await master(t, { webuiDir: join(ROOT, 'dist/ui') });
+    const agent = await TestAgent.join(t, port);
+    const body = JSON.stringify({ name: 'rows', command: 'false' });
+    await fetch(`http://127.0.0.1:${port}/jobs`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body,
+    });
+    const { task, frameworkInfo } = await agent.next('RUN_TASK');
+    agent.update(frameworkInfo.id!, task.taskId, 'TASK_FAILED', { message: 'no input' });
+
+    const { page } = await visit(browser, `http://127.0.0.1:${port}/#/frameworks/other/tasks/${task.taskId}`);
+    t.after(() => page.close());
+    await page.getByRole('region', { name: 'Reason' }).getByText('no input').waitFor();
+  });
+
   test('runs a service, scales it and stops it; restores a version and deletes a job', async (t) => {
     const { port } = await master(t, { webuiDir: join(ROOT, 'dist/ui') });
     const agent = await TestAgent.join(t, port, 'cpus:4;mem:1024');

@@ -86,6 +86,19 @@ for (const [kind, spec] of Object.entries(SERVICES)) {
   });
 }
 
+test('a drain does not wait for a service that the backup lacks to move', () => {
+  const on = new ControlledCluster();
+  const restore = backUp(on);
+  on.apply(WEB);
+  on.advance(SETTLE_MS);
+  assertUndisturbed(on, restore);
+
+  const [drained, other] = on.infos();
+  on.cluster.operate({ type: 'DRAIN_AGENT', agentId: drained.agentId });
+  on.advance(10_000);
+  assert.deepEqual(on.infos(), [other]);
+});
+
 test('a service that was resumed after the backup keeps running', () => {
   const on = running(WEB);
   on.call({ type: 'STOP', name: 'web' });

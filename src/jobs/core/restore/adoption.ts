@@ -4,7 +4,7 @@
  * 1. Such a task is killed only if its index has had a later one, or its job was stopped after its launch.
  * 2. A job adopts only what has its name and role, and its principal or one whose jobs it may take over.
  * 3. A job that may have tasks or volumes on an agent that is still awaited starts and replaces no instance.
- * 4. What no job adopts stays as it is, until a job does.
+ * 4. What no job adopts stays as it is, until a job does or its agent is drained.
  */
 import { reconcileKnown } from '../../../framework/driver/core/reconciliation.js';
 import { launchMsIn } from '../../../protocol/legacy-text.js';

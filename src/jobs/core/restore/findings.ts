@@ -78,7 +78,7 @@ export function createFindings({ restore, jobs }: JobRegistry): Findings | null 
 }
 
 /** The job and index in the id of a task, or of the volume that it has created; null for other ids. */
-function ownerIn(id: string): { readonly name: string; readonly index: number } | null {
+export function ownerIn(id: string): { readonly name: string; readonly index: number } | null {
   const ids = rangeIdsOf(id);
   return ids === null ? null : { name: ids.prefix.slice(0, -1), index: ids.first };
 }
