@@ -107,7 +107,8 @@ export class SteeringCalls {
   /** The open offers of those agents that one of the takers would want if these offers were recovered. */
   inTheWay<O extends ReturnedOffer>(byAgent: ReadonlyMap<string, readonly O[]>, takers: readonly Taker[]): O[] {
     const state = this.currentState();
-    const wishes = takers.flatMap((taker) => wishesOf(state, taker));
+    const wishes: Wish[] = [];
+    for (const taker of takers) addWishes(state, taker, wishes);
     if (wishes.length === 0) return [];
 
     return [...byAgent].flatMap(([agentId, offers]) => {
