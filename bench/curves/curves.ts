@@ -64,7 +64,11 @@ class Session {
           this.runs.push({ path: path.name, contender, ...observed });
         }
       } catch (error) {
-        if (this.signal.aborted) return;
+        if (this.signal.aborted) {
+          this.notes.add(`interrupted after ${i} of ${plans.length} runs`);
+          if (i > 0) this.save();
+          return;
+        }
 
         console.error('  failed');
         this.notes.add(`FAILED ${curve}: ${errorMessage(error)}`);

@@ -65,6 +65,21 @@ function masterCpu(now: Moment, before: Moment): { readonly cpuMs: number; reado
   return ms > 0 ? { cpuMs: increaseOf(MASTER_CPU_SECS) * 1000, ms } : null;
 }
 
+/** A busy master may miss a request for its metrics, but not all for this time. */
+export const SILENT_MS = 3000;
+
+/** For how long the master has not answered the requests for its metrics; 0 if it has answered the latest. */
+export function silenceMs({ atMs, master }: Moment): number {
+  if (master['process/uptime_secs'] !== undefined) return 0;
+  return Math.max(0, atMs - (master[MASTER_CPU_READ_MS] || atMs));
+}
+
+/** A master that is stopped cannot report its pause. One that was killed has none. */
+function masterPause(now: Moment): number | undefined {
+  const isStopped = now.counts.disconnects === 0 && silenceMs(now) >= SILENT_MS;
+  return isStopped ? silenceMs(now) : now.master['process/event_loop_delay_ms/latest'];
+}
+
 /** Starting and ending a task count as half a task each, so that a test with only one of them has a value. */
 function perTask(cpuMs: number | undefined, now: Moment, before: Moment): number | undefined {
   const tasks = increase(now, before, 'running', 'ended') / 2;
@@ -140,7 +155,7 @@ export const FIGURES = {
     'process/event_loop_delay_ms/latest',
     'mean',
   ),
-  masterPauseMs: ofMaster('event loop delay of the master', 'ms', 'process/event_loop_delay_ms/latest', 'most'),
+  masterPauseMs: { about: 'event loop delay of the master', unit: 'ms', better: 'less', over: 'most', of: masterPause },
   allocationMs: ofMaster(
     'duration of recent allocation cycles, p99',
     'ms',

@@ -6,6 +6,7 @@ import { errorMessage, MeteError } from '../../base/errors.js';
 import { countAgents } from '../workloads/model/amounts.js';
 import type { Workload } from '../workloads/model/workload.js';
 import { checkEnd } from './end-check.js';
+import { silenceMs, SILENT_MS } from './figures.js';
 import { packLatencies } from './histograms.js';
 import type { JobProgress } from './jobs/job-figures.js';
 import { type Judged, type JudgeOptions, judgeSpan } from './judge-span.js';
@@ -161,6 +162,9 @@ async function drain(watch: Watch, options: LoadOptions, found: Findings): Promi
   await watch.until('draining', (counts) => isDrained(counts) || watch.elapsedMs() >= endMs);
   if (isStopped()) return;
 
+  // The final check would wait for the timeout of its requests, and that time would count as latency.
+  if (!isDrained(watch.last.counts) && silenceMs(watch.last) >= SILENT_MS) throw silentError(silenceMs(watch.last));
+
   found.problems.push(...(await problemsAt(watch, options, linkDrops > 0 || restartAtMs > 0)));
   if (!isStopped()) found.more = { ...found.more, ...lostWorkOf(found.before, await readAll()) };
 }
@@ -229,6 +233,15 @@ async function waitForAll(watch: Watch, options: LoadOptions): Promise<{ agents:
     value: counts.agents,
     reason: `expected ${agents} to register in time; ${counts.frameworks} of ${frameworks} frameworks subscribed`,
     hint: 'use fewer agents, or check the log of the master',
+  });
+}
+
+function silentError(ms: number): MeteError {
+  return new MeteError('TIMED_OUT', {
+    field: 'master',
+    value: undefined,
+    reason: `it has not responded for ${Math.round(ms / 1000)} s, and --drain has expired`,
+    hint: 'see the log of the master, or raise --drain',
   });
 }
 

@@ -43,7 +43,7 @@ export class Steps {
 
   /**
    * The steps up to the first that fails, now with the tasks that ended later. `shown` is the last step that was held,
-   * or else the first step.
+   * or else the one that has failed, or the first.
    */
   result(): { readonly objective: NonNullable<Measured['objective']>; readonly shown: Judged | undefined } {
     const all = this.ended.map((step) => this.judged(step));
@@ -51,7 +51,10 @@ export class Steps {
     const kept = failed < 0 ? all : all.slice(0, failed + 1);
     const held = kept.filter(({ verdict }) => hasPassed(verdict));
     const steps = kept.map(({ rate, figures, verdict }): Step => ({ rate, figures, verdict }));
-    return { objective: { text: this.objective.text, isReached: failed >= 0, steps }, shown: held.at(-1) ?? kept[0] };
+    return {
+      objective: { text: this.objective.text, isReached: failed >= 0, steps },
+      shown: held.at(-1) ?? kept[failed] ?? kept[0],
+    };
   }
 
   /** A step ends at the next growth of the rate that is at least half a period away, so that it has enough data. */

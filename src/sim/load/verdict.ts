@@ -1,6 +1,6 @@
 /** Judges a load test, a step or a run of a search: whether rate and objective were kept, and if not, why. */
 import { valueText } from '../../charts/units.js';
-import type { Row } from './figures.js';
+import { type Row, SILENT_MS } from './figures.js';
 import type { Objective } from './objective.js';
 
 /** `master`, `cluster`, `generator` and `machine` name the limit. */
@@ -54,6 +54,8 @@ export interface Evidence {
   readonly objective?: Objective | null;
   /** Tasks waited all the time and none was launched, or too many wait to go on. */
   readonly isStuck?: boolean;
+  /** Connections to the master were lost. */
+  readonly hasOutage?: boolean;
   /** The master runs on another machine than the one in the figures. */
   readonly isRemote?: boolean;
 }
@@ -139,8 +141,17 @@ function hasPausedFor(ms: number, { generatorPauseMs = 0, masterPauseMs = 0 }: R
   return generatorPauseMs >= Math.max(ms, LONG_PAUSE_MS, 2 * masterPauseMs);
 }
 
+/** Whether the master was stopped or gone for seconds. A lack of CPU time would have stalled the generator, too. */
+function wasMasterAway({ figures, hasOutage = false }: Evidence): boolean {
+  const { masterPauseMs = 0, generatorPauseMs = 0 } = figures;
+  return hasOutage || (masterPauseMs >= SILENT_MS && generatorPauseMs < PROMPT_START_MS);
+}
+
 /** Whether the machine was saturated, so that master or generator waited for a CPU. */
-function lacksCpus({ figures, isRemote = false }: Evidence): boolean {
+function lacksCpus(evidence: Evidence): boolean {
+  if (wasMasterAway(evidence)) return false;
+
+  const { figures, isRemote = false } = evidence;
   const { machineUse = 0, masterCpus = 0, generatorUse = 0 } = figures;
   return machineUse >= SATURATED && masterCpus < UNHINDERED_CPUS && (!isRemote || generatorUse >= IDLE);
 }

@@ -109,6 +109,13 @@ test('the verdict names the limit', () => {
   );
 });
 
+test('a master that was stopped or gone is the limit, also on a saturated machine', () => {
+  const starved = { masterCpus: 0.1, generatorUse: 0.1, machineUse: 1, masterLoopDelayMs: 900 };
+  assert.equal(outcomeOf(growing, { ...starved, masterPauseMs: 6000, generatorPauseMs: 20 }), 'master');
+  assert.equal(outcomeOf(growing, { ...starved, masterPauseMs: 6000, generatorPauseMs: 2000 }), 'machine');
+  assert.equal(outcomeOf(growing, starved, { hasOutage: true }), 'master');
+});
+
 test('few tasks, or a short time, are not enough data', () => {
   const samples = (ms: number, submitted: number): Partial<Evidence> => {
     return {

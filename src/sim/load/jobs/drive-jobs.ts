@@ -87,7 +87,10 @@ export function driveJobs(workload: Workload, options: JobOptions, context: Work
     subscribed: () => 0,
     waiting: () => ledger.waiting,
     starting: () => 0,
-    recordUnfinished: (recorder, nowMs) => ledger.recordUnfinished(recorder, nowMs),
+    recordUnfinished(recorder, nowMs) {
+      ledger.recordUnfinished(recorder, nowMs);
+      submitter.recordUnfinished(recorder, nowMs);
+    },
     progress() {
       const retries = client.retries() === 0 ? {} : { retriedRequests: client.retries() };
       return {

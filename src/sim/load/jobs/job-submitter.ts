@@ -1,5 +1,6 @@
 /** Submits jobs and enters them in the ledger. Jobs that are due wait here while many requests have no response. */
 import type { JobSpec } from '../../../protocol/messages/job.js';
+import type { LatencyRecorder } from '../latency-recorder.js';
 import type { WorkerContext } from '../worker-context.js';
 import type { JobClient } from './job-client.js';
 import type { JobLedger, LedgerJob } from './job-ledger.js';
@@ -19,7 +20,7 @@ interface Submission {
 export class JobSubmitter {
   private queue: Submission[] = [];
   private head = 0;
-  private sending = 0;
+  private readonly sending = new Set<LedgerJob>();
 
   /** `fail` gets the rejection of a job. `byUser`: a request has only jobs of one user, who authenticates. */
   constructor(
@@ -55,6 +56,14 @@ export class JobSubmitter {
     }
   }
 
+  /** Submissions without a response count with their wait so far. */
+  recordUnfinished(recorder: LatencyRecorder, nowMs: number): void {
+    const queued = this.queue.slice(this.head).map(({ job }) => job);
+    for (const job of [...this.sending, ...queued]) {
+      recorder.record('submitLatencyMs', nowMs - job.dueMs, this.ledger.plannedMs(job));
+    }
+  }
+
   /** Drops the jobs that were not sent. */
   withdraw(): void {
     for (const { job, settle } of this.queue.slice(this.head)) {
@@ -70,7 +79,8 @@ export class JobSubmitter {
   }
 
   private sendNext(): void {
-    while (this.sending < MAX_CONCURRENT && this.head < this.queue.length) void this.send(this.queue[this.head++]!);
+    while (this.sending.size < MAX_CONCURRENT && this.head < this.queue.length)
+      void this.send(this.queue[this.head++]!);
     if (this.head * 2 <= this.queue.length) return;
 
     this.queue = this.queue.slice(this.head);
@@ -79,7 +89,7 @@ export class JobSubmitter {
 
   private async send({ spec, job, settle }: Submission): Promise<void> {
     const { measures, nowMs } = this.context;
-    this.sending++;
+    this.sending.add(job);
     try {
       // With the key, a retry does not create the job again.
       await this.client.send(`/jobs?key=${spec.name}`, spec, spec.user);
@@ -89,7 +99,7 @@ export class JobSubmitter {
       this.fail(error);
     }
 
-    this.sending--;
+    this.sending.delete(job);
     settle();
     this.sendNext();
   }
