@@ -1,8 +1,10 @@
 /** The disks of a play, which can fill up, and its shared folder, which can hang. */
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { waitFor } from '../wait.js';
+
+const FILL_ATTEMPTS = 10;
 
 export function mountDisk(path: string, size = '200m'): void {
   mkdirSync(path, { recursive: true });
@@ -12,9 +14,14 @@ export function mountDisk(path: string, size = '200m'): void {
 /** Returns a function that frees the space again. */
 export function fillDisk(path: string, leftBytes: number): () => void {
   const file = join(path, 'filler');
-  const { bavail, bsize } = statfsSync(path);
-  execFileSync('fallocate', ['--length', String(bavail * bsize - leftBytes), file]);
-  return () => rmSync(file);
+
+  // An attempt fails if a server writes to the disk after its free space was measured.
+  for (let attempt = 1; ; attempt++) {
+    const { bavail, bsize } = statfsSync(path);
+    const { status, stderr } = spawnSync('fallocate', ['--length', String(bavail * bsize - leftBytes), file]);
+    if (status === 0) return () => rmSync(file);
+    if (attempt === FILL_ATTEMPTS) throw new Error(`cannot fill ${path}: ${String(stderr)}`);
+  }
 }
 
 export interface SharedFolder {
