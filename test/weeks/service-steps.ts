@@ -10,16 +10,28 @@ import { type Action, expectStatus, succeed, type World } from './world.js';
 
 const EXIT_FAILED = 1;
 const EXIT_UNKNOWN = 64;
+const EXIT_UNAVAILABLE = 75;
 
 export function listedServices({ model }: World): [string, Service][] {
   return [...model.services].filter(([, { isListed }]) => isListed);
+}
+
+/** The master looks for an unknown job in the history, too. It cannot tell while the shared folder hangs. */
+async function expectUnknown(world: World, args: readonly string[]): Promise<void> {
+  const { status, summary } = await world.client.mete(TEAM[0], args);
+  if (status === EXIT_UNKNOWN) return;
+
+  const isExcused = status === EXIT_UNAVAILABLE && world.faultEnd !== null;
+  world.judge.check('statuses', isExcused, `expected status ${EXIT_UNKNOWN}, but ${summary}`);
+  await world.faultEnd;
+  await expectStatus(world, TEAM[0], args, EXIT_UNKNOWN);
 }
 
 /** The listed services in random order. If there is none, the command must fail. */
 async function targets(world: World, random: Random, command: string, ...args: string[]) {
   const order = random.shuffled(SERVICES);
   const listed = listedServices(world).sort(([a], [b]) => order.indexOf(a) - order.indexOf(b));
-  if (listed.length === 0) await expectStatus(world, TEAM[0], [command, WEB, ...args], EXIT_UNKNOWN);
+  if (listed.length === 0) await expectUnknown(world, [command, WEB, ...args]);
 
   return listed;
 }
