@@ -45,7 +45,10 @@ for (const path of PATHS) {
       seed: 1,
       stepMs: 1500,
     };
-    await runUnderLoad(plan, directory, t.signal);
+    const [step] = await runUnderLoad(plan, directory, t.signal);
+    assert.equal(step.rate, 200);
+    assert.ok(step.p99Ms > 0);
+
     const { counts, problems, steady } = readResult(join(directory, 'result.json'));
     if (path.work === 'tasks') assert.ok(steady['startupLatencyMs.max'] >= steady['offerLatencyMs.max']);
     assert.ok(counts.ended >= 100);

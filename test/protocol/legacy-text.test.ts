@@ -167,7 +167,7 @@ test('reads the facts of the error responses of released masters and agents', ()
   for (const [body, facts] of cases) assert.deepEqual(factsInResponse(body), facts, body);
 });
 
-test('the refusal of a new specifier by 0.2.0 is told from other invalid jobs', () => {
+test('distinguishes an envPatterns specifier that 0.2.0 rejects from other validation errors', () => {
   assert.ok(refusesEnvPattern('INVALID_ARGUMENT: envPatterns.SLURM_JOB_START_TIME "%S": %S has no meaning; use %j'));
   assert.ok(!refusesEnvPattern('INVALID_ARGUMENT: stdout "%S": %S has no meaning; use %j'));
 });

@@ -385,7 +385,7 @@ test('an update that waits for an agent names its full disk', () => {
   assert.equal(on.job().message, `instance 0 is not replaced while agent ${idOf(on, 'a1')} has a nearly full disk`);
 });
 
-test('an update goes on waiting for a full disk, whenever the agent returns to a new leader', () => {
+test('after a failover, an update stops no instance whose agent has disk pressure', () => {
   const on = new ControlledCluster(1);
   on.apply({ ...DB, count: 1 });
   on.advance(10_000);
