@@ -7,6 +7,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { joinShortWrites } from './joined-writes.js';
 
 /** Concurrent requests of a connection. */
 const AT_A_TIME = 16;
@@ -18,6 +19,8 @@ interface Pipeline {
   readonly waiting: (() => void)[];
   /** Number of received requests. */
   heads: number;
+  /** The bytes that had arrived when the latest request began; null once the responses are joined. */
+  bytesRead: number | null;
   /** Time since which reading was not paused. */
   readSinceMs: number;
   /** Reading was paused before. */
@@ -40,6 +43,7 @@ export class Pipelines<Message extends IncomingMessage> {
     const pipeline = this.all.get(socket) ?? this.add(socket);
     const { unanswered, waiting } = pipeline;
     pipeline.heads++;
+    if (pipeline.bytesRead !== null) joinIfPipelined(socket, pipeline);
 
     if (waiting.length === 0 && unanswered.length < AT_A_TIME) this.start(pipeline, message, response);
     else if (waiting.push(() => this.start(pipeline, message, response)) === 1) pauseReading(socket, pipeline);
@@ -50,6 +54,7 @@ export class Pipelines<Message extends IncomingMessage> {
       unanswered: [],
       waiting: [],
       heads: 0,
+      bytesRead: 0,
       readSinceMs: -Infinity,
       isGuarded: false,
       onAnswered: () => answered(socket, pipeline),
@@ -90,6 +95,15 @@ export class Pipelines<Message extends IncomingMessage> {
     };
     setTimeout(again, Math.ceil(this.headTimeoutMs - readMs)).unref();
   }
+}
+
+/** If two requests arrive in one read, the client does not wait for each response, so these may go out together. */
+function joinIfPipelined(socket: Socket, pipeline: Pipeline): void {
+  const { bytesRead } = socket;
+  const isPipelined = bytesRead === pipeline.bytesRead;
+
+  pipeline.bytesRead = isPipelined ? null : bytesRead;
+  if (isPipelined) joinShortWrites(socket);
 }
 
 /** The first pending response was sent, or the connection closed. */
