@@ -37,15 +37,13 @@ const SIZE_PER_OFFER = 2 ** 23;
 export function matchOffers(state: ControllerState, offers: readonly OfferMessage[], effects: ControllerEffects): void {
   const unused: OfferId[] = [];
   const gangs = new Map<string, OfferMessage[]>();
-  const waiting = new WaitingInstances();
   for (const offer of offers) {
     if (offer.gang !== undefined) {
       gangs.set(offer.gang, [...(gangs.get(offer.gang) ?? []), offer]);
       continue;
     }
     const job = state.jobs.get(jobOfRequest(offer.request ?? ''));
-    const launches =
-      job === undefined || job.stored.spec.gang === true ? [] : tasksOn(state, job, offer, waiting, effects);
+    const launches = job === undefined || job.stored.spec.gang === true ? [] : tasksOn(state, job, offer, effects);
     if (launches.length > 0) {
       state.continuations.push({ type: 'launch', offerId: offer.id, launches });
       continue;
@@ -103,37 +101,12 @@ function regularFirst(instance: Instance): Instance {
   return instance;
 }
 
-/** Goes through the instances of each request once, however many offers there are for it. */
-class WaitingInstances {
-  private readonly cursors = new Map<
-    Set<Instance>,
-    { readonly rest: Iterator<Instance, undefined>; first: Instance | undefined }
-  >();
-
-  /** The first instance of a request that is `ready`. */
-  first(job: Job, request: string): Instance | undefined {
-    const instances = job.placement.waiting.get(request);
-    if (instances === undefined) return undefined;
-
-    let cursor = this.cursors.get(instances);
-    if (cursor === undefined) {
-      const rest = instances.values();
-      cursor = { rest, first: rest.next().value };
-      this.cursors.set(instances, cursor);
-    }
-
-    while (cursor.first !== undefined && cursor.first.phase !== 'ready') cursor.first = cursor.rest.next().value;
-    return cursor.first;
-  }
+/** The first instance of a request that is `ready`. */
+function firstReady({ placement }: Job, request: string): Instance | undefined {
+  return placement.waiting.get(request)?.first(({ phase, requestId }) => phase === 'ready' && requestId === request);
 }
 
-function tasksOn(
-  state: ControllerState,
-  job: Job,
-  offer: OfferMessage,
-  waiting: WaitingInstances,
-  effects: ControllerEffects,
-): Launch[] {
+function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects: ControllerEffects): Launch[] {
   const { spec } = job.stored;
   if (!isStartable(job) || roleOf(job) !== (offer.allocationInfo?.role ?? '*')) return [];
 
@@ -148,11 +121,7 @@ function tasksOn(
   const isPlain = (templateOf(spec).ports?.length ?? 0) === 0 && spec.volume === undefined && spec.everyAgent !== true;
   let last: ReturnType<typeof shareWithVolume> = null;
   let made: MadeTask | null = null;
-  for (
-    let asking = waiting.first(job, offer.request!);
-    asking !== undefined;
-    asking = waiting.first(job, offer.request!)
-  ) {
+  for (let asking = firstReady(job, offer.request!); asking !== undefined; asking = firstReady(job, offer.request!)) {
     const instance = regularFirst(asking);
     const hasRoom = tasks.length < room && (tasks.length === 0 || tasks.length * sizeOf(spec) <= SIZE_PER_OFFER);
     const isSameShare: boolean = last !== null && isPlain && left.contains(last.resources);

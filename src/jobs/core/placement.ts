@@ -2,6 +2,7 @@
 import type { OperationMessage } from '../../protocol/messages/offer.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
+import type { WaitingSet } from './waiting-set.js';
 
 interface JobFailures {
   /** How many tasks have failed at once in a row. */
@@ -13,7 +14,7 @@ interface JobFailures {
 
 export interface Placement<Instance> {
   /** The instances that are `ready` or `storing`, by the id of their request. No set is empty. */
-  readonly waiting: Map<string, Set<Instance>>;
+  readonly waiting: Map<string, WaitingSet<Instance>>;
   /** The requests that the master has. */
   stated: readonly { readonly role: string; readonly id: string }[];
   /** Agents on which instances have failed, in the order of their latest failures. */

@@ -19,6 +19,7 @@ import type { AgentList } from './agent-watch.js';
 import type { Continuation } from './continuation.js';
 import type { Numbering } from './numbers.js';
 import type { FailingAgents, Placement } from './placement.js';
+import { WaitingSet } from './waiting-set.js';
 import { countOf, hasIndex, indicesOf } from './policies.js';
 import { printRequestId } from '../../protocol/messages/request-id.js';
 import type { Findings } from './restore/findings.js';
@@ -453,11 +454,13 @@ function moveToRequest(instance: Instance): void {
   const { waiting } = job.placement;
   const isWaiting = (phase === 'ready' || phase === 'storing') && job.instances.get(index) === instance;
   const id = isWaiting ? requestIdOf(instance) : null;
+  if (id !== null && phase === 'ready') waiting.get(id)?.rewind();
   if (id === before) return;
+
   const former = before === null ? undefined : waiting.get(before);
   former?.delete(instance);
   if (former?.size === 0) waiting.delete(before!);
-  if (id !== null) waiting.set(id, (waiting.get(id) ?? new Set<Instance>()).add(instance));
+  if (id !== null) waiting.set(id, (waiting.get(id) ?? new WaitingSet<Instance>()).add(instance));
   instance.requestId = id;
 }
 
