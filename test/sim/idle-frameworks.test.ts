@@ -16,8 +16,8 @@ class SharedCluster extends ControlledCluster {
   private serial = 0;
 
   /** It fills its offers with tasks of `cpus`, which end after 4 to 8 s unless they stay. By default none fits. */
-  framework(name: string, { cpus = Infinity, stays = false, refuseSeconds = 5, request = null } = {}): void {
-    const info = { user: 'root', name, capabilities: [{ type: 'DEMAND' }] };
+  framework(name: string, { cpus = Infinity, gpus = 0, stays = false, refuseSeconds = 5, request = null } = {}): void {
+    const info = { user: 'root', name, capabilities: [{ type: 'DEMAND' }, { type: 'GPU_RESOURCES' }] };
     const process = this.cluster.addFramework({ name, info, policy: 'manual', seed: 1 });
     const send = (call) => process.push({ type: 'CallRequested', at: process.now(), call });
     this.advance(STEP_MS);
@@ -26,11 +26,12 @@ class SharedCluster extends ControlledCluster {
     this.responders.push(() => {
       for (const offer of [...process.state.offers.values()]) {
         const amount = (kind) => offer.resources.find((one) => one.name === kind)?.scalar ?? 0;
-        const length = Math.floor(Math.min(amount('cpus') / cpus, amount('mem') / 32));
+        const byGpus = gpus === 0 ? Infinity : amount('gpus') / gpus;
+        const length = Math.floor(Math.min(amount('cpus') / cpus, amount('mem') / 32, byGpus));
         const tasks = Array.from({ length }, () => {
           const forMs = stays ? HOUR_MS : 4000 + ((this.serial * 1700) % 4000);
           const labels = behaviorLabels({ forMs, end: 'finish', kill: 'obey' });
-          return task(`${name}.${this.serial++}`, offer, `cpus:${cpus};mem:32`, { labels });
+          return task(`${name}.${this.serial++}`, offer, `cpus:${cpus};mem:32;gpus:${gpus}`, { labels });
         });
         send(accept([offer], tasks, refuseSeconds));
       }
@@ -99,6 +100,22 @@ for (const [work, submit] of Object.entries(WORK)) {
       assert.ok(cpus >= HALF_OF_CPUS && cpus <= HALF_OF_CPUS + 4, `it holds ${cpus} cpus`);
     });
   }
+}
+
+for (const [manner, options] of Object.entries(IDLE)) {
+  test(`an array shares GPUs with a busy framework while ten others ${manner}`, () => {
+    const on = new SharedCluster(0, [], REAL_SETTINGS);
+    for (const name of ['a1', 'a2']) on.cluster.addAgent(name, 'cpus:8;mem:4096;gpus:8', '');
+    on.framework('busy', { cpus: 0.125, gpus: 1 });
+    on.play(3000);
+    for (let n = 0; n < 10; n++) on.framework(`idle${n}`, options);
+
+    jobs(1, { count: 16, role: 'lab', resources: { cpus: 0.125, mem: 32, gpus: 1 } })(on);
+    on.play(45_000);
+
+    const gpus = on.job('work0').running;
+    assert.ok(gpus >= 8 && gpus <= 10, `it holds ${gpus} of 16 GPUs`);
+  });
 }
 
 for (const hoarders of [1, 3]) {

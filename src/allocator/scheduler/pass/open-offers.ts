@@ -36,12 +36,16 @@ export function addOpenOffers(state: AllocatorState, offers: Iterable<Used>): vo
   }
 }
 
-/** What counts of held amounts. Offered ones count with the smaller of their fractions of the cpus and of the memory. */
+/**
+ * What counts of held amounts. Offered ones count with their smallest fraction of a resource that tasks need: cpus,
+ * memory, and whatever the running tasks use, such as GPUs.
+ */
 export function countedPart({ totals }: AllocatorState, held: Quantities, offered: Quantities): Quantities {
-  const needed = [...totals.amounts()].filter(([name, total]) => total > 0 && NEEDED_BY_TASKS.includes(name));
-  const fraction = Math.min(...needed.map(([name, total]) => (offered.get(name) ?? 0) / total));
-
   const counted = new Map([...held].map(([name, amount]) => [name, amount - (offered.get(name) ?? 0)]));
+  const isNeeded = (name: string): boolean => NEEDED_BY_TASKS.includes(name) || (counted.get(name) ?? 0) > 0;
+  const needed = [...totals.amounts()].filter(([name, total]) => total > 0 && isNeeded(name));
+
+  const fraction = Math.min(...needed.map(([name, total]) => (offered.get(name) ?? 0) / total));
   for (const [name, total] of needed) counted.set(name, (counted.get(name) ?? 0) + Math.round(fraction * total));
   return counted;
 }
