@@ -51,6 +51,15 @@ test('waiting times, utilization, shares and makespan match a manual calculation
   assert.deepEqual(result.roles[0]!.holds, { cpus: 0, mem: 0 });
 });
 
+test('short jobs between idle months count with their true length', () => {
+  const hourMs = 3_600_000;
+  const wholeCluster = { count: 8, lengthMs: hourMs };
+  const result = play(small([batch(0, wholeCluster), batch(1, { ...wholeCluster, atMs: 3999 * hourMs })]));
+
+  assert.equal(result.used['cpus'], 2 / 4000);
+  for (const { meanShare } of result.roles) assert.equal(meanShare.toFixed(6), '0.000250');
+});
+
 test('the warm-up is excluded from the results', () => {
   const tasks = [batch(0, { count: 16 }), batch(0, { atMs: 1000, need: { cpus: 4, mem: 100 }, lengthMs: 10_000 })];
   const whole = play(small(tasks));

@@ -77,12 +77,13 @@ interface Group {
   readonly held: Amounts;
   readonly times: DurationHistogram;
   ended: number;
-  /** Integral of the dominant share over time, in milliseconds. */
+  /** Integral of the dominant share over time, in milliseconds, up to `summedAtMs`. */
   shareMs: number;
+  summedAtMs: number;
 }
 
 function createGroup(name: string, held: Amounts): Group {
-  return { name, held, times: createDurationHistogram(), ended: 0, shareMs: 0 };
+  return { name, held, times: createDurationHistogram(), ended: 0, shareMs: 0, summedAtMs: -Infinity };
 }
 
 export class Measure {
@@ -134,6 +135,8 @@ export class Measure {
   stepped(step: TaskStep, task: LaunchedTask, atMs: number, framework: number): void {
     const { startMs, warmUpMs } = this;
     if (step === 'running') return;
+
+    this.sumUse(this.groupsOf[framework]!, atMs);
     recordTask(this.ledger, framework, task, step === 'launched' ? 1 : -1);
     if (step === 'launched' && task.batch.atMs >= warmUpMs) this.jobs.addLaunch(task.batch, atMs - startMs);
     if (atMs < startMs + warmUpMs) return;
@@ -146,18 +149,16 @@ export class Measure {
 
   /** Takes a sample; call it periodically. */
   moment(simulation: Simulation): void {
-    const { ledger, roles, frameworks, startMs, workload } = this;
+    const { ledger, roles, startMs, workload } = this;
     const { nowMs } = simulation.world;
     if (nowMs === this.atMs) return;
     const sinceMs = Math.max(0, nowMs - Math.max(this.atMs, startMs + this.warmUpMs));
     this.atMs = nowMs;
     const wanting = new Set<string>();
     for (const { plan, backlog } of simulation.frameworks) if (backlog.count > 0) wanting.add(plan.role);
-    for (const group of frameworks) group.shareMs += dominantShare(group.held, ledger.total) * sinceMs;
     const contenders: number[] = [];
     const shares = roles.map((role) => {
       const share = dominantShare(role.held, ledger.total);
-      role.shareMs += share * sinceMs;
       if (wanting.has(role.name)) contenders.push(share / (workload.weights?.[role.name] ?? 1));
       return share;
     });
@@ -169,7 +170,6 @@ export class Measure {
     this.addNewAgents(simulation);
     const stranded = strandedShares(ledger, this.agents, waitingNeeds(simulation.frameworks));
     const used = ledger.used.map((amount, i) => (ledger.total[i]! > 0 ? amount / ledger.total[i]! : 0));
-    used.forEach((share, i) => (this.usedMs[i]! += share * sinceMs));
     stranded.forEach((share, i) => (this.strandedMs[i]! += share * sinceMs));
     if (this.seen++ % this.stride !== 0) return;
     const total = ledger.total;
@@ -191,6 +191,8 @@ export class Measure {
       warmUpMs,
     } = this;
     this.moment(simulation);
+    this.sumUse([whole, ...this.roles, ...this.frameworks], simulation.world.nowMs);
+
     const elapsedMs = simulation.world.nowMs - this.startMs;
     const startedJobs = jobs.all.count;
     // Waiting tasks count, too; otherwise starvation would lower the waiting times.
@@ -217,7 +219,7 @@ export class Measure {
       ended: whole.ended,
       lost: this.lost,
       used: byKind(
-        this.usedMs.map((sum) => sum / span),
+        this.usedMs.map((sum, i) => sum / span / total[i]!),
         total,
       ),
       stranded: byKind(
@@ -229,6 +231,19 @@ export class Measure {
       frameworks: this.frameworks.map(resultOf),
       moments: this.moments,
     };
+  }
+
+  /**
+   * Adds what the groups have held since their last change. Samples would not do: in a log of months they are hours
+   * apart, and miss or magnify shorter jobs.
+   */
+  private sumUse(groups: readonly Group[], atMs: number): void {
+    for (const group of groups) {
+      const sinceMs = Math.max(0, atMs - Math.max(group.summedAtMs, this.startMs + this.warmUpMs));
+      group.summedAtMs = atMs;
+      group.shareMs += dominantShare(group.held, this.ledger.total) * sinceMs;
+      if (group === this.whole) group.held.forEach((amount, i) => (this.usedMs[i]! += amount * sinceMs));
+    }
   }
 
   private waitsSinceMs({ atMs, lostMs }: TaskBatch): number {
