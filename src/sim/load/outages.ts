@@ -1,5 +1,5 @@
-/** Records restarts and failovers of the master that the test has not caused, and follows a new leader. */
-import type { Moment } from './figures.js';
+/** Records stalls, restarts and failovers of the master that the test has not caused, and follows a new leader. */
+import { type Moment, silenceMs, SILENT_MS } from './figures.js';
 import type { Counts } from './measures.js';
 import type { Mark } from './result.js';
 import type { Watch, WatchOptions } from './watch.js';
@@ -19,6 +19,9 @@ export class Outages {
   private readonly expected: Counts;
   private previous: Moment;
   private isDown = false;
+  /** The latest sample during an outage. That outage explains the silence until then. */
+  private downAtMs = -Infinity;
+  private isSilent = false;
   /** A master process that has started after this time is a new one; Infinity: no outage is left to explain. */
   private lostAtMs = Infinity;
   private nextSearchMs = 0;
@@ -49,11 +52,25 @@ export class Outages {
       this.lostAtMs = Infinity;
       this.record('the master has restarted');
     }
-    if (!this.isDown) return;
+    if (!this.isDown) return this.recordSilence();
 
+    this.downAtMs = atMs;
     this.isDown = counts.agents < expected.agents || counts.frameworks < expected.frameworks;
     if (!this.isDown) this.record('all have reconnected');
     else if (atMs >= this.nextSearchMs) void this.followLeader();
+  }
+
+  /** A master that is frozen keeps its connections, so only its unanswered requests show it. */
+  private recordSilence(): void {
+    const { last } = this.watch;
+    const silentMs = Math.min(silenceMs(last), last.atMs - this.downAtMs);
+    if (!this.isSilent && silentMs >= SILENT_MS) {
+      this.isSilent = true;
+      this.record('the master has stopped answering', silentMs);
+    } else if (this.isSilent && silentMs === 0) {
+      this.isSilent = false;
+      this.record('the master answers again');
+    }
   }
 
   private async followLeader(): Promise<void> {
@@ -67,7 +84,7 @@ export class Outages {
     for (const worker of this.options.workers) worker.follow(leader);
   }
 
-  private record(text: string): void {
-    this.events.push({ atMs: Math.round(this.watch.elapsedMs()), text });
+  private record(text: string, agoMs = 0): void {
+    this.events.push({ atMs: Math.round(this.watch.elapsedMs() - agoMs), text });
   }
 }
