@@ -14,6 +14,9 @@ import { CASES, CASES_WITH_IMAGES } from './task-pages.js';
 
 const titleOf = (path: string): string => `the commands of docs/${path} print what it shows`;
 
+/** The agent that registers first is S0, and placement ignores that order. So S0 may run either instance. */
+const withEitherInstance = (text: string): string => text.replace(/^ticker\.([01])\.RUN ticker\.\1 /m, 'INSTANCE ');
+
 describe('on the cluster of the quick start', () => {
   let ground: Ground;
   let master: string | undefined;
@@ -32,7 +35,7 @@ describe('on the cluster of the quick start', () => {
         for (const { name } of jobs) await run(session, `mete delete --volumes ${name}`);
       });
 
-      await playPage(path, session);
+      await playPage(path, session, path === 'operate/agents.md' ? withEitherInstance : undefined);
     });
   }
 });
