@@ -55,6 +55,9 @@ function recordEnd(state: ControllerState, job: Job): void {
 
 /** A job that stays leaves the list, and enters it again when it ends or loses a follower. */
 function removeOldest(state: ControllerState): void {
+  // This runs after each event, and the first step through a Set passes all members that were deleted before it.
+  if (state.ended.size <= MAX_ENDED_JOBS) return;
+
   for (const job of state.ended) {
     if (state.ended.size <= MAX_ENDED_JOBS) return;
     if (job.stored.notifications !== undefined) continue;
