@@ -13,14 +13,12 @@ import { sleep } from '../../src/base/wait.js';
 import { certificatesIn } from '../../src/clients/cli/load/surroundings.js';
 import { lastLine, logPath } from '../../src/daemon/child-process.js';
 import type { TlsFiles } from '../../src/platform/tls/tls.js';
+import { MAX_CONCURRENT } from '../../src/sim/load/jobs/job-submitter.js';
 import { outputOf } from '../agent/command-tasks/peers/programs.js';
 import { freePort } from '../master/registry/servers.js';
 
 const START_MS = 180_000;
 const POLL_MS = 250;
-
-/** As many concurrent submissions as `mete load jobs` has, and the watch. */
-const CONNECTIONS = 129;
 
 /** The unit of CPU times in /proc. */
 const TICK_MS = 10;
@@ -49,6 +47,8 @@ export class KubernetesCluster {
   private readonly token = randomBytes(16).toString('hex');
   private readonly tls: TlsFiles;
   private readonly agent: Agent;
+  /** A watch must not wait behind submissions. */
+  private readonly watchAgent: Agent;
   private port = 0;
 
   constructor(
@@ -58,7 +58,8 @@ export class KubernetesCluster {
   ) {
     this.tls = certificatesIn(directory);
     const secureContext = createSecureContext({ ca: readFileSync(this.tls.ca!) });
-    this.agent = new Agent({ keepAlive: true, maxSockets: CONNECTIONS, secureContext });
+    this.agent = new Agent({ keepAlive: true, maxSockets: MAX_CONCURRENT, secureContext });
+    this.watchAgent = new Agent({ keepAlive: true, secureContext });
   }
 
   async startApiServer(): Promise<void> {
@@ -126,9 +127,13 @@ export class KubernetesCluster {
     ]);
   }
 
+  watch(path: string): Promise<IncomingMessage> {
+    return this.open(this.watchAgent, path);
+  }
+
   /** With a body it is a POST request. */
-  open(path: string, body?: object): Promise<IncomingMessage> {
-    const { port, agent, token } = this;
+  private open(agent: Agent, path: string, body?: object): Promise<IncomingMessage> {
+    const { port, token } = this;
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
     const method = body === undefined ? 'GET' : 'POST';
     return new Promise((resolve, reject) => {
@@ -140,7 +145,7 @@ export class KubernetesCluster {
 
   /** Rejects unless the request succeeds. */
   async send(path: string, body?: object): Promise<void> {
-    const response = await this.open(path, body);
+    const response = await this.open(this.agent, path, body);
     const content = await text(response);
     if (response.statusCode! >= 300) throw new Error(`${path}: ${response.statusCode} ${content}`);
   }
@@ -175,6 +180,7 @@ export class KubernetesCluster {
     for (const child of running) child.kill('SIGKILL');
     await Promise.all(running.map((child) => once(child, 'exit')));
     this.agent.destroy();
+    this.watchAgent.destroy();
   }
 
   private write(name: string, content: string): string {

@@ -2,6 +2,7 @@
  * One run of Kubernetes, with a pod for each job of `mete load jobs`, at the same times and with the same judge. Nodes
  * have no kubelets, so a pod is only created and bound. Its latency ends when a watch reports the binding.
  */
+import type { IncomingMessage } from 'node:http';
 import { createInterface } from 'node:readline';
 import { sleep } from '../../src/base/wait.js';
 import { TICK_MS } from '../../src/sim/load/load-worker.js';
@@ -14,6 +15,11 @@ import type { Observed } from './points.js';
 
 const PODS = '/api/v1/namespaces/default/pods';
 const POD = { containers: [{ name: 'job', image: 'none', resources: { requests: { cpu: '100m', memory: '32Mi' } } }] };
+
+const BOUND = 'fieldSelector=spec.nodeName!%3D';
+
+/** A watch from this version begins with all present pods. */
+const ANY_VERSION = '0';
 
 /** Pods never end here, so nodes are large enough for all pods of a run. */
 const CAPACITY = { cpu: '10000', memory: '10000Gi', pods: '100000' };
@@ -31,16 +37,32 @@ interface Pods {
   error: Error | null;
 }
 
-async function watchPods(cluster: KubernetesCluster): Promise<Pods> {
-  const pods: Pods = { boundMs: new Map(), error: null };
-  const fail = (): void => void (pods.error ??= new Error('the watch of pods has ended'));
-  const response = await cluster.open(`${PODS}?watch=1&resourceVersion=0&fieldSelector=spec.nodeName!%3D`);
-  const lines = createInterface(response.on('error', fail)).on('error', fail).on('close', fail);
-  lines.on('line', (line) => {
+/** Reads a watch until it ends. Resolves to the version of the last pod, or to `ANY_VERSION` if that has expired. */
+async function readWatch(response: IncomingMessage, since: string, { boundMs }: Pods): Promise<string> {
+  if (response.statusCode !== 200) throw new Error(`the watch of pods was refused with ${response.statusCode}`);
+
+  let version = since;
+  for await (const line of createInterface(response)) {
     // Parsing whole pods would take CPU time from the servers.
     const [, name] = /"name":"(pod-\w+)"/.exec(line) ?? [];
-    if (name !== undefined && !pods.boundMs.has(name)) pods.boundMs.set(name, performance.now());
-  });
+    if (name !== undefined && !boundMs.has(name)) boundMs.set(name, performance.now());
+    version = /"resourceVersion":"(\d+)"/.exec(line)?.[1] ?? ANY_VERSION;
+  }
+  return version;
+}
+
+/** A busy API server ends a watch that falls behind, and expects the client to resume it. */
+function watchPods(cluster: KubernetesCluster): Pods {
+  const pods: Pods = { boundMs: new Map(), error: null };
+  const watch = async (): Promise<never> => {
+    let version = ANY_VERSION;
+    for (;;) {
+      const response = await cluster.watch(`${PODS}?watch=1&resourceVersion=${version}&${BOUND}`);
+      version = await readWatch(response, version, pods);
+    }
+  };
+
+  watch().catch((error: unknown) => (pods.error ??= error as Error));
   return pods;
 }
 
@@ -159,7 +181,7 @@ export async function runKubernetes(
 
     // The scheduler is ready when it has bound a pod.
     await cluster.startScheduler();
-    const pods = await watchPods(cluster);
+    const pods = watchPods(cluster);
     await cluster.send(PODS, { metadata: { name: 'pod-first' }, spec: POD });
     await cluster.until(() => pods.boundMs.delete('pod-first'));
 

@@ -16,6 +16,12 @@ const RELAY = 'dist/bench/curves/serve-relay.js';
 const MARGIN_MS = 100;
 
 /**
+ * V8 compiles a master's code for jobs during the first few thousand of them, and needs most of a core for that. The
+ * first steps have too few jobs, so the compiler would decide a later one.
+ */
+const FIRST_JOBS = ['jobs', '--agents=100', '--rate=500', '--allow-overload'];
+
+/**
  * The end of a task may fall into the next step, so its time ends when it runs. That of a job ends when its agent has
  * it, since a pod's ends with its binding.
  */
@@ -70,6 +76,12 @@ export async function runUnderLoad(plan: RunPlan, directory: string, signal: Abo
         ? start('relay', RELAY, [directory, JSON.stringify(tls)])
         : start('master', METE, ['master', ...masterFlags, ...tlsFlags]);
     const target = [`--master=${await waitUntilReady(server, signal)}`, ...tlsFlags];
+    if (path.work === 'jobs' && contender !== 'relay') {
+      const first = start('warm-up', METE, ['load', ...FIRST_JOBS, `--duration=${2 * stepMs}ms`, ...target]);
+      await once(first.child, 'exit', { signal });
+      if (first.child.exitCode !== 0) throw new Error(`the warm-up has failed: ${lastLine(first.log)}`);
+    }
+
     const load = start('load', METE, ['load', ...path.flags, ...size, ...ramp, ...times, ...target, `--json=${file}`]);
     await Promise.race([load, server].map(({ child }) => once(child, 'exit', { signal })));
 

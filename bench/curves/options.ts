@@ -7,7 +7,7 @@ import { type Contender, CONTENDERS, type Path, PATHS, ratesFrom } from './paths
 export const HELP = `Usage: mete bench curves [options]
 
 measure latency against rate on a whole master, with both engines, beside a bare
-relay and Kubernetes. It needs a quiet machine
+relay and Kubernetes. It takes half an hour, and needs a quiet machine
 
 Options:
   --svg FILE           draw the curves

@@ -100,7 +100,8 @@ export function driveJobs(workload: Workload, options: JobOptions, context: Work
       };
     },
     prepare() {
-      Promise.resolve(script?.prepare?.(stage)).then(enter(script?.hasEnd === true ? 'unfinished' : 'running'), fail);
+      const preparation = script === null && context.tls ? submitter.openConnections() : script?.prepare?.(stage);
+      Promise.resolve(preparation).then(enter(script?.hasEnd === true ? 'unfinished' : 'running'), fail);
     },
     begin(startMs) {
       ledger.startMs = startMs;

@@ -6,7 +6,7 @@ import type { JobClient } from './job-client.js';
 import type { JobLedger, LedgerJob } from './job-ledger.js';
 
 /** Concurrent submissions, each on its own connection. */
-const MAX_CONCURRENT = 128;
+export const MAX_CONCURRENT = 128;
 
 /** Jobs in one request to `/apply`. */
 const JOBS_PER_FILE = 10_000;
@@ -30,6 +30,11 @@ export class JobSubmitter {
     private readonly byUser: boolean,
     private readonly fail: (error: unknown) => void,
   ) {}
+
+  /** Otherwise the first short delay opens all connections at once, and their TLS handshakes make it last for seconds. */
+  async openConnections(): Promise<void> {
+    await Promise.allSettled(Array.from({ length: MAX_CONCURRENT }, () => this.client.send('/version')));
+  }
 
   /** Submits one job, which was due at `dueMs`. Resolves when it is accepted, rejected or withdrawn. */
   submit(spec: JobSpec, dueMs = this.context.nowMs()): Promise<void> {
