@@ -1,5 +1,5 @@
 /**
- * `npm run figures [-- WORD]` measures the figures of docs/performance.md, and writes them there (bench/figures.ts).
+ * `npm run figures [-- WORD]` measures the figures of docs/performance.md, and writes them there (bench/figures).
  */
 import { ensureDist } from './lib/dist.mjs';
 import { ensureModules } from './lib/modules.mjs';
@@ -10,4 +10,4 @@ await ensureModules();
 await ensureDist();
 ensureAddon();
 withholdExtraCertificates();
-process.exit(await run(process.execPath, ['dist/bench/figures.js', ...process.argv.slice(2)]));
+process.exit(await run(process.execPath, ['dist/bench/figures/write.js', ...process.argv.slice(2)]));

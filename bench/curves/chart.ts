@@ -12,7 +12,7 @@ const PADDING = 10;
 const KEY = { height: 50, itemWidth: 205 };
 
 /** Room beside the first and the last rate, as a factor. */
-const RATE_MARGIN = 1.2;
+const RATE_MARGIN = 1.5;
 
 const EXPLANATION =
   'Latency by rate. Solid: p99, dashed: p50; medians of the runs. Band: lowest to highest p99. ×: a run did not keep up.';
@@ -60,7 +60,9 @@ function panelOf(runs: readonly CurveRun[], path: Path, index: number, y: Scale)
   const marks = contendersIn(runs)
     .toReversed()
     .flatMap((name) => marksOf(curveOf(runs, path, name), name));
-  const { children } = plot({ ...PANEL, label, x: rateScale(path.rates), y, axes: ['left', 'bottom'], marks });
+  const reached = path.rates.filter((rate) => runs.some((run) => run.path === path.name && run.rate === rate));
+  const x = rateScale(reached.length === 0 ? path.rates : reached);
+  const { children } = plot({ ...PANEL, label, x, y, axes: ['left', 'bottom'], marks });
 
   const left = PADDING + (index % COLUMNS) * PANEL.width;
   const top = KEY.height + Math.floor(index / COLUMNS) * PANEL.height;

@@ -35,6 +35,7 @@ export interface CurvePoint {
   readonly p99: Estimate;
   /** In every run. */
   readonly isHeld: boolean;
+  readonly isHeldOnce: boolean;
   /** In any run. */
   readonly isOverloaded: boolean;
 }
@@ -53,6 +54,7 @@ export function curveOf(runs: readonly CurveRun[], path: Path, contender: Conten
       p50: estimate(sampled.map(({ p50Ms }) => [p50Ms!])),
       p99: estimate(sampled.map(({ p99Ms }) => [p99Ms!])),
       isHeld: !isOverloaded && own.every(({ verdict }) => verdict.outcome === 'held'),
+      isHeldOnce: own.some(({ verdict }) => verdict.outcome === 'held'),
       isOverloaded,
     };
   });
@@ -67,10 +69,15 @@ function cellOf(curve: readonly CurvePoint[], { rates }: Path): string {
 
   const held = curve.findLast(({ isHeld }) => isHeld);
   if (held === undefined) return 'none';
-  return `${held.rate === rates.at(-1) ? '≥ ' : ''}${valueText(held.rate, '')}/s, ${valueText(held.p99.median, 'ms')}`;
+
+  const best = curve.findLast(({ isHeldOnce }) => isHeldOnce)!;
+  const texts = [...new Set([held, best])].map(
+    ({ rate }) => `${rate === rates.at(-1) ? '≥ ' : ''}${valueText(rate, '')}`,
+  );
+  return `${texts.join(' to ')}/s, ${valueText(held.p99.median, 'ms')}`;
 }
 
-/** In Markdown: the highest rate that every run has held, with its median p99. */
+/** In Markdown: the highest rates that the worst and the best run have held, and the median p99 at the former. */
 export function summaryTable(runs: readonly CurveRun[], paths: readonly Path[]): string {
   const contenders = contendersIn(runs);
   return markdownTable(

@@ -11,7 +11,7 @@ import { PATHS } from '../../bench/curves/paths.js';
 import { curveOf, summaryTable } from '../../bench/curves/points.js';
 import { readResult } from '../../src/sim/load/result.js';
 
-test('a point has the spread of its runs, and a rate counts only if all of them held it', () => {
+test('a point has the spread of its runs, and the table the rates of the worst and the best', () => {
   const { paths } = readCurveOptions(['--path', 'jobs', '--rate', '100', '--steps', '3']);
   const run = (rate, p99Ms, outcome = 'held') => ({
     path: 'jobs',
@@ -24,7 +24,7 @@ test('a point has the spread of its runs, and a rate counts only if all of them 
   const runs = [run(100, 10), run(100, 90), run(100, 20), run(200, 30), run(200, 900, 'master'), run(400, 50)];
 
   assert.deepEqual(curveOf(runs, paths[0], 'native')[0].p99, { median: 20, low: 10, high: 90, count: 3 });
-  assert.match(summaryTable(runs, paths), /\| 100\/s, 20 ms \|$/);
+  assert.match(summaryTable(runs, paths), /\| 100 to ≥ 400\/s, 20 ms \|$/);
   assert.equal(curvesChart(runs, paths).match(/>×</g)?.length, 2);
 });
 

@@ -78,7 +78,7 @@ test('all files of src, bench, scripts and test are used', () => {
     'bench/master/cluster/no-op.ts',
     'bench/agent/command-tasks/peers/measure.ts',
   ];
-  benchEntryPoints.push('bench/figures.ts', 'bench/scheduling/preemption/philly.ts', 'bench/against/run.ts');
+  benchEntryPoints.push('bench/figures/write.ts', 'bench/scheduling/preemption/philly.ts', 'bench/against/run.ts');
   const shippedEntryPoints = [...entryPoints, runner, 'src/library/testing/testing.ts', ...benchEntryPoints];
   const shippedReach = checkReach(shipped, shippedEntryPoints, importEdges);
   const helpers = testsReach.filter((violation) => /^(test|scripts)\//.test(violation.path));

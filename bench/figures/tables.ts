@@ -1,0 +1,160 @@
+/** The tables of the manual, made from the stored results. */
+import { valueText } from '../../src/charts/units.js';
+import type { LoadResult } from '../../src/sim/load/result.js';
+import overview from '../allocator/overview/scenario.js';
+import { CONTENDERS, type Path } from '../curves/paths.js';
+import { contendersIn, curveOf, type CurveRecord, summaryTable } from '../curves/points.js';
+import { markdownTable } from '../harness/markdown.js';
+import { mesosFigure } from '../harness/mesos.js';
+import { shortDuration } from '../harness/numbers.js';
+import type { ContenderName } from '../harness/problem.js';
+import type { BenchRecord } from '../harness/record.js';
+import { inPhase } from '../harness/report-overview.js';
+import { type Estimate, estimate, ratioText, samplesByProcess, spreadText } from '../harness/spread.js';
+import { type MeasurementName, resultsOf } from './measurements.js';
+
+const ENGINES = ['C++', 'TypeScript', 'TypeScript ÷ C++'];
+
+type Runs = BenchRecord['runs'];
+
+function runsOf(name: MeasurementName): Runs {
+  return resultsOf<BenchRecord>(name)[0]!.runs;
+}
+
+export function warmRuns(): Runs {
+  return runsOf('engines').map((run) => inPhase(run, 'warm'));
+}
+
+export function stepsIn(runs: Runs): string[] {
+  return runs[0]!.measurements.map(({ metric }) => metric);
+}
+
+export function timeOf(runs: Runs, contender: ContenderName, step: string): Estimate {
+  const { measurements } = runs.find((run) => run.contender === contender)!;
+  return estimate(samplesByProcess(measurements.find(({ metric }) => metric === step)!));
+}
+
+function timeText(time: Estimate): string {
+  return `${shortDuration(time.median)} ${spreadText(time)}`.trim();
+}
+
+function engineCells(runs: Runs, step: string): string[] {
+  const native = timeOf(runs, 'native', step);
+  const typescript = timeOf(runs, 'typescript', step);
+  return [timeText(native), timeText(typescript), ratioText(typescript, native)];
+}
+
+function machine(): string {
+  const { version, node, machine: used } = resultsOf<BenchRecord>('engines')[0]!;
+  return `Measured with mete ${version} and Node ${node}, on ${used.cpus} cores of an ${used.cpu}.`;
+}
+
+function engines(): string {
+  const runs = warmRuns();
+  const rows = stepsIn(runs).map((step) => {
+    const mesos = mesosFigure(overview, runs[0]!.size, step);
+    return [step, ...engineCells(runs, step), mesos === null ? '' : shortDuration(mesos.ms)];
+  });
+  return markdownTable(['10,000 agents, 1,000 frameworks', ...ENGINES, 'Mesos, other machine'], rows);
+}
+
+function growth(): string {
+  const runs = runsOf('growth');
+  const rows = stepsIn(runs).map((step) => [step, ...engineCells(runs, step)]);
+  const memory = runs.map(({ peakRssMb }) => `${valueText(peakRssMb, '')} MB`);
+  return markdownTable(['1,000,000 agents, 10,000 frameworks', ...ENGINES], [...rows, ['peak memory', ...memory, '']]);
+}
+
+function rounds(): string {
+  const medians = (runs: Runs, step: string): string[] =>
+    (['native', 'typescript'] as const).map((engine) => shortDuration(timeOf(runs, engine, step).median));
+  const [small, smallTwin] = medians(warmRuns(), 'round with objects');
+  const [large, largeTwin] = medians(runsOf('growth'), 'later rounds');
+
+  return [
+    `**The allocator** offers 10,000 agents to 1,000 frameworks in ${small} (TypeScript twin: ${smallTwin}),`,
+    `and a million agents to 10,000 frameworks in ${large} (${largeTwin}).`,
+  ].join('\n');
+}
+
+function highestRates(): string {
+  const { runs, paths } = resultsOf<CurveRecord>('curves')[0]!;
+  return summaryTable(runs, paths);
+}
+
+/** CPU time for a task falls as the rate rises, so contenders are compared at the highest rate that all have held. */
+function costs(): string {
+  const { runs, paths } = resultsOf<CurveRecord>('curves')[0]!;
+  const contenders = contendersIn(runs);
+
+  const rowOf = (path: Path): string[] => {
+    const curves = contenders.map((name) => curveOf(runs, path, name)).filter((curve) => curve.length > 0);
+    const isHeld = (rate: number): boolean =>
+      curves.every((curve) => curve.some((point) => point.rate === rate && point.isHeld));
+    const rate = path.rates.findLast(isHeld) ?? path.rates[0]!;
+
+    const cells = contenders.map((name) => {
+      const own = runs.filter((run) => run.path === path.name && run.contender === name && run.rate === rate);
+      const samples = own.flatMap(({ cpuMs }) => cpuMs ?? []);
+      return samples.length === 0 ? '' : timeText(estimate([samples]));
+    });
+    return [`${path.title}, ${valueText(rate, '')}/s`, ...cells];
+  };
+
+  const titles = contenders.map((name) => CONTENDERS[name].title);
+  return markdownTable(['CPU time for a task or job', ...titles], paths.map(rowOf));
+}
+
+function bursts(): string {
+  const cellsOf = (name: MeasurementName): string[] => {
+    const results = resultsOf<LoadResult>(name);
+    const figure = (key: string): Estimate => estimate([results.map(({ steady }) => steady[key]!)]);
+    const starts = figure('launchesPerSecond');
+    const latencies = [figure('taskLatencyMs.p50'), figure('taskLatencyMs.p99')];
+    return [`${valueText(starts.median, '')} ${spreadText(starts)}`, ...latencies.map(timeText)];
+  };
+
+  return markdownTable(
+    ['5,000 agents', 'starts a second', 'latency p50', 'p99'],
+    [
+      ['one array of 100,000 instances of 3 s', ...cellsOf('job-array')],
+      ['10,000 waiting jobs of 50 users', ...cellsOf('job-backlog')],
+    ],
+  );
+}
+
+function memory(): string {
+  const results = resultsOf<LoadResult>('job-array');
+  const sizeOf = (key: 'bytesPerAgent' | 'bytesPerTask'): string =>
+    valueText(estimate([results.map((result) => result.memory[key]!)]).median, 'bytes');
+
+  return `The master needs ${sizeOf('bytesPerAgent')} of memory for an agent, and ${sizeOf('bytesPerTask')} for a running instance.`;
+}
+
+function workers(): string {
+  const runs = runsOf('workers');
+  const cellsOf = (step: string, one: ContenderName, two: ContenderName): string[] => {
+    const alone = timeOf(runs, one, step);
+    const paired = timeOf(runs, two, step);
+    return [timeText(alone), timeText(paired), ratioText(alone, paired)];
+  };
+
+  const rows = stepsIn(runs).flatMap((step) => [
+    [`${step}: Piscina workers of an agent`, ...cellsOf(step, 'one-worker', 'two-workers')],
+    [`${step}: plain threads`, ...cellsOf(step, 'one-thread', 'two-threads')],
+  ]);
+  return markdownTable(['', 'one', 'two', 'gain'], rows);
+}
+
+/** By the name in a page's comment. */
+export const TABLES: Readonly<Record<string, () => string>> = {
+  machine,
+  engines,
+  growth,
+  rounds,
+  highestRates,
+  costs,
+  bursts,
+  memory,
+  workers,
+};

@@ -1,0 +1,26 @@
+/**
+ * `npm run figures [-- WORD …]`: repeats all measurements of the manual, or those whose name or command contains a WORD.
+ * It then writes the tables and charts from the stored results. `--redraw` measures nothing.
+ */
+import { writeFileSync } from 'node:fs';
+import { parseArgs } from 'node:util';
+import { measure, type MeasurementName, MEASUREMENTS } from './measurements.js';
+import { generatedFiles } from './pages.js';
+
+const EXIT_USAGE = 64;
+
+const { values, positionals: words } = parseArgs({ options: { redraw: { type: 'boolean' } }, allowPositionals: true });
+const names = Object.keys(MEASUREMENTS) as MeasurementName[];
+const matches = (name: MeasurementName, word: string): boolean =>
+  name === word || MEASUREMENTS[name].command.includes(word);
+
+const unknown = words.find((word) => !names.some((name) => matches(name, word)));
+if (unknown !== undefined) {
+  console.error(`no measurement matches "${unknown}"; use some of ${names.join(', ')}`);
+  process.exit(EXIT_USAGE);
+}
+
+const chosen = names.filter((name) => words.length === 0 || words.some((word) => matches(name, word)));
+if (values.redraw !== true) chosen.forEach(measure);
+
+for (const [path, content] of generatedFiles()) writeFileSync(path, content);
