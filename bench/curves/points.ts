@@ -71,13 +71,12 @@ function cellOf(curve: readonly CurvePoint[], { rates }: Path): string {
   if (held === undefined) return 'none';
 
   const best = curve.findLast(({ isHeldOnce }) => isHeldOnce)!;
-  const texts = [...new Set([held, best])].map(
-    ({ rate }) => `${rate === rates.at(-1) ? '≥ ' : ''}${valueText(rate, '')}`,
-  );
-  return `${texts.join(' to ')}/s, ${valueText(held.p99.median, 'ms')}`;
+  const rateText = ({ rate }: CurvePoint): string => `${rate === rates.at(-1) ? '≥ ' : ''}${valueText(rate, '')}/s`;
+  const cell = `${rateText(held)}, ${valueText(held.p99.median, 'ms')}`;
+  return best === held ? cell : `${cell} (best run: ${rateText(best)})`;
 }
 
-/** In Markdown: the highest rates that the worst and the best run have held, and the median p99 at the former. */
+/** In Markdown: the highest rate that every run has held, with its median p99, and that of the best run. */
 export function summaryTable(runs: readonly CurveRun[], paths: readonly Path[]): string {
   const contenders = contendersIn(runs);
   return markdownTable(

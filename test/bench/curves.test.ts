@@ -24,7 +24,7 @@ test('a point has the spread of its runs, and the table the rates of the worst a
   const runs = [run(100, 10), run(100, 90), run(100, 20), run(200, 30), run(200, 900, 'master'), run(400, 50)];
 
   assert.deepEqual(curveOf(runs, paths[0], 'native')[0].p99, { median: 20, low: 10, high: 90, count: 3 });
-  assert.match(summaryTable(runs, paths), /\| 100 to ≥ 400\/s, 20 ms \|$/);
+  assert.match(summaryTable(runs, paths), /\| 100\/s, 20 ms \(best run: ≥ 400\/s\) \|$/);
   assert.equal(curvesChart(runs, paths).match(/>×</g)?.length, 2);
 });
 
