@@ -1,13 +1,14 @@
 /**
  * Stored data of a version of mete: registry, agent's work directory, journal, backup, allocator snapshot, load
  * results, and the state reported by its master. `store` creates the data like a user would; `open` reads it with
- * another program.
+ * this version.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { endOf, type Ground, type Running, waitFor } from '../e2e/ground.js';
+import { meteIn } from '../clients/cli/run-mete.js';
+import { endOf, type Ground, PROGRAM, type Running, waitFor } from '../e2e/ground.js';
 import { addressOf } from '../e2e/masters.js';
 
 const SNAPSHOT_SCRIPT = fileURLToPath(new URL('allocator-snapshot.mjs', import.meta.url));
@@ -121,12 +122,15 @@ function lasting({ id, attributes, resources, reserved_resources_full: reserved 
   return { id, attributes, resources, reservations: reservations.sort() };
 }
 
-/** Reads the data in a folder with master, agent and commands of a program; the state must be unchanged. */
-export async function open(ground: Ground, program: string, folder: string): Promise<void> {
-  const mete = (...args: string[]): Promise<string> => ground.succeed(args, { program });
+/** Reads the data in a folder with master, agent and commands of this version; the state must be unchanged. */
+export async function open(ground: Ground, folder: string): Promise<void> {
+  const mete = async (...args: string[]): Promise<void> => {
+    const { code, screen } = await meteIn({ program: PROGRAM, environment: { METE_ENGINE: 'auto' } }, ...args);
+    assert.equal(code, 0, screen);
+  };
   const stored = (name: string): unknown => JSON.parse(readFileSync(join(folder, `${name}.json`), 'utf8'));
   await mete('registry', 'check', '--work-dir', join(folder, 'master'));
-  const cluster = await StoredCluster.start(ground, program, folder);
+  const cluster = await StoredCluster.start(ground, PROGRAM, folder);
   for (const name of ['weights', 'quota', 'maintenance'] as const) {
     assert.deepEqual(await ask(cluster.address, ANSWERS[name]), stored(name), name);
   }
@@ -140,5 +144,5 @@ export async function open(ground: Ground, program: string, folder: string): Pro
   await mete('registry', 'backup', '--work-dir', restored, join(folder, 'again.json'));
   assert.deepEqual((stored('again') as Backup).registry, (stored('backup') as Backup).registry);
   await mete('load', 'compare', join(folder, 'load.json'), join(folder, 'load.json'));
-  await snapshot(ground, program, folder, 'check');
+  await snapshot(ground, PROGRAM, folder, 'check');
 }

@@ -1,0 +1,61 @@
+/**
+ * Decides which test files share a process. Each process loads and compiles the tested modules anew, which takes longer
+ * than most tests do.
+ */
+import { writeFileSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path/posix';
+import { ROOT } from './process.mjs';
+import { compiledTest } from './test-files.mjs';
+import { suiteOf } from './test-suites.mjs';
+
+/** In these folders, the files of the slower suites run long, or start programs that exit with the process. */
+const SEPARATE = new Set([
+  'agent/shell',
+  'allocator',
+  'bench',
+  'clients/ui',
+  'containers',
+  'e2e',
+  'examples',
+  'faults',
+  'mesos-clients',
+  'modules',
+  'scripts',
+  'sim',
+  'vectors',
+]);
+
+/** Quick tests share a process for each folder directly below test/. These parts need their own, or would be last. */
+const OWN_GROUPS = ['agent/shell/v1', 'agent/shell', 'clients/slurm', 'clients/ui', 'library/fake-timers'];
+
+/** @param {string} file as `test/base/errors.test.ts` */
+function groupOf(file) {
+  const path = file.slice('test/'.length);
+  const folder = dirname(path);
+  if (folder === 'e2e') return path;
+  if (suiteOf(file) !== 'quick') return SEPARATE.has(folder) ? path : folder;
+
+  return OWN_GROUPS.find((part) => path.startsWith(`${part}/`)) ?? path.slice(0, path.indexOf('/'));
+}
+
+/**
+ * Returns a file for each process. For several tests, it writes one that imports them.
+ * @param {string} tree the translated tests @param {readonly string[]} files @returns {string[]}
+ */
+export function writeGroups(tree, files) {
+  /** @type {Map<string, string[]>} */
+  const groups = new Map();
+  for (const file of files) {
+    const name = groupOf(file);
+    groups.set(name, [...(groups.get(name) ?? []), join(tree, compiledTest(file))]);
+  }
+
+  return [...groups].flatMap(([name, members]) => {
+    if (members.length === 1) return members;
+
+    const path = join(tree, 'test', `${name}.test.mjs`);
+    const imports = members.map((member) => `import './${relative(dirname(path), member)}';\n`);
+    writeFileSync(join(ROOT, path), imports.join(''));
+    return path;
+  });
+}
