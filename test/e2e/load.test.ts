@@ -46,6 +46,15 @@ test('frameworks that await each response lose no task', async () => {
 /** One agent that runs ten tasks per second. */
 const TINY = ['--agents', '1*cpus:1;mem:1000', '--job-tasks', '5', '--warm-up', '0'];
 
+test('a growing rate that misses its objective in the first step fails the test', async () => {
+  const flags = ['--agents', '5', '--job-tasks', '5', '--task-length', '100ms', '--warm-up', '0', '--step', '2secs'];
+  const { code, stdout, stderr } = await ground.run(['load', ...flags, '--until', 'taskLatencyMs.p99 > 0']);
+
+  assert.match(stdout, /^sustained rate +none$/m);
+  assert.match(stderr, /^mete: no rate was held/m);
+  assert.equal(code, 1);
+});
+
 test('a rate that is not held fails the test, which still writes its results', async () => {
   const json = join(ground.directory, 'overload.json');
   const flags = ['--rate', '200', '--drain', '0secs', '--until', 'masterCpus > 100', '--step', '3secs'];

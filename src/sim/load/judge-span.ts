@@ -45,7 +45,7 @@ export function judgeSpan(
     kind,
     figures,
     isRemote,
-    hasOutage: span.to.counts.disconnects > span.from.counts.disconnects,
+    hasOutage: span.to.counts.disconnects > 0,
     processes: workers.length,
     objective: limit ?? objective,
     requestedRate: kind === 'rate' && (tasks === 0 || objective !== null) ? rate : undefined,

@@ -194,7 +194,14 @@ function unfinishedFacts(result: LoadResult): [name: string, value: string][] {
   ];
 }
 
-function verdictFacts({ verdict, steady, processes, setup, objective }: LoadResult): [name: string, value: string][] {
+/** What a bare "held" would hide. */
+function reservationText({ isCut, events = [] }: LoadResult): string {
+  if (isCut) return ' until the test was interrupted';
+  return events.length === 0 ? '' : ', except while the master was away';
+}
+
+function verdictFacts(result: LoadResult): [name: string, value: string][] {
+  const { verdict, steady, processes, setup, objective } = result;
   if (verdict === undefined) return [];
 
   const { outcome, backlog, lacks } = verdict;
@@ -206,8 +213,10 @@ function verdictFacts({ verdict, steady, processes, setup, objective }: LoadResu
     ];
   }
   if (outcome === 'inconclusive') return [['verdict', OUTCOME_TEXTS[outcome]]];
+
+  const outcomeText = OUTCOME_TEXTS[outcome] + (outcome === 'held' ? reservationText(result) : '');
   return [
-    ['verdict', verdictText(verdict)],
+    ['verdict', verdictText(verdict, outcomeText)],
     ['backlog', `from ${valueText(backlog.first, '')} to ${valueText(backlog.last, 'tasks')}`],
     ['utilization', utilizationText(steady, processes)],
   ];

@@ -163,7 +163,8 @@ async function drain(watch: Watch, options: LoadOptions, found: Findings): Promi
   if (isStopped()) return;
 
   // The final check would wait for the timeout of its requests, and that time would count as latency.
-  if (!isDrained(watch.last.counts) && silenceMs(watch.last) >= SILENT_MS) throw silentError(silenceMs(watch.last));
+  const silentMs = silenceMs(watch.last);
+  if (!isDrained(watch.last.counts) && silentMs >= SILENT_MS) throw silentError(silentMs, drainMs);
 
   found.problems.push(...(await problemsAt(watch, options, linkDrops > 0 || restartAtMs > 0)));
   if (!isStopped()) found.more = { ...found.more, ...lostWorkOf(found.before, await readAll()) };
@@ -236,11 +237,11 @@ async function waitForAll(watch: Watch, options: LoadOptions): Promise<{ agents:
   });
 }
 
-function silentError(ms: number): MeteError {
+function silentError(ms: number, drainMs: number): MeteError {
   return new MeteError('TIMED_OUT', {
-    field: 'master',
-    value: undefined,
-    reason: `it has not responded for ${Math.round(ms / 1000)} s, and --drain has expired`,
+    field: '--drain',
+    value: `${drainMs}ms`,
+    reason: `it has expired, and the master has not responded for ${Math.round(ms / 1000)} s`,
     hint: 'see the log of the master, or raise --drain',
   });
 }

@@ -54,7 +54,7 @@ export interface Evidence {
   readonly objective?: Objective | null;
   /** Tasks waited all the time and none was launched, or too many wait to go on. */
   readonly isStuck?: boolean;
-  /** Connections to the master were lost. */
+  /** Connections to the master were lost, also before the judged time: the master may have been away in it. */
   readonly hasOutage?: boolean;
   /** The master runs on another machine than the one in the figures. */
   readonly isRemote?: boolean;
@@ -120,7 +120,9 @@ export function judge(evidence: Evidence): Verdict {
   };
   if (verdict.outcome !== 'held') return verdict;
 
-  if (rate < LEAST_RATE * requestedRate) return { ...verdict, outcome: 'inconclusive', lacks: 'rate' };
+  // A cluster that is full at a lower rate may be too small for the requested one.
+  const leastShare = isFull(figures) ? FULL_RATE : LEAST_RATE;
+  if (rate < leastShare * requestedRate) return { ...verdict, outcome: 'inconclusive', lacks: 'rate' };
   if (objective && figures[objective.figure] === undefined)
     return { ...verdict, outcome: 'inconclusive', lacks: 'samples' };
   return verdict;
@@ -277,7 +279,7 @@ export function lackText(lacks: Lack, timeFlag: string, longestTaskMs: number): 
     tasks: `fewer than ${MIN_TASKS} tasks were submitted after the warm-up; raise --rate or ${timeFlag}`,
     batches: `fewer than three batches of tasks arrived after the warm-up; lower --job-tasks, or raise ${timeFlag}`,
     time: `tasks arrived for less than ${MIN_SUBMITTING_MS} ms after the warm-up; raise ${timeFlag} or --tasks`,
-    rate: `less than half of the requested rate was submitted; lower --job-tasks, or raise ${timeFlag}`,
+    rate: `too little of the requested rate was submitted; lower --job-tasks, or raise ${timeFlag}`,
     samples: 'the objective has no samples; change --until',
     ends: `tasks take ${taskTime}, so the cluster was still filling; submit for twice that time (${timeFlag}), or lower --task-length`,
   };

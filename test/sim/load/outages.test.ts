@@ -1,3 +1,4 @@
+/** A load test records when its master was away or frozen. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MASTER_CPU_READ_MS } from '../../../src/sim/load/master-metrics.js';

@@ -146,6 +146,11 @@ test('a verdict is about the achieved rate', () => {
   assert.deepEqual([full.rate, lower.rate, lower.outcome, untested.lacks], [undefined, 1000, 'held', 'rate']);
 });
 
+test('a cluster that is full below the requested rate has not held that rate', () => {
+  const { outcome, lacks } = verdictOf(() => 0, { submittedPerSecond: 1000, clusterUse: 1 }, { requestedRate: 1500 });
+  assert.deepEqual([outcome, lacks], ['inconclusive', 'rate']);
+});
+
 test('a missed latency is put down to the generator or the machine only if they explain it', () => {
   const causeOf = (figures: Row) => verdictOf(() => 0, { 'taskLatencyMs.p99': 200, ...figures }).distortion;
   assert.equal(causeOf({ generatorPauseMs: 150, masterPauseMs: 15 }), 'generator');

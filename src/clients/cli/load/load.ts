@@ -101,14 +101,19 @@ export async function findHighestRate(
     context.err(trialLine(trial));
   };
 
-  try {
-    const { last, search } = await searchRate(firstRate, limit, runAt, onTrial);
-    return report({ result: { ...last, search }, failure: ends.at(-1)!.failure }, config, context);
-  } catch (error) {
+  const endAfter = (error: unknown): TestEnd => {
     if (latest === null) throw error;
 
-    const end = interrupts.isStopped() ? { isCut: true } : { failure: errorMessage(error) };
-    return report({ result: { ...(latest as LoadResult), ...end }, failure: { error } }, config, context);
+    const cause = interrupts.isStopped() ? { isCut: true } : { failure: errorMessage(error) };
+    return { result: { ...latest, ...cause }, failure: { error } };
+  };
+
+  try {
+    const end = await searchRate(firstRate, limit, runAt, onTrial).then(
+      ({ last, search }): TestEnd => ({ result: { ...last, search }, failure: ends.at(-1)!.failure }),
+      endAfter,
+    );
+    return report(end, config, context);
   } finally {
     interrupts.close();
   }
@@ -167,6 +172,10 @@ function report({ result, failure }: TestEnd, config: TestConfiguration, { out, 
 function overloadOf(result: LoadResult): string | null {
   const { setup, verdict, search, objective } = result;
   if (search !== undefined) return heldRate(result) === null ? 'no rate was confirmed' : null;
+  if (objective !== undefined && verdict?.isReached === true && !isLimited(verdict)) {
+    return `no rate was held before ${objective.text}`;
+  }
+
   // With an objective the verdict is that of the last step that was held, if there is one.
   if (verdict === undefined || !isLimited(verdict) || !hasSteadyRate(setup)) return null;
   return `${objective === undefined ? 'the rate was not' : 'no rate was'} held: the test was ${OUTCOME_TEXTS[verdict.outcome]}`;
