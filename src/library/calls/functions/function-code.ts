@@ -10,7 +10,7 @@ import { packageFolder } from '../../../base/package-folder.js';
 import { placeStatement } from '../../../framework/modules/shell/bundle-plugins.js';
 import { type Bundled, bundleText, type ModuleBundle } from '../../../framework/modules/shell/bundle.js';
 import { changedFile, type Export, exportOf } from './function-export.js';
-import { type AnyFunction, fileOf, type Place, placeOf } from './function-place.js';
+import { type AnyFunction, fileOf, type Place, placeOf, type Script, scriptsOf } from './function-place.js';
 import { type Expression, expressionOf, usesThis } from './function-text.js';
 import type { Member } from './load-function.js';
 import { nameOfFunction } from './remote-function.js';
@@ -27,12 +27,12 @@ export type Bundles = Map<string, { readonly startMs: number; readonly bundle: P
 /** How a function gets to agents. Throws MeteError INVALID_ARGUMENT if it cannot. */
 export async function sourceOf(code: AnyFunction, place = placeOf(code)): Promise<Export | Expression> {
   const own = place === null ? null : fileOf(place.url);
-  const search = async (isWanted: (file: string) => boolean): Promise<Export | null> => {
-    const found = await exportOf(code, isWanted);
+  const search = async (scripts: readonly Script[]): Promise<Export | null> => {
+    const found = await exportOf(code, scripts);
     // A method would lose its object.
     return found !== null && found.keys.length > 1 && (await usesThis(code)) ? null : found;
   };
-  const direct = await search((file) => file === own);
+  const direct = place === null || own === null ? null : await search([{ ...place, file: own }]);
   if (direct?.mayVary === false) return direct;
   const source = await expressionOf(code, nameOfFunction(code), place?.hiding ?? []);
   if (!(source instanceof MeteError)) return source;
@@ -41,7 +41,7 @@ export async function sourceOf(code: AnyFunction, place = placeOf(code)): Promis
   const library = ['src', 'dist'].map((name) => join(packageFolder(), name, sep));
   const isOfProgram = (file: string): boolean =>
     file !== own && !file.includes(`${sep}node_modules${sep}`) && !library.some((start) => file.startsWith(start));
-  const wrapped = await search(isOfProgram);
+  const wrapped = await search(scriptsOf(isOfProgram));
   if (wrapped === null) throw source;
   return wrapped;
 }

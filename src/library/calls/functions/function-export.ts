@@ -82,9 +82,9 @@ async function mayVary({ source }: Script, [key]: readonly string[]): Promise<bo
   return values.length > 1 || values.some((value) => /^(?:(?!=>|\bfunction\b|[{]).)* (?:\?\??|\|\|) /.test(value));
 }
 
-/** Searches the loaded modules of some files. The module of the program itself is never sent. */
-export async function exportOf(code: AnyFunction, isWanted: (file: string) => boolean): Promise<Export | null> {
-  for (const script of scriptsOf(isWanted)) {
+/** Searches loaded modules. The module of the program itself is never sent. */
+export async function exportOf(code: AnyFunction, scripts: readonly Script[]): Promise<Export | null> {
+  for (const script of scripts) {
     const { file } = script;
     if (isMain(file)) continue;
     const load = createRequire(file);

@@ -13,6 +13,7 @@ export interface Place {
   readonly column: number;
   /** The text of the module. */
   readonly source: string;
+  readonly isModule: boolean;
   /** Variables around the function that hide a global variable of the same name. */
   readonly hiding: readonly string[];
 }
@@ -79,27 +80,42 @@ export function siteOf(code: AnyFunction): string | null {
   return site;
 }
 
+/** The script of the previous function is kept, because enabling the debugger walks the whole heap. */
+let latestScript = { id: '', url: '', source: '', isModule: false };
+
+function scriptWithId(session: Session, id: string): Pick<Place, 'url' | 'source' | 'isModule'> {
+  if (latestScript.id === id) return latestScript;
+
+  const script = { id, url: '', source: '', isModule: false };
+  session.on('Debugger.scriptParsed', ({ params }) => {
+    if (params.scriptId !== id) return;
+
+    script.url = params.url;
+    script.isModule = params.isModule === true;
+  });
+  session.post('Debugger.enable');
+  session.post('Debugger.getScriptSource', { scriptId: id }, (_missing, found) => {
+    script.source = found?.scriptSource ?? '';
+  });
+
+  latestScript = script;
+  return script;
+}
+
 export function placeOf(code: AnyFunction): Place | null {
   return inspect(code, (session, internal) => {
     const at = internal('[[FunctionLocation]]')?.value as Location | undefined;
     if (at === undefined) return null;
-    let url = '';
-    let source = '';
+
+    const { url, source, isModule } = scriptWithId(session, at.scriptId);
     let hiding = [] as string[];
-    session.on('Debugger.scriptParsed', ({ params }) => {
-      if (params.scriptId === at.scriptId) url = params.url;
-    });
-    session.post('Debugger.enable');
-    session.post('Debugger.getScriptSource', { scriptId: at.scriptId }, (_missing, found) => {
-      source = found?.scriptSource ?? '';
-    });
     const objectId = internal('[[Scopes]]')?.objectId ?? '';
     const question = { objectId, functionDeclaration: HIDING, returnByValue: true };
     session.post('Runtime.callFunctionOn', question, (_failed, answer) => {
       const { result } = (answer ?? {}) as Partial<Runtime.CallFunctionOnReturnType>;
       hiding = (result?.value as string[] | undefined) ?? [];
     });
-    return url === '' ? null : { url, source, hiding, ...startOf(String(code), source, at) };
+    return url === '' ? null : { url, source, isModule, hiding, ...startOf(String(code), source, at) };
   });
 }
 
