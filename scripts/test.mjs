@@ -27,6 +27,16 @@ const WITH_VALUE = [
   '--test-shard',
 ];
 
+/**
+ * Quick tests run much code a few times each, so V8's defaults spend a third of their CPU time on optimizing and
+ * collecting. Only Node 20 has the flag that delays optimizing.
+ */
+const QUICK_V8_FLAGS = [
+  '--min-semi-space-size=32',
+  '--max-semi-space-size=32',
+  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=400000'] : []),
+];
+
 /** The tests as JavaScript. */
 const TREE = `build-tests-${process.pid}`;
 
@@ -62,8 +72,13 @@ const given = (/** @type {string} */ name) => options.some((option) => option.st
 if (!given('--test-reporter')) options.unshift('--test-reporter=spec');
 // Without a timeout, a failed test with open handles would block the runner forever.
 if (!given('--test-timeout')) options.unshift('--test-timeout=600000');
-// More than the number of processors, because some tests wait.
-if (!given('--test-concurrency')) options.unshift(`--test-concurrency=${availableParallelism() + 1}`);
+
+const isQuick = files.every((path) => suiteOf(path) === 'quick');
+if (isQuick) options.unshift(...QUICK_V8_FLAGS);
+// More than the number of processors, because some tests wait. Most of the slower tests start several processes.
+const concurrency = availableParallelism() + (isQuick ? 2 : 1);
+if (!given('--test-concurrency')) options.unshift(`--test-concurrency=${concurrency}`);
+
 try {
   await translateTests(TREE);
   const groups = writeGroups(TREE, files);

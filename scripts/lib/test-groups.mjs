@@ -25,8 +25,22 @@ const SEPARATE = new Set([
   'vectors',
 ]);
 
-/** Quick tests share a process for each folder directly below test/. These parts need their own, or would be last. */
-const OWN_GROUPS = ['agent/shell/v1', 'agent/shell', 'clients/slurm', 'clients/ui', 'library/fake-timers'];
+/**
+ * Quick tests share a process for each folder directly below test/. These need their own: they signal their process,
+ * replace its timers, have a hook for each test, or keep servers running from its start to its end.
+ */
+const OWN_GROUPS = [
+  'agent/shell/agent.',
+  'agent/shell/v1/',
+  'agent/shell/',
+  'clients/slurm/',
+  'clients/ui/',
+  'library/fake-timers/',
+  'platform/storage/',
+];
+
+/** The longest groups start first. Otherwise one of them would run alone at the end. */
+const FIRST_GROUPS = ['library', 'platform', 'clients', 'allocator', 'master', 'jobs', 'containers', 'sim'];
 
 /** @param {string} file as `test/base/errors.test.ts` */
 function groupOf(file) {
@@ -35,7 +49,8 @@ function groupOf(file) {
   if (folder === 'e2e') return path;
   if (suiteOf(file) !== 'quick') return SEPARATE.has(folder) ? path : folder;
 
-  return OWN_GROUPS.find((part) => path.startsWith(`${part}/`)) ?? path.slice(0, path.indexOf('/'));
+  const own = OWN_GROUPS.find((start) => path.startsWith(start));
+  return own?.slice(0, -1) ?? path.slice(0, path.indexOf('/'));
 }
 
 /**
@@ -53,7 +68,9 @@ export function writeGroups(tree, files) {
   return [...groups].flatMap(([name, members]) => {
     if (members.length === 1) return members;
 
-    const path = join(tree, 'test', `${name}.test.mjs`);
+    // Node's runner starts the files in the order of their paths.
+    const prefix = FIRST_GROUPS.includes(name) ? `${FIRST_GROUPS.indexOf(name)}-` : '';
+    const path = join(tree, 'test', `${prefix}${name}.test.mjs`);
     const imports = members.map((member) => `import './${relative(dirname(path), member)}';\n`);
     writeFileSync(join(ROOT, path), imports.join(''));
     return path;

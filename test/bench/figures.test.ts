@@ -1,3 +1,4 @@
+/** The tables and charts of the manual are generated from the stored results. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';

@@ -1,3 +1,4 @@
+/** Responses to pipelined requests leave in one write. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';

@@ -15,11 +15,13 @@ const AGENT = agentJson('M-S0', {
   offered_resources: { cpus: 2 },
 });
 
+const NOW_MS = 1_800_000_000_000;
+
 const LISTS = {
   slaves: [AGENT],
   recovered_slaves: [{ id: 'M-S1', hostname: 'b', port: 5051, attributes: {} }],
   unreachable_agents: [
-    { id: 'M-S2', hostname: 'c', port: 5051, unreachable_time: Date.now() / 1000 - 200 },
+    { id: 'M-S2', hostname: 'c', port: 5051, unreachable_time: NOW_MS / 1000 - 200 },
     { id: 'M-S3', unreachable_time: 1 },
   ],
 };
@@ -37,7 +39,9 @@ test('unreachable and awaited agents are listed after the others', () => {
   assert.deepEqual(agentRows({ slaves: [] }).rows, [], 'Apache Mesos has no such lists');
 });
 
-test('a terminal shows the use of each resource', () => {
+test('a terminal shows the use of each resource', (t) => {
+  t.mock.method(Date, 'now', () => NOW_MS);
+
   const { columns, rows } = agentTable(LISTS, 80);
   assert.deepEqual(columns, ['ID', 'HOST', 'STATE', 'VERSION', 'CPUS', 'MEM', 'DISK']);
   assert.deepEqual(rows[0]!.slice(2), ['draining', 'older', '1.5/64', '128/262144', '0/4000000']);
