@@ -14,13 +14,14 @@ import { addEnd } from '../scheduler/cluster/ends.js';
 import { afterMaintenance } from '../scheduler/cluster/filters.js';
 import { plannedAmounts } from '../scheduler/cluster/pools.js';
 import { noteServed } from '../scheduler/requests/changes.js';
-import { addTimes, isQueued, type QueuedRecord, tasksByAgent } from '../scheduler/requests/records.js';
+import { addTimes, isQueued, type QueuedRecord, tasksByAgent, tierOf } from '../scheduler/requests/records.js';
 import type { Quota } from '../roles/role-tree.js';
 import { entryOf } from '../scheduler/views/view.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
 import { viewWaitingClient } from '../explain/waiting-client.js';
 import { consumedByRoles, heldByRoles } from './loads.js';
+import { placesBefore, withoutPlaces } from './service-places.js';
 import { inOrder, type Portion } from './shortage-order.js';
 import {
   allShortages,
@@ -103,6 +104,11 @@ export class PreemptionCalls {
     return tasks;
   }
 
+  /** See `Lane.awaitsVictims`. */
+  setAwaitsVictims({ lane }: Shortage, awaitsVictims: boolean): void {
+    if (lane !== null) lane.awaitsVictims = awaitsVictims;
+  }
+
   searchKeyOf(shortage: Shortage): string {
     return searchKeyOf(this.state, shortage);
   }
@@ -173,6 +179,7 @@ export class PreemptionCalls {
     }
     const allowedOn = isQueued(request) ? allowedByAgent(request) : (): number => Infinity;
     const sizes = sizesOf(state, request);
+    const places = placesBefore(state, name.role, tierOf(request));
     return {
       sizes,
       allowedOn: (agentId) => Math.min(sizes.mostPerAgent, allowedOn(agentId)),
@@ -189,12 +196,17 @@ export class PreemptionCalls {
         return request.near === undefined ? '' : attributeValue(agent, request.near);
       },
       gathered: (agentId) => client.gang?.pieces.get(agentId)?.resources ?? Resources.EMPTY,
-      available: (agentId) => this.available(agentId),
+      available: (agentId) => withoutPlaces(this.available(agentId), places.get(agentId)),
     };
   }
 
   available(agentId: string): Resources {
     return this.state.agents.get(agentId)!.available.nonShared();
+  }
+
+  /** What is available, without the places that restarting services keep from a shortage. */
+  availableTo({ role, queue }: Shortage, agentId: string): Resources {
+    return withoutPlaces(this.available(agentId), placesBefore(this.state, role, queue.tier).get(agentId));
   }
 
   /** What the client would be offered; this allocator stays unchanged. */

@@ -129,6 +129,8 @@ export interface Lane extends Shape {
   hasRoom: boolean | null;
   /** It may fit on any agent. Other lanes can fit only on agents that have changed. */
   isFresh: boolean;
+  /** Preemption has found victims that are still too young. Its claim lends nothing: each borrower would be another. */
+  awaitsVictims: boolean;
   /** Where its search of this round continues. `extend` adds a row, if there are more. */
   search: { readonly round: number; readonly rows: readonly Row[]; at: number; extend(): boolean } | null;
 }

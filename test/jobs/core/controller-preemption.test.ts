@@ -8,9 +8,9 @@ import { why } from './queue-views.js';
 /** The wait, the notice, and two checks. */
 const ROUND_MS = 9000;
 
-function preempting(agents) {
+function preempting(agents, settings = {}) {
   const on = new ControlledCluster(agents, [], {
-    preemption: { ...PREEMPTION_DEFAULTS, waitMs: 2000, noticeMs: 5000 },
+    preemption: { ...PREEMPTION_DEFAULTS, waitMs: 2000, noticeMs: 5000, ...settings },
   });
   on.advance(3000);
   return on;
@@ -105,4 +105,25 @@ test('the job that gets the room does not inherit the preemption of its victim',
   on.advance(ROUND_MS);
   const [{ name, labels }] = on.infos();
   assert.deepEqual([name, labels.filter(({ key }) => key === 'mete.preempted-for')], ['urgent.0', []]);
+});
+
+test('an urgent job does not lend its claim to one task after another that is too young to preempt', () => {
+  const on = preempting(1, { minRuntimeMs: 10_000 });
+  submit(on, 'long', 4);
+  submit(on, 'short', 4, { count: 100, duration: '1mins', labels: ends('finish', 7000) });
+  submit(on, 'urgent', 8, { priority: 10 });
+
+  on.advance(60_000);
+  assert.equal(on.job('urgent').running, 1);
+});
+
+test('a service that restarts during a notice keeps its place', () => {
+  const on = preempting(1);
+  submit(on, 'web', 4, { role: 'prod', restart: 'always', labels: ends('fail', 4700) });
+  submit(on, 'long', 4);
+  submit(on, 'urgent', 4, { priority: 10 });
+
+  on.advance(ROUND_MS);
+  assert.deepEqual([preempted(on), on.job('urgent').running], [1, 1]);
+  assert.equal(on.started().filter((name) => name === 'web').length, 2);
 });

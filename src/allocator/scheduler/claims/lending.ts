@@ -47,7 +47,8 @@ export function updateLending(board: Board, claims: Iterable<Claim>): void {
   };
 
   for (const claim of claims) {
-    const isLending = claim.fromMs === Infinity && !claim.owner.shape.isService && waitsForUnknownEnd(claim);
+    const mayLend = !claim.owner.shape.isService && claim.owner.lane?.awaitsVictims !== true;
+    const isLending = mayLend && claim.fromMs === Infinity && waitsForUnknownEnd(claim);
     if (isLending && !claim.isLending) for (const { row } of claim.parts) board.opened.add(row);
     claim.isLending = isLending;
   }

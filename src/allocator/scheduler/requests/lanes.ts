@@ -97,6 +97,7 @@ function newLane(key: string, line: Line, shape: Shape): Lane {
     running: null,
     hasRoom: null,
     isFresh: true,
+    awaitsVictims: false,
     search: null,
   };
 }

@@ -29,21 +29,22 @@ export function isComplete({ resources, held }: Room): boolean {
   return held.contains(resources);
 }
 
-/** What is free on the agent of a room and may be held. */
-function takeable({ allocator }: MasterState, { agent, held, offered, awaited, allowed }: Room): Resources {
-  const available = allocator.preemption.available(agent.id);
-  if (allowed === null) return available;
+/** What a room lacks, is free on its agent, and may be held. A service that was its victim keeps no place there. */
+function takeable({ allocator }: MasterState, shortage: Shortage, room: Room): Resources {
+  const { agent, resources, held, offered, awaited, allowed } = room;
+  const wanted = common(resources.minus(held), allocator.preemption.available(agent.id));
+  if (wanted.isEmpty) return wanted;
 
   const freed = sumOf(awaited.filter((task) => !isLive(task)));
-  return common(available, allowed.plus(freed).minus(held).minus(offered));
+  const unclaimed = common(wanted, allocator.preemption.availableTo(shortage, agent.id).plus(freed));
+  return allowed === null ? unclaimed : common(unclaimed, allowed.plus(freed).minus(held).minus(offered));
 }
 
 /** Holds what has become free, and returns the rooms that have got more. Call it before every allocation. */
-export function holdRooms(state: MasterState, { cause, rooms }: Preemption): Set<Room> {
+export function holdRooms(state: MasterState, { cause, shortage, rooms }: Preemption): Set<Room> {
   const grown = new Set<Room>();
   for (const room of rooms) {
-    const free = takeable(state, room);
-    const more = free.isEmpty ? free : common(room.resources.minus(room.held), free);
+    const more = takeable(state, shortage, room);
     if (more.isEmpty) continue;
 
     state.allocator.preemption.hold(cause, room.agent.id, more);

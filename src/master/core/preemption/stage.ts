@@ -97,12 +97,14 @@ function dueShortages(search: Search, shortages: readonly Shortage[]): Map<Short
   const all = new Map<string, Attempts>();
   const due = new Map<Shortage, Attempts>();
   for (const shortage of shortages) {
+    state.allocator.preemption.setAwaitsVictims(shortage, false);
     const isBarred = barredUntilMs(own, frameworkOf(state, shortage)) > state.nowMs;
     if (isBarred || entitlementsOf(search, shortage, 1).length === 0) continue;
 
     const key = state.allocator.preemption.searchKeyOf(shortage);
     const attempts = all.get(key) ?? own.attempts.get(key) ?? { cursor: 0, failures: 0, obstacle: null, retryMs: 0 };
     all.set(key, attempts);
+    state.allocator.preemption.setAwaitsVictims(shortage, attempts.obstacle === 'too young');
     if (hasNotices || attempts.retryMs <= state.nowMs) due.set(shortage, attempts);
   }
 
