@@ -14,6 +14,7 @@ const HALF_OF_CPUS = 8;
 class SharedCluster extends ControlledCluster {
   private readonly responders: (() => void)[] = [];
   private serial = 0;
+  answeredOffers = 0;
 
   /** It fills its offers with tasks of `cpus`, which end after 4 to 8 s unless they stay. By default none fits. */
   framework(name: string, { cpus = Infinity, gpus = 0, stays = false, refuseSeconds = 5, request = null } = {}): void {
@@ -33,6 +34,7 @@ class SharedCluster extends ControlledCluster {
           const labels = behaviorLabels({ forMs, end: 'finish', kill: 'obey' });
           return task(`${name}.${this.serial++}`, offer, `cpus:${cpus};mem:32;gpus:${gpus}`, { labels });
         });
+        this.answeredOffers++;
         send(accept([offer], tasks, refuseSeconds));
       }
     });
@@ -143,3 +145,37 @@ for (const hoarders of [1, 3]) {
     assert.equal(on.cpusOf('work'), 2 * HALF_OF_CPUS);
   });
 }
+
+function limitedCluster(cpus: number): SharedCluster {
+  const on = new SharedCluster(1, [], REAL_SETTINGS);
+  on.cluster.operate({
+    type: 'UPDATE_QUOTA',
+    force: true,
+    configs: [{ role: 'lab', limits: { cpus, mem: 16 * cpus } }],
+  });
+  return on;
+}
+
+test('a job that waits for its quota takes no offer from a framework', () => {
+  const on = limitedCluster(2);
+  jobs(2, { role: 'lab' })(on);
+  on.cluster.addFramework({ name: 'mute', info: { user: 'root', name: 'mute' }, policy: 'manual', seed: 1 });
+  on.advance(3000);
+  const held = [...on.cluster.master.state.offers.keys()];
+  assert.deepEqual([held.length, on.cpusOf('work')], [1, 2]);
+
+  on.advance(30_000);
+  assert.deepEqual([...on.cluster.master.state.offers.keys()], held);
+});
+
+test('frameworks at their quota limit do not lengthen the filter of another', () => {
+  const on = limitedCluster(0);
+  for (let n = 0; n < 30; n++) {
+    const name = `limited${n}`;
+    on.cluster.addFramework({ name, info: { user: 'root', name, role: 'lab' }, policy: 'manual', seed: 1 });
+  }
+  on.framework('idle');
+
+  on.play(60_000);
+  assert.ok(on.answeredOffers >= 10, `it has had ${on.answeredOffers} offers`);
+});

@@ -3,12 +3,16 @@
  * part of the library's interface.
  */
 import type { Resources } from '../../resources/resources.js';
+import { topLevelRole } from '../../resources/role-name.js';
 import { amountsFor } from '../../resources/task-resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { agentOf, frameworkOf } from '../checks/checks.js';
 import { countTasks } from '../demand/demand.js';
 import type { Client, RequestRecord, ReturnedOffer, Used } from '../model.js';
 import { nextExpiryMs, skipBatches } from '../run.js';
+import { hasReservations } from '../scheduler/claims/choice.js';
+import { isShortOf } from '../scheduler/cluster/quotas.js';
+import type { Board, Lane } from '../scheduler/model.js';
 import { addOpenOffers } from '../scheduler/pass/open-offers.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAgent, triggerAll } from '../triggers.js';
@@ -107,8 +111,13 @@ export class SteeringCalls {
   /** The open offers of those agents that one of the takers would want if these offers were recovered. */
   inTheWay<O extends ReturnedOffer>(byAgent: ReadonlyMap<string, readonly O[]>, takers: readonly Taker[]): O[] {
     const state = this.currentState();
+
+    // Offers to a job's own role may be what uses up its limit.
+    const holding = new Set([...byAgent.values()].flat().map(({ role }) => topLevelRole(role)));
+    const mayStart = (lane: Lane): boolean => holding.has(lane.quotaRole) || !isAtLimit(state.scheduler.board!, lane);
+
     const wishes: Wish[] = [];
-    for (const taker of takers) addWishes(state, taker, wishes);
+    for (const taker of takers) addWishes(state, taker, wishes, mayStart);
     if (wishes.length === 0) return [];
 
     return [...byAgent].flatMap(([agentId, offers]) => {
@@ -152,27 +161,38 @@ class Wish {
   }
 }
 
-function addWishes(state: AllocatorState, { frameworkId, isBusy }: Taker, wishes: Wish[]): void {
+function isAtLimit(board: Board, lane: Lane): boolean {
+  const quota = board.quotas.get(lane.quotaRole);
+  if (quota === undefined || lane.kinds === null) return false;
+
+  const room = lane.kinds.map((kind) => quota.limits[kind]! - quota.used[kind]!);
+  return isShortOf(board, room, lane) && !hasReservations(board, lane);
+}
+
+type LaneFilter = (lane: Lane) => boolean;
+
+function addWishes(state: AllocatorState, { frameworkId, isBusy }: Taker, wishes: Wish[], mayStart?: LaneFilter): void {
   const { roles, suppressed, clients } = frameworkOf(state, frameworkId);
   for (const role of roles) {
     const client = clients.get(role)!;
     // A client that has used up its window gets a run for all agents when the window grows.
     if (suppressed.has(role) || client.room === 0) continue;
 
-    const requests = waitingRequests(state, client);
+    const requests = waitingRequests(state, client, mayStart);
     if (requests === null ? isBusy : requests.length > 0) wishes.push(new Wish(client, requests));
   }
 }
 
 /** Null if the client states no demand. A queue may have a hundred thousand requests, so equal ones count once. */
-function waitingRequests({ scheduler }: AllocatorState, client: Client): RequestRecord[] | null {
+function waitingRequests({ scheduler }: AllocatorState, client: Client, mayStart?: LaneFilter): RequestRecord[] | null {
   if (!scheduler.queues.byClient.has(client)) return client.demand?.filter(({ wanted }) => wanted > 0) ?? null;
 
   const requests: RequestRecord[] = [];
   for (const queue of scheduler.board?.queuesOf.get(client.role) ?? []) {
     if (queue.client !== client) continue;
 
-    for (const { sample, hasRoom } of queue.lanes) if (hasRoom !== false) requests.push(sample);
+    for (const lane of queue.lanes)
+      if (lane.hasRoom !== false && mayStart?.(lane) !== false) requests.push(lane.sample);
   }
   return requests;
 }

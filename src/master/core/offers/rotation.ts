@@ -32,6 +32,7 @@ function rotationOf(state: MasterState): Rotation {
 
   const starved: FrameworkId[] = [];
   let turns = 0;
+  let usedTurns = 0;
   for (const framework of frameworks.values()) {
     const { id, active, usesQueue, roles, suppressedRoles, demandRoles, lastOfferMs, reregisteredMs } = framework;
     const isOffered = [...roles].some((role) => !suppressedRoles.has(role) && !demandRoles.has(role));
@@ -41,10 +42,14 @@ function rotationOf(state: MasterState): Rotation {
     if (framework.offerUse.refusesUntilMs - nowMs > MAX_ROUND_INTERVALS * intervalMs) continue;
 
     turns++;
+    if (lastOfferMs !== null && nowMs - lastOfferMs <= MAX_ROUND_INTERVALS * intervalMs) usedTurns++;
+
     const waitedMs = nowMs - (lastOfferMs ?? reregisteredMs);
     if (waitedMs >= STARVED_INTERVALS * intervalMs) starved.push(id);
   }
 
-  state.rotation = { madeMs: nowMs, starved, lengthMs: Math.min(turns, MAX_ROUND_INTERVALS) * intervalMs };
+  // A framework at its quota limit never uses its turn, so the rotation grows only as frameworks get offers.
+  const intervals = Math.min(turns, 2 * usedTurns, MAX_ROUND_INTERVALS);
+  state.rotation = { madeMs: nowMs, starved, lengthMs: intervals * intervalMs };
   return state.rotation;
 }
