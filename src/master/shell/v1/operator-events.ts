@@ -114,6 +114,10 @@ export function createSubscribers(options: SubscriberOptions): Subscribers {
     subscriber.stream.close();
     remove(subscriber);
   };
+  const overflow = (subscriber: Subscriber): void => {
+    log('warn', 'event stream closed: too many events wait behind its initial state', { limit: MAX_PENDING_EVENTS });
+    end(subscriber);
+  };
   const toSend = (event: OperatorEvent): OperatorEvent =>
     state.settings.strictMesosApi ? strictOperatorEvent(event) : event;
   driver.onPublish((event) => {
@@ -122,7 +126,7 @@ export function createSubscribers(options: SubscriberOptions): Subscribers {
       const { form, stream, pending, visibility } = subscriber;
       if (visibility !== null) publishVisible(subscriber, visibility, event);
       else if (pending === null) stream.write((records[form] ??= CODECS[form].event(toSend(event))));
-      else if (pending.push(toSend(event)) > MAX_PENDING_EVENTS) end(subscriber);
+      else if (pending.push(toSend(event)) > MAX_PENDING_EVENTS) overflow(subscriber);
     }
   });
 
@@ -136,7 +140,7 @@ export function createSubscribers(options: SubscriberOptions): Subscribers {
     const visible = views.visibleEvent(state, visibility, event);
     if (visible === null) return;
     if (pending === null) stream.write(CODECS[form].event(toSend(visible)));
-    else if (pending.push(toSend(visible)) > MAX_PENDING_EVENTS) end(subscriber);
+    else if (pending.push(toSend(visible)) > MAX_PENDING_EVENTS) overflow(subscriber);
   };
 
   const failed = (subscriber: Subscriber, error: unknown): void => {
@@ -156,7 +160,10 @@ export function createSubscribers(options: SubscriberOptions): Subscribers {
         headers: { 'content-type': form },
         maxBufferedBytes,
         idleTimeoutMs: IDLE_TIMEOUT_MS,
-        onEnd: () => remove(subscriber),
+        onEnd(isSlow) {
+          if (isSlow) log('warn', 'event stream closed: its client reads too slowly', { maxBufferedBytes });
+          remove(subscriber);
+        },
       });
       const subscriber: Subscriber = { stream, form, visibility, pending: [], timer: null };
       subscribers.add(subscriber);

@@ -81,6 +81,15 @@ test('a stream whose initial state fails is closed, with a log line', async (t) 
   assert.match(log.join(), /^event stream closed: failed to build the initial state .*no frameworks today/);
 });
 
+test('a stream with too many queued events is closed, with a log line', async (t) => {
+  const { port, log } = await place(t, (here) => {
+    for (let i = 0; i <= 100_000; i++) here.publish(removed(i));
+  });
+  const watching = await Watching.start(t, port);
+  assert.equal((await watching.next()).type, 'END');
+  assert.match(log.join(), /^event stream closed: too many events/);
+});
+
 test('beyond the limit of initial states, subscriptions get 503 with Retry-After', async (t) => {
   const budget = new ResponseBudget(100);
   const { port } = await place(t, () => undefined, { budget });
