@@ -9,6 +9,8 @@ export interface ArchivedFacts extends JobFacts {
   readonly frameworkId?: string | null;
   /** A user has deleted it, so only the history lists it. */
   readonly isDeleted?: boolean;
+  /** A later job has taken its name. If a restore loses that job, the name must not lead to this one. */
+  readonly isReplaced?: boolean;
 }
 
 /** A job as a query returns it; `json` is its record. */

@@ -189,6 +189,8 @@ export function factsOf({ state, job }: FoundJob): JobFacts {
 /** What the archive keeps of a job. */
 export function endedJobOf(state: ControllerState, job: RemovedJob): EndedJob {
   const found = { state, job };
-  const more = { jobName: job.stored.spec.name, frameworkId: state.driver.frameworkId, isDeleted: job.isDeleted };
+  const jobName = job.stored.spec.name;
+  const isReplaced = state.jobs.has(jobName);
+  const more = { jobName, isReplaced, frameworkId: state.driver.frameworkId, isDeleted: job.isDeleted };
   return [Object.assign(factsOf(found), more), recordOf(found, summarizeJob(state, job))];
 }

@@ -18,7 +18,10 @@ export async function findPastJobs(jobs: JobControllers, query: KeyQuery): Promi
   if (archive === undefined || query.keys.length === 0) return past;
 
   jobs.archiveRemoved();
-  const found = [...(await archive.findLatest(query))].filter(([, { facts }]) => facts.isDeleted !== true);
+  const found = [...(await archive.findLatest(query))].filter(([key, { facts }]) => {
+    const isFormerName = facts.isReplaced === true && key === facts.jobName;
+    return facts.isDeleted !== true && !isFormerName;
+  });
 
   // A job that was found by its name is the latest with that name.
   const keys = found.flatMap(([key, { facts }]) => (key === facts.jobName ? [] : (facts.jobName ?? [])));
@@ -27,7 +30,8 @@ export async function findPastJobs(jobs: JobControllers, query: KeyQuery): Promi
   for (const [key, job] of found) {
     const record = recordIn(job);
     const latest = namesakes.get(record.name) ?? job;
-    const isReplaced = jobs.find(record.name) !== undefined || keyOf(latest.facts) !== keyOf(job.facts);
+    const isReplaced =
+      job.facts.isReplaced === true || jobs.find(record.name) !== undefined || keyOf(latest.facts) !== keyOf(job.facts);
     past.set(key, { name: isReplaced ? String(record.number) : record.name, facts: job.facts, record });
   }
   return past;

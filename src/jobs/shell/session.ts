@@ -89,7 +89,9 @@ export class JobSession {
   }
 
   /** The same among the client's own jobs, by these names or numbers. */
-  findOwnPast(keys: readonly string[]): Promise<Map<string, PastJob>> {
+  findOwnPast(wanted: readonly string[]): Promise<Map<string, PastJob>> {
+    const missing = new Set(wanted.length === 0 ? [] : this.missingNames());
+    const keys = wanted.filter((key) => !missing.has(key));
     return findPastJobs(this.jobs, { by: 'id', keys, accepts: ({ principal }) => principal === this.client.principal });
   }
 

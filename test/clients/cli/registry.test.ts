@@ -130,6 +130,24 @@ test('a restore repeats no drain and no maintenance, which would kill newer task
   });
 });
 
+test('a restore gives no job number out again', async () => {
+  await inDirectory(async (directory) => {
+    const file = join(directory, 'backup.json');
+    const { registrar } = await registrarOn(await openLmdbBackend(lmdbPlaces(directory)));
+    await registrar.close();
+
+    for (const lastNumber of [10, 4]) {
+      registrar.registry.jobs.lastNumber = lastNumber;
+      writeBackup(file, backupOf(registrar.registry, null, 1));
+      await mete('registry', 'restore', file, '--force', '--work-dir', directory);
+    }
+
+    const { registrar: restored } = await registrarOn(await openLmdbBackend(lmdbPlaces(directory)));
+    await restored.close();
+    assert.equal(restored.registry.jobs.lastNumber, 10);
+  });
+});
+
 test('rejects invalid backups and missing registries with a hint', async () => {
   await inDirectory(async (directory) => {
     const file = join(directory, 'file');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
-import { jobChanges } from '../../../src/clients/cli/registry/restored-jobs.js';
+import { jobChanges, jobsIn } from '../../../src/clients/cli/registry/restored-jobs.js';
 import { instanceTasks } from '../../../src/clients/columns/jobs.js';
 import { withTaskOrigins } from '../../../src/jobs/shell/task-origins.js';
 import type { TaskJson } from '../../../src/protocol/master-responses.js';
@@ -174,6 +174,31 @@ for (const type of ['RESTART', 'REQUEUE'] as const) {
   });
 }
 
+test('an array that was restarted after the backup runs each index once more', () => {
+  const on = running({ ...SWEEP, parallelism: 1 });
+  on.advance(400_000);
+  const restore = backUp(on);
+  on.call({ type: 'RESTART', name: 'sweep' });
+  on.advance(110_000);
+
+  assertUndisturbed(on, restore);
+  assert.equal(on.job('sweep').succeeded, 1);
+  on.advance(300_000);
+  assert.deepEqual([on.job('sweep').state, on.launched.length], ['SUCCEEDED', 8]);
+});
+
+test('a job says that it has adopted an instance of a later description', () => {
+  const on = running({ name: 'train', command: 'one' });
+  const restore = backUp(on);
+  on.call({ type: 'STOP', name: 'train' });
+  on.advance(10_000);
+  on.create({ name: 'train', command: 'two', restart: 'never' });
+  on.advance(10_000);
+
+  assertUndisturbed(on, restore);
+  assert.match(on.job('train').message, /run a later description/);
+});
+
 test('a run of a schedule that began after the backup is not started again', () => {
   const on = running({ name: 'report', command: 'x', schedule: '@yearly' });
   const restore = backUp(on);
@@ -254,11 +279,11 @@ test('a restore names the jobs that it loses or changes, and a service names it 
   const entries = new RegistryForm(stored())
     .writesOfAll()
     .flatMap(([key, value]) => (value === null ? [] : [[key, value] as const]));
-  assert.deepEqual(jobChanges({ version: 1, entries }, jobs), [
+  assert.deepEqual(jobChanges(jobsIn({ version: 1, entries }), jobs), [
     'job cron is lost: the backup lacks it',
     'job web loses its changes since the backup',
   ]);
-  assert.match(jobChanges({ version: 1, entries: [['head', Buffer.from('?')]] }, jobs).join(), /unreadable/);
+  assert.match(jobChanges(jobsIn({ version: 1, entries: [['head', Buffer.from('?')]] }), jobs).join(), /unreadable/);
 
   restore();
   on.advance(SETTLE_MS);

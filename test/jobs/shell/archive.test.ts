@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { JobArchive } from '../../../src/jobs/shell/archive.js';
+import { findPastJobs } from '../../../src/jobs/shell/past-jobs.js';
 
 function archiveIn(directory) {
   return new JobArchive({ directory, maxBytes: 2 ** 20, taskAgeMs: 1e9, maxAgeMs: 1e9 }, Date.now, () => undefined);
@@ -60,4 +61,12 @@ test('of the jobs that 0.2.0 has archived, the stopped ones count as deleted', a
     found.map(({ isDeleted }) => isDeleted),
     [false, true],
   );
+});
+
+test('a replaced job is found only by its number, also if a restore has lost its successor', async (t) => {
+  const { archive } = await written(t, [ended(1, 'build', 'SUCCEEDED', { jobName: 'build', isReplaced: true })]);
+  const jobs = { archive, archiveRemoved: () => undefined, find: () => undefined };
+
+  const found = await findPastJobs(jobs, { by: 'id', keys: ['build', '1'], accepts: () => true });
+  assert.deepEqual([[...found.keys()], found.get('1').name], [['1'], '1']);
 });

@@ -24,7 +24,7 @@ import { referencesOf } from '../../../jobs/shell/store/references.js';
 import type { ObjectBackend } from '../../../platform/storage/objects/object-backend.js';
 import { defaultStoreIn, openObjects } from '../../../platform/storage/objects/open-objects.js';
 import { backupOf, dropEvictions, readBackup, refuseExisting, writeBackup } from './backup.js';
-import { jobChanges } from './restored-jobs.js';
+import { jobChanges, jobsIn } from './restored-jobs.js';
 import { requireIntact, storeOfBackup, visitFiles } from './stored-files.js';
 import { type ShowFlags, withTlsFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
@@ -243,7 +243,10 @@ async function restore(file: string, flags: Flags, { out, err, environment }: Co
   const backend = await location.open();
   try {
     const image = before ? await location.inTime(backend, backend.load()) : null;
-    const changes = image === null ? [] : jobChanges(image, registry.jobs.jobs);
+    const replaced = image === null ? null : jobsIn(image);
+    const changes = image === null ? [] : jobChanges(replaced, registry.jobs.jobs);
+    // The history and the users' tools still know the numbers of the lost jobs.
+    registry.jobs.lastNumber = Math.max(registry.jobs.lastNumber, replaced?.lastNumber ?? 0);
     registry.jobs.restore = { atMs: Date.now() };
     const form = new RegistryForm(registry);
     const writes = form.writesOfAll();

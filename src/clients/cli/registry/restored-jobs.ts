@@ -7,9 +7,9 @@ import { readRegistry } from '../../../protocol/stored/registry-form.js';
 type Jobs = Registry['jobs']['jobs'];
 
 /** Null if the registry is corrupted or too new, which must not keep it from being replaced. */
-function jobsIn({ entries }: RegistryImage): Jobs | null {
+export function jobsIn({ entries }: RegistryImage): Registry['jobs'] | null {
   try {
-    return readRegistry(entries, 'registry').registry.jobs.jobs;
+    return readRegistry(entries, 'registry').registry.jobs;
   } catch (error) {
     if (error instanceof MeteError) return null;
     throw error;
@@ -17,10 +17,10 @@ function jobsIn({ entries }: RegistryImage): Jobs | null {
 }
 
 /** A line for each job that differs. Nothing else can name a lost job that has no task or volume, such as a schedule. */
-export function jobChanges(replaced: RegistryImage, restored: Jobs): string[] {
-  const former = jobsIn(replaced);
-  if (former === null) return ['the replaced registry was unreadable, so lost jobs are not listed'];
+export function jobChanges(replaced: Registry['jobs'] | null, restored: Jobs): string[] {
+  if (replaced === null) return ['the replaced registry was unreadable, so lost jobs are not listed'];
 
+  const former = replaced.jobs;
   return [...new Set([...former.keys(), ...restored.keys()])].sort().flatMap((name) => {
     const before = former.get(name)?.job;
     const after = restored.get(name)?.job;

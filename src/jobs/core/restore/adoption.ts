@@ -15,6 +15,7 @@ import type { ControllerEffects } from '../events.js';
 import { isNumberName } from '../numbers.js';
 import { isService } from '../policies.js';
 import { hasTrailers } from '../ranges.js';
+import { announceRun, resetInstances } from '../runs.js';
 import { startRun } from '../schedule.js';
 import {
   amend,
@@ -37,6 +38,7 @@ import { adoptResults } from './results.js';
 const OTHER_REVISION = 0;
 
 const RETURNED = 'a restore has returned it to the version of the backup';
+const RUNS_LATER = 'a restore has given it instances that run a later description than that of the backup';
 
 const NAMED_IDS = 3;
 
@@ -87,6 +89,17 @@ function markStarted(state: ControllerState, job: Job): void {
   matchCount(state, job);
 }
 
+/** An index that had succeeded runs again, so the results in the backup may all be those of an earlier run. */
+function markRestarted(state: ControllerState, job: Job, index: number): void {
+  if (isService(job.stored.spec) || !isOver(job) || job.instances.get(index)?.phase !== 'succeeded') return;
+
+  // `adoptResults` takes only the tasks since this time.
+  amend(state, job, { changedMs: job.endedMs });
+  resetInstances(state, job);
+  announceRun(state, job, 'run');
+  matchCount(state, job);
+}
+
 /** Returns whether the job has adopted a task. */
 function adoptTasks(state: ControllerState, findings: Findings, job: Job, effects: ControllerEffects): boolean {
   const { spec, revision, inherited } = job.stored;
@@ -111,7 +124,10 @@ function adoptTasks(state: ControllerState, findings: Findings, job: Job, effect
     const isReturned = !isCurrent && job.stored.changedMs <= findings.restoredMs;
     if (isReturned) amend(state, job, { message: RETURNED, changeFailed: undefined });
 
+    markRestarted(state, job, found.index);
     markStarted(state, job);
+    if (!isService(spec) && runsSpec(job, found) === false) amend(state, job, { message: RUNS_LATER });
+
     adoptTask(state, job, found, isCurrent ? revision : OTHER_REVISION, effects);
     if (principal !== state.principal) hosts[task.id] = principal ?? '';
     hasAdopted = true;
