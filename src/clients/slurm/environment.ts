@@ -143,6 +143,7 @@ export function jobEnvironment(
   const mayDiffer = isOpen || (nodes > 1 && options.has('exclusive'));
   const cpus = mayDiffer ? '%C' : printCounts(Array<string>(nodes).fill('%c'));
   const hasTaskPerCpu = tasks === undefined && options.has('exclusive') && !options.has('cpus-per-task');
+  const exportOption = options.get('export')?.toUpperCase() === 'ALL' ? undefined : options.get('export');
   const constant = {
     ...(Object.fromEntries(WITH_VARIABLE.map((name) => [variableOf(name), options.get(name)])) as Environment),
     SLURM_CLUSTER_NAME: CLUSTER_NAME,
@@ -162,7 +163,7 @@ export function jobEnvironment(
     ...memoryVariable(options, fields),
     SLURM_OVERCOMMIT: options.has('overcommit') ? 1 : undefined,
     SLURM_JOB_DEPENDENCY: options.get('dependency'),
-    SLURM_EXPORT_ENV: options.get('export')?.toUpperCase() === 'ALL' ? undefined : options.get('export'),
+    SLURM_EXPORT_ENV: environment['SLURM_EXPORT_ENV'] ?? exportOption,
     SLURM_TRES_PER_TASK: tresPerTask(options),
     SLURM_PRIO_PROCESS: getPriority(),
     SLURM_PROCID: 0,

@@ -19,6 +19,9 @@ import { type Step, type Task, tasksOf, variablesOf } from './step-tasks.js';
 import { KILL_WAIT_SECONDS } from './submit.js';
 import { countOf } from './values.js';
 
+/** The status of a task that SIGTERM has ended. */
+const TERMINATED_STATUS = 143;
+
 /** Unlike dash, bash passes exported functions on, such as `module`; with -p it ignores BASH_ENV. */
 export const SHELL = existsSync('/bin/bash') ? ['/bin/bash', '-p'] : ['/bin/sh'];
 /** Without --norc, `bash -c` reads ~/.bashrc if its input is a socket. */
@@ -79,6 +82,8 @@ class RunningStep {
   private readonly running: RunningTask[] = [];
   private ended = 0;
   private failed = 0;
+  /** The tasks have got SIGTERM, and may be saving their state. */
+  private isTerminating = false;
   /** Set when srun has killed the tasks of an MPI program; `status` replaces theirs. */
   private aborted: { readonly status: number | undefined } | null = null;
 
@@ -111,6 +116,7 @@ class RunningStep {
     // The listener stays, so that srun lives to end its job if the error of the last write comes late.
     onClosedOutput(() => this.endAfter(0));
     tolerateLostTerminal();
+    process.on('SIGTERM', () => (this.isTerminating = true));
     if (step.isInJob === true) onOwnSignals((signal) => this.signal(signal));
     else for (const signal of FORWARDED) process.on(signal, () => this.signal(signal));
 
@@ -195,6 +201,7 @@ class RunningStep {
   }
 
   private signal(signal: NodeJS.Signals): void {
+    if (signal === 'SIGTERM') this.isTerminating = true;
     for (const task of this.running) task.send({ type: 'signal', signal });
   }
 
@@ -215,7 +222,10 @@ class RunningStep {
     this.aborted = { status };
 
     this.context.err(`srun: error: ${reason}`);
-    this.signal('SIGKILL');
+    // A rank on another node can die of its job's SIGTERM before srun gets that signal.
+    const hasGracePeriod = this.isTerminating || status === TERMINATED_STATUS;
+    if (hasGracePeriod) startTimer(() => this.signal('SIGKILL'), KILL_WAIT_SECONDS * 1000).unref();
+    else this.signal('SIGKILL');
   }
 }
 

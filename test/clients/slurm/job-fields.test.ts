@@ -47,7 +47,15 @@ $ inside -t10 'echo $((SLURM_JOB_END_TIME - SLURM_JOB_START_TIME)) $((SLURM_JOB_
 600 1 0
 $ inside '-c2 --export=NONE' 'echo $SLURM_TRES_PER_TASK $SLURM_EXPORT_ENV; A=1 srun printenv A 2> /dev/null || echo unset'
 cpu=2 NONE
-unset`,
+unset
+$ SLURM_EXPORT_ENV=all inside --export=NONE 'A=1 srun printenv A'
+1`,
+
+  'the ranks of a cancelled MPI program keep their grace period': `$ echo 'echo cmd=init pmi_version=1 >&$PMI_FD; read -u $PMI_FD' > rank.sh
+$ echo '[ $PMI_RANK = 0 ] && trap "sleep 1; touch saved; exit" TERM; touch up$PMI_RANK; sleep 100 & wait' >> rank.sh
+$ submit -N1 -n2 --wrap 'exec srun bash rank.sh'; until [ -e up0 -a -e up1 ]; do sleep 0.1; done
+$ scancel $J; await $J %T CANCELLED; ls saved
+saved`,
 
   'a job that its dependency has cancelled says so': `$ submit -H -a 0-1 --wrap 'exit $SLURM_ARRAY_TASK_ID'; A=$J; follow() { submit --kill-on-invalid-dep=yes "$@" --wrap true; }
 $ follow -d afterok:$A; B=$J; follow -a 0-1 -d aftercorr:$A; C=$J; follow -d afterok:$A; scancel $J
