@@ -198,6 +198,7 @@ test('packages with createRequire travel with what they probe for, also linked o
       "import * as a from 'prober'; import * as b from 'linked'; export const both = () => [a.probe(), b.probe()];",
   });
   symlinkSync('../linked', join(project.directory, 'node_modules/linked'));
+  symlinkSync('.env', join(project.directory, 'linked/settings'));
 
   const imports = "import { both } from './both.mjs'; import { probe } from 'linked'";
   const listed = 'index.js,list.cjs,package.json';

@@ -1,7 +1,7 @@
 /** Functions and commands of a program on a cluster. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -87,10 +87,12 @@ test('exec copies folders with their modes and links, and without what is ignore
   writeFileSync(join(folder, '.meteignore'), '*.log');
   writeFileSync(join(folder, 'a.log'), '');
   symlinkSync('run', join(folder, 'link'));
+  utimesSync(join(folder, 'run'), 1000, 1000);
 
   const command = 'data/link; readlink data/link; ls data | xargs; tr -d ab < data/large; ls -A | grep -e tar -e json';
   const { stdout } = await cluster.exec(command, { files: [folder, 'package.json'] });
   assert.equal(stdout, 'ran\nrun\nempty large link run\nendpackage.json\n');
+  assert.equal((await cluster.exec('[ data/run -ot data/large ]', { files: [folder] })).exitCode, 0);
 });
 
 test('exec keeps the paths of files, and a base name that only one has', async () => {

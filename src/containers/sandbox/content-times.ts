@@ -20,11 +20,16 @@ interface Timed {
   readonly mtimeMs?: number | undefined;
 }
 
-/** The ages for a manifest; undefined if all are 0. `all` includes the entries. */
-export function printAges(entries: readonly Timed[], all: readonly Timed[]): string | undefined {
+/** `all` includes the entries. */
+export function agesOf(entries: readonly Timed[], all: readonly Timed[]): number[] {
   const times = [...new Set(all.flatMap(({ mtimeMs }) => mtimeMs ?? []))].sort((a, b) => b - a);
   const ageOf = new Map<number | undefined, number>(times.map((ms, age) => [ms, age]));
-  const ages = entries.map(({ mtimeMs }) => ageOf.get(mtimeMs) ?? 0);
+  return entries.map(({ mtimeMs }) => ageOf.get(mtimeMs) ?? 0);
+}
+
+/** The ages for a manifest; undefined if all are 0. */
+export function printAges(entries: readonly Timed[], all: readonly Timed[]): string | undefined {
+  const ages = agesOf(entries, all);
   if (ages.every((age) => age === 0)) return undefined;
 
   // Neighbours have similar ages, so their differences compress well.

@@ -1,8 +1,10 @@
 /** The option `files`. The agent downloads each named file from this process, and all folders as one archive. */
-import { createWriteStream, rmSync } from 'node:fs';
+import { createWriteStream, realpathSync, rmSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { invalid } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
+import { agesOf } from '../../containers/sandbox/content-times.js';
 import type { FileServer, SharedFiles } from '../../framework/task/shell/file-server.js';
 import { nameInSandbox, readTree, RESERVED_NAMES } from '../../framework/task/shell/local-tree.js';
 import { missingPackages } from '../../framework/task/shell/node-packages.js';
@@ -33,7 +35,11 @@ export function sentFiles(paths: readonly string[]): TreeEntry[] {
 /** The folder of this machine for which the sandbox stands: the working directory, or the one around the first path. */
 export function originOf(paths: readonly string[]): string {
   const isBelow = paths.some((path) => resolve(nameInSandbox(path)) === resolve(path));
-  return paths.length === 0 || isBelow ? process.cwd() : dirname(resolve(paths[0]!));
+  if (paths.length === 0 || isBelow) return process.cwd();
+
+  // Node knows a module by its real path. A missing folder is reported when the files are read.
+  const folder = dirname(resolve(paths[0]!));
+  return orElse(() => realpathSync(folder), folder);
 }
 
 /** The files of `exec`. Programs for 0.2.0 expect each path under its base name, so that is a link if it is free. */
@@ -67,7 +73,7 @@ export async function shareArchive(server: FileServer, entries: readonly TreeEnt
     rmSync(directory, { recursive: true, force: true });
   };
 
-  await pipeline(archiveOf(entries), createWriteStream(path)).catch((error: unknown) => {
+  await pipeline(archiveOf(entries, agesOf(entries, entries)), createWriteStream(path)).catch((error: unknown) => {
     release();
     throw error;
   });

@@ -1,6 +1,6 @@
 /** The packages that travel with a bundle, as an archive that a client serves to worker threads. */
 import { createHash } from 'node:crypto';
-import { createReadStream, readdirSync, realpathSync, statSync } from 'node:fs';
+import { createReadStream, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -9,7 +9,14 @@ import { constants, createGzip } from 'node:zlib';
 import { invalid } from '../../../base/errors.js';
 import type { Route } from '../../../platform/http/router.js';
 import { type FileServer, notServed } from '../../task/shell/file-server.js';
-import { type IgnoreRules, isIgnored, rulesAbove, rulesBelow, rulesIn } from '../../task/shell/ignore-rules.js';
+import {
+  type IgnoreRules,
+  isIgnored,
+  rulesAbove,
+  rulesBehindLink,
+  rulesBelow,
+  rulesIn,
+} from '../../task/shell/ignore-rules.js';
 import { type SentFrame, writeFrames } from '../worker/frames.js';
 import { ArchiveFrame } from '../worker/sent-code.js';
 import { packageOf } from './package-folders.js';
@@ -32,7 +39,7 @@ function rulesOf(folder: string): IgnoreRules {
   return packageOf(`${folder}/`) === null ? rulesAbove(folder, true, process.cwd()).rules : [];
 }
 
-/** Follows links, except those that lead nowhere or to a directory around them. */
+/** Follows links, except those that lead nowhere, to what is ignored, or to a directory around them. */
 function* filesIn(
   folder: string,
   name: string,
@@ -47,10 +54,15 @@ function* filesIn(
     if (around.length === 0 && LEFT_OUT.has(entry)) continue;
     const path = join(folder, entry);
     const found = statSync(path, { throwIfNoEntry: false });
-    if (isIgnored(rules, entry, found?.isDirectory() === true)) continue;
-    if (found?.isDirectory() === true)
-      yield* filesIn(path, `${name}/${entry}`, [...around, real], rulesBelow(rules, entry));
-    if (found?.isFile() !== true) continue;
+    if (found === undefined || isIgnored(rules, entry, found.isDirectory())) continue;
+
+    const roots = [...around, real];
+    const isOwnLink = above.length > 0 && lstatSync(path).isSymbolicLink();
+    const behind = isOwnLink ? rulesBehindLink(realpathSync(path), found.isDirectory(), process.cwd(), roots) : [];
+    if (behind === null) continue;
+
+    if (found.isDirectory()) yield* filesIn(path, `${name}/${entry}`, roots, [...rulesBelow(rules, entry), ...behind]);
+    if (!found.isFile()) continue;
     yield { name: `${name}/${entry}`, path, bytes: found.size, mode: found.mode & 0o777, mtimeMs: found.mtimeMs };
   }
 }

@@ -110,3 +110,14 @@ export function rulesAbove(path: string, isFolder: boolean, base: string): Rules
   }
   return { rules, ignored };
 }
+
+/** The rules at the target of a link; null if they exclude it. The folders around the sent `roots` do not count as that. */
+export function rulesBehindLink(
+  target: string,
+  isFolder: boolean,
+  base: string,
+  roots: readonly string[],
+): IgnoreRules | null {
+  const { rules, ignored } = rulesAbove(target, isFolder, base);
+  return ignored === null || roots.some((root) => pathBelow(ignored, root) !== null) ? rules : null;
+}

@@ -13,7 +13,15 @@ import { basename, dirname, isAbsolute, join, posix, resolve, sep } from 'node:p
 import { isMissing } from '../../../base/errors.js';
 import { nameOf, pathOf } from '../../../base/file-names.js';
 import { orElse } from '../../../base/or-else.js';
-import { type IgnoreRules, isIgnored, pathBelow, rulesAbove, rulesBelow, rulesIn } from './ignore-rules.js';
+import {
+  type IgnoreRules,
+  isIgnored,
+  pathBelow,
+  rulesAbove,
+  rulesBehindLink,
+  rulesBelow,
+  rulesIn,
+} from './ignore-rules.js';
 import { movedScript, pnpmFolderOf } from './node-packages.js';
 import { type TreeEntry, Unsendable, whyUnsendable } from './tree-entry.js';
 
@@ -173,10 +181,11 @@ export class TreeWalk {
     return posix.join(this.packages.get(folder.path)!.name, pathBelow(folder.path, target)!);
   }
 
-  /** Throws Unsendable if a link leads to what is ignored. The folders around the named path do not count as that. */
+  /** Throws Unsendable if a link leads to what is ignored. */
   private rulesOfTarget(realPath: string, isFolder: boolean, roots: readonly Root[]): IgnoreRules {
-    const { rules, ignored } = rulesAbove(realPath, isFolder, this.options.base);
-    if (ignored === null || roots.some((root) => pathBelow(ignored, root.realPath) !== null)) return rules;
+    const sent = roots.map((root) => root.realPath);
+    const rules = rulesBehindLink(realPath, isFolder, this.options.base, sent);
+    if (rules !== null) return rules;
     throw new Unsendable(`it is a link to ${realPath}, which is ignored`);
   }
 }
