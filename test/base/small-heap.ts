@@ -1,6 +1,7 @@
 /** Runs code in a separate process with a small heap, to test that memory use does not grow much beyond the input. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import { specifierOf, textArguments } from './child-program.js';
 
 const ROOT = new URL('../../', import.meta.url);
 
@@ -11,10 +12,10 @@ export async function inSmallHeap(
   lines: string,
 ): Promise<string> {
   const heads = Object.entries(imports).map(([file, names]) => {
-    return `import { ${names} } from ${JSON.stringify(new URL(`src/${file}`, ROOT).href)};`;
+    return `import { ${names} } from ${specifierOf(file)};`;
   });
   const program = [...heads, lines].join('\n');
-  const flags = [`--max-old-space-size=${megabytes}`, '--import', 'tsx', '--input-type=module', '--eval', program];
+  const flags = [`--max-old-space-size=${megabytes}`, ...textArguments(program)];
   const { stdout } = await promisify(execFile)(process.execPath, flags, { cwd: ROOT, timeout: 60_000 });
   return stdout;
 }

@@ -61,9 +61,11 @@ function checkSums(state: MasterState): void {
   checkSum(state.counters.used, usedOnAgents([...state.agents.values()]), 'what is used');
   checkSum(state.counters.total, totalOfAgents(state.agents.values()), 'what agents have');
   for (const { id, tasks, counters } of [...state.frameworks.values(), ...state.completedFrameworks.values()]) {
+    const counts = new Map<TaskState, number>();
+    for (const task of tasks.values()) counts.set(task.state, (counts.get(task.state) ?? 0) + 1);
+
     for (const name of Object.keys(TASK_STATES) as TaskState[]) {
-      const count = [...tasks.values()].filter((task) => task.state === name).length;
-      assert.equal(counters.live[name], count, `${name} of ${id}`);
+      assert.equal(counters.live[name], counts.get(name) ?? 0, `${name} of ${id}`);
     }
   }
 }

@@ -1,6 +1,7 @@
 /** Frameworks whose process is paused: they lose their offers, but not their tasks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { TypeScriptEngine } from '../../src/allocator/engine/typescript-engine.js';
 import { CLIENT_CAPABILITIES } from '../../src/framework/driver/core/calls.js';
 import { LEASES_LABEL } from '../../src/protocol/messages/scheduler.js';
 import { type FrameworkPeer, task, World } from './harness.js';
@@ -72,7 +73,9 @@ test('a master that was stalled reads the calls of a client before it judges it'
 });
 
 test('a client with leases outlives a connection that times out, but not one that it closes', () => {
-  const world = new World();
+  // With the default interval, this day would have 90,000 allocations.
+  const allocator = { engine: (options) => new TypeScriptEngine(options), allocationIntervalMs: 60_000 };
+  const world = new World({ allocator });
   const withLeases = { ...CLIENT, labels: [{ key: LEASES_LABEL, value: 'true' }] };
   const [paused, ended, plain] = [world.framework(withLeases), world.framework(withLeases), world.framework(CLIENT)];
   for (const { link } of [paused, plain]) world.feed({ type: 'LinkClosed', link, reason: 'idle', isTimeout: true });

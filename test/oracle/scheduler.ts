@@ -111,7 +111,7 @@ export class ReferenceScheduler {
       const seconds = (durationMs === Infinity ? DAY_MS : durationMs) / 1000;
       return sinceMs + Math.round(this.doublingMs * (Math.log2(1 + seconds) + 0.75 * Math.log2(cpus)));
     };
-    const own = this.jobs.filter((other) => other.left > 0 && queueKeyOf(other) === queueKeyOf(job));
+    const own = this.jobs.filter((other) => other.left > 0 && areOfQueue(other, job));
     own.sort((a, b) => turnMs(a) - turnMs(b) || a.serial - b.serial);
 
     const headOf = (one) =>
@@ -225,7 +225,7 @@ export class ReferenceScheduler {
 
   /** A user has one claim for the jobs of a tier that need the same agents: for the first that does not fit. */
   standsForLine(job, passed) {
-    const isOfLine = (one) => lineOf(one.job) === lineOf(job);
+    const isOfLine = (one) => areOfLine(one.job, job);
     const claim = this.claims.find(isOfLine);
     return !passed.some(isOfLine) && (claim === undefined ? this.couldEverStart(job) : claim.job === job);
   }
@@ -633,12 +633,20 @@ function hasSmallerShare(a, b) {
   return a.role < b.role || (a.job.role === b.job.role && tierOf(a.job) === tierOf(b.job) && a.user < b.user);
 }
 
-function lineOf(job) {
-  return `${queueKeyOf(job)} ${job.agentId} ${job.need.gpus > 0}`;
+function areOfQueue(a, b) {
+  return a.role === b.role && a.user === b.user && tierOf(a) === tierOf(b);
+}
+
+function areOfLine(a, b) {
+  const needsGpus = (job) => job.need.gpus > 0;
+
+  return areOfQueue(a, b) && a.agentId === b.agentId && needsGpus(a) === needsGpus(b);
 }
 
 function areEqual(a, b) {
-  const shapeOf = (job) => JSON.stringify([lineOf(job), job.need, job.durationMs, job.together, job.isWhole]);
+  if (!areOfLine(a, b)) return false;
+
+  const shapeOf = (job) => JSON.stringify([job.need, job.durationMs, job.together, job.isWhole]);
   return (
     a === b || (!a.isService && a.maxPerAgent === Infinity && b.maxPerAgent === Infinity && shapeOf(a) === shapeOf(b))
   );

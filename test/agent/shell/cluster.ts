@@ -14,9 +14,7 @@ import { isTerminal, type ExecutorInfo, type TaskInfo, type TaskStatus } from '.
 import { parseResources } from '../../../src/resources/parse-text.js';
 import { linkUrl } from '../../../src/platform/transport/transport.js';
 import { wsTransport } from '../../../src/platform/transport/ws-transport.js';
-import { programArguments } from '../../base/child-program.js';
-
-const EXECUTOR_PROGRAM = programArguments(new URL('../executor/executor-main.ts', import.meta.url));
+import { METE_ARGUMENTS } from '../../base/child-program.js';
 
 export const logs: string[] = [];
 const log = (level: string, text: string, fields?: object): void =>
@@ -62,7 +60,7 @@ export async function startCluster(more: Partial<MasterOptions> = {}): Promise<T
         runtimeDir: join(root, 'runtime'),
         resources: parseResources('cpus:4;mem:4096;disk:1024;ports:[31000-31009]'),
         transport: wsTransport,
-        program: { execPath: process.execPath, args: EXECUTOR_PROGRAM },
+        program: { execPath: process.execPath, args: METE_ARGUMENTS },
         core: { version: '1.11.0', registrationBackoffMs: 10, ...given.core },
         version: '0',
         log,

@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { findController } from '../../../src/containers/cgroups/cgroup-mounts.js';
 import { allowedCpus, readOwnLimits } from '../../../src/containers/cgroups/own-limits.js';
 import { NO_CGROUPS } from './no-cgroups.js';
+import { specifierOf, textArguments } from '../../base/child-program.js';
 
 const MIB = 2 ** 20;
 const NONE = '9223372036854771712\n';
@@ -93,9 +94,9 @@ test('[C18] an agent offers no more cpus than the quota of its own cgroup', { sk
   try {
     if (version === 2) writeFileSync(join(group, 'cpu.max'), '50000 100000');
     else writeFileSync(join(group, 'cpu.cfs_quota_us'), '50000');
-    const url = new URL('../../../src/agent/shell/resources.ts', import.meta.url).href;
-    const code = `import { readMachine } from '${url}'; console.log(readMachine('/').cpus);`;
-    const node = [process.execPath, '--import', 'tsx', '--input-type=module', '-e', code];
+    const url = specifierOf('agent/shell/resources.ts');
+    const code = `import { readMachine } from ${url}; console.log(readMachine('/').cpus);`;
+    const node = [process.execPath, ...textArguments(code)];
     const argv = ['-c', 'echo $$ > "$0/cgroup.procs" && exec "$@"', group, ...node];
     assert.equal(execFileSync('/bin/sh', argv, { encoding: 'utf8' }), '0.5\n');
   } finally {

@@ -8,6 +8,7 @@ import test from 'node:test';
 import { MeteError } from '../../../src/base/errors.js';
 import { createLogger, type LogOptions } from '../../../src/platform/telemetry/logger.js';
 import { prettyLine } from '../../../src/platform/telemetry/pretty-line.js';
+import { specifierOf, textArguments } from '../../base/child-program.js';
 
 interface Lines {
   readonly lines: string[];
@@ -125,13 +126,12 @@ test('a log file has the lines from just before a crash', (t) => {
   t.after(() => rmSync(directory, { recursive: true }));
 
   const logFile = join(directory, 'master.log');
-  const source = new URL('../../../src/platform/telemetry/logger.ts', import.meta.url);
   const program = `
-    const { createLogger } = await import(${JSON.stringify(source)});
+    const { createLogger } = await import(${specifierOf('platform/telemetry/logger.ts')});
     const logger = createLogger('master', ${JSON.stringify({ logLevel: 'info', logFile })}, { write() {} });
     for (let i = 0; i < 100; i++) logger.log('info', String(i));
     throw new Error('crash');`;
-  spawnSync(process.execPath, ['--import', 'tsx', '--input-type=module', '--eval', program]);
+  spawnSync(process.execPath, textArguments(program));
 
   const lines = readFileSync(logFile, 'utf8').trimEnd().split('\n');
   assert.deepEqual(

@@ -15,6 +15,7 @@ import { addressText } from '../../../src/platform/transport/uws-text.js';
 import { wsTransport } from '../../../src/platform/transport/ws-transport.js';
 import { until } from '../../wait.js';
 import { connected, HOST, linkPorts, listening, parseFrames, rawLink, REAL, Recorder } from './fixtures.js';
+import { specifierOf, textArguments } from '../../base/child-program.js';
 
 test('auto selects uws if it loads, otherwise ws with the reasons; uws alone fails with them', async () => {
   const nowhere = () => Promise.resolve({ reasons: ['no binary for Node 99'] });
@@ -59,11 +60,11 @@ test('splits request targets', () => {
   assert.deepEqual(splitTarget('/a?'), { path: '/a', query: '' });
 });
 
-const CHOOSER = new URL('../../../src/platform/transport/choose-transport.ts', import.meta.url).href;
+const CHOOSER = specifierOf('platform/transport/choose-transport.ts');
 
 /** A program that listens, connects to itself, closes everything, and exits. */
 const LEAVES_CLEANLY = `
-  const { chooseTransport } = await import('${CHOOSER}');
+  const { chooseTransport } = await import(${CHOOSER});
   const { transport } = await chooseTransport(process.argv[1]);
   const echo = { frame: (link, bytes) => void link.send(bytes), closed: () => undefined };
   const onExchange = (exchange) => exchange.respond(200, {}, 'ok');
@@ -113,7 +114,7 @@ for (const transport of REAL) {
   });
 
   test(`transport ${transport.name}: a process that has closed everything ends by itself`, async () => {
-    const args = ['--import', 'tsx', '--input-type=module', '--eval', LEAVES_CLEANLY, transport.name];
+    const args = [...textArguments(LEAVES_CLEANLY), transport.name];
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     let text = '';
     child.stdout.on('data', (chunk: Buffer) => (text += chunk.toString()));

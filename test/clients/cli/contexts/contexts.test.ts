@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
-import { programArguments } from '../../../base/child-program.js';
+import { METE_ARGUMENTS } from '../../../base/child-program.js';
 import { meteIn, type Printed } from '../run-mete.js';
 
 type Run = (...args: string[]) => Promise<Printed>;
@@ -145,13 +145,12 @@ test('a linked file stays a link, with mode 0600', async (t) => {
 
 test('contexts that are set at the same time are all saved', async (t) => {
   const { run, directory } = home(t);
-  const program = programArguments(new URL('../../../../src/bin/mete.ts', import.meta.url));
   const names = Array.from({ length: 6 }, (_, i) => `cluster${i}`);
   const execute = promisify(execFile);
   await Promise.all(
     names.map((name) => {
       const env = { ...process.env, XDG_CONFIG_HOME: directory };
-      return execute(process.execPath, [...program, 'context', 'set', name, '--master', 'a:1'], { env });
+      return execute(process.execPath, [...METE_ARGUMENTS, 'context', 'set', name, '--master', 'a:1'], { env });
     }),
   );
   const saved = JSON.parse((await run('context', 'list', '--json')).out) as { name: string }[];

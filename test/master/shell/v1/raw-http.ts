@@ -28,13 +28,17 @@ export interface RawAnswer extends RawHead {
 
 export class RawConnection {
   private data = Buffer.alloc(0);
+  /** Received after `data`. Joining each piece at once would copy a large response many times. */
+  private readonly pieces: Buffer[] = [];
+  private unreadBytes = 0;
   private wake: (() => void) | null = null;
   /** The server has closed the connection. */
   isEnded = false;
 
   private constructor(readonly socket: Socket) {
     socket.on('data', (piece) => {
-      this.data = Buffer.concat([this.data, piece]);
+      this.pieces.push(piece);
+      this.unreadBytes += piece.length;
       this.wake?.();
     });
     socket.on('error', () => undefined);
@@ -59,11 +63,15 @@ export class RawConnection {
   /** The next `length` bytes, or those up to and including `end`. Throws if the connection closes before. */
   private async take(wanted: number | string): Promise<Buffer> {
     for (;;) {
+      const isIncomplete = typeof wanted === 'number' && this.unreadBytes < wanted && !this.isEnded;
+      if (!isIncomplete && this.pieces.length > 0) this.data = Buffer.concat([this.data, ...this.pieces.splice(0)]);
+
       const at = typeof wanted === 'number' ? wanted : this.data.indexOf(wanted) + wanted.length;
       const isThere = typeof wanted === 'number' ? this.data.length >= wanted : this.data.includes(wanted);
       if (isThere) {
         const taken = this.data.subarray(0, at);
         this.data = this.data.subarray(at);
+        this.unreadBytes -= at;
         return taken;
       }
       if (this.isEnded) throw new Error(`connection ended, left: ${this.data.toString()}`);
