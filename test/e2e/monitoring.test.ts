@@ -158,10 +158,15 @@ test('each alert fires for its fault, and not on a healthy cluster', { skip }, a
     closeSync(writer);
   }
 
-  await assert.rejects(async () => {
-    for (let key = 0; ; key++) await etcd.control('put', `/other/${key}`, 'x'.repeat(100_000));
+  // The leader defragments a full etcd, which may free some space. So it is filled until a write stays blocked.
+  let key = 0;
+  await waitFor('a blocked write', async () => {
+    await assert.rejects(async () => {
+      for (;;) await etcd.control('put', `/other/${key++}`, 'x'.repeat(100_000));
+    });
+    void post('/jobs', { command: 'true', suspend: true, ...SMALL }).catch(() => undefined);
+    return has('min_over_time(mete_registry_full[7s]) == 1');
   });
-  void post('/jobs/huge/stop').catch(() => undefined);
   await fires('MeteRegistryFull');
 
   await etcd.kill();
