@@ -120,7 +120,8 @@ for (const transport of REAL) {
     for (let i = 0; i < 10; i++) exchanges[i]!.respond(200, {}, '');
     await until(() => bodies.length === 26);
     socket.destroy();
-    for (const exchange of exchanges) exchange.respond(200, {}, '');
+    // The server learns of the end when a write fails. It would write empty responses only later, joined.
+    for (const exchange of exchanges) exchange.respond(200, {}, 'done');
     await listener.close();
     assert.deepEqual(bodies, sizes.slice(0, 26));
   });
