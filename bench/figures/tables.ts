@@ -61,8 +61,8 @@ function engines(): string {
 function growth(): string {
   const runs = runsOf('growth');
   const rows = stepsIn(runs).map((step) => [step, ...engineCells(runs, step)]);
-  const memory = runs.map(({ peakRssMb }) => `${valueText(peakRssMb, '')} MB`);
-  return markdownTable(['1,000,000 agents, 10,000 frameworks', ...ENGINES], [...rows, ['peak memory', ...memory, '']]);
+  const peaks = runs.map(({ peakRssMb }) => `${valueText(peakRssMb, '')} MB`);
+  return markdownTable(['1,000,000 agents, 10,000 frameworks', ...ENGINES], [...rows, ['peak memory', ...peaks, '']]);
 }
 
 function rounds(): string {
