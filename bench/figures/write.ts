@@ -1,6 +1,6 @@
 /**
- * `npm run figures [-- WORD …]`: repeats all measurements of the manual, or those whose name or command contains a WORD.
- * It then writes the tables and charts from the stored results. `--redraw` measures nothing.
+ * `npm run figures [-- WORD …]`: repeats all measurements of the manual, or those with a WORD as their name or in their
+ * command. It then writes the tables and charts from the stored results. `--redraw` measures nothing.
  */
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';

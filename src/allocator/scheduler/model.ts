@@ -129,7 +129,10 @@ export interface Lane extends Shape {
   hasRoom: boolean | null;
   /** It may fit on any agent. Other lanes can fit only on agents that have changed. */
   isFresh: boolean;
-  /** Preemption has found victims that are still too young. Its claim lends nothing: each borrower would be another. */
+  /**
+   * It could preempt tasks once they have had their minimum run time. Its claim lends nothing meanwhile, because that
+   * time would begin again with each borrower.
+   */
   awaitsVictims: boolean;
   /** Where its search of this round continues. `extend` adds a row, if there are more. */
   search: { readonly round: number; readonly rows: readonly Row[]; at: number; extend(): boolean } | null;
