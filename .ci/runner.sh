@@ -47,7 +47,7 @@ run_stage() {
 # count_tests LOG…: prints the numbers of passed, failed and skipped tests. It adds up the closing lines of Node's test
 # runner, of GoogleTest, and those of the form `3 passed, 0 failed`.
 count_tests() {
-  cat "$@" | tr -d '\r' | awk '
+  cat "$@" | tr -d '\r' | sed $'s/\e\\[[0-9;]*m//g' | awk '
     NF == 3 && ($1 == "ℹ" || $1 == "#") && $3 ~ /^[0-9]+$/ { count[$2] += $3 }
     /^[0-9]+ passed, [0-9]+ failed/ { count["pass"] += $1; count["fail"] += $3; count["skipped"] += $5 }
     /^\[  PASSED  \] [0-9]+ test/ { count["pass"] += $4 }

@@ -13,6 +13,7 @@ const STAGES = `
 stage_setup() { true; }
 stage_node_tests() { printf '%s\\n' '﹣ mounts (0.1ms) # needs root' 'ℹ pass 5' 'ℹ fail 0' 'ℹ skipped 1'; }
 stage_clients() { printf '%s\\n' 'skipped Spark' '    no Java' '2 passed, 0 failed, 1 skipped'; }
+stage_coloured() { printf '\\e[34mℹ pass 3\\e[39m\\r\\n'; }
 stage_broken() { false; echo 'after the error'; }
 stage_hanging() { sleep 600; }
 `;
@@ -36,6 +37,10 @@ test('adds up the totals of all stages, and prints each skip with its reason', {
   assert.equal(status, 0);
   assert.equal(totals, '7 passed, 0 failed, 2 skipped');
   assert.match(stdout, /^node-tests: .*mounts.*needs root\nclients: skipped Spark: no Java$/m);
+});
+
+test('counts totals that were printed for a terminal, as in a virtual machine', { skip }, () => {
+  assert.equal(runStages('setup:5', 'coloured:5').totals, '3 passed, 0 failed, 0 skipped');
 });
 
 test('a stage fails at its first error or its time limit, and the later stages still run', { skip }, () => {
