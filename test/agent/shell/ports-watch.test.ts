@@ -1,21 +1,11 @@
 /** Tasks that listen on ports of the agent that they do not hold. */
 import assert from 'node:assert/strict';
 import { type AddressInfo, createServer } from 'node:net';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { parseListening, portsOf, readListening } from '../../../src/containers/processes/listening-ports.js';
 import type { TaskId } from '../../../src/protocol/schema/schema.js';
 import type { TaskInfo } from '../../../src/protocol/messages/task.js';
-import { startCluster, type TestCluster, type TestScheduler } from './cluster.js';
-
-let cluster: TestCluster;
-let scheduler: TestScheduler;
-
-before(async () => {
-  cluster = await startCluster();
-  await cluster.addAgent({ portLimits: { enforces: true, intervalMs: 50 } });
-  scheduler = await cluster.addFramework();
-});
-after(() => cluster.close());
+import { startCluster } from './cluster.js';
 
 test('the ports of a process are found', async (t) => {
   const server = createServer();
@@ -28,7 +18,12 @@ test('the ports of a process are found', async (t) => {
   assert.deepEqual([...parseListening(`${head}\n${line('0A')}\n${line('01')}\n`)], [['4242', 8080]]);
 });
 
-test('[C86] a task that listens on a port of others is killed; one that holds its port runs', async () => {
+test('[C86] a task that listens on a port of others is killed; one that holds its port runs', async (t) => {
+  const cluster = await startCluster();
+  t.after(() => cluster.close());
+  await cluster.addAgent({ portLimits: { enforces: true, intervalMs: 50 } });
+  const scheduler = await cluster.addFramework();
+
   const listen = (port: number): TaskInfo['command'] => ({
     value: `exec '${process.execPath}' -e "require('net').createServer().listen(${port}, '127.0.0.1')"`,
   });

@@ -12,15 +12,19 @@ import { createFiles, fixedRoots } from '../../../src/platform/http/virtual-file
 
 const FILES = 3;
 
+/** The logs share their roots, because each set of roots starts a thread. */
+const roots = new Map<string, string>();
+const files = createFiles(fixedRoots(roots));
+
+/** The latest log is in /sandbox. */
 class Log {
   readonly directory = mkdtempSync(join(tmpdir(), 'mete-log-'));
   readonly file = join(this.directory, 'stdout');
-  private readonly files = createFiles(fixedRoots(new Map([['/sandbox', this.directory]])));
   readonly source: LogSource = {
     size: () => assert.fail('the agent knows positions'),
     read: () => assert.fail('the agent knows positions'),
     readLog: async (path, { position, length }, onData) => {
-      const part = await readLogPart(this.files, path, position, length);
+      const part = await readLogPart(files, path, position, length);
       const end = part.position + part.data.length;
       if (part.data.length > 0) await onData(part.data, end);
       return end;
@@ -29,6 +33,7 @@ class Log {
 
   constructor() {
     writeFileSync(this.file, '');
+    roots.set('/sandbox', this.directory);
   }
 
   rotate(): Promise<void> {

@@ -1,11 +1,11 @@
 /** Virtual files: directory listings, modes, and no access outside of the roots. */
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdir, mkdtemp, readdir, readlink, rm, symlink, writeFile } from 'node:fs/promises';
+import { execFileSync } from 'node:child_process';
+import { mkdir, mkdtemp, readdir, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
 import { createFiles, FileRefusal, fixedRoots } from '../../../src/platform/http/virtual-files.js';
 import { printMode } from '../../../src/platform/http/file-routes.js';
 
@@ -88,16 +88,27 @@ test('a directory replaced by a symlink during a request gives no access to its 
   await writeFile(join(shown, 'own', 'file'), 'mine');
   await writeFile(join(root, 'others', 'file'), 'secret');
   await symlink(join(root, 'others'), join(shown, 'link'));
-  const turn = 'mv own kept; mv link own; mv own link; mv kept own';
-  const turns = `while [ -e own ] || [ -e kept ]; do ${turn}; done 2> /dev/null`;
-  const swapping = spawn('sh', ['-c', turns], { cwd: shown, detached: true });
-  const ended = once(swapping, 'exit');
+
+  let isReading = true;
+  const swap = async (from: string, to: string): Promise<void> => {
+    await rename(join(shown, 'own'), join(shown, to));
+    await rename(join(shown, from), join(shown, 'own'));
+  };
+  const keepSwapping = async (): Promise<void> => {
+    while (isReading) {
+      await swap('link', 'kept');
+      await swap('kept', 'link');
+      // Without a pause, the swaps could meet every read at the same step.
+      await pause(1);
+    }
+  };
+  const swapping = keepSwapping();
   t.after(async () => {
-    // Kill the process group: a running mv would outlive its shell and fill the directory again.
-    process.kill(-swapping.pid!, 'SIGKILL');
-    await ended;
+    isReading = false;
+    await swapping;
     await rm(root, { recursive: true });
   });
+
   const files = createFiles(fixedRoots(new Map([['/x', shown]])));
   const seen = new Set<string>();
   for (let i = 0; i < 3000; i++) {
