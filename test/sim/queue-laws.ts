@@ -121,10 +121,12 @@ export class QueueLaws {
     this.nowMs = atMs;
     const present = new Set(running.map(({ id }) => id));
     const most = this.heldByUsers();
+    const startedBefore = new Map(running.map(({ job }) => [job, this.startedIndices(job)]));
     for (const task of this.tasks.values()) if (!present.has(task.id)) this.ended(task);
     const started = running.filter(({ id }) => !this.tasks.has(id));
     const held = { most, least: this.heldByUsers() };
     for (const task of started) this.record(task);
+    for (const { job } of started) this.endWait(job, startedBefore.get(job)!);
     const { waiting } = this;
     for (const task of started) this.checkStart(this.byName.get(task.job)!, task, waiting, held);
     const isWaiting = new Set(waiting);
@@ -242,6 +244,17 @@ export class QueueLaws {
     if (before.at(-1) === task.host && hasOther && !hasServices && !this.mayPreempt && this.seen.failovers === 0) {
       this.violate(9, `${task.id} is retried on the agent on which it has failed`);
     }
+  }
+
+  private startedIndices(name: string): number[] {
+    return [...this.progress.get(this.byName.get(name)!)!.runs.keys()];
+  }
+
+  /** A wait ends when the last instance starts. If another one is preempted before the next sample, a new wait begins. */
+  private endWait(name: string, startedBefore: readonly number[]): void {
+    const job = this.byName.get(name)!;
+    const started = new Set([...startedBefore, ...this.startedIndices(name)]);
+    if (!job.isService && !job.fails && started.size === job.count) this.progress.get(job)!.waitingSinceMs = null;
   }
 
   /** Law 2: only a job that waits may preempt. */

@@ -17,6 +17,7 @@ for (const [seed, what] of [
   [14937, 'a role whose only job is stopped at once gets no offers'],
   [15455, 'a claim against a lower tier binds other roles, too'],
   [13056, 'a claim outlasts the start of a job of its user on a GPU'],
+  [20067, 'a job does not wait between the start of its last instance and the preemption of another'],
 ] as const) {
   test(what, () => assert.equal(playQueue(seed).failure, null));
 }
