@@ -34,6 +34,8 @@ const WITH_VALUE = [
 const QUICK_V8_FLAGS = [
   '--min-semi-space-size=32',
   '--max-semi-space-size=32',
+  '--initial-old-space-size=512',
+  '--single-threaded-gc',
   ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=400000'] : []),
 ];
 

@@ -39,6 +39,19 @@ const OWN_GROUPS = [
   'platform/storage/',
 ];
 
+/** The quick tests of these folders spend much of their time loading modules, so they share one process. */
+const SHORT_FOLDERS = [
+  'authorizer',
+  'base',
+  'charts',
+  'daemon',
+  'features',
+  'modules',
+  'oracle',
+  'resources',
+  'scenarios',
+];
+
 /** The longest groups start first. Otherwise one of them would run alone at the end. */
 const FIRST_GROUPS = ['library', 'platform', 'clients', 'allocator', 'master', 'jobs', 'containers', 'sim'];
 
@@ -50,7 +63,10 @@ function groupOf(file) {
   if (suiteOf(file) !== 'quick') return SEPARATE.has(folder) ? path : folder;
 
   const own = OWN_GROUPS.find((start) => path.startsWith(start));
-  return own?.slice(0, -1) ?? path.slice(0, path.indexOf('/'));
+  if (own !== undefined) return own.slice(0, -1);
+
+  const top = path.slice(0, path.indexOf('/'));
+  return SHORT_FOLDERS.includes(top) ? 'short' : top;
 }
 
 /**
