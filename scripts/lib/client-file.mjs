@@ -4,10 +4,10 @@
  * has copies of its packages, which the cache then covers too. Modules that few of them need, as for elections in
  * ZooKeeper, are loaded from dist/src. The licenses of bundled packages are in LICENSES.txt.
  */
-import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
+import { cachedScript } from './cached-script.mjs';
 import { licencesOf } from './licences.mjs';
 import { NODE_BUNDLE, OPTIONAL_NATIVE } from './node-bundle.mjs';
 import { ROOT } from './process.mjs';
@@ -75,25 +75,16 @@ const lazyModules = {
 /** Replaces `performance`, which loads ten modules of Node. */
 const CLOCK = 'const meteNow = () => process.uptime() * 1000, meteTimeOrigin = Date.now() - meteNow();';
 
-/** The bundle as a function expression in ASCII. A script from a code cache cannot use `import()`, so it receives a
- * function for that. @param {string} code */
-function asFunction(code) {
-  const escaped = (/** @type {string} */ character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  const body = code
-    .replace(/^#!.*\n/, '')
-    .replace(/\bimport\((?="(?:\.\.\/|node:))/g, 'meteImport(')
-    // esbuild escapes such characters except in regular expressions.
-    .replace(/[\u0080-\uffff]/g, escaped);
-  return `(function (require, __filename, __dirname, meteImport, meteUrl) {'use strict';${CLOCK}${body}\n})`;
-}
-
 /** @param {string} hash of main.cjs */
-const startWith = (hash) => `import { pathToFileURL } from 'node:url';
+const startWith = (hash) => `import { readFileSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
 import { join } from 'node:path';
-import { startClient } from './src/bin/start-client.ts';
+import { runBundle } from './src/bin/run-bundle.ts';
 const path = join(__dirname, 'main.cjs');
 const parameters = [module.require.bind(module), path, __dirname, (name) => import(name), pathToFileURL(path).href];
-startClient({ path, hash: '${hash}', parameters });`;
+// Nothing is left to do then, and this spares Node the time to free its heap.
+process.once('beforeExit', () => process.exit());
+runBundle({ path, source: readFileSync(path, 'latin1'), hash: '${hash}', parameters });`;
 
 /** Writes the files to a folder. @param {string} outdir */
 export async function buildClientFile(outdir) {
@@ -101,6 +92,8 @@ export async function buildClientFile(outdir) {
     ...NODE_BUNDLE,
     entryPoints: ['src/bin/mete.ts'],
     write: false,
+    banner: { js: `(function (require, __filename, __dirname, meteImport, meteUrl) {'use strict';${CLOCK}` },
+    footer: { js: '})' },
     define: {
       // Its native part takes longer to load than it can save here.
       'process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED': '"true"',
@@ -111,8 +104,8 @@ export async function buildClientFile(outdir) {
     external: OPTIONAL_NATIVE,
     plugins: [onDemand, lazyModules],
   });
-  const code = asFunction(outputFiles.map(({ text }) => text).join(''));
-  const contents = startWith(createHash('sha256').update(code).digest('hex').slice(0, 32));
+  const { code, hash } = cachedScript(outputFiles.map(({ text }) => text).join(''));
+  const contents = startWith(hash);
   const outfile = join(outdir, 'start.cjs');
   await build({ ...NODE_BUNDLE, stdin: { contents, resolveDir: ROOT }, outfile });
   writeFileSync(join(outdir, 'main.cjs'), code);

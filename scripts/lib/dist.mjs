@@ -12,7 +12,7 @@ import { ROOT, say } from './process.mjs';
 import { filesBelow, hashOf, readJson, writeJson } from './stamp.mjs';
 
 const BUNDLERS = ['client-file', 'common-js-files', 'executor-files', 'copied-packages', 'ui-files', 'uws-files'];
-const SCRIPTS = ['dist', 'node-bundle', 'licences', 'entry-points', ...BUNDLERS].map(
+const SCRIPTS = ['dist', 'node-bundle', 'cached-script', 'licences', 'entry-points', ...BUNDLERS].map(
   (name) => `scripts/lib/${name}.mjs`,
 );
 const INPUTS = ['src', 'bench', 'tsconfig.json', 'tsconfig.build.json', 'package-lock.json', ...SCRIPTS];

@@ -22,7 +22,7 @@ import { dirname, isAbsolute, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { replaceFile } from '../base/replace-file.js';
 
-/** Older files are removed; each has some hundred kilobytes. */
+/** Older files are removed; each has up to a few megabytes. */
 export const MAX_CACHE_FILES = 48;
 const SUFFIX = '.v8';
 const CHECKSUM_BYTES = 4;

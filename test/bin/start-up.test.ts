@@ -1,10 +1,10 @@
 /** What the built program loads at its start, in counts that do not depend on load. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { type Cluster, PORTABLE, startCluster } from '../e2e/cluster.js';
-import { type Ground, openGround } from '../e2e/ground.js';
+import { type Ground, openGround, waitFor } from '../e2e/ground.js';
 
 /** Records Node's own modules that are loaded after it, and the files that are required. */
 const RECORDER = `
@@ -57,3 +57,21 @@ for (const [args, unused, most] of [
     assert.equal(statSync(join(caches, name)).ino, first, 'V8 has accepted the cache');
   });
 }
+
+test('mete run loads a job also from cached bytecode, and a master caches its own', async () => {
+  const caches = join(ground.directory, 'servers', 'mete');
+  const env = { XDG_CACHE_HOME: dirname(caches) };
+  const cacheOf = (command: string) => readdirSync(caches).find((file) => file.startsWith(`${command}-`));
+  const runPi = async (): Promise<number> => {
+    const args = ['run', '--master', cluster.master, 'pi', '--tasks', '1', '--points', '10000'];
+    assert.match(await ground.succeed(args, { env }), /^π ≈ 3\./);
+    return statSync(join(caches, cacheOf('run')!)).ino;
+  };
+  assert.equal(await runPi(), await runPi(), 'V8 has accepted the cache');
+
+  const master = ground.start(['master', '--ip', '127.0.0.1', '--port', '0'], { env });
+  await waitFor('the master to listen', () => master.output.stdout.includes('mete master on'));
+  master.child.kill('SIGTERM');
+  assert.equal((await master.ended).code, 0);
+  assert.ok(cacheOf('master'));
+});

@@ -1,25 +1,27 @@
-/** Runs the bundle of the client commands (scripts/lib/client-file.mjs) with cached bytecode. */
-import { readFileSync } from 'node:fs';
+/** Runs a bundle of commands with cached bytecode. scripts/lib/cached-script.mjs prepares its code for that. */
 import { Script } from 'node:vm';
 import { cacheDirectory, readCache, writeCache } from './code-cache.js';
 
-export interface ClientBundle {
-  /** A file in ASCII with one function expression. */
+export interface Bundle {
+  /** The file that stack traces name. */
   readonly path: string;
-  /** A hash of its content. */
+  /** One function expression. */
+  readonly source: string;
+  /** A hash of its code. */
   readonly hash: string;
-  /** The arguments of its function. */
+  /** The arguments of the function. */
   readonly parameters: readonly unknown[];
 }
 
 /** Each command has its own cache, since that holds only the functions that ran. */
-export function startClient({ path, hash, parameters }: ClientBundle): void {
+export function runBundle({ path, source, hash, parameters }: Bundle): void {
   const [, , command = '', ...rest] = process.argv;
   const directory = cacheDirectory(process.env);
   const inner = command === 'slurm' ? (/^[a-z]{1,9}$/.exec(rest[0] ?? '')?.[0] ?? '') : '';
   const name = `${command}${inner}-${hash}-${process.version}-${process.arch}`;
   const cachedData = directory === null ? undefined : readCache(directory, name);
-  const script = new Script(readFileSync(path, 'latin1'), { filename: path, cachedData });
+
+  const script = new Script(source, { filename: path, cachedData });
   const isCached = cachedData !== undefined && script.cachedDataRejected !== true;
   if (directory !== null && !isCached && !rest.includes('--help') && !rest.includes('-h')) {
     process.once('exit', (code) => {
@@ -27,7 +29,6 @@ export function startClient({ path, hash, parameters }: ClientBundle): void {
       if (code === 0) writeCache(directory, name, () => script.createCachedData());
     });
   }
-  // Nothing is left to do then, and this spares Node the time to free its heap.
-  process.once('beforeExit', () => process.exit());
+
   (script.runInThisContext() as (...given: readonly unknown[]) => void)(...parameters);
 }
