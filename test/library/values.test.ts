@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import fc from '../property.js';
 import { frameReader, writeFrames } from '../../src/framework/modules/worker/frames.js';
 import { decodeValue, encodeValue } from '../../src/framework/modules/worker/values.js';
+import { anyCharacter } from '../any-character.js';
 
 const sent = <T>(value: T): T => decodeValue(encodeValue(value, 'value')) as T;
 const ANYTHING = fc.anything({
@@ -15,7 +16,7 @@ const ANYTHING = fc.anything({
   withNullPrototype: true,
   withSparseArray: true,
   withTypedArray: true,
-  withUnicodeString: true,
+  stringUnit: anyCharacter,
   key: fc.oneof(fc.string(), fc.constantFrom('__proto__', 'toJSON', 'constructor', 'then')),
 });
 

@@ -11,6 +11,16 @@ import { totalOfAgents, usedOnAgents } from '../../src/master/core/usage.js';
 import { TASK_STATES, type TaskState } from '../../src/protocol/messages/task.js';
 import { Resources } from '../../src/resources/resources.js';
 
+const STATES = Object.keys(TASK_STATES) as TaskState[];
+
+/** `assert.deepEqual` for maps of primitive values. That is slow after every event, so it only reports a difference. */
+function assertSameEntries<T>(actual: ReadonlyMap<string, T>, expected: ReadonlyMap<string, T>, what: string): void {
+  let isSame = actual.size === expected.size;
+  for (const [key, value] of actual) isSame &&= expected.get(key) === value;
+
+  if (!isSame) assert.deepEqual(actual, expected, what);
+}
+
 export function checkInvariants(state: MasterState): void {
   const { agents: present, recoveredAgents, unreachableAgents, goneAgents, deactivatedAgents } = state;
   const ids = [present, recoveredAgents, unreachableAgents, goneAgents].flatMap((map) => [...map.keys()]);
@@ -64,25 +74,24 @@ function checkSums(state: MasterState): void {
     const counts = new Map<TaskState, number>();
     for (const task of tasks.values()) counts.set(task.state, (counts.get(task.state) ?? 0) + 1);
 
-    for (const name of Object.keys(TASK_STATES) as TaskState[]) {
-      assert.equal(counters.live[name], counts.get(name) ?? 0, `${name} of ${id}`);
-    }
+    const wrong = STATES.find((name) => counters.live[name] !== (counts.get(name) ?? 0));
+    if (wrong !== undefined) assert.equal(counters.live[wrong], counts.get(wrong) ?? 0, `${wrong} of ${id}`);
   }
 }
 
 function checkSum(sums: Sums, all: Resources, what: string): void {
-  const amounts = (revocable: boolean): [string, number][] => {
+  const amounts = (revocable: boolean): Map<string, number> => {
     const kinds = new Map<string, number>();
     for (const { descriptor, amountMilli, copies } of all.lots) {
       if (descriptor.type !== 'SCALAR' || descriptor.revocable !== revocable) continue;
       kinds.set(descriptor.name, (kinds.get(descriptor.name) ?? 0) + amountMilli * (descriptor.shared ? 1 : copies));
     }
-    return [...kinds].sort();
+    return kinds;
   };
-  const shown = (of: ReadonlyMap<string, number>): [string, number][] => [...of].filter(([, sum]) => sum !== 0).sort();
+  const shown = (of: ReadonlyMap<string, number>) => new Map([...of].filter(([, sum]) => sum !== 0));
   const { nonRevocable, revocable } = withShared(sums, () => all);
-  assert.deepEqual(shown(nonRevocable), amounts(false), what);
-  assert.deepEqual(shown(revocable), amounts(true), `${what} and may be taken back`);
+  assertSameEntries(shown(nonRevocable), amounts(false), what);
+  assertSameEntries(shown(revocable), amounts(true), `${what} and may be taken back`);
 }
 
 function checkFramework(state: MasterState, framework: Framework): void {
@@ -153,5 +162,5 @@ function checkAgent(state: MasterState, agent: Agent): void {
   const held = new Map<string, string>();
   for (const { frameworkId, role, resources } of view.held) held.set(`${frameworkId} ${role}`, String(resources));
   const wanted = new Map([...expected].map(([key, resources]) => [key, String(resources)]));
-  assert.deepEqual(new Map([...held].sort()), new Map([...wanted].sort()), `allocated on ${agent.id}`);
+  assertSameEntries(held, wanted, `allocated on ${agent.id}`);
 }

@@ -275,8 +275,8 @@ export class ReferenceScheduler {
   // Agents
 
   get rankedAgents() {
-    const scarcity = ({ total }) =>
-      sum(KINDS, (kind) => total[kind] / (sum(this.agents, (one) => one.total[kind]) || 1));
+    const totals = new Map(KINDS.map((kind) => [kind, sum(this.agents, ({ total }) => total[kind]) || 1]));
+    const scarcity = ({ total }) => sum(KINDS, (kind) => total[kind] / totals.get(kind));
     return this.agents.toSorted(
       (a, b) => Math.sign(a.total.gpus) - Math.sign(b.total.gpus) || scarcity(a) - scarcity(b),
     );
@@ -297,8 +297,8 @@ export class ReferenceScheduler {
     if ((job.agentId ?? agent.id) !== agent.id || (job.isWhole && agent.total.cpus > this.limitOf(job))) return 0;
 
     const own = this.tasks.filter((task) => task.agent === agent && task.job === job).length;
-    const besideServices = (kind) =>
-      agent.total[kind] - sum(this.services, (task) => (task.agent === agent ? task.job.need[kind] : 0));
+    const services = this.services.filter((task) => task.agent === agent);
+    const besideServices = (kind) => agent.total[kind] - sum(services, (task) => task.job.need[kind]);
     return Math.min(job.maxPerAgent - own, Math.floor(tasksIn(job, agent, besideServices)));
   }
 

@@ -20,10 +20,11 @@ const ADDERS = await Promise.all(GROUPS.map(({ load }) => load()));
 
 const withInner = (command: Command): Command[] => [command, ...command.commands.flatMap(withInner)];
 
-/** The program with commands that do nothing. */
-function idleProgram(): Command {
+/** The program with commands that do nothing. For a name it has only the group of that command, as `mete` has. */
+function idleProgram(name?: string): Command {
   const program = new Command('mete').exitOverride().configureOutput({ writeErr: () => undefined });
-  for (const add of ADDERS) add(program, { environment: {}, terminal: {} } as CommandContext, () => undefined);
+  const adders = ADDERS.filter((_, at) => name === undefined || GROUPS[at]!.commands.includes(name));
+  for (const add of adders) add(program, { environment: {}, terminal: {} } as CommandContext, () => undefined);
   for (const command of withInner(program).slice(1)) command.action(() => undefined);
   return program;
 }
@@ -88,8 +89,9 @@ test('the examples are valid command lines of commands that exist', async () => 
   for (const [path, examples] of Object.entries(EXAMPLES)) {
     assert.ok(COMMANDS.has(path), path);
     for (const [line] of examples.filter(([text]) => text.startsWith('mete ') && !text.startsWith('mete slurm s'))) {
-      const program = idleProgram();
-      const args = commandLine(program, idleProgram, splitLine(`${line} `).words.slice(1));
+      const words = splitLine(`${line} `).words.slice(1);
+      const program = idleProgram(words[0]);
+      const args = commandLine(program, () => idleProgram(words[0]), words);
       await assert.doesNotReject(program.parseAsync(args, { from: 'user' }), line);
     }
   }

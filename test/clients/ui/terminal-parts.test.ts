@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import fc from '../../property.js';
+import { anyCharacter } from '../../any-character.js';
 import { transform } from 'esbuild';
 
 interface Part {
@@ -45,7 +46,7 @@ test('colors become parts, and other control sequences disappear', () => {
 });
 
 test('text without sequences stays as it is', () => {
-  const text = fc.string({ unit: 'binary' }).map((value) => value.replace(/[\u001b\r]/g, ''));
+  const text = fc.string({ unit: anyCharacter }).map((value) => value.replace(/[\u001b\r]/g, ''));
   fc.assert(
     fc.property(text, (value) => shown(value) === value),
     { seed: 3 },

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { validateId, validateUuid } from '../../../src/protocol/valid-id.js';
 import fc from '../../property.js';
+import { anyCharacter } from '../../any-character.js';
 import { expectTexts } from './fixtures.js';
 
 test('[B174] ids are valid file names: not empty, at most 255 bytes, no slashes, no control characters', () => {
@@ -30,7 +31,7 @@ test('[B174] ids are valid file names: not empty, at most 255 bytes, no slashes,
 
 test('ids are limited by their length in bytes', () => {
   fc.assert(
-    fc.property(fc.string({ unit: 'binary', minLength: 60, maxLength: 300 }), (id) => {
+    fc.property(fc.string({ unit: anyCharacter, minLength: 60, maxLength: 300 }), (id) => {
       const isRejected = validateId(id) === 'ID must not be greater than 255 characters';
       assert.equal(isRejected, Buffer.byteLength(id) > 255);
     }),
