@@ -26,6 +26,7 @@ import {
   cellsOf,
   type WorkerMessage,
   type WorkerSetup,
+  type WorkerStarted,
   type WorkOutcome,
   type WorkRequest,
 } from './worker-protocol.js';
@@ -55,8 +56,9 @@ const STACK_LINES = 5;
 /** Piscina's own workers get a pair as `workerData`; this file gets what was passed to the pool. */
 const cells = cellsOf((workerData as WorkerSetup).shared);
 cells.kernelId[0] = markThread(threadId);
+post({ type: 'started' });
 
-function post(message: WorkerMessage): void {
+function post(message: WorkerStarted | WorkerMessage): void {
   parentPort?.postMessage(message);
 }
 

@@ -19,6 +19,7 @@ import {
   SHARED_BYTES,
   type WorkerMessage,
   type WorkerSetup,
+  type WorkerStarted,
   type WorkOutcome,
   type WorkRequest,
 } from './worker-protocol.js';
@@ -46,6 +47,7 @@ export class Slot {
   readonly threadId: number;
   dead = false;
   busy = false;
+  starting = true;
   private readonly shared = new SharedArrayBuffer(SHARED_BYTES);
   private readonly cells = cellsOf(this.shared);
   private readonly reads: RemoteReads;
@@ -56,8 +58,8 @@ export class Slot {
     /** V8's heap limit in MB. */
     readonly heapMb: number,
     http: HttpClient,
-    /** Called once if the thread dies other than by `destroy`. */
-    private readonly onDeath: (slot: Slot) => void,
+    /** Called when the thread has started, and once if it dies other than by `destroy`. */
+    private readonly onChange: (slot: Slot) => void,
   ) {
     this.reads = createRemoteReads(http);
     this.pool = new Piscina<WorkRequest, WorkOutcome>({
@@ -73,7 +75,7 @@ export class Slot {
       resourceLimits: { maxOldGenerationSizeMb: heapMb, maxYoungGenerationSizeMb: YOUNG_MB },
     });
     this.threadId = this.pool.threads[0]!.threadId;
-    this.pool.on('message', (message: WorkerMessage) => this.reads.take(message));
+    this.pool.on('message', (message: WorkerStarted | WorkerMessage) => this.receive(message));
     this.pool.on('error', () => this.die());
   }
 
@@ -109,9 +111,19 @@ export class Slot {
     return (this.destroyed ??= endThread(this.threadId, this.cells.kernelId[0]!, () => this.pool.destroy()));
   }
 
+  private receive(message: WorkerStarted | WorkerMessage): void {
+    if (message.type !== 'started') {
+      this.reads.take(message);
+      return;
+    }
+
+    this.starting = false;
+    this.onChange(this);
+  }
+
   private die(): void {
     if (this.dead) return;
     void this.destroy();
-    this.onDeath(this);
+    this.onChange(this);
   }
 }

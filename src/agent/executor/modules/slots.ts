@@ -1,13 +1,20 @@
 /** The pool of an executor's slots: assigns, creates and retires them. */
+import { availableParallelism } from 'node:os';
 import type { HttpClient } from '../../../platform/http/client.js';
 import { Slot } from './slot.js';
 
 /** How long a surplus thread is kept. */
 const IDLE_MS = 10_000;
 
+/**
+ * A thread has the priority of the executor's main thread until it has started. Dozens of them at once would keep that
+ * from its messages for seconds, and a restarted agent would give the executor up.
+ */
+const MAX_STARTING = availableParallelism();
+
 export interface Slots {
   readonly count: number;
-  /** A free slot with at least this heap. Creates one if fewer than `wanted` exist; null if all are busy. */
+  /** A free slot with at least this heap. Creates one if fewer than `wanted` exist; null if the task must wait. */
   take(heapMb: number, wanted: number): Slot | null;
   /** Starts a first slot ahead of its task. */
   warm(heapMb: number): void;
@@ -17,8 +24,8 @@ export interface Slots {
   close(): Promise<void>;
 }
 
-/** `onDeath` is called when a slot has died, so that it can be replaced. */
-export function createSlots(http: HttpClient, onDeath: () => void): Slots {
+/** `onChange` is called when a slot has started or died, so that another can be created. */
+export function createSlots(http: HttpClient, onChange: () => void): Slots {
   let slots: Slot[] = [];
   let neededMs = performance.now();
 
@@ -26,9 +33,9 @@ export function createSlots(http: HttpClient, onDeath: () => void): Slots {
     slots = slots.filter((other) => other !== slot);
   };
   const add = (heapMb: number): Slot => {
-    const slot = new Slot(heapMb, http, (dead) => {
-      drop(dead);
-      onDeath();
+    const slot = new Slot(heapMb, http, (changed) => {
+      if (changed.dead) drop(changed);
+      onChange();
     });
     slots.push(slot);
     return slot;
@@ -42,6 +49,8 @@ export function createSlots(http: HttpClient, onDeath: () => void): Slots {
       const free = slots.filter((slot) => !slot.busy && !slot.dead);
       const fitting = free.find((slot) => slot.heapMb >= heapMb);
       if (fitting !== undefined) return fitting;
+      if (slots.filter((slot) => slot.starting).length >= MAX_STARTING) return null;
+
       if (slots.length >= wanted) {
         const [small] = free;
         if (small === undefined) return null;

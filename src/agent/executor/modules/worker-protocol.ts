@@ -37,6 +37,11 @@ export function cellsOf(shared: SharedArrayBuffer): SharedCells {
   return { cancelled, kernelId, doneUnits: new Float64Array(shared, 8, 1) };
 }
 
+/** The first message of a worker: it has loaded its code and lowered its priority. */
+export interface WorkerStarted {
+  readonly type: 'started';
+}
+
 /** Messages of a worker about remote inputs. */
 export type WorkerMessage =
   | {
