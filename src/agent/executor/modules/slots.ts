@@ -7,8 +7,8 @@ import { Slot } from './slot.js';
 const IDLE_MS = 10_000;
 
 /**
- * A thread has the priority of the executor's main thread until it has started. Dozens of them at once would keep that
- * from its messages for seconds, and a restarted agent would give the executor up.
+ * A thread has the priority of the executor's main thread until it has started. Dozens of them at once would starve the
+ * main thread, which has little time to reconnect before a restarted agent kills the executor.
  */
 const MAX_STARTING = availableParallelism();
 
