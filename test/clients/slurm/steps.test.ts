@@ -162,10 +162,21 @@ describe('steps', { skip }, () => {
   test('the tasks of all nodes share one PMI server', async () => {
     const place = workplace();
     const exchange = 'pmi put key=k$PMI_RANK value=$SLURMD_NODENAME; pmi barrier_in; pmi get key=k$((3 - PMI_RANK))';
-    place.write('client', `${PMI_CLIENT}; ${exchange}; echo $PMI_SIZE \${r##*=}`);
+    place.write('client', `${PMI_CLIENT}; ${exchange}; echo $PMI_SIZE \${r##*=}; pmi finalize`);
 
-    const { stdout, stderr } = await place.run('srun -N2 -n4 -l bash client | sort');
+    const { code, stdout, stderr } = await place.run('set -o pipefail; srun -N2 -n4 -l bash client | sort');
+    assert.equal(code, 0, stderr);
     assert.equal(stdout, `0: 4 ${HOSTS[1]}\n1: 4 ${HOSTS[1]}\n2: 4 ${HOSTS[0]}\n3: 4 ${HOSTS[0]}\n`, stderr);
+  });
+
+  test('a rank that ends without MPI_Finalize kills the ranks of all nodes, and the step fails', async () => {
+    const place = workplace();
+    place.write('client', `${PMI_CLIENT}; pmi barrier_in; [ $PMI_RANK = 3 ] || exec sleep 3001`);
+
+    const { code, stderr } = await place.run('srun -N2 -n4 bash client');
+    assert.equal(code, 1);
+    assert.match(stderr, /task 3 has ended without MPI_Finalize/);
+    await nothingRemains();
   });
 
   test('--mpi=none gives no PMI, and --mpi=pmix is refused', async () => {
