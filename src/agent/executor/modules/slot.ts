@@ -118,7 +118,7 @@ export class Slot {
     }
 
     this.starting = false;
-    this.onChange(this);
+    if (!this.dead) this.onChange(this);
   }
 
   private die(): void {
