@@ -11,3 +11,14 @@ export function isObject(value: unknown): value is Fields {
 export function isPlainObject(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
 }
+
+/** Looks up a name that a user has chosen. `table[name]` would also find what objects inherit, such as `constructor`. */
+export function ownValue<T>(table: Readonly<Record<string, T>> | null | undefined, name: string): T | undefined {
+  return table != null && Object.hasOwn(table, name) ? table[name] : undefined;
+}
+
+/** Stores a value under a name that a user has chosen. An assignment to `__proto__` would lose it. */
+export function setOwn<T, V extends T>(table: Record<string, T>, name: string, value: V): void {
+  if (name !== '__proto__') table[name] = value;
+  else Object.defineProperty(table, name, { value, enumerable: true, writable: true, configurable: true });
+}

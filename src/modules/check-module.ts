@@ -3,7 +3,7 @@
  * process, before anything is launched.
  */
 import { invalid, type MeteError } from '../base/errors.js';
-import type { Fields } from '../base/fields.js';
+import { type Fields, ownValue } from '../base/fields.js';
 import type { AnyModule, OptionSpec, OptionTable, OptionValue } from './definition.js';
 
 const FUNCTIONS = ['split', 'run', 'merge'] as const;
@@ -83,7 +83,9 @@ export function readOptions(table: OptionTable, given: Readonly<Record<string, u
   }
   const values: Record<string, OptionValue> = {};
   for (const [name, spec] of Object.entries(table)) {
-    values[name] = given[name] === undefined ? spec.default : readOption(name, spec, given[name]);
+    // A program may give an object that inherits options, but what all objects inherit is none.
+    const value = name in Object.prototype ? ownValue(given, name) : given[name];
+    values[name] = value === undefined ? spec.default : readOption(name, spec, value);
   }
   return values;
 }

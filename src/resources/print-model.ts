@@ -2,6 +2,7 @@
  * Resources in the format of Mesos' state endpoints: the sum for each name; `cpus`, `gpus`, `mem` and `disk` are always
  * present, revocable resources have separate names, ranges and sets are text.
  */
+import { setOwn } from '../base/fields.js';
 import { fromMilli } from './amount.js';
 import { printRanges } from './print-text.js';
 import { addRanges, NO_RANGES, type Ranges } from './ranges.js';
@@ -20,7 +21,7 @@ export function resourceModel(resources: Resources): ResourceModel {
 }
 
 function addTo(model: ResourceModel, resources: Resources, suffix: string): void {
-  for (const [name, milli] of resources.scalarQuantities()) model[`${name}${suffix}`] = fromMilli(milli);
+  for (const [name, milli] of resources.scalarQuantities()) setOwn(model, `${name}${suffix}`, fromMilli(milli));
   const ranges = new Map<string, Ranges>();
   const sets = new Map<string, Items>();
   for (const lot of resources.lots) {
@@ -28,8 +29,8 @@ function addTo(model: ResourceModel, resources: Resources, suffix: string): void
     if (type === 'RANGES') ranges.set(name, addRanges(ranges.get(name) ?? NO_RANGES, lot.ranges));
     else if (type === 'SET') sets.set(name, addItems(sets.get(name) ?? NO_ITEMS, lot.items));
   }
-  for (const [name, all] of ranges) model[`${name}${suffix}`] = printRanges(all);
-  for (const [name, items] of sets) model[`${name}${suffix}`] = `{${items.join(', ')}}`;
+  for (const [name, all] of ranges) setOwn(model, `${name}${suffix}`, printRanges(all));
+  for (const [name, items] of sets) setOwn(model, `${name}${suffix}`, `{${items.join(', ')}}`);
 }
 
 /** The reserved resources by the role they are reserved for. */

@@ -2,6 +2,7 @@
  * Common misspellings of the standard resources. Any name can be a custom resource, so they stay valid; but a task that
  * needs `cpu` waits forever, and an agent with `cpu` runs nothing.
  */
+import { ownValue } from '../base/fields.js';
 const STANDARD: Readonly<Record<string, string>> = {
   cpu: 'cpus',
   core: 'cpus',
@@ -15,7 +16,7 @@ const STANDARD: Readonly<Record<string, string>> = {
 /** The standard resource that was probably meant; undefined if the name is not a known misspelling. */
 export function standardNameFor(name: string): string | undefined {
   const lower = name.toLowerCase();
-  const standard = Object.hasOwn(STANDARD, lower) ? STANDARD[lower] : undefined;
+  const standard = ownValue(STANDARD, lower);
   if (standard !== undefined) return standard;
   return lower !== name && Object.values(STANDARD).includes(lower) ? lower : undefined;
 }

@@ -16,6 +16,7 @@ import { reservedByRole, resourceModel } from '../../resources/print-model.js';
 import { printRanges } from '../../resources/print-text.js';
 import { Resources } from '../../resources/resources.js';
 import { MeteError } from '../../base/errors.js';
+import { setOwn } from '../../base/fields.js';
 import type { AgentState, Executor, Framework, Task } from './state.js';
 
 export type JsonObject = Record<string, Json>;
@@ -90,9 +91,9 @@ function mapRoles<T>(resources: Resources, view: (of: Resources) => T): Record<s
 function viewAttributes(state: AgentState): AgentStateJson['attributes'] {
   const out: Record<string, string | number> = {};
   for (const { name, scalar, ranges, text } of state.info.attributes ?? []) {
-    if (scalar !== undefined) out[name] = scalar;
-    else if (ranges !== undefined) out[name] = printRanges(ranges.flatMap(({ begin, end }) => [begin, end]));
-    else if (text !== undefined) out[name] = text;
+    if (scalar !== undefined) setOwn(out, name, scalar);
+    else if (ranges !== undefined) setOwn(out, name, printRanges(ranges.flatMap(({ begin, end }) => [begin, end])));
+    else if (text !== undefined) setOwn(out, name, text);
   }
   return out;
 }

@@ -1,4 +1,5 @@
 /** A column of a list. Commands and the web UI show the same columns, each in its own format. */
+import { ownValue } from '../../base/fields.js';
 
 export interface SharedColumn<Row> {
   /** The heading in the web UI. */
@@ -21,7 +22,7 @@ export interface SharedColumn<Row> {
 type Amounts = Readonly<Record<string, unknown>>;
 
 export function amountOf(resources: Amounts, kind: string): number {
-  return Number(resources[kind] ?? 0);
+  return Number(ownValue(resources, kind) ?? 0);
 }
 
 /** `cpus:4; mem:4096`, without zero amounts; '' if a master omits them. */

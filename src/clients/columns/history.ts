@@ -1,4 +1,5 @@
 /** The columns of the history, which of them `mete history` and the web UI show, and the notes below them. */
+import { ownValue } from '../../base/fields.js';
 import type {
   GapJson,
   HistoryTaskJson,
@@ -45,7 +46,7 @@ const HOUR_TITLES: ReadonlyMap<string, string> = new Map([
  * For people, `rows` leaves out the GPUs if none was used.
  */
 export function usedColumns({ prices }: PeriodJson, rows?: readonly UsedJson[]): SharedColumn<UsedJson>[] {
-  const hoursOf = ({ hours }: UsedJson, kind: string): number => (Object.hasOwn(hours, kind) ? hours[kind]! : 0);
+  const hoursOf = ({ hours }: UsedJson, kind: string): number => ownValue(hours, kind) ?? 0;
   const isShown = (kind: string): boolean =>
     rows === undefined || kind === 'cpus' || kind === 'mem' || rows.some((row) => hoursOf(row, kind) > 0);
   const kinds = [...new Set(['cpus', 'mem', 'gpus', ...Object.keys(prices ?? {})])].filter(isShown);

@@ -3,6 +3,7 @@
  * instance on each node. If the options leave it open how many tasks a node has, the scheduler decides that.
  */
 import { defined } from '../../base/defined.js';
+import { ownValue, setOwn } from '../../base/fields.js';
 import { MAX_GANG_COUNT } from '../../protocol/job-limits.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { malformed, refused, SlurmError } from './errors.js';
@@ -84,7 +85,7 @@ function placementOf(options: Options, all: readonly Node[]): Placement & { suit
     if (other !== undefined || (term !== features && /^[^(].*\|/.test(term))) {
       throw refused('--constraint', features, forms);
     }
-    anyOf[name] = choices.map((one) => (one === name ? 'true' : one)).join(',');
+    setOwn(anyOf, name, choices.map((one) => (one === name ? 'true' : one)).join(','));
   }
   const listed = expandHosts(options.get('nodelist') ?? '');
   const excluded = expandHosts(options.get('exclude') ?? '');
@@ -138,7 +139,7 @@ export function nodeRangeOf(options: Options): readonly [min: number, max: numbe
 }
 
 function amountOn({ total }: Node, name: string): number {
-  return total === null ? Infinity : (total[name] ?? 0);
+  return total === null ? Infinity : (ownValue(total, name) ?? 0);
 }
 
 function largeEnough(nodes: readonly Node[], resources: Amounts): Node[] {

@@ -1,5 +1,6 @@
 /** The records of jobs as the rows of squeue, sacct and scontrol: one for a job, or one for each member of an array. */
 import { resolve } from 'node:path';
+import { ownValue } from '../../base/fields.js';
 import { parseIndices, printIndices } from '../../base/index-set.js';
 import { ownUser } from '../../base/own-user.js';
 import type { EndCause, InstanceRecord, JobRecord, WaitReason } from '../../protocol/job-records.js';
@@ -121,14 +122,14 @@ export function requestedBy({ resources, tasks, all_memory: hasAll }: JobRecord,
   const amounts = Object.entries({ cpus: 1, ...resources, ...(hasAll === true ? { mem: 0 } : {}) }).map(
     ([name, amount]) => {
       const ofNodes = nodes * (name === 'cpus' ? Math.ceil(amount) : amount);
-      return [name, Math.max(ofNodes, (tasks?.count ?? 0) * (tasks?.resources[name] ?? 0))] as const;
+      return [name, Math.max(ofNodes, (tasks?.count ?? 0) * (ownValue(tasks?.resources, name) ?? 0))] as const;
     },
   );
   return Object.fromEntries(amounts);
 }
 
 function totalOf(sizes: readonly Amounts[], name: string): number {
-  return sizes.reduce((sum, size) => sum + Math.ceil(size[name] ?? 0), 0);
+  return sizes.reduce((sum, size) => sum + Math.ceil(ownValue(size, name) ?? 0), 0);
 }
 
 function waitReasonOf({ waits_for: cause, exceeds_quota: exceedsQuota }: JobRecord): string {

@@ -1,4 +1,5 @@
 /** Agents as nodes. The attribute `partition` names the partitions of an agent; its other attributes are features. */
+import { ownValue } from '../../base/fields.js';
 import { naturalKey } from '../../base/natural-order.js';
 import type { AgentJson, AgentListJson, AwaitedAgentJson } from '../../protocol/master-responses.js';
 import type { MasterClient } from '../cli/master-client.js';
@@ -92,5 +93,5 @@ const STANDARD_RESOURCES = ['cpus', 'mem', 'disk'];
 /** Generic resources, such as `gpu:4,fpga:1`; empty without any. `shown`: other numbers for them, such as use. */
 export function printGres(amounts: Amounts, shown = amounts): string {
   const generic = Object.entries(amounts).filter(([name, amount]) => amount > 0 && !STANDARD_RESOURCES.includes(name));
-  return generic.map(([name]) => `${name === 'gpus' ? 'gpu' : name}:${shown[name] ?? 0}`).join(',');
+  return generic.map(([name]) => `${name === 'gpus' ? 'gpu' : name}:${ownValue(shown, name) ?? 0}`).join(',');
 }

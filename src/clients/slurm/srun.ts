@@ -1,6 +1,7 @@
 /** srun: starts tasks on the nodes of the job that it runs in. Outside of a job it first submits one for them. */
 import { basename } from 'node:path';
 import { Readable } from 'node:stream';
+import { ownValue } from '../../base/fields.js';
 import { printCounts } from '../../base/run-lengths.js';
 import { localAddressTowards } from '../../framework/driver/shell/addresses.js';
 import type { JobRecord } from '../../protocol/job-records.js';
@@ -119,7 +120,7 @@ async function checkGres(options: Options, context: CommandContext): Promise<voi
   const number = Number(context.environment['SLURM_JOB_ID']);
   const resources = await awaitJob(connect(context, Infinity), number, (job) => job.resources);
   for (const [name, amount] of wanted) {
-    const held = resources[name] ?? 0;
+    const held = ownValue(resources, name) ?? 0;
     if (amount > held) throw refused('--gres', options.get('gres')!, `the job has ${name}:${held} on a node`);
   }
 }

@@ -3,6 +3,7 @@
  * API, so only known options work. Those that give power over the agent need `--allow-privileged`.
  */
 import { MeteError } from '../../base/errors.js';
+import { ownValue } from '../../base/fields.js';
 import type { CreateBody, Endpoint } from './create-body.js';
 
 type Apply = (body: CreateBody, value: string) => void;
@@ -154,7 +155,7 @@ export const PRIVILEGED_PARAMETERS: readonly string[] = Object.keys(PRIVILEGED);
 
 /** Applies an option to the body. Throws MeteError INVALID_ARGUMENT if it is unknown, not allowed or malformed. */
 export function applyParameter(body: CreateBody, key: string, value: string, allowPrivileged: boolean): void {
-  const name = SHORT[key] ?? key;
+  const name = ownValue(SHORT, key) ?? key;
   if (Object.hasOwn(OPEN, name)) return OPEN[name]!(body, value);
   if (!Object.hasOwn(PRIVILEGED, name)) {
     throw invalid(key, value, 'this option of docker run is not supported', `use ${OPEN_PARAMETERS.join(', ')}`);

@@ -1,5 +1,6 @@
 /** Value types for clusters: resources, attributes, quantities, weights, addresses, fault domains. */
 import { MAX_PRIORITY } from '../../allocator/demand/demand-checks.js';
+import { setOwn } from '../../base/fields.js';
 import { DEFAULT_MASTER_PORT } from '../../base/mesos-defaults.js';
 import { type Attribute, attributesFromJson, parseAttributes } from '../../resources/attributes.js';
 import { parseResourcesJson } from '../../resources/parse-json.js';
@@ -103,7 +104,7 @@ function quantitiesOf(text: string, source: string): Record<string, number> {
     const amount = /^(?:\d+\.?\d*|\.\d+)$/.test(value) ? Number(value) : parseSizedAmount(name, value);
     if (Number.isNaN(amount)) return rejectValue(source, token, 'it is not name:amount', "write 'cpus:0.01;mem:32'");
     if (Object.hasOwn(out, name)) return rejectValue(source, token, 'duplicate name', 'name it once');
-    out[name] = amount;
+    setOwn(out, name, amount);
   }
   return out;
 }

@@ -1,4 +1,5 @@
 /** Isolators of containers, by their names in Mesos. */
+import { ownValue } from '../../base/fields.js';
 import { numbersIn } from '../../containers/cgroups/cpuset.js';
 import { type ValueType, rejectValue } from '../../platform/settings/setting.js';
 import { LIST } from '../../platform/settings/value-types.js';
@@ -36,7 +37,7 @@ export const ISOLATION: ValueType<readonly string[]> = {
   form: '<posix|cgroups|cgroups/cpu,…|network/ports>',
   read(value, source) {
     return LIST.read(value, source).flatMap((name) => {
-      const long = SHORT[name];
+      const long = ownValue(SHORT, name);
       if (long !== undefined) return long;
       if (ISOLATORS.includes(name)) return [name];
       const hint = `use ${ISOLATORS.join(', ')}; posix and cgroups select both of theirs`;

@@ -3,6 +3,7 @@
  * result, its input, in the write that ends the predecessor, and marks it as used in the write that starts it. So the
  * rule holds across changes and new leaders, and after the predecessor is removed.
  */
+import { ownValue } from '../../base/fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { Input, Inputs } from '../../protocol/stored/jobs.js';
 import { countOf, isService } from './policies.js';
@@ -102,11 +103,6 @@ function resultFor({ after = {} }: JobSpec, job: Job): boolean | null {
   return resultOf(job) ?? (after[name] === 'started' && hasStarted(job) ? true : null);
 }
 
-/** Names are user input, so inherited properties such as `constructor` do not count. */
-export function inputOf(inputs: Inputs | undefined, name: string): Input | undefined {
-  return inputs !== undefined && Object.hasOwn(inputs, name) ? inputs[name] : undefined;
-}
-
 /** The inputs for a description. `known`: those of the job so far; `keepsUsed`: a used result stays used. */
 export function inputsFor(
   state: ControllerState,
@@ -118,7 +114,7 @@ export function inputsFor(
   const inputs: Record<string, Input> = {};
   for (const name of predecessorsOf(spec)) {
     const other = state.jobs.get(name);
-    const input = inputOf(known, name);
+    const input = ownValue(known, name);
     const succeeded = other === undefined ? (input?.succeeded ?? null) : resultFor(spec, other);
     if (succeeded !== null) inputs[name] = { succeeded, used: keepsUsed && input?.used === true };
   }
@@ -135,7 +131,7 @@ export function passResult(state: ControllerState, job: Job): Job[] {
   const informed: Job[] = [];
   for (const follower of resultOf(job) === null && !hasStarted(job) ? [] : followersOf(state, job)) {
     const { inputs } = follower.stored;
-    const succeeded = inputOf(inputs, name) === undefined ? resultFor(latestSpecOf(follower), job) : null;
+    const succeeded = ownValue(inputs, name) === undefined ? resultFor(latestSpecOf(follower), job) : null;
     if (succeeded === null) continue;
     amend(state, follower, { inputs: { ...inputs, [name]: { succeeded, used: false } } });
     informed.push(follower);
@@ -150,26 +146,26 @@ export function isMet(condition: Condition, succeeded: boolean): boolean {
 /** The predecessor whose next result a follower needs: a set is new if each recurring predecessor has a new result. */
 function staleInput(state: ControllerState, { stored: { spec, inputs } }: Job): string | undefined {
   const names = predecessorsOf(spec);
-  const used = names.filter((name) => inputOf(inputs, name)?.used === true);
+  const used = names.filter((name) => ownValue(inputs, name)?.used === true);
   return used.length === names.length ? used[0] : used.find((name) => isNameRecurring(state, name));
 }
 
 /** Whether a follower has a new result of all its predecessors, whatever its conditions say. */
 export function hasNewSet(state: ControllerState, job: Job): boolean {
   const { spec, inputs } = job.stored;
-  const isComplete = predecessorsOf(spec).every((name) => inputOf(inputs, name) !== undefined);
+  const isComplete = predecessorsOf(spec).every((name) => ownValue(inputs, name) !== undefined);
   return isComplete && staleInput(state, job) === undefined;
 }
 
 /** Whether a predecessor has begun a run since the follower started. */
 export function hasNews({ stored: { spec, inputs } }: Job): boolean {
-  return predecessorsOf(spec).some((name) => inputOf(inputs, name)?.used !== true);
+  return predecessorsOf(spec).some((name) => ownValue(inputs, name)?.used !== true);
 }
 
 /** The first condition of `after` that is not met; null if all are. */
 export function unmetCondition(state: ControllerState, job: Job): string | null {
   for (const [name, condition] of Object.entries(latestSpecOf(job).after ?? {})) {
-    const input = inputOf(job.stored.inputs, name);
+    const input = ownValue(job.stored.inputs, name);
     if (input !== undefined && isMet(condition, input.succeeded)) continue;
     if (!state.jobs.has(name)) {
       const result = input === undefined ? '' : `; it had ${input.succeeded ? 'succeeded' : 'failed'}`;
@@ -193,7 +189,7 @@ export function obstacleFor(state: ControllerState, job: Job): string | null {
 /** Why a waiting job cannot start unless a user acts: a one-time job in its `after` has ended in the wrong way. */
 export function directBlockerOf(state: ControllerState, job: Job): string | null {
   for (const [name, condition] of Object.entries(latestSpecOf(job).after ?? {})) {
-    const input = inputOf(job.stored.inputs, name);
+    const input = ownValue(job.stored.inputs, name);
     if (input === undefined && !state.jobs.has(name)) return `job ${name} no longer exists`;
     if (input === undefined || isMet(condition, input.succeeded) || isNameRecurring(state, name)) continue;
     return `job ${name} has ${input.succeeded ? 'succeeded' : 'failed'}`;
@@ -210,7 +206,7 @@ export function blockerOf(state: ControllerState, job: Job): string | null {
 
     for (const name of predecessorsOf(latestSpecOf(each))) {
       const other = state.jobs.get(name);
-      if (other?.isHeld === true && inputOf(each.stored.inputs, name) === undefined) waiting.add(other);
+      if (other?.isHeld === true && ownValue(each.stored.inputs, name) === undefined) waiting.add(other);
     }
   }
   return null;

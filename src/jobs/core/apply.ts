@@ -2,11 +2,12 @@
  * Submissions of descriptions. All of a call are planned first, without a change. Then they are carried out in one
  * event, and so in one write, or not at all. A dry run returns the same plans.
  */
+import { ownValue } from '../../base/fields.js';
 import { withFields } from '../../base/with-fields.js';
 import type { AppliedJob } from '../../protocol/job-responses.js';
 import { LIVE_FIELDS } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-import { awaitedJobsOf, inputOf, isRecurring, predecessorsOf } from './after.js';
+import { awaitedJobsOf, isRecurring, predecessorsOf } from './after.js';
 import { changedFields } from './changed-fields.js';
 import {
   badRequest,
@@ -87,7 +88,7 @@ function afterNamesakes({ jobs }: ControllerState, call: Submission, spec: JobSp
   for (const job of jobs.values()) {
     const { name, displayName = name, user } = job.stored.spec;
     const isNamesake = displayName === (spec.displayName ?? spec.name) && user === spec.user && name !== spec.name;
-    if (isNamesake && !isOver(job) && (after[name] ?? 'started') === 'started') after[name] = 'ended';
+    if (isNamesake && !isOver(job) && (ownValue(after, name) ?? 'started') === 'started') after[name] = 'ended';
   }
   return Object.keys(after).length === 0 ? spec : { ...spec, after, afterOnce: true };
 }
@@ -106,7 +107,7 @@ function inOrder(
   for (const spec of specs) {
     const known = state.jobs.get(spec.name)?.stored.inputs;
     const exists = (name: string): boolean =>
-      given.has(name) || state.jobs.has(name) || inputOf(known, name) !== undefined || past?.has(name) === true;
+      given.has(name) || state.jobs.has(name) || ownValue(known, name) !== undefined || past?.has(name) === true;
     const missing = awaitedJobsOf(spec).find((name) => !exists(name));
     if (missing === undefined) continue;
     return conflict(`job ${spec.name}: after: there is no other job ${missing} of this principal; submit it first`);

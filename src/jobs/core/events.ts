@@ -5,6 +5,7 @@
  * when they are durable. `AnswerJobCall` answers a `JobCalled`, which happens after the change is stored. Every
  * `PostWebhook` gets a `WebhookPosted`. `AgentsChanged` follows each change of the agents, and each `ListAgents`.
  */
+import { ownValue } from '../../base/fields.js';
 import type { AppliedJob } from '../../protocol/job-responses.js';
 import type { JobChanges } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
@@ -92,7 +93,7 @@ export function specsOf(call: JobCall): readonly JobSpec[] {
 /** The version that a job must have for a call to apply; 0: it must be new. */
 export function expectedVersion(call: JobCall, name: string): number | undefined {
   if (call.type !== 'APPLY_ALL') return call.type === 'APPLY' ? call.version : undefined;
-  return call.versions !== undefined && Object.hasOwn(call.versions, name) ? call.versions[name] : undefined;
+  return ownValue(call.versions, name);
 }
 
 /** The names of the jobs that a call changes. */

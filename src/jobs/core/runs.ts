@@ -1,5 +1,6 @@
 /** The beginning of a run of a job: its instances start afresh, and its followers wait for its new result. */
-import { allUsed, followersOf, hasNewSet, inputOf, isRecurring, obstacleFor } from './after.js';
+import { ownValue } from '../../base/fields.js';
+import { allUsed, followersOf, hasNewSet, isRecurring, obstacleFor } from './after.js';
 import { stopTask } from './health.js';
 import { notify } from './notify.js';
 import { isService } from './policies.js';
@@ -46,7 +47,7 @@ export function announceRun(state: ControllerState, job: Job, beginning: Beginni
       const isTakenBack = beginning !== 'new-job' && !isService(spec) && isUnlaunched(state, follower);
       const isWaiting = follower.isHeld || pending !== undefined || isTakenBack;
       const isOnlyIfWaiting = beginning === 'new-job' || spec.afterOnce === true;
-      if (inputOf(inputs, name) === undefined || (isOnlyIfWaiting && !isWaiting)) continue;
+      if (ownValue(inputs, name) === undefined || (isOnlyIfWaiting && !isWaiting)) continue;
       if (beginning === 'run' && !isService(spec)) discardSet(state, follower, name);
       const others = Object.entries(follower.stored.inputs ?? {}).filter(([other]) => other !== name);
       amend(state, follower, { inputs: Object.fromEntries(others) });

@@ -3,6 +3,7 @@
  * acknowledged, so it counts once even if the master crashes.
  */
 import { backoffMs } from '../../base/backoff.js';
+import { ownValue } from '../../base/fields.js';
 import { exitOf } from '../../protocol/messages/command-exit.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
@@ -219,7 +220,7 @@ export function taskEnded(
     return;
   }
   if (isService(spec)) job.restarts = (job.restarts ?? 0) + 1;
-  const chosen = Object.entries(address?.ports ?? {}).filter(([name]) => spec.hostPorts?.[name] === undefined);
+  const chosen = Object.entries(address?.ports ?? {}).filter(([name]) => ownValue(spec.hostPorts, name) === undefined);
   instance.failedPort = isPortTaken ? 0 : Math.max(0, ...chosen.map(([, number]) => number));
   if (runningMs !== null && state.nowMs - runningMs >= RECOVERED_MS) instance.failures = 0;
   const restart = restartOf(spec);

@@ -1,7 +1,7 @@
 /** Reads the fields of an object in a job file of another scheduler, and names those that mete's jobs do not have. */
 import { closestName } from '../../base/closest-name.js';
 import { invalid } from '../../base/errors.js';
-import { isObject } from '../../base/fields.js';
+import { isObject, ownValue } from '../../base/fields.js';
 import type { JobFile } from '../../protocol/messages/task-spec.js';
 
 /** What is not carried over. With `unsupported`, the job would work differently; `ignored` only tunes or describes. */
@@ -54,7 +54,7 @@ export class Fields {
 
   any(name: string): unknown {
     this.known.add(name);
-    return Object.hasOwn(this.values, name) ? (this.values[name] ?? undefined) : undefined;
+    return ownValue(this.values, name) ?? undefined;
   }
 
   /** Undefined also if it is empty. */
@@ -108,7 +108,7 @@ export class Fields {
   finish(rules: Rules = {}): void {
     for (const [name, value] of Object.entries(this.values)) {
       if (this.known.has(name)) continue;
-      const rule = Object.hasOwn(rules, name) ? rules[name] : undefined;
+      const rule = ownValue(rules, name);
       if (rule === undefined) {
         const like = closestName(name, [...this.known, ...Object.keys(rules)]);
         this.remark('unsupported', name, `unknown field${like === null ? '' : `; did you mean ${like}?`}`);

@@ -1,9 +1,10 @@
 /** Lets a submission wait for jobs that only the archive has. Their results can no longer change. */
 import { invalid } from '../../base/errors.js';
+import { ownValue } from '../../base/fields.js';
 import { parseIndices } from '../../base/index-set.js';
 import type { JobRecord } from '../../protocol/job-records.js';
 import type { InstanceCondition, JobSpec } from '../../protocol/messages/job.js';
-import { awaitedJobsOf, inputOf, VERBS, wasComplete } from '../core/after.js';
+import { awaitedJobsOf, VERBS, wasComplete } from '../core/after.js';
 import { obstacleAmong, type Results } from '../core/after-instances.js';
 import { namesOf, specsOf, type Submission } from '../core/events.js';
 import { countOf } from '../core/policies.js';
@@ -59,7 +60,7 @@ function withoutMetConditions(spec: JobSpec, past: ReadonlyMap<string, PastJob>)
 export async function withPastResults(call: Submission, session: JobSession): Promise<Submission> {
   const given = new Set(namesOf(call));
   const lacks = ({ name }: JobSpec, other: string): boolean =>
-    !given.has(other) && session.find(other) === undefined && !inputOf(session.find(name)?.job.stored.inputs, other);
+    !given.has(other) && session.find(other) === undefined && !ownValue(session.find(name)?.job.stored.inputs, other);
   const missing = specsOf(call).flatMap((spec) => awaitedJobsOf(spec).filter((other) => lacks(spec, other)));
   if (missing.length === 0) return call;
 

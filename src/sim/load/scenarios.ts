@@ -1,5 +1,6 @@
 /** The scenarios of `mete load` with their parameters; a flag can override each parameter. */
 import { invalid } from '../../base/errors.js';
+import { ownValue } from '../../base/fields.js';
 import { gangRoomOf, withJobTraits } from '../workloads/model/job-traits.js';
 import { PRESETS } from '../workloads/model/presets.js';
 import type { TraceFormatName } from '../workloads/model/trace-formats.js';
@@ -238,7 +239,7 @@ export function checkTasksFit(setup: Setup, { agents, batches }: Workload): void
 
 /** Throws MeteError INVALID_ARGUMENT for an unknown name or size. */
 export function findScenario(name: string, size?: string): Scenario {
-  const found = Object.hasOwn(SCENARIOS, name) ? SCENARIOS[name] : undefined;
+  const found = ownValue(SCENARIOS, name);
   if (found !== undefined) return size === undefined ? found : sized(name, found, size);
   throw invalid(
     'scenario',

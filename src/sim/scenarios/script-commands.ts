@@ -2,6 +2,7 @@
  * The commands of scenarios, one function each. Commands take no virtual time; only `advance` does, and processes
  * everything that is scheduled until then. docs/tools/scenarios.md lists them.
  */
+import { ownValue } from '../../base/fields.js';
 import type { RemovalRate } from '../../master/core/config.js';
 import type { SchedulerCall } from '../../protocol/messages/messages.js';
 import type { AgentId, ExecutorId, OfferId, TaskId } from '../../protocol/schema/schema.js';
@@ -354,7 +355,7 @@ export const COMMANDS: Readonly<Record<string, Run>> = {
   },
   show: (scenario, command) => {
     for (const what of command.words) {
-      const show = SHOWS[what];
+      const show = ownValue(SHOWS, what);
       if (show === undefined) throw invalid(command, `unknown view ${what}`, `show ${Object.keys(SHOWS).join(', ')}`);
       for (const line of show(scenario)) scenario.print(line);
     }

@@ -1,5 +1,6 @@
 /** Runs scenario scripts: the commands of each block in order; the output of a block is everything shown meanwhile. */
 import { MeteError } from '../../base/errors.js';
+import { ownValue } from '../../base/fields.js';
 import { Scenario, type ScenarioOptions } from './scenario.js';
 import { COMMANDS } from './script-commands.js';
 import { type Command, invalid, parseScript, printScript } from './script-parse.js';
@@ -27,7 +28,7 @@ export function runScript(text: string, options: ScenarioOptions): ScriptRun {
 /** Runs a command. Returns the error, or null. */
 export function runCommand(scenario: Scenario, command: Command): string | null {
   try {
-    const run = COMMANDS[command.name];
+    const run = ownValue(COMMANDS, command.name);
     if (run === undefined) throw invalid(command, 'unknown command', `use ${Object.keys(COMMANDS).join(', ')}`);
     run(scenario, command);
     return null;

@@ -3,6 +3,7 @@
  * stranded resources.
  */
 import { dominantShare } from '../../allocator/engine/share-order.js';
+import { ownValue } from '../../base/fields.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { resourcesToMessages } from '../../resources/message-form.js';
 import { amountsOfMessages, KINDS } from './model/amounts.js';
@@ -159,7 +160,7 @@ export class Measure {
     const contenders: number[] = [];
     const shares = roles.map((role) => {
       const share = dominantShare(role.held, ledger.total);
-      if (wanting.has(role.name)) contenders.push(share / (workload.weights?.[role.name] ?? 1));
+      if (wanting.has(role.name)) contenders.push(share / (ownValue(workload.weights, role.name) ?? 1));
       return share;
     });
     const fair = fairness(contenders);

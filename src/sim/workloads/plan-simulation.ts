@@ -7,6 +7,7 @@ import { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js
 import type { Offer } from '../../allocator/model.js';
 import { createEngineFactory } from '../../allocator/native/create-engine.js';
 import type { PlanOrder } from '../../allocator/scheduler/model.js';
+import { ownValue } from '../../base/fields.js';
 import { Heap } from '../../base/heap.js';
 import { mix32, uniform } from '../../base/mix32.js';
 import { parseAttributes } from '../../resources/attributes.js';
@@ -151,7 +152,7 @@ class PlanSimulation {
     // As in a master, one framework has the jobs of a role, and their users share it.
     for (const role of new Set(workload.frameworks.map((framework) => framework.role))) {
       allocator.addFramework({ id: role, roles: [role], capabilities: ['GPU_RESOURCES'], demand: { [role]: [] } });
-      allocator.updateWeights([{ role, weight: workload.weights?.[role] ?? 1 }]);
+      allocator.updateWeights([{ role, weight: ownValue(workload.weights, role) ?? 1 }]);
     }
   }
 

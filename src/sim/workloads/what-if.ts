@@ -4,6 +4,7 @@
  */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { AllocatorOptions } from '../../allocator/state.js';
+import { ownValue } from '../../base/fields.js';
 import type { QuotaConfig } from '../../master/core/events.js';
 import type { PreemptionSettings } from '../../master/core/preemption/settings.js';
 import { eachAgent } from './model/agent-groups.js';
@@ -186,7 +187,7 @@ export function replaceGuarantees(quotas: readonly QuotaConfig[], changes: reado
   const byRole = new Map(quotas.map((quota) => [quota.role, quota]));
   for (const { role, guarantees = {} } of changes) {
     const limits = Object.entries(byRole.get(role)?.limits ?? {}).map(([name, limit]) => {
-      return [name, Math.max(limit, guarantees[name] ?? 0)] as const;
+      return [name, Math.max(limit, ownValue(guarantees, name) ?? 0)] as const;
     });
     byRole.set(role, { role, guarantees, limits: Object.fromEntries(limits) });
   }

@@ -740,6 +740,19 @@ test('singletons that are submitted at the same moment run one after the other',
   assert.deepEqual(running, [['1.0', '3.0'], ['2.0'], ['4.0']]);
 });
 
+test('a singleton waits for a job with the name of an inherited property', () => {
+  const on = clusterOf(1);
+  const spec = { command: 'x', displayName: 'backup', labels: ends('finish', 2000) };
+  for (const name of ['constructor', 'next']) {
+    on.cluster.callJobs({ type: 'CREATE', spec: { ...spec, name }, singleton: true });
+  }
+
+  on.advance(1000);
+  assert.deepEqual([...on.tasks().keys()], ['constructor.0']);
+  on.advance(2200);
+  assert.deepEqual([...on.tasks().keys()], ['next.0']);
+});
+
 for (const others of [[], ['whole']]) {
   test(`after an early end on ${others.length === 0 ? 'its' : 'another'} agent, a claim moves up before a lower priority starts`, () => {
     // The ends fall into different parts of an allocation interval.

@@ -1,4 +1,5 @@
 /** Validates quotas and weights. Amounts are in units; invalid requests are answered with status 400. */
+import { ownValue } from '../../../base/fields.js';
 import type { Resource } from '../../../protocol/messages/common.js';
 import { containsQuantities, type Quantities } from '../../../resources/quantities.js';
 import { type Limits, limitsContain } from '../../../resources/limits.js';
@@ -39,7 +40,7 @@ function validateConfig({ role, guarantees = {}, limits = {} }: QuotaConfig): Re
   const amount = validateAmounts(guarantees, 'guarantee') ?? validateAmounts(limits, 'limit');
   if (amount !== null) return amount;
   const within = Object.entries(guarantees).every(([kind, guarantee]) => {
-    const limit = limits[kind];
+    const limit = ownValue(limits, kind);
     return limit === undefined || Math.round(guarantee * 1000) <= Math.round(limit * 1000);
   });
   if (within) return null;

@@ -1,4 +1,5 @@
 /** Agents in /state and /slaves. */
+import { setOwn } from '../../../base/fields.js';
 import { domainInfo } from '../../../protocol/messages/common.js';
 import type {
   AgentJson,
@@ -25,9 +26,9 @@ import { fullResources, seconds } from './json.js';
 function attributeMap(info: AgentInfo): AgentJson['attributes'] {
   const map: Record<string, string | number> = {};
   for (const attribute of attributesFromMessages(info.attributes)) {
-    if (attribute.type === 'TEXT') map[attribute.name] = attribute.text;
-    else if (attribute.type === 'SCALAR') map[attribute.name] = attribute.value;
-    else map[attribute.name] = printRanges(attribute.ranges);
+    if (attribute.type === 'TEXT') setOwn(map, attribute.name, attribute.text);
+    else if (attribute.type === 'SCALAR') setOwn(map, attribute.name, attribute.value);
+    else setOwn(map, attribute.name, printRanges(attribute.ranges));
   }
   return map;
 }

@@ -10,9 +10,11 @@ export function amountsOf(resources: string): Record<string, number> {
 }
 
 export function amountsOfMessages(resources: readonly Resource[]): Record<string, number> {
-  const amounts: Record<string, number> = {};
-  for (const { name, scalar } of resources) if (scalar !== undefined) amounts[name] = (amounts[name] ?? 0) + scalar;
-  return amounts;
+  const amounts = new Map<string, number>();
+  for (const { name, scalar } of resources) {
+    if (scalar !== undefined) amounts.set(name, (amounts.get(name) ?? 0) + scalar);
+  }
+  return Object.fromEntries(amounts);
 }
 
 export interface RoleQuota {

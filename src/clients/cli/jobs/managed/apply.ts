@@ -1,6 +1,7 @@
 /** `mete apply FILE`: shows the master's plan for the jobs of a file, asks, and applies all of them or none. */
 import { createInterface } from 'node:readline';
 import { MeteError } from '../../../../base/errors.js';
+import { ownValue } from '../../../../base/fields.js';
 import { changedFields } from '../../../../jobs/core/changed-fields.js';
 import type { AppliedJob } from '../../../../protocol/job-responses.js';
 import type { JobSpec } from '../../../../protocol/messages/job.js';
@@ -121,7 +122,7 @@ async function applyEach(
     const fields = changedFields(before ?? { name }, spec);
     const action = before === null ? 'create' : fields.length === 0 ? 'unchanged' : 'change';
     const isSent = versions !== null && action !== 'unchanged';
-    const target = `/jobs/${encodeURIComponent(name)}?version=${versions?.[name] ?? 0}`;
+    const target = `/jobs/${encodeURIComponent(name)}?version=${ownValue(versions, name) ?? 0}`;
     const version = isSent ? ((await request(target, spec)) as JobSummary).version : current;
     applied.push({ name, action, version, fields, before, count, stopped: false, was_stopped: false });
   }

@@ -3,6 +3,7 @@
  * addresses and numbers, so no text of a user or an agent can add directives.
  */
 import { isIP } from 'node:net';
+import { ownValue } from '../../../../base/fields.js';
 import { hostPort } from '../../../../base/host-port.js';
 import type { ListedService } from '../../../../protocol/job-responses.js';
 
@@ -36,7 +37,7 @@ function backendsOf(service: ListedService, addresses: Addresses): Backend[] {
     name: `${service.name}.${portName}.mete`,
     servers: service.instances.flatMap(({ index, hostname, ports }) => {
       const ip = addresses.get(hostname) ?? '';
-      const port = ports[portName];
+      const port = ownValue(ports, portName);
       return isAddress(ip, port) ? [{ name: `${service.name}.${Number(index)}`, address: hostPort(ip, port) }] : [];
     }),
   }));

@@ -4,6 +4,7 @@ import { EventEmitter, once } from 'node:events';
 import { createBackoff } from '../../../../base/backoff.js';
 import { counted } from '../../../../base/counted.js';
 import { invalid, MeteError } from '../../../../base/errors.js';
+import { ownValue } from '../../../../base/fields.js';
 import { hostPort } from '../../../../base/host-port.js';
 import { checkOutputs, writeOutput } from '../../../../platform/storage/output-file.js';
 import { clientOf, type ShowFlags } from '../../client-flags.js';
@@ -43,7 +44,7 @@ function tableOf(services: Services, terminal: TerminalSize): string {
   const rows = services.flatMap((service) =>
     portNamesOf(service).flatMap((port) => {
       const found = service.instances.flatMap(({ index, hostname, ports }) => {
-        const number = ports[port];
+        const number = ownValue(ports, port);
         return number === undefined ? [] : [[service.name, port, String(index), hostPort(hostname, number)]];
       });
       return found.length > 0 ? found : [[service.name, port, '', terminal.isTerminal ? 'no healthy instance' : '']];
