@@ -7,6 +7,8 @@ import type { Random } from './random.js';
 import { ensureStandby, leaderProblem, registered, restartAgent } from './servers.js';
 import { type Action, type Condition, expectStatus, succeed, type World } from './world.js';
 
+const NOT_FOUND_STATUS = 64;
+
 const SHORT_MS = 5000;
 /** Longer than a master waits for the pings of an agent, or for its shared folder. */
 const LONG_MS = 22_000;
@@ -50,6 +52,7 @@ const loseAgent: Action = async (world, random) => {
   const agent = impairAgent(world, random);
   const isForGood = random.oneIn(2);
   const { id } = await registered(world, agent);
+  world.forgotten.delete(agent);
 
   model.evict(agent.host, 'loss');
   await cluster.cutPower(agent);
@@ -68,7 +71,7 @@ const loseAgent: Action = async (world, random) => {
     world.gone.push(id);
 
     const successor = cluster.addAgent();
-    await expectStatus(world, OPERATOR, ['agent', 'mark-gone', id], 0);
+    await expectStatus(world, OPERATOR, ['agent', 'mark-gone', id], world.forgotten.has(agent) ? NOT_FOUND_STATUS : 0);
     await registered(world, successor);
   }
 

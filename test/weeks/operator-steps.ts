@@ -12,7 +12,8 @@ function stopSignal(random: Random): NodeJS.Signals {
 
 const backup: Action = async (world) => {
   const file = join(world.directory, `backup-${world.backups.length}.json`);
-  world.backups.push({ file, snapshot: world.model.snapshot(), isUpgraded: world.isUpgraded });
+  const agents = [...world.cluster.agents];
+  world.backups.push({ file, snapshot: world.model.snapshot(), isUpgraded: world.isUpgraded, agents });
   await succeed(world, OPERATOR, ['registry', 'backup', file, '--force', ...world.cluster.storageFlags], 'backups');
 };
 
@@ -48,7 +49,8 @@ const restore: Action = async (world, random) => {
 
   // 0.2.0 kills the instances that are newer than the backup.
   if (backups.length === 0 || !world.isUpgraded) await backup(world, random);
-  const { file, snapshot, isUpgraded } = world.isUpgraded && random.oneIn(3) ? random.pick(backups) : backups.at(-1)!;
+  const { file, snapshot, isUpgraded, agents } =
+    world.isUpgraded && random.oneIn(3) ? random.pick(backups) : backups.at(-1)!;
 
   await stopMasters(world, 'SIGTERM');
   await succeed(world, OPERATOR, ['registry', 'restore', file, '--force', ...cluster.storageFlags], 'backups');
@@ -56,6 +58,7 @@ const restore: Action = async (world, random) => {
   world.readWitness();
   model.restore(snapshot);
   for (const { host } of world.drained) model.closed.delete(host);
+  for (const agent of cluster.agents) if (!agents.includes(agent)) world.forgotten.add(agent);
 
   // Tasks that 0.2.0 has started do not state their version, so a rolling update replaces them.
   if (!isUpgraded) {

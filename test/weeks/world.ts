@@ -84,7 +84,9 @@ export async function createWorld(options: PlayOptions, onFailure: (error: Error
     gone: [] as string[],
     /** Hosts that may have lost sandboxes, with their disk or to make room on it. */
     cleaned: new Set<string>(),
-    backups: [] as { file: string; snapshot: Snapshot; isUpgraded: boolean }[],
+    backups: [] as { file: string; snapshot: Snapshot; isUpgraded: boolean; agents: Machine[] }[],
+    /** Agents that joined after a backup that was restored. The master knows them only once they register again. */
+    forgotten: new Set<Machine>(),
     /** The last values of the counters, by process of a master. */
     counters: new WeakMap<object, Map<string, number>>(),
   };
