@@ -83,7 +83,7 @@ export function readOptions(table: OptionTable, given: Readonly<Record<string, u
   }
   const values: Record<string, OptionValue> = {};
   for (const [name, spec] of Object.entries(table)) {
-    // A program may give an object that inherits options, but what all objects inherit is none.
+    // Options may come from a prototype of `given`, except from `Object.prototype`.
     const value = name in Object.prototype ? ownValue(given, name) : given[name];
     values[name] = value === undefined ? spec.default : readOption(name, spec, value);
   }
