@@ -1,4 +1,4 @@
-/** The example "passwords without TLS" of docs/operate/passwords.md, as it is written, on other ports. */
+/** The example "passwords without TLS" of docs/operate/authentication.md, as it is written, on other ports. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { openGround, waitFor } from './ground.js';
 test('[B88] a cluster with passwords, as in the documentation, rejects clients without one', async (t) => {
   const ground = await openGround();
   t.after(() => ground.close());
-  const page = readFileSync(join(ROOT, 'docs/operate/passwords.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/operate/authentication.md'), 'utf8');
   const [, example = ''] = /## Example: passwords without TLS\n\n```sh\n(.*?)^```/ms.exec(page)!;
   const begin = example.indexOf('mete master');
   const shell = (text: string): string => execFileSync('sh', ['-c', text], { cwd: ground.directory, encoding: 'utf8' });

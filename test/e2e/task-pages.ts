@@ -1,10 +1,10 @@
 /** The pages of docs/start, docs/run and docs/operate, by the test that runs their first example. */
 
 /** tutorials.test.ts */
-export const TUTORIALS = ['start/quickstart.md', 'operate/first-steps.md'];
+export const TUTORIALS = ['start/quickstart.md'];
 
 /** measuring-tutorials.test.ts */
-export const MEASURING_TUTORIALS = ['start/benchmark.md', 'start/engines.md', 'start/load-test.md'];
+export const MEASURING_TUTORIALS = ['start/benchmark.md', 'start/load-test.md'];
 
 const inFolder = (folder: string, names: string): string[] => names.split(/\s+/).map((name) => `${folder}/${name}.md`);
 
@@ -14,7 +14,7 @@ export const CASES = [
   ...inFolder(
     'run',
     `arrays batch-jobs commands detached exec files gangs gpus history job-files marathon module-parts modules
-    notifications placement plan preemption queue schedules services short-commands updates why`,
+    notifications placement plan preemption queue schedules services updates why`,
   ),
   ...inFolder(
     'operate',
@@ -27,7 +27,7 @@ export const CASES_WITH_IMAGES = inFolder('run', 'containers images networks');
 /** These need other programs or several machines, and have tests of their own. */
 export const TESTED_ELSEWHERE = [
   'run/slurm.md',
-  ...inFolder('operate', 'election-servers high-availability passwords production systemd'),
+  ...inFolder('operate', 'election-servers high-availability production systemd'),
 ];
 
 /** These explain or list something, and teach no task. */
@@ -36,6 +36,6 @@ export const WITHOUT_TASK = [
   'run/docker.md',
   ...inFolder(
     'operate',
-    'acl-lists agent-recovery file-store platforms promises rate-limits scale security shared-folders timeouts webui',
+    'acl-lists agent-recovery file-store platforms promises rate-limits scale security shared-folders webui',
   ),
 ];

@@ -1,5 +1,5 @@
 /**
- * The invariants P3 to P6 of docs/run/preemption.md, checked on the effects of a master. `checkMaster` checks that held
+ * The invariants P3 to P6 of docs/internals/preemption.md, checked on the effects of a master. `checkMaster` checks that held
  * room is accounted for (P2).
  */
 import type { MasterEffect } from '../../master/core/events.js';
