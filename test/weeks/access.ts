@@ -12,7 +12,7 @@ export const ROLE = 'ads';
 
 const ANY = { type: 'ANY' };
 
-/** Only lists that 0.2.0 knows. */
+/** The permissions as lists of Mesos. */
 function listsFor(members: readonly string[]) {
   const team = { values: members };
   const ofOperator = (object: string) => [{ principals: { values: [OPERATOR] }, [object]: ANY }];

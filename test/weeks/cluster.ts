@@ -3,16 +3,24 @@
  * are fixed, and nothing outlives it.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Access, AGENT } from './access.js';
 import { mountDisk, type SharedFolder } from './disks.js';
 import { Violation } from './promises.js';
+import type { Network } from './network.js';
 
 export interface Machine {
-  readonly host: string;
-  readonly address: string;
+  /** Its IP address. */
+  host: string;
+  address: string;
+  /** Absent: its IP address. */
+  hostname?: string;
+  memoryMb: number;
+  /** Additional variables of its server. */
+  env: Record<string, string>;
   readonly directory: string;
   /** The mete that is installed on it. */
   program: string;
@@ -25,6 +33,7 @@ export interface ClusterOptions {
   readonly program: string;
   readonly access: Access;
   readonly shared: SharedFolder;
+  readonly network: Network;
   /** The URL of etcd; null for a single master with its registry on its disk. */
   readonly election: string | null;
   readonly onFailure: (error: Error) => void;
@@ -34,8 +43,15 @@ export const AGENT_COUNT = 3;
 export const AGENT_CPUS = 4;
 
 const PING_MS = 3000;
-/** An agent is unreachable after five missed pings. The first may have been sent before it stopped. */
-export const MIN_UNREACHABLE_MS = 4 * PING_MS;
+
+/** Runs a command with the boot id in the file of its first argument. */
+const WITH_BOOT_ID = [
+  'unshare',
+  '--mount',
+  'sh',
+  '-c',
+  'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"',
+];
 
 const COMMON_FLAGS = ['--authenticate-http-readonly', '--authenticate-http-readwrite'];
 
@@ -50,7 +66,6 @@ const MASTER_FLAGS = [
 ];
 
 const AGENT_FLAGS = [
-  `--resources=cpus:${AGENT_CPUS};mem:8192;disk:100`,
   '--task-users=62000-62050',
   '--devices=none',
   '--registration-backoff-factor=50ms',
@@ -88,7 +103,6 @@ export class Cluster {
   leader: Machine | null = null;
   /** The mete of users, and of new machines. */
   program: string;
-  private machineCount = 0;
 
   constructor(private readonly options: ClusterOptions) {
     this.program = options.program;
@@ -113,9 +127,15 @@ export class Cluster {
     ]);
   }
 
-  addAgent(): Machine {
+  /** A machine with an empty disk, which is not in the cluster yet. */
+  newAgent(): Machine {
     const agent = this.newMachine(5051);
     mountDisk(agent.directory);
+    return agent;
+  }
+
+  addAgent(): Machine {
+    const agent = this.newAgent();
     this.agents.push(agent);
     this.startAgent(agent);
     return agent;
@@ -125,6 +145,7 @@ export class Cluster {
     const { access, election } = this.options;
     this.start(agent, 'agent', [
       ...AGENT_FLAGS,
+      `--resources=cpus:${AGENT_CPUS};mem:${agent.memoryMb};disk:100`,
       `--master=${election ?? this.masters[0]!.address}`,
       `--work-dir=${agent.directory}/state`,
       `--runtime-dir=${agent.directory}/run`,
@@ -145,6 +166,7 @@ export class Cluster {
   /** Ends an agent with its executors and tasks. All are stopped first, so that none reports the end of another. */
   async cutPower(agent: Machine): Promise<void> {
     for (const pid of processesOf(agent.directory)) signal(pid, 'SIGSTOP');
+    this.options.network.unplug(agent.host);
 
     const stopped = this.stop(agent, 'SIGKILL');
     for (const pid of processesOf(agent.directory)) signal(pid, 'SIGKILL');
@@ -152,16 +174,35 @@ export class Cluster {
   }
 
   private newMachine(port: number): Machine {
-    const host = `127.0.0.${10 + this.machineCount++}`;
+    const host = this.options.network.newHost();
     const directory = join(this.options.directory, host);
-    return { host, address: `${host}:${port}`, directory, program: this.program, process: null };
+    return {
+      host,
+      address: `${host}:${port}`,
+      directory,
+      memoryMb: 8192,
+      env: {},
+      program: this.program,
+      process: null,
+    };
+  }
+
+  private boot({ host, directory }: Machine): void {
+    this.options.network.plug(host);
+    writeFileSync(`${directory}.boot`, `${randomUUID()}\n`);
+    rmSync(join(directory, 'run'), { recursive: true, force: true });
   }
 
   private start(machine: Machine, command: 'master' | 'agent', flags: readonly string[]): void {
-    const { host, program } = machine;
+    const { host, hostname = host, program, directory, env } = machine;
+    const { network } = this.options;
+    if (!network.isPlugged(host)) this.boot(machine);
+
     const log = openSync(join(this.options.logs, `${command}-${host}.log`), 'a');
-    const args = [program, command, `--ip=${host}`, `--hostname=${host}`, ...COMMON_FLAGS, ...flags];
-    const child = spawn(process.execPath, args, { stdio: ['ignore', log, log] });
+    const args = [program, command, `--ip=${host}`, `--hostname=${hostname}`, ...COMMON_FLAGS, ...flags];
+    const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+    const [first, ...rest] = [...network.enter(host), ...WITH_BOOT_ID, `${directory}.boot`, 'env', ...variables];
+    const child = spawn(first, [...rest, process.execPath, ...args], { stdio: ['ignore', log, log] });
     closeSync(log);
 
     machine.process = child;

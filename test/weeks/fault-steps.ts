@@ -6,6 +6,7 @@ import { undrain } from './operator-steps.js';
 import type { Random } from './random.js';
 import { ensureStandby, leaderProblem, registered, restartAgent } from './servers.js';
 import { type Action, type Condition, expectStatus, succeed, type World } from './world.js';
+import { usedAllowances } from './promises.js';
 
 const NOT_FOUND_STATUS = 64;
 
@@ -71,6 +72,7 @@ const loseAgent: Action = async (world, random) => {
     world.gone.push(id);
 
     const successor = cluster.addAgent();
+    if (world.forgotten.has(agent)) usedAllowances.add('an agent that a restore had lost was unknown');
     await expectStatus(world, OPERATOR, ['agent', 'mark-gone', id], world.forgotten.has(agent) ? NOT_FOUND_STATUS : 0);
     await registered(world, successor);
   }
@@ -102,13 +104,10 @@ async function fillAgent(world: World, agent: Machine): Promise<Condition> {
   world.cleaned.add(agent.host);
   model.promised = null;
 
-  // 0.2.0 does not report a full disk.
-  if (world.isUpgraded && agent.program === world.options.program) {
-    await reportsFull(true);
+  await reportsFull(true);
 
-    // Otherwise a task may have been sent to the agent before its report.
-    if (world.isSettled) model.closed.add(agent.host);
-  }
+  // Otherwise a task may have been sent to the agent before its report.
+  if (world.isSettled) model.closed.add(agent.host);
 
   async function end(): Promise<void> {
     model.closed.delete(agent.host);
@@ -127,15 +126,12 @@ const fullDisk: Action = async (world, random) => {
 /** The folder with the file store and the history hangs. The leader must answer before the hang ends. */
 const hang: Action = async (world, random) => {
   const { cluster, judge } = world;
-  const wasUpgraded = world.isUpgraded;
 
   await ensureStandby(world);
   const resume = world.shared.hang();
 
   async function end(): Promise<void> {
-    await judge.eventually('leader', () =>
-      wasUpgraded && cluster.leader ? leaderProblem(world, cluster.leader) : null,
-    );
+    await judge.eventually('leader', () => (cluster.leader ? leaderProblem(world, cluster.leader) : null));
     resume();
   }
   return { faultMs: duration(random), blocksOperators: true, end };

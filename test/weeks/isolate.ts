@@ -15,7 +15,7 @@ const INIT = ['bash', '-c', '"$@"; exit', 'init'];
 
 /** Why this machine cannot run plays; null if it can. */
 export function obstacle(): string | null {
-  const lacking = ['unshare', 'setpriv', 'ip', 'bindfs', 'etcd'].filter((name) => !hasProgram(name));
+  const lacking = ['unshare', 'nsenter', 'setpriv', 'ip', 'bindfs', 'etcd'].filter((name) => !hasProgram(name));
   if (lacking.length > 0) return `it needs ${lacking.join(', ')}`;
   if (spawnSync('unshare', [...NAMESPACES, 'true']).status !== 0) return 'it needs root, to make namespaces';
 
@@ -36,6 +36,7 @@ export async function playIsolated(options: PlayOptions): Promise<Outcome> {
   const child = spawn('setpriv', args, { env, detached: true, stdio: ['ignore', 'pipe', 'inherit'] });
   const output = await text(child.stdout);
 
-  if (output === '') return { passed: 0, failure: { promise: 'error', message: 'the play has crashed' } };
+  if (output === '')
+    return { passed: 0, allowances: [], failure: { promise: 'error', message: 'the play has crashed' } };
   return JSON.parse(output);
 }

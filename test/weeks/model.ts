@@ -2,7 +2,7 @@
  * What users have asked for, and what their tasks have reported. The model checks each report against the promises that
  * must hold at every moment. It has no I/O, and shares no code with mete.
  */
-import type { Judge } from './promises.js';
+import { type Judge, usedAllowances } from './promises.js';
 
 /** All jobs of the team have this in their names and output, so that a leak is easy to find. */
 export const MARK = 'private';
@@ -29,6 +29,8 @@ export interface Run extends Report {
   mayRepeat: boolean;
   /** A user has asked for its replacement. */
   mustEnd?: boolean;
+  /** The master has lost contact with it. */
+  wasUnreachable?: boolean;
 }
 
 /** The state of the team's project at a deploy. */
@@ -45,8 +47,6 @@ export interface Service {
   isStopped: boolean;
   /** False after the restore of a backup that lacks it. Its instances run on. */
   isListed: boolean;
-  /** It is not listed, and 0.2.0 may have started its instances. */
-  mayLackVersions?: boolean;
   readonly revisions: Map<number, Release>;
 }
 
@@ -63,8 +63,6 @@ export interface Batch {
   readonly isFiller?: boolean;
   /** Some of its indices run until the play releases them. */
   isGated?: boolean;
-  /** An agent has lost power before the job's end, so an index may fail with no status. */
-  mayFail?: boolean;
   /** Its end has been seen and checked. */
   hasEnded?: boolean;
   isDeleted?: boolean;
@@ -91,6 +89,8 @@ export class Model {
   readonly closed = new Set<string>();
   /** Hosts whose tasks are being ended, also those that are just starting. */
   readonly evicting = new Set<string>();
+  /** Hosts that a step keeps from answering the master, while their tasks run on. */
+  readonly disturbed = new Set<string>();
   /** A job with a promised start, and a later array that would delay it if all its indices ran. */
   promised: { job: Batch; rival: Batch } | null = null;
   readonly runs: Run[] = [];
@@ -149,12 +149,16 @@ export class Model {
       if (isSpared) continue;
 
       this.steady.delete(name);
-      if (cause === 'loss' || name === DB || service?.isListed === false) this.available.delete(name);
+      if (cause === 'loss' || name === DB) this.available.delete(name);
     }
+  }
 
-    for (const batch of this.batches.values()) {
-      if (cause === 'loss' && !batch.hasEnded) batch.mayFail = true;
-    }
+  /** The master has marked a host unreachable. If a step has caused that, it may replace the instances there. */
+  becameUnreachable(host: string): void {
+    if (!this.disturbed.has(host)) return;
+
+    this.promised = null;
+    for (const run of this.running(WEB)) if (run.host === host) run.wasUnreachable = true;
   }
 
   snapshot(): Snapshot {
@@ -223,6 +227,7 @@ export class Model {
   private checkBatchStart({ after, isScheduled }: Batch, { job, index, facts }: Report): void {
     const sameRun = this.runsOf(job, index).filter((run) => !isScheduled || run.facts[0] === facts[0]);
     this.judge.check('once', sameRun.at(-1)?.mayRepeat ?? true, `${job}.${index} starts again for no reason`);
+    if (sameRun.length > 0) usedAllowances.add('an index ran again');
     if (after === undefined) return;
 
     const isDue = after.statuses.every((status, i) => status === 0 && this.hasFinished(after.name, i));
@@ -246,9 +251,22 @@ export class Model {
     this.volumes.set(index, { host, rows });
   }
 
-  private checkEnd({ job, index, state, mayRepeat }: Run): void {
+  private checkEnd(run: Run): void {
+    const { job, index, host, state, mayRepeat } = run;
     const isDown = this.available.has(job) && this.running(job).length === 0;
-    this.judge.check('availability', !isDown, `${job} has no running instance`);
+    if (isDown && this.services.get(job)?.isListed === false && this.evicting.has(host)) {
+      usedAllowances.add('a drain ended a service that a restore had lost');
+      this.available.delete(job);
+    } else {
+      this.judge.check('availability', !isDown, `${job} has no running instance`);
+    }
+
+    // Of an unreachable instance and its replacement, one must go on.
+    const twin = this.running(job).find((one) => one.index === index);
+    if (twin !== undefined && (run.wasUnreachable || twin.wasUnreachable)) {
+      usedAllowances.add('an instance on an unreachable agent was replaced');
+      return;
+    }
 
     const batch = this.batches.get(job);
     const mustGoOn = batch === undefined ? this.steady.has(job) : batch.isGated && state === 'killed' && !mayRepeat;

@@ -13,7 +13,7 @@ function stopSignal(random: Random): NodeJS.Signals {
 const backup: Action = async (world) => {
   const file = join(world.directory, `backup-${world.backups.length}.json`);
   const agents = [...world.cluster.agents];
-  world.backups.push({ file, snapshot: world.model.snapshot(), isUpgraded: world.isUpgraded, agents });
+  world.backups.push({ file, snapshot: world.model.snapshot(), agents });
   await succeed(world, OPERATOR, ['registry', 'backup', file, '--force', ...world.cluster.storageFlags], 'backups');
 };
 
@@ -21,7 +21,7 @@ const backup: Action = async (world) => {
 async function correctAgents(world: World): Promise<void> {
   const { recovered_slaves: awaited, unreachable_agents: lost = [] } = await world.client.read(
     OPERATOR,
-    '/slaves?search=127',
+    '/slaves?search=-S',
   );
   for (const { id } of [...awaited, ...lost]) {
     if (world.gone.includes(id)) await succeed(world, OPERATOR, ['agent', 'mark-gone', id]);
@@ -47,10 +47,8 @@ export async function undrain(world: World, agent: Machine): Promise<void> {
 const restore: Action = async (world, random) => {
   const { backups, cluster, model } = world;
 
-  // 0.2.0 kills the instances that are newer than the backup.
-  if (backups.length === 0 || !world.isUpgraded) await backup(world, random);
-  const { file, snapshot, isUpgraded, agents } =
-    world.isUpgraded && random.oneIn(3) ? random.pick(backups) : backups.at(-1)!;
+  if (backups.length === 0) await backup(world, random);
+  const { file, snapshot, agents } = random.oneIn(3) ? random.pick(backups) : backups.at(-1)!;
 
   await stopMasters(world, 'SIGTERM');
   await succeed(world, OPERATOR, ['registry', 'restore', file, '--force', ...cluster.storageFlags], 'backups');
@@ -59,12 +57,6 @@ const restore: Action = async (world, random) => {
   model.restore(snapshot);
   for (const { host } of world.drained) model.closed.delete(host);
   for (const agent of cluster.agents) if (!agents.includes(agent)) world.forgotten.add(agent);
-
-  // Tasks that 0.2.0 has started do not state their version, so a rolling update replaces them.
-  if (!isUpgraded) {
-    model.steady.clear();
-    for (const service of model.services.values()) service.mayLackVersions = !service.isListed;
-  }
 
   await startLeader(world);
   await correctAgents(world);
@@ -75,7 +67,7 @@ const restartMaster: Action = async (world, random) => {
   await startLeader(world);
 };
 
-/** Changes the password of a member, and lets the guest join or leave the team. After 0.2.0, the ACLs name teams. */
+/** Changes the password of a member, and lets the guest join or leave the team. The ACLs then name teams. */
 const reload: Action = async (world, random) => {
   const { access, client, cluster, judge } = world;
   const user = random.pick(TEAM);
@@ -83,7 +75,7 @@ const reload: Action = async (world, random) => {
 
   access.passwords.set(user, `${password}+`);
   access.isGuestInTeam = !access.isGuestInTeam;
-  access.usesTeams = !(await client.mete(OPERATOR, ['--version'])).stdout.includes('0.2.0');
+  access.usesTeams = true;
   access.write();
 
   const servers = [...cluster.masters, ...cluster.agents].filter((machine) => machine.process !== null);

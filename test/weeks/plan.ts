@@ -44,10 +44,7 @@ export function parseStep(text: string): Step {
 /** The steps on the former release. They end with `last`, and the upgrade. */
 function opening(random: Random, last: Kind): Kind[] {
   const first = random.shuffled<Kind>(['backup', 'deploy']);
-
-  // 0.2.0 cannot back up a job after a colleague has deployed it.
-  const second: Kind[] = last === 'backup' || last === 'restore' ? [] : ['deploy'];
-  return [...first, ...second, last, 'upgrade'];
+  return [...first, 'deploy', last, 'upgrade'];
 }
 
 function withSeeds(random: Random, kinds: readonly Kind[]): Step[] {

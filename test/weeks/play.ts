@@ -7,7 +7,7 @@ import { AGENT_COUNT, signal } from './cluster.js';
 import { FAULT_STEPS } from './fault-steps.js';
 import { OPERATOR_STEPS } from './operator-steps.js';
 import { formatSteps, type Kind, type Step } from './plan.js';
-import { Violation } from './promises.js';
+import { Violation, usedAllowances } from './promises.js';
 import { Random } from './random.js';
 import { poweredAgents, registered, startLeader } from './servers.js';
 import { formerRevisions, listedServices, rollBackTo, SERVICE_STEPS } from './service-steps.js';
@@ -17,6 +17,7 @@ import { type Action, type Condition, createWorld, type PlayOptions, type World 
 export interface Outcome {
   /** The number of steps that have passed. */
   readonly passed: number;
+  readonly allowances: readonly string[];
   /** `promise` is `error` for an exception in the play itself. */
   readonly failure: { readonly promise: string; readonly message: string } | null;
 }
@@ -97,7 +98,7 @@ function watchTasks({ readWitness, model }: World): void {
 let passed = 0;
 
 function finish(failure: Outcome['failure']): never {
-  console.log(JSON.stringify({ passed, failure }));
+  console.log(JSON.stringify({ passed, failure, allowances: [...usedAllowances] }));
   process.exit();
 }
 

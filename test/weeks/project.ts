@@ -25,12 +25,9 @@ export function newRelease(world: World, random: Random): Release {
     'instance.sh': SCRIPT,
     'assets/blob': blob,
     'assets/owner': 'nobody\n',
+    '.env': 'TOKEN=secret\n',
   };
-  // 0.2.0 sends ignored files from a subfolder, and lets a sent folder replace a volume.
-  if (world.isUpgraded) {
-    files['.env'] = 'TOKEN=secret\n';
-    for (const folder of FOLDERS.filter(() => random.oneIn(4))) files[`${folder}/.gitkeep`] = '';
-  }
+  for (const folder of FOLDERS.filter(() => random.oneIn(4))) files[`${folder}/.gitkeep`] = '';
 
   for (const [name, content] of Object.entries(files)) {
     mkdirSync(dirname(join(directory, name)), { recursive: true });

@@ -23,6 +23,18 @@ export const PROMISES = [
 
 export type PromiseName = (typeof PROMISES)[number];
 
+/** The exceptions to the promises. A play prints those that it has used. */
+export type Allowance =
+  | 'an index ran again'
+  | 'a command failed during a fault'
+  | 'an instance on an unreachable agent was replaced'
+  | 'a drain ended a service that a restore had lost'
+  | 'an agent that a restore had lost was unknown'
+  | 'output was lost with a disk';
+
+/** One play runs in a process. */
+export const usedAllowances = new Set<Allowance>();
+
 export class Violation extends Error {
   constructor(
     readonly promise: PromiseName,

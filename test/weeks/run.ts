@@ -12,8 +12,8 @@ import type { Outcome } from './play.js';
 import { PROMISES } from './promises.js';
 import { shrink } from './shrink.js';
 
-/** 0.2.0 */
-const FORMER_RELEASE = '8aa533b5';
+/** 0.3.0 */
+const FORMER_RELEASE = 'd5a9dc66';
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
@@ -143,6 +143,7 @@ await sideBySide(numbers, async (number) => {
   const seconds = Math.round((performance.now() - beginMs) / 1000);
   const verdict = result.failure === null ? 'ok' : 'FAILED';
   console.log(`${verdict} play ${number} of ${plan.length}: ${stepsTaken(result).length} steps in ${seconds} s`);
+  for (const allowance of result.allowances) console.log(`  allowed: ${allowance}`);
   if (result.failure !== null) printFailure(result);
 });
 

@@ -1,11 +1,8 @@
 /** Starts and stops masters and agents as an operator does, who waits until each is in service. */
 import { OPERATOR } from './access.js';
-import { type Machine, MIN_UNREACHABLE_MS } from './cluster.js';
-import { WEB } from './model.js';
+import type { Machine } from './cluster.js';
 import type { Problem } from './promises.js';
 import type { World } from './world.js';
-
-const FORMER_STOP_MS = 4000;
 
 /** The leader must answer a read, and a write to the registry. */
 export async function leaderProblem({ client }: World, to: Machine): Promise<Problem> {
@@ -52,13 +49,16 @@ export async function stopMasters({ cluster }: World, name: NodeJS.Signals): Pro
 }
 
 /** Waits until the agent is connected to the leader, and returns what the leader says about it. */
-export async function registered({ client, judge }: World, agent: Machine) {
+export async function registered({ client, judge, hostsById }: World, agent: Machine) {
+  let listed;
   await judge.eventually('progress', async () => {
     const metrics = await client.read(OPERATOR, '/metrics/snapshot', { to: agent });
-    const isConnected = metrics['slave/registered'] === 1 && (await client.agent(agent)) !== undefined;
-    return isConnected ? null : `the agent ${agent.host} has not registered`;
+    listed = await client.agent(agent);
+    return metrics['slave/registered'] === 1 && listed?.connected ? null : `the agent ${agent.host} has not registered`;
   });
-  return client.agent(agent);
+
+  hostsById.set(listed.id, agent.host);
+  return listed;
 }
 
 export function poweredAgents({ cluster }: World): Machine[] {
@@ -67,20 +67,12 @@ export function poweredAgents({ cluster }: World): Machine[] {
 
 /** The agent starts with the mete of the masters. */
 export async function restartAgent(world: World, agent: Machine, name: NodeJS.Signals): Promise<void> {
-  // An agent of 0.2.0 does not exit if it gets SIGTERM while it connects to a master, or launches a task.
-  const former = agent.program === world.options.formerProgram ? agent.process : null;
-  if (former !== null) setTimeout(() => former.kill('SIGKILL'), FORMER_STOP_MS);
-
-  // On a very busy machine, a restart can outlast the master's timeout. The agent then counts as lost.
-  const overdue = setTimeout(() => {
-    world.log(`${agent.host} may become unreachable`);
-    world.model.allowOutage(WEB);
-    world.model.promised = null;
-  }, MIN_UNREACHABLE_MS);
-
+  world.model.disturbed.add(agent.host);
   await world.cluster.stop(agent, name);
   agent.program = world.cluster.program;
   world.cluster.startAgent(agent);
   await registered(world, agent);
-  clearTimeout(overdue);
+
+  world.readWitness();
+  world.model.disturbed.delete(agent.host);
 }

@@ -7,6 +7,7 @@ import type { SERVICE_KINDS } from './plan.js';
 import { applying, newRelease, serviceJob, VOLUME } from './project.js';
 import type { Random } from './random.js';
 import { type Action, expectStatus, succeed, type World } from './world.js';
+import { usedAllowances } from './promises.js';
 
 const EXIT_FAILED = 1;
 const EXIT_UNKNOWN = 64;
@@ -23,6 +24,7 @@ async function expectUnknown(world: World, args: readonly string[]): Promise<voi
 
   const isExcused = status === EXIT_UNAVAILABLE && world.faultEnd !== null;
   world.judge.check('statuses', isExcused, `expected status ${EXIT_UNKNOWN}, but ${summary}`);
+  usedAllowances.add('a command failed during a fault');
   await world.faultEnd;
   await expectStatus(world, TEAM[0], args, EXIT_UNKNOWN);
 }
@@ -44,8 +46,7 @@ async function applyServices(world: World, owner: string, releaseOf: (name: stri
     const count = before?.count ?? 2;
     const revisions = before?.isListed ? before.revisions : new Map();
 
-    if (before?.release.id !== release.id || before.owner !== owner || before.mayLackVersions)
-      model.steady.delete(name);
+    if (before?.release.id !== release.id || before.owner !== owner) model.steady.delete(name);
     model.services.set(name, { release, owner, count, isStopped: false, isListed: true, revisions });
     return serviceJob(world, name, release, count);
   });
@@ -68,7 +69,7 @@ const deploy: Action = async (world, random) => {
 
   const web = world.model.services.get(WEB);
   const hasFallback = web?.isListed && !web.isStopped && world.model.steady.has(WEB);
-  if (!crashes || !hasFallback || !world.isUpgraded) return applyServices(world, user, () => release);
+  if (!crashes || !hasFallback) return applyServices(world, user, () => release);
 
   world.model.steady.delete(WEB);
   web.owner = user;

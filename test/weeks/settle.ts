@@ -2,7 +2,7 @@
 import { TEAM } from './access.js';
 import { signal } from './cluster.js';
 import { type Batch, SERVICES } from './model.js';
-import type { Problem } from './promises.js';
+import { type Problem, usedAllowances } from './promises.js';
 import { expectStatus, type World } from './world.js';
 
 /** A version cannot run if an instance fails so often without a fault. */
@@ -62,15 +62,14 @@ async function inspectInstances(world: World): Promise<void> {
 
 async function checkResults(world: World, batch: Batch): Promise<void> {
   const { model, judge, client } = world;
-  const { name, owner, statuses, mayFail } = batch;
+  const { name, owner, statuses } = batch;
   const job = await client.job(name);
   world.readWitness();
 
   for (const [index, status] of statuses.entries()) {
     const instance = job.instances.find((one) => one.index === index);
     const isListedRight = instance?.state === (status === 0 ? 'SUCCEEDED' : 'FAILED') && instance.exit_code === status;
-    const isTrue =
-      (isListedRight && model.hasFinished(name, index)) || (mayFail === true && instance?.state === 'FAILED');
+    const isTrue = isListedRight && model.hasFinished(name, index);
     judge.check('statuses', isTrue, `${name}.${index} exits with ${status}, but is ${JSON.stringify(instance)}`);
   }
   if (batch.isFiller || batch.isUrgent) return;
@@ -79,7 +78,8 @@ async function checkResults(world: World, batch: Batch): Promise<void> {
   const hasFailed = job.instances.some(({ state }) => state === 'FAILED');
   await expectStatus(world, colleague, ['wait', name], hasFailed ? 1 : 0);
 
-  const hasSandboxes = !mayFail && model.runs.every((run) => run.job !== name || !world.cleaned.has(run.host));
+  const hasSandboxes = model.runs.every((run) => run.job !== name || !world.cleaned.has(run.host));
+  if (!hasSandboxes) usedAllowances.add('output was lost with a disk');
   if (!hasSandboxes || statuses.length === 1) return;
 
   const output = statuses.map((_, index) => `output of ${name}.${index}\n`).join('');
@@ -106,11 +106,11 @@ async function settleBatch(world: World, batch: Batch): Promise<void> {
 }
 
 /** A schedule has no run that is overdue, and its last run has really happened. */
-async function settleSchedule({ judge, client, model }: World, { name, mayFail }: Batch): Promise<void> {
+async function settleSchedule({ judge, client, model }: World, { name }: Batch): Promise<void> {
   await judge.eventually('progress', async () => {
     const { state, next_run: next, last_run: last, message } = await client.job(name);
     if (state !== 'SCHEDULED' || next < Date.now() / 1000) return `${name} is ${state}, due at ${next} (${message})`;
-    if (last === null || (mayFail && last.state === 'FAILED')) return null;
+    if (last === null) return null;
 
     const hasRun = model.runsOf(name, 0).some((run) => run.state === 'done' && Number(run.facts[0]) === last.scheduled);
     return hasRun && last.state === 'SUCCEEDED' ? null : `the last run of ${name} is ${JSON.stringify(last)}`;

@@ -1,17 +1,17 @@
 /** Everything that the steps and checks of one play share. */
-import { execFileSync } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { startEtcd } from '../platform/ha/etcd-server.js';
+import { startEtcdOn } from '../platform/ha/etcd-server.js';
 import { Access } from './access.js';
 import { Client } from './client.js';
 import { Cluster, type Machine } from './cluster.js';
 import { mountDisk, shareFolder } from './disks.js';
 import { Model, type Snapshot } from './model.js';
 import type { Step } from './plan.js';
-import { Judge, type PromiseName } from './promises.js';
+import { Judge, type PromiseName, usedAllowances } from './promises.js';
 import type { Random } from './random.js';
-import { openWitness } from './witness.js';
+import { openWitness, followLines } from './witness.js';
+import { BRIDGE_HOST, Network } from './network.js';
 
 export interface PlayOptions {
   readonly steps: readonly Step[];
@@ -36,6 +36,11 @@ export interface Condition {
 export type World = Awaited<ReturnType<typeof createWorld>>;
 export type Action = (world: World, random: Random) => Promise<Condition | void>;
 
+async function startElection(): Promise<string> {
+  const etcd = await startEtcdOn('0.0.0.0');
+  return `etcd://${BRIDGE_HOST}:${etcd.port}/mete`;
+}
+
 /** Only for a process in the namespaces of a play. Its TMPDIR becomes a new disk. */
 export async function createWorld(options: PlayOptions, onFailure: (error: Error) => void) {
   const { steps, timeoutMs, directory: logs } = options;
@@ -45,18 +50,30 @@ export async function createWorld(options: PlayOptions, onFailure: (error: Error
   const directory = join(logs, 'd');
   mountDisk(directory, '1g');
   process.env['TMPDIR'] = directory;
-  execFileSync('ip', ['link', 'set', 'lo', 'up']);
+  const network = new Network(directory);
 
   const access = new Access(directory);
   access.write();
   const shared = await shareFolder(join(directory, 'shared'));
-  const election = has('failover') ? (await startEtcd()).url('/mete') : null;
+  const election = has('failover') ? await startElection() : null;
   const program = has('upgrade') ? options.formerProgram : options.program;
-  const cluster = new Cluster({ directory, logs, program, access, shared, election, onFailure });
+  const cluster = new Cluster({ directory, logs, program, access, shared, network, election, onFailure });
 
   const judge = new Judge(options.ignored, timeoutMs);
   const model = new Model(judge);
   const witnessFile = join(directory, 'witness');
+  const readTasks = openWitness(witnessFile, model, log);
+  const hostsById = new Map<string, string>();
+  const masterLogs = cluster.masters.map(({ host }) => followLines(join(logs, `master-${host}.log`)));
+
+  // An agent may be unreachable too briefly for a poll to see it, so the logs are read.
+  function readWitness(): void {
+    for (const line of masterLogs.flatMap((read) => read())) {
+      const id = /marking agent unreachable.*?([\da-f-]{36}-S\d+)/.exec(line)?.[1];
+      if (id !== undefined && hostsById.has(id)) model.becameUnreachable(hostsById.get(id)!);
+    }
+    readTasks();
+  }
 
   return {
     options,
@@ -64,12 +81,14 @@ export async function createWorld(options: PlayOptions, onFailure: (error: Error
     log,
     access,
     shared,
+    network,
     cluster,
     client: new Client(cluster, access, timeoutMs, log),
     judge,
     model,
     witnessFile,
-    readWitness: openWitness(witnessFile, model, log),
+    readWitness,
+    hostsById,
     /** Whether the masters and the users have the mete under test. */
     isUpgraded: !has('upgrade'),
     /** Whether all jobs were as their users had asked when this step began. */
@@ -84,7 +103,7 @@ export async function createWorld(options: PlayOptions, onFailure: (error: Error
     gone: [] as string[],
     /** Hosts that may have lost sandboxes, with their disk or to make room on it. */
     cleaned: new Set<string>(),
-    backups: [] as { file: string; snapshot: Snapshot; isUpgraded: boolean; agents: Machine[] }[],
+    backups: [] as { file: string; snapshot: Snapshot; agents: Machine[] }[],
     /** Agents that joined after a backup that was restored. The master knows them only once they register again. */
     forgotten: new Set<Machine>(),
     /** The last values of the counters, by process of a master. */
@@ -96,6 +115,7 @@ export async function createWorld(options: PlayOptions, onFailure: (error: Error
 export async function succeed(world: World, user: string, args: readonly string[], promise: PromiseName = 'statuses') {
   let result = await world.client.mete(user, args);
   if (result.status !== 0 && world.faultEnd !== null) {
+    usedAllowances.add('a command failed during a fault');
     await world.faultEnd;
     result = await world.client.mete(user, args);
   }

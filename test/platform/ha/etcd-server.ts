@@ -35,6 +35,7 @@ async function control(port: number, args: readonly string[]): Promise<string> {
 
 interface Member {
   readonly name: string;
+  readonly host?: string;
   readonly port: number;
   readonly peerPort: number;
 }
@@ -42,14 +43,14 @@ interface Member {
 /** A server with its data below the directory. It is ready when its cluster has a leader. */
 function createMember(
   directory: string,
-  { name, port, peerPort }: Member,
+  { name, host = '127.0.0.1', port, peerPort }: Member,
   all: readonly Member[],
   options: readonly string[] = [],
 ): ServerProcess {
   const client = `http://127.0.0.1:${port}`;
   const peer = `http://127.0.0.1:${peerPort}`;
   const cluster = all.map((member) => `${member.name}=http://127.0.0.1:${member.peerPort}`).join();
-  const places = ['--listen-client-urls', client, '--advertise-client-urls', client];
+  const places = ['--listen-client-urls', `http://${host}:${port}`, '--advertise-client-urls', client];
   const own = ['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer];
   const more = ['--initial-cluster', cluster, '--heartbeat-interval', '50', '--election-timeout', '500'];
   const command = ['etcd', '--name', name, '--data-dir', join(directory, name), ...places, ...own, ...more, ...options];
@@ -120,10 +121,15 @@ export async function startEtcdCluster(count: number): Promise<EtcdCluster> {
   return { servers, replace, url: (path) => `etcd://${hosts}${path}`, close };
 }
 
-export async function startEtcd(...options: string[]): Promise<EtcdServer> {
+export function startEtcd(...options: string[]): Promise<EtcdServer> {
+  return startEtcdOn('127.0.0.1', options);
+}
+
+/** `host`: where it listens for clients. */
+export async function startEtcdOn(host: string, options: readonly string[] = []): Promise<EtcdServer> {
   const directory = mkdtempSync(join(tmpdir(), 'mete-etcd-'));
   const [port, peerPort] = (await freePorts(2)) as [number, number];
-  const member = { name: 'a', port, peerPort };
+  const member = { name: 'a', host, port, peerPort };
   const server = createMember(directory, member, [member], options);
   const close = async (): Promise<void> => {
     await server.kill();
