@@ -144,7 +144,8 @@ export class JobInvariants {
     this.checkFile(state, call, isRejected);
     for (const name of call === null ? [] : namesOf(call)) this.usedResults.delete(name);
     const listed = new Set<TaskId>();
-    for (const [taskId, { isHealthy, phase, job, isMoving }] of state.byTask) {
+    for (const [taskId, { phase, job, task: own }] of state.byTask) {
+      const { isHealthy, isMoving } = own;
       const { spec } = job.stored;
       if (isHealthy) {
         listed.add(taskId);
@@ -168,7 +169,7 @@ export class JobInvariants {
   leaderStarted(state: ControllerState): void {
     for (const taskId of this.listed) {
       const instance = state.byTask.get(taskId);
-      if (instance?.isHealthy !== false) continue;
+      if (instance?.task.isHealthy !== false) continue;
       this.sparedUntil.set(taskId, this.world.nowMs + shutdownDelayMsOf(instance.job.stored.spec));
     }
     this.listed.clear();

@@ -66,9 +66,9 @@ function isServing({ stored, instances }: Job, tasks: readonly string[], agents:
     [...instances.values()].every(
       (instance) =>
         (everyAgent || instance.index < count) &&
-        instance.isHealthy &&
+        instance.task?.isHealthy === true &&
         instance.revision === stored.revision &&
-        tasks.includes(instance.taskId!),
+        tasks.includes(instance.task.id),
     )
   );
 }

@@ -5,12 +5,13 @@ import { call } from '../../framework/driver/core/calls.js';
 import type { AgentList } from './agent-watch.js';
 import { adoptFramework } from './create.js';
 import type { ControllerEffects } from './events.js';
+import { setHealthy } from './instances.js';
 import { startIfDue } from './lifecycle.js';
 import { noteMisplaced } from './misplaced.js';
 import { killStray } from './restore/adopt-task.js';
 import { adoptFindings } from './restore/adoption.js';
 import { isUndecided } from './restore/findings.js';
-import { type ControllerState, setHealthy } from './state.js';
+import type { ControllerState } from './state.js';
 import { continueUpdateSoon } from './update.js';
 import { checkVolumes } from './volumes.js';
 
@@ -37,7 +38,7 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
 /** Instances on agents that were lost with the former leader get no more requests. They are replaced only later. */
 function unlistAbsent(state: ControllerState, { agents }: AgentList): void {
   for (const instance of state.byTask.values()) {
-    if (agents.get(instance.agentId!)?.status === 'absent') setHealthy(state, instance, false);
+    if (agents.get(instance.task.agentId)?.status === 'absent') setHealthy(state, instance, false);
   }
 }
 
@@ -45,7 +46,7 @@ function unlistAbsent(state: ControllerState, { agents }: AgentList): void {
 function relistReturned({ byTask, driver }: ControllerState, { tasks }: AgentList, effects: ControllerEffects): void {
   for (const { taskId, agentId } of tasks) {
     const instance = byTask.get(taskId);
-    const isUnlisted = instance?.phase === 'starting' && instance.healthyMs !== null && !instance.isHealthy;
+    const isUnlisted = instance?.phase === 'starting' && instance.task.healthyMs !== null && !instance.task.isHealthy;
     if (isUnlisted) call(driver, { type: 'RECONCILE', tasks: [{ taskId, agentId }] }, effects);
   }
 }

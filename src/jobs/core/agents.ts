@@ -17,7 +17,7 @@ export function chooseAgents({ agents }: ControllerState, job: Job): void {
     else job.agents.delete(index);
   }
   // An agent whose instance is still stopping gets its index back, so that it never has two.
-  const former = new Map([...job.instances.values()].map(({ agentId, index }) => [agentId, index]));
+  const former = new Map([...job.instances.values()].map(({ task, index }) => [task?.agentId, index]));
   let free = 0;
   for (const [id, facts] of agents) {
     if (chosen.has(id) || facts.status !== 'active' || !isSuitable(facts)) continue;

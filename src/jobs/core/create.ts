@@ -9,23 +9,14 @@ import type { FrameworkId } from '../../protocol/schema/schema.js';
 import { OWN_CAPABILITIES } from '../../framework/driver/core/calls.js';
 import { createScheduler, type SchedulerState } from '../../framework/driver/core/scheduler-state.js';
 import { checkSoon } from './after.js';
+import { addInstance, describeEnd, newTask, type PhaseWithoutTask, setDelayed, setPhase } from './instances.js';
 import { addJob } from './lifecycle.js';
 import { migratedJob, migratedVersions, migrateInputs } from './migrate.js';
 import type { Numbering } from './numbers.js';
 import { rolesInUse, usersOf } from './permissions.js';
 import { countOf, isBatch, isService, maxSurgeOf, shutdownDelayMsOf } from './policies.js';
 import { recoverTrailers } from './ranges.js';
-import {
-  addInstance,
-  type ControllerState,
-  describeEnd,
-  isBetweenRuns,
-  isRegular,
-  isWanted,
-  type Job,
-  type Phase,
-  setTask,
-} from './state.js';
+import { type ControllerState, isBetweenRuns, isRegular, isWanted, type Job } from './state.js';
 import { BACKOFF_MAX_MS, recoverCrashLoop } from './statuses.js';
 import { addMissing } from './update.js';
 
@@ -104,7 +95,7 @@ export function createController(options: ControllerOptions): ControllerState {
     hasSubscribed: false,
     byTask: new Map(),
     handedOver: new Set(),
-    delayed: new Set(),
+    delayed: new Map(),
     changedDemand: new Set(),
     failing: { agents: new Map(), isChanged: false },
     updating: new Set(),
@@ -134,9 +125,7 @@ export function createController(options: ControllerOptions): ControllerState {
 
 /** The scheduler asks the master for the tasks that may run. */
 export function reconcileTasks({ driver, byTask }: ControllerState): void {
-  for (const [taskId, { agentId }] of byTask) {
-    if (agentId !== null) driver.tasks.set(taskId, { agentId, lastStatusMs: 0 });
-  }
+  for (const [taskId, { task }] of byTask) driver.tasks.set(taskId, { agentId: task.agentId, lastStatusMs: 0 });
 }
 
 /** After a restore, the tasks of the principal may run in a framework that was created after the backup. */
@@ -181,12 +170,10 @@ export function recoverJob(state: ControllerState, entry: JobEntry): void {
   for (const one of instances) recoverTrailers(state, job, one);
 }
 
-function phaseOf({ state, retryMs = 0, stopping }: StoredInstance, isNeeded: boolean, nowMs: number): Phase {
+function phaseOf({ state }: StoredInstance, isNeeded: boolean): PhaseWithoutTask {
   if (state === 'SUCCEEDED') return 'succeeded';
   if (state === 'FAILED') return 'failed';
-  if (state === 'LAUNCHED') return isNeeded && stopping !== true ? 'starting' : 'stopping';
-  if (!isNeeded) return 'stopped';
-  return retryMs > nowMs ? 'delayed' : 'ready';
+  return isNeeded ? 'ready' : 'stopped';
 }
 
 function recoverInstance(state: ControllerState, job: Job, stored: StoredInstance): void {
@@ -200,8 +187,9 @@ function recoverInstance(state: ControllerState, job: Job, stored: StoredInstanc
   const hasRun = ended !== null && job.stored.stopped === true && isBatch(spec) && isRegular(job, index);
   const isResult = stored.state === 'SUCCEEDED' || stored.state === 'FAILED' || hasRun;
   if (!isNeeded && stored.state !== 'LAUNCHED' && !isResult) return;
-  const instance = addInstance(state, job, index, phaseOf(stored, isNeeded, state.nowMs));
-  Object.assign(instance, { revision, backoffs, failures, retries, retryMs, ended, isStored: true });
+  const instance = addInstance(state, job, index, phaseOf(stored, isNeeded));
+  if (instance.phase === 'ready' && retryMs > state.nowMs) setDelayed(state, instance, retryMs);
+  Object.assign(instance, { revision, backoffs, failures, retries, ended, isStored: true });
   describeEnd(instance, message, defined({ exitCode, signal }), failedWith);
   job.endedMs = Math.max(job.endedMs, ended?.endedMs ?? 0);
   instance.isCancelled = stored.cancelled === true;
@@ -210,20 +198,21 @@ function recoverInstance(state: ControllerState, job: Job, stored: StoredInstanc
   if (isService(spec)) recoverCrashLoop(state, instance);
   if (stored.state !== 'LAUNCHED' || taskId === undefined || agentId === undefined) return;
   if ((revision < job.stored.revision || !isRegular(job, index)) && isService(spec)) state.updating.add(job);
-  setTask(state, instance, taskId, agentId);
+
   // The registry has the format of the releases, in which only the id has this time.
   const launchMs = launchMsIn(taskId);
   state.lastNumber = Math.max(state.lastNumber, launchMs);
-  instance.startedMs = Math.min(launchMs, state.nowMs);
-  instance.isSurplus = isSurplus;
-  instance.address = stored.address ?? null;
-  instance.isChecked = stored.checked === true;
+
+  const task = newTask(state, taskId, agentId, Math.min(launchMs, state.nowMs));
+  task.isSurplus = isSurplus;
+  task.address = stored.address ?? null;
+  task.isChecked = stored.checked === true;
+  setPhase(state, instance, isNeeded && stored.stopping !== true ? 'starting' : 'stopping', task);
   if (instance.phase === 'stopping') {
     state.continuations.push({ type: 'kill', taskId, delayMs: shutdownDelayMsOf(spec) });
-    instance.killMs = Infinity;
   } else if (stored.healthy === true) {
-    instance.isHealthy = true;
-    instance.healthyMs = state.nowMs;
+    task.isHealthy = true;
+    task.healthyMs = state.nowMs;
     job.healthy++;
   }
 }

@@ -32,8 +32,8 @@ function placesOf({ stored: { spec }, instances }: Job): { runningOn: AgentId[];
   const places = { runningOn: [] as AgentId[], keptOn: new Map<string, AgentId[]>() };
   if (!isService(spec) && maxPerAgentOf(spec) === undefined) return places;
   for (const instance of instances.values()) {
-    const { agentId, phase, keptOn } = instance;
-    if (agentId !== null && phase !== 'storing') places.runningOn.push(agentId);
+    const { task, phase, keptOn } = instance;
+    if (task !== null && phase !== 'storing') places.runningOn.push(task.agentId);
     if (keptOn === null || (phase !== 'ready' && phase !== 'delayed')) continue;
     const id = requestIdOf(instance);
     places.keptOn.set(id, [...(places.keptOn.get(id) ?? []), keptOn]);
@@ -62,7 +62,8 @@ function requestsOf({ followers }: ControllerState, job: Job): QueuedRequestMess
   const maxPerAgent = maxPerAgentOf(spec);
   const { runningOn, keptOn } = placesOf(job);
   // The instances of a range start in one task.
-  const running = Math.ceil(counts.starting / (job.rangeSize ?? 1)) + counts.running + counts.stopping;
+  const running =
+    Math.ceil((counts.starting + counts.trailing) / (job.rangeSize ?? 1)) + counts.running + counts.stopping;
   const ids = new Set(isStartable(job) ? [...placement.waiting.keys(), ...keptOn.keys()] : []);
   const waitingIds = new Set(ids);
   if (running + runningOn.length > 0) ids.add(name);

@@ -2,10 +2,9 @@
 import { hasFailedToStart, outcomeOf } from '../../framework/task/core/outcome.js';
 import type { EndCause } from '../../protocol/job-records.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
-import type { AgentId } from '../../protocol/schema/schema.js';
 import type { EndedTask } from '../../protocol/stored/jobs.js';
 import { endMsOf } from './run-times.js';
-import { type ControllerState, type Instance, isWanted } from './state.js';
+import { type ControllerState, type Instance, type InstanceTask, isWanted } from './state.js';
 
 /** Undefined if the task has ended by itself, or was killed. */
 export function causeOf(status: TaskStatus): EndCause | undefined {
@@ -35,10 +34,16 @@ export function isRequeued({ job, index, phase, isCancelled }: Instance): boolea
 }
 
 /** REQUIRES: the instance still has the phase that it had with this task. */
-export function noteEndedTask(state: ControllerState, instance: Instance, agentId: AgentId, status: TaskStatus): void {
+export function noteEndedTask(
+  state: ControllerState,
+  instance: Instance,
+  task: InstanceTask,
+  status: TaskStatus,
+): void {
   const { taskId } = status;
-  const startedMs = instance.startedMs ?? undefined;
-  const endedMs = endMsOf(instance, status, state.nowMs);
+  const { agentId } = task;
+  const startedMs = task.startedMs ?? undefined;
+  const endedMs = endMsOf(task, status, state.nowMs);
   const cause = isRequeued(instance) ? 'requeued' : causeOf(status);
   const hostname = state.hostnames.get(agentId);
   const restarts = restartsOf(instance);
@@ -55,6 +60,6 @@ export function noteEndedTask(state: ControllerState, instance: Instance, agentI
 
 /** Call it before an instance gives up its task on an unreachable agent, so that its next task counts as a restart. */
 export function noteAbandonedTask(state: ControllerState, instance: Instance): void {
-  const { taskId, agentId } = instance;
-  if (taskId !== null && agentId !== null) noteEndedTask(state, instance, agentId, { taskId, state: 'TASK_LOST' });
+  const { task } = instance;
+  if (task !== null) noteEndedTask(state, instance, task, { taskId: task.id, state: 'TASK_LOST' });
 }

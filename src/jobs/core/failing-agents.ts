@@ -5,8 +5,9 @@
 import { backoffMs } from '../../base/backoff.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { ControllerEffects } from './events.js';
+import { updateRequest } from './instances.js';
 import { isService } from './policies.js';
-import { type ControllerState, type Instance, type Job, updateRequest } from './state.js';
+import type { ControllerState, Instance, InstanceTask, Job } from './state.js';
 import { timerOf } from './timers.js';
 
 /** A task that ends within this time has failed at once. */
@@ -32,11 +33,11 @@ const EXCLUDE_MS = 5_000;
 export function noteEnd(
   state: ControllerState,
   instance: Instance,
-  agentId: AgentId,
+  { agentId, runningMs }: InstanceTask,
   hasFailed: boolean,
   effects: ControllerEffects,
 ): void {
-  const { job, runningMs } = instance;
+  const { job } = instance;
   const { placement } = job;
   const { failing, nowMs } = state;
   const isAtOnce = hasFailed && nowMs - (runningMs ?? nowMs) < AT_ONCE_MS;

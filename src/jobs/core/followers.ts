@@ -1,8 +1,9 @@
 /** Releases blocked instances whose conditions are met, and with `stopIfUnmet` ends what can no longer start. */
 import { commonObstacleOf, obstaclesOf } from './after-instances.js';
 import { directBlockerOf, followersOf } from './after.js';
+import { describeEnd, setCancelled, setPhase } from './instances.js';
 import { stopJob } from './lifecycle.js';
-import { amend, type ControllerState, describeEnd, type Instance, type Job, setCancelled, setPhase } from './state.js';
+import { amend, type ControllerState, type Instance, type Job } from './state.js';
 
 export function hasFollowersToCheck({ progressed, uncheckedFollowers }: ControllerState): boolean {
   return progressed.size + uncheckedFollowers.size > 0;

@@ -22,22 +22,10 @@ import type { Resources } from '../../resources/resources.js';
 import { noteAbandonedTask } from './ended-task.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
+import { addInstance, describeEnd, type PhaseWithoutTask, removeInstance, setPhase } from './instances.js';
 import { layoutOf, tasksIn } from './layout.js';
 import { maxPerAgentOf } from './policies.js';
-import {
-  addInstance,
-  amend,
-  type ControllerState,
-  describeEnd,
-  forgetTask,
-  type Instance,
-  type Job,
-  mayRun,
-  type Phase,
-  removeInstance,
-  setPhase,
-  wantedCount,
-} from './state.js';
+import { amend, type ControllerState, type Instance, type Job, mayRun, wantedCount } from './state.js';
 import { templateOf } from './task.js';
 
 /** Call it after every event, before the ends of jobs are handled. */
@@ -104,8 +92,7 @@ function endWithFirst(state: ControllerState, all: readonly Instance[]): void {
   }
 }
 
-function change(state: ControllerState, instance: Instance, phase: Phase): void {
-  forgetTask(state, instance);
+function change(state: ControllerState, instance: Instance, phase: PhaseWithoutTask): void {
   setPhase(state, instance, phase);
   state.changedInstances.add(instance);
 }
@@ -241,7 +228,7 @@ export function gangStored(
   const open = offerIds.filter((id) => driver.offers.has(id));
   const filters = { refuseSeconds: 0 };
   if (storing.length === tasks.length && open.length === offerIds.length) {
-    for (const instance of storing) setPhase(state, instance, 'starting');
+    for (const instance of storing) setPhase(state, instance, 'starting', instance.task);
     const operations = [{ type: 'LAUNCH' as const, launch: { taskInfos: [...tasks] } }];
     call(driver, { type: 'ACCEPT', offerIds: open, operations, filters }, effects);
     return;

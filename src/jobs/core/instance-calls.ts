@@ -6,23 +6,20 @@ import type { ExecutorId } from '../../protocol/schema/schema.js';
 import { signalForHolder } from './batch-template.js';
 import { badRequest, conflict, type ControllerEffects, type Refusal } from './events.js';
 import { stopTask } from './health.js';
+import { addInstance, removeInstance, setCancelled, setPhase } from './instances.js';
 import { stopJob } from './lifecycle.js';
 import { countOf, hasIndex, isBatch, isService } from './policies.js';
 import { hasTrailers } from './ranges.js';
 import { announceRun } from './runs.js';
 import {
-  addInstance,
   type ControllerState,
-  forgetTask,
+  hasTask,
   type Instance,
   isIdle,
   isOver,
   isRegular,
   type Job,
   mayRun,
-  removeInstance,
-  setCancelled,
-  setPhase,
   wantedCount,
 } from './state.js';
 import { isHolder } from './task.js';
@@ -86,8 +83,7 @@ export function startAfresh(state: ControllerState, job: Job, instances: readonl
       continue;
     }
 
-    forgetTask(state, instance);
-    Object.assign(instance, { backoffs: 0, retries: 0, retryMs: 0, isCancelled: false });
+    Object.assign(instance, { backoffs: 0, retries: 0, isCancelled: false });
     setPhase(state, instance, 'ready');
     state.changedInstances.add(instance);
   }
@@ -130,9 +126,8 @@ export function sendSignal(
   if (running.length === 0) return conflict(`job ${job.stored.spec.name} has no running instance to signal`);
 
   const missed: number[] = [];
-  for (const instance of running) {
-    const { taskId, agentId } = instance;
-    if (taskId === null || agentId === null) continue;
+  for (const instance of running.filter(hasTask)) {
+    const { id: taskId, agentId } = instance.task;
     if (instance.phase === 'unreachable' || agents?.get(agentId)?.isConnected === false) {
       missed.push(instance.index);
       continue;

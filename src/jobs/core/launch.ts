@@ -11,6 +11,7 @@ import { noteAbandonedTask } from './ended-task.js';
 import type { ControllerEffects } from './events.js';
 import { exclude, isNewlyFailing } from './failing-agents.js';
 import { gangVariables, placeGang } from './gang.js';
+import { newTask, setPhase } from './instances.js';
 import { layoutOf } from './layout.js';
 import type { Launch } from './placement.js';
 import { hasHealth } from './policies.js';
@@ -21,9 +22,8 @@ import {
   isRegular,
   isStartable,
   type Job,
+  type LaunchedInstance,
   roleOf,
-  setPhase,
-  setTask,
 } from './state.js';
 import { type MadeTask, siblingTaskOf, sizeOf, taskOf, templateOf } from './task.js';
 import { roomForVolumes, shareWithVolume, withVolume } from './volumes.js';
@@ -85,7 +85,7 @@ function launchGang(state: ControllerState, offers: readonly OfferMessage[], eff
 function roomOn(job: Job, { agentId, request }: OfferMessage): number {
   const { stored, instances } = job;
   let { maxPerAgent: room = Infinity } = stored.spec;
-  if (room < Infinity) for (const instance of instances.values()) if (instance.agentId === agentId) room--;
+  if (room < Infinity) for (const instance of instances.values()) if (instance.task?.agentId === agentId) room--;
 
   return request === stored.spec.name ? Math.min(room, roomForVolumes(job, agentId)) : room;
 }
@@ -103,7 +103,7 @@ function regularFirst(instance: Instance): Instance {
 
 /** The first instance of a request that is `ready`. */
 function firstReady({ placement }: Job, request: string): Instance | undefined {
-  return placement.waiting.get(request)?.first(({ phase, requestId }) => phase === 'ready' && requestId === request);
+  return placement.waiting.get(request)?.first((one) => one.phase === 'ready' && one.requestId === request);
 }
 
 function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects: ControllerEffects): Launch[] {
@@ -122,7 +122,7 @@ function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects:
   let last: ReturnType<typeof shareWithVolume> = null;
   let made: MadeTask | null = null;
   for (let asking = firstReady(job, offer.request!); asking !== undefined; asking = firstReady(job, offer.request!)) {
-    const instance = regularFirst(asking);
+    const instance: Instance = regularFirst(asking);
     const hasRoom = tasks.length < room && (tasks.length === 0 || tasks.length * sizeOf(spec) <= SIZE_PER_OFFER);
     const isSameShare: boolean = last !== null && isPlain && left.contains(last.resources);
     const share: ReturnType<typeof shareWithVolume> = !hasRoom
@@ -149,20 +149,25 @@ function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects:
  * Gives an instance its next task. The id is `NAME.INDEX.NUMBER`: the number is the time in milliseconds, or larger, so
  * an id is never reused.
  */
-function beginLaunch(state: ControllerState, instance: Instance, offer: OfferMessage, share: Share): void {
+function beginLaunch(
+  state: ControllerState,
+  instance: Instance,
+  offer: OfferMessage,
+  share: Share,
+): asserts instance is LaunchedInstance {
   const { job, index } = instance;
   const { spec, revision } = job.stored;
   state.lastNumber = Math.max(state.lastNumber + 1, Math.floor(state.nowMs));
   noteAbandonedTask(state, instance);
-  setTask(state, instance, `${spec.name}.${index}.${state.lastNumber.toString(36)}` as TaskId, offer.agentId);
+  const task = newTask(state, `${spec.name}.${index}.${state.lastNumber.toString(36)}` as TaskId, offer.agentId);
   state.hostnames.set(offer.agentId, offer.hostname);
   instance.revision = revision;
   instance.size = layoutOf(spec) === null ? null : quantitiesToRecord(share.resources.scalarQuantities());
-  instance.isChecked = spec.health !== undefined;
+  task.isChecked = spec.health !== undefined;
   if (hasHealth(spec)) {
     const ports = Object.fromEntries((spec.ports ?? []).map((name, i) => [name, share.ports[i]!]));
-    instance.address = { hostname: offer.hostname, ports };
+    task.address = { hostname: offer.hostname, ports };
   }
-  setPhase(state, instance, 'storing');
+  setPhase(state, instance, 'storing', task);
   state.changedInstances.add(instance);
 }

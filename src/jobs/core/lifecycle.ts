@@ -15,26 +15,15 @@ import {
 } from './after.js';
 import { changedFields } from './changed-fields.js';
 import type { ControllerEffects } from './events.js';
+import { noInstances, removeInstance } from './instances.js';
 import { takeNumbers } from './numbers.js';
 import { newPlacement } from './placement.js';
 import { beginMsOf, isService, numbersOf } from './policies.js';
 import { announceRun } from './runs.js';
 import { reschedule } from './schedule.js';
-import {
-  amend,
-  type ControllerState,
-  isOver,
-  type Job,
-  type Phase,
-  PHASES,
-  removeInstance,
-  setHeld,
-  timeOfDayMs,
-} from './state.js';
+import { amend, type ControllerState, isOver, type Job, setHeld, timeOfDayMs } from './state.js';
 import { matchCount, startUpdate } from './update.js';
 import { changeSpec, fallbackOf, isCompatible, nextVersion } from './versions.js';
-
-const NO_INSTANCES = Object.fromEntries(PHASES.map((phase) => [phase, 0])) as Readonly<Record<Phase, number>>;
 
 export function addJob(state: ControllerState, stored: StoredJob): Job {
   const job: Job = {
@@ -43,7 +32,7 @@ export function addJob(state: ControllerState, stored: StoredJob): Job {
     versions: [],
     storedVersions: [],
     instances: new Map(),
-    counts: { ...NO_INSTANCES },
+    counts: noInstances(),
     ready: new Set(),
     queued: new Set(),
     agents: new Map(),

@@ -2,11 +2,11 @@
 import { mayRunOn } from '../../framework/task/core/template.js';
 import type { AgentList } from './agent-watch.js';
 import type { ControllerEffects } from './events.js';
-import type { ControllerState, Instance, Job } from './state.js';
+import type { ControllerState, Job, LaunchedInstance } from './state.js';
 import { templateOf } from './task.js';
 
-function isMisplaced({ agents }: ControllerState, { job, agentId }: Instance): boolean {
-  const facts = agentId === null ? undefined : agents?.get(agentId);
+function isMisplaced({ agents }: ControllerState, { job, task }: LaunchedInstance): boolean {
+  const facts = agents?.get(task.agentId);
   return facts !== undefined && !mayRunOn(templateOf(job.stored.spec), facts);
 }
 

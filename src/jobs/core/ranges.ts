@@ -1,7 +1,7 @@
 /**
  * Runs consecutive indices of an array of short commands in one task (src/protocol/messages/ranges.ts).
  *
- * The task belongs to the first instance, the leader. The others are its trailers: they are `starting` and have no
+ * The task belongs to the first instance, the leader. The others are its trailers: they are `trailing` and have no
  * task, and the registry has only their number, in the entry of the leader. The TASK_RUNNING of the executor splits the
  * range: the first instances have succeeded, the next one gets the task, and the rest is `ready` again. That status is
  * acknowledged when the split is stored. So no trailer starts elsewhere while the task may run it.
@@ -16,19 +16,16 @@ import type { StoredInstance } from '../../protocol/stored/jobs.js';
 import { msOf } from '../../framework/task/core/template.js';
 import { noteEndedTask, restartsOf } from './ended-task.js';
 import { stopTask } from './health.js';
+import { addInstance, describeEnd, newTask, setPhase, setTrailing } from './instances.js';
 import { countOf, hasIndex, isService } from './policies.js';
 import { endMsOf } from './run-times.js';
 import {
-  addInstance,
   type ControllerState,
-  countTrailers,
-  describeEnd,
-  forgetTask,
   type Instance,
+  type InstanceTask,
   isWanted,
   type Job,
-  setPhase,
-  setTask,
+  type LaunchedInstance,
 } from './state.js';
 
 /** Smaller arrays would gain less than a tenth of a second. */
@@ -84,8 +81,8 @@ export function rangeObstacleOf(spec: JobSpec): RangeObstacle | null {
 }
 
 /** Adds the following indices to the new task of an instance, if the commands of its job are short. */
-export function withRange(state: ControllerState, leader: Instance, task: TaskInfo): TaskInfo {
-  const { job, index, revision } = leader;
+export function withRange(state: ControllerState, leader: LaunchedInstance, task: TaskInfo): TaskInfo {
+  const { job, index } = leader;
   const { rangeSize = 1 } = job;
   if (rangeSize === 1 || rangeObstacleOf(job.stored.spec) !== null) return task;
   const trailers: Instance[] = [];
@@ -93,36 +90,32 @@ export function withRange(state: ControllerState, leader: Instance, task: TaskIn
     const next = job.instances.get(index + trailers.length + 1);
     // A range counts as one instance for `parallelism`, so it may take those that wait for their turn.
     if (next?.phase !== 'ready' && next?.phase !== 'queued') break;
-    if (next.taskId !== null || restartsOf(next) !== restartsOf(leader)) break;
-    next.revision = revision;
-    setPhase(state, next, 'starting');
+    if (next.task !== null || restartsOf(next) !== restartsOf(leader)) break;
+    setTrailing(state, next, leader);
     trailers.push(next);
   }
   if (trailers.length === 0) return task;
-  leader.trailers = trailers;
-  countTrailers(job, trailers.length);
+  leader.task.trailers = trailers;
   return { ...task, labels: [...(task.labels ?? []), lastIndexLabel(index + trailers.length)] };
 }
 
 /** Restores the trailers of a stored instance, also those that are no longer wanted. */
 export function recoverTrailers(state: ControllerState, job: Job, { index, followers: count }: StoredInstance): void {
   const leader = job.instances.get(index);
-  if (count === undefined || leader === undefined) return;
-  leader.trailers = Array.from({ length: count }, (_, i) => {
+  if (count === undefined || leader === undefined || leader.task === null) return;
+  leader.task.trailers = Array.from({ length: count }, (_, i) => {
     const trailer = job.instances.get(index + i + 1) ?? addInstance(state, job, index + i + 1);
-    trailer.revision = leader.revision;
-    setPhase(state, trailer, 'starting');
+    setTrailing(state, trailer, leader);
     return trailer;
   });
-  countTrailers(job, count);
 }
 
 /** The task of a single index has ended: after a short one the next task has two indices. */
-export function noteRunTime({ nowMs }: ControllerState, instance: Instance, status: TaskStatus): void {
-  const { job, startedMs, trailers } = instance;
+export function noteRunTime({ nowMs }: ControllerState, { job, task }: LaunchedInstance, status: TaskStatus): void {
+  const { startedMs, trailers } = task;
   if (status.state !== 'TASK_FINISHED' || trailers !== undefined || startedMs === null) return;
 
-  const runMs = endMsOf(instance, status, nowMs) - startedMs;
+  const runMs = endMsOf(task, status, nowMs) - startedMs;
   if (runMs <= TARGET_MS / 2) job.rangeSize = Math.max(job.rangeSize ?? 1, 2);
 }
 
@@ -133,8 +126,8 @@ function nextSize(succeededMs: readonly number[]): number {
   return Math.max(1, Math.min(2 * (succeededMs.length + 1), Math.floor(TARGET_MS / meanMs), MAX_RANGE_INDICES));
 }
 
-export function hasTrailers({ trailers }: Instance): boolean {
-  return trailers !== undefined && trailers.length > 0;
+export function hasTrailers({ task }: Instance): boolean {
+  return (task?.trailers?.length ?? 0) > 0;
 }
 
 /** Whether a status says which index its task runs. Those that the master repeats do not. */
@@ -149,9 +142,12 @@ function idInRange(taskId: TaskId, index: number): TaskId {
 }
 
 /** The id of the task of an instance in lists and in the history. */
-export function listedTaskId({ taskId, index, trailers }: Instance): TaskId | null {
-  return taskId !== null && trailers?.length === 0 ? idInRange(taskId, index) : taskId;
+export function listedTaskId({ task, index }: Instance): TaskId | null {
+  if (task === null) return null;
+  return task.trailers?.length === 0 ? idInRange(task.id, index) : task.id;
 }
+
+export type EndOfTask = (instance: Instance, task: InstanceTask, status: TaskStatus) => void;
 
 /**
  * Splits a range by its TASK_RUNNING, unless that is repeated. Returns the instance that has the task now. `end`
@@ -159,44 +155,44 @@ export function listedTaskId({ taskId, index, trailers }: Instance): TaskId | nu
  */
 export function splitRange(
   state: ControllerState,
-  leader: Instance,
+  leader: LaunchedInstance,
   { taskId, labels, timestamp }: TaskStatus,
-  end: (instance: Instance, status: TaskStatus) => void,
-): Instance {
-  const { job, agentId, trailers = [] } = leader;
-  if (trailers.length === 0 || agentId === null) return leader;
+  end: EndOfTask,
+): LaunchedInstance {
+  const { job } = leader;
+  const { agentId, trailers = [] } = leader.task;
+  if (trailers.length === 0) return leader;
+
   const reportedMs = succeededIn(labels);
   const succeededMs = (reportedMs ?? []).slice(0, trailers.length);
   const succeeded = [leader, ...trailers.splice(0, succeededMs.length)];
-  countTrailers(job, 1 - succeeded.length);
   const current = succeeded.pop() ?? leader;
   // Only a cancellation stops the leader without its trailers.
   const isStopping = leader.phase === 'stopping' && !leader.isCancelled;
   job.rangeSize = nextSize(succeededMs);
-  forgetTask(state, leader);
+
   const runMs = succeededMs.reduce((sum, ms) => sum + ms, 0);
   let startedMs = Math.min(state.nowMs, Math.round((timestamp ?? Infinity) * 1000)) - runMs;
   for (const [i, instance] of succeeded.entries()) {
     const endedMs = startedMs + (succeededMs[i] ?? 0);
     const success = { taskId: idInRange(taskId, instance.index), ...SUCCESS, timestamp: endedMs / 1000 };
-    Object.assign(instance, { startedMs, clockOffsetMs: 0, runningMs: null });
+    const own = newTask(state, success.taskId, agentId, startedMs);
     if (job.stored.stopped === true && hasIndex(job.stored.spec, instance.index)) {
-      noteEndedTask(state, instance, agentId, success);
+      noteEndedTask(state, instance, own, success);
       keepResult(state, instance);
     } else {
-      if (isStopping) setPhase(state, instance, 'stopping');
-      instance.agentId = agentId;
-      end(instance, success);
+      if (isStopping) setPhase(state, instance, 'stopping', own);
+      end(instance, own, success);
     }
     startedMs = endedMs;
   }
-  setTask(state, current, taskId, agentId);
-  if (reportedMs !== null) current.startedMs = startedMs;
-  current.trailers = reportedMs === null ? undefined : [];
+
+  const task = newTask(state, taskId, agentId, reportedMs === null ? null : startedMs);
+  if (reportedMs !== null) task.trailers = [];
   state.changedInstances.add(current);
-  setPhase(state, current, 'starting');
+  setPhase(state, current, 'starting', task);
   if (isStopping || current.isCancelled || !isWanted(job, current.index)) stopTask(state, current);
-  return current;
+  return state.byTask.get(taskId)!;
 }
 
 /** Records the success of an index that has no task any more, so that it does not run again. */
@@ -216,7 +212,7 @@ function isRepeated({ source, reason, uuid }: TaskStatus): boolean {
  * gone. Then the master may repeat the state of any index, and the range counts as lost.
  */
 export function endOfIndex(instance: Instance, status: TaskStatus): TaskStatus {
-  if (instance.trailers === undefined) return status;
+  if (instance.task?.trailers === undefined) return status;
   if (!hasTrailers(instance)) return { ...status, taskId: idInRange(status.taskId, instance.index) };
   const isOfAnyIndex = status.state === 'TASK_FINISHED' || isRepeated(status);
   return isOfAnyIndex ? { ...status, state: 'TASK_LOST' } : status;

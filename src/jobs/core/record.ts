@@ -6,29 +6,33 @@ import type { Continuation } from './continuation.js';
 import type { ControllerEffects } from './events.js';
 import { gangStored } from './gang.js';
 import { killAfter } from './health.js';
+import { setPhase } from './instances.js';
 import { deliver } from './notify.js';
 import type { Launch } from './placement.js';
-import { type ControllerState, forgetTask, type Instance, type Job, setPhase } from './state.js';
+import type { ControllerState, Instance, Job } from './state.js';
 
 export function recordOf(instance: Instance): StoredInstance {
-  const { index, phase, revision, taskId, agentId, backoffs, failures, retries, retryMs, message, address } = instance;
-  const isOver = phase === 'succeeded' || phase === 'failed';
+  const { index, phase, revision, task, backoffs, failures, retries, message } = instance;
   const state = phase === 'succeeded' ? 'SUCCEEDED' : phase === 'failed' ? 'FAILED' : 'WAITING';
   const { exitCode = 0, signal } = instance.exit;
 
   // This runs twice for each instance of an array. Spreads are slow in Node 20, and so is sorting for the registry.
-  const stored: StoredInstance = { index, state: !isOver && taskId !== null ? 'LAUNCHED' : state, revision };
-  if (taskId !== null) stored.taskId = taskId;
-  if (agentId !== null) stored.agentId = agentId;
+  const stored: StoredInstance = { index, state: task === null ? state : 'LAUNCHED', revision };
+  if (task !== null) {
+    stored.taskId = task.id;
+    stored.agentId = task.agentId;
+  }
   if (backoffs !== 0) stored.failures = backoffs;
-  if (retryMs !== 0) stored.retryMs = retryMs;
+  if (instance.phase === 'delayed') stored.retryMs = instance.retryMs;
   if (message !== '') stored.message = message;
   if (retries !== 0) stored.retries = retries;
-  if (address !== null) stored.address = address;
-  if (taskId !== null && instance.isChecked) stored.checked = true;
-  if (instance.isHealthy) stored.healthy = true;
-  if (phase === 'stopping') stored.stopping = true;
-  if (instance.trailers !== undefined) stored.followers = instance.trailers.length;
+  if (task !== null) {
+    if (task.address !== null) stored.address = task.address;
+    if (task.isChecked) stored.checked = true;
+    if (task.isHealthy) stored.healthy = true;
+    if (phase === 'stopping') stored.stopping = true;
+    if (task.trailers !== undefined) stored.followers = task.trailers.length;
+  }
   if (failures !== backoffs) stored.totalFailures = failures;
   if (instance.ended !== null) stored.ended = instance.ended;
   if (instance.isCancelled) stored.cancelled = true;
@@ -155,10 +159,11 @@ function launchStored(
     if (instance?.phase !== 'storing') continue;
 
     current.push(launch);
-    setPhase(state, instance, isOpen ? 'starting' : 'ready');
-    if (isOpen) continue;
-    forgetTask(state, instance);
-    state.changedInstances.add(instance);
+    if (isOpen) setPhase(state, instance, 'starting', instance.task);
+    else {
+      setPhase(state, instance, 'ready');
+      state.changedInstances.add(instance);
+    }
   }
   if (!isOpen) return;
 

@@ -17,6 +17,7 @@ import { endAvoidance, expireAvoided } from './failing-agents.js';
 import { checkFollowers, hasFollowersToCheck } from './followers.js';
 import { keepGangsTogether } from './gang.js';
 import { killIfDue, warmTimerFired } from './health.js';
+import { removeInstance } from './instances.js';
 import { matchOffers } from './launch.js';
 import { forgetJob, stopJob } from './lifecycle.js';
 import { deliver, post, webhookPosted } from './notify.js';
@@ -25,7 +26,7 @@ import { isBatch } from './policies.js';
 import { hasChangesToStore, jobsStored, storeChanges } from './record.js';
 import { adoptFindings } from './restore/adoption.js';
 import { resumeSchedule, runIfDue } from './schedule.js';
-import { amend, type ControllerState, type Instance, isOver, type Job, removeInstance } from './state.js';
+import { amend, type ControllerState, isOver, type Job, type LaunchedInstance } from './state.js';
 import { awaitRetry, handleStatus, retryTimerFired } from './statuses.js';
 import { announceLimit, sendLimit } from './time-limits.js';
 import { type OwnTimer, TIMERS } from './timers.js';
@@ -156,7 +157,7 @@ function subscribeIfNeeded(state: ControllerState, effects: ControllerEffects): 
 type Handler<Owner> = (state: ControllerState, owner: Owner, effects: ControllerEffects) => void;
 
 /** Timers are not cleared, so their task or job may be gone. */
-function ofTask(handle: Handler<Instance>): Handler<string> {
+function ofTask(handle: Handler<LaunchedInstance>): Handler<string> {
   return (state, id, effects) => {
     const instance = state.byTask.get(id as TaskId);
     if (instance !== undefined) handle(state, instance, effects);
@@ -237,7 +238,7 @@ function frameworkRemoved(state: ControllerState): void {
   for (const job of active) {
     stopJob(state, job);
     amend(state, job, { message: `its framework was torn down; mete restart ${job.stored.spec.name} starts it again` });
-    for (const instance of [...job.instances.values()]) if (instance.taskId !== null) removeInstance(state, instance);
+    for (const instance of [...job.instances.values()]) if (instance.task !== null) removeInstance(state, instance);
   }
   state.hasSubscribed = false;
   subscribeAgain(state, null);

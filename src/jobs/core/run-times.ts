@@ -5,7 +5,7 @@
  * arrival of its TASK_RUNNING. If the agent says otherwise, its clock is wrong, and both times move by the same amount.
  */
 import type { TaskStatus } from '../../protocol/messages/task.js';
-import type { Instance } from './state.js';
+import type { InstanceTask } from './state.js';
 
 /** Null for a status without a time, and for one that the master has made. */
 function agentMsOf({ source, timestamp }: TaskStatus): number | null {
@@ -13,16 +13,16 @@ function agentMsOf({ source, timestamp }: TaskStatus): number | null {
 }
 
 /** Takes the start from the first TASK_RUNNING. */
-export function noteStart(instance: Instance, status: TaskStatus, receivedMs: number): void {
-  if (instance.startedMs !== null) return;
+export function noteStart(task: InstanceTask, status: TaskStatus, receivedMs: number): void {
+  if (task.startedMs !== null) return;
 
   const reportedMs = agentMsOf(status) ?? receivedMs;
-  instance.startedMs = Math.min(Math.max(reportedMs, instance.launchedMs), receivedMs);
-  instance.clockOffsetMs = instance.startedMs - reportedMs;
+  task.startedMs = Math.min(Math.max(reportedMs, task.launchedMs), receivedMs);
+  task.clockOffsetMs = task.startedMs - reportedMs;
 }
 
 /** The time of a terminal status. */
-export function endMsOf({ startedMs, clockOffsetMs }: Instance, status: TaskStatus, nowMs: number): number {
+export function endMsOf({ startedMs, clockOffsetMs }: InstanceTask, status: TaskStatus, nowMs: number): number {
   const agentMs = agentMsOf(status);
   const reportedMs = agentMs === null ? Math.round((status.timestamp ?? Infinity) * 1000) : agentMs + clockOffsetMs;
   return Math.max(startedMs ?? 0, Math.min(nowMs, reportedMs));

@@ -2,9 +2,10 @@
 import { ownValue } from '../../base/fields.js';
 import { allUsed, followersOf, hasNewSet, isRecurring, obstacleFor } from './after.js';
 import { stopTask } from './health.js';
+import { removeInstance } from './instances.js';
 import { notify } from './notify.js';
 import { isService } from './policies.js';
-import { amend, type ControllerState, isIdle, type Job, mayRun, removeInstance, setHeld } from './state.js';
+import { amend, type ControllerState, isIdle, type Job, mayRun, setHeld } from './state.js';
 
 /** Forgets the results of the last run, and stops what is left of it. */
 export function resetInstances(state: ControllerState, job: Job): void {
@@ -30,9 +31,9 @@ export type Beginning = 'run' | 'retry' | 'new-job';
  */
 function isUnlaunched(state: ControllerState, job: Job): boolean {
   if (job.isHeld || isIdle(job)) return false;
-  for (const { phase, taskId, ended } of job.instances.values()) {
+  for (const { phase, task, ended } of job.instances.values()) {
     const isWaiting = phase === 'blocked' || phase === 'queued' || phase === 'ready' || phase === 'delayed';
-    if (!isWaiting || taskId !== null || ended !== null) return false;
+    if (!isWaiting || task !== null || ended !== null) return false;
   }
   return !isRecurring(state, job.stored.spec);
 }

@@ -3,7 +3,7 @@
  * registry has a copy of everything that a new leader needs (record.ts).
  */
 import type { TimeZones } from '../../base/cron.js';
-import { type CommandExit, NO_EXIT } from '../../protocol/messages/command-exit.js';
+import type { CommandExit } from '../../protocol/messages/command-exit.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import type {
@@ -19,99 +19,97 @@ import type { AgentList } from './agent-watch.js';
 import type { Continuation } from './continuation.js';
 import type { Numbering } from './numbers.js';
 import type { FailingAgents, Placement } from './placement.js';
-import { WaitingSet } from './waiting-set.js';
 import { countOf, hasIndex, indicesOf } from './policies.js';
 import { printRequestId } from '../../protocol/messages/request-id.js';
 import type { Findings } from './restore/findings.js';
 
-/**
- * `blocked` waits for instances of other jobs.
- * `queued`, `ready` and `delayed` wait for their turn under `parallelism` or in a gang, for an offer, or for the end of
- * the backoff; `storing` until their launch is stored. The task of `starting`, `running`, `unreachable` and `stopping`
- * may run. `succeeded` and `failed` do not start again. `stopped` has run, but its job was stopped before its end.
- */
-export const PHASES = [
-  'blocked',
-  'queued',
-  'ready',
-  'delayed',
-  'storing',
-  'starting',
-  'running',
-  'unreachable',
-  'stopping',
-  'succeeded',
-  'failed',
-  'stopped',
-] as const;
-export type Phase = (typeof PHASES)[number];
-
-export interface Instance {
-  readonly job: Job;
-  readonly index: number;
-  phase: Phase;
-  /** Revision of the job that its task was launched with. */
-  revision: number;
-  /** The latest task; null if it has ended. A `ready` instance has one if its agent is unreachable. */
-  taskId: TaskId | null;
-  agentId: AgentId | null;
+/** The task of an instance, until it has ended or is given up. */
+export interface InstanceTask {
+  readonly id: TaskId;
+  readonly agentId: AgentId;
   /** Null unless its job has health. */
   address: Address | null;
-  /** The resources of its present or last task, if its job has a layout (layout.ts). */
-  size: Readonly<Record<string, number>> | null;
-  runningMs: number | null;
-  /** When it got its task. */
-  launchedMs: number;
-  /** Added to the times that the agent of its task reports (run-times.ts). */
-  clockOffsetMs: number;
-  /** When its task began to run; if that was under a former leader, when it was launched. */
+  readonly launchedMs: number;
+  /** When it began to run; if that was under a former leader, when it was launched. */
   startedMs: number | null;
-  /** Its last task that has ended. */
-  ended: EndedTask | null;
-  /** Its task has a health check. */
+  /** When this leader first saw it running. */
+  runningMs: number | null;
+  /** Added to the times that its agent reports (run-times.ts). */
+  clockOffsetMs: number;
+  /** It has a health check. */
   isChecked: boolean;
   /** It is among the addresses of its service. A new leader takes this from the registry. */
   isHealthy: boolean;
-  /** When its task was first healthy, as far as this leader knows. */
+  /** When it was first healthy, as far as this leader knows. */
   healthyMs: number | null;
-  /** Why the latest health check of its task failed; empty if it did not. */
+  /** Why its latest health check failed; empty if it did not. */
   healthError: string;
   /** Its agent is draining. */
   isMoving: boolean;
   /** Its index is no longer wanted, but it serves until enough others are healthy. */
   isSurplus: boolean;
+  /** Other instances that it may run (ranges.ts); empty if it runs the last index of a range. */
+  trailers: Instance[] | undefined;
+}
+
+/** The phases of an instance, and the fields that each has. Only instances.ts changes the phase. */
+export type PhaseFields =
+  /** It waits for instances of other jobs. */
+  | { readonly phase: 'blocked'; readonly task: null }
+  /** It waits for its turn under `parallelism` or in a gang. A task that it has is on an unreachable agent. */
+  | { readonly phase: 'queued'; readonly task: InstanceTask | null }
+  /** It waits for an offer. A task that it has is on an unreachable agent. */
+  | { readonly phase: 'ready'; readonly task: InstanceTask | null; readonly requestId: string }
+  /** It waits for the end of its backoff. */
+  | { readonly phase: 'delayed'; readonly task: null; readonly retryMs: number }
+  /** Its launch is being stored, and its offer is still open. */
+  | { readonly phase: 'storing'; readonly task: InstanceTask; readonly requestId: string }
+  /** The task of another instance may run it (ranges.ts). */
+  | { readonly phase: 'trailing'; readonly task: null; readonly leader: Instance }
+  | { readonly phase: 'starting' | 'running' | 'unreachable'; readonly task: InstanceTask }
+  /** Its task is not killed before `killMs`. */
+  | { readonly phase: 'stopping'; readonly task: InstanceTask; killMs: number }
+  /** It does not start again. `stopped` has run, but its job was stopped before its end. */
+  | { readonly phase: 'succeeded' | 'failed' | 'stopped'; readonly task: null };
+export type Phase = PhaseFields['phase'];
+
+/** What an instance keeps through all phases. */
+export interface LastingFields {
+  readonly job: Job;
+  readonly index: number;
+  /** Revision of the job that its present or last task was launched with. */
+  revision: number;
+  /** The resources of that task, if its job has a layout (layout.ts). */
+  size: Readonly<Record<string, number>> | null;
+  /** Its last task that has ended. */
+  ended: EndedTask | null;
+  /** How that task ended; `describeEnd` sets these three. */
+  message: string;
+  exit: CommandExit;
+  /** The index of the instance whose failure has stopped its gang; `exit` is then that of this instance. */
+  failedWith: number | null;
+  /** The agent on which its last task has failed, which its retry avoids. Null for services. */
+  failedOn: AgentId | null;
+  /** The highest port of its last task, if that has failed; else 0. The next task gets higher ones. */
+  failedPort: number;
+  /** For a service: the agent of its last task, on which its resources are held until it starts again. */
+  keptOn: AgentId | null;
   /** A user has stopped this index. */
   isCancelled: boolean;
   /** With `isCancelled`: `stopIfUnmet` has cancelled it, not a user. */
   isUnmet: boolean;
-  /** The highest port of its last task, if that has failed; else 0. The next task gets higher ones. */
-  failedPort: number;
-  /** While `stopping`: its task is not killed before this time. */
-  killMs: number;
   /** Consecutive runs that ended soon: the exponent of the backoff. */
   backoffs: number;
   /** Its failures with this revision, since it last ran for an hour. */
   failures: number;
   /** How often it has started again after a failure. */
   retries: number;
-  /** End of the backoff. */
-  retryMs: number;
-  /** How its last task ended; `describeEnd` sets these three. */
-  message: string;
-  exit: CommandExit;
-  /** The index of the instance whose failure has stopped its gang; `exit` is then that of this instance. */
-  failedWith: number | null;
-  /** The request in which it waits; null unless it is `ready` or `storing`. */
-  requestId: string | null;
-  /** The agent on which its last task has failed, which its retry avoids. Null for services. */
-  failedOn: AgentId | null;
-  /** For a service: the agent of its last task, on which its resources are held until it starts again. */
-  keptOn: AgentId | null;
   /** The registry has an entry for it. */
   isStored: boolean;
-  /** Other instances that its task may run (ranges.ts); empty if it is the last one of a range. */
-  trailers: Instance[] | undefined;
 }
+
+export type Instance = LastingFields & PhaseFields;
+export type LaunchedInstance = Instance & { readonly task: InstanceTask };
 
 export interface Job {
   /** Replaced by every change. */
@@ -145,8 +143,6 @@ export interface Job {
   unplacedMs: number | null;
   /** The most indices for its next task (ranges.ts); absent: one. */
   rangeSize?: number;
-  /** How many instances follow another one in a range; absent: none. */
-  trailerCount?: number;
   /** Trailers that a range has not run, by index. Under `parallelism` they go before the other `queued` ones. */
   released?: Instance[];
   /** Tasks that were launched before its duration changed (time-limits.ts). */
@@ -220,10 +216,11 @@ export interface ControllerState {
   /** The master has accepted the current framework since it leads. */
   hasSubscribed: boolean;
   /** Instances by their latest task. */
-  readonly byTask: Map<TaskId, Instance>;
+  readonly byTask: Map<TaskId, LaunchedInstance>;
   /** Tasks in its framework whose job another principal has taken over (takeover.ts). */
   readonly handedOver: Set<TaskId>;
-  readonly delayed: Set<Instance>;
+  /** The end of the backoff of each `delayed` instance. */
+  readonly delayed: Map<Instance, number>;
   /** When the timer for them fires. */
   delayedTimerMs: number;
   /** Jobs whose requests the master may not know yet (demand.ts). */
@@ -344,14 +341,24 @@ export function setHeld(state: ControllerState, job: Job, isHeld: boolean): void
   job.isHeld = isHeld;
 }
 
-/** Whether the task of an instance may run, as far as the controller knows. */
+/** Whether an instance may run, as far as the controller knows. */
 export function mayRun({ phase }: Instance): boolean {
-  return phase === 'starting' || phase === 'running' || phase === 'unreachable' || phase === 'stopping';
+  const isStarting = phase === 'starting' || phase === 'trailing';
+  return isStarting || phase === 'running' || phase === 'unreachable' || phase === 'stopping';
+}
+
+export function hasTask(instance: Instance): instance is LaunchedInstance {
+  return instance.task !== null;
+}
+
+/** Whether an instance is among the addresses of its service. */
+export function isServing({ task }: Instance): boolean {
+  return task?.isHealthy === true;
 }
 
 /** Whether a task of the job may run, or is about to. */
 export function hasTasks({ instances }: Job): boolean {
-  return [...instances.values()].some(({ taskId }) => taskId !== null);
+  return [...instances.values()].some(hasTask);
 }
 
 /** Whether no instance runs or waits to start. */
@@ -362,66 +369,6 @@ export function isIdle({ instances, counts, isHeld }: Job): boolean {
 /** Whether no instance runs or will start. */
 export function isOver(job: Job): boolean {
   return isIdle(job) && (job.stored.spec.schedule === undefined || job.stored.stopped === true);
-}
-
-export function setPhase(state: ControllerState, instance: Instance, phase: Phase): void {
-  const { job, phase: before } = instance;
-  job.counts[before]--;
-  instance.phase = phase;
-  job.counts[phase]++;
-  if (phase !== 'running' && phase !== 'starting') setHealthy(state, instance, false);
-  updateSets(state, instance, before);
-  if (isIdle(job)) state.ending.add(job);
-
-  const isProgress = phase === 'running' || phase === 'succeeded' || phase === 'failed' || phase === 'stopped';
-  if (isProgress && state.followers.has(job.stored.spec.name)) state.progressed.add(instance);
-
-  // The master counts these steps by itself. The demand counts a range that starts as one task.
-  const isLaunch = before === 'ready' && phase === 'storing';
-  const isRunning =
-    before === 'starting' && (phase === 'starting' || phase === 'running') && (job.rangeSize ?? 1) === 1;
-  if (!isLaunch && !isRunning) state.changedDemand.add(job);
-}
-
-/** Records how an instance has ended, in place of its former end. */
-export function describeEnd(
-  instance: Instance,
-  message: string,
-  exit = NO_EXIT,
-  failedWith: number | null = null,
-): void {
-  instance.message = message;
-  instance.exit = exit;
-  instance.failedWith = failedWith;
-}
-
-/** Ends a cancelled instance whose task does not run. */
-export function setCancelled(state: ControllerState, instance: Instance): void {
-  forgetTask(state, instance);
-  describeEnd(instance, 'it was stopped by a user');
-  setPhase(state, instance, 'failed');
-  state.changedInstances.add(instance);
-}
-
-export function setHealthy(state: ControllerState, instance: Instance, isHealthy: boolean): void {
-  if (instance.isHealthy === isHealthy) return;
-  const { job } = instance;
-  instance.isHealthy = isHealthy;
-  job.healthy += isHealthy ? 1 : -1;
-  state.changedInstances.add(instance);
-  state.changedServices.add(job.stored.spec.name);
-}
-
-/** Updates the sets that contain an instance. */
-function updateSets(state: ControllerState, instance: Instance, before: Phase | null): void {
-  const { job, phase } = instance;
-  const setOf = (of: Phase | null): Set<Instance> | null =>
-    of === 'queued' ? job.queued : of === 'ready' ? job.ready : of === 'delayed' ? state.delayed : null;
-
-  state.touched.add(job);
-  if (before !== phase) setOf(before)?.delete(instance);
-  setOf(phase)?.add(instance);
-  moveToRequest(instance);
 }
 
 export function isStartable({ refusal, isEarly, awaitsAgents, stored }: Job): boolean {
@@ -441,134 +388,4 @@ export function requestIdOf(instance: Instance): string {
   const home = homeOf(instance);
   if (home !== null) return printRequestId(name, 'on', home);
   return failedOn === null || gang ? name : printRequestId(name, 'not', failedOn);
-}
-
-/** Puts an instance into the request in which it waits, or takes it out. */
-export function updateRequest(state: ControllerState, instance: Instance): void {
-  state.changedDemand.add(instance.job);
-  moveToRequest(instance);
-}
-
-function moveToRequest(instance: Instance): void {
-  const { job, phase, index, requestId: before } = instance;
-  const { waiting } = job.placement;
-  const isWaiting = (phase === 'ready' || phase === 'storing') && job.instances.get(index) === instance;
-  const id = isWaiting ? requestIdOf(instance) : null;
-  if (id !== null && phase === 'ready') waiting.get(id)?.rewind();
-  if (id === before) return;
-
-  const former = before === null ? undefined : waiting.get(before);
-  former?.delete(instance);
-  if (former?.size === 0) waiting.delete(before!);
-  if (id !== null) waiting.set(id, (waiting.get(id) ?? new WaitingSet<Instance>()).add(instance));
-  instance.requestId = id;
-}
-
-export function addInstance(state: ControllerState, job: Job, at: number, phase: Phase = 'ready'): Instance {
-  const instance: Instance = {
-    job,
-    index: at,
-    phase,
-    revision: job.stored.revision,
-    taskId: null,
-    agentId: null,
-    address: null,
-    size: null,
-    runningMs: null,
-    launchedMs: 0,
-    clockOffsetMs: 0,
-    startedMs: null,
-    ended: null,
-    isChecked: false,
-    isHealthy: false,
-    healthyMs: null,
-    healthError: '',
-    isMoving: false,
-    isSurplus: false,
-    isCancelled: false,
-    isUnmet: false,
-    failedPort: 0,
-    killMs: 0,
-    backoffs: 0,
-    failures: 0,
-    retries: 0,
-    retryMs: 0,
-    message: '',
-    exit: NO_EXIT,
-    failedWith: null,
-    requestId: null,
-    failedOn: null,
-    keptOn: null,
-    isStored: false,
-    trailers: undefined,
-  };
-  job.instances.set(at, instance);
-  job.counts[phase]++;
-  updateSets(state, instance, null);
-  state.changedDemand.add(job);
-  return instance;
-}
-
-/** Forgets an instance. A task of it that appears later is killed as an unknown one. */
-export function removeInstance(state: ControllerState, instance: Instance): void {
-  const { job, phase } = instance;
-  forgetTask(state, instance);
-  job.counts[phase]--;
-  job.instances.delete(instance.index);
-  job.queued.delete(instance);
-  state.touched.add(job);
-  job.ready.delete(instance);
-  updateRequest(state, instance);
-  state.delayed.delete(instance);
-  if (instance.isStored) state.changedInstances.add(instance);
-  else state.changedInstances.delete(instance);
-  if (isIdle(job)) state.ending.add(job);
-}
-
-export function setTask(state: ControllerState, instance: Instance, taskId: TaskId, agentId: AgentId): void {
-  forgetTask(state, instance);
-  instance.taskId = taskId;
-  instance.agentId = agentId;
-  instance.keptOn = null;
-  instance.runningMs = null;
-  instance.launchedMs = state.nowMs;
-  instance.clockOffsetMs = 0;
-  instance.startedMs = null;
-  instance.healthyMs = null;
-  instance.healthError = '';
-  state.byTask.set(taskId, instance);
-}
-
-export function countTrailers(job: Job, change: number): void {
-  job.trailerCount = (job.trailerCount ?? 0) + change;
-}
-
-/** The task of a range will not run these instances. */
-function releaseTrailers(state: ControllerState, { job, trailers = [] }: Instance): void {
-  if (trailers.length === 0) return;
-
-  const isLimited = job.stored.spec.parallelism !== undefined;
-  countTrailers(job, -trailers.length);
-  if (isLimited) job.released = [...(job.released ?? []), ...trailers].sort((a, b) => a.index - b.index);
-
-  for (const trailer of trailers) {
-    if (!isWanted(trailer.job, trailer.index)) removeInstance(state, trailer);
-    else if (trailer.isCancelled) setCancelled(state, trailer);
-    else setPhase(state, trailer, isLimited ? 'queued' : 'ready');
-  }
-}
-
-export function forgetTask(state: ControllerState, instance: Instance): void {
-  releaseTrailers(state, instance);
-  instance.trailers = undefined;
-  if (instance.taskId !== null) {
-    state.byTask.delete(instance.taskId);
-    state.changedDemand.add(instance.job);
-  }
-  instance.taskId = null;
-  instance.agentId = null;
-  instance.address = null;
-  instance.isMoving = false;
-  instance.isSurplus = false;
-  setHealthy(state, instance, false);
 }

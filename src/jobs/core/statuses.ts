@@ -13,22 +13,13 @@ import type { ControllerEffects } from './events.js';
 import { noteEnd } from './failing-agents.js';
 import { excuseFailure } from './gang.js';
 import { killIfDue, noteHealth } from './health.js';
+import { describeEnd, removeInstance, setCancelled, setDelayed, setHealthy, setPhase } from './instances.js';
 import { notifyFailing } from './notify.js';
 import { isService, restartOf, waitsForAgents } from './policies.js';
-import { endOfIndex, noteRunTime, splitRange, splitsRange } from './ranges.js';
+import { endOfIndex, type EndOfTask, noteRunTime, splitRange, splitsRange } from './ranges.js';
 import { isUndecided, ownerIn } from './restore/findings.js';
 import { noteStart } from './run-times.js';
-import {
-  type ControllerState,
-  describeEnd,
-  forgetTask,
-  type Instance,
-  isWanted,
-  removeInstance,
-  setCancelled,
-  setHealthy,
-  setPhase,
-} from './state.js';
+import { type ControllerState, type Instance, type InstanceTask, isWanted, type LaunchedInstance } from './state.js';
 import { TIMERS } from './timers.js';
 import { continueUpdateSoon, move, retire, rollBack } from './update.js';
 import { fallbackOf } from './versions.js';
@@ -72,11 +63,11 @@ export function handleStatus(
 
   if (hasEnded(status)) {
     noteRunTime(state, instance, status);
-    taskEnded(state, instance, endOfIndex(instance, status), effects);
+    taskEnded(state, instance, instance.task, endOfIndex(instance, status), effects);
     state.recording.add(taskId);
     state.continuations.push({ type: 'acknowledge', status });
-  } else if (instance.trailers !== undefined && splitsRange(status)) {
-    const end = (index: Instance, success: TaskStatus): void => taskEnded(state, index, success, effects);
+  } else if (instance.task.trailers !== undefined && splitsRange(status)) {
+    const end: EndOfTask = (index, task, success) => taskEnded(state, index, task, success, effects);
     isAlive(state, splitRange(state, instance, status, end), status, receivedMs, effects);
     state.continuations.push({ type: 'acknowledge', status });
   } else {
@@ -112,34 +103,35 @@ function killUnknown(state: ControllerState, status: TaskStatus, effects: Contro
 
 function isAlive(
   state: ControllerState,
-  instance: Instance,
+  instance: LaunchedInstance,
   status: TaskStatus,
   receivedMs: number,
   effects: ControllerEffects,
 ): void {
+  const { task } = instance;
   if (instance.phase === 'stopping') {
     // The KILL may have been lost.
     if (status.state !== 'TASK_KILLING') killIfDue(state, instance, effects);
     return;
   }
   if (status.state === 'TASK_RUNNING') {
-    instance.runningMs ??= state.nowMs;
-    noteStart(instance, status, receivedMs);
-    if (instance.phase !== 'running') setPhase(state, instance, 'running');
+    task.runningMs ??= state.nowMs;
+    noteStart(task, status, receivedMs);
+    if (instance.phase !== 'running') setPhase(state, instance, 'running', task);
     noteHealth(state, instance, status, effects);
   } else if (status.state === 'TASK_KILLING') {
     // Not by this controller: it is unhealthy, preempted, or at the end of its time.
-    instance.healthError ||= 'it is being killed';
+    task.healthError ||= 'it is being killed';
     setHealthy(state, instance, false);
-  } else if (instance.phase !== 'running') setPhase(state, instance, 'starting');
+  } else if (instance.phase !== 'running') setPhase(state, instance, 'starting', task);
   if (status.reason === 'REASON_AGENT_DRAINING') move(state, instance);
 }
 
 /** Its task may still run. It is replaced or waits for its agent. */
-function unreachable(state: ControllerState, instance: Instance): void {
-  const { job, phase, index } = instance;
+function unreachable(state: ControllerState, instance: LaunchedInstance): void {
+  const { job, phase, index, task } = instance;
   if (waitsForAgents(job.stored.spec)) {
-    if (phase !== 'stopping') setPhase(state, instance, 'unreachable');
+    if (phase !== 'stopping') setPhase(state, instance, 'unreachable', task);
     return;
   }
   if (phase === 'ready' || phase === 'queued') return;
@@ -154,17 +146,17 @@ function unreachable(state: ControllerState, instance: Instance): void {
   if (phase === 'stopping') {
     excuseFailure(state, job);
     noteAbandonedTask(state, instance);
-    forgetTask(state, instance); // it is killed if its agent returns
     state.changedInstances.add(instance);
   }
   instance.backoffs = 0;
-  setPhase(state, instance, 'ready');
+  // A task that was being stopped is killed if its agent returns.
+  setPhase(state, instance, 'ready', phase === 'stopping' ? null : task);
 }
 
-function describeTaskEnd(instance: Instance, status: TaskStatus): void {
+function describeTaskEnd(instance: Instance, { healthError }: InstanceTask, status: TaskStatus): void {
   const { state, reason, healthy, message = '' } = status;
-  if (state === 'TASK_KILLED' && healthy === false && instance.healthError !== '') {
-    describeEnd(instance, `its health check failed: ${instance.healthError}`);
+  if (state === 'TASK_KILLED' && healthy === false && healthError !== '') {
+    describeEnd(instance, `its health check failed: ${healthError}`);
     return;
   }
 
@@ -175,25 +167,26 @@ function describeTaskEnd(instance: Instance, status: TaskStatus): void {
 export function taskEnded(
   state: ControllerState,
   instance: Instance,
+  task: InstanceTask,
   status: TaskStatus,
   effects: ControllerEffects,
 ): void {
-  const { job, index, phase, agentId, runningMs, address } = instance;
+  const { job, index, phase } = instance;
+  const { agentId, runningMs, address } = task;
   const { spec } = job.stored;
   const port = status.takenPort ?? null;
   // Nothing has run, and the next task gets another port.
   const isPortTaken = port !== null && !Object.values(spec.hostPorts ?? {}).includes(port);
-  if (isPortTaken && agentId !== null) job.placement.takenPorts.set(agentId, port);
+  if (isPortTaken) job.placement.takenPorts.set(agentId, port);
   const end = isPortTaken ? 'lost' : outcomeOf(status);
-  forgetTask(state, instance);
   instance.failedOn = null;
   if (isService(job.stored.spec) && end !== 'evicted') instance.keptOn = agentId;
   const isOwnEnd = phase !== 'stopping' && (end === 'finished' || end === 'failed');
-  if (isOwnEnd && agentId !== null) noteEnd(state, instance, agentId, end === 'failed', effects);
+  if (isOwnEnd) noteEnd(state, instance, task, end === 'failed', effects);
   state.changedInstances.add(instance);
-  if (agentId !== null && end !== 'not-launched') noteEndedTask(state, instance, agentId, status);
+  if (end !== 'not-launched') noteEndedTask(state, instance, task, status);
   if (!isWanted(job, index)) {
-    describeTaskEnd(instance, status);
+    describeTaskEnd(instance, task, status);
     retire(state, instance);
     return;
   }
@@ -208,7 +201,7 @@ export function taskEnded(
   }
   // The first preempted task of a gang stops the others.
   const isTold = phase === 'stopping' ? causeOf(status) === 'preempted' : end !== 'not-launched';
-  if (isTold) describeTaskEnd(instance, status);
+  if (isTold) describeTaskEnd(instance, task, status);
   const isInterrupted = ['preempted', 'lost'].includes(causeOf(status) ?? '') && status.state !== 'TASK_DROPPED';
   if (phase === 'stopping' && isInterrupted && end === 'lost') excuseFailure(state, job);
   if (spec.requeue === false && isInterrupted && phase !== 'stopping') {
@@ -231,12 +224,12 @@ export function taskEnded(
     return;
   }
   if (end === 'failed' && restart === 'on-failure') instance.retries++;
-  const sinceMs = instance.isChecked ? instance.healthyMs : runningMs;
+  const sinceMs = task.isChecked ? task.healthyMs : runningMs;
   const wasStable = sinceMs !== null && state.nowMs - sinceMs >= Math.max(STABLE_MS, restartDelayMs(instance.backoffs));
   const backoffs = wasStable ? 0 : instance.backoffs;
   // After a loss a stable instance starts again at once.
   startAgain(state, instance, end === 'lost' && wasStable ? 0 : backoffs + 1, effects);
-  if (end !== 'lost') handleCrashLoop(state, instance, status, effects);
+  if (end !== 'lost') handleCrashLoop(state, instance, status.healthy === false && task.healthyMs === null, effects);
   else if (instance.backoffs >= MAX_LOSSES) {
     notifyFailing(state, job, `instance ${index} keeps being lost: ${instance.message}`);
   }
@@ -246,13 +239,12 @@ export function taskEnded(
 function handleCrashLoop(
   state: ControllerState,
   instance: Instance,
-  status: TaskStatus,
+  wasNeverHealthy: boolean,
   effects: ControllerEffects,
 ): void {
-  const { job, index, failures, healthyMs, revision, message } = instance;
+  const { job, index, failures, revision, message } = instance;
   const isCurrent = revision === job.stored.revision;
   if (!isCurrent) instance.failures = 0;
-  const wasNeverHealthy = status.healthy === false && healthyMs === null;
   if (failures < MAX_FAILURES && !wasNeverHealthy) return;
   const why = `instance ${index} ${wasNeverHealthy ? 'did not become healthy' : 'kept failing'}: ${message}`;
   const fallback = job.stored.onTrial === true && isCurrent ? fallbackOf(job) : undefined;
@@ -281,29 +273,31 @@ export function restartDelayMs(backoffs: number): number {
 
 function startAgain(state: ControllerState, instance: Instance, backoffs: number, effects: ControllerEffects): void {
   instance.backoffs = backoffs;
-  instance.retryMs = backoffs === 0 ? 0 : state.nowMs + restartDelayMs(backoffs);
   state.changedInstances.add(instance);
   if (backoffs === 0) {
     setPhase(state, instance, 'ready');
     return;
   }
-  setPhase(state, instance, 'delayed');
-  if (instance.retryMs >= state.delayedTimerMs) return;
-  state.delayedTimerMs = instance.retryMs;
-  effects.push({ type: 'SetTimer', timer: TIMERS.delayed, atMs: instance.retryMs });
+
+  const retryMs = state.nowMs + restartDelayMs(backoffs);
+  setDelayed(state, instance, retryMs);
+  if (retryMs >= state.delayedTimerMs) return;
+
+  state.delayedTimerMs = retryMs;
+  effects.push({ type: 'SetTimer', timer: TIMERS.delayed, atMs: retryMs });
 }
 
 /** Sets the timer for the next end of a backoff. */
 export function awaitRetry(state: ControllerState, effects: ControllerEffects): void {
   let atMs = Infinity;
-  for (const { retryMs } of state.delayed) atMs = Math.min(atMs, retryMs);
+  for (const retryMs of state.delayed.values()) atMs = Math.min(atMs, retryMs);
   state.delayedTimerMs = atMs;
   if (atMs < Infinity) effects.push({ type: 'SetTimer', timer: TIMERS.delayed, atMs });
 }
 
 export function retryTimerFired(state: ControllerState, effects: ControllerEffects): void {
-  for (const instance of [...state.delayed]) {
-    if (instance.retryMs > state.nowMs) continue;
+  for (const [instance, retryMs] of [...state.delayed]) {
+    if (retryMs > state.nowMs) continue;
     setPhase(state, instance, 'ready');
   }
   awaitRetry(state, effects);

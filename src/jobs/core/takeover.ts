@@ -26,7 +26,7 @@ export function inheritedTasks({ stored, instances }: Job): [TaskId, string][] {
   const { inherited } = stored;
   if (inherited === undefined) return [];
 
-  const tasks = [...instances.values()].flatMap(({ taskId }) => taskId ?? []);
+  const tasks = [...instances.values()].flatMap(({ task }) => task?.id ?? []);
   return tasks.filter((taskId) => Object.hasOwn(inherited, taskId)).map((taskId) => [taskId, inherited[taskId]!]);
 }
 
@@ -84,8 +84,10 @@ export function planTakeover(
 export function handOver({ state: from, job }: ForeignJob, to: ControllerState, credential: string | undefined): Job {
   const { name } = job.stored.spec;
   const earlier = new Map(inheritedTasks(job));
-  const tasks = [...job.instances.values()].flatMap(({ taskId, agentId }) =>
-    taskId === null || agentId === null ? [] : [{ taskId, agentId, host: earlier.get(taskId) ?? from.principal ?? '' }],
+  const tasks = [...job.instances.values()].flatMap(({ task }) =>
+    task === null
+      ? []
+      : [{ taskId: task.id, agentId: task.agentId, host: earlier.get(task.id) ?? from.principal ?? '' }],
   );
   recoverJob(to, entryFor(job, to.principal, credential));
   const moved = to.jobs.get(name)!;

@@ -15,7 +15,7 @@ import { restartsOf } from './ended-task.js';
 import { isNumberName } from './numbers.js';
 import { isBound, isService, numberOffsetOf, portsOf, volumeNameOf } from './policies.js';
 import { SERVICE_LABEL } from '../../protocol/messages/service-label.js';
-import { type Instance, lastRunOf, wantedCount } from './state.js';
+import { type Instance, lastRunOf, type LaunchedInstance, wantedCount } from './state.js';
 
 /** The driver of a module leaves the work to its tasks. */
 const DRIVER_RESOURCES = { cpus: 0.1 } as const;
@@ -124,9 +124,8 @@ function discoveryOf(spec: JobSpec, ports: readonly number[]): Discovery {
   return { visibility: 'CLUSTER', name, ports: ports.map((number, i) => ({ number, name: names[i]! })) };
 }
 
-/** REQUIRES: the instance has the ids of the task and its agent. */
 export function taskOf(
-  instance: Instance,
+  instance: LaunchedInstance,
   share: Share,
   master: string,
   hostname: string,
@@ -141,8 +140,8 @@ export function taskOf(
 
   const task = commandTaskOf(templateFor(instance), {
     name: taskNameOf(instance),
-    taskId: instance.taskId!,
-    agentId: instance.agentId!,
+    taskId: instance.task.id,
+    agentId: instance.task.agentId,
     share: { resources: share.resources, ports: mappings.map(({ containerPort }) => containerPort) },
     env: Object.assign(environmentOf(instance, share, master, hostname), env),
   });
@@ -171,12 +170,12 @@ export interface MadeTask {
  * What `taskOf` would return, as a copy of another task; null if they differ in more than id, name and index.
  * REQUIRES: both have the same job, agent and share, and are not in a gang.
  */
-export function siblingTaskOf(instance: Instance, { instance: other, task }: MadeTask): TaskInfo | null {
+export function siblingTaskOf(instance: LaunchedInstance, { instance: other, task }: MadeTask): TaskInfo | null {
   const { spec } = instance.job.stored;
   const { env, secrets } = templateOf(spec);
   if ((env?.['METE_INDEX'] ?? secrets?.['METE_INDEX']) !== undefined) return null;
   if (restartsOf(instance) !== restartsOf(other) || numberBaseOf(instance) !== numberBaseOf(other)) return null;
   if (wasPreempted(instance) !== wasPreempted(other)) return null;
 
-  return siblingOf(task, instance.taskId!, taskNameOf(instance), String(instance.index));
+  return siblingOf(task, instance.task.id, taskNameOf(instance), String(instance.index));
 }

@@ -25,7 +25,7 @@ export function keepFormerLimit(state: ControllerState, job: Job, former: JobSpe
 
 /** Call it when the duration of a job has changed, or may have under a former leader. */
 export function announceLimit(state: ControllerState, job: Job, effects: ControllerEffects): void {
-  job.withFormerLimit = new Set([...job.instances.values()].flatMap(({ taskId }) => taskId ?? []));
+  job.withFormerLimit = new Set([...job.instances.values()].flatMap(({ task }) => task?.id ?? []));
   state.changedDemand.add(job);
   sendLimit(state, job, effects);
 }
@@ -35,10 +35,11 @@ export function sendLimit(state: ControllerState, job: Job, effects: ControllerE
   const data = new TextEncoder().encode(limitText(timeLimitMsOf(spec)));
 
   for (const taskId of job.withFormerLimit ?? []) {
-    const { phase, agentId = null } = state.byTask.get(taskId) ?? {};
-    if (agentId === null) job.withFormerLimit!.delete(taskId);
-    if (agentId === null || phase !== 'running') continue;
+    const instance = state.byTask.get(taskId);
+    if (instance === undefined) job.withFormerLimit!.delete(taskId);
+    if (instance?.phase !== 'running') continue;
 
+    const { agentId } = instance.task;
     // The executor of a command has the id of its task.
     call(state.driver, { type: 'MESSAGE', agentId, executorId: taskId as string as ExecutorId, data }, effects);
   }

@@ -10,26 +10,25 @@ import type { AgentFacts } from './agent-watch.js';
 import { chooseAgents } from './agents.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
+import { addInstance, describeEnd, removeInstance, setPhase } from './instances.js';
 import { notify, notifyFailing } from './notify.js';
 import { isBatch, isService, maxSurgeOf, maxUnavailableOf, progressDeadlineOf } from './policies.js';
 import {
-  addInstance,
   amend,
   type ControllerState,
-  describeEnd,
-  forgetTask,
+  hasTask,
   homeOf,
   type Instance,
   isBetweenRuns,
   isIdle,
   isRegular,
+  isServing,
   isWanted,
   type Job,
+  type LaunchedInstance,
   mayRun,
   regularIndices,
-  removeInstance,
   setHeld,
-  setPhase,
   wantedCount,
 } from './state.js';
 import { timerOf, TIMERS } from './timers.js';
@@ -71,7 +70,7 @@ export function addMissing(state: ControllerState, job: Job): void {
 function surplusOf(job: Job): number {
   const { spec, stopped, onTrial } = job.stored;
   if (!isService(spec) || stopped === true) return 0;
-  const healthy = [...job.instances.values()].filter(({ index, isHealthy }) => isHealthy && isWanted(job, index));
+  const healthy = [...job.instances.values()].filter((one) => isServing(one) && isWanted(job, one.index));
   if (spec.everyAgent !== true) return wantedCount(job) - healthy.length;
   // New constraints take effect when the new version has proved to work, since they may exclude every agent.
   return onTrial === true && healthy.every(isOld) ? Infinity : 0;
@@ -85,15 +84,15 @@ function endUnwanted(state: ControllerState, job: Job): void {
   const unwanted: Instance[] = [];
   let missing = surplusOf(job);
   for (const instance of job.instances.values()) {
-    instance.isSurplus = false;
+    if (instance.task !== null) instance.task.isSurplus = false;
     if (!isWanted(job, instance.index)) unwanted.push(instance);
   }
   for (const instance of unwanted.sort((a, b) => a.index - b.index)) {
-    const { phase, index, isHealthy } = instance;
+    const { phase, index, task } = instance;
     if ((phase === 'succeeded' || phase === 'failed') && isRegular(job, index)) continue;
     const isLeaving = job.stored.spec.everyAgent === true && agentOf(state, instance)?.status === 'draining';
-    if (isHealthy && !isLeaving && missing-- > 0) {
-      instance.isSurplus = true;
+    if (task?.isHealthy === true && !isLeaving && missing-- > 0) {
+      task.isSurplus = true;
       state.updating.add(job);
     } else if (mayRun(instance)) stopTask(state, instance);
     else retire(state, instance);
@@ -104,7 +103,6 @@ function endUnwanted(state: ControllerState, job: Job): void {
 export function retire(state: ControllerState, instance: Instance): void {
   const { job, index, ended } = instance;
   if (ended === null || !isBatch(job.stored.spec) || !isRegular(job, index)) return removeInstance(state, instance);
-  forgetTask(state, instance);
   setPhase(state, instance, 'stopped');
   state.changedInstances.add(instance);
 }
@@ -113,9 +111,8 @@ export function retire(state: ControllerState, instance: Instance): void {
 export function startUpdate(state: ControllerState, job: Job, effects: ControllerEffects): void {
   for (const instance of job.instances.values()) {
     instance.failures = 0;
-    if (instance.phase === 'storing') forgetTask(state, instance);
-    else if (instance.phase !== 'delayed') continue;
-    Object.assign(instance, { backoffs: 0, retryMs: 0 });
+    if (instance.phase !== 'storing' && instance.phase !== 'delayed') continue;
+    instance.backoffs = 0;
     describeEnd(instance, '');
     setPhase(state, instance, 'ready');
     state.changedInstances.add(instance);
@@ -129,9 +126,9 @@ export function startUpdate(state: ControllerState, job: Job, effects: Controlle
 }
 
 /** Replaces an instance of a service whose agent is draining. */
-export function move(state: ControllerState, instance: Instance): void {
+export function move(state: ControllerState, instance: LaunchedInstance): void {
   if (!isService(instance.job.stored.spec) || instance.phase === 'stopping' || homeOf(instance) !== null) return;
-  instance.isMoving = true;
+  instance.task.isMoving = true;
   state.updating.add(instance.job);
 }
 
@@ -148,8 +145,8 @@ export function continueUpdates(state: ControllerState, effects: ControllerEffec
   for (const job of jobs) continueUpdate(state, job, effects);
 }
 
-function agentOf({ agents }: ControllerState, { agentId }: Instance): AgentFacts | undefined {
-  return agentId === null ? undefined : agents?.get(agentId);
+function agentOf({ agents }: ControllerState, { task }: Instance): AgentFacts | undefined {
+  return task === null ? undefined : agents?.get(task.agentId);
 }
 
 /** Whether an instance can neither end nor start again before its agent returns. */
@@ -158,8 +155,8 @@ export function awaitsAgent(state: ControllerState, instance: Instance): boolean
   return phase === 'unreachable' || (phase === 'stopping' && state.agents !== null && !agentOf(state, instance));
 }
 
-function isOld({ revision, isMoving, job }: Instance): boolean {
-  return revision < job.stored.revision || isMoving;
+function isOld({ revision, task, job }: Instance): boolean {
+  return revision < job.stored.revision || task?.isMoving === true;
 }
 
 /** The status of the only agent on which an instance may run; undefined if it has a choice, or that is unreachable. */
@@ -192,11 +189,11 @@ function continueUpdate(state: ControllerState, job: Job, effects: ControllerEff
   if (!state.updating.has(job) || job.awaitsAgents) return;
   const { spec, stopped, onTrial } = job.stored;
   const count = wantedCount(job);
-  if ([...job.instances.values()].some(({ isSurplus }) => isSurplus)) endUnwanted(state, job);
-  const launched = [...job.instances.values()].filter((one) => mayRun(one) && one.phase !== 'stopping');
+  if ([...job.instances.values()].some(({ task }) => task?.isSurplus)) endUnwanted(state, job);
+  const launched = [...job.instances.values()].filter(hasTask).filter((one) => mayRun(one) && one.phase !== 'stopping');
   const old = launched.filter(isOld);
   // A new leader does not count on instances before their agent has confirmed them.
-  const healthy = launched.filter(({ isHealthy, phase }) => isHealthy && phase === 'running');
+  const healthy = launched.filter(({ task, phase }) => task.isHealthy && phase === 'running');
   const isComplete = old.length === 0 && healthy.filter(({ index }) => isRegular(job, index)).length === count;
   if (stopped === true || isComplete) {
     state.updating.delete(job);
@@ -214,18 +211,18 @@ function continueUpdate(state: ControllerState, job: Job, effects: ControllerEff
     matchCount(state, job);
   }
   // With `everyAgent`, an instance on an agent that is no longer suitable stands in for no other.
-  const counts = ({ isSurplus }: Instance): boolean => !isSurplus || spec.everyAgent !== true;
+  const counts = ({ task }: LaunchedInstance): boolean => !task.isSurplus || spec.everyAgent !== true;
   let dispensable = healthy.filter(counts).length - (count - maxUnavailableOf(spec));
   // A drain has a deadline, so its instances come first.
-  for (const instance of old.filter(counts).sort((a, b) => Number(b.isMoving) - Number(a.isMoving))) {
+  for (const instance of old.filter(counts).sort((a, b) => Number(b.task.isMoving) - Number(a.task.isMoving))) {
     if (isIrreplaceable(state, instance)) continue;
-    if (!instance.isHealthy || (instance.phase === 'running' && dispensable-- > 0)) stopTask(state, instance);
+    if (!instance.task.isHealthy || (instance.phase === 'running' && dispensable-- > 0)) stopTask(state, instance);
   }
 }
 
 /** Why an instance is not yet a healthy one of the new revision; null if it is, or if it only waits for its turn. */
 export function delayOf(state: ControllerState, instance: Instance): string | null {
-  const { phase, isHealthy, healthError, message, revision, job } = instance;
+  const { phase, task, message, revision, job } = instance;
   if (phase === 'ready') {
     const status = homeStatusOf(state, instance);
     if (status === 'draining') return `waits${placeText(instance)}: that agent is drained`;
@@ -233,15 +230,15 @@ export function delayOf(state: ControllerState, instance: Instance): string | nu
     return `waits for resources${placeText(instance)}`;
   }
   if (phase === 'running' && isIrreplaceable(state, instance)) {
-    return `is not replaced while agent ${instance.agentId} ${inactivityOf(state, instance)}`;
+    return `is not replaced while agent ${task.agentId} ${inactivityOf(state, instance)}`;
   }
-  if (isHealthy || revision < job.stored.revision || phase === 'stopping') return null;
+  if (isServing(instance) || revision < job.stored.revision || phase === 'stopping') return null;
   if (phase === 'delayed') return `has ended: ${message}`;
   if (phase === 'unreachable') return 'is unreachable';
   const { gpuModel } = job.stored.spec;
   if (phase === 'starting' && gpuModel !== undefined) return `is starting, or its agent has no free GPU ${gpuModel}`;
   if (phase !== 'running') return 'is starting';
-  return healthError === '' ? 'is not healthy yet' : `is not healthy: ${healthError}`;
+  return task.healthError === '' ? 'is not healthy yet' : `is not healthy: ${task.healthError}`;
 }
 
 /** The limits on the agent of an instance that `mete why` cannot know; empty if there are none. */

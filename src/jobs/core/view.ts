@@ -29,6 +29,7 @@ import {
   type Instance,
   isBetweenRuns,
   isOver,
+  isServing,
   type Job,
   lastRunOf,
   type Phase,
@@ -44,6 +45,7 @@ const STATES: Readonly<Record<Phase, string>> = {
   ready: 'WAITING',
   delayed: 'BACKOFF',
   storing: 'STARTING',
+  trailing: 'STARTING',
   starting: 'STARTING',
   running: 'RUNNING',
   unreachable: 'UNREACHABLE',
@@ -110,10 +112,11 @@ function delayIn(state: ControllerState, job: Job): string {
   const mayAwait = isUpdating || (isService(job.stored.spec) && job.counts.starting > 0);
   if (!mayAwait && !mayLackGpu && (health === undefined || job.healthy >= job.counts.running)) return '';
   for (const instance of job.instances.values()) {
-    const isDelayed = isUpdating || instance.healthError !== '' || (mayLackGpu && instance.phase === 'starting');
+    const { task } = instance;
+    const isDelayed = isUpdating || (task?.healthError ?? '') !== '' || (mayLackGpu && instance.phase === 'starting');
     const delay = isDelayed ? delayOf(state, instance) : null;
     if (delay !== null) return `instance ${instance.index} ${delay}`;
-    const isAwaited = instance.agentId !== null && agents?.get(instance.agentId)?.status === 'absent';
+    const isAwaited = task !== null && agents?.get(task.agentId)?.status === 'absent';
     if (mayAwait && isAwaited) return `instance ${instance.index} waits for its agent to reregister`;
   }
   return '';
@@ -171,9 +174,9 @@ function changeFailureOf(state: ControllerState, job: Job): string | null {
   if (blocked > 0 && blocked + succeeded + failed === job.instances.size) return blockedBy(state, job)?.blocker ?? null;
   const isUpdating = state.updating.has(job);
   if (!isService(spec) || stopped === true || (onTrial === true && isUpdating)) return null;
-  const hasUnplaced = [...job.ready].some(({ taskId, ended }) => taskId === null && ended === null);
+  const hasUnplaced = [...job.ready].some(({ task, ended }) => task === null && ended === null);
   const isLate = wasHealthy !== true || isUpdating || hasUnplaced || lacksAgents(job);
-  return isLate && ![...job.instances.values()].some(({ isMoving }) => isMoving) ? overdueText(state, job) : null;
+  return isLate && ![...job.instances.values()].some(({ task }) => task?.isMoving) ? overdueText(state, job) : null;
 }
 
 function secondsOf(ms: number | undefined): number | null {
@@ -205,7 +208,7 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
     count: wantedCount(job),
     running: counts.running,
     healthy: job.healthy,
-    waiting: unlaunched + counts.storing + counts.starting + counts.unreachable,
+    waiting: unlaunched + counts.storing + counts.trailing + counts.starting + counts.unreachable,
     succeeded: counts.succeeded,
     failed: counts.failed,
     schedule: spec.schedule ?? null,
@@ -226,8 +229,9 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
 
 /** An instance without a task shows its last one. The end of a former task says nothing about a healthy instance. */
 function viewInstance(instance: Instance): InstanceView {
-  const { index, phase, taskId, agentId, startedMs, isHealthy: healthy, failures, retryMs, message } = instance;
-  const last = taskId === null && phase !== 'ready' && phase !== 'queued' ? instance.ended : null;
+  const { index, phase, task, failures, message } = instance;
+  const { agentId = null, startedMs, isHealthy: healthy = false, address = null } = task ?? {};
+  const last = task === null && phase !== 'ready' && phase !== 'queued' ? instance.ended : null;
   return {
     index,
     state: phase === 'failed' && instance.isCancelled ? 'CANCELLED' : STATES[phase],
@@ -235,13 +239,13 @@ function viewInstance(instance: Instance): InstanceView {
     agent_id: last?.agentId ?? agentId,
     healthy,
     failures,
-    retry: phase === 'delayed' ? retryMs / 1000 : null,
+    retry: instance.phase === 'delayed' ? instance.retryMs / 1000 : null,
     message: healthy ? '' : message,
-    started: secondsOf(taskId === null ? last?.startedMs : (startedMs ?? undefined)),
+    started: secondsOf(task === null ? last?.startedMs : (startedMs ?? undefined)),
     ended: secondsOf(last?.endedMs),
     ...viewExit(instance.exit),
     failed_with: instance.failedWith,
-    ...(instance.address === null ? {} : { address: instance.address }),
+    ...(address === null ? {} : { address }),
   };
 }
 
@@ -297,11 +301,11 @@ export function viewJob(state: ControllerState, job: Job, limit: number, indices
 
 /** The healthy instances. The registry has their addresses, so a new leader knows them at once. */
 export function viewService({ stored, instances }: Job): ServiceView {
-  const healthy = [...instances.values()].filter(({ isHealthy }) => isHealthy).sort((a, b) => a.index - b.index);
+  const healthy = [...instances.values()].filter(isServing).sort((a, b) => a.index - b.index);
   return {
     name: stored.spec.name,
-    instances: healthy.flatMap(({ index, taskId, address }) =>
-      taskId === null || address === null ? [] : [{ index, task_id: taskId, ...address }],
+    instances: healthy.flatMap(({ index, task }) =>
+      task === null || task.address === null ? [] : [{ index, task_id: task.id, ...task.address }],
     ),
   };
 }

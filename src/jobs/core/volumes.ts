@@ -16,11 +16,12 @@ import { isPlain } from '../../resources/task-resources.js';
 import type { AgentList } from './agent-watch.js';
 import { changedFields } from './changed-fields.js';
 import type { ControllerEffects } from './events.js';
+import { updateRequest } from './instances.js';
 import { templateOn } from './layout.js';
 import { notify } from './notify.js';
 import type { Launch } from './placement.js';
 import { isService, volumeMbOf, volumeNameOf } from './policies.js';
-import { amend, type ControllerState, homeOf, type Instance, type Job, updateRequest, volumeOf } from './state.js';
+import { amend, type ControllerState, homeOf, type Instance, type Job, volumeOf } from './state.js';
 
 export function idOf({ resource }: StoredVolume): string {
   return resource.disk?.persistence?.id ?? '';
@@ -41,7 +42,7 @@ export function roomForVolumes({ stored: { spec, volumes = [] } }: Job, agentId:
 /** The agents whose remaining places are kept for indices that have their volume there, but no task. */
 export function agentsKeptByVolumes(job: Job): AgentId[] {
   const { volumes = [] } = job.stored;
-  const idle = volumes.filter(({ index }) => (job.instances.get(index)?.taskId ?? null) === null);
+  const idle = volumes.filter(({ index }) => (job.instances.get(index)?.task ?? null) === null);
   return idle.map(({ agentId }) => agentId).filter((agentId) => roomForVolumes(job, agentId) <= 0);
 }
 
@@ -106,7 +107,7 @@ export function hasDoubtfulVolume(state: ControllerState, { stored: { volumes = 
   return volumes.some(({ index, agentId }) => {
     const instance = instances.get(index);
     const status = state.agents?.get(agentId)?.status ?? 'absent';
-    if (instance?.phase !== 'ready' || instance.taskId !== null) return false;
+    if (instance?.phase !== 'ready' || instance.task !== null) return false;
     return status !== 'absent' && !isVolumeReady(state, instance);
   });
 }
@@ -129,7 +130,7 @@ export function checkVolumes(
     if (found === agentId && exists === true) return [volume];
     if (found !== undefined) return [{ ...volume, agentId: found, exists: true }];
     // While the instance has a task, the launch that creates the volume may be under way.
-    const isIdle = (job.instances.get(index)?.taskId ?? null) === null;
+    const isIdle = (job.instances.get(index)?.task ?? null) === null;
     const isMissing = facts !== undefined && facts.status !== 'absent' && isIdle;
     if (!isMissing && !gone.has(agentId)) return [volume];
     if (exists !== true || job.stored.stopped === true) return [];

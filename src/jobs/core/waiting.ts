@@ -1,9 +1,10 @@
 /** Waiting instances: their earliest start, the limit on parallel ones, and services that cannot be placed. */
 import { msOf } from '../../framework/task/core/template.js';
 import type { ControllerEffects } from './events.js';
+import { setPhase } from './instances.js';
 import { FAILING_MS, notifyFailing } from './notify.js';
 import { beginMsOf, isService, progressDeadlineOf } from './policies.js';
-import { type ControllerState, type Job, setPhase, timeOfDayMs } from './state.js';
+import { type ControllerState, type Job, timeOfDayMs } from './state.js';
 import { timerOf } from './timers.js';
 import { delayOf } from './update.js';
 import { hasDoubtfulVolume } from './volumes.js';
@@ -34,23 +35,23 @@ export function awaitBegin(state: ControllerState, job: Job, effects: Controller
 
 /** Lower indices start first. Instances in their backoff count; running ones are not stopped for a lower limit. */
 function limitParallelism(state: ControllerState, job: Job): void {
-  const { instances, counts, ready, queued, trailerCount = 0, released = [] } = job;
+  const { instances, counts, ready, queued, released = [] } = job;
   const { parallelism = Infinity } = job.stored.spec;
   const idle = counts.succeeded + counts.failed + counts.queued + counts.blocked;
-  let free = parallelism - (instances.size - idle - trailerCount);
+  let free = parallelism - (instances.size - idle - counts.trailing);
   if (free < 0 && ready.size > 0) {
-    for (const instance of [...ready].slice(free)) setPhase(state, instance, 'queued');
+    for (const instance of [...ready].slice(free)) setPhase(state, instance, 'queued', instance.task);
   }
   if (free <= 0 || queued.size === 0) return;
   while (free > 0 && released.length > 0) {
     const instance = released.shift()!;
     if (!queued.has(instance)) continue;
-    setPhase(state, instance, 'ready');
+    setPhase(state, instance, 'ready', instance.task);
     free--;
   }
   for (const instance of queued) {
     if (free-- <= 0) break;
-    setPhase(state, instance, 'ready');
+    setPhase(state, instance, 'ready', instance.task);
   }
 }
 

@@ -34,6 +34,7 @@ const STATES: Readonly<Record<Phase, InstanceRecord['state']>> = {
   ready: 'WAITING',
   delayed: 'WAITING',
   storing: 'STARTING',
+  trailing: 'STARTING',
   starting: 'STARTING',
   running: 'RUNNING',
   unreachable: 'UNREACHABLE',
@@ -57,7 +58,7 @@ function formerLimitOf(
 }
 
 function recordOfInstance({ hostnames }: ControllerState, { stored }: Job, instance: Instance): InstanceRecord {
-  const { index, phase, agentId, ended, message, isCancelled } = instance;
+  const { index, phase, task, ended, message, isCancelled } = instance;
   const number = (stored.number ?? 0) + numberOffsetOf(stored.spec, index);
   const state = phase === 'failed' && isCancelled ? 'CANCELLED' : STATES[phase];
   const sized = instance.size === null ? {} : { resources: instance.size };
@@ -71,9 +72,9 @@ function recordOfInstance({ hostnames }: ControllerState, { stored }: Job, insta
       signal: null,
       restarts: restartsOf(instance),
       task_id: listedTaskId(instance),
-      agent_id: agentId,
-      host: (agentId === null ? undefined : hostnames.get(agentId)) ?? null,
-      started: secondsOf(instance.taskId === null ? null : instance.startedMs),
+      agent_id: task?.agentId ?? null,
+      host: (task === null ? undefined : hostnames.get(task.agentId)) ?? null,
+      started: secondsOf(task?.startedMs),
       ended: null,
       message: '',
       failed_with: null,

@@ -17,7 +17,7 @@ import { hasPort } from '../../resources/task-resources.js';
 import { layoutOf, needsOfTask } from '../core/layout.js';
 import { requestOf } from '../core/needs.js';
 import { countOf } from '../core/policies.js';
-import { isOver, roleOf } from '../core/state.js';
+import { hasTask, isOver, roleOf } from '../core/state.js';
 import { awaitsAgent } from '../core/update.js';
 import { noticeOf } from '../core/view.js';
 import type { FoundJob } from './found-job.js';
@@ -203,10 +203,10 @@ export class QueueView {
 
   private unreachableText({ state, job }: FoundJob): string {
     if (job.counts.unreachable + job.counts.stopping === 0) return '';
-    const instance = [...job.instances.values()].find((one) => awaitsAgent(state, one));
+    const instance = [...job.instances.values()].filter(hasTask).find((one) => awaitsAgent(state, one));
     if (instance === undefined) return '';
-    const { index, agentId } = instance;
-    const hint = `if it is lost for good: mete agent mark-gone ${agentId}`;
+    const { index, task } = instance;
+    const hint = `if it is lost for good: mete agent mark-gone ${task.agentId}`;
     return `instance ${index} waits for its agent, which is unreachable (${hint})`;
   }
 }

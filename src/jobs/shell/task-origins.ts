@@ -15,7 +15,7 @@ function firstLaunchOf({ state, job: { stored, instances } }: FoundJob): number 
   if (state.findings === null) return undefined;
 
   let firstMs = stored.createdMs;
-  for (const { taskId } of instances.values()) if (taskId !== null) firstMs = Math.min(firstMs, launchMsIn(taskId));
+  for (const { task } of instances.values()) if (task !== null) firstMs = Math.min(firstMs, launchMsIn(task.id));
   return firstMs < stored.createdMs ? firstMs / 1000 : undefined;
 }
 

@@ -134,7 +134,7 @@ test('each index runs once through failovers, restarts of agents, scaling and ca
       const { instances, count: wanted } = play.on.view();
       assert.deepEqual(play.repeated(), []);
       assert.equal(instances.length, wanted);
-      assert.equal(cluster.jobs!.state.jobs.get('web')!.trailerCount ?? 0, 0);
+      assert.equal(cluster.jobs!.state.jobs.get('web')!.counts.trailing, 0);
       for (const { index, state } of instances) {
         assert.ok(state === 'CANCELLED' || (state === 'SUCCEEDED' && play.starts.has(index)), `${index}: ${state}`);
       }

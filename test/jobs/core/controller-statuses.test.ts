@@ -20,10 +20,11 @@ function launchArray() {
   }
 
   const instances = [...state.jobs.get('array')!.instances.values()];
+  const tasks = instances.map(({ task }) => task!);
   const updates = (taskState: 'TASK_RUNNING' | 'TASK_FINISHED', atMs: number) =>
-    instances.map(({ taskId, agentId, index }) => {
+    tasks.map(({ id: taskId, agentId }, index) => {
       const uuid = new Uint8Array(16).fill(index);
-      const status = { taskId: taskId!, agentId: agentId!, state: taskState, timestamp: atMs / 1000, uuid };
+      const status = { taskId, agentId, state: taskState, timestamp: atMs / 1000, uuid };
       return { type: 'UPDATE', status } as const;
     });
   const receive = (messages: readonly ReturnType<typeof updates>[number][], at: number) => {
@@ -32,7 +33,7 @@ function launchArray() {
     for (const message of messages) reduceController(state, { type: 'MessageReceived', at, link, message }, effects);
     return effects;
   };
-  return { state, instances, updates, receive };
+  return { state, instances, tasks, updates, receive };
 }
 
 test('statuses in columns have the effects of their rows', () => {
@@ -73,14 +74,14 @@ test('a start that arrives together with its end keeps its time, and the command
 
 for (const skewMs of [-40_000, 40_000]) {
   test(`the times of an instance are those of the master if its agent's clock is off by ${skewMs} ms`, () => {
-    const { state, instances, updates, receive } = launchArray();
+    const { state, instances, tasks, updates, receive } = launchArray();
     const arrivalMs = state.nowMs;
 
     receive(updates('TASK_RUNNING', arrivalMs + skewMs), arrivalMs);
     receive(updates('TASK_FINISHED', arrivalMs + 3000 + skewMs), arrivalMs + 3500);
 
-    for (const { ended, launchedMs } of instances) {
-      const startMs = skewMs < 0 ? launchedMs : arrivalMs;
+    for (const { ended, index } of instances) {
+      const startMs = skewMs < 0 ? tasks[index]!.launchedMs : arrivalMs;
       assert.deepEqual([ended?.startedMs, ended?.endedMs], [startMs, startMs + 3000]);
     }
   });

@@ -28,7 +28,7 @@ function endedWith(spec: Partial<JobSpec>, fields: Partial<TaskStatus>): Control
   on.advance(3000);
 
   const { state, job } = found(on);
-  const taskId = job.instances.get(job.instances.size - 1)!.taskId!;
+  const taskId = job.instances.get(job.instances.size - 1)!.task!.id;
   handleStatus(state, { taskId, state: 'TASK_FAILED', ...fields }, state.nowMs, []);
   return on;
 }
@@ -65,7 +65,7 @@ test('a gang names the instance that has failed, also under a new leader', () =>
   const message = 'it was stopped with its gang, or so it claims';
   handleStatus(
     state,
-    { taskId: job.instances.get(1)!.taskId!, state: 'TASK_FAILED', message, exitCode: 3 },
+    { taskId: job.instances.get(1)!.task!.id, state: 'TASK_FAILED', message, exitCode: 3 },
     state.nowMs,
     [],
   );

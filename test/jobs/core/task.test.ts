@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { needsOf } from '../../../src/framework/task/core/template.js';
+import { hasTask } from '../../../src/jobs/core/state.js';
 import { siblingTaskOf, taskOf, templateOf } from '../../../src/jobs/core/task.js';
 import { indexOfSibling } from '../../../src/protocol/messages/indexed-tasks.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
@@ -15,9 +16,9 @@ function copiedIndices(fields: Partial<JobSpec>, restarted = -1): number[] {
 
   const job = controlled.cluster.jobs!.state.jobs.get('array')!;
   const share = { resources: needsOf(templateOf(job.stored.spec)), ports: [] };
-  const made = [...job.instances.values()].map((instance) => {
-    const { index, taskId, agentId } = instance;
-    if (index === restarted) instance.ended = { taskId: taskId!, agentId: agentId!, endedMs: 0 };
+  const made = [...job.instances.values()].filter(hasTask).map((instance) => {
+    const { index, task } = instance;
+    if (index === restarted) instance.ended = { taskId: task.id, agentId: task.agentId, endedMs: 0 };
     return { instance, task: taskOf(instance, share, 'master:5050', 'a1') };
   });
 

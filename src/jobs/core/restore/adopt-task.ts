@@ -6,21 +6,17 @@ import { rangeOf, succeededIn } from '../../../protocol/messages/ranges.js';
 import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
 import { quantitiesToRecord } from '../../../resources/quantities.js';
 import type { ControllerEffects } from '../events.js';
+import { addInstance, describeEnd, newTask, setHealthy, setPhase } from '../instances.js';
 import { layoutOf } from '../layout.js';
 import { hasHealth, isService } from '../policies.js';
 import { keepResult, recoverTrailers } from '../ranges.js';
 import {
-  addInstance,
   amend,
   type ControllerState,
-  describeEnd,
-  forgetTask,
   type Instance,
+  type InstanceTask,
   isWanted,
   type Job,
-  setHealthy,
-  setPhase,
-  setTask,
   wantedCount,
 } from '../state.js';
 import type { FoundTask } from './findings.js';
@@ -38,27 +34,23 @@ export function finishedInRange({ statuses }: Task): number | null {
 
 /** The backup may list an instance as the trailer in a range that has been split since. */
 function leaveRange(state: ControllerState, instance: Instance): void {
-  if (instance.phase !== 'starting' || instance.taskId !== null) return;
-
-  const leader = [...state.byTask.values()].find(({ trailers }) => trailers?.includes(instance));
-  if (leader !== undefined) dropRange(state, leader);
+  if (instance.phase === 'trailing') dropRange(state, instance.leader);
 }
 
 /** The indices of a range wait again, until they adopt a task. */
 export function dropRange(state: ControllerState, leader: Instance): void {
-  forgetTask(state, leader);
   setPhase(state, leader, 'ready');
   state.changedInstances.add(leader);
 }
 
 function isWaiting(instance: Instance | undefined): instance is Instance {
-  return instance?.taskId === null && (instance.phase === 'ready' || instance.phase === 'queued');
+  return instance?.task === null && (instance.phase === 'ready' || instance.phase === 'queued');
 }
 
 function adoptRange(state: ControllerState, instance: Instance, { task, index: first }: FoundTask): void {
   const { job, index } = instance;
   if (finishedInRange(task) !== null) {
-    instance.trailers = [];
+    instance.task!.trailers = [];
     for (let at = first; at < index; at++) {
       const finished = job.instances.get(at);
       if (isWaiting(finished)) keepResult(state, finished);
@@ -73,17 +65,17 @@ function adoptRange(state: ControllerState, instance: Instance, { task, index: f
 }
 
 /** An update stops old instances at once unless they are healthy, so this cannot wait for the next status. */
-function adoptHealth(state: ControllerState, instance: Instance, task: Task): void {
+function adoptHealth(state: ControllerState, instance: Instance, own: InstanceTask, task: Task): void {
   const { discovery, healthCheck } = task.extras;
   const { ports: names = [] } = instance.job.stored.spec;
   const ports = discovery?.ports?.flatMap(({ name = '', number }) =>
     names.includes(name) ? [[name, number] as const] : [],
   );
-  instance.address = { hostname: task.agent!.info.hostname, ports: Object.fromEntries(ports ?? []) };
-  instance.isChecked = healthCheck !== undefined;
+  own.address = { hostname: task.agent!.info.hostname, ports: Object.fromEntries(ports ?? []) };
+  own.isChecked = healthCheck !== undefined;
 
-  const isHealthy = task.state === 'TASK_RUNNING' && (task.statuses.at(-1)?.healthy ?? !instance.isChecked);
-  if (isHealthy) instance.healthyMs = state.nowMs;
+  const isHealthy = task.state === 'TASK_RUNNING' && (task.statuses.at(-1)?.healthy ?? !own.isChecked);
+  if (isHealthy) own.healthyMs = state.nowMs;
   setHealthy(state, instance, isHealthy);
 }
 
@@ -111,19 +103,18 @@ export function adoptTask(
 
   const instance = job.instances.get(index) ?? addInstance(state, job, index);
   leaveRange(state, instance);
-  if (instance.taskId !== null) killStray(state, instance.taskId, instance.agentId!, effects);
+  if (instance.task !== null) killStray(state, instance.task.id, instance.task.agentId, effects);
 
-  setTask(state, instance, taskId, agentId);
-  setPhase(state, instance, 'starting');
+  const own = newTask(state, taskId, agentId, Math.min(launchMs, state.nowMs));
+  setPhase(state, instance, 'starting', own);
   describeEnd(instance, '');
-  Object.assign(instance, { revision, retryMs: 0, isCancelled: false, isUnmet: false });
-  instance.startedMs = Math.min(launchMs, state.nowMs);
+  Object.assign(instance, { revision, isCancelled: false, isUnmet: false });
   instance.size = layoutOf(spec) === null ? null : quantitiesToRecord(task.resources.scalarQuantities());
-  instance.isSurplus = !isWanted(job, index);
+  own.isSurplus = !isWanted(job, index);
   adoptRange(state, instance, found);
-  if (hasHealth(spec)) adoptHealth(state, instance, task);
+  if (hasHealth(spec)) adoptHealth(state, instance, own, task);
 
-  if (isService(spec) && (instance.isSurplus || revision < job.stored.revision)) state.updating.add(job);
+  if (isService(spec) && (own.isSurplus || revision < job.stored.revision)) state.updating.add(job);
   state.lastNumber = Math.max(state.lastNumber, launchMs);
   state.changedInstances.add(instance);
   state.driver.tasks.set(taskId, { agentId, lastStatusMs: 0 });

@@ -12,22 +12,13 @@ import { isTerminal } from '../../../protocol/messages/task.js';
 import { allUsed } from '../after.js';
 import { SPEC_HASH_LABEL, specHashOf } from '../changed-fields.js';
 import type { ControllerEffects } from '../events.js';
+import { updateRequest } from '../instances.js';
 import { isNumberName } from '../numbers.js';
 import { isService } from '../policies.js';
 import { hasTrailers } from '../ranges.js';
 import { announceRun, resetInstances } from '../runs.js';
 import { startRun } from '../schedule.js';
-import {
-  amend,
-  type ControllerState,
-  isBetweenRuns,
-  isOver,
-  isRegular,
-  type Job,
-  roleOf,
-  setHeld,
-  updateRequest,
-} from '../state.js';
+import { amend, type ControllerState, isBetweenRuns, isOver, isRegular, type Job, roleOf, setHeld } from '../state.js';
 import { continueUpdateSoon, matchCount } from '../update.js';
 import { idOf } from '../volumes.js';
 import { adoptTask, dropRange, finishedInRange } from './adopt-task.js';
@@ -66,7 +57,7 @@ function verdictOn(state: ControllerState, job: Job, found: FoundTask): 'adopt' 
 
   const index = found.index + (finishedInRange(task) ?? 0);
   const instance = job.instances.get(index);
-  const latest = instance?.taskId ?? instance?.ended?.taskId;
+  const latest = instance?.task?.id ?? instance?.ended?.taskId;
   if (latest !== undefined && launchMsIn(latest) >= launchMs) return 'reject';
   if (stopped === true && changedMs >= launchMs) return 'reject';
   if (instance?.isCancelled === true && !job.awaitsAgents) return 'reject';

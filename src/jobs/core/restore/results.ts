@@ -9,8 +9,9 @@ import { launchMsIn } from '../../../protocol/legacy-text.js';
 import { rangeIdsOf, rangeOf } from '../../../protocol/messages/ranges.js';
 import { awaitedJobsOf, isRecurring } from '../after.js';
 import type { ControllerEffects } from '../events.js';
+import { newTask, setPhase } from '../instances.js';
 import { hasTrailers, listedTaskId } from '../ranges.js';
-import { type ControllerState, type Instance, type Job, setPhase, setTask } from '../state.js';
+import type { ControllerState, Instance, Job } from '../state.js';
 import { handleStatus, taskEnded } from '../statuses.js';
 import { dropRange } from './adopt-task.js';
 import type { Findings } from './findings.js';
@@ -51,7 +52,8 @@ function runBeginMs(state: ControllerState, { stored: { spec, changedMs } }: Job
 
 /** Whether the instance has got this task after the backup, and no later one. */
 function isNextTask({ missing }: Findings, instance: Instance, task: Task, beginMs: number): boolean {
-  const { taskId, ended, phase, isCancelled } = instance;
+  const { ended, phase, isCancelled } = instance;
+  const taskId = instance.task?.id ?? null;
   const launchMs = launchMsIn(task.id);
   const former = taskId ?? ended?.taskId;
   if (isCancelled || (former !== undefined && launchMsIn(former) >= launchMs)) return false;
@@ -69,8 +71,8 @@ export function adoptResults(
   tasks: readonly Task[],
   effects: ControllerEffects,
 ): void {
-  const losses = [...job.instances.values()].flatMap(({ taskId }) =>
-    taskId === null ? [] : (findings.missing.get(taskId) ?? []),
+  const losses = [...job.instances.values()].flatMap(({ task }) =>
+    task === null ? [] : (findings.missing.get(task.id) ?? []),
   );
   for (const { taskId } of losses) {
     const instance = state.byTask.get(taskId)!;
@@ -85,12 +87,11 @@ export function adoptResults(
     if (listedTaskId(instance) !== task.id) {
       if (!isNextTask(findings, instance, task, beginMs)) continue;
 
-      setTask(state, instance, task.id, task.agentId);
-      setPhase(state, instance, 'starting');
+      setPhase(state, instance, 'starting', newTask(state, task.id, task.agentId));
       instance.revision = job.stored.revision;
     }
-    instance.startedMs = Math.round(task.startedMs);
-    taskEnded(state, instance, { ...task.statuses.at(-1)!, taskId: task.id }, effects);
+    instance.task!.startedMs = Math.round(task.startedMs);
+    taskEnded(state, instance, instance.task!, { ...task.statuses.at(-1)!, taskId: task.id }, effects);
   }
 
   for (const status of losses) {
