@@ -7,7 +7,7 @@ import { heldOn } from '../../src/master/core/preemption/room.js';
 import type { Agent, Framework, MasterState } from '../../src/master/core/state.js';
 import { hasReleasedResources } from '../../src/master/core/tasks/tasks.js';
 import { type Sums, withShared } from '../../src/master/core/resource-sums.js';
-import { totalOfAgents, usedOnAgents } from '../../src/master/core/usage.js';
+import { totalOfAgents, usedOnAgent } from '../../src/master/core/usage.js';
 import { TASK_STATES, type TaskState } from '../../src/protocol/messages/task.js';
 import { Resources } from '../../src/resources/resources.js';
 
@@ -68,7 +68,9 @@ export function checkInvariants(state: MasterState): void {
 
 /** The running sums equal the sums of the current items. */
 function checkSums(state: MasterState): void {
-  checkSum(state.counters.used, usedOnAgents([...state.agents.values()]), 'what is used');
+  const used = Resources.of([...state.agents.values()].flatMap((agent) => usedOnAgent(agent).lots));
+  checkSum(state.counters.used, used, 'what is used');
+  for (const framework of [...state.frameworks.values(), ...state.completedFrameworks.values()]) checkUse(framework);
   checkSum(state.counters.total, totalOfAgents(state.agents.values()), 'what agents have');
   for (const { id, tasks, counters } of [...state.frameworks.values(), ...state.completedFrameworks.values()]) {
     const counts = new Map<TaskState, number>();
@@ -76,6 +78,19 @@ function checkSums(state: MasterState): void {
 
     const wrong = STATES.find((name) => counters.live[name] !== (counts.get(name) ?? 0));
     if (wrong !== undefined) assert.equal(counters.live[wrong], counts.get(wrong) ?? 0, `${wrong} of ${id}`);
+  }
+}
+
+function checkUse({ id, tasks, executors, counters }: Framework): void {
+  const expected = new Map<string, Resources>();
+  const running = [...tasks.values()].filter((task) => !hasReleasedResources(task.state));
+  for (const { role, resources } of [...running, ...executors]) {
+    if (!resources.isEmpty) expected.set(role, resources.plus(expected.get(role) ?? Resources.EMPTY));
+  }
+
+  assert.equal(counters.usedByRole.size, expected.size, `the roles that ${id} uses`);
+  for (const [role, resources] of expected) {
+    assert.ok(counters.usedByRole.get(role)?.total().equals(resources), `what ${id} uses in ${role}`);
   }
 }
 

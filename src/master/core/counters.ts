@@ -2,7 +2,7 @@
 import { OPERATION_TYPES } from '../../protocol/messages/offer.js';
 import { SCHEDULER_CALLS, SCHEDULER_EVENTS } from '../../protocol/messages/scheduler.js';
 import { type Reason, REASONS, type Source, TASK_STATES, type TaskState } from '../../protocol/messages/task.js';
-import { emptySums, type Sums } from './resource-sums.js';
+import { emptySums, type ResourceSum, type Sums } from './resource-sums.js';
 
 export const COUNTER_NAMES = [
   'dropped_messages',
@@ -99,6 +99,8 @@ export interface FrameworkCounters {
   readonly ended: Record<TaskState, number>;
   /** Active tasks by state. */
   readonly live: Record<TaskState, number>;
+  /** Resources of its running tasks and of its executors. Only `countUse` changes this; no sum is empty. */
+  readonly usedByRole: Map<string, ResourceSum>;
   offersSent: number;
   offersAccepted: number;
   offersDeclined: number;
@@ -132,6 +134,7 @@ export function createFrameworkCounters(): FrameworkCounters {
     operations: zeros(OPERATION_TYPES),
     ended: zeros(keys(TASK_STATES)),
     live: zeros(keys(TASK_STATES)),
+    usedByRole: new Map(),
     offersSent: 0,
     offersAccepted: 0,
     offersDeclined: 0,

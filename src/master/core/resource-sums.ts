@@ -1,5 +1,6 @@
-/** Running sums of resources, so that metrics do not iterate over the whole cluster. */
-import { scalarLot } from '../../resources/lot.js';
+/** Running sums of resources, so that metrics and views do not iterate over the whole cluster. */
+import type { Descriptor } from '../../resources/descriptor.js';
+import { type Lot, scalarLot } from '../../resources/lot.js';
 import { Resources } from '../../resources/resources.js';
 
 /** Amounts in thousandths by resource name, non-revocable and revocable. */
@@ -42,4 +43,69 @@ export function withShared(sums: Sums, all: () => Resources): Sums {
 export function multiplied({ lots }: Resources, count: number): Resources | null {
   if (!lots.every(({ descriptor }) => descriptor.plain)) return null;
   return Resources.ofNormal(lots.map(({ descriptor, amountMilli }) => scalarLot(descriptor, amountMilli * count)));
+}
+
+/**
+ * A sum of resources from any agents, from which what was added can be removed again. `Resources.minus` cannot do that:
+ * a port that two agents contribute must stay in the sum until both are removed.
+ */
+export class ResourceSum {
+  /** Divisible scalars, by the key of their descriptor. */
+  private readonly amounts = new Map<string, { readonly descriptor: Descriptor; milli: number }>();
+  /** Ranges, sets and indivisible disks, by value. */
+  private others: Map<string, { readonly lot: Lot; copies: number }> | null = null;
+  /** The sum of `others`; null after a change. */
+  private ofOthers: Resources | null = Resources.EMPTY;
+
+  get isEmpty(): boolean {
+    return this.amounts.size === 0 && (this.others?.size ?? 0) === 0;
+  }
+
+  /** Adds resources this many times; a negative number removes them. */
+  add({ lots }: Resources, times = 1): void {
+    for (const lot of lots) {
+      const { descriptor } = lot;
+      if (descriptor.type === 'SCALAR' && descriptor.divisible) this.addScalar(descriptor, times * lot.amountMilli);
+      else this.addOther(lot, times * lot.copies);
+    }
+  }
+
+  total(): Resources {
+    this.ofOthers ??= merged(
+      Array.from(this.others!.values(), ({ lot, copies }) =>
+        lot.descriptor.divisible ? lot : scalarLot(lot.descriptor, lot.amountMilli, copies),
+      ),
+    );
+
+    const scalars: Lot[] = [];
+    for (const { descriptor, milli } of this.amounts.values()) scalars.push(scalarLot(descriptor, milli));
+    return Resources.of(scalars).plus(this.ofOthers);
+  }
+
+  private addScalar(descriptor: Descriptor, milli: number): void {
+    const entry = this.amounts.get(descriptor.key);
+    if (entry === undefined) this.amounts.set(descriptor.key, { descriptor, milli });
+    else if (entry.milli + milli === 0) this.amounts.delete(descriptor.key);
+    else entry.milli += milli;
+  }
+
+  private addOther(lot: Lot, copies: number): void {
+    const { descriptor, amountMilli, ranges, items } = lot;
+    const key = `${descriptor.key} ${amountMilli} ${items.length === 0 ? ranges.join() : JSON.stringify(items)}`;
+    this.others ??= new Map();
+    this.ofOthers = null;
+
+    const entry = this.others.get(key);
+    if (entry === undefined) this.others.set(key, { lot, copies });
+    else if (entry.copies + copies === 0) this.others.delete(key);
+    else entry.copies += copies;
+  }
+}
+
+/** Merges halves: to add thousands of ports one by one would take quadratic time. */
+function merged(lots: readonly Lot[]): Resources {
+  if (lots.length <= 16) return Resources.of(lots);
+
+  const half = lots.length >> 1;
+  return merged(lots.slice(0, half)).plus(merged(lots.slice(half)));
 }

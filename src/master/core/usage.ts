@@ -1,14 +1,28 @@
-/** Resources used by running tasks and executors, computed on demand. */
+/** Resources used by running tasks and executors: running sums for frameworks, computed on demand for an agent. */
 import { isTerminal, type TaskState } from '../../protocol/messages/task.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
-import type { Descriptor } from '../../resources/descriptor.js';
-import { type Lot, scalarLot } from '../../resources/lot.js';
 import { Resources } from '../../resources/resources.js';
-import type { Agent, Executor, Framework, Task } from './state.js';
+import { addSums, ResourceSum } from './resource-sums.js';
+import type { Agent, Executor, Framework, MasterState, Task } from './state.js';
 
 /** Whether a task in this state no longer holds resources. */
 export function hasReleasedResources(state: TaskState): boolean {
   return isTerminal(state) || state === 'TASK_UNREACHABLE';
+}
+
+/** Counts this many tasks or executors like the given one as holding their resources; negative: they release them. */
+export function countUse(
+  { counters }: MasterState,
+  { framework, role, resources }: Task | Executor,
+  times: number,
+): void {
+  addSums(counters.used, resources, times);
+
+  const { usedByRole } = framework.counters;
+  let sum = usedByRole.get(role);
+  if (sum === undefined) usedByRole.set(role, (sum = new ResourceSum()));
+  sum.add(resources, times);
+  if (sum.isEmpty) usedByRole.delete(role);
 }
 
 /** Resources used on an agent, by framework. */
@@ -34,7 +48,7 @@ interface Allocation {
 /** Resources used on an agent: one entry for each framework and role. */
 export function allocationsOf(agent: Agent): readonly Allocation[] {
   const sums = new Map<Framework, { readonly role: string; readonly sum: ResourceSum }[]>();
-  for (const { framework, role, resources } of itemsOn([agent])) {
+  for (const { framework, role, resources } of holdersOn(agent)) {
     let ofFramework = sums.get(framework);
     if (ofFramework === undefined) sums.set(framework, (ofFramework = []));
     let entry = ofFramework.find((one) => one.role === role);
@@ -46,46 +60,25 @@ export function allocationsOf(agent: Agent): readonly Allocation[] {
   );
 }
 
-/** A sum of many resources: plain scalars are added directly, all others are merged at the end. */
-export class ResourceSum {
-  private readonly amounts = new Map<Descriptor, number>();
-  private readonly others: Lot[] = [];
-
-  add({ lots }: Resources): void {
-    for (const lot of lots) {
-      const { descriptor } = lot;
-      if (descriptor.plain) this.amounts.set(descriptor, (this.amounts.get(descriptor) ?? 0) + lot.amountMilli);
-      else this.others.push(lot);
-    }
-  }
-
-  total(): Resources {
-    const amounts = [...this.amounts].map(([descriptor, milli]) => scalarLot(descriptor, milli));
-    return Resources.of([...amounts, ...this.others]);
-  }
-}
-
 function sumOf(items: Iterable<{ readonly resources: Resources }>): Resources {
   const sum = new ResourceSum();
   for (const { resources } of items) sum.add(resources);
   return sum.total();
 }
 
-/** Tasks that hold resources. */
-function* holdingTasks(tasks: Iterable<Task>): Generator<Task> {
-  for (const task of tasks) if (!hasReleasedResources(task.state)) yield task;
+/** The tasks and executors that hold resources of an agent. */
+function holdersOn({ tasks, executors }: Agent): (Task | Executor)[] {
+  const holders: (Task | Executor)[] = [];
+  for (const task of tasks) if (!hasReleasedResources(task.state)) holders.push(task);
+  for (const ofFramework of executors.values()) for (const executor of ofFramework.values()) holders.push(executor);
+  return holders;
 }
 
-/** Resources used on several agents. */
-export function usedOnAgents(agents: readonly Agent[]): Resources {
-  return sumOf(itemsOn(agents));
-}
-
-function* itemsOn(agents: readonly Agent[]): Generator<Task | Executor> {
-  for (const { tasks, executors } of agents) {
-    yield* holdingTasks(tasks);
-    for (const ofFramework of executors.values()) yield* ofFramework.values();
-  }
+/** Resources used on all agents. */
+export function usedInCluster({ frameworks }: MasterState): Resources {
+  const sum = new ResourceSum();
+  for (const framework of frameworks.values()) sum.add(usedOf(framework));
+  return sum.total();
 }
 
 /** Total resources of several agents. */
@@ -96,14 +89,16 @@ export function totalOfAgents(agents: Iterable<Agent>): Resources {
 }
 
 export function usedOnAgent(agent: Agent): Resources {
-  return usedOnAgents([agent]);
+  return sumOf(holdersOn(agent));
 }
 
 export function usedOf(framework: Framework): Resources {
-  return sumOf([...holdingTasks(framework.tasks.values()), ...framework.executors]);
+  let used = Resources.EMPTY;
+  for (const sum of framework.counters.usedByRole.values()) used = used.plus(sum.total());
+  return used;
 }
 
 /** Resources in the outstanding offers of an agent or framework. */
 export function offeredOf(of: Agent | Framework): Resources {
-  return sumOf(of.offers);
+  return of.offers.size === 0 ? Resources.EMPTY : sumOf(of.offers);
 }

@@ -2,19 +2,14 @@
  * What happened in the last hour, for the charts of the web UI: use by role, waiting frameworks, offers and ended
  * tasks, in samples. Memory is bounded by the number of samples and of roles in each.
  */
-import { gather } from '../../platform/http/time-slices.js';
 import { fromMilli } from '../../resources/amount.js';
 import type { HistoryJson } from '../../protocol/master-responses.js';
-import type { Resources } from '../../resources/resources.js';
 import { TERMINAL_STATES } from '../core/counters.js';
+import { allocationsIn } from '../core/frameworks/roles.js';
 import type { Framework, MasterState } from '../core/state.js';
-import { hasReleasedResources } from '../core/usage.js';
 
 /** Time between two samples. */
 export const SAMPLE_MS = 10_000;
-
-/** With many tasks, samples are rarer, so that they take at most this part of the time. */
-const MAX_PART = 1 / 200;
 
 const SAMPLES = 360;
 
@@ -23,9 +18,6 @@ const ROLES_PER_SAMPLE = 12;
 
 /** Roles in a response. */
 const SHOWN_ROLES = 5;
-
-/** Tasks processed between two pauses. */
-const TASKS_PER_PAUSE = 4096;
 
 interface Sample {
   readonly atMs: number;
@@ -44,40 +36,18 @@ interface Sample {
 }
 
 export interface RecentUse {
-  /** Takes a sample, with pauses. */
-  record(state: MasterState, atMs: number): Generator<''>;
+  /** Takes a sample. */
+  record(state: MasterState, atMs: number): void;
   /** The response of /history; the use of roles that are not visible is in `others`. */
   view(isVisible: (role: string) => boolean): HistoryJson;
 }
 
-/** Non-revocable cpus, in thousandths. */
-function cpusIn({ lots }: Resources): number {
-  let milli = 0;
-  for (const { descriptor, amountMilli } of lots) {
-    if (descriptor.name === 'cpus' && !descriptor.revocable) milli += amountMilli;
-  }
-  return milli;
-}
-
-/** Cpus of tasks and executors by top-level role. */
-function* usedByRole({ frameworks }: MasterState): Generator<'', Map<string, number>> {
+/** Non-revocable cpus of tasks and executors by top-level role, in thousandths. */
+function usedByRole(state: MasterState): Map<string, number> {
   const used = new Map<string, number>();
-  const add = (role: string, milli: number): void => {
-    const slash = role.indexOf('/');
-    const top = slash < 0 ? role : role.slice(0, slash);
-    used.set(top, (used.get(top) ?? 0) + milli);
-  };
-  let count = 0;
-  for (const { tasks, executors } of frameworks.values()) {
-    // Tasks of a framework often share their resources.
-    let last: Resources | null = null;
-    let lastMilli = 0;
-    for (const { role, resources, state } of tasks.values()) {
-      if (resources !== last) [last, lastMilli] = [resources, cpusIn(resources)];
-      if (!hasReleasedResources(state)) add(role, lastMilli);
-      if (++count % TASKS_PER_PAUSE === 0) yield '';
-    }
-    for (const { role, resources } of executors) add(role, cpusIn(resources));
+  for (const [role, resources] of allocationsIn(state)) {
+    const top = role.split('/', 1)[0]!;
+    used.set(top, (used.get(top) ?? 0) + resources.nonRevocable().get('cpus'));
   }
   return used;
 }
@@ -147,8 +117,8 @@ function viewSamples(samples: readonly Sample[], isVisible: (role: string) => bo
 export function createRecentUse(): RecentUse {
   const samples: Sample[] = [];
   return {
-    *record(state, atMs) {
-      const all = yield* usedByRole(state);
+    record(state, atMs) {
+      const all = usedByRole(state);
       const used = new Map(largest(all, ROLES_PER_SAMPLE));
       const { ended, total } = state.counters;
       const endedAll = sumOf(TERMINAL_STATES.map((taskState) => ended[taskState]));
@@ -173,22 +143,11 @@ export function createRecentUse(): RecentUse {
 /** Takes samples of a running master. */
 export function watchRecentUse(state: MasterState, nowMs: () => number): Pick<RecentUse, 'view'> & { stop(): void } {
   const recent = createRecentUse();
-  let timer: NodeJS.Timeout | null = null;
-  let isStopped = false;
-  const wait = (ms: number): void => {
-    if (!isStopped) timer = setTimeout(() => void take(), ms).unref();
+  const take = (): void => {
+    if (state.electedMs !== null) recent.record(state, nowMs());
+    timer = setTimeout(take, SAMPLE_MS).unref();
   };
-  const take = async (): Promise<void> => {
-    const startMs = performance.now();
-    if (state.electedMs !== null) await gather(recent.record(state, nowMs()), () => !isStopped);
-    wait(Math.max(SAMPLE_MS, (performance.now() - startMs) / MAX_PART));
-  };
-  wait(0);
-  return {
-    view: (isVisible) => recent.view(isVisible),
-    stop() {
-      isStopped = true;
-      if (timer !== null) clearTimeout(timer);
-    },
-  };
+  let timer = setTimeout(take, 0).unref();
+
+  return { view: (isVisible) => recent.view(isVisible), stop: () => clearTimeout(timer) };
 }

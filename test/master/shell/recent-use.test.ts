@@ -24,7 +24,7 @@ const viewOf = (recent: RecentUse, isVisible = (_role: string): boolean => true)
 
 function sample(recent: RecentUse, world: World): void {
   world.advance(SAMPLE_MS);
-  assert.deepEqual([...recent.record(world.state, world.nowMs)], []);
+  recent.record(world.state, world.nowMs);
 }
 
 test('records cpus by top-level role, waiting frameworks, and rates of offers and ended tasks', () => {
@@ -99,7 +99,7 @@ test('keeps one hour, and few roles of each sample', () => {
     framework.launch(offer!, task('t', offer!, 'cpus:1;mem:1'));
     framework.send({ type: 'SUPPRESS' });
   }
-  for (let i = 0; i < 400; i++) void [...recent.record(world.state, world.nowMs + i * SAMPLE_MS)];
+  for (let i = 0; i < 400; i++) recent.record(world.state, world.nowMs + i * SAMPLE_MS);
   const { times, cpus } = viewOf(recent);
   assert.equal(times.length, 360);
   assert.equal(cpus.roles.length, 5);

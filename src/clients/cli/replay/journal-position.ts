@@ -124,7 +124,7 @@ export class JournalPosition {
 
   private sample(nowMs: number): void {
     if (nowMs - this.sampledMs < SAMPLE_MS) return;
-    for (const _ of this.recentUse.record(this.replay.state, nowMs));
+    this.recentUse.record(this.replay.state, nowMs);
     this.sampledMs = nowMs;
   }
 }

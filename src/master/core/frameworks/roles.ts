@@ -1,13 +1,12 @@
-/**
- * Resource usage by role, including subroles: allocated, offered and reserved. Computed on demand for all roles in one
- * pass. The generators yield empty strings where the caller may pause.
- */
+/** Resource usage by role: allocated, offered and reserved. The time does not depend on the number of tasks. */
+import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import { addQuantities, NO_QUANTITIES, type Quantities } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
 import { ancestors } from '../../../resources/role-name.js';
+import { ResourceSum } from '../resource-sums.js';
 import type { MasterState } from '../state.js';
-import { hasReleasedResources, ResourceSum } from '../usage.js';
 
+/** The usage of a role and its subroles. */
 export interface RoleUsage {
   /** Used by tasks and executors. */
   readonly allocated: Quantities;
@@ -17,107 +16,83 @@ export interface RoleUsage {
   readonly consumed: Quantities;
 }
 
-interface Allocated {
-  readonly role: string;
-  readonly resources: Resources;
-}
+class SumsByRole {
+  private readonly sums = new Map<string, ResourceSum>();
 
-/** Tasks and executors that hold resources. */
-function allocationsIn(state: MasterState): Allocated[] {
-  const allocations: Allocated[] = [];
-  for (const framework of state.frameworks.values()) {
-    for (const task of framework.tasks.values()) if (!hasReleasedResources(task.state)) allocations.push(task);
-    for (const executor of framework.executors) allocations.push(executor);
+  add(role: string, resources: Resources): void {
+    let sum = this.sums.get(role);
+    if (sum === undefined) this.sums.set(role, (sum = new ResourceSum()));
+    sum.add(resources);
   }
-  return allocations;
-}
 
-/** Number of items processed between two pauses. */
-const ITEMS_PER_PAUSE = 256;
-
-function* walk<T>(things: readonly T[], count: (thing: T) => void): Generator<''> {
-  for (const [index, thing] of things.entries()) {
-    count(thing);
-    if (index % ITEMS_PER_PAUSE === ITEMS_PER_PAUSE - 1) yield '';
+  totalOf(role: string): Resources {
+    return this.sums.get(role)?.total() ?? Resources.EMPTY;
   }
 }
 
-/** Intermediate sums of a role and its subroles. */
-interface Count {
-  readonly held: ResourceSum;
-  offered: Quantities;
-  reserved: Quantities;
+/** What each framework uses in each role. */
+export function* allocationsIn({ frameworks }: MasterState): Generator<[role: string, resources: Resources]> {
+  for (const { counters } of frameworks.values()) {
+    for (const [role, sum] of counters.usedByRole) yield [role, sum.total()];
+  }
 }
 
-/** Computes the usage of roles, including their subroles, from a snapshot of the current items. */
-export function* countUsage(state: MasterState, roles: readonly string[]): Generator<'', (role: string) => RoleUsage> {
-  const counts = new Map<string, Count>();
-  for (const role of roles) {
-    counts.set(role, { held: new ResourceSum(), offered: NO_QUANTITIES, reserved: NO_QUANTITIES });
+/** The offered quantities of each role, including its subroles. */
+function offeredByRole({ offers }: MasterState): Map<string, Quantities> {
+  const own = new Map<string, Map<string, number>>();
+  for (const { role, resources } of offers.values()) {
+    let amounts = own.get(role);
+    if (amounts === undefined) own.set(role, (amounts = new Map<string, number>()));
+    for (const [name, milli] of resources.scalarQuantities()) amounts.set(name, (amounts.get(name) ?? 0) + milli);
   }
-  const known = new Map<string, readonly Count[]>();
-  /** The sums to which a role contributes. */
-  const countsOf = (role: string): readonly Count[] => {
-    let found = known.get(role);
-    if (found === undefined) {
-      found = [role, ...ancestors(role)].flatMap((name) => counts.get(name) ?? []);
-      known.set(role, found);
+
+  const offered = new Map<string, Quantities>();
+  for (const [role, amounts] of own) {
+    for (const name of [role, ...ancestors(role)]) {
+      offered.set(name, addQuantities(offered.get(name) ?? NO_QUANTITIES, amounts));
     }
-    return found;
+  }
+  return offered;
+}
+
+/** Sums up the current allocations and offers of all roles. */
+export function countUsage(state: MasterState): (role: string) => RoleUsage {
+  const offered = offeredByRole(state);
+  const allocated = new SumsByRole();
+  for (const [role, resources] of allocationsIn(state)) {
+    for (const name of [role, ...ancestors(role)]) allocated.add(name, resources);
+  }
+
+  return (role) => {
+    const all = allocated.totalOf(role);
+    const { reserved } = state.allocator.role(role);
+    const consumed = addQuantities(reserved, all.unreserved().nonRevocable().scalarQuantities());
+    return { allocated: all.scalarQuantities(), offered: offered.get(role) ?? NO_QUANTITIES, reserved, consumed };
   };
-  const allocations = allocationsIn(state);
-  const offers = [...state.offers.values()];
-  const totals = [...state.agents.values()].map(({ total }) => total);
-  yield* walk(allocations, ({ role, resources }) => {
-    for (const count of countsOf(role)) count.held.add(resources);
-  });
-  yield* walk(offers, ({ role, resources }) => {
-    for (const count of countsOf(role)) count.offered = addQuantities(count.offered, resources.scalarQuantities());
-  });
-  yield* walk(totals, (total) => {
-    for (const [role, reserved] of reservedIn(total)) {
-      for (const count of countsOf(role)) count.reserved = addQuantities(count.reserved, reserved);
-    }
-  });
-  return (role) => usageOf(counts.get(role)!);
 }
 
-/** Reserved resources of an agent by role. */
-function reservedIn(total: Resources): Map<string, Quantities> {
-  const reserved = new Map<string, Quantities>();
-  for (const { descriptor } of total.lots) {
-    const { reservedRole } = descriptor;
-    if (reservedRole === null || reserved.has(reservedRole)) continue;
-    const own = total.filter((lot) => lot.descriptor.reservedRole === reservedRole);
-    reserved.set(reservedRole, own.scalarQuantities());
-  }
-  return reserved;
-}
-
-function usageOf({ held, offered, reserved }: Count): RoleUsage {
-  const all = held.total();
-  const governed = all.unreserved().nonRevocable().scalarQuantities();
-  return { allocated: all.scalarQuantities(), offered, reserved, consumed: addQuantities(reserved, governed) };
-}
-
-/** The usage of one role, including its subroles. */
 export function usageOfRole(state: MasterState, role: string): RoleUsage {
-  const counting = countUsage(state, [role]);
-  for (;;) {
-    const { done, value } = counting.next();
-    if (done === true) return value(role);
-  }
+  return countUsage(state)(role);
 }
 
 /** Resources allocated and offered in each role, without subroles. */
-export function* countHeldResources(state: MasterState): Generator<'', (role: string) => Resources> {
-  const sums = new Map<string, ResourceSum>();
-  yield* walk([...allocationsIn(state), ...state.offers.values()], ({ role, resources }) => {
-    let sum = sums.get(role);
-    if (sum === undefined) sums.set(role, (sum = new ResourceSum()));
-    sum.add(resources);
-  });
-  return (role) => sums.get(role)?.total() ?? Resources.EMPTY;
+export function countHeldResources(state: MasterState): (role: string) => Resources {
+  const held = new SumsByRole();
+  for (const [role, resources] of allocationsIn(state)) held.add(role, resources);
+  for (const { role, resources } of state.offers.values()) held.add(role, resources);
+  return (role) => held.totalOf(role);
+}
+
+/** The frameworks that are subscribed to each role. */
+export function frameworksByRole({ frameworks }: MasterState): (role: string) => FrameworkId[] {
+  const ids = new Map<string, FrameworkId[]>();
+  for (const { id, roles } of frameworks.values()) {
+    for (const role of roles) {
+      if (!ids.has(role)) ids.set(role, []);
+      ids.get(role)!.push(id);
+    }
+  }
+  return (role) => ids.get(role) ?? [];
 }
 
 /** All roles used by frameworks, weights, quotas or reservations. */

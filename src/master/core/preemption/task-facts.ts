@@ -5,7 +5,8 @@ import type { TaskStatus } from '../../../protocol/messages/task.js';
 import { Resources } from '../../../resources/resources.js';
 import { isSelfOrAncestor } from '../../../resources/role-name.js';
 import type { MasterState, RecordedStatus, Task } from '../state.js';
-import { hasReleasedResources, ResourceSum } from '../usage.js';
+import { ResourceSum } from '../resource-sums.js';
+import { hasReleasedResources } from '../usage.js';
 import type { Cause, PreemptionState } from './model.js';
 
 const NUMBER = /^-?\d{1,15}(\.\d+)?$/;

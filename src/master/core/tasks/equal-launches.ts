@@ -13,9 +13,10 @@ import { validateId } from '../../../protocol/valid-id.js';
 import { taskAdded } from '../changes.js';
 import type { MasterEffect } from '../events.js';
 import type { Acceptance } from '../offers/acceptance.js';
-import { addSums, multiplied } from '../resource-sums.js';
+import { multiplied } from '../resource-sums.js';
 import { toAgent } from '../send.js';
 import type { MasterState, Task } from '../state.js';
+import { countUse } from '../usage.js';
 import { taskLike } from './tasks.js';
 
 type RunTask = WithColumns<MessageOf<'RUN_TASK'>>;
@@ -74,7 +75,7 @@ export function launchEqual(
   if (count === 0) return from;
   framework.counters.live.TASK_STAGING += count;
   framework.counters.operations.LAUNCH += count;
-  addSums(state.counters.used, like.resources, count);
+  countUse(state, like, count);
   acceptance.remaining = acceptance.remaining.minus(at === end ? all : multiplied(like.resources, count)!);
   return at;
 }

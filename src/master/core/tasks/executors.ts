@@ -8,7 +8,7 @@ import type { MasterEffect } from '../events.js';
 import { isRemovedFramework } from '../frameworks/removed.js';
 import { reoffer, toAgent, toFramework, warn } from '../send.js';
 import type { Agent, Executor, Framework, MasterState } from '../state.js';
-import { addSums } from '../resource-sums.js';
+import { countUse } from '../usage.js';
 
 export function executorOf(agent: Agent, frameworkId: FrameworkId, executorId: ExecutorId): Executor | undefined {
   return agent.executors.get(frameworkId)?.get(executorId);
@@ -21,7 +21,7 @@ export function addExecutor(state: MasterState, executor: Executor): Executor {
   if (ofFramework === undefined) agent.executors.set(framework.id, (ofFramework = new Map<ExecutorId, Executor>()));
   ofFramework.set(info.executorId, executor);
   framework.executors.add(executor);
-  addSums(state.counters.used, executor.resources, 1);
+  countUse(state, executor, 1);
   return executor;
 }
 
@@ -30,7 +30,7 @@ export function removeExecutor(state: MasterState, executor: Executor): void {
   const { framework, agent, role, resources, info } = executor;
   state.allocator.recoverResources(framework.id, agent.id, role, resources);
   reoffer(state);
-  if (framework.executors.delete(executor)) addSums(state.counters.used, resources, -1);
+  if (framework.executors.delete(executor)) countUse(state, executor, -1);
   const ofFramework = agent.executors.get(framework.id);
   ofFramework?.delete(info.executorId);
   if (ofFramework?.size === 0) agent.executors.delete(framework.id);

@@ -10,7 +10,7 @@ import type { Resources } from '../../../resources/resources.js';
 import { taskUpdated } from '../changes.js';
 import { countReason } from '../counters.js';
 import { recordEnd } from '../ended-tasks.js';
-import { hasReleasedResources } from '../usage.js';
+import { countUse, hasReleasedResources } from '../usage.js';
 import { evictOldest } from '../history.js';
 import { noteLaunch } from '../offers/passing-on.js';
 import { forgetEnd } from '../offers/time-limits.js';
@@ -18,7 +18,6 @@ import type { Agent, Framework, RecordedStatus, MasterState, Task, TaskExtras } 
 import { reoffer } from '../send.js';
 import { countTerminated } from './master-statuses.js';
 import { clearUpdateUuid } from './update-uuid.js';
-import { addSums } from '../resource-sums.js';
 import { toResources } from '../validation/resources.js';
 
 /** Maximum number of statuses per task; the oldest is dropped. */
@@ -132,7 +131,7 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
     master.allocator.steering.noteLaunch(framework.id, task.role, agent.id);
   }
 
-  if (!hasReleasedResources(state)) addSums(master.counters.used, task.resources, 1);
+  if (!hasReleasedResources(state)) countUse(master, task, 1);
   return task;
 }
 
@@ -209,7 +208,7 @@ export function countUpdates(
     framework.counters.live[next] += count;
   }
   if (hasReleasedResources(before) || !hasReleasedResources(next)) return;
-  if (agent !== null) addSums(state.counters.used, task.resources, -count);
+  if (agent !== null) countUse(state, task, -count);
   state.batches.release(framework.id, task.agentId, task.role, task.resources, count);
   reoffer(state);
   countTerminated(state, framework, next, count);
@@ -224,7 +223,7 @@ export function removeTask(state: MasterState, task: Task, unreachable = false):
   if (!hasReleasedResources(task.state)) {
     forgetEnd(state, task);
     state.allocator.recoverResources(framework.id, task.agentId, task.role, task.resources);
-    if (agent !== null) addSums(state.counters.used, task.resources, -1);
+    if (agent !== null) countUse(state, task, -1);
   }
   if (framework.tasks.delete(task.id)) framework.counters.live[task.state]--;
   if (agent?.tasks.delete(task) === true && agent.tasks.size === 0 && state.draining.has(agent.id)) {

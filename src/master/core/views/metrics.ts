@@ -8,7 +8,7 @@ import { ACTIVE_STATES, COUNTER_NAMES, TERMINAL_STATES, reasonEntries } from '..
 import { preemptionMetrics } from '../preemption/views.js';
 import type { Agent, Framework, MasterState } from '../state.js';
 import { withShared } from '../resource-sums.js';
-import { totalOfAgents, usedOnAgents } from '../usage.js';
+import { totalOfAgents, usedInCluster } from '../usage.js';
 import { waitingMetrics } from './why/waiting-metrics.js';
 
 const RESOURCE_NAMES = ['cpus', 'gpus', 'mem', 'disk'] as const;
@@ -115,9 +115,10 @@ function operationsInto(metrics: Metrics, { counters }: MasterState): void {
   metrics['master/operations/error'] = refused;
 }
 
-function resourcesInto(metrics: Metrics, { agents, counters }: MasterState): void {
+function resourcesInto(metrics: Metrics, state: MasterState): void {
+  const { agents, counters } = state;
   const total = withShared(counters.total, () => totalOfAgents(agents.values()));
-  const used = withShared(counters.used, () => usedOnAgents([...agents.values()]));
+  const used = withShared(counters.used, () => usedInCluster(state));
   for (const name of RESOURCE_NAMES) {
     amountsInto(metrics, `master/${name}`, name, total.nonRevocable, used.nonRevocable);
     amountsInto(metrics, `master/${name}_revocable`, name, total.revocable, used.revocable);

@@ -8,7 +8,7 @@ import type { TaskState } from '../../../protocol/messages/task.js';
 import { ACTIVE_STATES, TERMINAL_STATES, type FrameworkCounters } from '../counters.js';
 import type { Framework, MasterState } from '../state.js';
 import { emptySums, addSums, withShared } from '../resource-sums.js';
-import { totalOfAgents, usedOnAgents } from '../usage.js';
+import { totalOfAgents, usedInCluster } from '../usage.js';
 import { demandFields } from './demand.js';
 import { frameworkFields } from './frameworks.js';
 import { seconds } from './json.js';
@@ -30,11 +30,12 @@ function countsOf(frameworks: Iterable<Tasks>): Record<TaskState, number> {
 }
 
 /** Total, allocated and offered amounts by resource name, without revocable resources. */
-function viewResources({ agents, counters, offers }: MasterState): OverviewFields['resources'] {
+function viewResources(state: MasterState): OverviewFields['resources'] {
+  const { agents, counters, offers } = state;
   const offered = emptySums();
   for (const { resources } of offers.values()) addSums(offered, resources, 1);
   const total = withShared(counters.total, () => totalOfAgents(agents.values())).nonRevocable;
-  const allocated = withShared(counters.used, () => usedOnAgents([...agents.values()])).nonRevocable;
+  const allocated = withShared(counters.used, () => usedInCluster(state)).nonRevocable;
   const kinds = new Set(['cpus', 'mem', 'disk', 'gpus', ...total.keys()]);
   const amount = (amounts: ReadonlyMap<string, number>, kind: string): number => fromMilli(amounts.get(kind) ?? 0);
   return Object.fromEntries(
@@ -54,7 +55,7 @@ function viewAgentCounts({
 }: MasterState): OverviewFields['agents'] {
   const counts = { active: 0, inactive: 0, draining: 0 };
   for (const { id, active } of agents.values()) {
-    const isDraining = draining.get(id)?.info.state === 'DRAINING';
+    const isDraining = draining.size > 0 && draining.get(id)?.info.state === 'DRAINING';
     counts[isDraining ? 'draining' : active ? 'active' : 'inactive']++;
   }
   return { ...counts, unreachable: unreachableAgents.size, awaited: recoveredAgents.size };
@@ -96,11 +97,8 @@ export function printOverview(
     offers: state.offers.size,
     ...more,
   };
-  const view = (framework: Framework): FrameworkJson => ({
-    ...frameworkFields(framework),
-    ...demandFields(state, framework),
-    tasks: countsOf([framework]),
-  });
+  const view = (framework: Framework): FrameworkJson =>
+    Object.assign(frameworkFields(framework), demandFields(state, framework), { tasks: countsOf([framework]) });
   return printWithLists(() => JSON.stringify(head), {
     frameworks: printViews(active, view),
     completed_frameworks: printViews(completed, view),

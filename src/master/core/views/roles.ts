@@ -1,5 +1,5 @@
 /** The endpoint /roles: weight, quota and resource usage of each role. */
-import { countUsage, knownRoles, type RoleUsage } from '../frameworks/roles.js';
+import { countUsage, frameworksByRole, knownRoles, type RoleUsage } from '../frameworks/roles.js';
 import { addQuantities, quantitiesToRecord } from '../../../resources/quantities.js';
 import type { RoleJson } from '../../../protocol/master-responses.js';
 import type { MasterState } from '../state.js';
@@ -8,15 +8,15 @@ import { printViews, printWithLists } from './print.js';
 /** /roles in chunks. */
 export function* printRoles(state: MasterState, isVisible: (role: string) => boolean = () => true): Generator<string> {
   const names = knownRoles(state).filter(isVisible);
-  const usageOf = yield* countUsage(state, names);
-  const roles = printViews(names, (name) => viewRole(state, name, usageOf(name)));
+  const usageOf = countUsage(state);
+  const frameworksOf = frameworksByRole(state);
+  const roles = printViews(names, (name) => viewRole(state, name, usageOf(name), frameworksOf(name)));
   yield* printWithLists(() => '{}', { roles });
 }
 
-function viewRole(state: MasterState, name: string, use: RoleUsage): RoleJson {
+function viewRole(state: MasterState, name: string, use: RoleUsage, frameworks: readonly string[]): RoleJson {
   const { weight, guarantees, limits, usage } = state.allocator.role(name);
   const { allocated, offered, reserved, consumed } = use;
-  const frameworks = [...state.frameworks.values()].filter((framework) => framework.roles.has(name));
   return {
     name,
     weight,
@@ -31,6 +31,6 @@ function viewRole(state: MasterState, name: string, use: RoleUsage): RoleJson {
     allocated: quantitiesToRecord(allocated),
     offered: quantitiesToRecord(offered),
     reserved: quantitiesToRecord(reserved),
-    frameworks: frameworks.map((framework) => framework.id),
+    frameworks,
   };
 }

@@ -14,12 +14,11 @@ import { strictResponse } from '../../../protocol/protobuf/strict.js';
 import type { QuotaEntry } from '../../../protocol/stored/registry.js';
 import type { Resource } from '../../../protocol/messages/common.js';
 import { printV1Json } from '../../../protocol/v1/json.js';
-import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import { MESOS_VERSION } from '../../../protocol/mesos-version.js';
 import type { LoggingLevel } from '../../../platform/telemetry/logging-level.js';
 import type { MetricGroups } from '../../../platform/telemetry/prometheus.js';
 import { endpointForm } from '../../core/views/describe.js';
-import { countHeldResources, knownRoles } from '../../core/frameworks/roles.js';
+import { countHeldResources, frameworksByRole, knownRoles } from '../../core/frameworks/roles.js';
 import type { MasterState } from '../../core/state.js';
 import * as views from '../../core/views/index.js';
 import type { Access } from '../../../platform/http/access.js';
@@ -93,13 +92,12 @@ function* printRoles({ state, access }: ReadContext, principal: string | null): 
     yield '{}';
     return;
   }
-  const heldIn = yield* countHeldResources(state);
+  const heldIn = countHeldResources(state);
+  const frameworksOf = frameworksByRole(state);
   const print = (name: string): string => {
     const { weight } = state.allocator.role(name);
-    const frameworks: FrameworkId[] = [];
-    for (const framework of state.frameworks.values()) if (framework.roles.has(name)) frameworks.push(framework.id);
     const resources = endpointForm(heldIn(name));
-    return printV1Json(roleSchema, { name, weight, frameworks, resources });
+    return printV1Json(roleSchema, { name, weight, frameworks: frameworksOf(name), resources });
   };
   yield* views.printWithLists(() => '{}', { roles: views.printItems(names, print) });
 }
