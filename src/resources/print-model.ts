@@ -22,6 +22,8 @@ export function resourceModel(resources: Resources): ResourceModel {
 
 function addTo(model: ResourceModel, resources: Resources, suffix: string): void {
   for (const [name, milli] of resources.scalarQuantities()) setOwn(model, `${name}${suffix}`, fromMilli(milli));
+  if (resources.lots.every(({ descriptor }) => descriptor.type === 'SCALAR')) return;
+
   const ranges = new Map<string, Ranges>();
   const sets = new Map<string, Items>();
   for (const lot of resources.lots) {

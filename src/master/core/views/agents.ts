@@ -12,16 +12,17 @@ import type { AgentInfo } from '../../../protocol/messages/framework.js';
 import { drainInfo } from '../../../protocol/messages/operator-shapes.js';
 import { toV1Json } from '../../../protocol/v1/json.js';
 import { attributesFromMessages, resourcesFromMessages } from '../../../resources/message-form.js';
-import { resourceModel } from '../../../resources/print-model.js';
+import { reservedByRole, resourceModel } from '../../../resources/print-model.js';
 import { printRanges } from '../../../resources/print-text.js';
 import type { Resources } from '../../../resources/resources.js';
 import { pidOf } from './describe.js';
 import type { Agent, MasterState } from '../state.js';
 import { offeredOf, usedOnAgent } from '../usage.js';
 import { viewDevices } from './devices.js';
-import { type Pieces, printViews } from './print.js';
+import { memoizeByValue } from './memoize.js';
+import { type Pieces, printInside, printItems, printViews } from './print.js';
 import type { Visibility } from './visibility.js';
-import { fullResources, seconds } from './json.js';
+import { fullResources, seconds, type Sparse } from './json.js';
 
 function attributeMap(info: AgentInfo): AgentJson['attributes'] {
   const map: Record<string, string | number> = {};
@@ -33,56 +34,80 @@ function attributeMap(info: AgentInfo): AgentJson['attributes'] {
   return map;
 }
 
-export function viewInfo(info: AgentInfo): AwaitedAgentJson {
+/** An agent that is not registered, with the resources that it had. */
+function viewAbsent(info: AgentInfo): Sparse<AwaitedAgentJson> {
   return {
     id: info.id ?? '',
     hostname: info.hostname,
     port: info.port ?? 0,
     attributes: attributeMap(info),
-    ...(info.domain === undefined ? {} : { domain: toV1Json(domainInfo, info.domain) as DomainJson }),
+    domain: viewDomain(info),
+    resources: resourceModel(resourcesFromMessages(info.resources ?? [])),
   };
 }
 
-/** An agent that is not registered, with the resources that it had. */
-function viewAbsent(info: AgentInfo): AwaitedAgentJson {
-  return { ...viewInfo(info), resources: resourceModel(resourcesFromMessages(info.resources ?? [])) };
+function viewDomain({ domain }: AgentInfo): DomainJson | undefined {
+  return domain && (toV1Json(domainInfo, domain) as DomainJson);
 }
 
-function byReservedRole(resources: Resources): [role: string, resources: Resources][] {
-  const roles = new Set(resources.lots.flatMap(({ descriptor }) => descriptor.reservedRole ?? []));
-  return [...roles].map((role) => [role, resources.reserved(role)]);
-}
+type ResourceField = Extract<keyof AgentJson, `${string}resources${string}`>;
 
-export function viewAgent(state: MasterState, agent: Agent, visibility: Visibility = null): AgentJson {
-  const { total } = agent;
-  const draining = state.draining.get(agent.id);
-  const failing = state.allocator.queue.failureOf(agent.id);
-  const used = usedOnAgent(agent);
-  const offered = offeredOf(agent);
-  const reserved = byReservedRole(total).filter(([role]) => visibility?.role(role) ?? true);
-  const unreserved = total.unreserved();
+/** An agent without its resources. */
+export function viewAgent(
+  state: MasterState,
+  agent: Agent,
+  visibility: Visibility = null,
+): Sparse<Omit<AgentJson, ResourceField>> {
+  const { id, info } = agent;
+  const draining = state.draining.get(id);
   return {
-    ...viewInfo(agent.info),
+    id,
+    hostname: info.hostname,
+    port: info.port ?? 0,
+    attributes: attributeMap(info),
+    domain: viewDomain(info),
     pid: pidOf(agent),
     registered_time: seconds(agent.registeredMs),
-    ...(agent.reregisteredMs === null ? {} : { reregistered_time: seconds(agent.reregisteredMs) }),
-    resources: resourceModel(total),
-    used_resources: resourceModel(used),
-    offered_resources: resourceModel(offered),
-    reserved_resources: Object.fromEntries(reserved.map(([role, part]) => [role, resourceModel(part)])),
-    unreserved_resources: resourceModel(unreserved),
+    reregistered_time: agent.reregisteredMs === null ? undefined : seconds(agent.reregisteredMs),
     active: agent.active,
     connected: agent.link !== null,
-    deactivated: state.deactivatedAgents.has(agent.id),
-    ...(agent.hasDiskPressure ? { disk_pressure: true } : {}),
-    ...(failing === null ? {} : { failing }),
+    deactivated: state.deactivatedAgents.has(id),
+    disk_pressure: agent.hasDiskPressure ? true : undefined,
+    failing: state.allocator.queue.failureOf(id) ?? undefined,
     version: agent.version,
-    ...(agent.release === undefined ? {} : { release: agent.release }),
-    ...(agent.devices === undefined ? {} : { devices: viewDevices(state, agent, visibility) }),
+    release: agent.release,
+    devices: agent.devices && viewDevices(state, agent, visibility),
     capabilities: [...agent.capabilities],
-    ...(draining === undefined ? {} : { drain_info: toV1Json(drainInfo, draining.info) as { state?: string } }),
-    ...(draining?.startedMs == null ? {} : { estimated_drain_start_time_seconds: seconds(draining.startedMs) }),
-    ...fullResourcesOf(reserved, unreserved, visible(used, visibility), visible(offered, visibility)),
+    drain_info: draining && (toV1Json(drainInfo, draining.info) as { state?: string }),
+    estimated_drain_start_time_seconds: draining?.startedMs == null ? undefined : seconds(draining.startedMs),
+  };
+}
+
+function viewTotal(total: Resources, visibility: Visibility): Partial<AgentJson> {
+  const reserved = [...reservedByRole(total)].filter(([role]) => visibility?.role(role) ?? true);
+  const unreserved = total.unreserved();
+  return {
+    resources: resourceModel(total),
+    reserved_resources: Object.fromEntries(reserved.map(([role, part]) => [role, resourceModel(part)])),
+    unreserved_resources: resourceModel(unreserved),
+    reserved_resources_full: Object.fromEntries(reserved.map(([role, part]) => [role, fullResources(part)])),
+    unreserved_resources_full: fullResources(unreserved),
+  };
+}
+
+/** Prints the fields of agents, without braces. It is for one response. */
+export function agentPrinter(state: MasterState, visibility: Visibility): (agent: Agent) => string {
+  const printer = (view: (resources: Resources) => Partial<AgentJson>): ((resources: Resources) => string) =>
+    memoizeByValue((resources) => printInside(view(resources)));
+  const full = (resources: Resources): readonly unknown[] => fullResources(visible(resources, visibility));
+
+  const total = printer((all) => viewTotal(all, visibility));
+  const used = printer((all) => ({ used_resources: resourceModel(all), used_resources_full: full(all) }));
+  const offered = printer((all) => ({ offered_resources: resourceModel(all), offered_resources_full: full(all) }));
+
+  return (agent) => {
+    const own = printInside(viewAgent(state, agent, visibility));
+    return `${own},${total(agent.total)},${used(usedOnAgent(agent))},${offered(offeredOf(agent))}`;
   };
 }
 
@@ -90,20 +115,6 @@ export function viewAgent(state: MasterState, agent: Agent, visibility: Visibili
 function visible(resources: Resources, visibility: Visibility): Resources {
   if (visibility === null) return resources;
   return resources.filter(({ descriptor: { reservedRole } }) => reservedRole === null || visibility.role(reservedRole));
-}
-
-function fullResourcesOf(
-  reserved: readonly [role: string, resources: Resources][],
-  unreserved: Resources,
-  used: Resources,
-  offered: Resources,
-): Pick<AgentJson, Extract<keyof AgentJson, `${string}_full`>> {
-  return {
-    reserved_resources_full: Object.fromEntries(reserved.map(([role, part]) => [role, fullResources(part)])),
-    unreserved_resources_full: fullResources(unreserved),
-    used_resources_full: fullResources(used),
-    offered_resources_full: fullResources(offered),
-  };
 }
 
 /** Selects agents; default: all. */
@@ -137,7 +148,7 @@ function selected<T>(agents: Iterable<T>, { id, text, limit }: AgentSearch, of: 
 export function printUnreachable(state: MasterState, search: AgentSearch = {}): Pieces {
   const { unreachableAgents, unreachableInfos } = state;
   const agents = selected(unreachableAgents, search, ([id]) => ({ id, ...unreachableInfos.get(id) }));
-  return printViews(agents, ([id, sinceMs]): UnreachableAgentJson => {
+  return printViews(agents, ([id, sinceMs]): Sparse<UnreachableAgentJson> => {
     const info = unreachableInfos.get(id);
     return { ...(info && viewAbsent(info)), id, unreachable_time: seconds(sinceMs) };
   });
@@ -151,8 +162,9 @@ export function printAgents(
 ): Record<Exclude<keyof AgentListJson, 'unreachable_agents'>, Pieces> {
   const agents = selected(state.agents.values(), search, ({ info }) => info);
   const recovered = selected(state.recoveredAgents.values(), search, (info) => info);
+  const print = agentPrinter(state, visibility);
   return {
-    slaves: printViews(agents, (agent) => viewAgent(state, agent, visibility)),
+    slaves: printItems(agents, (agent) => `{${print(agent)}}`),
     recovered_slaves: printViews(recovered, viewAbsent),
   };
 }

@@ -3,6 +3,7 @@
  * endpoints: the older reservation fields beside the newer ones.
  */
 import { hostPort } from '../../../base/host-port.js';
+import { withFields } from '../../../base/with-fields.js';
 import type { Resource } from '../../../protocol/messages/common.js';
 import type { InverseOfferMessage } from '../../../protocol/messages/offer.js';
 import type { OperatorAgent, OperatorExecutor, OperatorFramework } from '../../../protocol/messages/operator-shapes.js';
@@ -20,12 +21,12 @@ export function endpointForm(resources: Resources): Resource[] {
   return resourcesToMessages(resources).map((resource) => {
     const { reservations = [] } = resource;
     const [only] = reservations;
-    if (only === undefined) return { ...resource, role: '*' };
+    if (only === undefined) return withFields(resource, { role: '*' });
     if (reservations.length > 1) return resource;
     const { type, role, principal, labels } = only;
-    if (type === 'STATIC') return { ...resource, role };
+    if (type === 'STATIC') return withFields(resource, { role });
     const by = principal === undefined ? {} : { principal };
-    return { ...resource, role, reservation: labels === undefined ? by : { ...by, labels } };
+    return withFields(resource, { role, reservation: labels === undefined ? by : { ...by, labels } });
   });
 }
 
@@ -39,26 +40,22 @@ export function nameOf(agent: Agent): string {
 }
 
 export function describeTask(task: Task): TaskMessage {
-  const { labels, discovery, container, healthCheck, killPolicy, limits } = task.extras;
-  return {
+  const described: TaskMessage = {
     name: task.name,
     taskId: task.id,
     frameworkId: task.framework.id,
-    ...(task.executorId === null ? {} : { executorId: task.executorId }),
     agentId: task.agentId,
     state: task.state,
     resources: resourcesToMessages(task.resources, task.role),
-    statuses: task.statuses.map((status) => ({ taskId: task.id, ...status })),
-    ...(task.updateState === null ? {} : { statusUpdateState: task.updateState }),
-    ...(hasUpdateUuid(task) ? { statusUpdateUuid: updateUuidOf(task) } : {}),
-    ...(labels === undefined ? {} : { labels }),
-    ...(discovery === undefined ? {} : { discovery }),
-    ...(container === undefined ? {} : { container }),
-    ...(healthCheck === undefined ? {} : { healthCheck }),
-    ...(killPolicy === undefined ? {} : { killPolicy }),
-    ...(task.user === undefined ? {} : { user: task.user }),
-    ...(limits === undefined ? {} : { limits }),
+    statuses: task.statuses.map((status) => Object.assign({ taskId: task.id }, status)),
   };
+
+  // Spreading the optional fields would take longer than encoding the task.
+  if (task.executorId !== null) described.executorId = task.executorId;
+  if (task.updateState !== null) described.statusUpdateState = task.updateState;
+  if (hasUpdateUuid(task)) described.statusUpdateUuid = updateUuidOf(task);
+  if (task.user !== undefined) described.user = task.user;
+  return Object.assign(described, task.extras);
 }
 
 export function describeExecutor({ info, agent }: Executor): OperatorExecutor {

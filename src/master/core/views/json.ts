@@ -12,3 +12,9 @@ export function seconds(milliseconds: number): number {
 export function fullResources(resources: Resources): readonly unknown[] {
   return resources.toJSON();
 }
+
+/**
+ * A view whose absent fields are undefined, which JSON omits. One literal with all fields is several times as fast as
+ * spreading the optional ones.
+ */
+export type Sparse<T> = { [K in keyof T]: undefined extends T[K] ? T[K] | undefined : T[K] };

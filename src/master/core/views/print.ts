@@ -6,6 +6,11 @@
 /** The chunks between the brackets of a list. */
 export type Pieces = Iterable<string>;
 
+/** The fields of a view, without its braces. */
+export function printInside(view: object): string {
+  return JSON.stringify(view).slice(1, -1);
+}
+
 /** The views of items, one chunk each. */
 export function printViews<T>(items: readonly T[], view: (item: T) => object): Generator<string> {
   return printItems(items, (item) => JSON.stringify(view(item)));

@@ -1,12 +1,12 @@
 /** /state-summary: agents and frameworks with their number of tasks by state. */
 import type { TaskState } from '../../../protocol/messages/task.js';
 import type { Agent, Framework, MasterState, Task } from '../state.js';
-import { viewAgent } from './agents.js';
+import { agentPrinter } from './agents.js';
 import { frameworkFields } from './frameworks.js';
-import { printViews, printWithLists } from './print.js';
+import { printInside, printItems, printWithLists } from './print.js';
 import { type Visibility, visibleItems } from './visibility.js';
 
-const SHOWN = [
+const SHOWN: readonly TaskState[] = [
   'TASK_STAGING',
   'TASK_STARTING',
   'TASK_RUNNING',
@@ -17,20 +17,23 @@ const SHOWN = [
   'TASK_LOST',
   'TASK_ERROR',
   'TASK_UNREACHABLE',
-] as const satisfies readonly TaskState[];
+];
 
 /** Number of tasks by state, with the ids of the related agents or frameworks. */
 class Tally {
-  readonly counts: Partial<Record<TaskState, number>> = {};
-  readonly others = new Set<string>();
+  /** In the order of SHOWN. */
+  private readonly counts = SHOWN.map(() => 0);
+  readonly others: string[] = [];
 
-  add(task: Task, other: string): void {
-    this.counts[task.state] = (this.counts[task.state] ?? 0) + 1;
-    this.others.add(other);
+  add({ state }: Task): void {
+    const at = SHOWN.indexOf(state);
+    if (at >= 0) this.counts[at]!++;
   }
 
-  view(): object {
-    return Object.fromEntries(SHOWN.map((state) => [state, this.counts[state] ?? 0]));
+  print(nameOfOthers: string): string {
+    let text = '';
+    for (let at = 0; at < SHOWN.length; at++) text += `"${SHOWN[at]}":${this.counts[at]},`;
+    return `${text}"${nameOfOthers}":${JSON.stringify(this.others)}`;
   }
 }
 
@@ -48,28 +51,34 @@ export function* printSummary(state: MasterState, visibility: Visibility = null)
   const byAgent = new Map<string, Tally>();
   const byFramework = new Map<Framework, Tally>();
   const visible = visibleItems(visibility, 'framework', state.frameworks.values());
+  let count = 0;
   for (const framework of visible) {
     const own = tallyOf(byFramework, framework);
     const { tasks, unreachableTasks, completedTasks } = framework;
-    let count = 0;
     for (const task of [...tasks.values(), ...unreachableTasks.values(), ...completedTasks.toArray()]) {
-      own.add(task, task.agentId);
-      tallyOf(byAgent, task.agentId as string).add(task, framework.id);
+      const ofAgent = tallyOf(byAgent, task.agentId as string);
+      own.add(task);
+      ofAgent.add(task);
+
+      // Frameworks are counted one after the other, so this is its first task on that agent.
+      if (ofAgent.others.at(-1) !== framework.id) {
+        ofAgent.others.push(framework.id);
+        own.others.push(task.agentId);
+      }
       if (++count % TASKS_PER_PAUSE === 0) yield '';
     }
   }
+
+  const agentFields = agentPrinter(state, visibility);
+  const printAgent = (agent: Agent): string =>
+    `{${agentFields(agent)},${tallyOf(byAgent, agent.id as string).print('framework_ids')}}`;
+  const printFramework = (framework: Framework): string =>
+    `{${printInside(frameworkFields(framework))},${tallyOf(byFramework, framework).print('slave_ids')}}`;
+
   const { masterInfo, cluster } = state.settings;
-  const agentView = (agent: Agent): object => {
-    const tally = tallyOf(byAgent, agent.id as string);
-    return { ...viewAgent(state, agent, visibility), ...tally.view(), framework_ids: [...tally.others] };
-  };
-  const frameworkView = (framework: Framework): object => {
-    const tally = tallyOf(byFramework, framework);
-    return { ...frameworkFields(framework), ...tally.view(), slave_ids: [...tally.others] };
-  };
   const head = { hostname: masterInfo.hostname ?? '', ...(cluster === undefined ? {} : { cluster }) };
   yield* printWithLists(() => JSON.stringify(head), {
-    slaves: printViews([...state.agents.values()], agentView),
-    frameworks: printViews(visible, frameworkView),
+    slaves: printItems([...state.agents.values()], printAgent),
+    frameworks: printItems(visible, printFramework),
   });
 }

@@ -9,6 +9,7 @@ import { rangeTaskOf } from '../../../protocol/messages/ranges.js';
 import type { Framework, MasterState, Task } from '../state.js';
 import { agentAddress } from './frameworks.js';
 import { indicesOf, latestIndices, mayBeRange, runningIndexOf } from '../tasks/ranges.js';
+import type { Sparse } from './json.js';
 import { printViews } from './print.js';
 import { type Visibility, visibleItems } from './visibility.js';
 import { endOfTasks, firstOf, viewTask } from './tasks.js';
@@ -61,7 +62,7 @@ const TASKS_PER_PAUSE = 4096;
 const MESSAGE_LENGTH = 500;
 const WHOLE_MESSAGE_LENGTH = 64 * 1024;
 
-function viewListed(state: MasterState, task: Task, messageLength: number): TaskJson {
+function viewListed(state: MasterState, task: Task, messageLength: number): Sparse<TaskJson> {
   const last = task.statuses.at(-1);
   const { message, reason, source } = last ?? {};
   return {

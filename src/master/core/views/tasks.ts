@@ -3,10 +3,11 @@ import type { TaskFields } from '../../../protocol/master-responses.js';
 import { viewExtras, viewLimits, viewStatus } from '../../../protocol/task-json.js';
 import { resourceModel } from '../../../resources/print-model.js';
 import type { MasterState, Task } from '../state.js';
+import type { Sparse } from './json.js';
 import { printViews } from './print.js';
 import { type Visibility, visibleItems } from './visibility.js';
 
-export function viewTask(task: Task): TaskFields {
+export function viewTask(task: Task): Sparse<TaskFields> {
   const { limits } = task.extras;
   return {
     id: task.id,
@@ -16,10 +17,10 @@ export function viewTask(task: Task): TaskFields {
     slave_id: task.agentId,
     state: task.state,
     resources: resourceModel(task.resources),
-    ...(limits === undefined ? {} : { limits: viewLimits(limits) }),
+    limits: limits && viewLimits(limits),
     role: task.role,
     statuses: task.statuses.map(viewStatus),
-    ...(task.user === undefined ? {} : { user: task.user }),
+    user: task.user,
     ...viewExtras(task.extras),
   };
 }

@@ -1,0 +1,23 @@
+/** Most agents of a cluster have equal resources, so a large response formats each value once. */
+import type { Resources } from '../../../resources/resources.js';
+
+/** A cache that reaches this size starts anew. */
+const MAX_VALUES = 1024;
+
+/** `equals` is not enough: equal volumes may differ in their path and mode, which views show. */
+function isSame(a: Resources, b: Resources): boolean {
+  return a.equals(b) && a.lots.every(({ descriptor }, at) => descriptor === b.lots[at]!.descriptor);
+}
+
+export function memoizeByValue<T>(compute: (resources: Resources) => T): (resources: Resources) => T {
+  const byHash = new Map<number, { readonly resources: Resources; readonly result: T }>();
+  return (resources) => {
+    const known = byHash.get(resources.hash);
+    if (known !== undefined && isSame(known.resources, resources)) return known.result;
+
+    if (byHash.size === MAX_VALUES) byHash.clear();
+    const result = compute(resources);
+    byHash.set(resources.hash, { resources, result });
+    return result;
+  };
+}
