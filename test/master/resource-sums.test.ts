@@ -1,7 +1,7 @@
 /** Running sums of resources, compared with the arithmetic of Resources. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ResourceSum } from '../../src/master/core/resource-sums.js';
+import { RunningSum } from '../../src/master/core/resource-sums.js';
 import { ranges, scalar, set } from '../../src/resources/lot.js';
 import { Resources } from '../../src/resources/resources.js';
 import fc from '../property.js';
@@ -20,7 +20,7 @@ test('a running sum equals the sum of what was added and not removed', () => {
   const step = fc.oneof({ arbitrary: fc.array(lot), weight: 2 }, fc.nat());
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
-      const sum = new ResourceSum();
+      const sum = new RunningSum();
       const present: Resources[] = [];
       for (const next of steps) {
         if (typeof next !== 'number') {

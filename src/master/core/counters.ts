@@ -2,7 +2,7 @@
 import { OPERATION_TYPES } from '../../protocol/messages/offer.js';
 import { SCHEDULER_CALLS, SCHEDULER_EVENTS } from '../../protocol/messages/scheduler.js';
 import { type Reason, REASONS, type Source, TASK_STATES, type TaskState } from '../../protocol/messages/task.js';
-import { emptySums, type ResourceSum, type Sums } from './resource-sums.js';
+import { emptySums, type RunningSum, type Sums } from './resource-sums.js';
 
 export const COUNTER_NAMES = [
   'dropped_messages',
@@ -100,7 +100,7 @@ export interface FrameworkCounters {
   /** Active tasks by state. */
   readonly live: Record<TaskState, number>;
   /** Resources of its running tasks and of its executors. Only `countUse` changes this; no sum is empty. */
-  readonly usedByRole: Map<string, ResourceSum>;
+  readonly usedByRole: Map<string, RunningSum>;
   offersSent: number;
   offersAccepted: number;
   offersDeclined: number;

@@ -45,60 +45,78 @@ export function multiplied({ lots }: Resources, count: number): Resources | null
   return Resources.ofNormal(lots.map(({ descriptor, amountMilli }) => scalarLot(descriptor, amountMilli * count)));
 }
 
-/**
- * A sum of resources from any agents, from which what was added can be removed again. `Resources.minus` cannot do that:
- * a port that two agents contribute must stay in the sum until both are removed.
- */
+/** Amounts of divisible scalars, by the key of their descriptor. */
+type Scalars = Map<string, { readonly descriptor: Descriptor; milli: number }>;
+
+/** Returns false for other lots: ranges, sets and indivisible disks. */
+function addScalar(scalars: Scalars, { descriptor, amountMilli }: Lot, times: number): boolean {
+  if (descriptor.type !== 'SCALAR' || !descriptor.divisible) return false;
+
+  const milli = times * amountMilli;
+  const entry = scalars.get(descriptor.key);
+  if (entry === undefined) scalars.set(descriptor.key, { descriptor, milli });
+  else if (entry.milli + milli === 0) scalars.delete(descriptor.key);
+  else entry.milli += milli;
+  return true;
+}
+
+function totalOf(scalars: Scalars): Resources {
+  const lots: Lot[] = [];
+  for (const { descriptor, milli } of scalars.values()) lots.push(scalarLot(descriptor, milli));
+  return Resources.of(lots);
+}
+
+/** A sum of many resources: scalars are added directly, all others are merged at the end. */
 export class ResourceSum {
-  /** Divisible scalars, by the key of their descriptor. */
-  private readonly amounts = new Map<string, { readonly descriptor: Descriptor; milli: number }>();
-  /** Ranges, sets and indivisible disks, by value. */
-  private others: Map<string, { readonly lot: Lot; copies: number }> | null = null;
+  private readonly scalars: Scalars = new Map();
+  private readonly others: Lot[] = [];
+
+  add({ lots }: Resources): void {
+    for (const lot of lots) if (!addScalar(this.scalars, lot, 1)) this.others.push(lot);
+  }
+
+  total(): Resources {
+    return totalOf(this.scalars).plus(merged(this.others));
+  }
+}
+
+/**
+ * A sum from which what was added can be removed again. `Resources.minus` cannot do that across agents: a port that
+ * two of them contribute must stay in the sum until both are removed.
+ */
+export class RunningSum {
+  private readonly scalars: Scalars = new Map();
+  /** By their value as text. */
+  private readonly others = new Map<string, { readonly lot: Lot; copies: number }>();
   /** The sum of `others`; null after a change. */
   private ofOthers: Resources | null = Resources.EMPTY;
 
   get isEmpty(): boolean {
-    return this.amounts.size === 0 && (this.others?.size ?? 0) === 0;
+    return this.scalars.size + this.others.size === 0;
   }
 
   /** Adds resources this many times; a negative number removes them. */
-  add({ lots }: Resources, times = 1): void {
-    for (const lot of lots) {
-      const { descriptor } = lot;
-      if (descriptor.type === 'SCALAR' && descriptor.divisible) this.addScalar(descriptor, times * lot.amountMilli);
-      else this.addOther(lot, times * lot.copies);
-    }
+  add({ lots }: Resources, times: number): void {
+    for (const lot of lots) if (!addScalar(this.scalars, lot, times)) this.addOther(lot, times * lot.copies);
   }
 
   total(): Resources {
     this.ofOthers ??= merged(
-      Array.from(this.others!.values(), ({ lot, copies }) =>
+      Array.from(this.others.values(), ({ lot, copies }) =>
         lot.descriptor.divisible ? lot : scalarLot(lot.descriptor, lot.amountMilli, copies),
       ),
     );
-
-    const scalars: Lot[] = [];
-    for (const { descriptor, milli } of this.amounts.values()) scalars.push(scalarLot(descriptor, milli));
-    return Resources.of(scalars).plus(this.ofOthers);
-  }
-
-  private addScalar(descriptor: Descriptor, milli: number): void {
-    const entry = this.amounts.get(descriptor.key);
-    if (entry === undefined) this.amounts.set(descriptor.key, { descriptor, milli });
-    else if (entry.milli + milli === 0) this.amounts.delete(descriptor.key);
-    else entry.milli += milli;
+    return totalOf(this.scalars).plus(this.ofOthers);
   }
 
   private addOther(lot: Lot, copies: number): void {
     const { descriptor, amountMilli, ranges, items } = lot;
     const key = `${descriptor.key} ${amountMilli} ${items.length === 0 ? ranges.join() : JSON.stringify(items)}`;
-    this.others ??= new Map();
-    this.ofOthers = null;
-
     const entry = this.others.get(key);
     if (entry === undefined) this.others.set(key, { lot, copies });
     else if (entry.copies + copies === 0) this.others.delete(key);
     else entry.copies += copies;
+    this.ofOthers = null;
   }
 }
 

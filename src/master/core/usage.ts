@@ -2,7 +2,7 @@
 import { isTerminal, type TaskState } from '../../protocol/messages/task.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
 import { Resources } from '../../resources/resources.js';
-import { addSums, ResourceSum } from './resource-sums.js';
+import { addSums, ResourceSum, RunningSum } from './resource-sums.js';
 import type { Agent, Executor, Framework, MasterState, Task } from './state.js';
 
 /** Whether a task in this state no longer holds resources. */
@@ -20,7 +20,7 @@ export function countUse(
 
   const { usedByRole } = framework.counters;
   let sum = usedByRole.get(role);
-  if (sum === undefined) usedByRole.set(role, (sum = new ResourceSum()));
+  if (sum === undefined) usedByRole.set(role, (sum = new RunningSum()));
   sum.add(resources, times);
   if (sum.isEmpty) usedByRole.delete(role);
 }
