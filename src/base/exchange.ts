@@ -57,6 +57,14 @@ export interface Exchange {
   onAborted(callback: () => void): void;
 }
 
+/** A stream whose chunks have no meaning for the client. */
+export type BodyStream = Omit<ExchangeStream, 'beginChunk'>;
+
+/** The part of an exchange that a generated response needs. It may stand for several clients. */
+export interface Responder extends Pick<Exchange, 'request' | 'respond' | 'onAborted'> {
+  stream(status: number, headers: Readonly<Record<string, string>>): BodyStream;
+}
+
 /** The same exchange with other functions for its response. */
 export function withResponses(exchange: Exchange, responses: Pick<Exchange, 'respond' | 'stream'>): Exchange {
   return {

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { addSums, emptySums } from '../../src/master/core/resource-sums.js';
 import { printMessage, printOffers, printRoles, viewFrameworkLists } from '../../src/master/core/views/index.js';
 import { createAccess } from '../../src/platform/http/access.js';
+import { SharedReads } from '../../src/platform/http/shared-reads.js';
 import { createFiles, fixedRoots } from '../../src/platform/http/virtual-files.js';
 import { OPERATOR_READS, type ReadContext } from '../../src/master/shell/v1/operator-reads.js';
 import type { OperatorRequest } from '../../src/protocol/v1/operator-json.js';
@@ -61,7 +62,7 @@ test('/offers is serialized offer by offer', () => {
   assert.equal((JSON.parse(pieces.join('')) as { offers: object[] }).offers.length, AGENTS);
 });
 
-test('[B136] role usage is computed in one pass over all tasks; /roles includes subroles', () => {
+test('[B136] role usage needs no pass over the tasks; /roles includes subroles', () => {
   const world = new World();
   world.agent('cpus:4;mem:4096;cpus(a/b):1');
   const roles = ['a', 'a/b', ...Array.from({ length: 10 }, (_, i) => `r${i}`)];
@@ -78,7 +79,7 @@ test('[B136] role usage is computed in one pass over all tasks; /roles includes 
     return Map.prototype.values.call(tasks) as ReturnType<typeof tasks.values>;
   };
   const shown = JSON.parse([...printRoles(world.state)].join('')) as { roles: Record<string, unknown>[] };
-  assert.equal(walks, 1);
+  assert.equal(walks, 0);
   const uses = shown.roles.map(({ name, allocated, reserved }) => [name, allocated, reserved]);
   const held = [{ cpus: 1, mem: 64 }, { cpus: 1 }];
   const expected = roles.map((role) => [role, ...(role.startsWith('a') ? held : [{}, {}])]);
@@ -86,13 +87,14 @@ test('[B136] role usage is computed in one pass over all tasks; /roles includes 
   const context: ReadContext = {
     state: world.state,
     access: createAccess({}),
+    sharedReads: new SharedReads(),
     metrics: () => assert.fail('roles need no metrics'),
     files: createFiles(fixedRoots(new Map())),
     level: createLoggingLevel(() => undefined),
   };
   const pieces = OPERATOR_READS.GET_ROLES!(context, null, { type: 'GET_ROLES' } as OperatorRequest) as Iterable<string>;
   const read = JSON.parse([...pieces].join('')) as { get_roles: { roles: { name: string; resources?: object[] }[] } };
-  assert.equal(walks, 2);
+  assert.equal(walks, 0);
   const holding = read.get_roles.roles.filter(({ resources = [] }) => resources.length > 0);
   assert.deepEqual(
     holding.map(({ name }) => name),

@@ -6,7 +6,7 @@ import { permissionsOf } from '../../authorizer/permissions.js';
 import { defined } from '../../base/defined.js';
 import { parseDuration } from '../../base/duration.js';
 import { invalid, MeteError } from '../../base/errors.js';
-import type { Exchange } from '../../base/exchange.js';
+import type { Exchange, Responder } from '../../base/exchange.js';
 import { respondText } from '../../platform/http/responses.js';
 import { respondPieces } from '../../platform/http/json-stream.js';
 import { numify } from '../../platform/http/query-number.js';
@@ -37,7 +37,7 @@ import {
 } from '../../platform/http/access.js';
 import { isLeading, type LeadershipStatus } from './leadership-status.js';
 import type { RecentUse } from './recent-use.js';
-import { quotaStatusOf, type ReadContext, scheduleOf, statusOf, weightsOf } from './v1/operator-reads.js';
+import { quotaStatusOf, type ReadContext, scheduleOf, statusOf, viewerOf, weightsOf } from './v1/operator-reads.js';
 import { replacesLogin } from '../core/authorization.js';
 import type { MasterRoster } from './master-roster.js';
 
@@ -150,6 +150,8 @@ interface Rules {
   readonly realm?: Realm | null;
   readonly anyMaster?: boolean;
   readonly permission?: readonly [action: Action, object?: string];
+  /** Equal requests share a response. REQUIRES: the view uses the principal only for ACLs. */
+  readonly isShared?: boolean;
 }
 
 /** Creates a route with a JSON response. */
@@ -169,7 +171,7 @@ function positionIn(journal: ReadOptions['journal']): { journal?: { event: numbe
 export function readRoutes(options: ReadOptions): Route[] {
   const { context, leadershipStatus, quickMetrics, nowMs, version, recentUse, journal } = options;
   const { state, access } = context;
-  const json: JsonRoute = (path, view, { realm = 'readonly', anyMaster, permission } = {}) => ({
+  const json: JsonRoute = (path, view, { realm = 'readonly', anyMaster, permission, isShared } = {}) => ({
     method: 'GET',
     path,
     async handle(exchange) {
@@ -178,9 +180,14 @@ export function readRoutes(options: ReadOptions): Route[] {
       if (permission !== undefined && !access.approves(principal, ...permission)) {
         return respondText(exchange, 403, FORBIDDEN);
       }
-      await respondPieces(exchange, view(new URLSearchParams(exchange.request.query), principal));
+
+      const query = new URLSearchParams(exchange.request.query);
+      const respond = (to: Responder): Promise<void> => respondPieces(to, view(query, principal));
+      if (isShared === true) await context.sharedReads.serve(exchange, [path, viewerOf(access, principal)], respond);
+      else await respond(exchange);
     },
   });
+  const large = (path: string, view: View): Route => json(path, view, { isShared: true });
   const { authorizer } = access;
   const visibilityFor = (principal: string | null): views.Visibility => views.visibilityOf(authorizer, principal);
   const idIn = (query: URLSearchParams, name: string): string | undefined => query.get(name) ?? undefined;
@@ -204,22 +211,22 @@ export function readRoutes(options: ReadOptions): Route[] {
         }),
       PUBLIC,
     ),
-    json('/state', (_query, principal) => views.printState(state, visibilityFor(principal))),
-    json('/state-summary', (_query, principal) => views.printSummary(state, visibilityFor(principal))),
-    json('/slaves', (query, principal) => {
+    large('/state', (_query, principal) => views.printState(state, visibilityFor(principal))),
+    large('/state-summary', (_query, principal) => views.printSummary(state, visibilityFor(principal))),
+    large('/slaves', (query, principal) => {
       const search = agentSearch(query);
       const agents = views.printAgents(state, search, visibilityFor(principal));
       return views.printWithLists(() => '{}', { ...agents, unreachable_agents: views.printUnreachable(state, search) });
     }),
-    json('/frameworks', (query, principal) =>
+    large('/frameworks', (query, principal) =>
       views.printFrameworks(state, idIn(query, 'framework_id'), visibilityFor(principal)),
     ),
     json('/roles', (_query, principal) =>
       views.printRoles(state, (role) => access.approves(principal, 'VIEW_ROLE', role)),
     ),
-    json('/tasks', (query, principal) => views.printTasks(state, taskQuery(query), visibilityFor(principal))),
+    large('/tasks', (query, principal) => views.printTasks(state, taskQuery(query), visibilityFor(principal))),
     ...views.TASK_LISTS.map((list) =>
-      json(`/tasks/${list}`, (query, principal) =>
+      large(`/tasks/${list}`, (query, principal) =>
         views.printTaskList(state, list, taskSearch(query), visibilityFor(principal)),
       ),
     ),
@@ -233,7 +240,7 @@ export function readRoutes(options: ReadOptions): Route[] {
       whole(recentUse.view((role) => access.approves(principal, 'VIEW_ROLE', role))),
     ),
     json('/why', (query, principal) => why(query, visibilityFor(principal))),
-    json('/offers', (_query, principal) => views.printOffers(state, visibilityFor(principal))),
+    large('/offers', (_query, principal) => views.printOffers(state, visibilityFor(principal))),
     json('/flags', () => whole({ flags: state.settings.flags }), { anyMaster: true, permission: ['VIEW_FLAGS'] }),
     json('/weights', (_query, principal) => [printV1Json(weightInfos, weightsOf(context, principal))], READ_WRITE),
     json('/quota', (_query, principal) => [printV1Json(quotaStatus, quotaStatusOf(context, principal))], READ_WRITE),

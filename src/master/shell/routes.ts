@@ -6,6 +6,7 @@ import { type FileEndpoint, fileRoutes } from '../../platform/http/file-routes.j
 import { processRoutes } from '../../platform/http/process-routes.js';
 import { createRouter, type Route } from '../../platform/http/router.js';
 import { sessionRoutes } from '../../platform/http/session-routes.js';
+import { SharedReads } from '../../platform/http/shared-reads.js';
 import { withSameOrigin } from '../../platform/http/same-origin.js';
 import { createFiles, fixedRoots } from '../../platform/http/virtual-files.js';
 import { webRoutes } from '../../platform/http/web-routes.js';
@@ -94,7 +95,7 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
     yield* views.viewMetrics(state, nowMs());
     yield processMetrics();
   };
-  const context: ReadContext = { state, access, metrics, files, level };
+  const context: ReadContext = { state, access, metrics, files, level, sharedReads: new SharedReads() };
   const operatorRequests = createOperatorRequests(state, driver, access);
   const { maxSubscribers = MAX_SUBSCRIBERS } = options;
   const subscriberBytes = Math.min(maxBufferedBytes, SUBSCRIBER_BUFFER_BYTES);

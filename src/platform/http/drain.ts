@@ -1,5 +1,6 @@
 /** Waits until a client has read the written data, optionally with a timeout. */
-import type { ExchangeStream } from '../../base/exchange.js';
+import type { BodyStream } from '../../base/exchange.js';
+import { TimeSlice } from './time-slices.js';
 
 /** Idle timeout for clients that do not read a response kept in memory. */
 export const IDLE_TIMEOUT_MS = 60_000;
@@ -12,7 +13,7 @@ export interface Drain {
 }
 
 /** Disconnects a client that reads nothing for `idleTimeoutMs`. This aborts its exchange, which must call `wake`. */
-export function createDrain(stream: ExchangeStream, idleTimeoutMs: number | null): Drain {
+export function createDrain(stream: BodyStream, idleTimeoutMs: number | null): Drain {
   let wake = (): void => undefined;
   stream.onDrain(() => wake());
   return {
@@ -26,4 +27,22 @@ export function createDrain(stream: ExchangeStream, idleTimeoutMs: number | null
       }),
     wake: () => wake(),
   };
+}
+
+/** Writes chunks with pauses, while `isOpen`. Waits for the client when more than `mostWaiting` bytes are buffered. */
+export async function writeChunks(
+  stream: BodyStream,
+  drain: Drain,
+  chunks: Iterable<Uint8Array>,
+  isOpen: () => boolean,
+  mostWaiting = 0,
+): Promise<void> {
+  const slice = new TimeSlice();
+  for (const chunk of chunks) {
+    if (!isOpen()) return;
+    if (!stream.write(chunk) && stream.bufferedBytes > mostWaiting && isOpen()) await drain.wait();
+
+    // A fast client drains immediately, which gives the event loop no pause.
+    if (slice.isOver) await slice.next();
+  }
 }

@@ -7,9 +7,9 @@
 import { promisify } from 'node:util';
 import { constants, createGzip, gzip } from 'node:zlib';
 import { invalid } from '../../base/errors.js';
-import type { Exchange, ExchangeStream } from '../../base/exchange.js';
+import type { BodyStream, Responder } from '../../base/exchange.js';
 import { createDrain, IDLE_TIMEOUT_MS } from './drain.js';
-import { pause, SLICE_MS } from './time-slices.js';
+import { TimeSlice } from './time-slices.js';
 
 /** Approximate size of the first chunk; shorter texts are sent as a whole. */
 const FIRST_CHUNK_LENGTH = 64 * 1024;
@@ -30,7 +30,7 @@ export interface TextResponse {
 type Pieces = Iterable<string> | AsyncIterable<string>;
 
 /** Sends JSON in pieces; resolves when all was written or the client disconnected. */
-export async function respondPieces(exchange: Exchange, pieces: Pieces, options: TextResponse = {}): Promise<void> {
+export async function respondPieces(exchange: Responder, pieces: Pieces, options: TextResponse = {}): Promise<void> {
   const { status = 200 } = options;
   const callback = jsonpOf(exchange);
   const contentType = callback === null ? (options.contentType ?? 'application/json') : 'text/javascript';
@@ -51,7 +51,7 @@ export async function respondPieces(exchange: Exchange, pieces: Pieces, options:
 }
 
 /** The JSONP callback; null if there is none. Throws MeteError (INVALID_ARGUMENT) for an invalid name. */
-function jsonpOf(exchange: Exchange): string | null {
+function jsonpOf(exchange: Responder): string | null {
   const callback = new URLSearchParams(exchange.request.query).get('jsonp');
   if (callback === null || /^[\w$.[\]]+$/.test(callback)) return callback;
   throw invalid('jsonp', callback, 'it is not a function name', 'give the name of a function');
@@ -76,33 +76,28 @@ async function* slices(
   }
   let text = begin;
   let length = FIRST_CHUNK_LENGTH;
-  let sinceMs = performance.now();
+  const slice = new TimeSlice();
   for (const piece of pieces) {
     text += piece;
-    const lasted = performance.now() - sinceMs;
-    const isLong = text.length >= length;
-    if (!isLong && lasted < SLICE_MS) continue;
-    if (isLong) {
+    if (text.length >= length) {
       yield text;
       text = '';
       length = Math.min(2 * length, MAX_CHUNK_LENGTH);
     }
-    if (lasted < SLICE_MS) continue;
-    await pause();
-    sinceMs = performance.now();
+    if (slice.isOver) await slice.next();
   }
   text += end;
   if (text !== '') yield text;
 }
 
 /** Whether a client accepts gzip. */
-export function acceptsGzip(exchange: Exchange): boolean {
+export function acceptsGzip(exchange: Responder): boolean {
   const items = (exchange.request.headers['accept-encoding'] ?? '').toLowerCase().split(',');
   return items.some((item) => /^\s*(?:gzip|\*)\s*(?:;\s*q\s*=\s*(?!0(?:\.0*)?\s*$).*)?$/.test(item));
 }
 
 async function respondWhole(
-  exchange: Exchange,
+  exchange: Responder,
   status: number,
   head: Readonly<Record<string, string>>,
   text: string,
@@ -122,7 +117,7 @@ interface Sink {
 }
 
 async function sendStream(
-  exchange: Exchange,
+  exchange: Responder,
   status: number,
   head: Readonly<Record<string, string>>,
   chunks: AsyncIterable<string>,
@@ -150,7 +145,7 @@ async function sendStream(
 }
 
 /** Compresses data on its way to a stream, in a thread of libuv. */
-function packing(stream: ExchangeStream, plain: Sink, isGone: () => boolean): Sink {
+function packing(stream: BodyStream, plain: Sink, isGone: () => boolean): Sink {
   // Unless it is flushed, zlib may hold back megabytes of similar records, and the client gives up waiting.
   const packer = createGzip({ flush: constants.Z_SYNC_FLUSH, chunkSize: FIRST_CHUNK_LENGTH });
   packer.on('data', (chunk: Buffer) => {

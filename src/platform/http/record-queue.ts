@@ -2,7 +2,7 @@
  * A queue of records for slow clients: each record is encoded only when the client has read the ones before. The queue
  * does not disconnect clients; its owner must limit `waitingBytes`.
  */
-import type { RecordStream } from './record-stream.js';
+import { framed, type RecordStream } from './record-stream.js';
 
 /** Timeout for sending queued records after `close`. */
 const CLOSE_TIMEOUT_MS = 10_000;
@@ -43,8 +43,8 @@ export function createRecordQueue<Item>(
     head = 0;
     return item;
   };
-  function* records(): Generator<Uint8Array | string> {
-    while (items.length > 0) yield encode(take());
+  function* records(): Generator<Uint8Array> {
+    while (items.length > 0) yield framed(encode(take()));
     isWriting = false;
     if (isClosed) stream.close();
   }

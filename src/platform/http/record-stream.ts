@@ -3,8 +3,7 @@
  * disconnected. `onEnd` is called once when the stream ends.
  */
 import type { Exchange } from '../../base/exchange.js';
-import { createDrain } from './drain.js';
-import { pause, SLICE_MS } from './time-slices.js';
+import { createDrain, writeChunks } from './drain.js';
 import { frameRecord, frameText } from './record-io.js';
 
 /** Timeout for sending buffered data after `close`. */
@@ -28,13 +27,15 @@ export interface RecordStream {
   readonly isOpen: boolean;
   /** Writes a record; strings must be ASCII. Does nothing after the end of the stream. */
   write(record: Uint8Array | string): void;
+  /** The same for a record that has its length already, so that several streams can share it. */
+  writeFramed(record: Uint8Array): void;
   /**
    * Writes one record in parts, with backpressure; resolves when the last one was written or the stream has ended. Do
    * not write anything else meanwhile.
    */
   writeParts(parts: readonly Uint8Array[]): Promise<void>;
-  /** Writes many records with backpressure, each generated when it is sent; resolves like `writeParts`. */
-  writeMany(records: Iterable<Uint8Array | string>): Promise<void>;
+  /** Writes many framed records with backpressure, each generated when it is sent; resolves like `writeParts`. */
+  writeMany(records: Iterable<Uint8Array>): Promise<void>;
   /** Ends the stream after the written data. */
   close(): void;
 }
@@ -52,38 +53,28 @@ export function openRecordStream(exchange: Exchange, options: RecordStreamOption
     onEnd(isSlow);
   };
   exchange.onAborted(() => ended(false));
-  /** Writes chunks with pauses; waits for the client when more than `mostWaiting` bytes are buffered. */
-  const writeAll = async (chunks: Iterable<Uint8Array>, mostWaiting: number): Promise<void> => {
-    let sinceMs = performance.now();
-    for (const chunk of chunks) {
-      if (!isOpen) return;
-      if (!out.write(chunk) && out.bufferedBytes > mostWaiting) await drain.wait();
-      // A fast client drains immediately, which gives the event loop no pause.
-      if (performance.now() - sinceMs < SLICE_MS) continue;
-      await pause();
-      sinceMs = performance.now();
-    }
+  const writeAll = (chunks: Iterable<Uint8Array>, mostWaiting: number): Promise<void> =>
+    writeChunks(out, drain, chunks, () => isOpen, mostWaiting);
+  const writeFramed = (record: Uint8Array): void => {
+    if (!isOpen) return;
+    if (out.bufferedBytes <= maxBufferedBytes) return void out.write(record);
+
+    out.destroy();
+    ended(true);
   };
   return {
     get isOpen() {
       return isOpen;
     },
-    write(record) {
-      if (!isOpen) return;
-      if (out.bufferedBytes > maxBufferedBytes) {
-        out.destroy();
-        ended(true);
-        return;
-      }
-      out.write(framed(record));
-    },
+    write: (record) => writeFramed(framed(record)),
+    writeFramed,
     async writeParts(parts) {
       const length = parts.reduce((sum, part) => sum + part.length, 0);
       const head = Buffer.from(`${length}\n`);
       if (isOpen) out.beginChunk(head.length + length);
       await writeAll([head, ...parts], 0);
     },
-    writeMany: (records) => writeAll(framedAll(records), PORTION_BYTES),
+    writeMany: (records) => writeAll(records, PORTION_BYTES),
     close() {
       if (!isOpen) return;
       isOpen = false;
@@ -94,10 +85,6 @@ export function openRecordStream(exchange: Exchange, options: RecordStreamOption
   };
 }
 
-function framed(record: Uint8Array | string): Uint8Array {
+export function framed(record: Uint8Array | string): Uint8Array {
   return typeof record === 'string' ? frameText(record) : frameRecord(record);
-}
-
-function* framedAll(records: Iterable<Uint8Array | string>): Generator<Uint8Array> {
-  for (const record of records) yield framed(record);
 }

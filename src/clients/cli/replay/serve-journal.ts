@@ -14,6 +14,7 @@ import { parseJsonBody } from '../../../platform/http/json-body.js';
 import { respondJson } from '../../../platform/http/responses.js';
 import { createRouter, type Route } from '../../../platform/http/router.js';
 import { withSameOrigin } from '../../../platform/http/same-origin.js';
+import { SharedReads } from '../../../platform/http/shared-reads.js';
 import { createFiles, fixedRoots } from '../../../platform/http/virtual-files.js';
 import { webRoutes } from '../../../platform/http/web-routes.js';
 import type { MasterEvent } from '../../../master/core/events.js';
@@ -90,7 +91,14 @@ function handlerOf(position: JournalPosition, extent: JournalExtent): ExchangeHa
     const nowMs = (): number => state.nowMs;
     const metrics = () => viewMetrics(state, nowMs());
     const level = createLoggingLevel(() => undefined);
-    const context = { state, access, metrics, files: createFiles(fixedRoots(new Map())), level };
+    const context = {
+      state,
+      access,
+      metrics,
+      files: createFiles(fixedRoots(new Map())),
+      level,
+      sharedReads: new SharedReads(),
+    };
     const routes = readRoutes({
       context,
       leadershipStatus: STANDALONE,

@@ -1,13 +1,16 @@
 /**
  * Event streams of the operator API: SUBSCRIBED with the state, a heartbeat immediately and at each interval, then
- * events. Serializing and sending the state of a large cluster takes time; events are queued meanwhile. When the
- * maximum number of streams is exceeded, the oldest is closed, as in Mesos.
+ * events. Serializing and sending the state of a large cluster takes time; events are queued meanwhile. They are
+ * serialized when they happen, as for any other stream, so catching up only copies bytes, however busy the master is.
+ * When the maximum number of streams is exceeded, the oldest is closed, as in Mesos.
  */
 import type { LogFunction } from '../../../base/core.js';
 import type { Exchange } from '../../../base/exchange.js';
+import { MIB } from '../../../base/size.js';
 import { type ResponseBudget, RESPONSES, type ResponseShare } from '../../../platform/http/response-budget.js';
 import { IDLE_TIMEOUT_MS } from '../../../platform/http/drain.js';
 import { collectPieces } from '../../../platform/http/json-stream.js';
+import { frameRecord, frameText } from '../../../platform/http/record-io.js';
 import { openRecordStream, type RecordStream } from '../../../platform/http/record-stream.js';
 import { JSON_TYPE, PROTOBUF_TYPE } from '../../../platform/http/v1-call.js';
 import type { OperatorEvent } from '../../../protocol/messages/operator.js';
@@ -19,11 +22,8 @@ import * as views from '../../core/views/index.js';
 import type { MasterDriver } from '../drive-master.js';
 import { subscribedParts } from './operator-protobuf.js';
 
-/** Maximum number of events queued until the initial state is sent. */
-const MAX_PENDING_EVENTS = 100_000;
-
-/** Number of queued events that are serialized in one write. */
-const EVENTS_PER_WRITE = 1000;
+/** Maximum size of the events that wait behind an initial state. Streams share the memory of equal events. */
+const MAX_BACKLOG_BYTES = 256 * MIB;
 
 export interface SubscriberOptions {
   readonly state: MasterState;
@@ -32,6 +32,7 @@ export interface SubscriberOptions {
   readonly maxSubscribers: number;
   /** Send buffer limit of a stream. */
   readonly maxBufferedBytes: number;
+  readonly maxBacklogBytes?: number;
   /** Memory budget for the initial states that are being sent. */
   readonly budget?: ResponseBudget;
 }
@@ -46,12 +47,11 @@ export interface Subscribers {
 }
 
 type Form = typeof JSON_TYPE | typeof PROTOBUF_TYPE;
-type EventRecord = string | Uint8Array;
 
-/** Serializes events. */
+/** Serializes and frames events. */
 interface EventCodec {
-  readonly heartbeat: EventRecord;
-  event(event: OperatorEvent): EventRecord;
+  readonly heartbeat: Uint8Array;
+  event(event: OperatorEvent): Uint8Array;
   /** The SUBSCRIBED event in parts. The items of its lists are fixed now, not when they are serialized. */
   subscribed(
     state: MasterState,
@@ -64,16 +64,16 @@ interface EventCodec {
 
 const CODECS: { readonly [F in Form]: EventCodec } = {
   [JSON_TYPE]: {
-    heartbeat: '{"type":"HEARTBEAT"}',
-    event: printOperatorEventV1,
+    heartbeat: frameText('{"type":"HEARTBEAT"}'),
+    event: (event) => frameText(printOperatorEventV1(event)),
     subscribed(state, visibility, intervalMs, share, isWanted) {
       const pieces = subscribedPieces(views.viewStateMessages(state, visibility), intervalMs / 1000);
       return collectPieces(share.keep(pieces), isWanted);
     },
   },
   [PROTOBUF_TYPE]: {
-    heartbeat: operatorEventToProtobuf({ type: 'HEARTBEAT' }),
-    event: operatorEventToProtobuf,
+    heartbeat: frameRecord(operatorEventToProtobuf({ type: 'HEARTBEAT' })),
+    event: (event) => frameRecord(operatorEventToProtobuf(event)),
     subscribed: (state, visibility, intervalMs, share, isWanted) =>
       subscribedParts(Object.values(views.viewStateMessages(state, visibility)), intervalMs / 1000, share, isWanted),
   },
@@ -85,9 +85,17 @@ function* subscribedPieces(messages: ReturnType<typeof views.viewStateMessages>,
   yield `,"heartbeat_interval_seconds":${Number.isInteger(seconds) ? seconds.toFixed(1) : seconds}}}`;
 }
 
-/** Drains the queue, including events that are added meanwhile. */
-function* recordsOf(codec: EventCodec, pending: OperatorEvent[]): Generator<EventRecord> {
-  while (pending.length > 0) for (const event of pending.splice(0, EVENTS_PER_WRITE)) yield codec.event(event);
+interface Backlog {
+  readonly records: Uint8Array[];
+  bytes: number;
+}
+
+function* takeRecords(backlog: Backlog): Generator<Uint8Array> {
+  const records = backlog.records.splice(0).reverse();
+  for (let record = records.pop(); record !== undefined; record = records.pop()) {
+    backlog.bytes -= record.length;
+    yield record;
+  }
 }
 
 interface Subscriber {
@@ -95,12 +103,13 @@ interface Subscriber {
   readonly form: Form;
   readonly visibility: views.Visibility;
   /** Events queued until the initial state is sent; null: events are sent immediately. */
-  pending: OperatorEvent[] | null;
+  backlog: Backlog | null;
   timer: NodeJS.Timeout | null;
 }
 
 export function createSubscribers(options: SubscriberOptions): Subscribers {
   const { state, driver, log, maxSubscribers, maxBufferedBytes, budget = RESPONSES } = options;
+  const { maxBacklogBytes = MAX_BACKLOG_BYTES } = options;
   /** Oldest first, including streams that wait for their initial state. */
   const subscribers = new Set<Subscriber>();
 
@@ -115,33 +124,29 @@ export function createSubscribers(options: SubscriberOptions): Subscribers {
     remove(subscriber);
   };
   const overflow = (subscriber: Subscriber): void => {
-    log('warn', 'event stream closed: too many events wait behind its initial state', { limit: MAX_PENDING_EVENTS });
+    log('warn', 'event stream closed: too many events wait behind its initial state', { maxBacklogBytes });
     end(subscriber);
   };
-  const toSend = (event: OperatorEvent): OperatorEvent =>
-    state.settings.strictMesosApi ? strictOperatorEvent(event) : event;
+  const send = (subscriber: Subscriber, record: Uint8Array): void => {
+    const { stream, backlog } = subscriber;
+    if (backlog === null) return stream.writeFramed(record);
+
+    backlog.records.push(record);
+    backlog.bytes += record.length;
+    if (backlog.bytes > maxBacklogBytes) overflow(subscriber);
+  };
+  const encode = (form: Form, event: OperatorEvent): Uint8Array =>
+    CODECS[form].event(state.settings.strictMesosApi ? strictOperatorEvent(event) : event);
+
   driver.onPublish((event) => {
-    const records: Partial<{ [F in Form]: EventRecord }> = {};
-    for (const subscriber of [...subscribers]) {
-      const { form, stream, pending, visibility } = subscriber;
-      if (visibility !== null) publishVisible(subscriber, visibility, event);
-      else if (pending === null) stream.write((records[form] ??= CODECS[form].event(toSend(event))));
-      else if (pending.push(toSend(event)) > MAX_PENDING_EVENTS) overflow(subscriber);
+    const records: Partial<{ [F in Form]: Uint8Array }> = {};
+    for (const subscriber of subscribers) {
+      const { form, visibility } = subscriber;
+      const visible = visibility === null ? event : views.visibleEvent(state, visibility, event);
+      if (visible === event) send(subscriber, (records[form] ??= encode(form, event)));
+      else if (visible !== null) send(subscriber, encode(form, visible));
     }
   });
-
-  /** Sends an event if the subscriber may see it. */
-  const publishVisible = (
-    subscriber: Subscriber,
-    visibility: NonNullable<views.Visibility>,
-    event: OperatorEvent,
-  ): void => {
-    const { form, stream, pending } = subscriber;
-    const visible = views.visibleEvent(state, visibility, event);
-    if (visible === null) return;
-    if (pending === null) stream.write(CODECS[form].event(toSend(visible)));
-    else if (pending.push(toSend(visible)) > MAX_PENDING_EVENTS) overflow(subscriber);
-  };
 
   const failed = (subscriber: Subscriber, error: unknown): void => {
     log('error', 'event stream closed: failed to build the initial state', { reason: String(error) });
@@ -165,7 +170,7 @@ export function createSubscribers(options: SubscriberOptions): Subscribers {
           remove(subscriber);
         },
       });
-      const subscriber: Subscriber = { stream, form, visibility, pending: [], timer: null };
+      const subscriber: Subscriber = { stream, form, visibility, backlog: { records: [], bytes: 0 }, timer: null };
       subscribers.add(subscriber);
       // From this response on every change is published; events after the initial state are queued behind it.
       driver.operate({ type: 'WATCH', watching: true }, () => {
@@ -179,18 +184,18 @@ export function createSubscribers(options: SubscriberOptions): Subscribers {
 async function startStream(subscriber: Subscriber, state: MasterState, share: ResponseShare): Promise<void> {
   const { stream, form } = subscriber;
   const codec = CODECS[form];
-  const pending: OperatorEvent[] = [];
-  subscriber.pending = pending;
+  const backlog: Backlog = { records: [], bytes: 0 };
+  subscriber.backlog = backlog;
   try {
     await writeState(subscriber, state, share);
   } finally {
     share.release();
   }
-  stream.write(codec.heartbeat);
+  stream.writeFramed(codec.heartbeat);
   // Events may have been added since the last write.
-  while (pending.length > 0 && stream.isOpen) await stream.writeMany(recordsOf(codec, pending));
-  subscriber.pending = null;
-  const beat = (): void => stream.write(codec.heartbeat);
+  while (backlog.records.length > 0 && stream.isOpen) await stream.writeMany(takeRecords(backlog));
+  subscriber.backlog = null;
+  const beat = (): void => stream.writeFramed(codec.heartbeat);
   if (stream.isOpen) subscriber.timer = setInterval(beat, state.settings.heartbeatIntervalMs);
 }
 

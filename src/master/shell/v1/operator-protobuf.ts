@@ -3,11 +3,11 @@
  * fully serialized before they are sent, in steps with pauses. Small responses are converted from their JSON form, so
  * that each read has one implementation.
  */
-import type { Exchange, ExchangeStream } from '../../../base/exchange.js';
+import type { Responder } from '../../../base/exchange.js';
 import { type ResponseShare, RESPONSES } from '../../../platform/http/response-budget.js';
-import { createDrain, type Drain, IDLE_TIMEOUT_MS } from '../../../platform/http/drain.js';
+import { createDrain, type Drain, IDLE_TIMEOUT_MS, writeChunks } from '../../../platform/http/drain.js';
 import { collectPieces } from '../../../platform/http/json-stream.js';
-import { gather, pause, SLICE_MS } from '../../../platform/http/time-slices.js';
+import { gather } from '../../../platform/http/time-slices.js';
 import { PROTOBUF_TYPE } from '../../../platform/http/v1-call.js';
 import {
   OPERATOR_EVENTS,
@@ -53,11 +53,16 @@ function* nestedField(field: number, described: object, lists: ViewMessage): Gen
   yield* parts;
 }
 
+async function serialized(message: ViewMessage, share: ResponseShare, isWanted: () => boolean): Promise<Parts> {
+  const chunks = await gather(chunksOf(share.keep(fieldsOf(message))), isWanted);
+  return chunks.filter(({ length }) => length > 0);
+}
+
 /** Serializes messages as the fields 1, 2, … of another message. */
 async function nested(messages: readonly ViewMessage[], share: ResponseShare, isWanted: () => boolean): Promise<Parts> {
   const parts: Uint8Array[] = [];
   for (const [index, message] of messages.entries()) {
-    const fields = await gather(share.keep(fieldsOf(message)), isWanted);
+    const fields = await serialized(message, share, isWanted);
     parts.push(headOf(index + 1, lengthOf(fields)), ...fields);
   }
   return parts;
@@ -68,7 +73,7 @@ async function nested(messages: readonly ViewMessage[], share: ResponseShare, is
  * if too many large responses are in progress.
  */
 export async function respondMessages(
-  exchange: Exchange,
+  exchange: Responder,
   type: OperatorResponseType,
   messages: ViewMessage | readonly ViewMessage[],
   { budget = RESPONSES, idleTimeoutMs = IDLE_TIMEOUT_MS } = {},
@@ -83,9 +88,7 @@ export async function respondMessages(
   const share = budget.share();
   try {
     const fields =
-      'lists' in messages
-        ? await gather(share.keep(fieldsOf(messages)), isWanted)
-        : await nested(messages, share, isWanted);
+      'lists' in messages ? await serialized(messages, share, isWanted) : await nested(messages, share, isWanted);
     if (isGone) return;
     const parts = [startOf('response', type, lengthOf(fields)), ...fields];
     const length = lengthOf(parts);
@@ -93,32 +96,25 @@ export async function respondMessages(
     if (length <= CHUNK_BYTES) return exchange.respond(200, head, Buffer.concat(parts));
     const stream = exchange.stream(200, { ...head, 'content-length': String(length) });
     drain = createDrain(stream, idleTimeoutMs);
-    await send(stream, parts, drain, isWanted);
+    await writeChunks(stream, drain, parts, isWanted);
+    if (!isGone) stream.end();
   } finally {
     share.release();
   }
 }
 
-async function send(stream: ExchangeStream, parts: Parts, drain: Drain, isWanted: () => boolean): Promise<void> {
-  let sinceMs = performance.now();
-  for (const chunk of chunksOf(parts)) {
-    if (!isWanted()) return;
-    if (!stream.write(chunk) && stream.bufferedBytes > 0 && isWanted()) await drain.wait();
-    if (performance.now() - sinceMs < SLICE_MS) continue;
-    await pause();
-    sinceMs = performance.now();
-  }
-  stream.end();
-}
-
-/** Joins parts into chunks of at least CHUNK_BYTES. */
-function* chunksOf(parts: Parts): Generator<Uint8Array> {
+/** Joins parts into chunks of at least CHUNK_BYTES, with an empty chunk wherever the caller may pause. */
+function* chunksOf(parts: Iterable<Uint8Array>): Generator<Uint8Array> {
   let waiting: Uint8Array[] = [];
   let bytes = 0;
   for (const part of parts) {
     waiting.push(part);
     bytes += part.length;
-    if (bytes < CHUNK_BYTES) continue;
+    if (bytes < CHUNK_BYTES) {
+      yield NO_BYTES;
+      continue;
+    }
+
     yield Buffer.concat(waiting);
     waiting = [];
     bytes = 0;
@@ -136,11 +132,12 @@ export async function subscribedParts(
   const state = await nested(messages, share, isWanted);
   const rest = fieldsToProtobuf(OPERATOR_EVENTS.SUBSCRIBED.body, { heartbeatIntervalSeconds });
   const body = [headOf(1, lengthOf(state)), ...state, rest];
-  return [...chunksOf([startOf('event', 'SUBSCRIBED', lengthOf(body)), ...body])];
+  const parts = [startOf('event', 'SUBSCRIBED', lengthOf(body)), ...body];
+  return lengthOf(parts) <= CHUNK_BYTES ? [Buffer.concat(parts)] : parts;
 }
 
 /** Converts a JSON response to protobuf and sends it. */
-export async function respondProtobuf(exchange: Exchange, pieces: Iterable<string>): Promise<void> {
+export async function respondProtobuf(exchange: Responder, pieces: Iterable<string>): Promise<void> {
   const text = String(Buffer.concat(await collectPieces(pieces)));
   const json = JSON.parse(text) as { readonly type: OperatorResponseType };
   const { type } = json;

@@ -2,6 +2,7 @@
  * The reads of the operator API. Large responses are generated in chunks. Roles that the principal may not view are
  * omitted.
  */
+import type { SharedReads } from '../../../platform/http/shared-reads.js';
 import type { VirtualFiles } from '../../../platform/http/virtual-files.js';
 import type { OperatorResponseBody, OperatorResponseType } from '../../../protocol/messages/operator.js';
 import { type OperatorRequest, printResponseV1 } from '../../../protocol/v1/operator-json.js';
@@ -29,6 +30,7 @@ export interface ReadContext {
   readonly metrics: () => MetricGroups;
   readonly files: VirtualFiles;
   readonly level: LoggingLevel;
+  readonly sharedReads: SharedReads;
 }
 
 type Pieces = Iterable<string>;
@@ -126,20 +128,27 @@ const LARGE_READS: Readonly<Partial<Record<OperatorRequest['type'], LargeRead>>>
   GET_TASKS: views.viewTaskLists,
 };
 
-/** The response to a large read; null for other calls. */
+export function isLargeRead({ type }: OperatorRequest): boolean {
+  return LARGE_READS[type] !== undefined;
+}
+
+/** REQUIRES: `isLargeRead`. */
 export function largeReadOf(
   { state, access }: ReadContext,
   { type }: OperatorRequest,
   principal: string | null,
-): { type: OperatorResponseType; messages: ReturnType<LargeRead> } | null {
-  const read = LARGE_READS[type];
-  if (read === undefined) return null;
-  const messages = read(state, views.visibilityOf(access.authorizer, principal));
+): { type: OperatorResponseType; messages: ReturnType<LargeRead> } {
+  const messages = LARGE_READS[type]!(state, views.visibilityOf(access.authorizer, principal));
   return { type: type as OperatorResponseType, messages };
 }
 
+/** Clients with the same viewer may share a response. Without ACLs all see the same. */
+export function viewerOf({ authorizer }: Access, principal: string | null): string | null {
+  return authorizer === null ? null : principal;
+}
+
 /** A large read in v1 JSON. */
-export function printLarge({ type, messages }: NonNullable<ReturnType<typeof largeReadOf>>): Pieces {
+export function printLarge({ type, messages }: ReturnType<typeof largeReadOf>): Pieces {
   return within(type, 'lists' in messages ? views.printMessage(messages as views.ViewMessage) : printAll(messages));
 }
 

@@ -2,7 +2,7 @@
  * `POST /api/v1`: the operator API. Validation has Mesos' order, status codes and texts. Reads are views of the
  * master's current state; writes go through the core as operator calls.
  */
-import type { Exchange } from '../../../base/exchange.js';
+import type { Exchange, Responder } from '../../../base/exchange.js';
 import { MIB } from '../../../base/size.js';
 import { respondText } from '../../../platform/http/responses.js';
 import { respondPieces } from '../../../platform/http/json-stream.js';
@@ -26,7 +26,7 @@ import type { OperatorRequests } from '../operator-requests.js';
 import { isLeading, type LeadershipStatus } from '../leadership-status.js';
 import type { Subscribers } from './operator-events.js';
 import { respondMessages, respondProtobuf } from './operator-protobuf.js';
-import { largeReadOf, OPERATOR_READS, printLarge, type ReadContext } from './operator-reads.js';
+import { isLargeRead, largeReadOf, OPERATOR_READS, printLarge, type ReadContext, viewerOf } from './operator-reads.js';
 import { writeOf } from './operator-writes.js';
 
 const RULES: CallRules<OperatorRequest> = {
@@ -65,8 +65,11 @@ export function operatorHandler(options: OperatorHandlerOptions): RouteHandler {
     if (request.type === 'SET_LOGGING_LEVEL') return setLevel(exchange, context, principal, request.body);
     const action = REQUIRED_ACTIONS[request.type];
     if (action !== undefined && !access.approves(principal, action)) return respond(403, '403 Forbidden.');
-    const large = largeReadOf(context, request, principal);
-    if (large !== null) return respondLarge(exchange, form, large);
+    if (isLargeRead(request)) {
+      return context.sharedReads.serve(exchange, [request.type, form, viewerOf(access, principal)], (batch) =>
+        respondLarge(batch, form, largeReadOf(context, request, principal)),
+      );
+    }
     const read = OPERATOR_READS[request.type];
     if (read === undefined) return respond(501, '501 Not Implemented.');
     try {
@@ -87,9 +90,9 @@ function entryOf(request: OperatorRequest): AuditedRequest | null {
 }
 
 function respondLarge(
-  exchange: Exchange,
+  exchange: Responder,
   form: typeof JSON_TYPE | typeof PROTOBUF_TYPE,
-  large: NonNullable<ReturnType<typeof largeReadOf>>,
+  large: ReturnType<typeof largeReadOf>,
 ): Promise<void> {
   if (form === JSON_TYPE) return respondPieces(exchange, printLarge(large));
   const { type, messages } = large;

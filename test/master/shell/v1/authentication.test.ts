@@ -329,4 +329,14 @@ test('[B93] tasks are visible by the user they run as', async (t) => {
   const lines = [JSON_LINE, 'Accept: application/json'];
   const read = await ask(t, port, 'POST', '/api/v1', [...lines, DEV], '{"type":"GET_TASKS"}');
   assert.deepEqual(namesIn(read.body, names), ['plain']);
+
+  // Requests at the same time may share a response, but not those of different principals. A compressed one takes
+  // several turns of the event loop, so that the later requests wait together.
+  const seenBy = async (line: string): Promise<string[]> => {
+    const response = await fetch(`http://127.0.0.1:${port}/state`, { headers: [line.split(': ')] });
+    return namesIn(await response.text(), names);
+  };
+  const readers = Array.from({ length: 20 }, (_, i) => (i % 2 === 0 ? OPS : DEV));
+  const expected = readers.map((line) => (line === OPS ? names : ['plain']));
+  for (let round = 0; round < 2; round++) assert.deepEqual(await Promise.all(readers.map(seenBy)), expected);
 });

@@ -1,6 +1,7 @@
 /** Event streams that start while many events happen: real sockets and a mock driver. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { createRecordReader } from '../../../../src/platform/http/record-io.js';
 import { ResponseBudget } from '../../../../src/platform/http/response-budget.js';
 import { JSON_TYPE } from '../../../../src/platform/http/v1-call.js';
 import { createSubscribers, type SubscriberOptions } from '../../../../src/master/shell/v1/operator-events.js';
@@ -82,9 +83,13 @@ test('a stream whose initial state fails is closed, with a log line', async (t) 
 });
 
 test('a stream with too many queued events is closed, with a log line', async (t) => {
-  const { port, log } = await place(t, (here) => {
-    for (let i = 0; i <= 100_000; i++) here.publish(removed(i));
-  });
+  const { port, log } = await place(
+    t,
+    (here) => {
+      for (let i = 0; i < 1000; i++) here.publish(removed(i));
+    },
+    { maxBacklogBytes: 200_000 },
+  );
   const watching = await Watching.start(t, port);
   assert.equal((await watching.next()).type, 'END');
   assert.match(log.join(), /^event stream closed: too many events/);
@@ -104,4 +109,26 @@ test('beyond the limit of initial states, subscriptions get 503 with Retry-After
   assert.equal((await watching.next()).type, 'SUBSCRIBED');
   assert.equal((await watching.next()).type, 'HEARTBEAT');
   assert.equal(budget.bytes, 0);
+});
+
+test('[B139] a subscriber catches up with more events than a send buffer holds, while further ones happen', async (t) => {
+  const count = 110_000;
+  let published = 0;
+  const publishMore = ({ publish }: Place, more: number): void => {
+    for (let i = 0; i < more; i++) publish({ type: 'AGENT_REMOVED', body: { agentId: `${published++}` as AgentId } });
+  };
+  const here = await place(t, (started) => publishMore(started, count - 5000), { maxBufferedBytes: 2 ** 20 });
+
+  const response = await fetch(`http://127.0.0.1:${here.port}/api/v1`, { method: 'POST' });
+  const reader = createRecordReader();
+  let received = 0;
+  for await (const chunk of response.body!) {
+    if (published < count) publishMore(here, 1000);
+    for (const record of reader.read(chunk)) {
+      const { agent_removed: body } = JSON.parse(Buffer.from(record).toString());
+      if (body !== undefined) assert.equal(body.agent_id.value, `${received++}`);
+    }
+    if (received === count) break;
+  }
+  assert.deepEqual([received, here.log], [count, []]);
 });
