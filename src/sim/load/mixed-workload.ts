@@ -9,7 +9,7 @@ import { amountsOfAgents } from '../workloads/model/amounts.js';
 import { type Arrivals, ARRIVALS } from '../workloads/model/arrivals.js';
 import { heavyLengthMs } from '../workloads/model/synthetic.js';
 import type { AgentGroup, FrameworkPlan, Need, TaskBatch, Workload } from '../workloads/model/workload.js';
-import { parseMix, type Profile, PROFILES } from './profiles.js';
+import { parseMix, type Profile, PROFILES, takesJobs } from './profiles.js';
 
 export interface MixParameters {
   /** Number of agents, or groups with their own resources: `20*cpus:16;mem:65536`. */
@@ -69,7 +69,7 @@ export function mixedWorkload(name: string, parameters: MixParameters, seed: num
     frameworks: members.map(({ plan }) => plan),
     quotas: quotasOf(members, parameters, all),
     batches() {
-      if (members.every(({ profile }) => profile.isProbe === true)) return probes(members, parameters);
+      if (!members.some(({ profile }) => takesJobs(profile))) return probes(members, parameters);
       const random = createRandom(seed).split(name);
       return mergeByTime(jobs(members, parameters, submissionRate, random), probes(members, parameters));
     },
@@ -132,7 +132,7 @@ function rateFor(members: readonly Member[], parameters: MixParameters, allCpus:
   let cpus = 0;
   let cpuMs = 0;
   for (const { profile } of members) {
-    if (profile.isProbe === true) continue;
+    if (!takesJobs(profile)) continue;
     const { count, need, lengthMs } = shapeOf(profile, parameters);
     tasks += count;
     cpus += count * need.cpus;
@@ -162,7 +162,7 @@ function* jobs(
   const { tasks, arrivals, lengthSpread } = parameters;
   const { rate, atOnce } = submissionRate;
   const members = all.flatMap(({ profile }, framework) =>
-    profile.isProbe === true ? [] : [{ shape: shapeOf(profile, parameters), framework }],
+    takesJobs(profile) ? [{ shape: shapeOf(profile, parameters), framework }] : [],
   );
   const most = tasks === 0 ? Infinity : tasks;
   let atMs = 0;

@@ -3,6 +3,7 @@
  * benchmarks.
  */
 import { invalid } from '../../base/errors.js';
+import { HABITS } from '../workloads/model/habits.js';
 import { MESOS_KINDS } from '../workloads/model/mesos-kinds.js';
 import { DEFAULT_BEHAVIOR, type Need, type OfferBehavior } from '../workloads/model/workload.js';
 
@@ -19,6 +20,9 @@ export interface Profile {
 }
 
 const { service, ci, dispatcher } = MESOS_KINDS;
+
+/** The kinds that differ only in how they handle offers have the same jobs. */
+const SMALL_JOBS = { need: { cpus: 0.5, mem: 256 }, jobTasks: 10, lengthMs: 1000 };
 
 export const PROFILES: Readonly<Record<string, Profile>> = {
   batch: {
@@ -85,7 +89,13 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     lengthMs: 10_000,
     isProbe: true,
   },
+  ...Object.fromEntries(Object.entries(HABITS).map(([name, habit]) => [name, { ...habit, ...SMALL_JOBS }])),
 };
+
+/** Whether frameworks of this kind get the jobs that make up the rate. */
+export function takesJobs({ isProbe, behavior }: Profile): boolean {
+  return isProbe !== true && behavior.tasksPerOffer > 0;
+}
 
 export interface MixPart {
   readonly profile: string;

@@ -29,7 +29,7 @@ import {
 import { frameworkReceives, onFrameworkTimer, submit, subscription } from './model/simulated-framework.js';
 import { sleepMs } from './model/sleep-task.js';
 import type { TaskBatch, Workload } from './model/workload.js';
-import { createVirtualMaster, type ToMaster, type VirtualMaster } from './virtual-master.js';
+import { createVirtualMaster, type MasterObserver, type ToMaster, type VirtualMaster } from './virtual-master.js';
 import { createWorld, type World } from '../cluster/world.js';
 
 export interface SimulationOptions {
@@ -50,6 +50,7 @@ export interface SimulationOptions {
   readonly runsIdleTime?: boolean;
   /** Rewrites messages to the master; absent: unchanged. */
   readonly toMaster?: (message: ToMaster) => ToMaster;
+  readonly observe?: MasterObserver;
   /** Called for every offer, with the index of its framework. */
   readonly offered?: (offer: OfferMessage, framework: number, atMs: number) => void;
   /** Called for every step of a task, with the index of its framework in the workload. */
@@ -91,13 +92,13 @@ export class Simulation {
   private advanceEndMs = 0;
 
   constructor(private readonly options: SimulationOptions) {
-    const { workload, seed, allocator, world = createWorld(), latencyMs = 1 } = options;
+    const { workload, seed, allocator, world = createWorld(), latencyMs = 1, observe } = options;
     const weights = Object.entries(workload.weights ?? {}).map(([role, weight]) => ({ role, weight }));
     const config = { ...MASTER, weights, ...options.master, allocator: { seed, ...allocator } };
     this.world = world;
     this.changedMs = world.nowMs;
     const quietUntilMs = options.runsIdleTime === true ? undefined : (): number => this.quietUntilMs();
-    this.master = createVirtualMaster({ world, latencyMs, config, rewrite: options.toMaster, quietUntilMs });
+    this.master = createVirtualMaster({ world, latencyMs, config, rewrite: options.toMaster, observe, quietUntilMs });
     const configs = [...quotasOfWorkload(workload), ...(options.quotas ?? [])];
     if (configs.length > 0) this.master.operate({ type: 'UPDATE_QUOTA', configs, force: true });
     const agents = options.agents ?? Array.from(eachAgent(workload.agents), createSimulatedAgent);

@@ -3,6 +3,7 @@
  * immediately.
  */
 import type { LinkId } from '../../base/core.js';
+import { defined } from '../../base/defined.js';
 import type { MasterConfig } from '../../master/core/config.js';
 import type { MasterEffect, MasterEvent, OperatorCall } from '../../master/core/events.js';
 import { reduceMaster } from '../../master/core/reduce.js';
@@ -15,6 +16,7 @@ import { createSkippingCore } from './idle-time.js';
 
 export type ToMaster = SchedulerCall | AgentCall;
 export type FromMaster = SchedulerEvent | AgentEvent;
+export type MasterObserver = (event: MasterEvent, effects: readonly MasterEffect[], from: number) => void;
 
 export interface VirtualMaster {
   readonly state: MasterState;
@@ -36,6 +38,8 @@ export interface VirtualMasterOptions {
   readonly latencyMs: number;
   /** Rewrites messages to the master; absent: unchanged. */
   readonly rewrite?: ((message: ToMaster) => ToMaster) | undefined;
+  /** Called for each event of the master with its effects, `effects[from]` and after. */
+  readonly observe?: MasterObserver | undefined;
   /** As for `createSkippingCore`; absent: the master runs all its timers. */
   readonly quietUntilMs?: (() => number) | undefined;
 }
@@ -45,6 +49,7 @@ export function createVirtualMaster({
   config,
   latencyMs,
   rewrite,
+  observe,
   quietUntilMs,
 }: VirtualMasterOptions): VirtualMaster {
   const receivers = new Map<LinkId, (messages: readonly FromMaster[]) => void>();
@@ -58,6 +63,7 @@ export function createVirtualMaster({
       wakeAt: (atMs, callback) => world.schedule(atMs, callback),
       defer: (callback) => void world.schedule(world.nowMs, callback),
     },
+    ...defined({ observe }),
     queueLimit: Infinity,
     perform({ sends, rest }) {
       if (sends.length > 0) {

@@ -1,12 +1,15 @@
 /** How a simulated framework asks for offers and responds to them. */
+import { groupBy } from '../../../base/group-by.js';
 import type { CommandInfo } from '../../../protocol/messages/common.js';
 import type { DemandMessage } from '../../../protocol/messages/demand.js';
 import type { OfferMessage } from '../../../protocol/messages/offer.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import type { OfferId, TaskId } from '../../../protocol/schema/schema.js';
+import { offeredBy, roomFor } from '../../../resources/offered.js';
 import { countLaunched, demandOfBacklog, isRunningOut, isUnstated, requestOf } from './backlog-demand.js';
 import { type AssignedTask, jobFor, takeForOffer, takeJob } from './backlog.js';
 import type { FrameworkOutlet, LaunchedTask, SimulatedFramework } from './framework-state.js';
+import { ordinalOfHost } from './simulated-agent.js';
 import { sleepCommand } from './sleep-task.js';
 import type { TaskBatch } from './workload.js';
 
@@ -38,7 +41,7 @@ export function reviveIfNeeded(
   const isNews =
     behavior.statesDemand === true
       ? isUnstated(stated, backlog, Math.min(place, backlog.waiting.length - 1), behavior)
-      : wasIdle && hasFilters;
+      : wasIdle && hasFilters && behavior.revives !== 'never';
   if (isSuppressed || isNews) revive(framework, outlet);
 }
 
@@ -49,28 +52,33 @@ export function revive(framework: SimulatedFramework, outlet: FrameworkOutlet): 
   outlet.call({ type: 'REVIVE', ...(statesDemand ? { demand: stateDemand(framework) } : {}) });
 }
 
-/**
- * Launches tasks that fit into each offer, and declines unused offers; with an infinite `holdMs` they are kept instead.
- */
+/** Launches tasks that fit into each offer, and declines unused offers unless it keeps them. */
 export function respondToOffers(
   framework: SimulatedFramework,
   offers: readonly OfferMessage[],
   atMs: number,
   outlet: FrameworkOutlet,
 ): void {
-  const { tasksPerOffer, holdMs, statesDemand = false } = framework.plan.behavior;
+  const { placement, holdMs, poolMs, statesDemand = false } = framework.plan.behavior;
+  if (!statesDemand && (placement === 'together' || placement === 'gathered')) {
+    respondWithWholeJobs(framework, placement === 'gathered' ? [...framework.offers.values()] : offers, atMs, outlet);
+    return;
+  }
+
   const unused: OfferId[] = [];
   let isAsStated = true;
-  for (const offer of offers) {
+  for (let i = 0; i < offers.length; i++) {
+    const offer = offers[i]!;
     if (offer.gang !== undefined || offer.request !== undefined) {
       if (offer.request === undefined) isAsStated = false;
       if (framework.offers.has(offer.id)) launchJob(framework, offer, atMs, outlet);
       continue;
     }
-    const taken = takeForOffer(framework.backlog, offer, tasksPerOffer, statesDemand);
+    const most = maxTasksOn(framework, offer, offers.length - i);
+    const taken = takeForOffer(framework.backlog, offer, most, statesDemand);
     if (statesDemand && !countLaunched(framework.stated, offer, taken)) isAsStated = false;
     if (taken.length > 0) launch(framework, [offer], [taken], atMs, outlet);
-    else if (holdMs !== Infinity) unused.push(offer.id);
+    else if (holdMs !== Infinity && poolMs === undefined) unused.push(offer.id);
   }
   if (unused.length > 0) decline(framework, unused, outlet);
   if (!statesDemand) suppressIfIdle(framework, outlet);
@@ -81,6 +89,45 @@ export function respondToOffers(
   else if (unused.length > 0) suppressIfIdle(framework, outlet);
 }
 
+/** `offersLeft` includes this offer. */
+function maxTasksOn({ plan, backlog }: SimulatedFramework, { hostname }: OfferMessage, offersLeft: number): number {
+  const { tasksPerOffer, placement, usesOneAgentIn } = plan.behavior;
+  if (usesOneAgentIn !== undefined && ordinalOfHost(hostname) % usesOneAgentIn !== 0) return 0;
+
+  return placement === 'spread' ? Math.min(tasksPerOffer, Math.ceil(backlog.count / offersLeft)) : tasksPerOffer;
+}
+
+/** Launches jobs in their order, while the offers have an agent for each task. Offers of one agent are combined. */
+function respondWithWholeJobs(
+  framework: SimulatedFramework,
+  offers: readonly OfferMessage[],
+  atMs: number,
+  outlet: FrameworkOutlet,
+): void {
+  const { backlog, plan } = framework;
+  const agents = new Set(groupBy(offers, ({ agentId }) => agentId).values());
+  while (backlog.count > 0) {
+    const { needs, left } = backlog.waiting[0]!;
+    const fitting = [...agents].filter((own) => roomFor(offeredBy(combined(own)), needs) > 0);
+    if (fitting.length < left) break;
+
+    for (const own of fitting.slice(0, left)) {
+      agents.delete(own);
+      const taken = own.map((_, i) => (i === 0 ? takeForOffer(backlog, combined(own), 1) : []));
+      launch(framework, own, taken, atMs, outlet);
+    }
+  }
+  if (plan.behavior.placement === 'gathered' && backlog.count > 0) return;
+
+  const unused = [...agents].flat().map(({ id }) => id);
+  if (unused.length > 0) decline(framework, unused, outlet);
+  suppressIfIdle(framework, outlet);
+}
+
+function combined(offers: readonly OfferMessage[]): OfferMessage {
+  return offers.length === 1 ? offers[0]! : { ...offers[0]!, resources: offers.flatMap(({ resources }) => resources) };
+}
+
 function suppressIfIdle(framework: SimulatedFramework, outlet: FrameworkOutlet): void {
   const { plan, backlog, isSuppressed } = framework;
   if (!plan.behavior.suppresses || isSuppressed || backlog.count > 0) return;
@@ -88,7 +135,7 @@ function suppressIfIdle(framework: SimulatedFramework, outlet: FrameworkOutlet):
   outlet.call({ type: 'SUPPRESS' });
 }
 
-function decline(framework: SimulatedFramework, offerIds: OfferId[], outlet: FrameworkOutlet): void {
+export function decline(framework: SimulatedFramework, offerIds: OfferId[], outlet: FrameworkOutlet): void {
   for (const id of offerIds) framework.offers.delete(id);
   framework.hasFilters = true;
   outlet.call({ type: 'DECLINE', offerIds, filters: { refuseSeconds: framework.plan.behavior.refuseSeconds } });

@@ -53,6 +53,9 @@ export interface SimulatedFramework {
   stated: readonly StatedTasks[];
   /** Outstanding offers. */
   readonly offers: Map<OfferId, OfferMessage>;
+  /** The offers of each event whose `holdMs` or `poolMs` has not passed, oldest first. */
+  readonly delayed: (readonly OfferMessage[])[];
+  readonly pooled: (readonly OfferMessage[])[];
   readonly tasks: Map<TaskId, LaunchedTask>;
   /** Start of the ids of its tasks; null: its name. */
   taskPrefix: string | null;
@@ -72,6 +75,8 @@ export function createSimulatedFramework(plan: FrameworkPlan, seed: number): Sim
     backlog: createBacklog(),
     stated: [],
     offers: new Map(),
+    delayed: [],
+    pooled: [],
     tasks: new Map(),
     taskPrefix: null,
     taskNumber: 0,

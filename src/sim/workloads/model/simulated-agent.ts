@@ -114,6 +114,11 @@ export function createSimulatedAgent(options: SimulatedAgentOptions): SimulatedA
   };
 }
 
+/** The number of the simulated agent with this hostname; 0 for a real agent. */
+export function ordinalOfHost(hostname: string): number {
+  return Number(/^agent(\d+).*\.load\.invalid$/.exec(hostname)?.[1] ?? 0);
+}
+
 /** The first message on a new connection: REGISTER_AGENT, or REREGISTER_AGENT with all running tasks. */
 export function registration(agent: SimulatedAgent): AgentCall {
   agent.isRegistered = false;

@@ -10,9 +10,9 @@ import type { OfferMessage } from '../../../protocol/messages/offer.js';
 import { reconcileCalls } from '../../../protocol/messages/reconcile-calls.js';
 import { isTerminal, type TaskStatus } from '../../../protocol/messages/task.js';
 import { UNACKNOWLEDGED_STARTS } from '../../../protocol/messages/unacknowledged-starts.js';
-import type { OfferId, TaskId } from '../../../protocol/schema/schema.js';
+import type { TaskId } from '../../../protocol/schema/schema.js';
 import { addLostTask, addToBacklog } from './backlog.js';
-import { respondToOffers, revive, reviveIfNeeded, stateDemand } from './framework-offers.js';
+import { decline, respondToOffers, revive, reviveIfNeeded, stateDemand } from './framework-offers.js';
 import type { FrameworkOutlet, LaunchedTask, SimulatedFramework } from './framework-state.js';
 import type { TaskBatch } from './workload.js';
 
@@ -20,7 +20,8 @@ import type { TaskBatch } from './workload.js';
 const FAILOVER_SECONDS = 3600;
 
 const CAPABILITIES = ['MULTI_ROLE', 'PARTITION_AWARE', 'RESERVATION_REFINEMENT', 'GPU_RESOURCES'];
-const RESPOND = 'answer ';
+const RESPOND = 'answer';
+const EXPIRE = 'expire';
 const KILL = 'kill ';
 const RECONCILE = 'ask ';
 
@@ -87,7 +88,7 @@ export function frameworkReceives(
       offered(framework, event.offers, atMs, outlet);
       break;
     case 'RESCIND':
-      framework.offers.delete(event.offerId);
+      if (framework.plan.behavior.ignoresRescinds !== true) framework.offers.delete(event.offerId);
       break;
     case 'UPDATE':
       updated(framework, event.status, event.more, atMs, outlet);
@@ -139,13 +140,30 @@ function offered(
   atMs: number,
   outlet: FrameworkOutlet,
 ): void {
-  const { holdMs } = framework.plan.behavior;
+  const { holdMs, poolMs } = framework.plan.behavior;
   for (const offer of offers) framework.offers.set(offer.id, offer);
+  if (poolMs !== undefined) {
+    framework.pooled.push(offers);
+    outlet.setTimer(atMs + poolMs, EXPIRE);
+  }
+
   if (holdMs === 0 || holdMs === Infinity) {
     respondToOffers(framework, offers, atMs, outlet);
     return;
   }
-  for (const { id } of offers) outlet.setTimer(atMs + holdMs, RESPOND + id);
+  framework.delayed.push(offers);
+  outlet.setTimer(atMs + holdMs, RESPOND);
+}
+
+function respondLate(framework: SimulatedFramework, atMs: number, outlet: FrameworkOutlet): void {
+  const open = framework.delayed.shift()!.filter(({ id }) => framework.offers.has(id));
+  if (framework.plan.behavior.placement !== undefined) respondToOffers(framework, open, atMs, outlet);
+  else for (const offer of open) respondToOffers(framework, [offer], atMs, outlet);
+}
+
+function declineExpired(framework: SimulatedFramework, outlet: FrameworkOutlet): void {
+  const open = framework.pooled.shift()!.flatMap(({ id }) => (framework.offers.has(id) ? id : []));
+  if (open.length > 0) decline(framework, open, outlet);
 }
 
 /** `more`: further tasks with the same status. */
@@ -207,6 +225,8 @@ function ended(
   const isKilled = state === 'TASK_KILLED' && reason !== 'REASON_CONTAINER_PREEMPTED' && (gang?.lost ?? 0) === 0;
   const isDone = state === 'TASK_FINISHED' || isKilled;
   outlet.stepped(isDone ? 'ended' : 'lost', task, atMs);
+  if (framework.plan.behavior.revives === 'after-each-task') revive(framework, outlet);
+
   const wasIdle = backlog.count === 0;
   if (gang === undefined) {
     if (!isDone) reviveIfNeeded(framework, wasIdle, addLostTask(backlog, batch, atMs), atMs, outlet);
@@ -231,9 +251,12 @@ export function onFrameworkTimer(
     reconcileAgain(framework, key, atMs, outlet);
     return;
   }
-  if (key.startsWith(RESPOND)) {
-    const offer = framework.offers.get(key.slice(RESPOND.length) as OfferId);
-    if (offer !== undefined) respondToOffers(framework, [offer], atMs, outlet);
+  if (key === RESPOND) {
+    respondLate(framework, atMs, outlet);
+    return;
+  }
+  if (key === EXPIRE) {
+    declineExpired(framework, outlet);
     return;
   }
   const taskId = key.slice(KILL.length) as TaskId;

@@ -31,6 +31,18 @@ export interface OfferBehavior {
   readonly holdMs: number;
   /** Suppresses offers while it has nothing to launch. */
   readonly suppresses: boolean;
+  /** Absent: it revives offers when it gets work after it has declined or suppressed some. */
+  readonly revives?: 'never' | 'after-each-task';
+  /** Unused offers are kept for later tasks, and declined after this time. */
+  readonly poolMs?: number;
+  readonly ignoresRescinds?: boolean;
+  /**
+   * `spread`: tasks are divided evenly among the offers of an event. `together`: a job starts whole, each task on
+   * another agent of one event. `gathered`: the same, but offers are kept until they suffice. Absent: first fit.
+   */
+  readonly placement?: 'spread' | 'together' | 'gathered';
+  /** Uses only the simulated agents whose number is a multiple of this. The master does not know that. */
+  readonly usesOneAgentIn?: number;
   /** States what its waiting tasks need, so that it is offered only what it uses. */
   readonly statesDemand?: boolean;
   /** With `statesDemand`: also states how long the tasks of each job take, so that their start is planned. */

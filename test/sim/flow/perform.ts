@@ -1,0 +1,123 @@
+/** Performs a play in virtual time: the real master core and job controller, with simulated agents and frameworks. */
+import { chooseEngine } from '../../../src/allocator/native/create-engine.js';
+import { watchAgents } from '../../../src/jobs/core/agent-watch.js';
+import { createController } from '../../../src/jobs/core/create.js';
+import { reduceController } from '../../../src/jobs/core/reduce.js';
+import { createFindings } from '../../../src/jobs/core/restore/findings.js';
+import { createRunner } from '../../../src/platform/runner/runner.js';
+import { timeZones } from '../../../src/platform/runner/time-zones.js';
+import { JOBS_REMOTE } from '../../../src/protocol/job-identity.js';
+import { emptyRegistry } from '../../../src/protocol/stored/registry.js';
+import { createWorld } from '../../../src/sim/cluster/world.js';
+import type { Workload } from '../../../src/sim/workloads/model/workload.js';
+import { Simulation } from '../../../src/sim/workloads/simulation.js';
+import { REAL_SETTINGS } from '../real-settings.js';
+import type { Ledger } from './ledger.js';
+import { behaviorOf, MEM_PER_CPU, type Member, type Play } from './play.js';
+
+const { factory: engine } = chooseEngine('auto');
+
+export const SAMPLE_MS = 250;
+
+function workloadOf({ agents, agentCpus, taskMem, reservedFor, roles, members }: Play): Workload {
+  const amounts = (cpus: number, suffix = '') => `cpus${suffix}:${cpus};mem${suffix}:${cpus * MEM_PER_CPU}`;
+  const byRole = (field: string, valueOf) =>
+    Object.fromEntries(
+      Object.entries(roles).flatMap(([name, role]) => (role[field] ? [[name, valueOf(role[field])]] : [])),
+    );
+
+  const frameworks = members.filter(({ kind }) => kind !== 'jobs');
+  const batches = frameworks.flatMap(({ work, cpus }, framework) =>
+    work.map((one, job) => ({ ...one, framework, job, need: { cpus, mem: cpus * taskMem } })),
+  );
+  const reserved = reservedFor === undefined ? [] : [{ count: 1, resources: amounts(agentCpus, `(${reservedFor})`) }];
+  return {
+    name: 'flow',
+    agents: [{ count: agents, resources: amounts(agentCpus) }, ...reserved],
+    frameworks: frameworks.map((member) => ({ name: member.name, role: member.role, behavior: behaviorOf(member) })),
+    weights: byRole('weight', Number),
+    quotas: byRole('guarantee', amounts),
+    limits: byRole('limit', amounts),
+    batches: () => batches.sort((a, b) => a.atMs - b.atMs),
+  };
+}
+
+function startJobs({ world, master }: Simulation, { role, cpus, work }: Member, { seed, taskMem }: Play): void {
+  const registry = emptyRegistry().jobs;
+  const findings = createFindings(registry);
+  const listAgents = watchAgents(master.state, findings);
+  const push = (event) => void runner.push({ ...event, at: world.nowMs });
+  const send = master.connect(JOBS_REMOTE, (messages) => {
+    for (const message of messages) push({ type: 'MessageReceived', link: 1, message });
+  });
+
+  const runner = createRunner({
+    core: { reduce: reduceController },
+    state: createController({
+      principal: null,
+      user: 'root',
+      master: 'master',
+      timeZones,
+      seed,
+      nowMs: world.nowMs,
+      registry,
+      findings,
+    }),
+    clock: {
+      nowMs: () => world.nowMs,
+      wakeAt: (atMs, callback) => world.schedule(atMs, callback),
+      defer: (callback) => world.after(0, callback),
+    },
+    perform({ sends, rest }) {
+      for (const { messages } of sends) for (const message of messages) send(message);
+      for (const effect of rest) {
+        if (effect.type === 'ConnectMaster') push({ type: 'MasterLinkOpened', link: 1, master: effect.address });
+        else if (effect.type === 'StoreJobs') push({ type: 'JobsStored', write: effect.write });
+        else if (effect.type === 'ListAgents') push({ type: 'AgentsChanged', list: listAgents(true) });
+        else if (effect.type === 'AnswerJobCall' && effect.status !== 200) throw new Error(effect.message);
+      }
+    },
+  });
+  push({ type: 'Started' });
+  push({ type: 'AgentsChanged', list: listAgents(true) });
+
+  const resources = { cpus, mem: cpus * taskMem };
+  for (const [request, { atMs, count, lengthMs }] of work.entries()) {
+    const spec = {
+      name: `job${request}`,
+      role,
+      count,
+      resources,
+      restart: 'never',
+      command: `sleep ${lengthMs / 1000}`,
+    };
+    world.schedule(world.startMs + atMs, () => push({ type: 'JobCalled', request, call: { type: 'CREATE', spec } }));
+  }
+}
+
+/** With `firstOffers` 0 it is Mesos' plain flow. The ledger gets each message that the master receives or sends. */
+export function perform(play: Play, ledger: Ledger): void {
+  const { seed, firstOffers, offerBudget, endMs, members } = play;
+  const world = createWorld();
+  const simulation = new Simulation({
+    workload: workloadOf(play),
+    world,
+    seed,
+    runsIdleTime: true,
+    allocator: { ...REAL_SETTINGS.allocator, engine, firstOffers: firstOffers === 0 ? undefined : firstOffers },
+    master: firstOffers === 0 ? { adaptiveOffers: false, reofferIntervalMs: undefined } : { offerBudget },
+    observe(event, effects, from) {
+      ledger.advance(event.at - world.startMs);
+      if (event.type === 'MessageReceived') ledger.received(event.link, event.message);
+      for (const effect of effects.slice(from)) if (effect.type === 'Send') ledger.sent(effect.link, effect.message);
+    },
+  });
+
+  const jobs = members.find(({ kind }) => kind === 'jobs');
+  if (jobs !== undefined) world.after(10, () => startJobs(simulation, jobs, play));
+
+  for (let atMs = SAMPLE_MS; atMs <= endMs; atMs += SAMPLE_MS) {
+    simulation.advance(SAMPLE_MS);
+    ledger.sample(atMs);
+  }
+}
