@@ -127,7 +127,7 @@ function fairCpus({ agents, agentCpus, members, roles }: Play): number[] {
   return shares.map(({ cpus }) => cpus);
 }
 
-/** Law 5, over the second half. Offers are of whole agents, so a share may be off by one. */
+/** Law 5, over the second half. Offers are of whole agents, so each other client may have one too many. */
 const sharesAreFair: Check = ({ play, clients }, report) => {
   if (!play.isSaturated) return;
 
@@ -137,7 +137,7 @@ const sharesAreFair: Check = ({ play, clients }, report) => {
   const taken = sum(means.map((mean, i) => Math.max(0, mean - fair[i])));
   for (const [i, client] of clients.entries()) {
     const refuses = client.member.changes?.tasksPerOffer !== undefined && client.member.kind === 'plain';
-    if (refuses || Math.min(taken, fair[i] - means[i]) <= Math.max(0.2 * fair[i], play.agentCpus)) continue;
+    if (refuses || Math.min(taken, fair[i] - means[i]) <= Math.max(0.2 * fair[i], (clients.length - 1) * play.agentCpus)) continue;
 
     report('5-unfair-share', client, `has ${means[i].toFixed(1)} cpus; DRF gives it ${fair[i]}`);
   }

@@ -36,7 +36,7 @@ function workloadOf({ agents, agentCpus, taskMem, reservedFor, roles, members }:
     agents: [{ count: agents, resources: amounts(agentCpus) }, ...reserved],
     frameworks: frameworks.map((member) => ({ name: member.name, role: member.role, behavior: behaviorOf(member) })),
     weights: byRole('weight', Number),
-    quotas: byRole('guarantee', amounts),
+    quotas: byRole('guarantee', (cpus) => `cpus:${cpus};mem:${cpus * taskMem}`),
     limits: byRole('limit', amounts),
     batches: () => batches.sort((a, b) => a.atMs - b.atMs),
   };

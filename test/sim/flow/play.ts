@@ -121,7 +121,7 @@ export function randomPlay(seed: number): Play {
   const agents = agentsOf(seed, random);
   const agentCpus = random.pick([1, 2, 4]);
   const allCpus = agents * agentCpus;
-  const isSaturated = allCpus >= 12 && allCpus <= 48 && random.chance(0.15);
+  const isSaturated = agents >= 10 && allCpus <= 48 && random.chance(0.2);
   const isCrowded = agents < 60 && random.chance(0.4);
 
   const choices = isSaturated ? FLEXIBLE : [...DECLINERS, ...STATING, ...random.pick([[], [...HOLDERS, ...STATING]])];
@@ -147,7 +147,8 @@ export function randomPlay(seed: number): Play {
     seed,
     agents,
     agentCpus,
-    taskMem: random.pick([32, MEM_PER_CPU]),
+    // Memory that a framework pools is its dominant share, but law 5 is checked in cpus.
+    taskMem: isSaturated && kinds.includes('pooling') ? MEM_PER_CPU : random.pick([32, MEM_PER_CPU]),
     ...(!isSaturated && random.chance(0.1) ? { reservedFor: random.pick(members).role } : {}),
     firstOffers: agents > 1000 ? 8 : random.pick([1, 2, 4, 8]),
     offerBudget: agents > 1000 ? 1000 : random.pick([Math.ceil(agents / 10), Math.ceil(agents / 3), 1000]),
