@@ -5,15 +5,14 @@
  * pending event-driven run was triggered before the clock moved, so it runs first, at the old time.
  */
 import { invalid } from '../base/errors.js';
-import type { AgentSet } from './engine/agent-set.js';
 import { checkTime } from './checks/checks.js';
 import { sendAwaiting } from './demand/demand.js';
 import { completeGangs, expireGathering, makeGangsDue, returnPieces, startGangs } from './demand/gangs.js';
-import { takeGrants } from './offers/grants.js';
+import { CycleVisits } from './offers/cycle-visits.js';
 import { makeInverseOffers } from './offers/inverse-offers.js';
 import { OfferColumns } from './offers/offer-rows.js';
-import type { Allocation, Used } from './model.js';
-import { addOpenOffers } from './scheduler/pass/open-offers.js';
+import type { Allocation } from './model.js';
+import { addOpenOffers, type OpenOffers } from './scheduler/pass/open-offers.js';
 import { type PassResult, runPass } from './scheduler/pass/pass.js';
 import type { Moment } from './scheduler/pass/round.js';
 import { sendRanks } from './demand/priorities.js';
@@ -90,7 +89,7 @@ function batch(state: AllocatorState, due: Due, awaited: AwaitedFrameworks, offe
   expireGathering(state, due);
   makeGangsDue(state);
   state.pending = false;
-  if (!state.paused) cycle(state, null, due, offers);
+  if (!state.paused) cycle(state, new CycleVisits(state, offers, null, true), due);
   state.nextBatchMs = state.clockMs + state.settings.allocationIntervalMs;
   state.generation++;
 }
@@ -100,7 +99,8 @@ function runPending(state: AllocatorState, dueMs: number, offers: OfferColumns):
   state.pending = false;
   if (state.paused) return;
   const due = { dueMs, generation: ALL_GENERATIONS };
-  cycle(state, state.pendingAll ? null : state.pendingAgents, due, offers);
+  const candidates = state.pendingAll ? null : state.pendingAgents;
+  cycle(state, new CycleVisits(state, offers, candidates, false), due);
 }
 
 /** The next time at which `run` has work; the current time if a run is pending. */
@@ -148,14 +148,14 @@ export function resume(state: AllocatorState): void {
   state.expectedAgents = null;
 }
 
-/** Runs one cycle over all agents (`candidates` null) or some; afterwards there are no candidates. */
-function cycle(state: AllocatorState, candidates: AgentSet | null, due: Due, offers: OfferColumns): void {
+/** Runs one cycle over all agents or some; afterwards there are no candidates. */
+function cycle(state: AllocatorState, visits: CycleVisits, due: Due): void {
+  const { candidates, offers } = visits;
   const { stopwatch } = state.settings;
   const startedMs = stopwatch?.();
   compactIfWorthwhile(state);
   state.run++;
   state.runsMade++;
-  const { program } = state;
   sendTotals(state);
   if (state.rerankedRoles.size > 0) sendRanks(state);
   if (state.awaitingKinds.size > 0) sendAwaiting(state);
@@ -166,13 +166,11 @@ function cycle(state: AllocatorState, candidates: AgentSet | null, due: Due, off
   if (state.rerankedRoles.size > 0) sendRanks(state);
   const isAll = candidates === null || candidates.size === state.agents.size;
   if (isAll) startGangs(state);
-  else program.nameAgents(candidates);
-  program.flush();
-  const grants = program.engine.cycle(state.run, isAll);
   const firstRow = offers.count;
-  takeGrants(state, grants, offers);
+  if (state.steer === null) visits.visit(candidates);
+  else state.steer(visits);
   offers.addAll(completeGangs(state));
-  const offered = grants < state.settings.offersPerRun ? null : offers.agentIds.slice(firstRow, offers.count);
+  const offered = visits.isCut ? offers.agentIds.slice(firstRow, offers.count) : null;
   if (scheduler.openOffers !== null) addOpenOffers(state, offersFrom(offers, firstRow));
   if (passEnd === 'deferred') offerPlanned(state, offers, 'after cycle');
   if (state.inMaintenance.size > 0) {
@@ -181,14 +179,15 @@ function cycle(state: AllocatorState, candidates: AgentSet | null, due: Due, off
   state.windows.begin(state);
   state.pendingAll = false;
   if (offered === null) state.pendingAgents.clear();
-  else leaveRest(state, candidates === null, offered);
+  else leaveRest(state, visits.hadAllAgents, offered);
   if (state.gangs.queue.size > 0 || state.needsAnotherRun) returnPieces(state);
   if (startedMs !== undefined) noteTimes(state, startedMs, stopwatch!());
 }
 
-function* offersFrom(offers: OfferColumns, firstRow: number): Generator<Used> {
+function* offersFrom(offers: OfferColumns, firstRow: number): Generator<OpenOffers> {
   for (let row = firstRow; row < offers.count; row++) {
-    yield { frameworkId: offers.frameworkId(row), role: offers.role(row), resources: offers.resources(row) };
+    const amounts = offers.resources(row).scalarQuantities();
+    yield { frameworkId: offers.frameworkId(row), role: offers.role(row), amounts };
   }
 }
 

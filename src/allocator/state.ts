@@ -13,6 +13,7 @@ import { checkOptions } from './checks/input-checks.js';
 import type { Client, FaultDomain, FrameworkRecord, RequestRecord, RoleClients } from './model.js';
 import type { OfferConstraintLimits } from './filters/offer-constraints.js';
 import { Declines, OfferFilters } from './filters/offer-filters.js';
+import type { SteeredCycle } from './offers/steered-cycle.js';
 import { PLAN_ORDERS, type PlanOrder } from './scheduler/model.js';
 import { SchedulerTable } from './scheduler/table.js';
 import { EngineProgram } from './program/program.js';
@@ -113,6 +114,8 @@ export interface AllocatorState {
   /** Untouched offers that were recovered and are not settled yet. */
   readonly declines: Declines;
   readonly windows: OfferWindows<Client>;
+  /** During a run of a master: directs the visits of each cycle. */
+  steer: ((cycle: SteeredCycle) => void) | null;
   /** Past use of roles; null unless the role sorter needs it. */
   readonly usage: UsageTable | null;
   readonly agents: AgentColumns;
@@ -282,6 +285,7 @@ export function createState(options: AllocatorOptions): AllocatorState {
     filters: new OfferFilters(program, encoding, agents),
     declines: new Declines(),
     windows: new OfferWindows(settings.firstOffers),
+    steer: null,
     usage: settings.roleSorter === 'usage' ? newUsageTable(settings.usageHalfLifeMs) : null,
     arithmetic: new CachedArithmetic(),
     agents,

@@ -37,6 +37,7 @@ export function coreOptions(config: MasterConfiguration): MasterOptions['core'] 
   return defined({
     offerTimeoutMs: config.offerTimeoutMs,
     reofferIntervalMs: config.reofferIntervalMs,
+    offerBudget: config.offerBudget,
     preemption: preemptionOf(config),
     roles: config.roles,
     weights: config.weights,

@@ -35,9 +35,7 @@ export function checkInvariants(state: MasterState): void {
   }
   for (const agent of state.agentsByAddress.values()) assert.equal(present.get(agent.id), agent);
   assert.equal(state.drainCandidates.size, 0, 'drains are continued at the end of the event');
-  for (const id of state.awaited) assert.ok(state.awaitedSince.has(id), `${id} is awaited since some time`);
-  for (const { id, active } of state.takers) assert.ok(active, `${id} may take offers, so it is active`);
-  for (const id of state.awaitedSince.keys()) assert.ok(state.frameworks.get(id)!.offers.size > 0, `${id} has offers`);
+  checkFlow(state);
   for (const [id, framework] of state.completedFrameworks) {
     assert.ok(!state.frameworks.has(id) && framework.unregisteredMs !== null, `${id} is completed`);
     const { tasks, unreachableTasks, operations, executors, offers, inverseOffers } = framework;
@@ -107,6 +105,21 @@ function checkSum(sums: Sums, all: Resources, what: string): void {
   const { nonRevocable, revocable } = withShared(sums, () => all);
   assertSameEntries(shown(nonRevocable), amounts(false), what);
   assertSameEntries(shown(revocable), amounts(true), `${what} and may be taken back`);
+}
+
+function checkFlow({ flow, frameworks }: MasterState): void {
+  for (const id of flow.stating) assert.ok(frameworks.get(id)?.active, `${id} may take offers, so it is active`);
+
+  for (const { frameworkId, client, window, skipped } of flow.recipients.values()) {
+    const { active, suppressedRoles, offers } = frameworks.get(frameworkId)!;
+    assert.ok(
+      active && !suppressedRoles.has(client.role.name) && client.demand === null,
+      `${frameworkId} has a window`,
+    );
+    assert.ok(window.awaitedMs === Infinity || offers.size > 0, `${frameworkId} is awaited, so it has offers`);
+    assert.ok(!Number.isNaN(window.credit));
+    for (const agentId of skipped) assert.ok(flow.rounds.has(agentId), `${agentId} is skipped, so it has a round`);
+  }
 }
 
 function checkFramework(state: MasterState, framework: Framework): void {

@@ -121,7 +121,7 @@ for (const [manner, options] of Object.entries(IDLE)) {
 }
 
 for (const hoarders of [1, 3]) {
-  test(`jobs get the agents that ${hoarders} frameworks hold without a response, and only if they can use them`, () => {
+  test(`jobs get their share of the agents that ${hoarders} frameworks hold without a response, and only if they can use them`, () => {
     const on = new SharedCluster(2, [], REAL_SETTINGS);
     for (let n = 0; n < hoarders; n++) {
       on.cluster.addFramework({
@@ -142,7 +142,7 @@ for (const hoarders of [1, 3]) {
 
     jobs(1, { count: 8, role: 'lab' })(on);
     on.advance(hoarders * 25_000);
-    assert.equal(on.cpusOf('work'), 2 * HALF_OF_CPUS);
+    assert.equal(on.cpusOf('work'), HALF_OF_CPUS);
   });
 }
 

@@ -205,6 +205,17 @@ export class OfferFilters {
     for (const refusal of refusals.listOf(index)) this.endAll(Chain.REFUSAL, refusals.firstFilter[refusal]!, false);
   }
 
+  /** Ends the filters of a generation on an agent: those of one client, or of all. */
+  dropGeneration({ index }: AgentRef, generation: number, client?: Client): void {
+    const { pool, refusals, deadlines } = this;
+    for (const refusal of refusals.listOf(index)) {
+      for (const row of pool.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) {
+        const isOwn = client === undefined || pool.clientOf(row) === client.index;
+        if (isOwn && deadlines.bucket(pool.bucketOf(row)).generation === generation) this.end(row, false);
+      }
+    }
+  }
+
   *records(): Generator<FilterRecord> {
     const { pool, refusals } = this;
     for (let refusal = 0; refusal < refusals.capacity; refusal++) {

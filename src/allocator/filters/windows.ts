@@ -1,6 +1,6 @@
 /**
- * Offer windows: limit the agents that a client is offered just after it revived offers (docs/internals/allocator.md,
- * section 7).
+ * The library's option `firstOffers`: limits the agents that a client is offered just after it revived offers
+ * (docs/internals/allocator/filters.md). A master, which knows how frameworks respond, sets the limits itself.
  *
  * A framework that revives offers usually has a task or two. Without a window it would be offered every agent with free
  * resources, and decline nearly all. So it gets a few agents first, and others are offered the rest. The window grows
@@ -53,13 +53,13 @@ export const MAX_FIRST_OFFERS = 100_000;
 /** Interval at which a window grows. */
 export const GROW_MS = 20;
 
-const GROWTH = 4;
+export const GROWTH = 4;
 
 /** A window that is due for this time is removed: the caller does not use the deadlines. */
 const LATE_MS = 500;
 
 /** A window that would grow to this multiple of its initial size is removed. */
-const END = GROWTH ** 4;
+export const WINDOW_END = GROWTH ** 4;
 
 export class OfferWindows<Client extends WindowedClient> {
   /** Windows that a run has seen. All wait equally long, so the first expires first. */
@@ -79,25 +79,6 @@ export class OfferWindows<Client extends WindowedClient> {
     if (this.first === Infinity) return;
     if (client.windowSize === 0) this.fresh.add(client);
     this.give(client, Math.max(this.first, client.windowSize), program);
-  }
-
-  /** Reduces a window that is unused and has its initial size. Returns whether it did. It grows like a full one. */
-  narrow(client: Client, size: number, program: EngineProgram): boolean {
-    if (size >= this.first || client.windowSize !== this.first || client.room !== this.first) return false;
-
-    this.give(client, size, program);
-    return true;
-  }
-
-  /** Adds what `narrow` has taken. Returns whether the client had used up its window. */
-  widen(client: Client, program: EngineProgram): boolean {
-    const { windowSize, room } = client;
-    if (windowSize === 0 || windowSize >= this.first) return false;
-
-    client.windowSize = this.first;
-    client.room += this.first - windowSize;
-    this.send(client, program);
-    return room === 0;
   }
 
   /** Closes the window of a client without demand. */
@@ -139,7 +120,7 @@ export class OfferWindows<Client extends WindowedClient> {
       any ||= client.room === 0;
       const isInTime = now.clockMs - due.deadlineMs < LATE_MS;
       const size = isInTime ? Math.max(this.first, client.windowSize) * GROWTH : Infinity;
-      if (size >= this.first * END) {
+      if (size >= this.first * WINDOW_END) {
         this.drop(client, now.program);
       } else {
         this.give(client, size, now.program);
@@ -151,7 +132,7 @@ export class OfferWindows<Client extends WindowedClient> {
 
   restore(client: Client, size: number, room: number, growing: Growing | null, program: EngineProgram): void {
     if (this.first === Infinity) return;
-    this.give(client, Math.min(size, (this.first * END) / GROWTH), program);
+    this.give(client, Math.min(size, (this.first * WINDOW_END) / GROWTH), program);
     client.room = Math.min(room, client.windowSize);
     program.setRoom(client.index, client.room);
     if (growing === null) this.fresh.add(client);

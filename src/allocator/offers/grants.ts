@@ -67,7 +67,8 @@ function takeWholeAgents(
   offers.count = count;
   offers.wholeRun = firstRow === 0 ? state.run : null;
   scheduler.touchAgents(offers.agents, firstRow, count);
-  if (windows.isAnyOpen) for (let row = firstRow; row < count; row++) useRoom(offers.clients[row]!);
+  if (windows.isAnyOpen || state.steer !== null)
+    for (let row = firstRow; row < count; row++) useRoom(offers.clients[row]!);
   return stop;
 }
 

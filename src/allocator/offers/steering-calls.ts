@@ -1,34 +1,43 @@
 /**
- * Calls with which a master steers offers to the frameworks that want them (docs/internals/allocator/filters.md); not
- * part of the library's interface.
+ * Calls with which a master steers the flow of offers (docs/internals/offer-flow.md); not part of the library's
+ * interface. They do not check their arguments.
  */
 import type { Resources } from '../../resources/resources.js';
-import { topLevelRole } from '../../resources/role-name.js';
-import { amountsFor } from '../../resources/task-resources.js';
-import type { AgentRecord } from '../agents/agent-record.js';
 import { agentOf, frameworkOf } from '../checks/checks.js';
-import { countTasks } from '../demand/demand.js';
-import type { Client, RequestRecord, ReturnedOffer, Used } from '../model.js';
+import { AgentSet } from '../engine/agent-set.js';
+import type { Verdict } from '../engine/explaining-visit.js';
+import { type Asked, explainingEngine, nameVerdicts } from '../explain/explain.js';
+import type { Client, Filters, ReturnedOffer } from '../model.js';
+import { rebuildEngine } from '../program/rebuild.js';
+import { isOfferable, sendTotals } from '../program/send.js';
 import { nextExpiryMs, skipBatches } from '../run.js';
-import { hasReservations } from '../scheduler/claims/choice.js';
-import { isShortOf } from '../scheduler/cluster/quotas.js';
-import type { Board, Lane } from '../scheduler/model.js';
-import { addOpenOffers } from '../scheduler/pass/open-offers.js';
+import { addOpenOffers, isUsable, type OpenOffers } from '../scheduler/pass/open-offers.js';
 import type { AllocatorState } from '../state.js';
-import { triggerAgent, triggerAll } from '../triggers.js';
+import { triggerAgent } from '../triggers.js';
+import { filterDeadlineMs } from './allocated-resources.js';
+import { setRoom } from './cycle-visits.js';
+import { lackingShares, withoutLeftovers } from './fair-shares.js';
+import { reclaim, type Reclaimed, type Reviver } from './reclaim.js';
+import { ReservedAgents } from './reserved-agents.js';
+import type { SteeredCycle } from './steered-cycle.js';
+import { wishesOf } from './wishes.js';
 
-/** An active framework that may want a declined agent. */
-export interface Taker {
-  readonly frameworkId: string;
-  /** Whether it wants any resources in the roles in which it states no demand. */
-  readonly isBusy: boolean;
-}
+/** The generation of the filters of `skip`. No other filter has it, and they end before a batch at the same time. */
+const SKIP_GENERATION = 0;
 
 export class SteeringCalls {
+  private readonly reserved = new ReservedAgents();
+  /** The result of the latest call that names agents. */
+  private readonly named = new AgentSet();
+
   constructor(private readonly currentState: () => AllocatorState) {}
 
   get intervalMs(): number {
     return this.currentState().settings.allocationIntervalMs;
+  }
+
+  get nextBatchMs(): number {
+    return this.currentState().nextBatchMs;
   }
 
   /** Whether a run over all agents is due, so that no agent needs to be passed on. */
@@ -46,22 +55,27 @@ export class SteeringCalls {
     skipBatches(this.currentState(), untilMs);
   }
 
-  /** Reduces the windows that `reviveOffers` has just opened to this size. Returns how many it has reduced. */
-  narrowWindows(frameworkId: string, size: number): number {
-    const state = this.currentState();
-    let count = 0;
-    for (const client of frameworkOf(state, frameworkId).clients.values()) {
-      if (state.windows.narrow(client, size, state.program)) count++;
-    }
-    return count;
+  /** It is valid while the framework is subscribed to the role. */
+  clientOf(frameworkId: string, role: string): Client {
+    return frameworkOf(this.currentState(), frameworkId).clients.get(role)!;
   }
 
-  /** Gives narrow windows the rest of their first offers. */
-  widenWindows(frameworkId: string): void {
+  /** The active clients of a framework that have stated demand or a queue. */
+  statingClients(frameworkId: string): Client[] {
     const state = this.currentState();
-    for (const client of frameworkOf(state, frameworkId).clients.values()) {
-      if (state.windows.widen(client, state.program)) triggerAll(state);
-    }
+    return [...frameworkOf(state, frameworkId).clients.values()].filter((client) => {
+      const isStating = client.demand !== null || state.scheduler.queues.byClient.has(client);
+      return isStating && client.role.frameworks.isActive(frameworkId);
+    });
+  }
+
+  /** Lifts the limit of a client, and its skipping of these agents, if it still exists. */
+  release(client: Client, skipped: Iterable<string>): void {
+    const state = this.currentState();
+    if (state.clients.records[client.index] !== client) return;
+
+    setRoom(state, client, Infinity);
+    for (const agentId of skipped) this.unskip(agentId, client);
   }
 
   /** Reports a launch to the scheduler. An agent may report a task before the allocator knows it or the framework. */
@@ -74,125 +88,138 @@ export class SteeringCalls {
     if (client !== undefined && agent !== undefined) scheduler.noteLaunch(client, agent.index);
   }
 
-  /** Makes a run in which the scheduler can tell these offers from tasks. They are read only if requests may wait. */
-  withOpenOffers<T>(offers: Iterable<Used>, run: () => T): T {
+  /** Makes a run whose cycles `steer` directs. The open offers are read only if requests may wait. */
+  steer<T>(open: Iterable<OpenOffers>, steer: (cycle: SteeredCycle) => void, run: () => T): T {
     const state = this.currentState();
     const { scheduler } = state;
     const { board, queues, changedClients } = scheduler;
-    if ((board?.lanes.size ?? 0) + queues.changed.size + changedClients.size > 0) addOpenOffers(state, offers);
+    if ((board?.lanes.size ?? 0) + queues.changed.size + changedClients.size > 0) addOpenOffers(state, open);
 
+    state.steer = steer;
     const result = run();
+    state.steer = null;
     scheduler.openOffers = null;
     return result;
   }
 
-  /** Requests a run for those of the recovered offers whose agent one of the takers wants, and returns them. */
-  passOn<O extends ReturnedOffer>(offers: readonly O[], takers: readonly Taker[]): O[] {
+  /** For a replay: the engine's decisions during `run`. The allocator keeps the slow engine that records them. */
+  decisionsOf(run: () => void): Asked[] {
     const state = this.currentState();
-    const wanted = this.wanted(offers, takers);
-    for (const { agentId } of wanted) triggerAgent(state, agentOf(state, agentId));
-    return wanted;
+    const verdicts: Verdict[] = [];
+    rebuildEngine(state, state.encoding.kinds, { engine: explainingEngine(verdicts), incremental: false });
+
+    run();
+    return nameVerdicts(state, verdicts);
   }
 
-  /** Those of the recovered offers whose agent one of the takers wants. */
-  wanted<O extends ReturnedOffer>(offers: readonly O[], takers: readonly Taker[]): O[] {
-    const state = this.currentState();
-    const wishes: Wish[] = [];
-    for (const taker of takers) addWishes(state, taker, wishes);
-    if (wishes.length === 0) return [];
+  /** The numbers of all agents are below this. */
+  get agentNumbers(): number {
+    return this.currentState().agents.capacity;
+  }
 
-    return offers.filter(({ agentId }) => {
+  /** The agents with so many numbers from `start` on. */
+  agentsFrom(start: number, count: number): AgentSet {
+    const { all } = this.currentState().agents;
+    this.named.clear();
+    for (let index = start; index < start + count; index++) if (all.has(index)) this.named.add(index);
+    return this.named;
+  }
+
+  /** Those of these agents that exist. */
+  agentsNamed(ids: Iterable<string>): AgentSet {
+    const { agents } = this.currentState();
+    this.named.clear();
+    for (const id of ids) if (agents.has(id)) this.named.add(agents.indexOf(id));
+    return this.named;
+  }
+
+  reservedFor(role: string): AgentSet[] {
+    return this.reserved.of(this.currentState(), role);
+  }
+
+  /** The number of agents that could be offered for a task. */
+  countFreeAgents(): number {
+    const state = this.currentState();
+    let count = 0;
+    let usable: Resources | null = null;
+    for (const index of state.agents.indexes()) {
+      const available = state.agents.availableOf(index);
+      if (available !== usable && !isUsable(available)) continue;
+
+      usable = available;
+      if (isOfferable(state, { index })) count++;
+    }
+    return count;
+  }
+
+  /** What the holders lack of their fair shares beside these frameworks. */
+  lackingShares(holders: readonly Client[], frameworkIds: Iterable<string>, open: Iterable<OpenOffers>): number[] {
+    const state = this.currentState();
+    const others = [...frameworkIds].flatMap((id) => [...(state.frameworks.get(id)?.clients.values() ?? [])]);
+    return lackingShares(state, holders, others, open);
+  }
+
+  withoutLeftovers(open: Iterable<OpenOffers>, visit: () => void): void {
+    withoutLeftovers(this.currentState(), open, visit);
+  }
+
+  reclaim<O extends ReturnedOffer>(
+    old: readonly O[],
+    revivers: Iterable<Reviver>,
+    waited: ReadonlySet<string>,
+    open: Iterable<OpenOffers>,
+  ): Reclaimed<O> {
+    const state = this.currentState();
+    sendTotals(state);
+    addOpenOffers(state, open);
+
+    const result = reclaim(state, old, revivers, waited);
+    state.scheduler.openOffers = null;
+    return result;
+  }
+
+  /** Requests a run for those of the agents that one of the takers may want. */
+  passOn(agentIds: readonly string[], takers: readonly Client[]): void {
+    const state = this.currentState();
+    const wishes = wishesOf(state, takers);
+    if (wishes.length === 0) return;
+
+    for (const agentId of agentIds) {
       const agent = agentOf(state, agentId);
       const refusing = state.filters.clientsRefusing(agent, agent.available);
-      return wishes.some((wish) => !refusing.has(wish.client.index) && wish.isMetBy(agent));
-    });
-  }
-
-  /** The open offers of those agents that one of the takers would want if these offers were recovered. */
-  inTheWay<O extends ReturnedOffer>(byAgent: ReadonlyMap<string, readonly O[]>, takers: readonly Taker[]): O[] {
-    const state = this.currentState();
-
-    // Offers to a job's own role may be what uses up its limit.
-    const holding = new Set([...byAgent.values()].flat().map(({ role }) => topLevelRole(role)));
-    const mayStart = (lane: Lane): boolean => holding.has(lane.quotaRole) || !isAtLimit(state.scheduler.board!, lane);
-
-    const wishes: Wish[] = [];
-    for (const taker of takers) addWishes(state, taker, wishes, mayStart);
-    if (wishes.length === 0) return [];
-
-    return [...byAgent].flatMap(([agentId, offers]) => {
-      const agent = agentOf(state, agentId);
-      const free = state.arithmetic.share(offers.reduce((sum, { resources }) => sum.plus(resources), agent.available));
-      return wishes.some((wish) => wish.isMetBy(agent, free)) ? offers : [];
-    });
-  }
-
-  /** Filters a recovered offer until this time at least. A batch at exactly this time may offer it again. */
-  filterUntil({ frameworkId, role, agentId, resources }: ReturnedOffer, deadlineMs: number): void {
-    const state = this.currentState();
-    const client = frameworkOf(state, frameworkId).clients.get(role)!;
-    state.filters.extend(client, agentOf(state, agentId), resources, deadlineMs, 0);
-  }
-}
-
-/** What a client waits for. */
-class Wish {
-  /** The requests that fit into free resources. Many agents of one decline have the same. */
-  private readonly fitting = new Map<Resources, readonly RequestRecord[]>();
-
-  /** `requests` null: any resources. */
-  constructor(
-    readonly client: Client,
-    private readonly requests: readonly RequestRecord[] | null,
-  ) {}
-
-  isMetBy(agent: AgentRecord, available = agent.available): boolean {
-    const { framework, role } = this.client;
-    if (framework.constraints?.isAgentExcluded(role.name, agent) === true) return false;
-    if (this.requests === null) return !available.allocatableTo(role.name).isEmpty;
-
-    let fitting = this.fitting.get(available);
-    if (fitting === undefined) {
-      const amounts = amountsFor(available.allocatableTo(role.name));
-      fitting = this.requests.filter((request) => countTasks(request, amounts, 1) > 0);
-      this.fitting.set(available, fitting);
+      if (wishes.some((wish) => !refusing.has(wish.client.index) && wish.isMetBy(agent))) triggerAgent(state, agent);
     }
-    return fitting.some((request) => request.excludes?.(agent) !== true);
   }
-}
 
-function isAtLimit(board: Board, lane: Lane): boolean {
-  const quota = board.quotas.get(lane.quotaRole);
-  if (quota === undefined || lane.kinds === null) return false;
-
-  const room = lane.kinds.map((kind) => quota.limits[kind]! - quota.used[kind]!);
-  return isShortOf(board, room, lane) && !hasReservations(board, lane);
-}
-
-type LaneFilter = (lane: Lane) => boolean;
-
-function addWishes(state: AllocatorState, { frameworkId, isBusy }: Taker, wishes: Wish[], mayStart?: LaneFilter): void {
-  const { roles, suppressed, clients } = frameworkOf(state, frameworkId);
-  for (const role of roles) {
-    const client = clients.get(role)!;
-    // A client that has used up its window gets a run for all agents when the window grows.
-    if (suppressed.has(role) || client.room === 0) continue;
-
-    const requests = waitingRequests(state, client, mayStart);
-    if (requests === null ? isBusy : requests.length > 0) wishes.push(new Wish(client, requests));
+  /** When a filter that is set now ends; 0: it is none. */
+  filterDeadlineMs(filters: Filters): number {
+    return filterDeadlineMs(this.currentState(), filters);
   }
-}
 
-/** Null if the client states no demand. A queue may have a hundred thousand requests, so equal ones count once. */
-function waitingRequests({ scheduler }: AllocatorState, client: Client, mayStart?: LaneFilter): RequestRecord[] | null {
-  if (!scheduler.queues.byClient.has(client)) return client.demand?.filter(({ wanted }) => wanted > 0) ?? null;
-
-  const requests: RequestRecord[] = [];
-  for (const queue of scheduler.board?.queuesOf.get(client.role) ?? []) {
-    if (queue.client !== client) continue;
-
-    for (const lane of queue.lanes)
-      if (lane.hasRoom !== false && mayStart?.(lane) !== false) requests.push(lane.sample);
+  /** When the first of a client's filters ends; Infinity without any. */
+  firstFilterEndMs(client: Client): number {
+    let firstMs = Infinity;
+    for (const { deadlineMs } of this.currentState().filters.ofClient(client)) firstMs = Math.min(firstMs, deadlineMs);
+    return firstMs;
   }
-  return requests;
+
+  /** Filters a whole agent until this time at least. */
+  keepFrom(client: Client, agentId: string, deadlineMs: number): void {
+    const state = this.currentState();
+    const agent = agentOf(state, agentId);
+    state.filters.extend(client, agent, agent.total, deadlineMs, state.generation);
+  }
+
+  /** Filters resources until this time, or until `unskip`. */
+  skip(client: Client, agentId: string, resources: Resources, deadlineMs: number): void {
+    const state = this.currentState();
+    state.filters.extend(client, agentOf(state, agentId), resources, deadlineMs, SKIP_GENERATION);
+  }
+
+  /** Ends the filters of `skip` on an agent: of one client, or of all. */
+  unskip(agentId: string, client?: Client): void {
+    const { agents, filters } = this.currentState();
+    const index = agents.indexOf(agentId);
+    if (index >= 0) filters.dropGeneration({ index }, SKIP_GENERATION, client);
+  }
 }

@@ -11,7 +11,7 @@ import type { RoleClients } from '../model.js';
 import { sendRank } from '../demand/priorities.js';
 import { sendAgent, sendAvailable, sendClient, sendConsumption, sendSharedHolds } from './send.js';
 import type { SorterTree } from '../roles/sorter-tree.js';
-import { type AllocatorState, newProgram, noConstraints, roomFor, sendSettings } from '../state.js';
+import { type AllocatorState, newProgram, noConstraints, roomFor, sendSettings, type Settings } from '../state.js';
 import { sendAllUsage } from '../roles/usage.js';
 
 /** Unused numbers that are tolerated before a rebuild. */
@@ -98,12 +98,12 @@ function sizeOf(state: AllocatorState): number {
 }
 
 /** Replaces the engine by one with `kinds` kinds and the same state. */
-export function rebuildEngine(state: AllocatorState, kinds: number): void {
+export function rebuildEngine(state: AllocatorState, kinds: number, changed: Partial<Settings> = {}): void {
   const old = state.program;
   old.flush();
   const names = state.encoding.kindNames();
   const contents = [...trees(state)].flatMap((tree) => contentsOf(old.engine, tree, names));
-  const program = newProgram(state.settings, kinds);
+  const program = newProgram({ ...state.settings, ...changed }, kinds);
   state.encoding = new Encoding(program);
   // All at once, also those not needed now: capacity is computed from their number.
   for (const name of kindsInUse(state)) state.encoding.kind(name);

@@ -32,6 +32,8 @@ export interface Role {
 
 export class RoleTree {
   private readonly byName = new Map<string, Role>();
+  /** How often reserved scalars have changed. */
+  reservationChanges = 0;
 
   /** Called when the quantities reserved to a top-level role change; for counting quota consumption. */
   onReserved: (topLevelRole: string, quantities: Quantities, sign: 1 | -1) => void = () => undefined;
@@ -101,6 +103,7 @@ export class RoleTree {
   }
 
   private addReserved(start: Role, quantities: Quantities, sign: 1 | -1): void {
+    this.reservationChanges++;
     for (let role: Role | null = start; role !== null; role = role.parent) {
       const change = sign === 1 ? addQuantities : subtractQuantities;
       role.reserved = change(role.reserved, quantities);

@@ -55,7 +55,13 @@ const ALLOCATION = {
   firstOffers: setting(
     integer({ min: 0, max: MAX_FIRST_OFFERS }),
     8,
-    'agents in the first offers after a framework revives offers; the rest follow after its response; 0: all at once',
+    'agents in the first offers after a framework revives offers; the rest follow after its response; 0: all at once, ' +
+      'and no --offer-budget',
+  ),
+  offerBudget: setting(
+    COUNT,
+    MASTER_DEFAULTS.offerBudget,
+    'offers a second that no framework has asked for or earned by using offers; 0: no limit',
   ),
   roleSorter: setting(
     ROLE_SORTER,
@@ -112,7 +118,11 @@ const ALLOCATION = {
     'maximum program size (cost) of a regular expression in offer constraints',
     'offer_constraints_re2_max_program_size',
   ),
-  offerTimeoutMs: optional(POSITIVE_TIME, 'rescind offers after this time; default: never', 'offer_timeout'),
+  offerTimeoutMs: optional(
+    POSITIVE_TIME,
+    'rescind offers after this time; default: after 10secs, and only for waiting work whose share they are',
+    'offer_timeout',
+  ),
   whitelist: optional(PATH, 'file with the hostnames of the agents to offer, one per line; default: all', 'whitelist'),
 };
 

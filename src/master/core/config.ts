@@ -23,11 +23,10 @@ export interface MasterConfig {
    * after the previous allocation. Absent: with the next batch allocation, as in Mesos.
    */
   readonly reofferIntervalMs?: number;
-  /**
-   * Whether first windows follow a framework's use, and declined agents move on at once. Default: true. The journals of
-   * 0.2.0 and before are replayed without it.
-   */
+  /** Whether the master steers offers (docs/internals/offer-flow.md). Default: true. False: they flow as in Mesos. */
   readonly adaptiveOffers?: boolean;
+  /** Offers in a second that no framework has asked for. There is no limit with 0, or without `allocator.firstOffers`. */
+  readonly offerBudget?: number;
   /** Absent: no task is preempted. */
   readonly preemption?: PreemptionSettings;
   readonly agentPingTimeoutMs?: number;
@@ -104,6 +103,7 @@ const WEEK = 7 * 24 * 60 * MINUTE;
 export const MASTER_DEFAULTS = {
   awaitsRegistry: false,
   adaptiveOffers: true,
+  offerBudget: 1000,
   agentPingTimeoutMs: PING_TIMEOUT_MS,
   maxAgentPingTimeouts: MAX_PING_TIMEOUTS,
   agentReregisterTimeoutMs: 10 * MINUTE,
@@ -142,6 +142,7 @@ export function settingsOf(config: MasterConfig): MasterSettings {
   checkCount('maxAgentPingTimeouts', settings.maxAgentPingTimeouts, 1);
   checkRange('agentReregisterTimeoutMs', settings.agentReregisterTimeoutMs, SECOND, 1e15);
   checkRecovery(settings);
+  checkCount('offerBudget', settings.offerBudget, 0);
   checkRange('heartbeatIntervalMs', settings.heartbeatIntervalMs, 1, 1e15);
   if (settings.offerTimeoutMs !== undefined) checkRange('offerTimeoutMs', settings.offerTimeoutMs, 1, 1e15);
   if (settings.reofferIntervalMs !== undefined) checkRange('reofferIntervalMs', settings.reofferIntervalMs, 0, 1e15);

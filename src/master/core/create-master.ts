@@ -1,24 +1,32 @@
 /** The initial state of a master: empty at its start, and filled from the registry after its election. */
 import { checkWeight } from '../../allocator/checks/checks.js';
 import { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
+import { type AllocatorOptions, settingsOf as allocatorSettingsOf } from '../../allocator/state.js';
 import { LiveAuthorizer } from '../../authorizer/authorizer.js';
 import { noMaintenance } from '../../protocol/messages/maintenance.js';
 import { emptyRegistry, type Registry } from '../../protocol/stored/registry.js';
 import { AllocatorBatches } from './allocator-batches.js';
 import { allocatorQuota, recoverQuotas } from './allocator-quota.js';
-import { type MasterConfig, settingsOf } from './config.js';
+import { type MasterConfig, type MasterSettings, settingsOf } from './config.js';
 import { createCounters } from './counters.js';
 import { noDemandChecks } from './demand-checks.js';
+import { newFlow } from './flow/records.js';
 import { createPreemptionState } from './preemption/records.js';
 import { NO_PROMISES, recoverPromises } from './promises.js';
 import type { MasterState } from './state.js';
 import { fill } from './valid-entries.js';
 import { noteStoredIds } from './id-numbers.js';
 
+/** A master that steers offers has windows of its own, so its allocator opens none. */
+function allocatorOptionsOf({ adaptiveOffers, allocator }: MasterSettings): AllocatorOptions {
+  if (!adaptiveOffers) return allocator;
+  return { ...allocator, maxHashedAgents: allocatorSettingsOf(allocator).maxHashedAgents, firstOffers: Infinity };
+}
+
 /** Creates the state of a master. Throws MeteError (INVALID_ARGUMENT) for an invalid configuration. */
 export function createMaster(config: MasterConfig): MasterState {
   const settings = settingsOf(config);
-  const allocator = new HierarchicalAllocator(settings.allocator);
+  const allocator = new HierarchicalAllocator(allocatorOptionsOf(settings));
   allocator.run(settings.startMs);
   const batches = new AllocatorBatches(allocator);
   const fields: Omit<MasterState, 'allocator'> = {
@@ -58,10 +66,7 @@ export function createMaster(config: MasterConfig): MasterState {
     stores: new Map(),
     offers: new Map(),
     inverseOffers: new Map(),
-    awaitedSince: new Map(),
-    awaited: new Set(),
-    takers: new Set(),
-    rotation: null,
+    flow: newFlow(settings, allocator.steering.intervalMs),
     counters: createCounters(),
     demandChecks: noDemandChecks(),
     preemption: settings.preemption === undefined ? null : createPreemptionState(settings.preemption),

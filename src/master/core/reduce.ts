@@ -7,8 +7,6 @@ import { countRows } from '../../protocol/codec/columns.js';
 import type { AgentCall, MessageOf, SchedulerCall } from '../../protocol/messages/messages.js';
 import type { AgentId, FrameworkId } from '../../protocol/schema/schema.js';
 import { checkContention } from './frameworks/contention.js';
-import { windowTimerFired } from './offers/first-window.js';
-import { noteTaker } from './offers/passing-on.js';
 import { acceptOffers } from './offers/gang.js';
 import { removalStored, unreachableStored } from './agents/loss.js';
 import { drainedStored, drainTimerFired, completeDrains, goneStored } from './agents/drain.js';
@@ -104,7 +102,6 @@ const TIMERS: Readonly<Record<string, (state: MasterState, id: string, effects: 
   },
   failover: (state, id, effects) => failoverTimedOut(state, id as FrameworkId, effects),
   silence: (state, id, effects) => silenceTimerFired(state, id as FrameworkId, effects),
-  window: (state, id) => windowTimerFired(state, id as FrameworkId),
   drain: (state, id, effects) => drainTimerFired(state, id as AgentId, effects),
   ping: (state, id, effects) => pingTimedOut(state, id as AgentId, effects),
   reregister: (state, id, effects) => reregistrationTimedOut(state, id as AgentId, effects),
@@ -202,8 +199,6 @@ function messageReceived(
     const handler = AGENT_CALLS[type as keyof typeof AGENT_CALLS] as Handler<Agent, typeof message>;
     handler(state, owner.agent, message, effects);
   } else rejectUnregistered(state, link, message, effects);
-
-  if (link.owner?.type === 'framework') noteTaker(state, link.owner.framework);
 }
 
 /**

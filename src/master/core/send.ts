@@ -2,7 +2,9 @@
 import type { AuditDetails } from '../../base/audit.js';
 import type { LinkId, LogFields } from '../../base/core.js';
 import type { AgentEvent, SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
+import type { AgentId } from '../../protocol/schema/schema.js';
 import type { MasterEffect } from './events.js';
+import { noteFreed } from './flow/responses.js';
 import type { Agent, Framework, LinkRecord, MasterState } from './state.js';
 
 /** Sends an event to a framework, if it is connected. */
@@ -59,7 +61,9 @@ export function drop(
 }
 
 /** Schedules an allocation for released resources (see `reofferIntervalMs`). */
-export function reoffer(state: MasterState): void {
+export function reoffer(state: MasterState, agentId: AgentId): void {
+  noteFreed(state, agentId);
+
   const { reofferIntervalMs } = state.settings;
   if (reofferIntervalMs === undefined || state.reofferAtMs !== Infinity) return;
   state.reofferAtMs = Math.max(state.nowMs, state.allocatedMs + reofferIntervalMs);
@@ -67,7 +71,7 @@ export function reoffer(state: MasterState): void {
 
 /** Sets the timer for the next run of the allocator, event-driven or batch. */
 export function armAllocation(state: MasterState, effects: MasterEffect[]): void {
-  const dueMs = Math.min(state.batches.nextDeadlineMs(), state.reofferAtMs);
+  const dueMs = Math.min(state.batches.nextDeadlineMs(), state.reofferAtMs, state.flow.dueMs);
   if (dueMs === state.allocateAtMs) return;
   state.allocateAtMs = dueMs;
   if (dueMs === Infinity) effects.push({ type: 'ClearTimer', timer: 'allocate' });

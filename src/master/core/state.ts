@@ -27,7 +27,7 @@ import type { DemandChecks } from './demand-checks.js';
 import type { History } from './history.js';
 import type { AllocatorBatches } from './allocator-batches.js';
 import type { RecordOfLink } from './link-record.js';
-import type { OfferUse, Rotation, Round } from './offers/offer-use.js';
+import type { Conduct, Flow } from './flow/records.js';
 import type { PreemptionState } from './preemption/records.js';
 import type { Listed, TaskList } from './tasks/task-list.js';
 import type { UpdateUuid } from './tasks/update-uuid.js';
@@ -72,7 +72,7 @@ export interface Framework {
   readonly offers: Set<Offer>;
   /** Time of the latest offer; null before the first one of this master. */
   lastOfferMs: number | null;
-  readonly offerUse: OfferUse;
+  readonly conduct: Conduct;
   /** Time of its latest call, and the number of its calls that wait for its rate limit. */
   lastCallMs: number;
   delayedCalls: number;
@@ -122,8 +122,6 @@ export interface Agent {
   /** Number of consecutive missed pings, and whether the last ping is unanswered. */
   pingTimeouts: number;
   pinged: boolean;
-  /** Its latest round among decliners (offers/passing-on.ts); null since an offer of it was used. */
-  round: Round | null;
   /** For its offers; computed on first use. */
   url: NonNullable<OfferMessage['url']> | null;
 }
@@ -165,6 +163,8 @@ export interface Offer {
   readonly rows: OfferRows;
   readonly row: number;
   readonly madeMs: number;
+  /** Whether its client had stated demand, or a queue. */
+  readonly isForDemand: boolean;
   /** Null: it can be accepted alone. */
   readonly gang: Gang | null;
   /** Only if it is for a request with a duration. */
@@ -349,13 +349,7 @@ export interface MasterState {
   /** In order of creation. */
   readonly offers: Map<OfferId, Offer>;
   readonly inverseOffers: Map<OfferId, InverseOffer>;
-  /** Frameworks that have not responded to their latest offers, and since when. All of them have offers. */
-  readonly awaitedSince: Map<FrameworkId, number>;
-  /** Those of them whose time for a response had not ended at the last allocation, the oldest first. */
-  readonly awaited: Set<FrameworkId>;
-  /** Active frameworks, among them all that may want a declined agent (offers/passing-on.ts). */
-  readonly takers: Set<Framework>;
-  rotation: Rotation | null;
+  readonly flow: Flow;
   readonly counters: Counters;
   readonly demandChecks: DemandChecks<Framework>;
   /** Null: preemption is off. */

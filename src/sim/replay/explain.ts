@@ -1,14 +1,13 @@
 /**
- * Explains why a framework got an offer in a recorded allocation cycle, or why not. The allocation is repeated on a
- * copy of the allocator that records its reasons (HierarchicalAllocator.explain).
+ * Explains why a framework got an offer in a recorded allocation cycle, or why not. The allocation is replayed with an
+ * engine that records its reasons.
  */
-import type { Asked, Explanation } from '../../allocator/explain/explain.js';
+import type { Asked } from '../../allocator/explain/explain.js';
 import type { Reason } from '../../allocator/engine/explaining-visit.js';
 import type { PlannedOffer } from '../../allocator/model.js';
 import { printDuration } from '../../base/duration.js';
 import type { MasterEvent } from '../../master/core/events.js';
-import { awaitedFrameworks } from '../../master/core/offers/responses.js';
-import type { Agent, Framework, MasterState } from '../../master/core/state.js';
+import type { Agent, Framework, MasterState, Offer } from '../../master/core/state.js';
 import { printResources } from '../scenarios/names.js';
 import { timesSince } from './describe.js';
 import { createMasterNames, type MasterNames } from './master-names.js';
@@ -84,16 +83,27 @@ export function explainOffers(open: () => JournalReplay, target: string, place: 
     const names = createMasterNames(state);
     for (let number = 1; number < found.number; number++) names.follow(replay.next()!);
     const event = replay.peek()!;
-    const awaited = awaitedFrameworks({ ...state, nowMs: event.at });
-    const explanation = state.allocator.explain(event.at, state.reofferAtMs <= event.at, awaited);
+    const explanation = explainNext(replay);
     const when = `#${found.number} at ${timesSince(replay.startMs)(event.at)}`;
     const context = { state, names, explanation };
     if (found.offer === null) return explainFramework(context, frameworkNamed(state, names, target)!, when);
-    replay.next();
     return explainOffer(context, found.offer, when);
   } finally {
     replay.close();
   }
+}
+
+/** The decisions of one allocation, and its offers. */
+interface Explanation {
+  readonly asked: readonly Asked[];
+  readonly offers: readonly Offer[];
+}
+
+function explainNext(replay: JournalReplay): Explanation {
+  const { allocator, offers } = replay.state;
+  const before = new Set(offers.values());
+  const asked = allocator.steering.decisionsOf(() => void replay.next());
+  return { asked, offers: [...offers.values()].filter((offer) => !before.has(offer)) };
 }
 
 interface ExplainContext {
@@ -121,7 +131,7 @@ function explainOffer({ state, names, explanation }: ExplainContext, offerId: st
       lines.push(`  not considered: ${names.framework(framework.id)} for ${role}: ${why}`);
     }
   }
-  return [title, `considered for ${agent}, smallest share first:`, ...lines];
+  return [title, `considered for ${agent}, smallest share first:`, ...new Set(lines)];
 }
 
 function plannedLines({ request, durationMs, endMs, untilMs }: PlannedOffer): string[] {
@@ -143,7 +153,7 @@ function notOfferedReason(
   role: string,
   agent: Agent,
 ): string {
-  const isPlanned = explanation.allocation.offers.some((offer) => {
+  const isPlanned = explanation.offers.some((offer) => {
     const isOwn = offer.frameworkId === framework.id && offer.role === role && offer.agentId === agent.id;
     return isOwn && offer.planned !== undefined;
   });
@@ -157,7 +167,9 @@ function notOfferedReason(
   const verdict: Asked | undefined = mine.find(({ reason }) => reason === 'offered') ?? mine.at(-1);
   if (verdict !== undefined) return REASONS[verdict.reason];
   if (!agent.active) return 'the agent is not active';
-  if (state.allocator.agent(agent.id).available.isEmpty) return 'the agent has no free resources';
+  const isOffered = explanation.offers.some(({ agentId }) => agentId === agent.id);
+  if (!isOffered && state.allocator.agent(agent.id).available.isEmpty) return 'the agent has no free resources';
+  if (framework.conduct.recipients.get(role)?.window.isFull === true) return REASONS.later;
   const taker = ofAgent.find(({ reason }) => reason === 'offered');
   const otherwise = 'the agent was unchanged, or is due in the next allocation cycle';
   const first = taker === undefined ? null : names.framework(taker.frameworkId);

@@ -1,5 +1,5 @@
 /**
- * Journals of 0.1 and 0.2 were written with other rules for jobs. A journal has only the inputs of the master, so a
+ * Journals before 0.4 were written with other rules for offers. A journal has only the inputs of the master, so a
  * replay makes the offers itself, and they may differ from those that the recorded calls accept. Then the replay makes
  * an offer for the recorded tasks, and logs that. So it shows every task that was launched.
  */
@@ -23,23 +23,23 @@ import { jobOfRequest } from '../../protocol/messages/request-id.js';
 /** The first version of journals that were written with today's scheduler and order of agents. */
 export const RULES_SINCE_VERSION = 6;
 
+/** The same for today's flow of offers. */
+export const FLOW_SINCE_VERSION = 7;
+
 /** Reduces the events of one journal. */
 export class RecordedLaunches {
   /** The number of calls for which the replay has made other offers. */
   differences = 0;
-  /** Offers are numbered across frameworks, so once the scheduler has decided, those of any framework may differ. */
-  private hasScheduled = false;
 
   readonly reduce = (state: MasterState, event: MasterEvent, effects: MasterEffect[]): void => {
     reduceMaster(state, this.withRecordedOffers(state, event, effects), effects);
-    this.hasScheduled ||= state.scheduled.offers.size > 0 || state.allocator.isPlanning;
   };
 
   private withRecordedOffers(state: MasterState, event: MasterEvent, effects: MasterEffect[]): MasterEvent {
     if (event.type !== 'MessageReceived' || event.message.type !== 'ACCEPT') return event;
 
     const owner = state.links.get(event.link)?.owner;
-    if (owner?.type !== 'framework' || !(this.hasScheduled || owner.framework.usesQueue)) return event;
+    if (owner?.type !== 'framework') return event;
 
     const { message } = event;
     const tasks = (message.operations ?? []).flatMap(tasksOf);

@@ -7,7 +7,7 @@ import { createMaster } from '../../master/core/create-master.js';
 import type { MasterState, Task } from '../../master/core/state.js';
 import type { JournalHeader } from '../../platform/runner/journal-format.js';
 import type { ReplayTarget } from '../../platform/runner/replay.js';
-import { RecordedLaunches, RULES_SINCE_VERSION } from './recorded-launches.js';
+import { FLOW_SINCE_VERSION, RecordedLaunches, RULES_SINCE_VERSION } from './recorded-launches.js';
 
 /** The state of a master as plain values: the whole allocator, other objects by id. */
 export function snapshotMaster(state: MasterState): unknown {
@@ -42,6 +42,6 @@ export function masterTarget({ config, version }: JournalHeader, engine: EngineF
   const order = version < RULES_SINCE_VERSION ? { maxHashedAgents: Infinity } : {};
   const adaptiveOffers = version >= RULES_SINCE_VERSION;
   const state = createMaster({ adaptiveOffers, ...recorded, allocator: { ...recorded.allocator, ...order, engine } });
-  const launches = version < RULES_SINCE_VERSION ? new RecordedLaunches() : null;
+  const launches = version < FLOW_SINCE_VERSION ? new RecordedLaunches() : null;
   return { core: { reduce: launches?.reduce ?? reduceMaster }, state, snapshot: snapshotMaster, launches };
 }

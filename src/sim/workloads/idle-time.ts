@@ -46,7 +46,9 @@ export function createSkippingCore(quietUntilMs: () => number): Core<MasterState
       const isBatch = isIdle && previousMs !== null && event.at - previousMs === state.allocator.steering.intervalMs;
       if (!isBatch || hasExpiry) return;
 
-      state.allocator.steering.skipBatches(Math.min(quietUntilMs(), otherTimers.firstMs(), state.reofferAtMs));
+      state.allocator.steering.skipBatches(
+        Math.min(quietUntilMs(), otherTimers.firstMs(), state.reofferAtMs, state.flow.dueMs),
+      );
       armAllocation(state, effects);
     },
   };

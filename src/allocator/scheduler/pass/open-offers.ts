@@ -4,12 +4,25 @@
  * next, and their role would seem to hold most of the cluster. Jobs of other roles would then take all cpus from it.
  */
 import type { Quantities } from '../../../resources/quantities.js';
-import type { Client, Used } from '../../model.js';
+import type { Resources } from '../../../resources/resources.js';
+import type { Client } from '../../model.js';
 import type { TreeNode } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
 import { addTimes } from '../requests/records.js';
 
 const NEEDED_BY_TASKS = ['cpus', 'mem'];
+
+/** The amounts of some open offers of a client. */
+export interface OpenOffers {
+  readonly frameworkId: string;
+  readonly role: string;
+  readonly amounts: Quantities;
+}
+
+/** Whether resources have some of all that every task needs. */
+export function isUsable({ lots }: Resources): boolean {
+  return NEEDED_BY_TASKS.every((name) => lots.some(({ descriptor }) => descriptor.name === name));
+}
 
 /** The node of a client, that of its role, and those of the roles above. */
 export function pathOf({ roleSorter }: AllocatorState, { node, role }: Client): TreeNode[] {
@@ -23,15 +36,18 @@ function addTo<Key>(sums: Map<Key, Map<string, number>>, key: Key, amounts: Quan
   addTimes(sums.get(key)!, amounts, 1);
 }
 
-export function addOpenOffers(state: AllocatorState, offers: Iterable<Used>): void {
+export function sumsByClient(state: AllocatorState, offers: Iterable<OpenOffers>): Map<Client, Quantities> {
   const byClient = new Map<Client, Map<string, number>>();
-  for (const { frameworkId, role, resources } of offers) {
+  for (const { frameworkId, role, amounts } of offers) {
     const client = state.frameworks.get(frameworkId)?.clients.get(role);
-    if (client?.demand === null) addTo(byClient, client, resources.scalarQuantities());
+    if (client?.demand === null) addTo(byClient, client, amounts);
   }
+  return byClient;
+}
 
+export function addOpenOffers(state: AllocatorState, offers: Iterable<OpenOffers>): void {
   state.scheduler.openOffers ??= new Map();
-  for (const [client, amounts] of byClient) {
+  for (const [client, amounts] of sumsByClient(state, offers)) {
     for (const node of pathOf(state, client)) addTo(state.scheduler.openOffers, node, amounts);
   }
 }

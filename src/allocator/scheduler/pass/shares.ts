@@ -1,4 +1,5 @@
 /** The shares of roles, frameworks and users. The engine has the first two, so jobs and frameworks share by one DRF. */
+import type { Quantities } from '../../../resources/quantities.js';
 import { withoutRank } from '../../demand/priorities.js';
 import { type TreeNode, VIRTUAL_LEAF } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
@@ -7,20 +8,30 @@ import { countedPart } from './open-offers.js';
 
 let nodeRow = new Float64Array(0);
 
-/** The share of a node of a sorter, past use and weight included. Open offers count only in part. */
-export function shareOfNode(state: AllocatorState, node: TreeNode, weight = 1): number {
-  const { program, scheduler, encoding } = state;
+/** Share, grants and amounts of a node; valid until the next call. */
+function readNode({ program }: AllocatorState, node: TreeNode): Float64Array {
   program.flush();
 
   const { engine } = program;
   if (nodeRow.length !== 2 + engine.kinds) nodeRow = new Float64Array(2 + engine.kinds);
   engine.readNode(node.id, nodeRow);
+  return nodeRow;
+}
 
-  const offered = scheduler.openOffers?.get(node);
-  if (offered === undefined) return nodeRow[0]!;
+/** What a sorter counts for a node: tasks and open offers. */
+export function heldByNode(state: AllocatorState, node: TreeNode): Quantities {
+  const row = readNode(state, node);
+  return new Map(state.encoding.kindNames().map((name, kind) => [name, row[2 + kind]!]));
+}
 
-  const held = new Map(encoding.kindNames().map((name, kind) => [name, nodeRow[2 + kind]!]));
-  const pastUseAndRank = nodeRow[0]! - dominantShare(state, held) / weight;
+/** The share of a node of a sorter, past use and weight included. Open offers count only in part. */
+export function shareOfNode(state: AllocatorState, node: TreeNode, weight = 1): number {
+  const share = readNode(state, node)[0]!;
+  const offered = state.scheduler.openOffers?.get(node);
+  if (offered === undefined) return share;
+
+  const held = heldByNode(state, node);
+  const pastUseAndRank = share - dominantShare(state, held) / weight;
   return pastUseAndRank + dominantShare(state, countedPart(state, held, offered)) / weight;
 }
 

@@ -13,6 +13,7 @@ const IMPORTED = [
   'allocationIntervalMs',
   'reofferIntervalMs',
   'firstOffers',
+  'offerBudget',
   'minAllocatableResources',
   'fairSharingExcludedResourceNames',
   'filterGpuResources',
@@ -24,7 +25,11 @@ export interface ImportedSettings {
   /** Values by the name of the master's flag. */
   readonly settings: Readonly<Record<string, string>>;
   readonly allocator: Omit<AllocatorOptions, 'engine'>;
-  readonly master: { readonly reofferIntervalMs: number; readonly offerTimeoutMs?: number };
+  readonly master: {
+    readonly reofferIntervalMs: number;
+    readonly offerBudget: number;
+    readonly offerTimeoutMs?: number;
+  };
 }
 
 /** Throws MeteError INVALID_ARGUMENT for a value that this version does not support. */
@@ -41,9 +46,9 @@ export function importSettings(
   const config = loadConfig(MASTER_SETTINGS, settings, {}, undefined);
   // Mesos has no such flag: it offers freed resources in the next allocation cycle.
   const isMesos = flags.length > 0 && !values.has(publicName('reofferIntervalMs', MASTER_SETTINGS.reofferIntervalMs));
-  const { allocationIntervalMs, offerTimeoutMs } = config;
+  const { allocationIntervalMs, offerBudget, offerTimeoutMs } = config;
   const reofferIntervalMs = isMesos ? allocationIntervalMs : config.reofferIntervalMs;
-  const master = offerTimeoutMs === undefined ? { reofferIntervalMs } : { reofferIntervalMs, offerTimeoutMs };
+  const master = { reofferIntervalMs, offerBudget, ...(offerTimeoutMs === undefined ? {} : { offerTimeoutMs }) };
   return { settings, allocator: allocatorOptions(config), master };
 }
 

@@ -17,6 +17,7 @@ import { awaitDevices } from './devices.js';
 import type { AllocatorAgent } from '../allocator-batches.js';
 import { agentAdded } from '../changes.js';
 import type { MasterEffect } from '../events.js';
+import { noteFreed } from '../flow/responses.js';
 import { removeExecutor } from '../tasks/executors.js';
 import { removeInverseOffer, rescindOffer, withdrawInverseOffer } from '../offers/offers.js';
 import { info, toFramework, warn } from '../send.js';
@@ -91,7 +92,6 @@ export function newAgent(state: MasterState, id: AgentId, call: Registration, li
     offers: new Set(),
     inverseOffers: new Set(),
     operations: new Map(),
-    round: null,
     pingTimeouts: 0,
     pinged: false,
     url: null,
@@ -127,6 +127,7 @@ export function addAgent(state: MasterState, agent: Agent, link: LinkRecord | nu
   state.unreachableInfos.delete(agent.id);
   state.recoveredAgents.delete(agent.id);
   state.batches.addAgent(agent.id, allocatorAgent(agent), allocationsOf(agent));
+  noteFreed(state, agent.id);
   awaitDevices(state, agent);
   const { hostname } = agent.info;
   if (!state.batches.allowsHostname(hostname)) {

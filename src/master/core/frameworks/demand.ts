@@ -4,7 +4,7 @@ import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { demandOfRequests } from '../../../protocol/v1/demand-requests.js';
 import { roleRefusal } from '../../../resources/role-name.js';
 import type { MasterEffect } from '../events.js';
-import { narrowWindow, noteSuppress } from '../offers/first-window.js';
+import { noteRevive, updateRecipients } from '../flow/recipients.js';
 import { auditFrameworkDenial, drop, toFramework } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
 import { changeQueue } from './queue.js';
@@ -39,7 +39,7 @@ export function suppress(
   const roles = [...new Set(call.roles)];
   state.allocator.suppressOffers(framework.id, roles);
   framework.suppressedRoles = roles.length === 0 ? framework.roles : new Set([...framework.suppressedRoles, ...roles]);
-  noteSuppress(state, framework, effects);
+  updateRecipients(state, framework);
 }
 
 export function revive(
@@ -62,8 +62,7 @@ export function revive(
     stateDemand(state, framework, roles.length > 0 ? roles : framework.roles, demand, requests);
   }
   resume(state, framework, roles);
-  framework.offerUse.hasDeclined = false;
-  narrowWindow(state, framework, effects);
+  noteRevive(state, framework, roles.length > 0 ? roles : [...framework.roles]);
   if (call.demand !== undefined) checkDemandSoon(state, framework, effects);
 }
 
@@ -120,6 +119,7 @@ export function request(
   state.counters.plain.messages_resource_request++;
   if (framework.capabilities.has('DEMAND')) {
     requestDemand(state, framework, call, effects);
+    updateRecipients(state, framework);
     return;
   }
   const known = call.requests.flatMap(({ agentId }) =>

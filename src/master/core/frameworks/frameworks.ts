@@ -18,8 +18,8 @@ import { createFrameworkCounters } from '../counters.js';
 import type { MasterEffect } from '../events.js';
 import { removeExecutor } from '../tasks/executors.js';
 import { History } from '../history.js';
-import { cancelWidening } from '../offers/first-window.js';
-import { noOfferUse } from '../offers/offer-use.js';
+import { updateRecipients } from '../flow/recipients.js';
+import { newConduct } from '../flow/records.js';
 import { discardOffer, removeInverseOffer, rescindOffer, withdrawInverseOffer } from '../offers/offers.js';
 import { checkSilence, stopWatchingSilence } from '../offers/silence.js';
 import { removeFrameworkOperations } from '../operations/feedback.js';
@@ -97,7 +97,7 @@ export function newFramework(
     executors: new Set(),
     offers: new Set(),
     lastOfferMs: null,
-    offerUse: noOfferUse(),
+    conduct: newConduct(),
     lastCallMs: state.nowMs,
     delayedCalls: 0,
     silenceAtMs: Infinity,
@@ -146,6 +146,7 @@ export function updateFramework(
   framework.capabilities = new Set((frameworkInfo.capabilities ?? []).map((capability) => capability.type));
   framework.suppressedRoles = new Set(options.suppressedRoles);
   framework.offerConstraints = options.offerConstraints;
+  updateRecipients(state, framework);
 }
 
 /**
@@ -168,6 +169,7 @@ export function activateFramework(state: MasterState, framework: Framework): voi
   if (framework.active) return;
   framework.active = true;
   state.allocator.activateFramework(framework.id);
+  updateRecipients(state, framework);
 }
 
 /** Stops offers and withdraws the outstanding ones, with RESCIND if `rescind`. Tasks are kept. */
@@ -181,8 +183,7 @@ export function deactivateFramework(
   state.allocator.deactivateFramework(framework.id);
   withdrawOffers(state, framework, rescind, effects);
   stopWatchingSilence(framework, effects);
-  cancelWidening(framework, effects);
-  state.takers.delete(framework);
+  updateRecipients(state, framework);
 }
 
 export function silenceTimerFired(state: MasterState, id: FrameworkId, effects: MasterEffect[]): void {

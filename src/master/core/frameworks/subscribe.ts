@@ -16,6 +16,7 @@ import { identityRefusal, isOfJobs, registrationRefusal, replacesLogin } from '.
 import { frameworkUpdated } from '../changes.js';
 import { repeatStarts } from '../tasks/reconcile.js';
 import type { MasterEffect } from '../events.js';
+import { noteSubscribe } from '../flow/recipients.js';
 import {
   activateFramework,
   addFramework,
@@ -156,6 +157,7 @@ function startDemand(
   effects: MasterEffect[],
 ): void {
   stateDemand(state, framework, framework.roles, demand ?? NO_DEMAND);
+  noteSubscribe(state, framework);
   state.demandChecks.reported.delete(framework);
   if (demand !== undefined) checkDemandSoon(state, framework, effects);
 }

@@ -12,13 +12,11 @@ import type { Acceptance } from './acceptance.js';
 import type { MasterEffect } from '../events.js';
 import { launch, launchGroup } from '../tasks/launch.js';
 import { claimVolumes } from './claimed-volumes.js';
-import { countNeeded, widenAfterResponse } from './first-window.js';
 import { discardOffer, removeOffer } from './offers.js';
-import { passOnDeclined, passOnRest } from './passing-on.js';
+import { noteDeclined, noteUsed } from '../flow/responses.js';
 import { feedbackRefusal } from '../operations/feedback.js';
 import { applyResourceOperation, dropOperation } from '../operations/resource-operations.js';
 import { warn } from '../send.js';
-import { responded } from './responses.js';
 import { limitOf, reportEnds, returnPlanned, withLimits } from './time-limits.js';
 import type { Framework, MasterState, Offer } from '../state.js';
 import { lossState, refuseTask } from '../tasks/master-statuses.js';
@@ -51,16 +49,10 @@ export function accept(
   const filters = call.filters ?? {};
   recoverRemaining(state, acceptance, filters);
 
-  const { agent, role, remaining: resources } = acceptance;
-  const rest = { frameworkId: framework.id, agentId: agent.id, agent, role, resources, madeMs: offers[0]!.madeMs };
   // Mesos' older drivers decline an offer by launching no tasks on it.
   const isDecline = operations.every((operation) => operation.type === 'LAUNCH' && tasksOf(operation).length === 0);
-  if (isDecline) passOnDeclined(state, framework, [rest], filters);
-  else {
-    offers.forEach(countNeeded);
-    passOnRest(state, framework, rest, filters);
-  }
-  widenAfterResponse(state, framework, effects);
+  if (isDecline) noteDeclined(state, [{ ...offers[0]!, resources: acceptance.remaining }], filters);
+  else noteUsed(state, offers[0]!, acceptance.remaining, filters);
 }
 
 /** The offers are invalid: recovers the existing ones and rejects all operations. */
@@ -103,7 +95,6 @@ export function mergeOffers(state: MasterState, framework: Framework, offers: re
   for (const offer of offers) {
     offered = offered.plus(offer.resources);
     removeOffer(state, offer);
-    responded(state, offer);
   }
   framework.counters.offersAccepted += offers.length;
   return {

@@ -12,14 +12,13 @@ import type { AgentId, FrameworkId, OfferId } from '../../../protocol/schema/sch
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
 import type { MasterEffect } from '../events.js';
+import { reclaimOffers } from '../flow/held-offers.js';
+import { countOpen, noteDeclined, noteRemoved } from '../flow/responses.js';
+import { isTickDue, runFlow } from '../flow/run.js';
 import { renewExpectedEnds } from '../forecast/expected-ends.js';
 import { toFramework, warn } from '../send.js';
 import type { Agent, Framework, Gang, InverseOffer, MasterState, Offer } from '../state.js';
 import { validateInverseOffers } from '../validation/index.js';
-import { widenAfterResponse } from './first-window.js';
-import { filterHoarders, hoardedOffers } from './hoarding.js';
-import { passOnDeclined } from './passing-on.js';
-import { awaitedFrameworks, offersSent, responded, stopAwaiting } from './responses.js';
 import { watchSilence } from './silence.js';
 
 export function newOfferId(state: MasterState): OfferId {
@@ -28,29 +27,17 @@ export function newOfferId(state: MasterState): OfferId {
 
 /** Runs the allocator and sends OFFERS and INVERSE_OFFERS. */
 export function allocate(state: MasterState, effects: MasterEffect[]): void {
-  const { allocator, nowMs } = state;
-  const hoarded = hoardedOffers(state);
-  for (const offer of hoarded) rescindOffer(state, offer, effects);
-  if (hoarded.length > 0) filterHoarders(state, hoarded);
-
+  const { flow, nowMs } = state;
+  const isBatch = Math.min(state.reofferAtMs, flow.dueMs) <= nowMs;
   state.allocateAtMs = Infinity;
-  const hasReturns = state.reofferAtMs <= nowMs;
-  if (hasReturns) state.reofferAtMs = Infinity;
   state.allocatedMs = nowMs;
+  if (isBatch) state.reofferAtMs = Infinity;
+
+  if (isTickDue(state, isBatch)) reclaimOffers(state, (offer) => rescindOffer(state, offer, effects));
   if (state.scheduled.gapsEndMs <= nowMs) rescindEndedGaps(state, effects);
   renewExpectedEnds(state);
-  const awaited = awaitedFrameworks(state);
-  const run = (): OfferRows =>
-    hasReturns ? allocator.allocateRows(nowMs, awaited) : allocator.runRows(nowMs, awaited);
-  sendRows(
-    state,
-    state.settings.adaptiveOffers ? allocator.steering.withOpenOffers(openOffers(state), run) : run(),
-    effects,
-  );
-}
 
-function* openOffers({ frameworks }: MasterState): Generator<Offer> {
-  for (const { usesQueue, offers } of frameworks.values()) if (!usesQueue && offers.size > 0) yield* offers;
+  sendRows(state, runFlow(state, isBatch), effects);
 }
 
 /** Sends offers that were made outside of a run. */
@@ -74,7 +61,7 @@ function sendRows(state: MasterState, rows: OfferRows, effects: MasterEffect[]):
   }
   for (const [framework, offers] of byFramework) {
     framework.counters.offersSent += offers.length;
-    offersSent(state, framework, offers.length);
+    framework.lastOfferMs = state.nowMs;
     watchSilence(state, framework, effects);
     toFramework(framework, { type: 'OFFERS', offers }, effects);
   }
@@ -133,6 +120,7 @@ function makeOffer(
     rows,
     row,
     madeMs: state.nowMs,
+    isForDemand: framework.usesQueue || framework.demandRoles.has(rows.role(row)),
     gang,
     planned,
   };
@@ -146,6 +134,7 @@ function makeOffer(
   state.offers.set(offer.id, offer);
   framework.offers.add(offer);
   agent.offers.add(offer);
+  countOpen(offer, 1);
   return offerMessage(offer);
 }
 
@@ -201,7 +190,7 @@ export function removeOffer(state: MasterState, offer: Offer): void {
   state.offers.delete(offer.id);
   const { framework } = offer;
   framework.offers.delete(offer);
-  if (framework.offers.size === 0) stopAwaiting(state, framework);
+  noteRemoved(state, offer);
   offer.agent.offers.delete(offer);
   offer.gang?.offers.delete(offer);
   if (offer.planned === undefined) return;
@@ -250,15 +239,13 @@ export function decline(
       continue;
     }
     removeOffer(state, offer);
-    responded(state, offer);
     framework.counters.offersDeclined++;
     declined.push(offer);
   }
   recoverDeclined(state, declined, filters);
   for (const offer of declined) rescindGang(state, offer, effects);
 
-  passOnDeclined(state, framework, declined, filters);
-  widenAfterResponse(state, framework, effects);
+  noteDeclined(state, declined, filters);
 }
 
 /** Consecutive offers of the same run are recovered in one call. */

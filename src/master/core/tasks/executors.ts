@@ -29,7 +29,7 @@ export function addExecutor(state: MasterState, executor: Executor): Executor {
 export function removeExecutor(state: MasterState, executor: Executor): void {
   const { framework, agent, role, resources, info } = executor;
   state.allocator.recoverResources(framework.id, agent.id, role, resources);
-  reoffer(state);
+  reoffer(state, agent.id);
   if (framework.executors.delete(executor)) countUse(state, executor, -1);
   const ofFramework = agent.executors.get(framework.id);
   ofFramework?.delete(info.executorId);

@@ -12,7 +12,7 @@ import { countReason } from '../counters.js';
 import { recordEnd } from '../ended-tasks.js';
 import { countUse, hasReleasedResources } from '../usage.js';
 import { evictOldest } from '../history.js';
-import { noteLaunch } from '../offers/passing-on.js';
+import { noteAsking } from '../flow/recipients.js';
 import { forgetEnd } from '../offers/time-limits.js';
 import type { Agent, Framework, RecordedStatus, MasterState, Task, TaskExtras } from '../state.js';
 import { reoffer } from '../send.js';
@@ -124,7 +124,7 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
   framework.tasks.set(task.id, task);
   agent.tasks.add(task);
   framework.counters.live[state]++;
-  noteLaunch(master, framework);
+  noteAsking(master, framework);
 
   // A running task of a returning agent overtakes no request. Using the allocator would also end the batch of agents.
   if (state === 'TASK_STAGING' && master.settings.adaptiveOffers) {
@@ -210,7 +210,7 @@ export function countUpdates(
   if (hasReleasedResources(before) || !hasReleasedResources(next)) return;
   if (agent !== null) countUse(state, task, -count);
   state.batches.release(framework.id, task.agentId, task.role, task.resources, count);
-  reoffer(state);
+  reoffer(state, task.agentId);
   countTerminated(state, framework, next, count);
   // If the agent is ahead, the reason is not known yet.
   if (status.state !== next || status.reason === undefined) return;

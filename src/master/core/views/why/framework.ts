@@ -4,7 +4,7 @@ import type { ExplanationJson, ReasonJson, ResourceMap } from '../../../../proto
 import { type Quantities, quantitiesFromRecord, quantitiesToRecord } from '../../../../resources/quantities.js';
 import { isSilent } from '../../agents/pings.js';
 import { forecastWait } from '../../forecast/index.js';
-import { isBusy, passesOn } from '../../offers/passing-on.js';
+import { isBusy } from '../../flow/rounds.js';
 import { isPreempting, preemptionReasons } from '../../preemption/views.js';
 import type { Framework, MasterState } from '../../state.js';
 import { demandFields } from '../demand.js';
@@ -24,6 +24,7 @@ import {
   shortText,
   type TextContext,
 } from './text.js';
+import { pacingOf } from './pacing.js';
 import { decliningText, failingText } from './past.js';
 import { planOf, untimedPlanOf } from './plan.js';
 import { shownJobOf, queueReasons } from './queue.js';
@@ -85,7 +86,8 @@ export function* explainFramework(
   const basics = { total, nowMs, isVisible, isJob: job !== undefined };
   const isAnyFree = obstacles.some(({ reason }) => reason === 'next' || reason === 'offered');
   const decliners = isAnyFree ? declinersText(state, framework, waiting, basics) : null;
-  const texts = { ...basics, decliners };
+  const pacing = obstacles.some(({ reason }) => reason === 'next') ? pacingOf(state, framework, waiting, nowMs) : null;
+  const texts = { ...basics, decliners, pacing: pacing?.cause };
   const isLacking = need !== null && total > 0;
   const impossible = stated?.impossible ?? null;
   // The allocator counts `near` as a constraint, but the user has named none.
@@ -106,14 +108,16 @@ export function* explainFramework(
   if (decliners !== null && !obstacles.some(({ reason }) => reason === 'next')) {
     reasons.push({ reason: 'declined', text: declinedText('free resources', decliners) });
   }
+  if (pacing !== null) reasons.push({ reason: 'paced', text: pacing.remedy });
   if (isContended) reasons.push(...fairness(context, framework, waiting));
   reasons.push(...preemptionReasons(state, framework, waiting, nowMs, named), ...silentAgents(state));
   // The tasks of the framework are those of all jobs.
   const failing = job === undefined ? failingText(framework) : null;
   if (failing !== null) reasons.push({ reason: 'failing', text: failing });
-  const isPassedOn = passesOn(state) && (stated !== null || isBusy(framework, nowMs));
+  const isPassedOn = state.flow.passesOn && (stated !== null || isBusy(framework.conduct, nowMs));
   const delay = decliners === null || isPassedOn ? null : 'each decline before it costs an allocation interval';
-  const doubt = failing ?? decliningText(framework, count.nearest()) ?? delay;
+  const doubt =
+    failing ?? decliningText(framework, count.nearest()) ?? (pacing === null ? delay : 'its offers are paced');
   const plan = impossible === null ? yield* planOf(context, framework, waiting) : null;
   const planned = plan ?? untimedPlanOf(context, framework, waiting);
   const isPlanned = plan !== null || planned?.promised === true;
@@ -126,6 +130,7 @@ export function* explainFramework(
   const start = 'forecast' in when ? null : planned;
   const agents = count.nearest().flatMap((near) => {
     const row = agentJson(near, need !== null, nowMs);
+    if (pacing !== null && near.reason === 'next') return [{ ...row, text: 'free, but its offers are paced' }];
     if (cause === null || near.reason !== 'next') return [row];
     const ofQueue = queued?.byAgent.get(near.agent.id);
     return ofQueue === undefined ? [] : [{ ...row, ...ofQueue }];

@@ -78,6 +78,8 @@ export interface TextContext {
   readonly isJob: boolean;
   /** The frameworks that decline free resources before they reach this one. */
   readonly decliners: string | null;
+  /** Why the master limits its offers. */
+  readonly pacing?: string | undefined;
   /** Whether the framework may be named. */
   readonly isVisible: (framework: Framework) => boolean;
 }
@@ -102,6 +104,7 @@ export function obstacleText(obstacle: Obstacle, context: TextContext): string {
   const agents = agentsText(obstacle.agents, total);
   switch (reason) {
     case 'next':
+      if (context.pacing !== undefined) return `resources are free on ${agents}, but ${context.pacing}`;
       if (context.decliners !== null) return declinedText(`the free resources of ${agents}`, context.decliners);
       return `the next allocation offers the free resources of ${agents}, smallest share first`;
     case 'refused':

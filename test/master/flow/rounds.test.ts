@@ -1,9 +1,9 @@
 /** Declined agents move on at once to frameworks that want them, and only then. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { printWhy } from '../../src/master/core/views/index.js';
-import fc from '../property.js';
-import { type FrameworkPeer, task } from './harness.js';
+import { printWhy } from '../../../src/master/core/views/index.js';
+import fc from '../../property.js';
+import { type FrameworkPeer, task } from '../harness.js';
 import { decline, type Responder, RespondingWorld } from './responders.js';
 
 interface Idle {

@@ -1,8 +1,8 @@
 /** Frameworks that respond to their offers after a delay, in a master with the defaults of `mete master`. */
-import { TypeScriptEngine } from '../../src/allocator/engine/typescript-engine.js';
-import type { MasterConfig } from '../../src/master/core/config.js';
-import type { OfferMessage } from '../../src/protocol/messages/offer.js';
-import { type FrameworkPeer, World } from './harness.js';
+import { TypeScriptEngine } from '../../../src/allocator/engine/typescript-engine.js';
+import type { MasterConfig } from '../../../src/master/core/config.js';
+import type { OfferMessage } from '../../../src/protocol/messages/offer.js';
+import { type FrameworkPeer, World } from '../harness.js';
 
 export interface Responder {
   readonly peer: FrameworkPeer;

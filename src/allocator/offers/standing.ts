@@ -1,0 +1,131 @@
+/** Whether shares and quotas give a held offer to a client that waits, after the transfers that are chosen so far. */
+import { addQuantities, NO_QUANTITIES, type Quantities, subtractQuantities } from '../../resources/quantities.js';
+import { topLevelRole } from '../../resources/role-name.js';
+import type { Client, ReturnedOffer } from '../model.js';
+import { consumedByRoles, governed } from '../preemption/loads.js';
+import type { TreeNode } from '../roles/sorter-tree.js';
+import { pathOf } from '../scheduler/pass/open-offers.js';
+import { dominantShare, shareOfNode } from '../scheduler/pass/shares.js';
+import type { AllocatorState } from '../state.js';
+import { weightOnPath } from './fair-shares.js';
+
+/** Shares are sums of quotients, so equal ones may differ by this much. */
+const ROUNDING = 1e-9;
+
+interface Waiter {
+  readonly client: Client;
+  readonly isGang: boolean;
+  /** It holds offers itself. */
+  readonly isHolder: boolean;
+}
+
+export class Standing {
+  private shares = new Map<TreeNode, number>();
+  /** By top-level role. Null until it is needed, since counting visits all agents. */
+  private consumed: Map<string, Quantities> | null = null;
+  /** A gang is one start, so its share grows only when it is complete. */
+  private gang: { readonly client: Client; readonly share: number } | null = null;
+
+  constructor(private readonly state: AllocatorState) {}
+
+  copy(): Standing {
+    const copy = new Standing(this.state);
+    copy.shares = new Map(this.shares);
+    copy.consumed = new Map(this.consumption());
+    return copy;
+  }
+
+  /** Whether the waiter gets a task of this size out of the offer. */
+  yields(offer: ReturnedOffer, waiter: Waiter, size: Quantities): boolean {
+    const holder = this.holderOf(offer);
+    if (holder.framework === waiter.client.framework) return false;
+
+    return this.byQuota(offer, waiter.client, size) ?? this.byShare(holder, waiter, size);
+  }
+
+  /** These offers are rescinded, and the waiter gets so many tasks. */
+  move(offers: readonly ReturnedOffer[], { client, isGang }: Waiter, size: Quantities, tasks: number): void {
+    for (const offer of offers) {
+      const role = topLevelRole(offer.role);
+      this.consumption().set(role, subtractQuantities(this.consumedBy(role), governed(offer.resources)));
+      this.addShare(this.holderOf(offer), -dominantShare(this.state, offer.resources.scalarQuantities()));
+    }
+
+    const own = topLevelRole(client.role.name);
+    const amounts = new Map([...size].map(([name, amount]) => [name, tasks * amount]));
+    this.consumption().set(own, addQuantities(this.consumedBy(own), amounts));
+
+    const share = dominantShare(this.state, amounts);
+    if (isGang) this.gang = { client, share: share + (this.gang?.share ?? 0) };
+    else this.addShare(client, share);
+  }
+
+  endGang(): void {
+    if (this.gang !== null) this.addShare(this.gang.client, this.gang.share);
+    this.gang = null;
+  }
+
+  /** Null if quotas do not decide. */
+  private byQuota(offer: ReturnedOffer, client: Client, size: Quantities): boolean | null {
+    const { roleTree, scheduler } = this.state;
+    const own = topLevelRole(client.role.name);
+    const other = topLevelRole(offer.role);
+    if (own === other) return null;
+
+    // The size of a reviver's tasks is unknown: any part of the offer may do.
+    const isStated = client.demand !== null || scheduler.queues.byClient.has(client);
+    const least = (name: string): number => (isStated ? size.get(name)! : 1);
+    const spare = (role: string, name: string, quota: number): number => quota - (this.consumedBy(role).get(name) ?? 0);
+    const needed = (quota: Quantities): [string, number][] => [...quota].filter(([name]) => size.has(name));
+
+    const { limits, guarantees } = roleTree.quota(own);
+    const ofHolder = roleTree.quota(other).guarantees;
+    if (needed(limits).some(([name, limit]) => spare(own, name, limit) < least(name))) return false;
+    if (needed(ofHolder).some(([name, amount]) => spare(other, name, amount) + least(name) > 0)) return false;
+
+    return needed(guarantees).some(([name, amount]) => spare(own, name, amount) > 0) ? true : null;
+  }
+
+  /**
+   * DRF would give the task to the waiter if the holder, without it, had no smaller share. Two holders would then swap
+   * an agent for ever, so a waiter that holds offers must not get ahead by it.
+   */
+  private byShare(holder: Client, { client, isHolder }: Waiter, size: Quantities): boolean {
+    const { state } = this;
+    const share = dominantShare(state, size);
+    const path = pathOf(state, holder);
+
+    return pathOf(state, client).some((node) => {
+      const rival = path.find((other) => other !== node && other.parent === node.parent);
+      if (rival === undefined) return false;
+
+      const own = this.shareOf(client, node) + (isHolder ? share / weightOnPath(state, client, node) : 0);
+      const left = this.shareOf(holder, rival) - share / weightOnPath(state, holder, rival);
+      return own <= Math.max(0, left) + ROUNDING;
+    });
+  }
+
+  private holderOf({ frameworkId, role }: ReturnedOffer): Client {
+    return this.state.frameworks.get(frameworkId)!.clients.get(role)!;
+  }
+
+  private shareOf(client: Client, node: TreeNode): number {
+    const { shares, state } = this;
+    if (!shares.has(node)) shares.set(node, shareOfNode(state, node, weightOnPath(state, client, node)));
+    return shares.get(node)!;
+  }
+
+  private addShare(client: Client, share: number): void {
+    for (const node of pathOf(this.state, client)) {
+      this.shares.set(node, this.shareOf(client, node) + share / weightOnPath(this.state, client, node));
+    }
+  }
+
+  private consumption(): Map<string, Quantities> {
+    return (this.consumed ??= consumedByRoles(this.state));
+  }
+
+  private consumedBy(role: string): Quantities {
+    return this.consumption().get(role) ?? NO_QUANTITIES;
+  }
+}

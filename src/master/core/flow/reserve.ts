@@ -1,0 +1,64 @@
+/**
+ * The reserve: while others have lately launched or revived, a tenth of the agents is kept from frameworks that hold
+ * offers beyond their share. So work that arrives finds an agent without a rescind.
+ */
+import type { MasterState } from '../state.js';
+import { holdsOffers, openOffers } from './held-offers.js';
+import type { Turn, Turns } from './turns.js';
+
+const RESERVE = 1 / 10;
+
+/** A client without a usable offer may have this part of the free agents, so many such clients still leave some. */
+const FIRST_PART = 1 / 8;
+
+function reserveOf({ agents }: MasterState): number {
+  return Math.floor(agents.size * RESERVE);
+}
+
+/** Sets the `cap` of the clients that hold offers. */
+export function capHolders(state: MasterState, turns: Turns): void {
+  const { flow, frameworks, allocator } = state;
+  const { steering } = allocator;
+  const reserve = reserveOf(state);
+  if (reserve === 0) return;
+
+  const holders = turns.all.filter(({ recipient: { frameworkId } }) => {
+    const hasOthers = flow.askers.size > Number(flow.askers.has(frameworkId));
+    return hasOthers && holdsOffers(frameworks.get(frameworkId)!, state.nowMs);
+  });
+  if (holders.length === 0) return;
+
+  const free = steering.countFreeAgents();
+  const part = Math.floor(Math.max(0, free - reserve) / holders.length);
+  const isPlenty = holders.every(({ allowed }) => Math.max(allowed, flow.first) <= part);
+  if (isPlenty) for (const turn of holders) turn.cap = part;
+  else capAtShares(state, holders, free);
+}
+
+/** The holders get what they lack of their shares together, those that lack most first. */
+function capAtShares(state: MasterState, holders: readonly Turn[], free: number): void {
+  const { flow, agents, allocator } = state;
+  const clients = holders.map(({ recipient }) => recipient.client);
+  const lacks = allocator.steering.lackingShares(clients, flow.askers, openOffers(state));
+  const inOrder = holders.map((turn, at) => ({ turn, lack: lacks[at]! * agents.size })).sort((a, b) => b.lack - a.lack);
+
+  let together = Math.ceil(inOrder.reduce((sum, { lack }) => sum + lack, 0));
+  let left = free;
+  for (const { turn, lack } of inOrder) {
+    const { conduct, client } = turn.recipient;
+    const isEmptyHanded = (conduct.offered.get(client.role.name)?.get('cpus') ?? 0) === 0;
+    const least = isEmptyHanded ? Math.min(flow.first, Math.max(1, Math.ceil(left * FIRST_PART))) : 0;
+
+    turn.cap = Math.max(least, Math.min(together, Math.ceil(lack)));
+    together -= turn.cap;
+    left -= turn.cap;
+  }
+}
+
+/** Offers the free agents beyond the reserve to the holders that have reached their cap. */
+export function offerSpare(state: MasterState, turns: Turns): void {
+  if (!turns.all.some(({ offered, cap, allowed }) => offered >= cap && offered < allowed)) return;
+
+  const spare = state.allocator.steering.countFreeAgents() - reserveOf(state);
+  if (spare > 0) turns.visit(null, ({ allowed }) => allowed, spare);
+}

@@ -1,0 +1,148 @@
+/** A run of the allocator under the flow's rule: who may get how many offers, and of which agents first. */
+import type { OfferRows } from '../../../allocator/model.js';
+import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
+import type { MasterState } from '../state.js';
+import { openOffers } from './held-offers.js';
+import { type Recipient, termsOf } from './records.js';
+import { capHolders, offerSpare } from './reserve.js';
+import { continueRounds, endRounds } from './rounds.js';
+import { incomePerMs, isWithinBudget, planNextRun } from './timing.js';
+import { type Turn, Turns, usualLimit } from './turns.js';
+import { endPauses, isPaused, newSweep, planPauses, sweepCluster } from './whole-events.js';
+import { advance, allowance, charge, LATELY_MS, RESPONSE_MS, type Terms } from './window.js';
+
+/** Whether a run now is a tick. `isBatch`: it is a batch even if the allocator's own is not due. */
+export function isTickDue({ flow, nowMs, allocator }: MasterState, isBatch: boolean): boolean {
+  const { intervalMs, nextBatchMs } = allocator.steering;
+  return nowMs >= flow.tickMs + intervalMs && (isBatch || nowMs >= nextBatchMs);
+}
+
+export function runFlow(state: MasterState, isBatch: boolean): OfferRows {
+  const { allocator, flow, nowMs } = state;
+  const isTick = isTickDue(state, isBatch);
+  if (isTick) beginTick(state);
+  continueRounds(state, isTick);
+  if (allocator.isPaused) flow.dueMs = Infinity;
+
+  const run = (): OfferRows => (isBatch ? allocator.allocateRows(nowMs) : allocator.runRows(nowMs));
+  if (!state.settings.adaptiveOffers) return run();
+
+  return allocator.steering.steer(openOffers(state), (cycle) => steer(state, cycle, isTick && cycle.isBatch), run);
+}
+
+function beginTick(state: MasterState): void {
+  const { flow, frameworks, nowMs } = state;
+  for (const [agentId, atMs] of flow.freedMs) if (atMs < flow.tickMs) flow.freedMs.delete(agentId);
+
+  for (const id of flow.askers) {
+    const askedMs = frameworks.get(id)?.conduct.askedMs ?? -Infinity;
+    if (nowMs - askedMs >= LATELY_MS) flow.askers.delete(id);
+  }
+
+  flow.tickMs = nowMs;
+  planPauses(state);
+}
+
+function steer(state: MasterState, cycle: SteeredCycle, isTick: boolean): void {
+  const { flow } = state;
+  const terms = termsOf(state);
+  payBudget(state, terms);
+
+  const isAsInMesos = isTick && isWithinBudget(state);
+  const turns = new Turns(state, cycle, (recipient) => allowedFor(recipient, terms, isAsInMesos));
+  const hasWindows = flow.first !== Infinity && turns.all.length > 0;
+
+  // An event must have all agents that are there for it, whichever of them has caused the run.
+  const agents = hasWindows && flow.passesOn ? null : cycle.candidates;
+
+  if (hasWindows) {
+    capHolders(state, turns);
+    if (agents === null) offerFreed(state, turns, terms);
+    endPauses(state, turns);
+    offerReserved(state, turns);
+  }
+
+  turns.visit(agents);
+  if (isTick && flow.rounds.size > 0 && endRounds(state, cycle.offeredAgents())) turns.visit(null);
+  fillEvents(turns);
+  offerSpare(state, turns);
+  if (isTick) sweepCluster(state, turns);
+
+  if (agents === null) flow.freed.clear();
+  for (const turn of turns.all) settle(turn, terms);
+  planNextRun(state, terms);
+}
+
+/** The time by which a busy master is late earns nothing, so offers that nobody has asked for yield to other work. */
+function payBudget(state: MasterState, terms: Terms): void {
+  const { flow, nowMs } = state;
+  const paidMs = Math.max(0, Math.min(nowMs, flow.dueMs) - flow.paidMs);
+  const income = flow.budget === Infinity ? Infinity : paidMs * incomePerMs(state, terms);
+  flow.paidMs = nowMs;
+
+  for (const { window } of flow.recipients.values()) advance(window, terms, income);
+}
+
+function allowedFor(recipient: Recipient, terms: Terms, isAsInMesos: boolean): number {
+  if (isPaused(recipient, terms.nowMs)) return 0;
+  return isAsInMesos && recipient.window.size === Infinity ? Infinity : allowance(recipient.window, terms);
+}
+
+/**
+ * Shares are decided where resources become free, so these agents come first, and shut windows may borrow for them.
+ * Otherwise a client that spends its credit on leftovers would lose them all to its competitors.
+ */
+function offerFreed(state: MasterState, turns: Turns, { nowMs, first, depth }: Terms): void {
+  const { flow, allocator } = state;
+  const { steering } = allocator;
+  const isWaiting = ({ recipient }: Turn): boolean => nowMs - recipient.sinceMs >= steering.intervalMs;
+  if (flow.freed.size === 0 || !turns.all.some(isWaiting)) return;
+
+  const limit = (turn: Turn): number => {
+    const { recipient, allowed, cap } = turn;
+    const { credit, usedMs } = recipient.window;
+    const mayBorrow = credit - first >= -depth || (recipient.isHungry && nowMs - usedMs < RESPONSE_MS);
+    if (!mayBorrow || !isWaiting(turn) || isPaused(recipient, nowMs)) return usualLimit(turn);
+
+    return Math.min(cap, Math.max(allowed, first, Math.floor(credit)));
+  };
+
+  steering.withoutLeftovers(openOffers(state), () => turns.visit(steering.agentsNamed(flow.freed), limit));
+  for (const turn of turns.all) if (turn.offered > 0) turn.allowed = Math.max(turn.allowed, first);
+}
+
+/** A limited event begins with the agents that have volumes or reservations of its role. */
+function offerReserved({ allocator, agents }: MasterState, turns: Turns): void {
+  const limited = turns.all.filter((turn) => turn.offered < turn.allowed && usualLimit(turn) < agents.size);
+  const roles = new Set(limited.map(({ recipient }) => recipient.client.role));
+
+  for (const role of roles) {
+    for (const own of allocator.steering.reservedFor(role.name)) {
+      turns.visit(own, ({ recipient, allowed }) => (recipient.client.role === role ? allowed : 0));
+    }
+  }
+}
+
+/** Completes events with the agents that their clients skip and no other client has taken. */
+function fillEvents(turns: Turns): void {
+  let isAnyOpened = false;
+  for (const turn of turns.all) {
+    if (turn.offered === 0 || turn.offered >= usualLimit(turn)) continue;
+
+    // The engine counts an agent twice if it has granted one part for a guarantee, and then the rest.
+    if (turns.stopSkipping(turn) || turn.recipient.client.room === 0) isAnyOpened = true;
+  }
+
+  if (isAnyOpened) turns.visit(null);
+}
+
+function settle({ recipient, allowed, cap, offered, swept }: Turn, terms: Terms): void {
+  const { window } = recipient;
+  charge(window, terms, offered - swept, offered >= allowed);
+
+  if (offered >= cap && cap < allowed) recipient.pacedBy = 'reserve';
+  else recipient.pacedBy = window.isFull && window.size === Infinity ? 'budget' : null;
+
+  const isCut = offered > 0 && offered >= Math.min(allowed, cap) && offered < terms.agents;
+  if (isCut) recipient.sweep ??= newSweep(terms.nowMs);
+}

@@ -1,0 +1,110 @@
+/**
+ * The window of a client that states no demand: one record, and one function, `allowance`, that says how many offers
+ * it may get now (docs/internals/offer-flow.md). An offer costs one credit. Credit comes from the budget, from
+ * SUBSCRIBE and REVIVE, and from using offers.
+ */
+import { GROW_MS, GROWTH, WINDOW_END } from '../../../allocator/filters/windows.js';
+
+/** A client that has not responded to an offer for this time holds it. */
+export const RESPONSE_MS = 1000;
+
+/** A launch, a REVIVE and a held offer count for this time. */
+export const LATELY_MS = 60_000;
+
+/** The terms of all windows at one time. */
+export interface Terms {
+  readonly nowMs: number;
+  /** The smallest event. */
+  readonly first: number;
+  readonly agents: number;
+  /** One client's part of the budget of a second. The budget fills its credit up to this, and it may owe as much. */
+  readonly depth: number;
+}
+
+export interface Window {
+  credit: number;
+  /** The largest event. It is `first` after a REVIVE, and grows to Infinity. */
+  size: number;
+  /** When `size` was set, or an event has filled the window. */
+  stepMs: number;
+  /** Whether more offers may be there: the latest run has filled the window, or found it shut. */
+  isFull: boolean;
+  /** Since when a response to a full event is pending; Infinity: none is. */
+  awaitedMs: number;
+  revivedMs: number;
+  /** When it last used an offer. */
+  usedMs: number;
+}
+
+/** After SUBSCRIBE: the client's part of all agents, in one event. */
+export function subscribedWindow({ nowMs, agents, depth }: Terms, clients: number): Window {
+  return {
+    credit: Math.max(depth, agents / clients),
+    size: Infinity,
+    stepMs: nowMs,
+    isFull: false,
+    awaitedMs: Infinity,
+    revivedMs: nowMs,
+    usedMs: -Infinity,
+  };
+}
+
+/** When the client may get its next event, if it has the credit. The step leaves time for its SUPPRESS to arrive. */
+export function opensAtMs({ isFull, stepMs, awaitedMs }: Window): number {
+  if (!isFull) return -Infinity;
+  return Math.max(stepMs + GROW_MS, awaitedMs === Infinity ? -Infinity : awaitedMs + RESPONSE_MS);
+}
+
+/** How many offers the client may get now: none, or a whole event. */
+export function allowance(window: Window, { nowMs, first }: Terms): number {
+  if (window.credit < first || nowMs < opensAtMs(window)) return 0;
+  return Math.min(window.size, Math.floor(window.credit));
+}
+
+/** Time has passed, in which the budget has paid `income` to each client that lacks credit. */
+export function advance(window: Window, { nowMs, first, depth }: Terms, income: number): void {
+  if (window.credit < depth) window.credit = Math.min(depth, window.credit + income);
+
+  const steps = Math.floor((nowMs - window.stepMs) / GROW_MS);
+  if (window.size === Infinity || steps === 0 || nowMs < opensAtMs(window)) return;
+
+  // A full window grows by one step even if that is late: a busy master has yet to read the responses.
+  const size = window.size * GROWTH ** (window.isFull ? 1 : steps);
+  window.size = size < first * WINDOW_END ? size : Infinity;
+  window.stepMs = nowMs;
+  window.isFull = false;
+}
+
+/**
+ * A REVIVE after a SUPPRESS earns one offer of each agent. Some frameworks revive after every task and never suppress,
+ * so any other REVIVE earns one event, or the client's part of the budget since the previous one.
+ */
+export function revived(window: Window, { nowMs, first, agents, depth }: Terms, wasSuppressed: boolean): void {
+  const earned = wasSuppressed || depth === Infinity ? Infinity : (depth * (nowMs - window.revivedMs)) / 1000;
+  window.credit = Math.max(first, Math.min(window.credit + earned, agents + depth));
+
+  // If the events since the previous REVIVE were of no use, they do not get smaller.
+  if (wasSuppressed || window.usedMs >= window.revivedMs) {
+    window.size = first;
+    window.stepMs = nowMs;
+  }
+
+  window.isFull = false;
+  window.revivedMs = nowMs;
+}
+
+/** A used offer earns another event. */
+export function used(window: Window, { nowMs, first, agents, depth }: Terms): void {
+  window.credit = Math.min(window.credit + Math.max(first, GROWTH), agents + depth);
+  window.usedMs = nowMs;
+}
+
+/** A run has made `count` offers to the client. `isFull`: the window has let no more through. */
+export function charge(window: Window, { nowMs, depth }: Terms, count: number, isFull: boolean): void {
+  window.credit = Math.max(-depth, window.credit - count);
+  window.isFull = isFull;
+  if (!isFull || count === 0) return;
+
+  window.stepMs = nowMs;
+  window.awaitedMs = Math.min(window.awaitedMs, nowMs);
+}

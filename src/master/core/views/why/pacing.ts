@@ -1,0 +1,38 @@
+/** Why the master limits the offers of a framework although agents are free, and what the framework can do. */
+import type { Recipient } from '../../flow/records.js';
+import { isPaused } from '../../flow/whole-events.js';
+import type { Framework, MasterState } from '../../state.js';
+
+export interface Pacing {
+  readonly cause: string;
+  readonly remedy: string;
+}
+
+const ASK = 'REVIVE for new work and SUPPRESS without any, or state demand';
+
+function pacingIn({ flow }: MasterState, recipient: Recipient, nowMs: number): Pacing | null {
+  if (isPaused(recipient, nowMs)) {
+    const cause = 'its offers pause until its filters have ended, so that it gets the free agents in one event';
+    return { cause, remedy: `to get offers at once, it can ${ASK}` };
+  }
+
+  if (recipient.pacedBy === 'reserve') {
+    const cause = 'its offers are paced: it holds offers, so up to a tenth of the agents is kept for other frameworks';
+    return { cause, remedy: 'to get these agents, it can decline unused offers within a second, or state demand' };
+  }
+
+  if (recipient.pacedBy === null || flow.budget === Infinity) return null;
+
+  const cause = `its offers are paced: frameworks share ${flow.budget} unasked offers a second (--offer-budget)`;
+  return { cause, remedy: `to get more at once, it can ${ASK}` };
+}
+
+export function pacingOf(
+  state: MasterState,
+  { conduct }: Framework,
+  roles: readonly string[],
+  nowMs: number,
+): Pacing | null {
+  const recipients = roles.flatMap((role) => conduct.recipients.get(role) ?? []);
+  return recipients.flatMap((recipient) => pacingIn(state, recipient, nowMs) ?? [])[0] ?? null;
+}
