@@ -2,6 +2,7 @@
  * The formats of the file store (docs/internals/file-store.md). A content is a tar archive that is cut into parts. Its
  * manifest lists the parts, and the digest of the manifest names the content. Parts and manifests are objects.
  */
+import { MAX_VALUES, parseLimitedJson } from '../base/parse-limits.js';
 import { MIB } from '../base/size.js';
 import { orElse } from '../base/or-else.js';
 
@@ -45,7 +46,8 @@ export function agesInManifest(text: string): string | undefined {
 
 /** Null if the text is not a manifest. */
 export function parseManifest(text: string): Part[] | null {
-  const { format, parts } = orElse(() => ({ ...(JSON.parse(text) as Record<string, unknown>) }), null) ?? {};
+  const { format, parts } =
+    orElse(() => ({ ...(parseLimitedJson(text, MAX_VALUES.file) as Record<string, unknown>) }), null) ?? {};
   return format === 1 && Array.isArray(parts) && parts.every(isPart) ? parts : null;
 }
 

@@ -8,6 +8,7 @@
  * and its position.
  */
 import { MeteError } from '../base/errors.js';
+import { checkJsonLimits, MAX_VALUES } from '../base/parse-limits.js';
 import { parseSizedAmount } from '../base/size.js';
 import { MAX_MILLI } from './amount.js';
 import { describe, describeBare, type Descriptor, type ResourceType } from './descriptor.js';
@@ -51,6 +52,8 @@ export function parseResources(text: string, options: ParseOptions = {}): Resour
 
 function parseJsonText(source: Source, defaultRole: string): Lot[] {
   const { text, field } = source;
+  checkJsonLimits(text, MAX_VALUES.item, { field });
+
   let json: unknown;
   try {
     json = JSON.parse(text);

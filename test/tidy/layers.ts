@@ -98,11 +98,11 @@ export const MODULES: readonly SourceModule[] = [
   impure('platform/ha', 2, { 'node-zookeeper-client': 'zookeeper-package', etcd3: '' }),
   impure('platform/storage', 2, { lmdb: '', s3mini: 's3-package' }),
   impure('platform/telemetry', 2, { pino: '', 'prom-client': 'prom-client-package' }),
-  impure('platform/settings', 2),
+  impure('platform/settings', 2, { yaml: 'yaml-text' }),
 
   impure('containers/archive', 0, { zstddec: 'zstd' }),
   impure('containers/images', 1),
-  impure('containers', 2, { yaml: 'yaml-text' }),
+  impure('containers', 2),
 
   pure('master/core', 0),
   impure('master/shell', 1),

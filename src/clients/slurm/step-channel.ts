@@ -4,6 +4,7 @@
  *
  * A RecordIO record has one line of JSON, and then the bytes of the message's field `data`.
  */
+import { MAX_VALUES, parseLimitedJson } from '../../base/parse-limits.js';
 import { createRecordReader, frameRecord } from '../../platform/http/record-io.js';
 
 const LINE_END = 10;
@@ -59,7 +60,7 @@ export class StepChannel<In, Out extends object> {
 
   private receive(connection: Connection, record: Uint8Array): void {
     const end = record.indexOf(LINE_END);
-    const header = JSON.parse(Buffer.from(record.subarray(0, end)).toString()) as Header;
+    const header = parseLimitedJson(Buffer.from(record.subarray(0, end)).toString(), MAX_VALUES.item) as Header;
     if ('received' in header) return this.resume(connection, header.received);
 
     this.received++;

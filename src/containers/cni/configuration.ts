@@ -5,6 +5,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { MeteError } from '../../base/errors.js';
+import { MAX_VALUES, parseLimitedJson } from '../../base/parse-limits.js';
 import { decodeText } from '../../base/text-decoder.js';
 
 /** A plugin of a network; it gets all fields. */
@@ -36,7 +37,10 @@ function invalid(path: string, reason: string): MeteError {
 
 function parse(path: string): NetworkConfiguration {
   const text = decodeText(readFileSync(path), { field: 'network-cni-config-dir', value: path });
-  const found = JSON.parse(text) as Partial<NetworkConfiguration> & Partial<PluginConfiguration>;
+  const found = parseLimitedJson(text, MAX_VALUES.item, {
+    field: 'network-cni-config-dir',
+    value: path,
+  }) as Partial<NetworkConfiguration> & Partial<PluginConfiguration>;
   const { cniVersion = FIRST_VERSION, cniVersions = [], name, disableCheck = false } = found;
   if (typeof name !== 'string' || name === '') throw invalid(path, 'the network has no name');
   const plugins = found.plugins ?? [found as PluginConfiguration];

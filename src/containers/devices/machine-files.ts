@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { MAX_VALUES, parseLimitedJson } from '../../base/parse-limits.js';
 import { decodeText } from '../../base/text-decoder.js';
 import { namesIn, readOrEmpty } from '../../platform/system/files.js';
 
@@ -61,9 +62,9 @@ export class MachineFiles {
 /** Parses a file in JSON, or else in YAML. */
 export async function readDataFile(path: string, field: string): Promise<unknown> {
   const text = decodeText(readFileSync(path), { field, value: path });
-  if (path.endsWith('.json')) return JSON.parse(text) as unknown;
-  const { parseYaml } = await import('./yaml-text.js');
-  return parseYaml(text);
+  if (path.endsWith('.json')) return parseLimitedJson(text, MAX_VALUES.file, { field, value: path });
+  const { parseYaml } = await import('../../platform/settings/yaml-text.js');
+  return parseYaml(text, { field, value: path });
 }
 
 export interface NodeNumbers {

@@ -4,6 +4,7 @@ import { lstat, readdir, readlink, realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { nameOf, pathOf } from '../../base/file-names.js';
 import { orElse } from '../../base/or-else.js';
+import { maxStoredValues, parseLimitedJson } from '../../base/parse-limits.js';
 import { MIB } from '../../base/size.js';
 import type { FolderView } from '../../platform/http/folder-view.js';
 import { readUntrusted } from '../../platform/system/files.js';
@@ -36,7 +37,7 @@ function readRecord(folder: string): SentRecord | null {
     if (found === undefined || found.size > MAX_RECORD_BYTES) return null;
 
     const text = readUntrusted(path, found.size, process.getuid?.()).toString();
-    const { format, original, hidden } = JSON.parse(text) as Record<string, unknown>;
+    const { format, original, hidden } = parseLimitedJson(text, maxStoredValues(text)) as Record<string, unknown>;
     const isValid = format === 1 && typeof original === 'string' && /^[\da-f-]+$/.test(original);
     return isValid && Array.isArray(hidden) ? { original, hidden: hidden as string[] } : null;
   }, null);

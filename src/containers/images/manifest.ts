@@ -3,6 +3,7 @@
  * the fields that are used are checked. Errors name the field.
  */
 import type { Fields } from '../../base/fields.js';
+import { checkJsonLimits, MAX_VALUES } from '../../base/parse-limits.js';
 import { isDigest } from './reference.js';
 import type { ImageConfig, ImageHealthcheck } from './images.js';
 
@@ -80,8 +81,11 @@ function textsOf(value: unknown, name: string): string[] {
 }
 
 function parseFields(bytes: Buffer, name: string): Fields {
+  const text = bytes.toString();
+  checkJsonLimits(text, MAX_VALUES.item, { field: name });
+
   try {
-    return fieldsOf(JSON.parse(bytes.toString()), name);
+    return fieldsOf(JSON.parse(text), name);
   } catch (cause) {
     throw new Error(`the ${name} is not a JSON object`, { cause });
   }

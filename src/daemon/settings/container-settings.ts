@@ -1,4 +1,5 @@
 /** The settings of containerizers: how an agent runs containers with images. */
+import { MAX_VALUES, parseLimitedJson } from '../../base/parse-limits.js';
 import { DEFAULT_CAPABILITIES } from '../../containers/oci/capabilities.js';
 import { CAPABILITIES, type Capability } from '../../protocol/messages/linux.js';
 import { bytes, duration, FLAG, integer, LIST, PATH, TEXT } from '../../platform/settings/value-types.js';
@@ -47,7 +48,9 @@ const VARIABLE_NAME: ValueType<string> = {
 
 function capabilityNames(value: unknown): string[] | null {
   try {
-    const given = (typeof value === 'string' ? JSON.parse(value) : value) as { capabilities?: unknown } | null;
+    const given = (typeof value === 'string' ? parseLimitedJson(value, MAX_VALUES.item) : value) as {
+      capabilities?: unknown;
+    } | null;
     return Array.isArray(given?.capabilities) ? given.capabilities.map(String) : null;
   } catch {
     return null;

@@ -10,13 +10,15 @@ import {
   type Node as YamlNode,
   type Pair,
   type Scalar,
-  parseAllDocuments,
   visit,
 } from 'yaml';
 import { MeteError } from '../../base/errors.js';
 import { isObject } from '../../base/fields.js';
+import { orElse } from '../../base/or-else.js';
+import { checkJsonLimits, MAX_VALUES } from '../../base/parse-limits.js';
 import { printableCell } from '../../base/printable.js';
 import { MIB } from '../../base/size.js';
+import { parseYamlDocuments } from '../../platform/settings/yaml-text.js';
 import type { Node as Shape } from '../../protocol/schema/shape.js';
 
 /** The YAML parser needs seconds and hundreds of MB beyond this. */
@@ -80,9 +82,12 @@ class YamlReader {
 
   /** The jobs of all documents; one job alone is not in a list. */
   read(job: Shape | undefined): unknown {
-    // The library's own check of keys takes quadratic time.
-    const documents = parseAllDocuments(this.source.text, { uniqueKeys: false, prettyErrors: false, schema: 'core' });
-    const tops = [...documents].map((document) => this.checked(document)).filter((top) => top !== null);
+    const documents = parseYamlDocuments(
+      this.source.text,
+      { field: 'file', value: this.source.path },
+      { schema: 'core' },
+    );
+    const tops = documents.map((document) => this.checked(document)).filter((top) => top !== null);
     const [first] = tops;
     if (first === undefined) throw syntaxError(this.source, undefined, 'it is empty', 'describe a job in it');
     if (tops.length === 1 && !isSeq(first)) return this.valueOf(first, job, 0);
@@ -286,6 +291,8 @@ function quoteNumbers(text: string): string {
 
 /** As in YAML, a number or boolean stays as written where a text is expected, so one schema describes both. */
 function parseJson(source: Source, job: Shape): unknown {
+  checkJsonLimits(source.text, MAX_VALUES.jobs, { field: 'file', value: source.path });
+
   let value: unknown;
   try {
     value = JSON.parse(source.text);
@@ -305,16 +312,17 @@ function parseJson(source: Source, job: Shape): unknown {
 
 /**
  * The name of the file decides its syntax, or else its first character: YAML would misread JSON with comments. `job` is
- * the shape of a job. Throws MeteError INVALID_ARGUMENT.
+ * the shape of a job. Throws MeteError: INVALID_ARGUMENT, LIMIT_EXCEEDED.
  */
 export function parseJobText(path: string, text: string, job: Shape): ParsedFile {
   const source = { path, text };
   const isSmall = Buffer.byteLength(text) <= MAX_YAML_BYTES;
   const reader = new YamlReader(source);
   if (/\.json$/i.test(path) || (!/\.ya?ml$/i.test(path) && /^\s*[{[]/.test(text))) {
-    // JSON is YAML, too.
+    // JSON is YAML, too, but may exceed its limits.
+    const findPlace = (field: string): string => placeAt(source, reader.offsetOf(reader.read(undefined), field));
     const placeOf = (field: string): string =>
-      isSmall ? placeAt(source, reader.offsetOf(reader.read(undefined), field)) : printableCell(path);
+      (isSmall ? orElse(() => findPlace(field), null) : null) ?? printableCell(path);
     return { value: parseJson(source, job), placeOf };
   }
   if (!isSmall) throw syntaxError(source, undefined, `it is over ${MAX_YAML_BYTES / MIB} MiB`, 'split it, or use JSON');

@@ -3,6 +3,7 @@ import { MAX_DURATION_MS } from '../../allocator/demand/demand-checks.js';
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
 import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
+import { MAX_VALUES } from '../../base/parse-limits.js';
 import { msOf } from '../../framework/task/core/template.js';
 import { integer, oneOf } from '../../platform/settings/value-types.js';
 import { type JobChanges, LIVE_FIELDS } from '../../protocol/live-fields.js';
@@ -18,8 +19,8 @@ const MAX_FILE_BYTES = 2 ** 24;
 
 type Body = Readonly<Record<string, unknown>>;
 
-async function bodyOf(exchange: Exchange, maxBytes = MAX_BODY_BYTES): Promise<Body> {
-  return ((await readJson(exchange, maxBytes)) ?? {}) as Body;
+async function bodyOf(exchange: Exchange, maxBytes = MAX_BODY_BYTES, maxValues?: number): Promise<Body> {
+  return ((await readJson(exchange, maxBytes, maxValues)) ?? {}) as Body;
 }
 
 function countIn({ count }: Body): number {
@@ -143,7 +144,7 @@ export const CHANGES: Readonly<Record<string, ReadCall>> = {
     const hint = 'use the same name';
     throw new MeteError('INVALID_ARGUMENT', { field: 'name', value: spec.name, reason, hint });
   },
-  '/apply': async (exchange) => fileIn(await bodyOf(exchange, MAX_FILE_BYTES)),
+  '/apply': async (exchange) => fileIn(await bodyOf(exchange, MAX_FILE_BYTES, MAX_VALUES.jobs)),
   '/jobs/:name/scale': async (exchange, name) => ({ type: 'SCALE', name, count: countIn(await bodyOf(exchange)) }),
   '/jobs/:name/stop': (exchange, name) => ({ type: 'STOP', name, ifActive: parameterIn(exchange, 'active') !== null }),
   '/jobs/:name/duration': async (exchange, name) => ({

@@ -5,6 +5,7 @@
 import { parseDuration } from '../../base/duration.js';
 import { errorMessage, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
+import { MAX_VALUES, tooMany } from '../../base/parse-limits.js';
 import { respondText } from '../../platform/http/responses.js';
 import { readBody } from '../../platform/http/body.js';
 import { utf8Body } from '../../platform/http/body-text.js';
@@ -28,6 +29,7 @@ import type { OperatorRequests } from './operator-requests.js';
 import { isLeading, type LeadershipStatus } from './leadership-status.js';
 
 const MAX_BODY_BYTES = 4 * 2 ** 20;
+const MAX_FORM_FIELDS = 1000;
 
 export interface WriteOptions {
   readonly access: Access;
@@ -47,11 +49,16 @@ function reasonOf(error: unknown): string {
   return errorMessage(error);
 }
 
+function parseForm(body: string): URLSearchParams {
+  if (body.split('&', MAX_FORM_FIELDS + 1).length <= MAX_FORM_FIELDS) return new URLSearchParams(body);
+  throw tooMany({ field: 'body', value: `${body.length} characters` }, MAX_FORM_FIELDS, 'fields');
+}
+
 /** Parses JSON and checks its type. */
 function parseJson(text: string, kind: 'object' | 'array', failed: string): unknown {
   let value: unknown;
   try {
-    value = parseJsonBody(new TextEncoder().encode(text));
+    value = parseJsonBody(new TextEncoder().encode(text), { maxValues: MAX_VALUES.operatorCall });
   } catch (error) {
     throw new InvalidRequest(`${failed}${reasonOf(error)}`);
   }
@@ -116,14 +123,14 @@ const WRITES: readonly { readonly method: string; readonly path: string; readonl
     method: 'POST',
     path: '/teardown',
     write(body) {
-      return { type: 'TEARDOWN', frameworkId: field(new URLSearchParams(body), 'frameworkId') as FrameworkId };
+      return { type: 'TEARDOWN', frameworkId: field(parseForm(body), 'frameworkId') as FrameworkId };
     },
   },
   {
     method: 'POST',
     path: '/tasks/kill',
     write(body) {
-      const form = new URLSearchParams(body);
+      const form = parseForm(body);
       const frameworkId = field(form, 'frameworkId') as FrameworkId;
       const taskId = field(form, 'taskId') as TaskId;
       return { type: 'KILL_TASK', frameworkId, taskId, ...killPolicyIn(form) };
@@ -133,7 +140,7 @@ const WRITES: readonly { readonly method: string; readonly path: string; readonl
     method: 'POST',
     path: '/reserve',
     write(body, caller) {
-      const form = new URLSearchParams(body);
+      const form = parseForm(body);
       const agentId = agentIn(form);
       const resources = validated(resourcesIn(form, 'resources', 'Error parsing'));
       const source = form.has('source') ? validated(resourcesIn(form, 'source', 'Error parsing')) : [];
@@ -144,7 +151,7 @@ const WRITES: readonly { readonly method: string; readonly path: string; readonl
     method: 'POST',
     path: '/unreserve',
     write(body) {
-      const form = new URLSearchParams(body);
+      const form = parseForm(body);
       const agentId = agentIn(form);
       return { type: 'UNRESERVE_RESOURCES', agentId, resources: validated(resourcesIn(form, 'resources')) };
     },
@@ -153,7 +160,7 @@ const WRITES: readonly { readonly method: string; readonly path: string; readonl
     method: 'POST',
     path: '/create-volumes',
     write(body, caller) {
-      const form = new URLSearchParams(body);
+      const form = parseForm(body);
       const agentId = agentIn(form);
       return { type: 'CREATE_VOLUMES', agentId, volumes: resourcesIn(form, 'volumes'), ...caller };
     },
@@ -162,7 +169,7 @@ const WRITES: readonly { readonly method: string; readonly path: string; readonl
     method: 'POST',
     path: '/destroy-volumes',
     write(body) {
-      const form = new URLSearchParams(body);
+      const form = parseForm(body);
       const agentId = agentIn(form);
       return { type: 'DESTROY_VOLUMES', agentId, volumes: resourcesIn(form, 'volumes') };
     },

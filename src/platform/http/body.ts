@@ -7,6 +7,7 @@ import { open, rename, rm } from 'node:fs/promises';
 import { createGunzip } from 'node:zlib';
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
+import { checkJsonLimits, MAX_VALUES } from '../../base/parse-limits.js';
 import { type BodyBudget, BODIES, type BodyShare } from './body-budget.js';
 
 /** Buffer limit for writes to a file; above it the client is paused (backpressure). */
@@ -170,10 +171,16 @@ export function readBody(exchange: Exchange, maxBytes: number, budget: BodyBudge
   return new Promise((onBody, onError) => receiveBody(exchange, maxBytes, { onBody, onError }, budget));
 }
 
-/** Reads a JSON body. Throws MeteError: INVALID_ARGUMENT for invalid JSON, and those of `readBody`. */
-export async function readJson(exchange: Exchange, maxBytes: number): Promise<unknown> {
+/** Throws MeteError: INVALID_ARGUMENT for invalid JSON, and those of `readBody` and `checkJsonLimits`. */
+export async function readJson(
+  exchange: Exchange,
+  maxBytes: number,
+  maxValues: number = MAX_VALUES.item,
+): Promise<unknown> {
   const bytes = await readBody(exchange, maxBytes);
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();
+  checkJsonLimits(text, maxValues, { field: 'body' });
+
   try {
     return JSON.parse(text) as unknown;
   } catch (cause) {

@@ -1,20 +1,13 @@
 /** Parses JSON bodies like Mesos: at most 200 levels deep, with the error texts of its parser. */
 import { MeteError } from '../../base/errors.js';
+import { exceededJsonLimit, MAX_VALUES, tooMany } from '../../base/parse-limits.js';
 import { utf8Body } from './body-text.js';
-
-/** Maximum nesting depth. */
-const MAX_DEPTH = 200;
-
-/**
- * Maximum number of values: a value of two bytes needs sixty in memory. More values would exceed `FRAME_LIMITS` of
- * protocol/codec/codec.ts anyway.
- */
-const MAX_VALUES = 8_000_000;
 
 /** Characters of the text in a syntax error. */
 const NEAR_LENGTH = 100;
 
 export interface ParseBodyOptions {
+  readonly maxValues?: number;
   /** Accepts lone surrogates: `"\ud83d"`. */
   readonly allowsSurrogates?: boolean;
 }
@@ -24,11 +17,13 @@ export interface ParseBodyOptions {
  * Like Mesos it rejects lone surrogates: they cannot be encoded in UTF-8, so an agent would get another id than the
  * master.
  */
-export function parseJsonBody(body: Uint8Array, { allowsSurrogates = false }: ParseBodyOptions = {}): unknown {
-  const bytes = bytesOf(body);
-  const text = bytes.toString();
-  // Check before parsing: a bracket is one byte in the text, but sixty as an array in memory.
-  if (isDeep(bytes)) throw unreadable(text, 0);
+export function parseJsonBody(body: Uint8Array, options: ParseBodyOptions = {}): unknown {
+  const { maxValues = MAX_VALUES.item, allowsSurrogates = false } = options;
+  const text = bytesOf(body).toString();
+  const limit = exceededJsonLimit(text, maxValues);
+  if (limit === 'depth') throw unreadable(text, 0);
+  if (limit === 'values') throw tooMany({ field: 'body', value: `${body.length} bytes` }, maxValues);
+
   let value: unknown;
   try {
     value = JSON.parse(text) as unknown;
@@ -65,57 +60,6 @@ function bytesOf(body: Uint8Array): Buffer {
     const text = `Failed to parse body into JSON: ${reason}`;
     throw new MeteError('INVALID_MESSAGE', { field, value, reason: text, hint, cause: error });
   }
-}
-
-const [QUOTE, BACKSLASH] = Buffer.from('"\\') as unknown as [number, number];
-const COMMA = 0x2c;
-const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
-
-/** Whether the nesting depth exceeds the limit. Throws MeteError (LIMIT_EXCEEDED) for too many values. */
-function isDeep(bytes: Buffer): boolean {
-  let depth = 0;
-  let values = 0;
-  for (let at = 0; at < bytes.length; at++) {
-    const byte = bytes[at]!;
-    if (byte === QUOTE) at = endOfString(bytes, at + 1);
-    else if (byte === COMMA) values++;
-    else if (byte < OPEN_LIST) continue;
-    else if (byte === OPEN_LIST || byte === OPEN_OBJECT) {
-      values++;
-      if (++depth > MAX_DEPTH) return true;
-    } else if (byte === CLOSE_LIST || byte === CLOSE_OBJECT) depth--;
-    if (values > MAX_VALUES) throw tooMany(bytes.length);
-  }
-  return false;
-}
-
-function tooMany(bytes: number): MeteError {
-  return new MeteError('LIMIT_EXCEEDED', {
-    field: 'body',
-    value: `${bytes} bytes`,
-    reason: `it has more than ${MAX_VALUES} values`,
-    hint: 'split it into several calls',
-  });
-}
-
-/** For longer strings the closing quote is searched with `indexOf`, which is native. */
-const SHORT_STRING = 64;
-
-/** The position of the closing quote, or the end of the bytes. */
-function endOfString(bytes: Buffer, start: number): number {
-  const short = Math.min(bytes.length, start + SHORT_STRING);
-  let at = start;
-  for (; at < short; at++) {
-    const byte = bytes[at]!;
-    if (byte === BACKSLASH) at++;
-    else if (byte === QUOTE) return at;
-  }
-  for (let end = bytes.indexOf(QUOTE, at); end >= 0; end = bytes.indexOf(QUOTE, end + 1)) {
-    let escapes = 0;
-    while (end - escapes > at && bytes[end - escapes - 1] === BACKSLASH) escapes++;
-    if (escapes % 2 === 0) return end;
-  }
-  return bytes.length;
 }
 
 /** The position in a parser error, if it contains one. */

@@ -5,6 +5,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { isObject } from '../../base/fields.js';
 import { orElse } from '../../base/or-else.js';
+import { MAX_VALUES, parseLimitedJson } from '../../base/parse-limits.js';
 
 export type TokenClaims = Readonly<Record<string, string>>;
 
@@ -29,7 +30,10 @@ export function signToken(claims: Readonly<Record<string, string | number>>, key
 
 function decode(part: string, what: string): Readonly<Record<string, unknown>> | string {
   if (!/^[\w-]*$/.test(part)) return `Failed to decode token ${what}: Failed to base64url-decode: Invalid character`;
-  const value = orElse((): unknown => JSON.parse(Buffer.from(part, 'base64url').toString()), null);
+  const value = orElse(
+    (): unknown => parseLimitedJson(Buffer.from(part, 'base64url').toString(), MAX_VALUES.item),
+    null,
+  );
   return isObject(value) ? value : `Failed to decode token ${what}: Failed to parse into JSON`;
 }
 

@@ -4,6 +4,7 @@
  */
 import { MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
+import { MAX_VALUES } from '../../base/parse-limits.js';
 import { respondText } from './responses.js';
 import { receiveBody } from './body.js';
 import { parseJsonBody } from './json-body.js';
@@ -33,11 +34,11 @@ export interface CallRules<Call> {
 }
 
 /** Codec for JSON; `fromV1` converts parsed bodies and throws like `callFromV1`. */
-export function jsonCalls<Call>(fromV1: (json: unknown) => Call): CallCodec<Call> {
+export function jsonCalls<Call>(fromV1: (json: unknown) => Call, maxValues: number = MAX_VALUES.item): CallCodec<Call> {
   return {
     contentType: JSON_TYPE,
     decodeCall(body) {
-      const json = parseJsonBody(body);
+      const json = parseJsonBody(body, { maxValues });
       try {
         return fromV1(json);
       } catch (error) {

@@ -5,6 +5,7 @@
  * cause a warning.
  */
 import { readFileSync } from 'node:fs';
+import { checkJsonLimits, MAX_VALUES } from '../../base/parse-limits.js';
 import { rejectValue, type Warn } from './setting.js';
 import { warnIfOpen } from '../tls/identity-files.js';
 import { type Credentials, type KnownSecret, readHash } from '../tls/password-hash.js';
@@ -41,6 +42,8 @@ function credentialOf(value: unknown, path: string, source: string, where: strin
 
 /** Parses JSON. The error has the line, but not the parser's message, which could contain secrets. */
 function jsonOf(text: string, path: string, source: string): unknown {
+  checkJsonLimits(text, MAX_VALUES.file, { field: source, value: path });
+
   try {
     return JSON.parse(text);
   } catch {

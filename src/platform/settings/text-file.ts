@@ -1,6 +1,7 @@
 /** Reads files written by users, in any supported encoding. */
 import { readFileSync } from 'node:fs';
 import { errorMessage } from '../../base/errors.js';
+import { checkJsonLimits, MAX_VALUES } from '../../base/parse-limits.js';
 import { decodeText } from '../../base/text-decoder.js';
 import { rejectValue } from './setting.js';
 
@@ -20,6 +21,8 @@ export function readTextFile(path: string, source: string, hint = 'give the path
 
 /** Parses JSON. `given` is the value shown in errors, such as the path of the file. Throws MeteError. */
 export function parseJson(text: string, source: string, given = text, hint = 'give JSON'): unknown {
+  checkJsonLimits(text, MAX_VALUES.file, { field: source, value: given });
+
   try {
     return JSON.parse(text);
   } catch (cause) {

@@ -4,6 +4,7 @@
  */
 import { defined } from '../../base/defined.js';
 import { invalid, MeteError } from '../../base/errors.js';
+import { checkJsonLimits, MAX_VALUES } from '../../base/parse-limits.js';
 import { fromV1Json, toV1Json } from './json.js';
 import type { Label, Resource } from '../messages/common.js';
 import type { DemandMessage, DemandRequestMessage } from '../messages/demand.js';
@@ -84,6 +85,8 @@ function flagOf(text: string, field: string): boolean {
 }
 
 function constraintsOf(text: string, field: string): NonNullable<DemandRequestMessage['constraints']> {
+  checkJsonLimits(text, MAX_VALUES.item, { field });
+
   let json: unknown;
   try {
     json = JSON.parse(text);

@@ -1,4 +1,5 @@
 /** Encodings of the executor API. */
+import { MAX_VALUES } from '../../../base/parse-limits.js';
 import { type CallCodec, jsonCalls, PROTOBUF_TYPE } from '../../../platform/http/v1-call.js';
 import type { ExecutorCall, ExecutorEvent } from '../../../protocol/messages/messages.js';
 import { callFromProtobuf, eventToProtobuf } from '../../../protocol/protobuf/calls.js';
@@ -13,7 +14,7 @@ export interface ExecutorCodec extends CallCodec<V1Call<ExecutorCall>> {
 }
 
 export const JSON_CODEC: ExecutorCodec = {
-  ...jsonCalls((json) => callFromV1('executor', json)),
+  ...jsonCalls((json) => callFromV1('executor', json), MAX_VALUES.schedulerCall),
   encodeEvent: printEventV1,
 };
 

@@ -1,6 +1,7 @@
 /** The backup file of a registry: JSON, readable for administrators. */
 import { existsSync, readFileSync } from 'node:fs';
 import { errorMessage, MeteError } from '../../../base/errors.js';
+import { checkJsonLimits, maxStoredValues } from '../../../base/parse-limits.js';
 import { replaceFile } from '../../../base/replace-file.js';
 import { decodeText } from '../../../base/text-decoder.js';
 import type { MasterInfo } from '../../../protocol/messages/framework.js';
@@ -87,6 +88,8 @@ export function readBackup(path: string): Registry {
 }
 
 function parse(path: string, text: string): Readonly<Record<string, unknown>> {
+  checkJsonLimits(text, maxStoredValues(text), { field: 'backup', value: path });
+
   try {
     const value: unknown = JSON.parse(text);
     if (typeof value === 'object' && value !== null) return value as Readonly<Record<string, unknown>>;

@@ -4,6 +4,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { MeteError } from '../../../base/errors.js';
+import { MAX_VALUES, parseLimitedJson } from '../../../base/parse-limits.js';
 import type { RegistryCredentials } from './credentials.js';
 import type { RegistryHttp } from './http.js';
 import { readBody } from './read-body.js';
@@ -99,7 +100,9 @@ async function requestToken({ parameters }: Challenge, options: AuthorizeOptions
 
 function tokenIn(body: Buffer): string | null {
   try {
-    const { token, access_token: accessToken } = JSON.parse(body.toString()) as Readonly<Record<string, unknown>>;
+    const { token, access_token: accessToken } = parseLimitedJson(body.toString(), MAX_VALUES.item) as Readonly<
+      Record<string, unknown>
+    >;
     const found = token ?? accessToken;
     return typeof found === 'string' && /^[\x21-\x7e]+$/.test(found) ? found : null;
   } catch {

@@ -4,6 +4,7 @@
  */
 import { invalid, type MeteError } from '../../../base/errors.js';
 import { type Fields, isObject } from '../../../base/fields.js';
+import { checkJsonLimits, MAX_VALUES } from '../../../base/parse-limits.js';
 import { registryHost } from '../reference.js';
 
 export type RegistryCredentials =
@@ -55,6 +56,8 @@ function credentialsOf(value: unknown, key: string): RegistryCredentials | null 
 }
 
 function parseJson(text: string): unknown {
+  checkJsonLimits(text, MAX_VALUES.item, { field: 'Docker configuration' });
+
   try {
     return JSON.parse(text);
   } catch {

@@ -2,6 +2,7 @@
  * Images in a file that `docker save` or skopeo wrote. It has no manifest of the usual kind, so one is made from its
  * list of layers, which are not compressed: their digests are the diff ids of the configuration.
  */
+import { checkJsonLimits, MAX_VALUES } from '../../../base/parse-limits.js';
 import { type Descriptor, parseConfigFile } from '../manifest.js';
 import { parseReference, printReference } from '../reference.js';
 import type { FileTree } from './file-tree.js';
@@ -24,6 +25,8 @@ function isSavedImage(value: unknown): value is SavedImage {
 }
 
 function savedImagesIn(text: string): readonly SavedImage[] {
+  checkJsonLimits(text, MAX_VALUES.item, { field: 'manifest.json' });
+
   try {
     const images: unknown = JSON.parse(text);
     if (Array.isArray(images) && images.every(isSavedImage)) return images;

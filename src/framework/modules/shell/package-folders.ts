@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, resolve, sep } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
+import { MAX_VALUES, parseLimitedJson } from '../../../base/parse-limits.js';
 
 interface Manifest {
   readonly name?: string;
@@ -25,7 +26,10 @@ const PLACE_DEPENDENT = [
 ];
 
 function manifestOf(folder: string): Manifest {
-  return orElse(() => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest, {});
+  return orElse(
+    () => parseLimitedJson(readFileSync(join(folder, 'package.json'), 'utf8'), MAX_VALUES.item) as Manifest,
+    {},
+  );
 }
 
 /** Whether a package builds or loads native code. It finds that relative to its own files. */

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
+import { MAX_VALUES, parseLimitedJson } from '../../../base/parse-limits.js';
 import { printableCell } from '../../../base/printable.js';
 import { pathsDownTo } from './ignore-rules.js';
 import type { TreeEntry } from './tree-entry.js';
@@ -25,7 +26,10 @@ export function pnpmFolderOf(target: string, linkName: string): Pick<TreeEntry, 
 
 /** The dependencies in a `package.json` that Node finds above its folder here, but would not find in the sandbox. */
 function missingDependencies({ path, name }: TreeEntry, tree: ReadonlySet<string>): string[] {
-  const { dependencies = {} } = JSON.parse(readFileSync(path, 'utf8')) as { readonly dependencies?: object };
+  const { dependencies = {} } = parseLimitedJson(readFileSync(path, 'utf8'), MAX_VALUES.item, {
+    field: 'file',
+    value: path,
+  }) as { readonly dependencies?: object };
   const parents = name.split('/').map((_, i, parts) => parts.slice(0, i).join('/'));
   const isSent = (wanted: string): boolean => parents.some((at) => tree.has(posix.join(at, 'node_modules', wanted)));
   const isAbove = (wanted: string): boolean =>

@@ -2,6 +2,7 @@
  * The tasks of a period, a page at a time. All pages have the order of the moment of the first: a task that ends
  * between two requests keeps its place, so none is listed twice.
  */
+import { MAX_VALUES, parseLimitedJson } from '../../../base/parse-limits.js';
 import { rejectValue } from '../../../platform/settings/setting.js';
 import type { HistoryTaskJson } from '../../../protocol/history-responses.js';
 import { viewExit } from '../../../protocol/messages/command-exit.js';
@@ -40,7 +41,10 @@ function printCursor({ atMs, endMs, startMs, key }: Cursor): string {
 /** Throws MeteError (INVALID_ARGUMENT). */
 export function parseCursor(text: string): Cursor {
   try {
-    const [atMs, endMs, startMs, key] = JSON.parse(Buffer.from(text, 'base64url').toString()) as unknown[];
+    const [atMs, endMs, startMs, key] = parseLimitedJson(
+      Buffer.from(text, 'base64url').toString(),
+      MAX_VALUES.item,
+    ) as unknown[];
     const hasTimes = typeof atMs === 'number' && typeof endMs === 'number' && typeof startMs === 'number';
     if (hasTimes && typeof key === 'string') return { atMs, endMs, startMs, key };
   } catch {

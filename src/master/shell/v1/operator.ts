@@ -3,6 +3,7 @@
  * master's current state; writes go through the core as operator calls.
  */
 import type { Exchange, Responder } from '../../../base/exchange.js';
+import { MAX_VALUES } from '../../../base/parse-limits.js';
 import { MIB } from '../../../base/size.js';
 import { respondText } from '../../../platform/http/responses.js';
 import { respondPieces } from '../../../platform/http/json-stream.js';
@@ -30,7 +31,10 @@ import { isLargeRead, largeReadOf, OPERATOR_READS, printLarge, type ReadContext,
 import { writeOf } from './operator-writes.js';
 
 const RULES: CallRules<OperatorRequest> = {
-  codecs: [jsonCalls(operatorCallFromV1), { contentType: PROTOBUF_TYPE, decodeCall: operatorCallFromProtobuf }],
+  codecs: [
+    jsonCalls(operatorCallFromV1, MAX_VALUES.operatorCall),
+    { contentType: PROTOBUF_TYPE, decodeCall: operatorCallFromProtobuf },
+  ],
   maxBytes: 32 * MIB,
   callName: 'master::Call',
 };

@@ -1,4 +1,5 @@
 /** The encodings of the scheduler API: JSON and protobuf. */
+import { MAX_VALUES } from '../../../base/parse-limits.js';
 import { type CallCodec, jsonCalls, PROTOBUF_TYPE } from '../../../platform/http/v1-call.js';
 import { callFromProtobuf, eventToProtobuf } from '../../../protocol/protobuf/calls.js';
 import { callFromV1, printEventV1, type V1Call } from '../../../protocol/v1/calls.js';
@@ -10,7 +11,7 @@ export interface SchedulerCodec extends CallCodec<V1Call<SchedulerCall>> {
 }
 
 export const JSON_CODEC: SchedulerCodec = {
-  ...jsonCalls((json) => callFromV1('scheduler', json)),
+  ...jsonCalls((json) => callFromV1('scheduler', json), MAX_VALUES.schedulerCall),
   encodeEvent: printEventV1,
 };
 

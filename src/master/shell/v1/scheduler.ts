@@ -6,6 +6,7 @@
 import type { LinkId, LogFunction } from '../../../base/core.js';
 import { MeteError } from '../../../base/errors.js';
 import type { Exchange } from '../../../base/exchange.js';
+import { MAX_VALUES } from '../../../base/parse-limits.js';
 import { respondText } from '../../../platform/http/responses.js';
 import { type Access, authenticatePrincipal, REFUSED, respondTooMany } from '../../../platform/http/access.js';
 import { parseJsonBody } from '../../../platform/http/json-body.js';
@@ -43,7 +44,8 @@ const RULES: CallRules<V1Call<SchedulerCall>> = {
 function offersOf(body: Uint8Array): OfferId[] {
   type Call = { readonly type?: unknown; readonly accept?: { readonly offer_ids?: unknown } } | null;
   try {
-    const { type, accept } = (parseJsonBody(body, { allowsSurrogates: true }) as Call) ?? {};
+    const options = { maxValues: MAX_VALUES.schedulerCall, allowsSurrogates: true };
+    const { type, accept } = (parseJsonBody(body, options) as Call) ?? {};
     const ids = type === 'ACCEPT' && Array.isArray(accept?.offer_ids) ? (accept.offer_ids as unknown[]) : [];
     return ids.map((id) => (id as { readonly value: OfferId } | null)?.value).filter((id) => id !== undefined);
   } catch (error) {

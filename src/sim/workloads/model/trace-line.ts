@@ -1,5 +1,6 @@
 /** One line of a trace: cells by column name, and errors with position, value and hint. */
 import { invalid, MeteError } from '../../../base/errors.js';
+import { checkJsonLimits, MAX_VALUES } from '../../../base/parse-limits.js';
 import { type Aliases, findColumns, type FoundColumns, normalizeName } from './column-names.js';
 import { type NumberError, type NumberStyle, readNumber } from './trace-number.js';
 import type { DateStyle } from './trace-time.js';
@@ -68,6 +69,8 @@ export function cellsOfObject(place: string, text: string): Map<string, string> 
 type Scalar = string | number | boolean;
 
 function objectOf(place: string, text: string): Record<string, Scalar | Record<string, Scalar | null> | null> {
+  checkJsonLimits(text, MAX_VALUES.item, { field: place });
+
   try {
     return JSON.parse(text) as Record<string, Scalar>;
   } catch (cause) {
