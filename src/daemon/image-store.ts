@@ -1,9 +1,9 @@
 /** Opens the image store of a machine from its configuration. */
 import { join, resolve } from 'node:path';
 import { MAX_TIMER_MS } from '../base/duration.js';
+import { diskSpace } from '../platform/system/disk-space.js';
 import type { AgentConfiguration } from './settings/agent-settings.js';
 import { canSwitchUser } from '../containers/launch/users.js';
-import { freeShare } from '../containers/images/store/collect.js';
 import { type ManagedImageStore, openImageStore } from '../containers/images/store/image-store.js';
 import type { ImageRequest, PreparedImage, PullProgress } from '../containers/images/images.js';
 import type { Logger } from '../platform/telemetry/logger.js';
@@ -35,7 +35,7 @@ function collectorOf(store: ManagedImageStore, config: AgentConfiguration, log: 
     if (imageGcConfig === undefined) return;
     const { headroom } = imageGcConfig;
     try {
-      if ((await freeShare(folder)) >= headroom) return;
+      if (1 - diskSpace(folder).usedShare >= headroom) return;
       for (const { name } of await store.collect({ headroom, excluded })) log('info', 'removed an image', { name });
     } catch (error) {
       log('warn', 'failed to remove unused images', { error: (error as Error).message });

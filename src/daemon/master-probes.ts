@@ -9,6 +9,7 @@ import { lastBackupMs } from '../jobs/shell/store/backup-mark.js';
 import type { Election } from '../platform/ha/election.js';
 import { FolderObjects } from '../platform/storage/objects/folder-objects.js';
 import type { ObjectBackend } from '../platform/storage/objects/object-backend.js';
+import { diskSpace } from '../platform/system/disk-space.js';
 import { FileThread } from '../platform/system/file-thread.js';
 import type { Sample } from '../platform/telemetry/typed-metrics.js';
 
@@ -80,9 +81,11 @@ function diskCheck({ workDir, historyDir, store }: ProbeOptions): () => Promise<
   return async () => {
     const samples: Sample[] = [];
     for (const [setting, path] of Object.entries(paths)) {
+      if (path === undefined) continue;
+
       // A folder is missing until its first use, and some network file systems report no size.
-      const space = path === undefined ? null : await thread.call('space', path).catch(() => null);
-      if (space !== null && space.totalBytes > 0) samples.push([1 - space.freeBytes / space.totalBytes, setting]);
+      const counts = await thread.call('space', path).catch(() => null);
+      if (counts !== null && counts.blocks > 0) samples.push([diskSpace(path, counts).usedShare, setting]);
     }
     return samples;
   };

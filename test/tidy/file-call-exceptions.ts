@@ -17,6 +17,7 @@ export const OF_MASTER = {
     'platform/http/virtual-files',
     'platform/settings/credentials',
     'platform/settings/text-file',
+    'platform/system/disk-space',
     'platform/tls/identity-files',
     'platform/tls/tls',
   ],
@@ -39,7 +40,6 @@ export const OF_AGENT = {
   'only at the start': [
     'agent/shell/legacy-identity',
     'agent/shell/plug-n-play',
-    'agent/shell/resources',
     'containers/devices/machine-files',
     'containers/oci/machine',
   ],
@@ -70,7 +70,6 @@ export const OF_AGENT = {
     'containers/oci/runtime',
   ],
   'images and persistent volumes': [
-    'containers/images/disk-space',
     'containers/images/file-chunks',
     'containers/images/layers/deletions',
     'containers/images/layers/image-files',
@@ -89,8 +88,8 @@ export const OF_AGENT = {
   'the work and runtime directories': [
     'agent/shell/cluster-acls',
     'agent/shell/command-hosts',
+    'agent/shell/disk-relief',
     'agent/shell/disk-reserve',
-    'agent/shell/disk-watch',
     'agent/shell/hosted-executors',
     'agent/shell/log-rotation',
     'agent/shell/outputs-route',

@@ -3,25 +3,19 @@
  * remove old sandboxes either.
  */
 import { randomBytes } from 'node:crypto';
-import { rmSync, type StatsFs, statfsSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { diskSpace } from '../../platform/system/disk-space.js';
 
 const RESERVE_BYTES = 1 << 24;
 
 const reserveIn = (workDir: string): string => join(workDir, 'meta', 'disk-reserve');
 
-type Space = Pick<StatsFs, 'bavail' | 'bsize'>;
-
-/** Without the blocks that ext4 keeps for root. */
-function freeBytes({ bavail, bsize }: Space): number {
-  return bavail * bsize;
-}
-
 /** Frees the reserve if the disk is full. Returns whether there was one. */
-export function useReserve(workDir: string, spaceOf: (path: string) => Space = statfsSync): boolean {
+export function useReserve(workDir: string, spaceOf = diskSpace): boolean {
   try {
-    if (freeBytes(spaceOf(workDir)) >= RESERVE_BYTES) return false;
+    if (spaceOf(workDir).freeBytes >= RESERVE_BYTES) return false;
     rmSync(reserveIn(workDir));
     return true;
   } catch {
@@ -36,7 +30,7 @@ export async function keepReserve(workDir: string): Promise<void> {
     (found) => found.size,
     () => 0,
   );
-  if (size === RESERVE_BYTES || freeBytes(statfsSync(workDir)) < 4 * RESERVE_BYTES) return;
+  if (size === RESERVE_BYTES || diskSpace(workDir).freeBytes < 4 * RESERVE_BYTES) return;
   try {
     // Some file systems would compress zeros.
     await writeFile(path, Buffer.alloc(RESERVE_BYTES, randomBytes(1 << 20)), { mode: 0o600 });

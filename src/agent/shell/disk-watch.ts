@@ -1,7 +1,7 @@
 /** Detects that the disk of the work directory is nearly full, by its bytes or its inodes. */
-import { type StatsFs, statfsSync } from 'node:fs';
 import { orElse } from '../../base/or-else.js';
 import { MIB } from '../../base/size.js';
+import { diskSpace, type DiskSpace } from '../../platform/system/disk-space.js';
 import type { AgentStateJson } from '../../protocol/agent-responses.js';
 import type { DiskPressure } from '../core/events.js';
 
@@ -15,24 +15,27 @@ const ENOUGH_INODES = 50_000;
 /** Pressure ends only at this multiple of the limits, so that it does not change with each task. */
 const RELIEF_FACTOR = 1.25;
 
-type Space = Pick<StatsFs, 'blocks' | 'bavail' | 'bsize' | 'files' | 'ffree'>;
+export interface DiskAmount {
+  readonly bytes: number;
+  readonly inodes: number;
+}
 
-/** `minFreeBytes` 0 turns the check off. Some file systems report no size, or no inodes. */
-export function isNearlyFull(space: Space, wasFull: boolean, minFreeBytes?: number): boolean {
-  const { blocks, bavail, bsize, files, ffree } = space;
-  if (blocks === 0 || minFreeBytes === 0) return false;
+/** What must be freed for the disk not to count as nearly full; null if nothing. `minFreeBytes` 0 turns the check off. */
+export function shortageOf(space: DiskSpace, wasFull: boolean, minFreeBytes?: number): DiskAmount | null {
+  const { totalBytes, freeBytes, totalInodes, freeInodes } = space;
+  if (totalBytes === 0 || minFreeBytes === 0) return null;
 
   const factor = wasFull ? RELIEF_FACTOR : 1;
-  const minBytes = minFreeBytes ?? Math.min(blocks * bsize * MIN_FREE_SHARE, ENOUGH_BYTES);
-  const minInodes = Math.min(files * MIN_FREE_SHARE, ENOUGH_INODES);
-  return bavail * bsize < minBytes * factor || ffree < minInodes * factor;
+  const bytes = factor * (minFreeBytes ?? Math.min(totalBytes * MIN_FREE_SHARE, ENOUGH_BYTES)) - freeBytes;
+  const inodes = factor * Math.min(totalInodes * MIN_FREE_SHARE, ENOUGH_INODES) - freeInodes;
+  return bytes > 0 || inodes > 0 ? { bytes: Math.max(0, bytes), inodes: Math.max(0, inodes) } : null;
 }
 
 export function viewWorkDisk(workDir: string): Pick<AgentStateJson, 'work_disk'> {
-  const space = orElse(() => statfsSync(workDir), null);
-  if (space === null || space.blocks === 0) return {};
+  const space = orElse(() => diskSpace(workDir), null);
+  if (space === null || space.totalBytes === 0) return {};
 
-  return { work_disk: { total_bytes: space.blocks * space.bsize, free_bytes: space.bavail * space.bsize } };
+  return { work_disk: { total_bytes: space.totalBytes, free_bytes: space.freeBytes } };
 }
 
 /** Checks at once and then periodically, until the result is called. */
@@ -43,11 +46,11 @@ export function watchDisk(
 ): () => void {
   let hasPressure = false;
   const check = (): void => {
-    const space = orElse(() => statfsSync(workDir), null);
-    if (space === null || isNearlyFull(space, hasPressure, minFreeBytes) === hasPressure) return;
+    const space = orElse(() => diskSpace(workDir), null);
+    if (space === null || (shortageOf(space, hasPressure, minFreeBytes) !== null) === hasPressure) return;
 
     hasPressure = !hasPressure;
-    onChange({ hasPressure, freeBytes: space.bavail * space.bsize, freeInodes: space.ffree });
+    onChange({ hasPressure, freeBytes: space.freeBytes, freeInodes: space.freeInodes });
   };
 
   check();

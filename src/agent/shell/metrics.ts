@@ -1,4 +1,5 @@
 /** The metrics of an agent at `/metrics`. */
+import { diskSpace } from '../../platform/system/disk-space.js';
 import {
   counter,
   gauge,
@@ -7,7 +8,6 @@ import {
   type ProcessFigures,
 } from '../../platform/telemetry/typed-metrics.js';
 import type { AgentState } from '../core/state.js';
-import { diskUsage } from './sandbox-gc.js';
 
 export interface AgentFigures extends ProcessFigures {
   readonly state: AgentState;
@@ -21,8 +21,11 @@ export const AGENT_METRICS: readonly Metric<AgentFigures>[] = [
   counter('mete_agent_tasks_ended_total', 'Tasks that have ended since the start.', ['state'], ({ state }) =>
     [...state.tasksEnded].map(([name, count]) => [count, name]),
   ),
-  gauge('mete_agent_disk_used_ratio', 'Used share of the disk of --work-dir.', [], ({ state }) =>
-    diskUsage(state.config.workDir),
+  gauge(
+    'mete_agent_disk_used_ratio',
+    'Used share of the disk of --work-dir: of its bytes or its inodes.',
+    [],
+    ({ state }) => diskSpace(state.config.workDir).usedShare,
   ),
   gauge(
     'mete_agent_disk_pressure',

@@ -44,7 +44,10 @@ function readOutput(roots: Roots, path: string): ShortOutputJson | null {
   const [virtual, sandbox] = roots.find(clean) ?? [];
   if (virtual === undefined || sandbox === undefined) return null;
 
-  const wanted = join(realpathSync.native(sandbox), clean.slice(virtual.length));
+  const root = realpathSync.native(sandbox);
+  roots.noteRead?.(root);
+
+  const wanted = join(root, clean.slice(virtual.length));
   const descriptor = openSync(wanted, constants.O_RDONLY | constants.O_DIRECTORY);
   try {
     const directory = pathOfOpenFile(descriptor, wanted);

@@ -2,11 +2,11 @@
  * Detects the default resources of an agent (CPUs, memory, disk, ports) with Mesos' formulas. Reading the machine is
  * separate from the computation. Facts: Containerizer::resources of Mesos 1.11.
  */
-import { statfsSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
 import { MIB } from '../../base/size.js';
 import { type Cpuset, numbersIn } from '../../containers/cgroups/cpuset.js';
 import { allowedCpus, readOwnLimits } from '../../containers/cgroups/own-limits.js';
+import { diskSpace } from '../../platform/system/disk-space.js';
 import type { Resources } from '../../resources/resources.js';
 import { parseResources } from '../../resources/parse-text.js';
 
@@ -57,8 +57,7 @@ export function completeResources(given: Resources, names: ReadonlySet<string>, 
 
 function diskBytes(directory: string): number | null {
   try {
-    const { blocks, bsize } = statfsSync(directory);
-    return blocks * bsize;
+    return diskSpace(directory).totalBytes;
   } catch {
     return null;
   }

@@ -91,7 +91,7 @@ function contextOf(options: RouteOptions): AgentReadContext {
       ended: driver.executors.containerOf(containerId)?.ended ?? standalone.wait(containerId),
     })),
     flags: () => flagsOf(options),
-    files: createFiles(sandboxRoots(options)),
+    files: createFiles({ ...sandboxRoots(options), noteRead: (root, file) => gc.reads.note(root, file) }),
     figures: () => ({
       ...viewMetrics(state, nowMs()),
       ...systemFigures(),

@@ -5,21 +5,28 @@
  * time of the sandbox. The agent sets it when it learns that the executor has ended (`markEnd` in
  * src/containers/sandbox/sandbox.ts), so a later restart of the agent does not change it. Job code is removed when it
  * was unused for `gcDelayMs`, however full the disk is, but for at least a day.
+ *
+ * While the disk is nearly full (disk-watch.ts), sandboxes also go early if that ends the pressure (disk-relief.ts).
+ * Neither rule removes a sandbox that is in use, is being read, or has just ended.
  */
-import { readdirSync, rmdirSync, rmSync, statfsSync } from 'node:fs';
+import { readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { LogFunction } from '../../base/core.js';
 import type { SentFolders } from '../../containers/folders/sent-folders.js';
 import { runTool } from '../../containers/sandbox/tool.js';
+import { diskSpace, type DiskSpace } from '../../platform/system/disk-space.js';
+import { chooseForRelief, measureTree } from './disk-relief.js';
 import { keepReserve } from './disk-reserve.js';
+import { type DiskAmount, shortageOf } from './disk-watch.js';
 import { OWNER_FILE } from './sandbox-owners.js';
+import { SandboxReads } from './sandbox-reads.js';
 import { CODE_DIRECTORY } from './work-dir.js';
 
 export interface SandboxGcSettings {
   /** Maximum delay after the end of an executor; default one week. */
   readonly gcDelayMs?: number | undefined;
-  /** Share of the disk to keep free; default 0.1. If less is free, sandboxes of ended executors are removed at once. */
+  /** Share of the disk to keep free; default 0.1. If less is free, sandboxes of ended executors are not kept. */
   readonly gcDiskHeadroom?: number | undefined;
   /** Interval of the disk check; default one minute. */
   readonly diskWatchIntervalMs?: number | undefined;
@@ -34,6 +41,15 @@ const MIN_CODE_MS = DAY_MS;
 /** While no sandbox can have expired, the pause after a scan is at least so many times its duration. */
 const SCAN_PAUSE = 100;
 
+/** Under pressure the agent gets no tasks, so scans are more frequent. */
+const PRESSURE_SCAN_PAUSE = 10;
+const PRESSURE_POLL_MS = 2000;
+
+/** Time for a client to ask for the output of an ended task, or for its next part. */
+const GRACE_MS = 15_000;
+
+const NOTHING: DiskAmount = { bytes: 0, inodes: 0 };
+
 export interface SandboxGcOptions extends SandboxGcSettings {
   readonly workDir: string;
   /** Whether a sandbox belongs to an active executor. */
@@ -42,13 +58,16 @@ export interface SandboxGcOptions extends SandboxGcSettings {
   readonly log: LogFunction;
   /** Milliseconds since 1970, like file times. */
   readonly nowMs?: () => number;
-  /** Disk usage from 0 to 1. */
-  readonly usage?: () => number;
+  readonly minFreeDiskBytes?: number | undefined;
+  readonly space?: () => DiskSpace;
 }
 
 export interface SandboxGc {
   /** Starts the periodic check; `atOnce`: the disk is full. */
   start(atOnce?: boolean): void;
+  /** The disk has become nearly full, or has room again. */
+  setPressure(hasPressure: boolean): void;
+  readonly reads: SandboxReads;
   /** Runs one collection; resolves when expired sandboxes are removed. */
   sweep(): Promise<void>;
   /** Metrics under Mesos' names. */
@@ -79,12 +98,6 @@ export async function findSandboxes(root: string): Promise<string[]> {
     found = next;
   }
   return found;
-}
-
-/** Usage of a directory's file system from 0 to 1; 0 if unknown. */
-export function diskUsage(directory: string): number {
-  const { blocks, bfree } = statfsSync(directory);
-  return blocks === 0 ? 0 : (blocks - bfree) / blocks;
 }
 
 /**
@@ -128,14 +141,21 @@ async function findCode(root: string): Promise<string[]> {
 export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
   const { workDir, isInUse, log } = options;
   const { gcDelayMs = 7 * DAY_MS, gcDiskHeadroom = 0.1, diskWatchIntervalMs = 60_000 } = options;
-  const { nowMs = Date.now, usage = () => diskUsage(workDir) } = options;
+  const { nowMs = Date.now, space = () => diskSpace(workDir) } = options;
   const root = join(workDir, 'slaves');
   const counts = { pending: 0, succeeded: 0, failed: 0 };
+  const graceMs = Math.min(GRACE_MS, gcDelayMs);
+  const reads = new SandboxReads(GRACE_MS, nowMs);
+  /** Of the sandboxes that were measured since the pressure began. */
+  const sizes = new Map<string, DiskAmount>();
+  let hasPressure = false;
+  /** Undefined during a poll. */
   let timer: NodeJS.Timeout | undefined;
   let closed = false;
   /** No sandbox has ended before this time. */
   let oldestMs = -Infinity;
   let nextScanMs = -Infinity;
+  let scanMs = 0;
 
   const remove = async (path: string): Promise<void> => {
     try {
@@ -145,6 +165,12 @@ export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
       counts.failed++;
       log('warn', 'failed to remove expired sandbox', { path, error: (error as Error).message });
     }
+  };
+
+  const removeSandbox = async (directory: string): Promise<void> => {
+    await options.folders?.forget(directory);
+    await remove(directory);
+    removeEmpty(directory, root);
   };
 
   const ageMs = async (path: string): Promise<number> => {
@@ -157,30 +183,55 @@ export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
     );
   };
 
-  const delayMs = (): number => gcDelayMs * Math.max(0, 1 - gcDiskHeadroom - usage());
+  const delayMs = (): number => Math.max(graceMs, gcDelayMs * (1 - gcDiskHeadroom - space().usedByteShare));
+  const shortage = (): DiskAmount | null => (hasPressure ? shortageOf(space(), true, options.minFreeDiskBytes) : null);
+
+  const sizeOf = async (directory: string): Promise<DiskAmount> => {
+    const size = sizes.get(directory) ?? (closed ? NOTHING : await measureTree(directory));
+    sizes.set(directory, size);
+    return size;
+  };
+
+  /** Removes sandboxes early, also from `ages`. */
+  const relieve = async (ages: Map<string, number>): Promise<void> => {
+    const missing = shortage();
+    if (missing === null) return;
+
+    const candidates = [...ages].filter(([directory, age]) => age >= graceMs && !reads.isRead(directory));
+    const oldestFirst = candidates.sort(([, a], [, b]) => b - a).map(([directory]) => directory);
+    const before = ages.size;
+    for (const directory of await chooseForRelief(oldestFirst, missing, sizeOf)) {
+      if (closed || reads.isRead(directory) || shortage() === null) break;
+      await removeSandbox(directory);
+      ages.delete(directory);
+      // If the removal has failed, the next choice must not count on it.
+      sizes.set(directory, NOTHING);
+    }
+    if (ages.size < before) log('warn', 'removed sandboxes early to free the disk', { sandboxes: before - ages.size });
+  };
 
   const sweep = async (): Promise<void> => {
     const allowedMs = delayMs();
     const startMs = nowMs();
-    let pending = 0;
-    let mostMs = 0;
+    const ages = new Map<string, number>();
+    reads.expire();
+
     for (const directory of await findSandboxes(root)) {
       if (closed) return;
       if (isInUse(directory)) continue;
       const age = await ageMs(directory);
-      if (age < allowedMs) {
-        pending++;
-        mostMs = Math.max(mostMs, age);
-        continue;
-      }
-      await options.folders?.forget(directory);
-      await remove(directory);
-      removeEmpty(directory, root);
+      if (age < allowedMs || reads.isRead(directory)) ages.set(directory, age);
+      else await removeSandbox(directory);
     }
-    counts.pending = pending;
-    oldestMs = startMs - mostMs;
-    nextScanMs = nowMs() + SCAN_PAUSE * (nowMs() - startMs);
-    await options.folders?.expire(startMs - allowedMs);
+    scanMs = nowMs() - startMs;
+    nextScanMs = nowMs() + SCAN_PAUSE * scanMs;
+
+    await relieve(ages);
+    counts.pending = ages.size;
+    oldestMs = startMs - [...ages.values()].reduce((most, age) => Math.max(most, age), 0);
+
+    // A sent folder stays for the sandboxes that have it. With room on the disk, it also stays for later tasks.
+    await options.folders?.expire(Math.min(oldestMs - graceMs, shortage() === null ? startMs - allowedMs : startMs));
     for (const path of await findCode(join(workDir, CODE_DIRECTORY))) {
       if (closed) return;
       if ((await ageMs(path)) >= Math.max(gcDelayMs, MIN_CODE_MS)) await remove(path);
@@ -188,17 +239,32 @@ export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
   };
 
   const poll = async (): Promise<void> => {
+    timer = undefined;
     try {
-      if (nowMs() >= Math.min(nextScanMs, oldestMs + delayMs())) await sweep();
+      if (hasPressure || nowMs() >= Math.min(nextScanMs, oldestMs + delayMs())) await sweep();
+      else reads.expire();
       if (!closed) await keepReserve(workDir);
     } catch (error) {
       log('warn', 'failed to check the disk usage', { directory: workDir, error: (error as Error).message });
     }
-    if (!closed) timer = setTimeout(() => void poll(), diskWatchIntervalMs);
+
+    const pauseMs = hasPressure ? Math.max(PRESSURE_POLL_MS, PRESSURE_SCAN_PAUSE * scanMs) : Infinity;
+    pollIn(Math.min(pauseMs, diskWatchIntervalMs));
+  };
+
+  const pollIn = (waitMs: number): void => {
+    clearTimeout(timer);
+    if (!closed) timer = setTimeout(() => void poll(), waitMs);
   };
 
   return {
-    start: (atOnce = false) => void (timer = setTimeout(() => void poll(), atOnce ? 0 : diskWatchIntervalMs)),
+    start: (atOnce = false) => pollIn(atOnce ? 0 : diskWatchIntervalMs),
+    setPressure(isFull) {
+      hasPressure = isFull;
+      sizes.clear();
+      if (isFull && timer !== undefined) pollIn(0);
+    },
+    reads,
     sweep,
     figures: () => ({
       'gc/path_removals_pending': counts.pending,

@@ -225,7 +225,10 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
     onFault,
   });
   driver.recover(leftovers);
-  const stopDiskWatch = watchDisk(workDir.path, options.minFreeDiskBytes, driver.setDiskPressure);
+  const stopDiskWatch = watchDisk(workDir.path, options.minFreeDiskBytes, (pressure) => {
+    driver.setDiskPressure(pressure);
+    gc.setPressure(pressure.hasPressure);
+  });
   master.watch((address) => driver.detected(address));
   log('info', 'agent listens', { address: state.config.endpoint, resources: String(state.config.resources) });
 
@@ -271,7 +274,8 @@ function startGc(
 ): SandboxGc {
   const isInUse = (directory: string): boolean => state.containers.has(basename(directory) as ContainerId);
   const { path, wasFull } = workDir;
-  const gc = createSandboxGc({ ...options.gc, workDir: path, isInUse, folders, log });
+  const { minFreeDiskBytes } = options;
+  const gc = createSandboxGc({ ...options.gc, minFreeDiskBytes, workDir: path, isInUse, folders, log });
   if (wasFull) log('warn', 'the disk is full: removing sandboxes of ended executors', { directory: path });
   gc.start(wasFull);
   return gc;

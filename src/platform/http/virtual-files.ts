@@ -41,6 +41,8 @@ export interface Roots {
   probe?(real: string): Promise<void>;
   /** A view of a root, by its path without links; absent: its files are at their paths. */
   viewOf?(root: string): FolderView | undefined;
+  /** Called when a file of a root is read, with the path of the root without links. */
+  noteRead?(root: string, file?: FileHandle): void;
 }
 
 /** A fixed set of roots. */
@@ -127,6 +129,7 @@ export function createFiles(roots: Roots): VirtualFiles {
       let isKept = false;
       try {
         entered = await openIn(view, places, wanted);
+        roots.noteRead?.(root, entered.file);
         const result = await examine(entered);
         isKept = !view.isStale;
         if (isKept) return [entered.file, result];

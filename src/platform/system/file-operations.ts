@@ -5,6 +5,7 @@
  */
 import type * as FileSystem from 'node:fs';
 import type { MessagePort } from 'node:worker_threads';
+import type { DiskCounts } from './disk-space.js';
 
 export interface FileFacts extends Pick<FileSystem.Stats, 'size' | 'mtimeMs' | 'ino' | 'mode' | 'uid' | 'gid'> {
   readonly isFile: boolean;
@@ -14,7 +15,7 @@ export interface FileFacts extends Pick<FileSystem.Stats, 'size' | 'mtimeMs' | '
 /** Each operation closes what it opens, since its caller may have given up by then. New files are private. */
 export interface FileOperations {
   readonly stat: (path: string) => FileFacts;
-  readonly space: (path: string) => { totalBytes: number; freeBytes: number };
+  readonly space: (path: string) => DiskCounts;
   readonly list: (path: string) => string[];
   /** Returns if the disk of a path responds. NFS may answer `stat` from its cache, but asks its server to open. */
   readonly probe: (path: string) => void;
@@ -60,8 +61,7 @@ export function fileOperations(fs: typeof FileSystem): FileOperations {
       return { size, mtimeMs, ino, mode, uid, gid, isFile: stats.isFile(), isDirectory: stats.isDirectory() };
     },
     space(path) {
-      const { blocks, bavail, bsize } = fs.statfsSync(path);
-      return { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
+      return { ...fs.statfsSync(path), device: fs.statSync(path).dev };
     },
     list(path) {
       return fs.readdirSync(path);

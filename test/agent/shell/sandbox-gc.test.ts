@@ -18,8 +18,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { useReserve } from '../../../src/agent/shell/disk-reserve.js';
-import { createSandboxGc, diskUsage } from '../../../src/agent/shell/sandbox-gc.js';
+import { createSandboxGc } from '../../../src/agent/shell/sandbox-gc.js';
 import type { RunningAgent } from '../../../src/agent/shell/start-agent.js';
+import { diskSpace } from '../../../src/platform/system/disk-space.js';
 import type { TaskId } from '../../../src/protocol/schema/schema.js';
 import { waitFor } from '../../e2e/ground.js';
 import { cannotMount } from '../../containers/images/fixtures.js';
@@ -49,7 +50,7 @@ test('[C103] a sandbox is removed after a delay that shrinks with disk usage, ne
     sandbox('works', 'long', 30),
     sandbox('ended', 'old', 8),
     sandbox('ended', 'young', 5),
-    sandbox('other', 'fresh', 0),
+    sandbox('other', 'fresh', 0.001),
   ];
   let usage = 0;
   const gc = createSandboxGc({
@@ -59,7 +60,7 @@ test('[C103] a sandbox is removed after a delay that shrinks with disk usage, ne
     gcDelayMs: 10 * DAY_MS,
     gcDiskHeadroom: 0.1,
     nowMs: () => NOW_MS,
-    usage: () => usage,
+    space: () => ({ usedByteShare: usage }),
   });
   const left = async (inUse: number): Promise<readonly boolean[]> => {
     usage = inUse;
@@ -74,8 +75,6 @@ test('[C103] a sandbox is removed after a delay that shrinks with disk usage, ne
   const counted = gc.figures();
   assert.equal(counted['gc/path_removals_succeeded'], 3);
   assert.equal(counted['gc/path_removals_failed'], 0);
-  const used = diskUsage(workDir);
-  assert.ok(used >= 0 && used <= 1);
 });
 
 test('a directory replaced by a link during the removal is not followed', async () => {
@@ -90,9 +89,9 @@ test('a directory replaced by a link during the removal is not followed', async 
   const swapped = once(swapper, 'exit');
   try {
     await once(swapper.stdout, 'data');
-    const [nowMs, usage] = [() => NOW_MS, () => 0];
+    const [nowMs, space] = [() => NOW_MS, () => ({ usedByteShare: 0 })];
     const isInUse = (other: string): boolean => other !== directory;
-    await createSandboxGc({ workDir, isInUse, log: () => undefined, nowMs, usage }).sweep();
+    await createSandboxGc({ workDir, isInUse, log: () => undefined, nowMs, space }).sweep();
     await swapped;
     assert.equal(readdirSync(outside).length, names.length);
   } finally {
@@ -116,8 +115,8 @@ test('module code unused for the delay is removed; disk usage does not shorten i
   }
   const left = async (gcDelayMs: number): Promise<string[]> => {
     const log = (): never => assert.fail('nothing goes wrong');
-    const [nowMs, usage] = [() => NOW_MS, () => 1];
-    await createSandboxGc({ workDir, isInUse: () => true, log, gcDelayMs, nowMs, usage }).sweep();
+    const [nowMs, space] = [() => NOW_MS, () => ({ usedByteShare: 1 })];
+    await createSandboxGc({ workDir, isInUse: () => true, log, gcDelayMs, nowMs, space }).sweep();
     return ['0', '65534'].flatMap((user) => readdirSync(join(workDir, 'job-code', user)));
   };
   assert.deepEqual(await left(10 * DAY_MS), ['used', 'young']);
@@ -137,9 +136,9 @@ test('a slow scan is not repeated until a sandbox can have expired', async (t) =
       atMs += DAY_MS / 24;
       return false;
     },
-    usage: () => {
+    space: () => {
       checks++;
-      return 0;
+      return { usedByteShare: 0 };
     },
     nowMs: () => atMs,
     log: () => undefined,
@@ -191,14 +190,14 @@ test('the reserve is freed when only root can still write to the disk', () => {
   const reserve = join(workDir, 'meta', 'disk-reserve');
   mkdirSync(dirname(reserve), { recursive: true });
   writeFileSync(reserve, '');
-  const space = { bsize: 4096, bfree: 1_000_000 };
+  const space = { frsize: 4096, bfree: 1_000_000 };
   assert.equal(
-    useReserve(workDir, () => ({ ...space, bavail: 500_000 })),
+    useReserve(workDir, () => diskSpace('', { ...space, bavail: 500_000 })),
     false,
   );
   assert.ok(existsSync(reserve));
   assert.equal(
-    useReserve(workDir, () => ({ ...space, bavail: 0 })),
+    useReserve(workDir, () => diskSpace('', { ...space, bavail: 0 })),
     true,
   );
   assert.equal(existsSync(reserve), false);
@@ -220,6 +219,7 @@ test('an agent whose disk is full starts, and removes old sandboxes', { skip: ca
     const old = join(disk, 'slaves/S/frameworks/F/executors/E/runs/R');
     mkdirSync(old, { recursive: true });
     assert.equal(spawnSync('cp', ['/dev/zero', join(old, 'output')]).status, 1, 'the disk is full');
+    utimesSync(old, new Date(), new Date(Date.now() - 60_000));
     const second = await start();
     await waitFor('the removal, and another reserve', () => !existsSync(old) && hasReserve());
     await second.close();

@@ -89,7 +89,7 @@ class Checked implements AsyncIterable<Buffer> {
     }
     if (this.bytes >= this.nextCheckBytes) {
       this.nextCheckBytes += CHECK_BYTES;
-      await checkDiskSpace(folder);
+      checkDiskSpace(folder);
     }
     this.hash.update(next.value);
     return next;

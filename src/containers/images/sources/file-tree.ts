@@ -134,7 +134,7 @@ async function decompress(file: FileHandle, { scratch, signal }: ArchiveOptions)
     for await (const chunk of decompressed(source)) {
       signal.throwIfAborted();
       if (Math.floor(at / CHECK_BYTES) < Math.floor((at + chunk.length) / CHECK_BYTES)) {
-        await checkDiskSpace(dirname(scratch));
+        checkDiskSpace(dirname(scratch));
       }
       await target.write(chunk, 0, chunk.length, at);
       at += chunk.length;

@@ -2,8 +2,9 @@
  * Garbage collection: removes images that no container holds, the one that was unused longest first, until enough of
  * the disk is free. Then it removes layers that no image needs, and old downloads.
  */
-import { readdir, rename, rm, statfs } from 'node:fs/promises';
+import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { diskSpace } from '../../../platform/system/disk-space.js';
 import { ifPresent, isAbandoned, lastUse, temporaryPath } from './store-files.js';
 import { type ImageRecord, neededLayers, readHolds, readRecords, recordPath } from './records.js';
 
@@ -19,12 +20,6 @@ export interface CollectOptions {
 }
 
 const DOWNLOAD_MS = 24 * 3600 * 1000;
-
-/** Share of the disk that is free for unprivileged users. */
-export async function freeShare(folder: string): Promise<number> {
-  const { blocks, bavail } = await statfs(folder);
-  return blocks === 0 ? 1 : bavail / blocks;
-}
 
 /** Removes layers that neither images nor containers need. */
 async function removeLayers({ root, minAgeMs, nowMs }: CollectOptions): Promise<void> {
@@ -70,7 +65,7 @@ export async function collectImages(options: CollectOptions): Promise<readonly I
   const removed: ImageRecord[] = [];
   const held = new Set((await readHolds(root)).map(({ digest }) => digest));
   for (const record of [...(await readRecords(root))].reverse()) {
-    if (headroom < 1 && (await freeShare(root)) >= headroom) break;
+    if (headroom < 1 && 1 - diskSpace(root).usedShare >= headroom) break;
     if (excluded.has(record.name) || held.has(record.digest) || nowMs - record.usedMs < minAgeMs) continue;
     await rm(recordPath(root, record.name), { force: true });
     if (headroom < 1) await removeLayers(options);

@@ -229,7 +229,7 @@ class Store implements ImageStore {
           if (!(await useLayer(this.root, diffId))) {
             await slots.run(async () => {
               either.throwIfAborted();
-              await checkDiskSpace(this.root, descriptor.size);
+              checkDiskSpace(this.root, descriptor.size);
               const options = { ...this.limits, root: this.root, diffId, signal: either };
               const unpack = (content: AsyncIterable<Buffer>): Promise<void> =>
                 addLayer({ ...options, source: content });

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { errorMessage, isMissing, MeteError } from '../../../base/errors.js';
 import { MIB } from '../../../base/size.js';
+import { diskSpace } from '../../system/disk-space.js';
 import { DiskTimeout, FileThread } from '../../system/file-thread.js';
 import type { ListedObject, ObjectBackend } from './object-backend.js';
 
@@ -59,7 +60,7 @@ export class FolderObjects implements ObjectBackend {
     return this.explaining(async () => {
       await makeFolder(dirname(path));
 
-      const { totalBytes, freeBytes } = await disk.call('space', this.location);
+      const { totalBytes, freeBytes } = diskSpace(this.location, await disk.call('space', this.location));
       const reserveBytes = Math.min(RESERVE_BYTES, totalBytes * RESERVE_SHARE_OF_SMALL_DISKS);
       // Some network file systems report no size.
       if (totalBytes > 0 && freeBytes - content.length < reserveBytes) throw this.full();
