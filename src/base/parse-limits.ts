@@ -15,7 +15,7 @@ export const MAX_VALUES = {
   operatorCall: 1_000_000,
   /** A job file, and the body of `/apply`. */
   jobs: 1_000_000,
-  /** Settings, ACLs, credentials, results of measurements. */
+  /** Settings, ACLs, credentials. */
   file: 2_000_000,
   /** What describes one thing: a job, an image, a token, a list of resources. */
   item: 250_000,

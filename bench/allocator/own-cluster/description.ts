@@ -5,7 +5,7 @@ import { createEngineFactory } from '../../../src/allocator/native/create-engine
 import type { AllocatorSnapshot } from '../../../src/allocator/snapshot/snapshot-format.js';
 import { invalid } from '../../../src/base/errors.js';
 import { agentGroups, quotasOf, weightsOf } from '../../../src/clients/cli/sim/flags.js';
-import { readJsonFile } from '../../../src/platform/settings/text-file.js';
+import { readStoredJsonFile } from '../../../src/platform/settings/text-file.js';
 import { integer } from '../../../src/platform/settings/value-types.js';
 import { roleRefusal } from '../../../src/resources/role-name.js';
 import { countAgents } from '../../../src/sim/workloads/model/amounts.js';
@@ -43,7 +43,11 @@ export function namedRoles({ quotas, weights }: Pick<DescribedCluster, 'quotas' 
 }
 
 export function readSnapshot(path: string): AllocatorSnapshot {
-  return readJsonFile(path, '--snapshot', 'give a file with JSON.stringify(allocator.snapshot())') as AllocatorSnapshot;
+  return readStoredJsonFile(
+    path,
+    '--snapshot',
+    'give a file with JSON.stringify(allocator.snapshot())',
+  ) as AllocatorSnapshot;
 }
 
 /** Null if the flags describe no cluster. Throws MeteError. */

@@ -1,7 +1,7 @@
 /** Reads files written by users, in any supported encoding. */
 import { readFileSync } from 'node:fs';
 import { errorMessage } from '../../base/errors.js';
-import { checkJsonLimits, MAX_VALUES } from '../../base/parse-limits.js';
+import { checkJsonLimits, MAX_VALUES, maxStoredValues } from '../../base/parse-limits.js';
 import { decodeText } from '../../base/text-decoder.js';
 import { rejectValue } from './setting.js';
 
@@ -22,7 +22,10 @@ export function readTextFile(path: string, source: string, hint = 'give the path
 /** Parses JSON. `given` is the value shown in errors, such as the path of the file. Throws MeteError. */
 export function parseJson(text: string, source: string, given = text, hint = 'give JSON'): unknown {
   checkJsonLimits(text, MAX_VALUES.file, { field: source, value: given });
+  return parseChecked(text, source, given, hint);
+}
 
+function parseChecked(text: string, source: string, given: string, hint: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
@@ -65,4 +68,11 @@ function withLine(message: string, text: string): string {
 /** Reads and parses a JSON file. Throws MeteError INVALID_ARGUMENT. */
 export function readJsonFile(path: string, source: string, hint = 'give the path of a readable JSON file'): unknown {
   return parseJson(readTextFile(path, source, hint), source, path, hint);
+}
+
+/** As `readJsonFile`, for a file that mete has written, and that may have any size. */
+export function readStoredJsonFile(path: string, source: string, hint: string): unknown {
+  const text = readTextFile(path, source, hint);
+  checkJsonLimits(text, maxStoredValues(text), { field: source, value: path });
+  return parseChecked(text, source, path, hint);
 }

@@ -1,6 +1,6 @@
 /** The stored result of a load test: everything needed to show, draw and compare it later. */
 import { rejectValue } from '../../platform/settings/setting.js';
-import { readJsonFile } from '../../platform/settings/text-file.js';
+import { readStoredJsonFile } from '../../platform/settings/text-file.js';
 import type { Row } from './figures.js';
 import type { PackedLatencies } from './histograms.js';
 import type { JobFigures } from './jobs/job-figures.js';
@@ -108,7 +108,7 @@ export function resultOf(measured: Measured, more: Omit<LoadResult, keyof Measur
 /** Reads a file written by `--json`. Throws MeteError INVALID_ARGUMENT. */
 export function readResult(path: string): LoadResult {
   const hint = 'give the path of a file written by mete load --json';
-  const content = readJsonFile(path, 'result', hint);
+  const content = readStoredJsonFile(path, 'result', hint);
   if (typeof content === 'object' && content !== null && (content as LoadResult).format === FORMAT) {
     return content as LoadResult;
   }
