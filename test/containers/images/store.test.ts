@@ -113,16 +113,33 @@ const UNEVEN = makeImage(
   { Volumes: { '/data/é': {}, '/var/run/db': {}, '/tmp': {} } },
 );
 
-test('[C89] directories keep the mode that older layers give them, and volumes exist', SKIP, async (t) => {
+/** Mode, owner and path of each file of the mounted image. `find` fails on a name that it cannot examine. */
+async function listMounted(t, image): Promise<string[]> {
   const folder = temporaryFolder(t);
-  writeLayout(folder, { a: UNEVEN });
+  writeLayout(folder, { a: image });
   const { layers } = await prepare(await openStore(t), `oci:${folder}:a`);
   const merged = join(folder, 'merged');
   for (const name of ['merged', 'upper', 'work']) mkdirSync(join(folder, name));
   const list = 'cd "$1" && find . -printf "%m %U:%G %p\\n"';
   const mount = 'mount -t overlay overlay -o "lowerdir=$0,upperdir=$1/../upper,workdir=$1/../work" "$1"';
   const found = execFileSync('unshare', ['--mount', 'sh', '-c', `${mount} && ${list}`, layers.join(':'), merged]);
-  const lines = found.toString().trim().split('\n');
+  return found.toString().trim().split('\n');
+}
+
+test('[C89] deleted files do not show, wherever their marks are', SKIP, async (t) => {
+  const layers = [
+    ['old', 'both/old'],
+    ['.wh..wh..opq', 'both/gone', 'opaque/gone', 'first/.wh.gone'],
+    ['both/.wh.gone', 'new/deep/.wh.gone', 'opaque/.wh..wh..opq', 'opaque/.wh.gone', 'opaque/kept'],
+  ];
+  const lines = await listMounted(t, makeImage(layers.map((names) => tarOf(names.map((name) => ({ name }))))));
+
+  const paths = lines.map((line) => line.split(' ')[2]).sort();
+  assert.deepEqual(paths, ['.', './both', './first', './new', './new/deep', './opaque', './opaque/kept']);
+});
+
+test('[C89] directories keep the mode that older layers give them, and volumes exist', SKIP, async (t) => {
+  const lines = await listMounted(t, UNEVEN);
   for (const line of [
     '1777 0:0 ./tmp',
     '700 1000:50 ./home/app',

@@ -13,6 +13,8 @@ export interface LayerNotes {
   readonly implied: readonly string[];
   /** Directories that hide what older layers have in them. */
   readonly opaque: readonly string[];
+  /** Directories with marks of deleted files. Absent in layers that 0.3.0 or earlier has unpacked. */
+  readonly withDeletions?: readonly string[];
 }
 
 export const NOTES = 'notes.json';
@@ -25,12 +27,18 @@ interface Layer {
   readonly folder: string;
   readonly implied: ReadonlySet<string>;
   readonly opaque: ReadonlySet<string>;
+  readonly withDeletions: readonly string[];
 }
 
-/** Layers without notes have neither kind of directory, or were unpacked by an older version. */
+/** Layers without notes have no such directories, or were unpacked by an older version. */
 function readNotes(folder: string): LayerNotes {
   const path = join(dirname(folder), NOTES);
   return orElse(() => JSON.parse(readFileSync(path, 'utf8')) as LayerNotes, { implied: [], opaque: [] });
+}
+
+/** Whether a layer deletes all files of the older ones. Overlayfs ignores that mark on the root of a layer. */
+export function hidesOlderLayers(folder: string): boolean {
+  return readNotes(folder).opaque.includes('');
 }
 
 /** A file or directory of an image. */
@@ -63,14 +71,21 @@ export class ImageFiles {
   /** `folders`: those of the layers, the newest first. */
   constructor(folders: readonly string[]) {
     this.layers = folders.map((folder) => {
-      const { implied, opaque } = readNotes(folder);
-      return { folder, implied: new Set(implied), opaque: new Set(opaque) };
+      const { implied, opaque, withDeletions = [] } = readNotes(folder);
+      return { folder, implied: new Set(implied), opaque: new Set(opaque), withDeletions };
     });
   }
 
   /** Directories that some layer has without an entry. */
   implied(): ReadonlySet<string> {
     return new Set(this.layers.flatMap(({ implied }) => [...implied]));
+  }
+
+  /** Directories in which overlayfs would list the marks of deleted files: it hides them only where it merges layers. */
+  unmergedDeletions(): string[] {
+    return this.layers.flatMap((layer) =>
+      layer.withDeletions.filter((path) => this.directoryAt(path)?.layers.every((other) => other === layer)),
+    );
   }
 
   /** Follows the links on the way and at the end. Throws Error for links in a circle and for files on the way. */
@@ -104,14 +119,21 @@ export class ImageFiles {
 
   /** A directory by its path without links, as the newest layer with an entry for it describes it; null if missing. */
   directory(path: string): Stats | null {
+    const current = this.directoryAt(path);
+    if (current === null) return null;
+
+    const explicit = current.layers.find(({ implied }) => !implied.has(path));
+    return explicit === undefined ? current.stats : lstatSync(bytesOf(explicit.folder, path));
+  }
+
+  private directoryAt(path: string): Directory | null {
     let current: Directory = this.root();
     for (const part of path.split('/').filter(Boolean)) {
       const next = this.entry(current, part);
       if (next === null || !next.stats.isDirectory()) return null;
       current = next;
     }
-    const explicit = current.layers.find(({ implied }) => !implied.has(path));
-    return explicit === undefined ? current.stats : lstatSync(bytesOf(explicit.folder, path));
+    return current;
   }
 
   private root(): Directory {

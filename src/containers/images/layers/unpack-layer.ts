@@ -3,6 +3,7 @@
  * does not grow with the layer. Facts: "Image Layer Filesystem Changeset" of the OCI image specification.
  */
 import { createHash } from 'node:crypto';
+import { posix } from 'node:path';
 import { decompressed } from '../../archive/decompress.js';
 import { forGnuTar } from '../../archive/sparse.js';
 import { type TarEntry, tarEntries } from '../../archive/tar-entries.js';
@@ -170,7 +171,10 @@ export async function unpackLayer(options: UnpackOptions): Promise<LayerNotes> {
     const deletions = await writeEntries(checked, { tree: new LayerTree(), tar, implied }, options);
     await checked.finish();
     await tar.end();
-    return { implied: [...implied], opaque: await writeDeletions(folder, deletions) };
+
+    const opaque = await writeDeletions(folder, deletions);
+    const parents = deletions.paths.filter((path) => path.includes('/')).map((path) => posix.dirname(path));
+    return { implied: [...implied], opaque, withDeletions: [...new Set(parents)] };
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof MeteError) throw error;

@@ -1,7 +1,8 @@
 /**
  * Adds a layer to images whose directories would be wrong otherwise. Programs such as Bazel write layers without
  * entries for parent directories; these must keep the owner and the mode that older layers give them, such as 1777 of
- * `/tmp`. And an image may have a volume at a path that it does not contain.
+ * `/tmp`. An image may have a volume at a path that it does not contain. And a directory with deletions must be in two
+ * layers, or overlayfs lists the deleted names.
  */
 import type { Stats } from 'node:fs';
 import { EMPTY_HEADER, formatTarHeader } from '../../archive/tar-header.js';
@@ -16,7 +17,7 @@ function differs(a: Stats, b: Stats): boolean {
   return a.uid !== b.uid || a.gid !== b.gid || (a.mode & MODE) !== (b.mode & MODE);
 }
 
-/** The directories whose attributes another layer must set, with all their parents. */
+/** The directories that the additional layer must have, with all their parents. */
 function wantedDirectories(files: ImageFiles, volumes: readonly string[]): string[] {
   const wanted = new Set<string>();
   const add = (path: string): void => {
@@ -27,6 +28,7 @@ function wantedDirectories(files: ImageFiles, volumes: readonly string[]): strin
     const described = files.directory(path);
     if (found?.path === path && described !== null && differs(found.stats, described)) add(path);
   }
+  for (const path of files.unmergedDeletions()) add(path);
   for (const volume of volumes) {
     const { path, found } = files.find(Buffer.from(volume).toString('latin1'));
     if (found === null) add(path);

@@ -14,7 +14,7 @@ import { KeyedMutex, Semaphore, SingleFlight } from './concurrency.js';
 import { type DefaultRegistry, parseDefaultRegistry } from './default-registry.js';
 import { addDirectories } from './directories-layer.js';
 import { removeDamaged, syncLayers } from './durability.js';
-import { addLayer, useLayer } from './layer-folders.js';
+import { addLayer, useLayer, visibleLayers } from './layer-folders.js';
 import { openSource, type SourceContext } from './open-source.js';
 import { ProgressReports } from './progress.js';
 import {
@@ -194,13 +194,14 @@ class Store implements ImageStore {
     const name = printReference(reference);
     const image = await findImage(name, source, platformOf(process.arch));
     const bytes = image.layers.reduce((sum, { descriptor }) => sum + descriptor.size, 0);
-    const diffIds = image.layers.map(({ diffId }) => diffId);
+    const listed = image.layers.map(({ diffId }) => diffId);
     const { layers: _layers, ...found } = image;
     const work = { key, signal, host: reference.kind === 'registry' ? reference.host : '' };
     // Garbage collection may remove the first layers while the last ones are still on their way.
     let record: ImageRecord;
     do {
       await this.addLayers(image, source, work);
+      const diffIds = visibleLayers(this.root, listed);
       const { volumes } = image.config;
       const own = await addDirectories({ ...this.limits, root: this.root, diffIds, volumes, signal });
       const all = own === null ? diffIds : [...diffIds, own];

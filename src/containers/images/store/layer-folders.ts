@@ -2,7 +2,7 @@
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { MeteError } from '../../../base/errors.js';
-import { NOTES } from '../layers/image-files.js';
+import { hidesOlderLayers, NOTES } from '../layers/image-files.js';
 import { unpackLayer, type UnpackOptions } from '../layers/unpack-layer.js';
 import { markUnsynced } from './durability.js';
 import { ifPresent, layerIdOf, removeFolder, temporaryPath, touch } from './store-files.js';
@@ -10,6 +10,12 @@ import { ifPresent, layerIdOf, removeFolder, temporaryPath, touch } from './stor
 /** The folder that a container mounts. */
 export function layerPath(root: string, diffId: string): string {
   return join(root, 'layers', layerIdOf(diffId), 'fs');
+}
+
+/** The layers whose files can show. REQUIRES: they are in the store, and listed from the oldest to the newest. */
+export function visibleLayers(root: string, diffIds: readonly string[]): string[] {
+  const first = diffIds.findLastIndex((diffId) => hidesOlderLayers(layerPath(root, diffId)));
+  return diffIds.slice(Math.max(0, first));
 }
 
 /** Marks a layer as used. False if it is not in the store. */
@@ -35,7 +41,7 @@ export async function addLayer({ root, ...options }: UnpackIntoOptions): Promise
   try {
     await mkdir(folder, { recursive: true });
     const notes = await unpackLayer({ ...options, folder });
-    if (notes.implied.length + notes.opaque.length > 0) await writeFile(join(fresh, NOTES), JSON.stringify(notes));
+    if (Object.values(notes).flat().length > 0) await writeFile(join(fresh, NOTES), JSON.stringify(notes));
     await writeFile(join(fresh, 'used'), diffId);
     await markUnsynced(fresh);
     await publish(root, fresh, diffId);
