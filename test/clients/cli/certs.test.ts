@@ -326,12 +326,13 @@ test('a new authority takes three stages, in which certificates keep their names
 
   assert.match((await certs('rotate', 'trust')).out, /restart etcd/);
   const both = trust().material.ca;
-  await certs('rotate', 'trust');
+  const imported = new X509Certificate(readFileSync(/- import\s+(\S+)/.exec((await certs('rotate', 'trust')).out)[1]));
   await certs('revoke', 'leaver');
   assert.deepEqual([trust().material.ca, trust().material.crl.length], [both, 2]);
   assert.match((await certs('rotate', 'finish')).err, /the next stage is issue/);
 
   assert.match((await certs('rotate', 'issue')).out, /not renewed.*leaver/);
+  assert.ok(certificateOf('m1').verify(imported.publicKey));
   assert.deepEqual([old.m1, certificateOf('m1')].flatMap(accepts), [true, true, true, true]);
   assert.equal(certificateOf('m1').subjectAltName, old.m1.subjectAltName);
   assert.equal(

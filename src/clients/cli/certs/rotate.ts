@@ -3,6 +3,7 @@
  * before, so they can be copied in any order while the cluster runs. A stage can be repeated, as after an interruption.
  */
 import { randomBytes, X509Certificate } from 'node:crypto';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { rejectValue } from '../../../platform/settings/setting.js';
 import { oneOf } from '../../../platform/settings/value-types.js';
@@ -33,6 +34,9 @@ type Stage = (typeof STAGES)[number];
 
 /** The lifetime of a certificate that the end of the former authority had cut short. */
 const RENEWED_DAYS = 365;
+
+/** The new authority alone: certutil and keytool import only the first certificate of a file. */
+const NEW_AUTHORITY = 'new-ca.crt';
 
 const WIDTH = 80;
 
@@ -90,20 +94,18 @@ function trustBoth({ dir, days }: RotateFlags): string[] {
   const { running, retired } = rotationIn(dir);
   if (running?.stage === 'issue') outOfOrder('trust', 'finish', dir);
 
-  if (running === undefined) {
-    const { cert, key } = readAuthority(dir);
-    const former = { cert: firstCertificate(cert), key };
-    writeRotation(dir, {
-      retired,
-      running: { stage: 'trust', former, next: successorOf(former, DAYS.read(days, '--days')) },
-    });
-  }
+  const { cert, key } = readAuthority(dir);
+  const former = { cert: firstCertificate(cert), key };
+  const next = running?.next ?? successorOf(former, DAYS.read(days, '--days'));
+  if (running === undefined) writeRotation(dir, { retired, running: { stage: 'trust', former, next } });
   writeTrust(dir);
+  writeFile(join(dir, NEW_AUTHORITY), next.cert);
 
   return [
     'stage 1 of 3: the old and the new authority are trusted',
     ...trustSteps(dir),
-    '- restart programs that have read ca.crt, and import it into browsers',
+    '- restart programs that have read ca.crt',
+    `- import ${join(dir, NEW_AUTHORITY)} into browsers and Java's trust stores, beside the old authority`,
     `when that is done: ${commandOf('issue', dir)}`,
   ];
 }
@@ -152,7 +154,13 @@ function dropFormer({ dir }: RotateFlags): string[] {
     writeRotation(dir, { retired: [...retired, running.former.cert] });
   }
   writeTrust(dir);
-  return ['stage 3 of 3: only the new authority is trusted', ...trustSteps(dir)];
+  rmSync(join(dir, NEW_AUTHORITY), { force: true });
+
+  return [
+    'stage 3 of 3: only the new authority is trusted',
+    ...trustSteps(dir),
+    "- remove the old authority from browsers and Java's trust stores",
+  ];
 }
 
 /** Each returns what the operator must do next. */
