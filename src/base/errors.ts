@@ -6,6 +6,7 @@
  * request can succeed when retried.
  */
 import type { ErrorFacts } from './error-facts.js';
+import { escapeControls } from './printable.js';
 import { hidePasswords } from './url-passwords.js';
 
 /** HTTP status, whether to retry, and a one-line summary for the documentation. */
@@ -116,7 +117,9 @@ export class MeteError extends Error {
     const value = IN_SECRET.test(field) ? '(hidden)' : detail.value;
     const hint = 'hint' in detail ? detail.hint : detail.mend;
     const reason = hidePasswords(detail.reason);
-    super(`${code}: ${field} ${printValue(value)}: ${reason}; ${hint}`, cause === undefined ? {} : { cause });
+    // Each part may have names that users have chosen.
+    const message = escapeControls(`${code}: ${field} ${printValue(value)}: ${reason}; ${hint}`);
+    super(message, cause === undefined ? {} : { cause });
     this.name = 'MeteError';
     this.code = code;
     this.field = field;

@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 /** Entry point of the `mete` program. */
+import { escapeControls } from '../base/printable.js';
 import { closeOutput } from '../clients/cli/closed-output.js';
 import { rawArguments } from '../clients/cli/raw-arguments.js';
 import { ExitCode } from '../clients/cli/report-error.js';
@@ -75,7 +76,7 @@ async function run(): Promise<number> {
   const { runCli } = await import('../clients/cli/program.js');
   return runCli(args, {
     out: (line) => process.stdout.write(`${line}\n`),
-    err: (line) => process.stderr.write(`${line}\n`),
+    err: (line) => process.stderr.write(`${escapeControls(line)}\n`),
     write: (piece) => process.stdout.write(piece),
     writeErr: (piece) => process.stderr.write(piece),
     drained,

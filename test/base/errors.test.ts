@@ -89,3 +89,9 @@ test('[B96] errors do not repeat the content of secrets', () => {
     assert.ok(!JSON.stringify([error, error.message]).includes('s3cret'), field);
   }
 });
+
+test('no part of a message can control a terminal', () => {
+  const error = new MeteError('NOT_FOUND', { field: 'a\x1b[31m', value: '\x9b2J', reason: 'b\r', hint: 'c\x07' });
+
+  assert.equal(error.message, String.raw`NOT_FOUND: a\x1b[31m "\x9b2J": b\x0d; c\x07`);
+});
