@@ -42,6 +42,17 @@ test('each kind of request is retried after errors of the server and broken conn
   }
 });
 
+test('unusual errors of servers and proxies are retried, but not a missing feature', async (t) => {
+  const { backend, urls } = await open(t, [
+    failure(509, 'Bandwidth'),
+    failure(520, ''),
+    failure(501, 'NotImplemented'),
+  ]);
+
+  await assert.rejects(backend.put('a/b', CONTENT), { code: 'UNAVAILABLE', reason: /501/ });
+  assert.equal(urls.length, 3);
+});
+
 test('of the errors of clients only transient ones are retried, and retries end', async (t) => {
   const denied = await open(t, [failure(400, 'RequestTimeout'), failure(403, 'AccessDenied')]);
   await assert.rejects(denied.backend.put('a/b', CONTENT), { code: 'UNAVAILABLE', hint: /AWS_ACCESS_KEY_ID/ });

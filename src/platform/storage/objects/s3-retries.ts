@@ -14,7 +14,10 @@ const MAX_BACKOFF_MS = 2000;
 /** No attempt begins later than this after the first failure, so a request that times out is repeated once. */
 const MAX_RETRY_MS = 30_000;
 
-const TRANSIENT_STATUSES: readonly number[] = [408, 429, 500, 502, 503, 504];
+const TRANSIENT_STATUSES: readonly number[] = [408, 429];
+
+/** Not implemented, and HTTP version not supported. Other errors of servers can pass, such as 509 and a proxy's 520. */
+const LASTING_STATUSES: readonly number[] = [501, 505];
 
 /** They come with the status 400 or 409. */
 const TRANSIENT_CODES: readonly string[] = ['RequestTimeout', 'IncompleteBody', 'OperationAborted', 'Throttling'];
@@ -38,6 +41,7 @@ export function responseIn(error: unknown): ErrorResponse | undefined {
 }
 
 function isTransient({ status, serviceCode = '' }: ErrorResponse): boolean {
+  if (status >= 500) return !LASTING_STATUSES.includes(status);
   return TRANSIENT_STATUSES.includes(status) || TRANSIENT_CODES.includes(serviceCode);
 }
 
