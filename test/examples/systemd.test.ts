@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ROOT } from '../../scripts/lib/process.mjs';
+import { cacheDirectory } from '../../src/bin/code-cache.js';
 import { AGENT_SETTINGS } from '../../src/daemon/settings/agent-settings.js';
 import { loadConfig } from '../../src/daemon/settings/config.js';
 import { MASTER_SETTINGS } from '../../src/daemon/settings/master-settings.js';
@@ -72,6 +73,14 @@ test('the units start existing programs with the documented settings and directo
       const { workDir } = loadConfig(settings, {}, {}, file) as { workDir?: string };
       assert.equal(workDir, `/var/lib/${unit.get('Service.StateDirectory')}`);
       assert.ok(existsSync(join(ROOT, unit.get('Unit.Documentation')!.replace('file:///opt/mete/', ''))));
+      const variables = unit
+        .get('Service.Environment')!
+        .split(' ')
+        .map((word) => word.split('='));
+      assert.equal(
+        cacheDirectory(Object.fromEntries(variables)),
+        `/var/cache/${unit.get('Service.CacheDirectory')}/mete`,
+      );
       assert.equal(unit.get('Unit.StartLimitIntervalSec'), '0');
     }
   } finally {
