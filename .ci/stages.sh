@@ -198,6 +198,12 @@ stage_node_24() {
   other_node 24
 }
 
+stage_node_26() {
+  # Node links to it since version 25.
+  need libatomic1
+  other_node 26
+}
+
 stage_portable() {
   npm run --silent test:portable
 }

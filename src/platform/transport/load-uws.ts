@@ -13,7 +13,20 @@ export type UwsLoad = { readonly uws: Uws; readonly origin: string } | { readonl
 
 const NAME = 'uWebSockets.js';
 const COPY = `./dist/uws/uws_${process.platform}_${process.arch}_${process.versions.modules}.node`;
-const INSTALL = 'npm install uNetworking/uWebSockets.js#v20.52.0';
+
+/** A release has binaries for only a few versions of Node. The oldest that fits needs the oldest glibc. */
+const RELEASES = [
+  { nodes: [20, 22, 24], tag: 'v20.52.0', needs: '' },
+  { nodes: [25], tag: 'v20.55.0', needs: ' (on Linux it needs glibc 2.38)' },
+  { nodes: [26], tag: 'v20.67.0', needs: ' (on Linux it needs glibc 2.38)' },
+];
+
+export function installHint(node = parseInt(process.versions.node)): string {
+  const release = RELEASES.find(({ nodes }) => nodes.includes(node));
+  if (release === undefined) return `look for a release for Node ${node} at https://github.com/uNetworking/${NAME}`;
+
+  return `to install the original for Node ${node}${release.needs}: npm install uNetworking/${NAME}#${release.tag}`;
+}
 
 const firstLine = (error: unknown): string => String((error as Error).message).split('\n', 1)[0]!;
 
@@ -27,7 +40,7 @@ function loadInstalled(folder: string | null): UwsLoad | null {
     const { version } = JSON.parse(readFileSync(join(dirname(path), 'package.json'), 'utf8')) as { version: string };
     return { uws: load(path) as Uws, origin: `${NAME} ${version} in ${dirname(path)}` };
   } catch (error) {
-    return { reasons: [`${dirname(path)} does not load: ${firstLine(error)}`] };
+    return { reasons: [`${dirname(path)} does not load: ${firstLine(error)}`, installHint()] };
   }
 }
 
@@ -38,6 +51,6 @@ export function loadUwsLibrary(folder = findPackageFolder()): UwsLoad {
   try {
     return { uws: requireInPackage(COPY) as Uws, origin: `the copy of ${NAME} in mete` };
   } catch (error) {
-    return { reasons: [`the copy in mete does not load: ${firstLine(error)}`, `to install the original: ${INSTALL}`] };
+    return { reasons: [`the copy in mete does not load: ${firstLine(error)}`, installHint()] };
   }
 }
