@@ -24,7 +24,8 @@ jobs:
       # The stages install Debian 12's packages, as root.
       image: node:20-bookworm
       # Tests create namespaces, cgroups and containers. --init collects the processes that they orphan.
-      options: --privileged --init
+      # The volumes are no overlays, unlike the container's own files: overlayfs takes no upper layer from an overlay.
+      options: --privileged --init --volume /tmp --volume /var/tmp
     steps:
       - uses: actions/checkout@v5
         with:
