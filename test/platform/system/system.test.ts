@@ -81,5 +81,8 @@ test('an installed uWebSockets.js is preferred, and is not replaced if it does n
     return 'origin' in found ? found.origin : found.reasons.join();
   };
   assert.match(load('good', 'exports.App = () => 0;'), /^uWebSockets\.js 20\.52\.0 in .*good/);
-  assert.match(load('bad', "throw new Error('no binary\\nmore');"), /bad.* does not load: no binary$/);
+  assert.match(
+    load('bad', "throw new Error('no binary\\nmore');"),
+    /bad.* does not load: no binary,to install the original for Node/,
+  );
 });
