@@ -63,8 +63,8 @@ export const KNOWN_PLAYS: Record<string, Play> = {
     endMs: 40_000,
     isSaturated: true,
     members: [
-      member('reviving', [], { ...ENDLESS, changes: { holdMs: 200, refuseSeconds: 5 } }),
-      member('plain', [], { ...ENDLESS, changes: { holdMs: 200 } }),
+      member('reviving', [], { ...ENDLESS, changes: { holdMs: 900, refuseSeconds: 5 } }),
+      member('plain', [], { ...ENDLESS, changes: { holdMs: 900 } }),
     ],
   },
 };

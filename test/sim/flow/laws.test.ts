@@ -1,0 +1,27 @@
+/** The laws of docs/internals/offer-flow.md in a few plays. `npm run test:flow` has 5,000, and explains a failure. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { breachesOf, underMesos } from './judge.js';
+import { KNOWN_PLAYS } from './known-plays.js';
+import { Ledger } from './ledger.js';
+import { perform } from './perform.js';
+
+for (const [name, play] of Object.entries(KNOWN_PLAYS)) {
+  test(`the laws of the flow of offers hold: ${name}`, () => assert.deepEqual(breachesOf(play), []));
+}
+
+test("the checker finds that Mesos' flow starves a framework", () => {
+  const checksOf = (name: string) => breachesOf(underMesos(KNOWN_PLAYS[name])).map(({ check }) => check);
+  assert.deepEqual(checksOf('demand-behind-a-holder'), ['4-starved-by-holding']);
+});
+
+test("a framework that revives after each task launches half of the tasks, but not under Mesos' flow", () => {
+  const play = KNOWN_PLAYS['reviving-after-each-task'];
+  const [own, mesos] = [play, underMesos(play)].map((one) => {
+    const ledger = new Ledger(one);
+    perform(one, ledger);
+    const [reviving, other] = ledger.clients.map(({ launches }) => launches.length);
+    return reviving / (reviving + other);
+  });
+  assert.ok(own > 0.45 && own < 0.55 && mesos < 0.45, `it has ${own}; under Mesos ${mesos}`);
+});
