@@ -20,6 +20,8 @@ export interface Reviver {
   readonly client: Client;
   readonly agents: number;
   readonly isHolder: boolean;
+  /** False: free agents are kept from it. */
+  readonly getsFreeAgents: boolean;
 }
 
 export interface Reclaimed<O> {
@@ -85,10 +87,10 @@ function statedNeed(calls: PreemptionCalls, shortage: Shortage): Need {
 }
 
 /** A reviver counts as one task for each agent. It has no use for an agent with no more than one that it has declined. */
-function revivedNeed(state: AllocatorState, { client, agents, isHolder }: Reviver): Need {
+function revivedNeed(state: AllocatorState, { client, agents, isHolder, getsFreeAgents }: Reviver): Need {
   const view = viewWaitingClient(state, client.framework, client.role.name);
   const free = new Set([...state.filters.ofClient(client)].map(({ resources }) => resources).filter(isUsable));
-  for (const index of state.agents.indexes()) {
+  for (const index of getsFreeAgents ? state.agents.indexes() : []) {
     const available = state.agents.availableOf(index);
     if (isUsable(available) && !free.has(available) && view.suits(state.agents.ids[index]!)) free.add(available);
   }

@@ -31,8 +31,9 @@ function agentsFor(ledger: Ledger, client: Client): Agent[] {
     return (client.refusals.get(agent)?.atMs ?? -Infinity) + Math.max(turnMs, INTERVAL_MS) < nowMs;
   });
 
-  const isTenthKept =
-    others.some((other) => nowMs - activeMs(other) < LATELY_MS.most) && client.longestHoldMs >= INTERVAL_MS;
+  const mayHold =
+    client.longestHoldMs >= INTERVAL_MS || [...client.offers].some(({ madeMs }) => nowMs - madeMs >= INTERVAL_MS);
+  const isTenthKept = mayHold && others.some((other) => nowMs - activeMs(other) < LATELY_MS.most);
   return isTenthKept && free.length <= Math.floor(agents.size / 10) ? [] : free;
 }
 
@@ -192,7 +193,9 @@ function keptTenth(ledger: Ledger, report: Report): Watcher {
     const heldCpus = event.reduce((sum, { cpus }) => sum - cpus, client.offered.cpus);
     if (heldCpus <= (agents.size * play.agentCpus * own) / (own + other)) return;
 
-    if ([...agents.values()].every(({ offers }) => [...offers].some((offer) => isHolder(offer.client)))) {
+    const isHeld = (agent: Agent) =>
+      ledger.freeCpus(agent) < 1 && [...agent.offers].some((one) => isHolder(one.client));
+    if ([...agents.values()].every(isHeld)) {
       report('4-nothing-kept', client, `gets the last agent, although ${active.member.name} is active`);
     }
   };

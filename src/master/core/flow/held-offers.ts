@@ -6,17 +6,35 @@ import type { Reviver } from '../../../allocator/offers/reclaim.js';
 import type { OpenOffers } from '../../../allocator/scheduler/pass/open-offers.js';
 import { PROMPT_RESPONSES } from '../../../protocol/messages/scheduler.js';
 import type { Framework, MasterState, Offer } from '../state.js';
+import type { Recipient } from './records.js';
 import { LATELY_MS, RESPONSE_MS } from './window.js';
 
 /** No offer is rescinded for waiting work before it is this old. */
 export const HOLD_MS = 10_000;
 
-/** Whether a framework holds offers, has lately done so, or has yet to show that it does not. */
+/** Whether a framework holds offers, or has yet to show that it does not (any more). */
 export function holdsOffers({ capabilities, conduct, offers }: Framework, nowMs: number): boolean {
   if (capabilities.has(PROMPT_RESPONSES)) return false;
 
   const [oldest] = offers;
-  return nowMs - conduct.heldMs < LATELY_MS || nowMs - (oldest?.madeMs ?? nowMs) > RESPONSE_MS;
+  return conduct.heldMs > -Infinity || nowMs - (oldest?.madeMs ?? nowMs) >= RESPONSE_MS;
+}
+
+export function hasUsableOffer({ conduct, client }: Recipient): boolean {
+  return (conduct.offered.get(client.role.name)?.get('cpus') ?? 0) > 0;
+}
+
+/** Whether its REVIVE still counts. That of a client with offers to use does so only for a while. */
+function hasClaim(recipient: Recipient, nowMs: number): boolean {
+  return recipient.claim !== null && (!hasUsableOffer(recipient) || nowMs - recipient.window.revivedMs < LATELY_MS);
+}
+
+/** Whether a client keeps offers that it could use, and has asked for no more. */
+export function isStocked({ frameworks, nowMs }: MasterState, recipient: Recipient): boolean {
+  if (!hasUsableOffer(recipient) || hasClaim(recipient, nowMs)) return false;
+
+  const [oldest] = frameworks.get(recipient.frameworkId)!.offers;
+  return recipient.conduct.heldMs === Infinity || nowMs - oldest!.madeMs >= 2 * RESPONSE_MS;
 }
 
 export function* openOffers({ frameworks }: MasterState): Generator<OpenOffers> {
@@ -35,13 +53,14 @@ function oldOffers({ offers, nowMs }: MasterState): Offer[] {
   return old;
 }
 
-/** The clients that have revived, and have been offered all that is free. */
+/** The clients that have revived, and whose windows would let more offers through. */
 function* revivers({ flow, frameworks, nowMs }: MasterState): Generator<Reviver> {
-  for (const { frameworkId, client, window, claim } of flow.recipients.values()) {
-    if (claim === null || window.isFull) continue;
+  for (const recipient of flow.recipients.values()) {
+    const { frameworkId, client, window, claim, pacedBy } = recipient;
+    if (!hasClaim(recipient, nowMs) || window.isFull) continue;
 
-    const [oldest] = frameworks.get(frameworkId)!.offers;
-    yield { client, agents: claim.agents, isHolder: nowMs - (oldest?.madeMs ?? nowMs) >= RESPONSE_MS };
+    const isHolder = hasUsableOffer(recipient) && holdsOffers(frameworks.get(frameworkId)!, nowMs);
+    yield { client, agents: claim!.agents, isHolder, getsFreeAgents: pacedBy === null };
   }
 }
 
@@ -61,15 +80,21 @@ export function reclaimOffers(state: MasterState, rescind: (offer: Offer) => voi
   for (const { client, offers } of transfers) {
     for (const offer of offers) rescind(offer);
 
-    // Another holder with a small share would win the agent, and keep it for as long again.
+    // Idle clients have the smallest shares, and would win the agents. A holder would keep them for as long again.
     const given = [...new Set(offers.map(({ agentId }) => agentId))];
     for (const other of flow.recipients.values()) {
-      if (other.client === client || !holdsOffers(frameworks.get(other.frameworkId)!, nowMs)) continue;
-      for (const agentId of given) allocator.steering.keepFrom(other.client, agentId, nowMs + HOLD_MS);
+      if (other.client === client) continue;
+
+      const keptMs = holdsOffers(frameworks.get(other.frameworkId)!, nowMs) ? HOLD_MS : 1;
+      for (const agentId of given) allocator.steering.keepFrom(other.client, agentId, nowMs + keptMs);
     }
 
-    // The need of a reviver is unknown, so it gets twice as many agents each time, until it declines one.
+    // The need of a reviver is unknown, so it gets twice as many agents each time, up to an event.
     const reviver = flow.recipients.get(client);
-    if (reviver !== undefined) reviver.claim = { agents: 2 * given.length, given };
+    if (reviver === undefined) continue;
+
+    reviver.claim = { agents: Math.min(2 * given.length, flow.first), given, givenMs: nowMs };
+    reviver.window.credit = Math.max(reviver.window.credit, flow.first);
+    if (reviver.sweep !== null) reviver.sweep.pause = null;
   }
 }

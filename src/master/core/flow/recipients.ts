@@ -68,8 +68,11 @@ export function noteRevive(state: MasterState, framework: Framework, roles: read
 
     revived(recipient.window, termsOf(state), wereSuppressed[at]!);
     recipient.skipped.clear();
-    recipient.claim ??= { agents: 1, given: [] };
+    recipient.claim ??= { agents: 1, given: [], givenMs: -Infinity };
     if (recipient.sweep !== null) recipient.sweep.pause = null;
+
+    // Its first event is small, and shows whether it holds offers.
+    if (wereSuppressed[at]! && recipient.conduct.heldMs === Infinity) recipient.conduct.heldMs = -Infinity;
   });
 }
 

@@ -10,7 +10,7 @@ export interface Conduct {
   /** Its latest launch or REVIVE. A task that an agent reports counts as a launch. */
   askedMs: number;
   declinedMs: number;
-  /** When it last returned an offer late. Infinity: it has yet to show that it responds. */
+  /** When it last returned an offer late, unless it has been prompt since. Infinity: it has yet to respond. */
   heldMs: number;
   /** What its open offers have, by role and name, without those for stated demand. */
   readonly offered: Map<string, Map<string, number>>;
@@ -33,7 +33,7 @@ export interface Recipient {
   /** The agents that it skips in their rounds. */
   readonly skipped: Set<AgentId>;
   /** How many held agents may be rescinded for it, and those that were last. */
-  claim: { readonly agents: number; readonly given: readonly AgentId[] } | null;
+  claim: { readonly agents: number; readonly given: readonly AgentId[]; readonly givenMs: number } | null;
 }
 
 /** The whole events of a client (whole-events.ts). */

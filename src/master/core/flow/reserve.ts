@@ -3,7 +3,7 @@
  * offers beyond their share. So work that arrives finds an agent without a rescind.
  */
 import type { MasterState } from '../state.js';
-import { holdsOffers, openOffers } from './held-offers.js';
+import { hasUsableOffer, holdsOffers, openOffers } from './held-offers.js';
 import type { Turn, Turns } from './turns.js';
 
 const RESERVE = 1 / 10;
@@ -45,11 +45,11 @@ function capAtShares(state: MasterState, holders: readonly Turn[], free: number)
   let together = Math.ceil(inOrder.reduce((sum, { lack }) => sum + lack, 0));
   let left = free;
   for (const { turn, lack } of inOrder) {
-    const { conduct, client } = turn.recipient;
-    const isEmptyHanded = (conduct.offered.get(client.role.name)?.get('cpus') ?? 0) === 0;
-    const least = isEmptyHanded ? Math.min(flow.first, Math.max(1, Math.ceil(left * FIRST_PART))) : 0;
+    const { recipient } = turn;
+    const first = hasUsableOffer(recipient) ? 0 : Math.min(flow.first, Math.max(1, Math.ceil(left * FIRST_PART)));
+    const rescinded = recipient.claim?.givenMs === state.nowMs ? recipient.claim.given.length : 0;
 
-    turn.cap = Math.max(least, Math.min(together, Math.ceil(lack)));
+    turn.cap = Math.max(first, rescinded, Math.min(together, Math.ceil(lack)));
     together -= turn.cap;
     left -= turn.cap;
   }

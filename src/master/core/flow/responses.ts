@@ -7,7 +7,7 @@ import { termsOf } from './records.js';
 import { passOn } from './rounds.js';
 import { requestTurn } from './timing.js';
 import { noteFilter } from './whole-events.js';
-import { RESPONSE_MS, used } from './window.js';
+import { LATELY_MS, RESPONSE_MS, used } from './window.js';
 
 /** An agent is new, or a task or executor on it has ended. */
 export function noteFreed({ flow, nowMs }: MasterState, agentId: AgentId): void {
@@ -37,8 +37,10 @@ export function noteRemoved(state: MasterState, offer: Offer): void {
   const { conduct, offers } = framework;
   countOpen(offer, -1);
 
-  if (state.nowMs - madeMs > RESPONSE_MS) conduct.heldMs = state.nowMs;
-  else if (conduct.heldMs === Infinity && offers.size === 0) conduct.heldMs = -Infinity;
+  // A pool may use a new offer at once, so a prompt response alone does not clear a recent holder.
+  const hasHeldLately = conduct.heldMs !== Infinity && state.nowMs - conduct.heldMs < LATELY_MS;
+  if (state.nowMs - madeMs >= RESPONSE_MS) conduct.heldMs = state.nowMs;
+  else if (!hasHeldLately && offers.size === 0) conduct.heldMs = -Infinity;
 
   // A response to the latest event shows that the framework has received all offers.
   const window = conduct.recipients.get(role)?.window;
@@ -76,7 +78,7 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
   const { conduct } = framework;
   const untilMs = state.allocator.steering.filterDeadlineMs(filters);
   conduct.declinedMs = nowMs;
-  if (framework.offers.size === 0 && nowMs - offers[0]!.madeMs <= RESPONSE_MS) conduct.heldMs = -Infinity;
+  if (framework.offers.size === 0 && nowMs - offers[0]!.madeMs < RESPONSE_MS) conduct.heldMs = -Infinity;
 
   for (const { role, agentId, resources, madeMs } of offers) {
     const isFreed = flow.freedMs.has(agentId);

@@ -9,7 +9,7 @@
 import type { Client } from '../../../allocator/model.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { Framework, MasterState } from '../state.js';
-import { HOLD_MS, holdsOffers } from './held-offers.js';
+import { HOLD_MS } from './held-offers.js';
 import type { Conduct, Decline, Recipient, Round } from './records.js';
 import { LATELY_MS } from './window.js';
 
@@ -60,14 +60,7 @@ export function continueRounds(state: MasterState, isTick: boolean): void {
     else moved.add(round);
   }
 
-  const stocked = moved.size === 0 ? [] : [...flow.recipients.values()].filter((one) => isStocked(state, one));
-  for (const round of moved) renewFilters(state, round, stocked);
-}
-
-/** Whether a client holds offers, and has asked for no more. It would not return an agent that the others skip. */
-function isStocked({ frameworks, nowMs }: MasterState, { frameworkId, claim }: Recipient): boolean {
-  const framework = frameworks.get(frameworkId)!;
-  return claim === null && framework.offers.size > 0 && holdsOffers(framework, nowMs);
+  for (const round of moved) renewFilters(state, round);
 }
 
 /** Idle clients have an agent for an interval each. A busy one does not wait for all of them. */
@@ -82,8 +75,8 @@ function leaveRound({ flow, allocator }: MasterState, recipient: Recipient, agen
   if (recipient.skipped.delete(agentId)) allocator.steering.unskip(agentId, recipient.client);
 }
 
-/** Where the filter of a decliner has ended, the master adds one for another interval, also for stocked clients. */
-function renewFilters(state: MasterState, { declines }: Round, stocked: readonly Recipient[]): void {
+/** Where the filter of a decliner has ended, the master adds one for another interval. */
+function renewFilters(state: MasterState, { declines }: Round): void {
   const { nowMs, agents } = state;
   const { steering } = state.allocator;
   for (const decline of declines.values()) {
@@ -93,13 +86,12 @@ function renewFilters(state: MasterState, { declines }: Round, stocked: readonly
     decline.untilMs = nowMs + steering.intervalMs;
     steering.skip(recipient.client, agentId, resources, decline.untilMs);
     recipient.skipped.add(agentId);
-
-    // The loop reaches these entries too.
-    for (const other of stocked) {
-      const { revivedMs } = other.window;
-      if (!declines.has(other)) declines.set(other, { ...decline, recipient: other, revivedMs, untilMs: 0 });
-    }
   }
+}
+
+export function isSkipped({ flow }: MasterState, agentId: AgentId): boolean {
+  for (const { skipped } of flow.rounds.get(agentId)?.declines.keys() ?? []) if (skipped.has(agentId)) return true;
+  return false;
 }
 
 /** Whether the agent is with a client that has yet to respond. */

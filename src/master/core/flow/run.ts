@@ -5,7 +5,7 @@ import type { MasterState } from '../state.js';
 import { openOffers } from './held-offers.js';
 import { type Recipient, termsOf } from './records.js';
 import { capHolders, offerSpare } from './reserve.js';
-import { continueRounds, endRounds } from './rounds.js';
+import { continueRounds, endRounds, isSkipped } from './rounds.js';
 import { incomePerMs, isWithinBudget, planNextRun } from './timing.js';
 import { type Turn, Turns, usualLimit } from './turns.js';
 import { endPauses, isPaused, newSweep, planPauses, sweepCluster } from './whole-events.js';
@@ -62,8 +62,9 @@ function steer(state: MasterState, cycle: SteeredCycle, isTick: boolean): void {
     offerReserved(state, turns);
   }
 
+  turns.holdBackStocked(turns.all.some(({ recipient }) => recipient.skipped.size > 0));
   turns.visit(agents);
-  if (isTick && flow.rounds.size > 0 && endRounds(state, cycle.offeredAgents())) turns.visit(null);
+  if (isTick && flow.rounds.size > 0) beginRounds(state, turns);
   fillEvents(turns);
   offerSpare(state, turns);
   if (isTick) sweepCluster(state, turns);
@@ -71,6 +72,13 @@ function steer(state: MasterState, cycle: SteeredCycle, isTick: boolean): void {
   if (agents === null) flow.freed.clear();
   for (const turn of turns.all) settle(turn, terms);
   planNextRun(state, terms);
+}
+
+/** Agents that have been everywhere go to the smallest shares again. */
+function beginRounds(state: MasterState, turns: Turns): void {
+  const isAnyOpened = endRounds(state, turns.cycle.offeredAgents());
+  const isAnyBack = turns.holdBackStocked(false);
+  if (isAnyOpened || isAnyBack) turns.visit(null);
 }
 
 /** The time by which a busy master is late earns nothing, so offers that nobody has asked for yield to other work. */
@@ -107,7 +115,10 @@ function offerFreed(state: MasterState, turns: Turns, { nowMs, first, depth }: T
     return Math.min(cap, Math.max(allowed, first, Math.floor(credit)));
   };
 
+  turns.holdBackStocked([...flow.freed].some((agentId) => isSkipped(state, agentId)));
   steering.withoutLeftovers(openOffers(state), () => turns.visit(steering.agentsNamed(flow.freed), limit));
+  turns.holdBackStocked(false);
+
   for (const turn of turns.all) if (turn.offered > 0) turn.allowed = Math.max(turn.allowed, first);
 }
 

@@ -3,6 +3,7 @@ import type { AgentSet } from '../../../allocator/engine/agent-set.js';
 import type { Client } from '../../../allocator/model.js';
 import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
 import type { MasterState } from '../state.js';
+import { isStocked } from './held-offers.js';
 import type { Recipient } from './records.js';
 import { stopSkipping } from './rounds.js';
 
@@ -12,6 +13,8 @@ export interface Turn {
   allowed: number;
   /** The size that it may have because it holds offers (reserve.ts); Infinity for the others. */
   cap: number;
+  /** Whether it stands back for now: it would keep the agents that others only skip. */
+  standsBack: boolean;
   offered: number;
   /** Those of its offers for which the budget of whole events has paid. */
   swept: number;
@@ -32,7 +35,14 @@ export class Turns {
     allowedFor: (recipient: Recipient) => number,
   ) {
     for (const recipient of state.flow.recipients.values()) {
-      const turn = { recipient, allowed: allowedFor(recipient), cap: Infinity, offered: 0, swept: 0 };
+      const turn = {
+        recipient,
+        allowed: allowedFor(recipient),
+        cap: Infinity,
+        standsBack: false,
+        offered: 0,
+        swept: 0,
+      };
       this.all.push(turn);
       this.byClient.set(recipient.client, turn);
     }
@@ -41,7 +51,9 @@ export class Turns {
   /** Offers these agents (null: all) in the order of the sorters, with at most `most` offers in all. */
   visit(agents: AgentSet | null, limit = usualLimit, most = Infinity): void {
     const { cycle, byClient } = this;
-    for (const turn of this.all) cycle.setRoom(turn.recipient.client, Math.max(0, limit(turn) - turn.offered));
+    for (const turn of this.all) {
+      cycle.setRoom(turn.recipient.client, turn.standsBack ? 0 : Math.max(0, limit(turn) - turn.offered));
+    }
 
     const firstRow = cycle.offers.count;
     cycle.visit(agents, most);
@@ -51,6 +63,17 @@ export class Turns {
       const turn = byClient.get(clients[row]!);
       if (turn !== undefined) turn.offered++;
     }
+  }
+
+  /** Lets the stocked clients stand back, or take part again. Returns whether that changes anything. */
+  holdBackStocked(isOn: boolean): boolean {
+    let isChanged = false;
+    for (const turn of this.all) {
+      const standsBack = isOn && isStocked(this.state, turn.recipient);
+      isChanged ||= standsBack !== turn.standsBack;
+      turn.standsBack = standsBack;
+    }
+    return isChanged;
   }
 
   /** Returns whether the client may now get agents that it has skipped. */
