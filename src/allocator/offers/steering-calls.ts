@@ -137,19 +137,19 @@ export class SteeringCalls {
     return this.reserved.of(this.currentState(), role);
   }
 
-  /** The number of agents that could be offered for a task. */
-  countFreeAgents(): number {
+  /** The agents that could be offered for a task. */
+  freeAgents(): AgentSet {
     const state = this.currentState();
-    let count = 0;
+    this.named.clear();
     let usable: Resources | null = null;
     for (const index of state.agents.indexes()) {
       const available = state.agents.availableOf(index);
       if (available !== usable && !isUsable(available)) continue;
 
       usable = available;
-      if (isOfferable(state, { index })) count++;
+      if (isOfferable(state, { index })) this.named.add(index);
     }
-    return count;
+    return this.named;
   }
 
   /** What the holders lack of their fair shares beside these frameworks. */

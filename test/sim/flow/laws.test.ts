@@ -5,10 +5,20 @@ import { breachesOf, underMesos } from './judge.js';
 import { KNOWN_PLAYS } from './known-plays.js';
 import { Ledger } from './ledger.js';
 import { perform } from './perform.js';
+import { randomPlay } from './play.js';
+
+const FIRST_SEED = Number(process.env['METE_SEED'] ?? 1);
+const RUNS = Number(process.env['METE_RUNS'] ?? 20);
 
 for (const [name, play] of Object.entries(KNOWN_PLAYS)) {
   test(`the laws of the flow of offers hold: ${name}`, () => assert.deepEqual(breachesOf(play), []));
 }
+
+test(`the laws of the flow of offers hold in ${RUNS} random plays`, () => {
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
+    assert.deepEqual(breachesOf(randomPlay(seed)), [], `see npm run test:flow -- ${seed} --trace`);
+  }
+});
 
 test("the checker finds that Mesos' flow starves a framework", () => {
   const checksOf = (name: string) => breachesOf(underMesos(KNOWN_PLAYS[name])).map(({ check }) => check);

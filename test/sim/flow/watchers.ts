@@ -97,6 +97,10 @@ function rescinds(ledger: Ledger, report: Report): Watcher {
       for (const { agent, client } of events.flat()) {
         if (ledger.asks(client) && open.get(agent)?.holder !== client) open.delete(agent);
       }
+
+      // A rescind also frees quota or kept agents, so the one who waits may get as many other agents instead.
+      const served = events.flat().filter(({ client, cpus }) => cpus > 0 && ledger.asks(client));
+      if (served.length >= size) for (const { agent } of held) open.delete(agent);
     },
 
     sample() {

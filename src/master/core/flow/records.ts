@@ -28,7 +28,7 @@ export interface Recipient {
   isHungry: boolean;
   /** What has limited its offers in the latest run: the budget, or the reserve for others. */
   pacedBy: 'budget' | 'reserve' | null;
-  /** Null until a limit has cut one of its events. */
+  /** Null until it has declined an offer, or a limit has cut one of its events. */
   sweep: Sweep | null;
   /** The agents that it skips in their rounds. */
   readonly skipped: Set<AgentId>;
@@ -45,8 +45,9 @@ export interface Sweep {
   wasComplete: boolean;
   /** When the filter of its latest decline ends. */
   refusesUntilMs: number;
-  /** It gets no offers in this time, so that its filters have all ended for the event after it. */
+  /** It gets only freed agents in this time, so that its filters have all ended for the event after it. */
   pause: { readonly fromMs: number; untilMs: number } | null;
+  wasCut: boolean;
   /** When the latest pause was planned, and the least time until the next. */
   plannedMs: number;
   backoffMs: number;

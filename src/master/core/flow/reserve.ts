@@ -28,7 +28,7 @@ export function capHolders(state: MasterState, turns: Turns): void {
   });
   if (holders.length === 0) return;
 
-  const free = steering.countFreeAgents();
+  const free = steering.freeAgents().size;
   const part = Math.floor(Math.max(0, free - reserve) / holders.length);
   const isPlenty = holders.every(({ allowed }) => Math.max(allowed, flow.first) <= part);
   if (isPlenty) for (const turn of holders) turn.cap = part;
@@ -59,6 +59,7 @@ function capAtShares(state: MasterState, holders: readonly Turn[], free: number)
 export function offerSpare(state: MasterState, turns: Turns): void {
   if (!turns.all.some(({ offered, cap, allowed }) => offered >= cap && offered < allowed)) return;
 
-  const spare = state.allocator.steering.countFreeAgents() - reserveOf(state);
-  if (spare > 0) turns.visit(null, ({ allowed }) => allowed, spare);
+  const free = state.allocator.steering.freeAgents();
+  const spare = free.size - reserveOf(state);
+  if (spare > 0) turns.visit(free, ({ allowed }) => allowed, spare);
 }

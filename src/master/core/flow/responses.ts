@@ -89,7 +89,7 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
 
     if (isFreed) recipient.isHungry = false;
     if (recipient.claim?.given.includes(agentId) === true) recipient.claim = null;
-    if (recipient.sweep !== null) noteFilter(recipient.sweep, madeMs, untilMs);
+    if (flow.first !== Infinity) noteFilter(recipient, madeMs, untilMs);
 
     const { revivedMs } = recipient.window;
     if (flow.passesOn) flow.declines.push({ recipient, agentId, resources, revivedMs, untilMs });

@@ -8,7 +8,7 @@ import { capHolders, offerSpare } from './reserve.js';
 import { continueRounds, endRounds, isSkipped } from './rounds.js';
 import { incomePerMs, isWithinBudget, planNextRun } from './timing.js';
 import { type Turn, Turns, usualLimit } from './turns.js';
-import { endPauses, isPaused, newSweep, planPauses, sweepCluster } from './whole-events.js';
+import { endPauses, isPaused, noteCut, planPauses, sweepCluster } from './whole-events.js';
 import { advance, allowance, charge, LATELY_MS, RESPONSE_MS, type Terms } from './window.js';
 
 /** Whether a run now is a tick. `isBatch`: it is a batch even if the allocator's own is not due. */
@@ -110,7 +110,7 @@ function offerFreed(state: MasterState, turns: Turns, { nowMs, first, depth }: T
     const { recipient, allowed, cap } = turn;
     const { credit, usedMs } = recipient.window;
     const mayBorrow = credit - first >= -depth || (recipient.isHungry && nowMs - usedMs < RESPONSE_MS);
-    if (!mayBorrow || !isWaiting(turn) || isPaused(recipient, nowMs)) return usualLimit(turn);
+    if (!mayBorrow || !isWaiting(turn)) return usualLimit(turn);
 
     return Math.min(cap, Math.max(allowed, first, Math.floor(credit)));
   };
@@ -119,17 +119,21 @@ function offerFreed(state: MasterState, turns: Turns, { nowMs, first, depth }: T
   steering.withoutLeftovers(openOffers(state), () => turns.visit(steering.agentsNamed(flow.freed), limit));
   turns.holdBackStocked(false);
 
-  for (const turn of turns.all) if (turn.offered > 0) turn.allowed = Math.max(turn.allowed, first);
+  for (const turn of turns.all) {
+    if (turn.offered > 0 && !isPaused(turn.recipient, nowMs)) turn.allowed = Math.max(turn.allowed, first);
+  }
 }
 
-/** A limited event begins with the agents that have volumes or reservations of its role. */
+/** A limited event has the agents with volumes or reservations of its role, even if freed agents have filled it. */
 function offerReserved({ allocator, agents }: MasterState, turns: Turns): void {
-  const limited = turns.all.filter((turn) => turn.offered < turn.allowed && usualLimit(turn) < agents.size);
+  const limited = turns.all.filter((turn) => turn.allowed > 0 && usualLimit(turn) < agents.size);
   const roles = new Set(limited.map(({ recipient }) => recipient.client.role));
+
+  const limits = new Map(limited.map((turn) => [turn, turn.offered + turn.allowed]));
 
   for (const role of roles) {
     for (const own of allocator.steering.reservedFor(role.name)) {
-      turns.visit(own, ({ recipient, allowed }) => (recipient.client.role === role ? allowed : 0));
+      turns.visit(own, (turn) => (turn.recipient.client.role === role ? (limits.get(turn) ?? turn.allowed) : 0));
     }
   }
 }
@@ -155,5 +159,5 @@ function settle({ recipient, allowed, cap, offered, swept }: Turn, terms: Terms)
   else recipient.pacedBy = window.isFull && window.size === Infinity ? 'budget' : null;
 
   const isCut = offered > 0 && offered >= Math.min(allowed, cap) && offered < terms.agents;
-  if (isCut) recipient.sweep ??= newSweep(terms.nowMs);
+  if (isCut) noteCut(recipient, terms.nowMs);
 }

@@ -42,7 +42,7 @@ export function planNextRun(state: MasterState, terms: Terms): void {
     const pause = sweep?.pause ?? null;
     if (pause !== null) flow.dueMs = Math.min(flow.dueMs, Math.max(pause.untilMs, nowMs + GROW_MS));
     if (pause === null || nowMs < pause.fromMs) requestTurn(state, window, income);
-    needsTick ||= sweep !== null;
+    needsTick ||= window.isFull || (sweep?.refusesUntilMs ?? 0) > nowMs;
   }
 
   if (needsTick) flow.dueMs = Math.min(flow.dueMs, flow.tickMs + allocator.steering.intervalMs);

@@ -19,16 +19,27 @@ const MAX_PAUSE_MS = 10_000;
 const FIRST_BACKOFF_MS = 8000;
 const MAX_BACKOFF_MS = 64_000;
 
-export function newSweep(nowMs: number): Sweep {
+function newSweep(nowMs: number): Sweep {
   return {
     cursor: 0,
     sweptMs: nowMs,
     wasComplete: true,
     refusesUntilMs: 0,
     pause: null,
-    plannedMs: -Infinity,
-    backoffMs: FIRST_BACKOFF_MS / 2,
+    wasCut: false,
+    plannedMs: nowMs,
+    backoffMs: MAX_BACKOFF_MS / 2,
   };
+}
+
+/** A limit has cut an event of the client. After the first time, it may pause at once. */
+export function noteCut(recipient: Recipient, nowMs: number): void {
+  const sweep = (recipient.sweep ??= newSweep(nowMs));
+  if (sweep.wasCut) return;
+
+  sweep.wasCut = true;
+  sweep.plannedMs = -Infinity;
+  sweep.backoffMs = FIRST_BACKOFF_MS / 2;
 }
 
 export function isPaused({ sweep }: Recipient, nowMs: number): boolean {
@@ -36,7 +47,8 @@ export function isPaused({ sweep }: Recipient, nowMs: number): boolean {
 }
 
 /** The client has declined an offer with a filter. A pause also waits for the offers that were open at its planning. */
-export function noteFilter(sweep: Sweep, madeMs: number, untilMs: number): void {
+export function noteFilter(recipient: Recipient, madeMs: number, untilMs: number): void {
+  const sweep = (recipient.sweep ??= newSweep(madeMs));
   const { pause, plannedMs } = sweep;
   sweep.refusesUntilMs = untilMs;
   if (pause === null || madeMs > plannedMs || untilMs > pause.fromMs + MAX_PAUSE_MS) return;
@@ -55,7 +67,9 @@ export function planPauses(state: MasterState): void {
 
     const firstEndMs = window.isFull ? nowMs : allocator.steering.firstFilterEndMs(client);
     const untilMs = sweep.refusesUntilMs + 1;
-    sweep.pause = { fromMs: Math.min(untilMs, Math.max(firstEndMs, untilMs - MAX_PAUSE_MS)), untilMs };
+    const fromMs = Math.min(untilMs, Math.max(firstEndMs, untilMs - MAX_PAUSE_MS));
+    if (sweep.wasCut || firstEndMs < sweep.refusesUntilMs) sweep.pause = { fromMs, untilMs };
+
     sweep.plannedMs = nowMs;
     sweep.backoffMs = Math.min(2 * sweep.backoffMs, MAX_BACKOFF_MS);
     sweep.wasComplete = true;
