@@ -14,6 +14,7 @@ import {
 import type { MasterJson } from '../protocol/master-responses.js';
 import { fromMilli } from '../resources/amount.js';
 import type { ProbedFigures } from './master-probes.js';
+import { conflictsIn } from '../master/core/agents/claimants.js';
 
 export interface MasterFigures extends ProcessFigures, ProbedFigures {
   /** Null unless the master leads. */
@@ -61,6 +62,12 @@ export const MASTER_METRICS: readonly Metric<MasterFigures>[] = [
     'Agents by state: connected, disconnected, awaited (not back since the failover) or unreachable.',
     ['state'],
     ofLeader(agentsByState),
+  ),
+  gauge(
+    'mete_agent_conflicts',
+    'Machines that claim the id of another agent, and wait for mete agent resolve.',
+    [],
+    ofLeader(({ claimants }) => conflictsIn(claimants).length),
   ),
   gauge(
     'mete_frameworks',

@@ -1,4 +1,5 @@
 /** `mete master`: starts a master from its configuration. */
+import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Acls } from '../authorizer/acls.js';
 import { defined } from '../base/defined.js';
@@ -11,7 +12,7 @@ import { preemptionOf } from './settings/preemption-settings.js';
 import { loopbackWarning, masterExposure } from './settings/warnings.js';
 import type { ChosenEngine } from '../allocator/native/create-engine.js';
 import { openElection, type OpenElection } from '../platform/ha/open-election.js';
-import { type MasterOptions, startMaster } from './start-master.js';
+import { type MasterOptions, startMaster, type RunningMaster } from './start-master.js';
 import { openAuditLog } from '../platform/telemetry/audit-log.js';
 import type { Logger } from '../platform/telemetry/logger.js';
 import { tlsOfServer } from './settings/tls-settings.js';
@@ -26,7 +27,7 @@ import { clientLimit } from '../platform/transport/client-limit.js';
 import { masterAccess } from './access-options.js';
 import { allocatorOptions } from './allocator-options.js';
 import { hostnameOf } from './hostname.js';
-import { registrarOpener } from './open-registry.js';
+import { registrarOpener, registryOf } from './open-registry.js';
 import { storeOf } from './open-store.js';
 import { Opened } from './opened.js';
 import { credentialsPart, type SettingsSource, watchSettings } from './reload.js';
@@ -127,15 +128,16 @@ async function startIn(
   const transport = await openTransport(config.transport, tls, warn);
   const audit = openAuditLog(config.auditLog, 'master', log);
   opened.add(() => audit.close());
-  const store = await storeOf(config, environment);
-  const election = await electionOf(config, log, tls);
   let fail: (why: string) => void = () => undefined;
   const ended = new Promise<string>((resolve) => (fail = resolve));
   const access = masterAccess(config, warn, usesCertificates(tls));
   const flags = configTexts(MASTER_SETTINGS, config);
-  const master = await startMaster({
+  let currentAcls = config.acls;
+  let hasEnded = false;
+  let restarted = Promise.resolve();
+
+  const common: Omit<MasterOptions, 'port' | 'core'> = {
     host: config.ip,
-    port: config.port,
     advertise: { ip: config.advertiseIp, port: config.advertisePort, hostname: hostnameOf(config) },
     transport,
     tls,
@@ -143,12 +145,10 @@ async function startIn(
     limits: { maxConnections: clientLimit(config.maxConnections, warn) },
     engine: engine.factory,
     allocator: allocatorOptions(config),
-    core: { ...coreOptions(config), flags },
     version: packageVersion(),
     workDir: config.workDir,
     journal: config.journal,
     jobs: config.jobs,
-    store,
     notifyHosts: config.notifyHosts,
     jobBudget: { totalBytes: config.jobsMaxSizeBytes, principalBytes: config.jobsMaxSizePerPrincipalBytes },
     history: historyOf(config),
@@ -157,13 +157,12 @@ async function startIn(
     access: { ...access, audit },
     ...(config.rateLimits === undefined ? {} : { rateLimits: config.rateLimits }),
     authenticationTimeoutMs: config.authenticationTimeoutMs,
-    ...(election === null ? {} : { election: election.election }),
-    openRegistrar: registrarOpener(config, election, log),
     maxSubscribers: config.maxOperatorEventStreamSubscribers,
     ...(config.whitelist === undefined ? {} : { whitelist: config.whitelist }),
     log,
     onEvent,
     onExit: (reason, code) => {
+      hasEnded = true;
       log('error', reason);
       exit(reason, code);
     },
@@ -171,15 +170,57 @@ async function startIn(
       logger.log('error', 'internal error in the master; exiting', { error: stackText(error) });
       fail('internal error');
     },
-  });
-  warnOfOtherNames(tls, master.address, warn);
+  };
+
+  async function start(port: number): Promise<RunningMaster> {
+    const store = await storeOf(config, environment);
+    const election = await electionOf(config, log, tls);
+    return startMaster({
+      ...common,
+      port,
+      core: { ...coreOptions(config), ...defined({ acls: currentAcls }), flags },
+      store,
+      ...(election === null ? {} : { election: election.election }),
+      openRegistrar: registrarOpener(config, election, log),
+      onRestart: registryOf(config) === 'memory' ? undefined : (reason) => void (restarted = restart(reason)),
+    });
+  }
+
+  async function restart(reason: string): Promise<void> {
+    if (hasEnded || master === null) return;
+
+    const former = master;
+    master = null;
+    log('warn', 'restarting the master', { reason });
+    try {
+      await former.close();
+      if (config.journal !== undefined) renameSync(config.journal, `${config.journal}.1`);
+      master = await start(config.port || former.masterInfo.port);
+
+      // A reload may have come meanwhile.
+      master.updateAccess(currentAcls);
+    } catch (error) {
+      log('error', 'failed to restart the master', { error: stackText(error) });
+      fail('the restart has failed');
+    }
+  }
+
+  /** Null during a restart. */
+  let master: RunningMaster | null = await start(config.port);
+  const { address } = master;
+  warnOfOtherNames(tls, address, warn);
   warnOfPurpose(tls, 'master', warn);
   opened.add(watchExpiry(tls, warn));
-  opened.add(() => master.close());
+  opened.add(async () => {
+    hasEnded = true;
+    await restarted;
+    await master?.close();
+  });
 
   const useAcls = (acls: Acls): void => {
     flags['acls'] = MASTER_SETTINGS.acls.print(acls);
-    master.updateAccess(acls);
+    currentAcls = acls;
+    master?.updateAccess(acls);
   };
   const { reload, stop } = watchSettings<MasterConfiguration>({
     config,
@@ -188,9 +229,9 @@ async function startIn(
     useAcls,
     failures: reloadFailures,
     parts: [credentialsPart(access.credentials, '--credentials', ({ credentials }) => credentials, warn)],
-    onCertificates: () => master.updateAccess(),
+    onCertificates: () => master?.updateAccess(),
     log,
   });
   opened.add(stop);
-  return { address: master.address, isSecure: tls !== null, ended, reload, close: () => opened.close() };
+  return { address, isSecure: tls !== null, ended, reload, close: () => opened.close() };
 }

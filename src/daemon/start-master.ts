@@ -66,6 +66,8 @@ import { watchRecentUse } from '../master/shell/recent-use.js';
 import { Revocations } from '../master/shell/revocations.js';
 import { createRoutes } from '../master/shell/routes.js';
 import { watchWhitelist } from '../master/shell/whitelist.js';
+import { Handover } from '../master/shell/handover.js';
+import { watchForRestart } from './master-restarts.js';
 
 export interface MasterOptions {
   /** Address to listen on; port 0 picks a free port. */
@@ -135,6 +137,8 @@ export interface MasterOptions {
   readonly onDefect: (error: unknown) => void;
   /** The master lost its leadership or must exit for another reason; absent: `onDefect` is called. */
   readonly onExit?: (reason: string, code: number) => void;
+  /** The master should be closed and started again (master-restarts.ts); absent: it goes on. */
+  readonly onRestart?: ((reason: string) => void) | undefined;
 }
 
 export interface RunningMaster {
@@ -307,7 +311,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
   const onFault = (error: unknown): void => log('error', 'request handler failed', { error: stackText(error) });
   // No request arrives before the promise of the listener is handled, so these are set in time.
   const handlers: Handlers = {};
-  const gate = new TurnGate(createRealClock());
+  const gate = new TurnGate(createRealClock(Date.now() - performance.now()));
   const listener = (opened.listener = await listen(options, handlers, gate, onFault));
   const clock = options.clock ?? gate;
   const masterInfo = describeMaster(options, listener.port);
@@ -462,7 +466,17 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
   }
   if (hasStandbys) void roster.watch();
   const whitelist = options.whitelist === undefined ? null : watchHosts(options.whitelist, driver, log);
+  const handover = new Handover(state, log);
+  const restarts = watchForRestart({
+    nowMs,
+    timeOfDayMs: options.clock === undefined ? Date.now : nowMs,
+    isLeading: () => leadership.isElected,
+    isHandoverDue: () => handover.isDue(nowMs(), roster.standbySinceMs),
+    restart: options.onRestart,
+    log,
+  });
   const stop = async (): Promise<void> => {
+    restarts.stop();
     whitelist?.stop();
     await close();
     log('info', 'master stopped');

@@ -155,6 +155,10 @@ export interface AwaitedAgentJson {
   readonly domain?: DomainJson;
   /** Absent from older masters. */
   readonly resources?: ResourceMap;
+  readonly deactivated?: boolean;
+  readonly drain_info?: { readonly state?: string };
+  /** Only of agents that are not registered; the others have them in their resources. */
+  readonly volumes?: readonly AgentVolumeJson[];
 }
 
 export interface DomainJson {
@@ -208,6 +212,20 @@ export interface AgentJson extends AwaitedAgentJson {
   readonly offered_resources_full: readonly unknown[];
 }
 
+export interface AgentVolumeJson {
+  readonly id: string;
+  readonly role: string;
+  readonly size_mb: number;
+}
+
+/** A machine that claims the id of an agent with a copy of its work directory. */
+export interface AgentConflictJson {
+  readonly id: string;
+  readonly hostname: string;
+  readonly ip: string;
+  readonly port: number;
+}
+
 /** The description may be absent if a former leader marked the agent. */
 export interface UnreachableAgentJson extends Partial<AwaitedAgentJson> {
   readonly id: string;
@@ -219,6 +237,10 @@ export interface AgentListJson {
   readonly slaves: readonly AgentJson[];
   readonly recovered_slaves?: readonly AwaitedAgentJson[];
   readonly unreachable_agents?: readonly UnreachableAgentJson[];
+  /** Absent if there are none. */
+  readonly conflicts?: readonly AgentConflictJson[];
+  /** Only in the response to a search. */
+  readonly gone_agents?: readonly { readonly id: string; readonly gone_time: number }[];
 }
 
 /** The fields of an executor in all lists of the master. */
@@ -297,6 +319,8 @@ export interface OverviewFields {
   readonly agents: Readonly<Record<'active' | 'inactive' | 'draining' | 'unreachable' | 'awaited', number>>;
   /** Number of agents that get no new work because their disk is nearly full; absent: none. */
   readonly disk_pressure_agents?: number;
+  /** Number of registered agents that are disconnected or have missed a ping; absent: none. */
+  readonly silent_agents?: number;
   readonly tasks: Readonly<Record<TaskState, number>>;
   readonly resources: Readonly<Record<string, AmountsJson>>;
   readonly offers: number;

@@ -63,6 +63,7 @@ export const STANDS_FOR: Readonly<Record<MessageType, string>> = {
   DRAIN: 'DrainSlaveMessage',
   LIST_COMPLETED_TASKS: 'nothing: agents send their completed tasks unasked',
   UPDATE_ACCESS: 'nothing: Mesos reloads no ACLs',
+  AGENT_CONFLICT: 'nothing: Mesos does not detect copies of an agent',
   EXECUTOR_SUBSCRIBE: 'executor Call SUBSCRIBE',
   EXECUTOR_UPDATE: 'executor Call UPDATE',
   EXECUTOR_SEND: 'executor Call MESSAGE',

@@ -30,6 +30,7 @@ function newAgent(config: AgentConfig, recoveryErrors: number): AgentState {
     random,
     phase: 'RECOVERING',
     info: { ...resolved.agentInfo, resources: resourcesToMessages(resolved.resources) },
+    identity: { lineage: { serial: 0, tokens: [], isCopy: false }, isAccepted: true, isRenamed: false, conflict: null },
     master: null,
     masterSinceMs: 0,
     masterLink: null,

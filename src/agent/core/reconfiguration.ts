@@ -1,8 +1,7 @@
 /**
- * Checks whether an agent may recover its id with changed resources or attributes: not at all (`equal`), only with
+ * Checks whether an agent may restart with changed settings while its tasks may run: not at all (`equal`), only with
  * additional ones (`additive`), or with any. Facts: `compatibility.cpp` of Mesos' agent.
  */
-import { defined } from '../../base/defined.js';
 import type { AttributeMessage } from '../../protocol/messages/common.js';
 import type { AgentInfo } from '../../protocol/messages/framework.js';
 import { attributesFromMessages, resourcesFromMessages } from '../../resources/message-form.js';
@@ -24,8 +23,7 @@ export function reconfigurationRefusal(
   previous: AgentInfo,
   current: AgentInfo,
 ): string | null {
-  if (policy === 'any')
-    return notEqual(previous, { ...previous, hostname: current.hostname, ...defined({ port: current.port }) });
+  if (policy === 'any') return null;
   return policy === 'equal' ? notEqual(previous, current) : notAdditive(previous, current);
 }
 

@@ -47,6 +47,8 @@ export interface RecoveredAgent {
   /** The address at which executors reconnect to the agent. */
   readonly endpoint: string | null;
   readonly bootId: string | null;
+  /** Absent in work directories of versions before 0.4.0. */
+  readonly tokens?: CheckpointOf<'LINEAGE'>;
   readonly resources: readonly Resource[];
   /** Changes of `resources`, oldest first. */
   readonly resourceChanges: readonly CheckpointOf<'RESOURCES_CHANGE'>[];
@@ -94,10 +96,12 @@ export function recoverAgent(entries: Iterable<CheckpointEntry>, unreadable: rea
   for (const [key, record] of entries) if (!sort(draft, key, record)) draft.errors.push(`${key}: unexpected record`);
   const agent = only(draft, KEYS.agent, 'AGENT');
   const resources = only(draft, KEYS.resourcesTarget, 'RESOURCES') ?? only(draft, KEYS.resources, 'RESOURCES');
+  const tokens = only(draft, KEYS.lineage, 'LINEAGE');
   return {
     agentInfo: agent?.agentInfo ?? null,
     endpoint: agent?.endpoint ?? null,
     bootId: only(draft, KEYS.boot, 'BOOT')?.bootId ?? null,
+    ...(tokens === null ? {} : { tokens }),
     resources: resources?.resources ?? [],
     resourceChanges: changesOf(draft),
     drainConfig: only(draft, KEYS.drain, 'DRAIN')?.config ?? null,

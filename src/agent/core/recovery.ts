@@ -36,7 +36,13 @@ export function restoreRun(state: AgentState, recovered: RecoveredAgent): void {
   state.checkpointedResources = checkpointed;
   // After a corrupted change, later ones may be left: the next change writes the whole list.
   state.resourceChanges = recovered.errors.length === 0 ? recovered.resourceChanges.length : Infinity;
+  if (recovered.tokens !== undefined) {
+    state.identity.lineage = recovered.tokens.lineage;
+    state.identity.isAccepted = recovered.tokens.isAccepted;
+  }
   if (state.info.id === undefined || state.info.id !== recovered.agentInfo?.id) return;
+
+  state.identity.isRenamed = state.info.hostname !== recovered.agentInfo.hostname;
   state.drainConfig = recovered.drainConfig;
   for (const framework of recovered.frameworks) restoreFramework(state, framework);
   for (const operation of recovered.operations) addOperation(state, operation);

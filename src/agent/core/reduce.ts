@@ -33,6 +33,7 @@ import {
   registerTimerFired,
   reregistered,
   useAccess,
+  conflictReported,
 } from './registration.js';
 import { runTask, runTaskGroup } from './run-task.js';
 import { dropMessage } from './send.js';
@@ -139,6 +140,8 @@ function masterMessage(state: AgentState, message: AgentMessage, effects: Effect
       return registered(state, message, effects);
     case 'AGENT_REREGISTERED':
       return reregistered(state, message, effects);
+    case 'AGENT_CONFLICT':
+      return conflictReported(state, message, effects);
     case 'RUN_TASK':
       return runTask(state, message, effects);
     case 'RUN_TASK_GROUP':

@@ -25,9 +25,11 @@ import { pauseStreams, resumeStreams } from './status-updates.js';
 import { reportOf } from './task-reports.js';
 import { makeStatus } from './task-status.js';
 import { defaultUsersOf } from './task-users.js';
+import { noteConflict, renewToken, renounceId, tokenAccepted } from './identity.js';
 
 /** The longest pause after a failed connection, unless the first backoff is longer. */
 const RECONNECT_MS = 5000;
+const CONFLICT_RETRY_MS = 2000;
 
 /** A new leading master, possibly the same one, or none. */
 export function masterDetected(state: AgentState, event: EventOf<'MasterDetected'>, effects: Effects): void {
@@ -69,7 +71,7 @@ function pauseBeforeRegistration(state: AgentState, effects: Effects, sinceMs = 
 export function registerTimerFired(state: AgentState, effects: Effects): void {
   if (state.phase !== 'DISCONNECTED' || state.master === null) return;
   if (state.masterLink === null) effects.push({ type: 'ConnectMaster', address: state.master });
-  else sendToMaster(state, registration(state), effects);
+  else register(state, effects);
   pauseBeforeRegistration(state, effects);
 }
 
@@ -98,7 +100,7 @@ export function masterLinkOpened(state: AgentState, event: EventOf<'MasterLinkOp
     if (state.phase === 'RUNNING') disconnect(state, effects);
   }
   state.masterLink = event.link;
-  if (state.phase === 'DISCONNECTED') sendToMaster(state, registration(state), effects);
+  if (state.phase === 'DISCONNECTED') register(state, effects);
 }
 
 /** Handles the loss of a connection; returns whether it was that of the master. */
@@ -115,6 +117,34 @@ function closeMasterLink(state: AgentState, reason: string, effects: Effects): v
   state.masterLink = null;
 }
 
+function register(state: AgentState, effects: Effects): void {
+  if (state.identity.conflict === 'RENOUNCE') {
+    if (state.frameworks.size > 0) {
+      // The wait for its executors to end needs no backoff.
+      state.registrationBackoffMs = CONFLICT_RETRY_MS;
+      return;
+    }
+    renounceId(state, effects);
+  }
+
+  renewToken(state, effects);
+  sendToMaster(state, registration(state), effects);
+}
+
+export function conflictReported(state: AgentState, message: MessageOf<'AGENT_CONFLICT'>, effects: Effects): void {
+  if (state.phase !== 'DISCONNECTED' && state.phase !== 'RUNNING') return;
+
+  noteConflict(state, message, effects);
+  if (message.action === 'WAIT') {
+    effects.push({ type: 'SetTimer', timer: TIMERS.register, atMs: state.nowMs + CONFLICT_RETRY_MS });
+    return;
+  }
+
+  // Responses to earlier attempts must not reach the new agent.
+  closeMasterLink(state, 'giving up the agent id', effects);
+  disconnect(state, effects);
+}
+
 function registration(state: AgentState): AgentCall {
   const { info, config, resourceVersion } = state;
   const defaultUsers = defaultUsersOf(config);
@@ -126,6 +156,7 @@ function registration(state: AgentState): AgentCall {
     capabilities: [...config.capabilities],
     checkpointedResources: resourcesToMessages(state.checkpointedResources),
     resourceVersion,
+    lineage: state.identity.lineage,
     ...(defaultUsers.length === 0 ? {} : { defaultUsers }),
     ...(config.advertisedIp === null ? {} : { advertisedIp: config.advertisedIp }),
     ...(state.hasDiskPressure === true ? { hasDiskPressure: true } : {}),
@@ -155,6 +186,7 @@ function registration(state: AgentState): AgentCall {
     frameworks: [...state.frameworks.values()].map((framework) => framework.info),
     completedFrameworks: [...state.completedFrameworks.values()].map((framework) => framework.info),
     operations: [...state.operations.values()].map(({ operation }) => operation),
+    ...(state.identity.isRenamed ? { isRenamed: true } : {}),
     ...(state.drainConfig === null ? {} : { drainConfig: state.drainConfig }),
   };
 }
@@ -221,6 +253,7 @@ function run(
 ): void {
   state.phase = 'RUNNING';
   checkpointAgent(state, effects);
+  tokenAccepted(state, message.type === 'AGENT_REGISTERED', effects);
   state.pingTimeoutMs = message.totalPingTimeoutSeconds * 1000;
   log(effects, 'info', message.type === 'AGENT_REGISTERED' ? 'registered' : 're-registered', {
     agentId: message.agentId,

@@ -6,7 +6,7 @@
  * and in `state.containers` until it is removed. `state.links` maps current and former connections to executors.
  */
 import type { LinkId } from '../../base/core.js';
-import type { AgentOperation, ReportedTask } from '../../protocol/messages/agent.js';
+import type { AgentOperation, ReportedTask, Lineage } from '../../protocol/messages/agent.js';
 import type { AgentInfo, FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { DrainConfig } from '../../protocol/messages/operator-shapes.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
@@ -162,6 +162,17 @@ export interface DeviceState {
   isReported: boolean;
 }
 
+/** See identity.ts. */
+export interface Identity {
+  lineage: Lineage;
+  /** A master has accepted the latest token, so the next registration needs a new one. */
+  isAccepted: boolean;
+  /** The hostname has changed since the last registration. */
+  isRenamed: boolean;
+  /** What the master has demanded, because the id belongs to another work directory. */
+  conflict: 'WAIT' | 'RENOUNCE' | null;
+}
+
 export interface AgentState {
   readonly config: ResolvedConfig;
   /** Time of the latest event. */
@@ -170,6 +181,7 @@ export interface AgentState {
   phase: Phase;
   /** Has an id after the registration. */
   info: AgentInfo;
+  readonly identity: Identity;
   /** Address of the leading master. */
   master: string | null;
   /** When the current master, or its absence, was detected. */

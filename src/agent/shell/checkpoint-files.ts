@@ -9,6 +9,7 @@ import { type AgentStore, type CheckpointWrite, openAgentStore } from '../../pla
 import { RunLog } from '../../platform/storage/run-log.js';
 import { KEYS } from '../core/checkpoint.js';
 import { ProcessRecordFiles } from './runtime-dir.js';
+import { readLineage, writeLineage } from './lineage-file.js';
 
 /** File name of the log. */
 export const RUN_LOG_FILE = 'runs.log';
@@ -74,13 +75,17 @@ export async function openCheckpointFiles(places: CheckpointOptions): Promise<Ch
     let form = Math.max(store.form, RUN_LOG_FORM);
     const runs = await readRuns(store, log, bootId);
     const notes = new ProcessRecordFiles(runtimeDir, onRecordFailure);
-    const entries = [...store.entries.filter(([key]) => !isOfRuns(key)), ...runs.entries];
+    const lineage = readLineage(directory);
+    const entries = [...store.entries.filter(([key]) => !isOfRuns(key)), ...runs.entries, ...lineage.entries];
     return {
       path: store.path,
-      unreadable: [...store.unreadable, ...runs.damage],
+      unreadable: [...store.unreadable, ...runs.damage, ...lineage.damage],
       cutOff: runs.cutOff,
       entries: [...entries, ...notes.read(entries)],
-      commit: (writes) => {
+      commit: (all) => {
+        for (const { record } of all) if (record?.type === 'LINEAGE') writeLineage(directory, record);
+
+        const writes = all.filter(({ key }) => key !== KEYS.lineage);
         for (const write of writes) notes.follow(write);
         const ofRuns = writes.filter(({ key, record }) => isOfRuns(key) && record?.type !== 'PROCESS');
         const lasting = writes.filter(({ key }) => !isOfRuns(key));

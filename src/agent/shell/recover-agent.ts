@@ -44,13 +44,7 @@ async function recoverState(config: AgentConfig, former: FormerRun, options: Age
     await forgetRun(store);
     return createAgent(config, withoutRun(recovered));
   }
-  const named = withFormerId(config, former, options);
-  if (named.agentInfo.id !== undefined || recovered.agentInfo === null) return createAgent(named, recovered);
-  options.log('warn', 'registering as a new agent: the settings changed during a reboot', {
-    former: recovered.agentInfo.id,
-  });
-  await forgetRun(store);
-  return createAgent(named, withoutRun(recovered));
+  return createAgent(withFormerId(config, former, options), recovered);
 }
 
 /** The initial state, and the executors found for it. */

@@ -124,9 +124,8 @@ export function withoutRun(recovered: RecoveredAgent): RecoveredAgent {
 }
 
 /**
- * The former id if the agent may keep it; null if it must register as a new one. With `anyPort` a changed port is
- * ignored. Throws MeteError INVALID_ARGUMENT with Mesos' text if the change violates the policy, unless the machine was
- * rebooted.
+ * The former id; null if there is none. With `anyPort` a changed port is ignored. Throws MeteError INVALID_ARGUMENT with
+ * Mesos' text if a change violates the policy. The policy protects tasks, so it does not apply after a reboot.
  */
 export function recoverableId(
   { store, recovered, rebooted }: FormerRun,
@@ -139,17 +138,16 @@ export function recoverableId(
   const { port } = before;
   const now = anyPort && port !== undefined ? { ...current, port } : current;
   const refusal = reconfigurationRefusal(policy, before, now);
-  if (refusal === null) return before.id ?? null;
-  if (rebooted) return null;
+  if (refusal === null || rebooted) return before.id ?? null;
+
   const additive = policy === 'equal' ? ', add --reconfiguration-policy=additive if it only gained resources' : '';
-  const mayChange = reconfigurationRefusal('any', before, now) === null;
-  const hint = `${additive}${mayChange ? ', add --reconfiguration-policy=any to keep the tasks that still fit' : ''}`;
+  const hint = `${additive}, add --reconfiguration-policy=any to keep the tasks that still fit`;
   throw new MeteError('INVALID_ARGUMENT', {
     field: 'agent',
     value: before.id,
     reason: refusal,
-    hint: `restore the former settings${hint}, or start it with --recover=none, which kills its executors and \
-registers a new agent; its checkpoint is ${store.path}`,
+    hint: `restore the former settings${hint}, or start it with --recover=none, which kills its executors; \
+its checkpoint is ${store.path}`,
   });
 }
 

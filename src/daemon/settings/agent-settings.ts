@@ -154,7 +154,7 @@ const REGISTRATION = {
   reconfigurationPolicy: setting(
     oneOf(['equal', 'additive', 'any']),
     AGENT_DEFAULTS.reconfigurationPolicy,
-    'changes of resources and attributes allowed after a restart: none (equal), additions (additive) or any',
+    'changes of the agent allowed after a restart without a reboot: none (equal), additions (additive) or any',
     'reconfiguration_policy',
   ),
   statusUpdateRetryMinMs: setting(
@@ -174,7 +174,7 @@ const RECOVERY = {
     oneOf(['reconnect', 'cleanup', 'none']),
     AGENT_DEFAULTS.recover,
     'after an agent restart: reconnect to running executors, kill them and exit (cleanup), or ' +
-      'kill them and register as a new agent (none)',
+      'kill them and register as a new agent, unless it has volumes (none)',
     'recover',
   ),
   recoveryTimeoutMs: setting(

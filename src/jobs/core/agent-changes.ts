@@ -11,20 +11,28 @@ import { noteMisplaced } from './misplaced.js';
 import { killStray } from './restore/adopt-task.js';
 import { adoptFindings } from './restore/adoption.js';
 import { isUndecided } from './restore/findings.js';
-import type { ControllerState } from './state.js';
+import type { ControllerState, Job } from './state.js';
 import { continueUpdateSoon } from './update.js';
 import { checkVolumes } from './volumes.js';
+import { checkSilentTasks } from './silent-tasks.js';
+import { taskUnreachable } from './statuses.js';
+import { isService } from './policies.js';
 
 export function agentsChanged(state: ControllerState, list: AgentList, effects: ControllerEffects): void {
   state.agents = list.agents;
+  state.outage = list.outage;
+  state.isListRequested = false;
   for (const [id, { hostname }] of list.agents) state.hostnames.set(id, hostname);
   adoptFramework(state);
   adoptFindings(state, state.jobs.values(), effects);
   killUnknownTasks(state, list, effects);
   relistReturned(state, list, effects);
+  followRenamed(state, list);
+  checkSilentTasks(state, list, effects);
   noteMisplaced(state, list, effects);
   if (list.areAbsentOverdue === true) unlistAbsent(state, list);
   for (const job of state.jobs.values()) {
+    if (job.counts.unreachable > 0 && isService(job.stored.spec)) replaceReleased(state, job, effects);
     if (job.stored.volumes !== undefined && !job.awaitsAgents) checkVolumes(state, job, list);
     const {
       spec: { everyAgent },
@@ -35,10 +43,33 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
   }
 }
 
+/** Replaces the unreachable instances that no outage holds back. */
+function replaceReleased(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  for (const instance of job.instances.values()) {
+    if (instance.phase === 'unreachable') taskUnreachable(state, instance, effects);
+  }
+  continueUpdateSoon(state, job, effects);
+}
+
+/** An agent can change its hostname while its tasks run. */
+function followRenamed(state: ControllerState, { agents, tasks }: AgentList): void {
+  for (const { taskId, agentId } of tasks) {
+    const instance = state.byTask.get(taskId);
+    const hostname = agents.get(agentId)?.hostname;
+    if (instance?.task.address == null || hostname === undefined || instance.task.address.hostname === hostname)
+      continue;
+
+    instance.task.address = { ...instance.task.address, hostname };
+    state.changedInstances.add(instance);
+    state.changedServices.add(instance.job.stored.spec.name);
+  }
+}
+
 /** Instances on agents that were lost with the former leader get no more requests. They are replaced only later. */
-function unlistAbsent(state: ControllerState, { agents }: AgentList): void {
+function unlistAbsent(state: ControllerState, { agents, outage }: AgentList): void {
   for (const instance of state.byTask.values()) {
-    if (agents.get(instance.task.agentId)?.status === 'absent') setHealthy(state, instance, false);
+    const { agentId } = instance.task;
+    if (agents.get(agentId)?.status === 'absent' && outage?.has(agentId) !== true) setHealthy(state, instance, false);
   }
 }
 
@@ -56,7 +87,7 @@ function killUnknownTasks(state: ControllerState, { tasks }: AgentList, effects:
   const { driver, byTask, findings } = state;
   for (const { frameworkId, agentId, taskId } of tasks) {
     if (frameworkId !== driver.frameworkId || byTask.has(taskId) || state.handedOver.has(taskId)) continue;
-    if (!isUndecided(findings, taskId)) killStray(state, taskId, agentId, effects);
+    if (!isUndecided(findings, taskId) && !state.silentTasks.has(taskId)) killStray(state, taskId, agentId, effects);
   }
 
   for (const task of findings?.rejected ?? []) {

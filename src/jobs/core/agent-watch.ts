@@ -7,6 +7,8 @@ import type { OfferMessage } from '../../protocol/messages/offer.js';
 import { isTerminal } from '../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import { collectFindings, type Findings, updateFindings } from './restore/findings.js';
+import { OutageWatch, type OutageStage } from '../../master/core/agents/outage.js';
+import { totalPingTimeoutMs } from '../../master/core/agents/pings.js';
 
 export const AGENT_POLL_MS = 1000;
 
@@ -29,6 +31,8 @@ export interface AgentList {
   /** Unreachable agents are not listed. */
   readonly agents: ReadonlyMap<AgentId, AgentFacts>;
   readonly gone: ReadonlySet<AgentId>;
+  /** The agents that have fallen silent together with most others; absent: none. */
+  readonly outage?: ReadonlyMap<AgentId, OutageStage> | undefined;
   /** The absent agents have been silent for as long as makes a registered one unreachable. */
   readonly areAbsentOverdue?: boolean;
   /** The tasks of jobs on the agents that have registered since the last list. */
@@ -59,6 +63,7 @@ export function watchAgents(
   findings: Findings | null = null,
 ): (isForced?: boolean, nowMs?: number) => AgentList | null {
   const seen = new Map<AgentId, Seen>();
+  const outage = new OutageWatch(master);
   let sizes = '';
   if (findings?.isSettled === false) master.reports.ofJobs = [];
 
@@ -68,10 +73,10 @@ export function watchAgents(
     const before = sizes;
     sizes = `${agents.size} ${recoveredAgents.size} ${goneAgents.size} ${[...goneAgents.keys()].at(-1)}`;
     const silentMs = nowMs - (master.electedMs ?? nowMs);
-    const { agentPingTimeoutMs, maxAgentPingTimeouts } = master.settings;
-    const isOverdue = silentMs >= agentPingTimeoutMs * maxAgentPingTimeouts;
+    const isOverdue = silentMs >= totalPingTimeoutMs(master);
     const areAbsentOverdue = recoveredAgents.size > 0 && isOverdue;
-    sizes += ` ${areAbsentOverdue}`;
+    outage.update(nowMs);
+    sizes += ` ${areAbsentOverdue} ${outage.version}`;
     let isChanged = isForced || sizes !== before;
     const tasks: ReportedTask[] = [];
     for (const agent of agents.values()) {
@@ -99,6 +104,12 @@ export function watchAgents(
       if (agents.has(id)) listed.set(id, facts);
       else seen.delete(id);
     }
-    return { agents: listed, gone: new Set(goneAgents.keys()), areAbsentOverdue, tasks };
+    return {
+      agents: listed,
+      gone: new Set(goneAgents.keys()),
+      outage: new Map(outage.agents),
+      areAbsentOverdue,
+      tasks,
+    };
   };
 }

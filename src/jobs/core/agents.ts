@@ -5,15 +5,16 @@ import type { AgentFacts } from './agent-watch.js';
 import type { ControllerState, Job } from './state.js';
 import { templateOf } from './task.js';
 
-/** Gives an index to each suitable agent. An agent keeps its index until it drains, is unreachable or is removed. */
-export function chooseAgents({ agents }: ControllerState, job: Job): void {
+/** Gives an index to each suitable agent. An agent keeps its index until it drains or is lost outside of an outage. */
+export function chooseAgents({ agents, outage }: ControllerState, job: Job): void {
   if (agents === null) return;
   const template = templateOf(job.stored.spec);
   const isSuitable = (facts: AgentFacts): boolean => mayRunOn(template, facts);
   const chosen = new Set<AgentId>();
   for (const [index, id] of job.agents) {
     const facts = agents.get(id);
-    if (facts !== undefined && facts.status !== 'draining' && isSuitable(facts)) chosen.add(id);
+    const stays = facts === undefined ? outage?.has(id) === true : facts.status !== 'draining' && isSuitable(facts);
+    if (stays) chosen.add(id);
     else job.agents.delete(index);
   }
   // An agent whose instance is still stopping gets its index back, so that it never has two.

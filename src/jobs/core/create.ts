@@ -9,7 +9,15 @@ import type { FrameworkId } from '../../protocol/schema/schema.js';
 import { OWN_CAPABILITIES } from '../../framework/driver/core/calls.js';
 import { createScheduler, type SchedulerState } from '../../framework/driver/core/scheduler-state.js';
 import { checkSoon } from './after.js';
-import { addInstance, describeEnd, newTask, type PhaseWithoutTask, setDelayed, setPhase } from './instances.js';
+import {
+  addInstance,
+  describeEnd,
+  newTask,
+  type PhaseWithoutTask,
+  setDelayed,
+  setPhase,
+  setSilent,
+} from './instances.js';
 import { addJob } from './lifecycle.js';
 import { migratedJob, migratedVersions, migrateInputs } from './migrate.js';
 import type { Numbering } from './numbers.js';
@@ -91,6 +99,9 @@ export function createController(options: ControllerOptions): ControllerState {
     uncheckedFollowers: new Set(),
     ended: new Set(),
     agents: null,
+    outage: undefined,
+    isListRequested: false,
+    silentTasks: new Map(),
     hostnames: new Map(),
     hasSubscribed: false,
     byTask: new Map(),
@@ -195,6 +206,7 @@ function recoverInstance(state: ControllerState, job: Job, stored: StoredInstanc
   instance.isCancelled = stored.cancelled === true;
   instance.isUnmet = stored.unmet === true;
   instance.size = stored.size ?? null;
+  setSilent(state, instance, stored.silent ?? null);
   if (isService(spec)) recoverCrashLoop(state, instance);
   if (stored.state !== 'LAUNCHED' || taskId === undefined || agentId === undefined) return;
   if ((revision < job.stored.revision || !isRegular(job, index)) && isService(spec)) state.updating.add(job);

@@ -6,9 +6,9 @@ import type { TaskStatus } from '../../protocol/messages/task.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import { call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
-import { setHealthy, setPhase } from './instances.js';
+import { setHealthy, setPhase, setSilent } from './instances.js';
 import { hasHealth, isService, shutdownDelayMsOf } from './policies.js';
-import { amend, type ControllerState, type Instance, type LaunchedInstance } from './state.js';
+import { amend, type ControllerState, type Instance, type LaunchedInstance, isWanted } from './state.js';
 import { timerOf } from './timers.js';
 
 /** An instance without a health check is healthy when it has run for this time. */
@@ -52,6 +52,8 @@ export function warmTimerFired(state: ControllerState, instance: Instance): void
 /** Ends the task of an instance. */
 export function stopTask(state: ControllerState, instance: Instance): void {
   const { task, phase, job } = instance;
+  if (instance.silent !== null && !isWanted(job, instance.index)) setSilent(state, instance, null);
+
   // A trailer stops when its range is split.
   if (task === null && instance.isCancelled) state.changedInstances.add(instance);
   if (task === null || phase === 'stopping') return;

@@ -14,6 +14,7 @@ import {
   requestIdOf,
 } from './state.js';
 import { WaitingSet } from './waiting-set.js';
+import type { SilentTask } from '../../protocol/stored/jobs.js';
 
 /** An instance keeps its identity and its hidden class, so the object has a slot for the fields of every phase. */
 interface Slots extends LastingFields {
@@ -103,6 +104,7 @@ export function addInstance(
     backoffs: 0,
     failures: 0,
     retries: 0,
+    silent: null,
     isStored: false,
   };
   const instance = slots as Instance;
@@ -118,6 +120,7 @@ export function addInstance(
 export function removeInstance(state: ControllerState, instance: Instance): void {
   const { job, phase } = instance;
   replaceTask(state, instance, null);
+  setSilent(state, instance, null);
 
   job.counts[phase]--;
   job.instances.delete(instance.index);
@@ -237,9 +240,21 @@ export function setHealthy(state: ControllerState, instance: Instance, isHealthy
   if (task === null || task.isHealthy === isHealthy) return;
 
   task.isHealthy = isHealthy;
+  if (isHealthy) setSilent(state, instance, null);
   job.healthy += isHealthy ? 1 : -1;
   state.changedInstances.add(instance);
   state.changedServices.add(job.stored.spec.name);
+}
+
+export function setSilent(state: ControllerState, instance: Instance, silent: SilentTask | null): void {
+  const { job, silent: before } = instance;
+  if (silent === before) return;
+
+  if (before !== null) state.silentTasks.delete(before.taskId);
+  if (silent !== null) state.silentTasks.set(silent.taskId, instance);
+  instance.silent = silent;
+  state.changedInstances.add(instance);
+  if (before?.listed === true || silent?.listed === true) state.changedServices.add(job.stored.spec.name);
 }
 
 /** Updates the sets that contain an instance. */

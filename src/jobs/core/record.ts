@@ -41,6 +41,7 @@ export function recordOf(instance: Instance): StoredInstance {
   if (instance.size !== null) stored.size = instance.size;
   if (instance.isUnmet) stored.unmet = true;
   if (instance.failedWith !== null) stored.failedWith = instance.failedWith;
+  if (instance.silent !== null) stored.silent = instance.silent;
   return storableInstance(stored);
 }
 

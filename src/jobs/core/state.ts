@@ -13,6 +13,7 @@ import type {
   StoredRun,
   StoredVersion,
   StoredVolume,
+  SilentTask,
 } from '../../protocol/stored/jobs.js';
 import type { SchedulerState } from '../../framework/driver/core/scheduler-state.js';
 import type { AgentList } from './agent-watch.js';
@@ -104,6 +105,8 @@ export interface LastingFields {
   failures: number;
   /** How often it has started again after a failure. */
   retries: number;
+  /** Its last healthy task, while the agent of that is unreachable (silent-tasks.ts). */
+  silent: SilentTask | null;
   /** The registry has an entry for it. */
   isStored: boolean;
 }
@@ -211,6 +214,11 @@ export interface ControllerState {
   readonly ended: Set<Job>;
   /** Null until the first `AgentsChanged`. */
   agents: AgentList['agents'] | null;
+  outage: AgentList['outage'];
+  /** A silent task waits for a new list of agents. */
+  isListRequested: boolean;
+  /** Instances by their silent task. */
+  readonly silentTasks: Map<TaskId, Instance>;
   /** Also of agents that are lost, or not listed yet. */
   readonly hostnames: Map<AgentId, string>;
   /** The master has accepted the current framework since it leads. */

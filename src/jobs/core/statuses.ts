@@ -23,6 +23,7 @@ import { type ControllerState, type Instance, type InstanceTask, isWanted, type 
 import { TIMERS } from './timers.js';
 import { continueUpdateSoon, move, retire, rollBack } from './update.js';
 import { fallbackOf } from './versions.js';
+import { noteReturn, noteSilence } from './silent-tasks.js';
 
 /** An instance that has run for this time, and longer than its last backoff, starts again with the shortest one. */
 const STABLE_MS = 10_000;
@@ -42,6 +43,8 @@ export function handleStatus(
   receivedMs: number,
   effects: ControllerEffects,
 ): void {
+  if (state.silentTasks.size > 0) noteReturn(state, status, effects);
+
   const { taskId } = status;
   const instance = state.byTask.get(taskId);
   if (instance === undefined) {
@@ -71,7 +74,7 @@ export function handleStatus(
     isAlive(state, splitRange(state, instance, status, end), status, receivedMs, effects);
     state.continuations.push({ type: 'acknowledge', status });
   } else {
-    if (outcomeOf(status) === 'unreachable') unreachable(state, instance);
+    if (outcomeOf(status) === 'unreachable') taskUnreachable(state, instance, effects);
     else isAlive(state, instance, status, receivedMs, effects);
     acknowledge(state.driver, status, effects);
   }
@@ -128,9 +131,10 @@ function isAlive(
 }
 
 /** Its task may still run. It is replaced or waits for its agent. */
-function unreachable(state: ControllerState, instance: LaunchedInstance): void {
+export function taskUnreachable(state: ControllerState, instance: LaunchedInstance, effects: ControllerEffects): void {
   const { job, phase, index, task } = instance;
-  if (waitsForAgents(job.stored.spec)) {
+  const isHeld = noteSilence(state, instance, effects);
+  if (isHeld || waitsForAgents(job.stored.spec)) {
     if (phase !== 'stopping') setPhase(state, instance, 'unreachable', task);
     return;
   }

@@ -29,7 +29,6 @@ import {
   type Instance,
   isBetweenRuns,
   isOver,
-  isServing,
   type Job,
   lastRunOf,
   type Phase,
@@ -299,15 +298,13 @@ export function viewJob(state: ControllerState, job: Job, limit: number, indices
   };
 }
 
-/** The healthy instances. The registry has their addresses, so a new leader knows them at once. */
+/** The healthy instances, and the silent ones of an outage. A new leader knows them at once, from the registry. */
 export function viewService({ stored, instances }: Job): ServiceView {
-  const healthy = [...instances.values()].filter(isServing).sort((a, b) => a.index - b.index);
-  return {
-    name: stored.spec.name,
-    instances: healthy.flatMap(({ index, task }) =>
-      task === null || task.address === null ? [] : [{ index, task_id: task.id, ...task.address }],
-    ),
-  };
+  const listed = [...instances.values()].flatMap(({ index, task, silent }) => {
+    if (task?.isHealthy === true && task.address !== null) return [{ index, task_id: task.id, ...task.address }];
+    return silent?.listed === true ? [{ index, task_id: silent.taskId, ...silent.address }] : [];
+  });
+  return { name: stored.spec.name, instances: listed.sort((a, b) => a.index - b.index) };
 }
 
 /** A description without what may be confidential: variables, script, content and URLs of files, and webhook. */

@@ -113,8 +113,8 @@ export function hasDoubtfulVolume(state: ControllerState, { stored: { volumes = 
 }
 
 /**
- * Follows a volume whose agent has registered with a new id. Forgets one that its agent does not have, because it was
- * destroyed or never created, and one whose agent is marked gone. Its index then gets a new volume.
+ * Forgets a volume that its agent does not have, because it was destroyed or never created, and one whose agent is
+ * marked gone. Its index then gets a new volume. One with the same id on another agent is a copy.
  */
 export function checkVolumes(
   state: ControllerState,
@@ -122,13 +122,11 @@ export function checkVolumes(
   { agents, gone }: Pick<AgentList, 'agents' | 'gone'>,
 ): void {
   const { volumes = [] } = job.stored;
-  const agentWith = (id: string): AgentId | undefined => [...agents].find(([, one]) => one.volumes.includes(id))?.[0];
   const kept = volumes.flatMap((volume): StoredVolume[] => {
     const { index, agentId, exists } = volume;
     const facts = agents.get(agentId);
-    const found = facts?.volumes.includes(idOf(volume)) === true ? agentId : agentWith(idOf(volume));
-    if (found === agentId && exists === true) return [volume];
-    if (found !== undefined) return [{ ...volume, agentId: found, exists: true }];
+    if (facts?.volumes.includes(idOf(volume)) === true) return [exists === true ? volume : { ...volume, exists: true }];
+
     // While the instance has a task, the launch that creates the volume may be under way.
     const isIdle = (job.instances.get(index)?.task ?? null) === null;
     const isMissing = facts !== undefined && facts.status !== 'absent' && isIdle;

@@ -2,9 +2,10 @@
 import type { DrainedTask, DrainView } from '../../protocol/job-responses.js';
 import { isTerminal } from '../../protocol/messages/task.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
-import { isKnownAgent, moveDeadlineMs, movesItself } from '../../master/core/agents/drain.js';
+import { moveDeadlineMs, movesItself } from '../../master/core/agents/drain.js';
 import type { MasterState, Task } from '../../master/core/state.js';
 import type { JobControllers } from './job-controllers.js';
+import { isKnownAgent } from '../../master/core/agents/record.js';
 
 type Jobs = Pick<JobControllers, 'findByTask'> | null;
 

@@ -21,6 +21,9 @@ import { hasTask, isOver, roleOf } from '../core/state.js';
 import { awaitsAgent } from '../core/update.js';
 import { noticeOf } from '../core/view.js';
 import type { FoundJob } from './found-job.js';
+import { volumesOn } from '../../master/core/agents/record.js';
+import { idOf } from '../core/volumes.js';
+import type { AgentId } from '../../protocol/schema/schema.js';
 
 /** Why the empty cluster could not run a job. */
 interface Warning {
@@ -202,11 +205,30 @@ export class QueueView {
   }
 
   private unreachableText({ state, job }: FoundJob): string {
+    const stranded = job.stored.volumes?.find(
+      ({ index, agentId }) => job.instances.get(index)?.phase === 'ready' && this.master.unreachableAgents.has(agentId),
+    );
+    if (stranded !== undefined) return this.awaitedAgentText(job, stranded.index, stranded.agentId);
     if (job.counts.unreachable + job.counts.stopping === 0) return '';
+
     const instance = [...job.instances.values()].filter(hasTask).find((one) => awaitsAgent(state, one));
     if (instance === undefined) return '';
-    const { index, task } = instance;
-    const hint = `if it is lost for good: mete agent mark-gone ${task.agentId}`;
+
+    const { index, task, silent } = instance;
+    if (silent?.listed === true && job.stored.volumes === undefined)
+      return `most agents are unreachable; instance ${index} may still run, and stays listed`;
+    return this.awaitedAgentText(job, index, task.agentId);
+  }
+
+  /** The readers of a job may not know of other jobs, so their volumes are only counted. */
+  private awaitedAgentText(job: FoundJob['job'], index: number, agentId: AgentId): string {
+    const own = (job.stored.volumes ?? []).filter((volume) => volume.agentId === agentId).map(idOf);
+    const others = volumesOn(this.master, agentId).filter(({ id }) => !own.includes(id)).length;
+    const names = own.map((id) => `the volume ${id}`);
+    if (others > 0) names.push(`${counted(others, 'volume')} of other work`);
+
+    const loss = names.length === 0 ? '' : `, which gives up ${names.join(' and ')}`;
+    const hint = `if it is lost for good: mete agent mark-gone ${agentId}${loss}`;
     return `instance ${index} waits for its agent, which is unreachable (${hint})`;
   }
 }

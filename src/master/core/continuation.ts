@@ -8,6 +8,9 @@ import type { OperatorCall } from './events.js';
 /** The counter for the reason of a removal. */
 export type RemovalReason = 'slave_removals/reason_registered' | 'slave_removals/reason_unregistered' | null;
 
+/** With `lacksId`, the agent has sent REGISTER_AGENT, and gets its former id back. */
+export type Readmission = MessageOf<'REREGISTER_AGENT'> & { readonly lacksId?: boolean };
+
 export type Continuation =
   | {
       readonly type: 'admit';
@@ -15,17 +18,25 @@ export type Continuation =
       readonly link: LinkId;
       readonly call: MessageOf<'REGISTER_AGENT'>;
     }
-  | { readonly type: 'readmit'; readonly link: LinkId; readonly call: MessageOf<'REREGISTER_AGENT'> }
+  | { readonly type: 'readmit'; readonly link: LinkId; readonly call: Readmission }
   | {
       readonly type: 'unreachable';
       readonly agentId: AgentId;
       readonly unreachableMs: number;
       readonly message: string;
     }
-  | { readonly type: 'remove'; readonly agentId: AgentId; readonly cause: string; readonly reason: RemovalReason }
+  | {
+      readonly type: 'remove';
+      readonly agentId: AgentId;
+      readonly cause: string;
+      readonly reason: RemovalReason;
+      /** The agent has volumes, so it stays in the registry as unreachable since this time. */
+      readonly keptSinceMs?: number;
+    }
   | { readonly type: 'drained'; readonly agentId: AgentId }
   | { readonly type: 'gone'; readonly agentId: AgentId; readonly goneMs: number; readonly request: number | null }
   | { readonly type: 'pruned'; readonly unreachable: readonly AgentId[]; readonly gone: readonly AgentId[] }
+  | { readonly type: 'record' }
   | { readonly type: 'weights' }
   | { readonly type: 'usages' }
   | { readonly type: 'promises' }

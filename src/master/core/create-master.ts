@@ -46,6 +46,8 @@ export function createMaster(config: MasterConfig): MasterState {
     agentsByAddress: new Map(),
     recoveredAgents: new Map(),
     agentPrincipals: new Map(),
+    identities: new Map(),
+    claimants: new Map(),
     recoveredCount: 0,
     unreachableAgents: new Map(),
     unreachableInfos: new Map(),
@@ -103,6 +105,7 @@ export function loadRegistry(state: MasterState, registry: Registry): string[] {
   noteStoredIds(state, registry);
   fill(state.recoveredAgents, registry.agents);
   fill(state.agentPrincipals, registry.principals);
+  fill(state.identities, registry.identities);
   state.recoveredCount = registry.agents.size;
   fill(state.unreachableAgents, registry.unreachable);
   fill(state.unreachableInfos, registry.unreachableInfos);

@@ -18,6 +18,7 @@ import type { KillPolicy } from '../../protocol/messages/task.js';
 import type { RegistryOperation } from '../../protocol/stored/registry.js';
 import type { RegistrySnapshot } from '../../protocol/stored/registry-snapshot.js';
 import type { AgentId, ExecutorId, FrameworkId, OfferId, TaskId } from '../../protocol/schema/schema.js';
+import type { JobVolume } from '../../protocol/stored/agent-identity.js';
 
 /** Amounts in units by resource name. */
 export type Amounts = Readonly<Record<string, number>>;
@@ -88,6 +89,8 @@ export type OperatorCall =
   | { readonly type: 'DEACTIVATE_AGENT'; readonly agentId: AgentId }
   | { readonly type: 'REACTIVATE_AGENT'; readonly agentId: AgentId }
   | { readonly type: 'MARK_AGENT_GONE'; readonly agentId: AgentId }
+  /** `keep`: the machine that gets the id, as hostname or IP address, with or without port. Not part of Mesos. */
+  | { readonly type: 'RESOLVE_AGENT'; readonly agentId: AgentId; readonly keep: string }
   /** Whether operator events are published: true while there are subscribers. */
   | { readonly type: 'WATCH'; readonly watching: boolean }
   /** UPDATE_FRAMEWORK of the v1 API, which responds with the result. */
@@ -160,8 +163,20 @@ export type MasterEvent =
       readonly offerIds?: readonly OfferId[] | null;
     }
   /** This master is elected, with this registry. Sent once; nothing is served before. Later events are ignored. */
-  | { readonly type: 'RegistryRecovered'; readonly at: number; readonly registry: RegistrySnapshot }
-  | { readonly type: 'RegistryStored'; readonly at: number; readonly store: number; readonly ok: boolean }
+  | {
+      readonly type: 'RegistryRecovered';
+      readonly at: number;
+      readonly registry: RegistrySnapshot;
+      readonly jobVolumes?: readonly JobVolume[];
+    }
+  | {
+      readonly type: 'RegistryStored';
+      readonly at: number;
+      readonly store: number;
+      readonly ok: boolean;
+      /** The agents that were not pruned, because jobs refer to them. */
+      readonly kept?: readonly AgentId[];
+    }
   | { readonly type: 'OperatorCalled'; readonly at: number; readonly request: number; readonly call: OperatorCall };
 
 export type MasterEffect =

@@ -4,7 +4,7 @@
  * Facts: `recover`, `_recover`, `recoveredSlavesTimeout` of Mesos' master.
  */
 import type { Registry } from '../../protocol/stored/registry.js';
-import { type RegistrySnapshot, restoreRegistry } from '../../protocol/stored/registry-snapshot.js';
+import { restoreRegistry } from '../../protocol/stored/registry-snapshot.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { MasterEffect, MasterEvent } from './events.js';
 import { scheduleRegistryGc } from './agents/registry-gc.js';
@@ -14,6 +14,7 @@ import { info, warn } from './send.js';
 import { loadRegistry } from './create-master.js';
 import type { MasterState } from './state.js';
 import { storeInRegistry } from './registry-writes.js';
+import { recallVolumes } from './agents/record.js';
 
 /** Mesos' text for requests before recovery. */
 export const NOT_RECOVERED = 'Master has not finished recovery';
@@ -35,7 +36,11 @@ export function rejectBeforeRecovery(state: MasterState, event: MasterEvent, eff
 }
 
 /** RegistryRecovered: this master is elected. Throws MeteError (INVALID_SNAPSHOT) for an invalid registry. */
-export function registryRecovered(state: MasterState, snapshot: RegistrySnapshot, effects: MasterEffect[]): void {
+export function registryRecovered(
+  state: MasterState,
+  { registry: snapshot, jobVolumes = [] }: Extract<MasterEvent, { type: 'RegistryRecovered' }>,
+  effects: MasterEffect[],
+): void {
   if (state.isRecovered) return;
   const registry = restoreRegistry(snapshot);
   const missing = missingCapabilities(registry);
@@ -45,6 +50,7 @@ export function registryRecovered(state: MasterState, snapshot: RegistrySnapshot
   }
   const rejected = loadRegistry(state, registry);
   for (const error of rejected) warn(effects, 'ignoring an invalid entry of the registry', { error });
+  recallVolumes(state, jobVolumes, effects);
   if (registry.weights.size === 0) storeWeights(state, effects);
   if (registry.agents.size > 0) {
     const atMs = state.nowMs + state.settings.agentReregisterTimeoutMs;

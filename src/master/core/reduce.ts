@@ -47,6 +47,7 @@ import type { Agent, Framework, LinkRecord, MasterState } from './state.js';
 import { acknowledge, statusUpdate } from './tasks/status-updates.js';
 import { subscribe, updateInPlace } from './frameworks/subscribe.js';
 import { updateAgent } from './agents/update.js';
+import { refuteClaims, dropClaim } from './agents/identity.js';
 
 type Handler<Owner, Call> = (state: MasterState, owner: Owner, call: Call, effects: MasterEffect[]) => void;
 
@@ -88,8 +89,9 @@ const AGENT_CALLS: {
   OPERATION_STATUS_UPDATE: operationStatusUpdate,
   EXECUTOR_TO_FRAMEWORK: messageToFramework,
   COMPLETED_TASKS: completedTasksReported,
-  PONG: (state, agent) => {
+  PONG: (state, agent, _call, effects) => {
     pong(agent);
+    refuteClaims(state, agent, effects);
     cancelRemoval(state, agent.id);
   },
 };
@@ -103,6 +105,7 @@ const TIMERS: Readonly<Record<string, (state: MasterState, id: string, effects: 
   failover: (state, id, effects) => failoverTimedOut(state, id as FrameworkId, effects),
   silence: (state, id, effects) => silenceTimerFired(state, id as FrameworkId, effects),
   drain: (state, id, effects) => drainTimerFired(state, id as AgentId, effects),
+  claim: (state, link, effects) => dropClaim(state, Number(link), effects),
   ping: (state, id, effects) => pingTimedOut(state, id as AgentId, effects),
   reregister: (state, id, effects) => reregistrationTimedOut(state, id as AgentId, effects),
 };
@@ -138,10 +141,10 @@ export function reduceMaster(state: MasterState, event: MasterEvent, effects: Ma
       linkClosed(state, event, effects);
       break;
     case 'RegistryRecovered':
-      registryRecovered(state, event.registry, effects);
+      registryRecovered(state, event, effects);
       break;
     case 'RegistryStored':
-      registryStored(state, event.store, event.ok, effects);
+      registryStored(state, event, effects);
       break;
     case 'OperatorCalled':
       operatorCalled(state, event.request, event.call, effects);
@@ -229,6 +232,7 @@ function linkClosed(
   const link = state.links.get(event.link);
   if (link === undefined) return;
   state.links.delete(event.link);
+  state.claimants.delete(event.link);
   if (link.owner?.type === 'framework') disconnectFramework(state, link.owner.framework, effects, event.isTimeout);
   else if (link.owner?.type === 'agent') disconnectAgent(state, link.owner.agent, effects);
 }
@@ -254,7 +258,11 @@ function timerFired(state: MasterState, timer: string, effects: MasterEffect[]):
   }
 }
 
-function registryStored(state: MasterState, store: number, ok: boolean, effects: MasterEffect[]): void {
+function registryStored(
+  state: MasterState,
+  { store, ok, kept }: Extract<MasterEvent, { type: 'RegistryStored' }>,
+  effects: MasterEffect[],
+): void {
   const then = state.stores.get(store);
   if (then === undefined) return;
   state.stores.delete(store);
@@ -269,7 +277,7 @@ function registryStored(state: MasterState, store: number, ok: boolean, effects:
       unreachableStored(state, then.agentId, then.unreachableMs, then.message, ok, effects);
       break;
     case 'remove':
-      removalStored(state, then.agentId, then.cause, then.reason, ok, effects);
+      removalStored(state, then, ok, effects);
       break;
     case 'drained':
       drainedStored(state, then.agentId, effects);
@@ -278,8 +286,9 @@ function registryStored(state: MasterState, store: number, ok: boolean, effects:
       goneStored(state, then.agentId, then.goneMs, then.request, ok, effects);
       break;
     case 'pruned':
-      pruned(state, then.unreachable, then.gone, effects);
+      pruned(state, then, new Set(kept), effects);
       break;
+    case 'record':
     case 'weights':
     case 'usages':
     case 'promises':

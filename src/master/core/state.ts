@@ -31,6 +31,8 @@ import type { Conduct, Flow } from './flow/records.js';
 import type { PreemptionState } from './preemption/records.js';
 import type { Listed, TaskList } from './tasks/task-list.js';
 import type { UpdateUuid } from './tasks/update-uuid.js';
+import type { Claimants } from './agents/claimants.js';
+import type { AgentIdentity } from '../../protocol/stored/agent-identity.js';
 
 /** The framework or agent of a connection. */
 export type LinkOwner =
@@ -122,6 +124,10 @@ export interface Agent {
   /** Number of consecutive missed pings, and whether the last ping is unanswered. */
   pingTimeouts: number;
   pinged: boolean;
+  /** Unanswered pings on its connection. */
+  openPings: number;
+  /** Agents before 0.4.0 have none. */
+  hasTokens: boolean;
   /** For its offers; computed on first use. */
   url: NonNullable<OfferMessage['url']> | null;
 }
@@ -313,8 +319,11 @@ export interface MasterState {
   recoveredCount: number;
   /** The principals to which the ids of agents belong. */
   readonly agentPrincipals: Map<AgentId, string>;
+  /** Tokens and volumes of agents in every state but gone. Only agents/record.ts changes this. */
+  readonly identities: Map<AgentId, AgentIdentity>;
+  readonly claimants: Claimants;
   readonly unreachableAgents: Map<AgentId, number>;
-  /** The last descriptions of the agents in `unreachableAgents`. A new leader has only those of the registry. */
+  /** The last descriptions of the agents in `unreachableAgents`. Masters before 0.4.0 have not stored all. */
   readonly unreachableInfos: Map<AgentId, AgentInfo>;
   /** Frameworks with tasks on unreachable agents. */
   readonly unreachableOwners: Map<AgentId, Set<FrameworkId>>;

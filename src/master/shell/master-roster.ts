@@ -77,6 +77,8 @@ export async function requestReport(
 export class MasterRoster {
   /** The other masters by address, since a master has a new id after each start. */
   private readonly peers = new Map<string, Peer>();
+  /** When each present candidate was first seen, by its id. */
+  private firstSeen = new Map<string, number>();
   private differing = new Set<string>();
   private readonly closing = new AbortController();
 
@@ -104,6 +106,11 @@ export class MasterRoster {
     return [{ ...view({ info: self, seenMs: nowMs(), report: own }), state: 'leading' }, ...others];
   }
 
+  /** Since when the oldest of the other masters is known; Infinity if there is none. */
+  get standbySinceMs(): number {
+    return Math.min(...this.firstSeen.values());
+  }
+
   /** Refreshes the list until `stop`. */
   async watch(): Promise<void> {
     const { signal } = this.closing;
@@ -122,6 +129,8 @@ export class MasterRoster {
     const { self, candidates, nowMs } = this.options;
     const others = (await candidates()).filter((info) => addressOf(info) !== addressOf(self));
     const seenMs = nowMs();
+    this.firstSeen = new Map(others.map(({ id }) => [id, this.firstSeen.get(id) ?? seenMs]));
+
     const present = await Promise.all(
       others.map(async (info) => ({ info, seenMs, report: await this.reportOf(info) })),
     );

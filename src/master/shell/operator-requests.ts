@@ -73,6 +73,8 @@ const PERMISSIONS: { readonly [T in ExternalCall['type']]: PermissionsOf<T> } = 
   DEACTIVATE_AGENT: only('DEACTIVATE_AGENT'),
   REACTIVATE_AGENT: only('REACTIVATE_AGENT'),
   MARK_AGENT_GONE: only('MARK_AGENT_GONE'),
+  // Both give up the volumes of a machine.
+  RESOLVE_AGENT: only('MARK_AGENT_GONE'),
 };
 
 /** Calls about agents, where authorization comes before validation. */
@@ -81,6 +83,7 @@ const AUTHORIZE_FIRST: ReadonlySet<OperatorCall['type']> = new Set([
   'DEACTIVATE_AGENT',
   'REACTIVATE_AGENT',
   'MARK_AGENT_GONE',
+  'RESOLVE_AGENT',
 ]);
 
 const FORBIDDEN = { status: 403, body: '403 Forbidden.' };

@@ -215,8 +215,7 @@ export function readRoutes(options: ReadOptions): Route[] {
     large('/state-summary', (_query, principal) => views.printSummary(state, visibilityFor(principal))),
     large('/slaves', (query, principal) => {
       const search = agentSearch(query);
-      const agents = views.printAgents(state, search, visibilityFor(principal));
-      return views.printWithLists(() => '{}', { ...agents, unreachable_agents: views.printUnreachable(state, search) });
+      return views.printWithLists(() => '{}', views.printAgentLists(state, search, visibilityFor(principal)));
     }),
     large('/frameworks', (query, principal) =>
       views.printFrameworks(state, idIn(query, 'framework_id'), visibilityFor(principal)),

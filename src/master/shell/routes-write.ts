@@ -138,6 +138,14 @@ const WRITES: readonly { readonly method: string; readonly path: string; readonl
   },
   {
     method: 'POST',
+    path: '/slaves/resolve',
+    write(body) {
+      const form = new URLSearchParams(body);
+      return { type: 'RESOLVE_AGENT', agentId: agentIn(form), keep: field(form, 'keep') };
+    },
+  },
+  {
+    method: 'POST',
     path: '/reserve',
     write(body, caller) {
       const form = parseForm(body);

@@ -15,10 +15,9 @@ export interface Clock {
 
 /**
  * The real clock. It starts with the time of day and then follows the monotonic clock, so it does not jump when the
- * time of day is changed. Long waits are split.
+ * time of day is changed. Long waits are split. `originMs` is the time of day at the start of the process.
  */
-export function createRealClock(): Clock {
-  const originMs = performance.timeOrigin;
+export function createRealClock(originMs = performance.timeOrigin): Clock {
   const nowMs = (): number => Math.floor(originMs + performance.now());
   return {
     nowMs,

@@ -20,6 +20,7 @@ import {
   since,
   taskId,
   text,
+  oneOf,
 } from '../schema/schema.js';
 import type { Type } from 'typebox';
 import { operation, operationStatus, taskGroup } from './offer.js';
@@ -45,6 +46,17 @@ const acls = since(3, optional(text('ACLs of the cluster in JSON; absent: everyt
 const fullAcls = since(5, optional(text('Replaces `acls`; it also has the lists that older agents reject.')));
 const revoked = since(5, optional(longList(text('Id of a certificate.'), 'Revoked certificates.')));
 const resourceVersion = optional(text('Changes when the resources of the agent change by themselves.'));
+
+/** Tells a work directory from its copies; see docs/internals/agent-identity.md. */
+export const lineage = object(
+  {
+    serial: integer('Number of the latest token.'),
+    tokens: list(text('Random text.'), 'The latest tokens, the oldest first. Each registration adds one.'),
+    isCopy: flag('A master has found that another directory has its agent id.'),
+  },
+  'The registrations of a work directory.',
+);
+export type Lineage = Type.Static<typeof lineage>;
 
 /** An operation with feedback, and its unacknowledged status. */
 export const agentOperation = object(
@@ -102,6 +114,7 @@ export const AGENT_CALLS = {
     agentKey,
     workingResources,
     hasDiskPressure,
+    lineage: since(7, optional(lineage)),
   }),
   REREGISTER_AGENT: message('REREGISTER_AGENT', 'A known agent reregisters, with its tasks and executors.', {
     agentInfo,
@@ -116,11 +129,13 @@ export const AGENT_CALLS = {
     operations: optional(list(agentOperation, 'Operations whose status is not acknowledged.')),
     resourceVersion,
     drainConfig: optional(drainConfig),
+    isRenamed: since(7, optional(flag('Its hostname has changed since its last registration.'))),
     defaultUsers,
     advertisedIp,
     agentKey,
     workingResources,
     hasDiskPressure,
+    lineage: since(7, optional(lineage)),
   }),
   UNREGISTER_AGENT: message('UNREGISTER_AGENT', 'The agent shuts down and does not return.', { agentId }),
   UPDATE_AGENT: message('UPDATE_AGENT', 'The resources, devices or disk pressure of the agent have changed.', {
@@ -245,6 +260,13 @@ export const AGENT_EVENTS = {
   UPDATE_ACCESS: since(
     5,
     message('UPDATE_ACCESS', 'The ACLs or revocations have changed.', { acls, fullAcls, revoked }),
+  ),
+  AGENT_CONFLICT: since(
+    7,
+    message('AGENT_CONFLICT', 'The id of the agent belongs to another work directory.', {
+      agentId,
+      action: oneOf(['WAIT', 'RENOUNCE'], 'Retry until an operator decides, or give up id, tasks and volumes.'),
+    }),
   ),
 } as const;
 

@@ -10,7 +10,7 @@ import type { Type } from 'typebox';
 import { MeteError } from '../../base/errors.js';
 import { compileChecks } from '../schema/check-compiler.js';
 import { resourceList } from '../messages/common.js';
-import { agentOperation } from '../messages/agent.js';
+import { agentOperation, lineage } from '../messages/agent.js';
 import { agentInfo, frameworkInfo } from '../messages/framework.js';
 import { drainConfig } from '../messages/operator-shapes.js';
 import { findFault } from '../schema/refusal.js';
@@ -69,6 +69,13 @@ export const CHECKPOINTS = {
     uuid: bytes('Of the status.'),
   }),
   OPERATION: message('OPERATION', 'An operation whose status is not acknowledged.', { operation: agentOperation }),
+  LINEAGE: since(
+    7,
+    message('LINEAGE', 'The tokens of the work directory; stored apart from the other records.', {
+      lineage,
+      isAccepted: flag('A master has accepted the latest token.'),
+    }),
+  ),
 } as const;
 
 export type CheckpointType = keyof typeof CHECKPOINTS;
@@ -89,6 +96,7 @@ const OPCODES = {
   ACKNOWLEDGEMENT: 11,
   OPERATION: 12,
   RESOURCES_CHANGE: 13,
+  LINEAGE: 14,
 } as const satisfies Record<CheckpointType, number>;
 
 const TYPES = Object.keys(CHECKPOINTS) as CheckpointType[];

@@ -160,6 +160,19 @@ export type StoredJob = Type.Static<typeof storedJob>;
 
 export const INSTANCE_STATES = ['WAITING', 'LAUNCHED', 'SUCCEEDED', 'FAILED'] as const;
 
+const silentTask = object(
+  {
+    taskId,
+    agentId,
+    revision: integer('Revision of the job that it runs.'),
+    address,
+    checked: flag('It has a health check.'),
+    listed: flag('It is still among the addresses of its service.'),
+  },
+  'A task that was healthy when its agent became unreachable.',
+);
+export type SilentTask = Type.Static<typeof silentTask>;
+
 export const storedInstance = object(
   {
     index: since(3, integer('Index.')),
@@ -184,6 +197,7 @@ export const storedInstance = object(
     size: since(5, optional(map(number('Amount.'), 'The resources of its last task, if its agent decides them.'))),
     unmet: since(5, optional(flag('`stopIfUnmet` has cancelled this index.'))),
     failedWith: since(5, optional(integer('Index of the instance whose failure has stopped its gang.'))),
+    silent: since(7, optional(silentTask)),
   },
   'The latest run of an instance.',
 );

@@ -10,6 +10,7 @@ import { flag, integer, list, map, number, object, optional, since, text, timeMs
 import { type Field, type Node, nodeOf } from '../schema/shape.js';
 import { revocations, roleUsages, storedPromises } from './registry.js';
 import { versionFinder } from './stored-version.js';
+import { agentIdentity } from './agent-identity.js';
 
 const head = object(
   {
@@ -32,6 +33,7 @@ const agentEntry = object(
     goneTimeMs: optional(timeMs('Gone since.', 'timestamp')),
     deactivated: optional(flag('Not offered.')),
     draining: optional(drainInfo),
+    identity: since(7, optional(agentIdentity)),
   },
   'The state of an agent.',
 );

@@ -279,6 +279,7 @@ export class RegistryForm {
       goneTimeMs: gone.get(id),
       deactivated: deactivated.has(id) ? true : undefined,
       draining: draining.get(id),
+      identity: this.registry.identities.get(id),
     };
     if (Object.values(known).every((value) => value === undefined)) {
       this.orders.delete(id);
@@ -507,6 +508,7 @@ function enterAgent(
   if (entry.goneTimeMs !== undefined) registry.gone.set(id, entry.goneTimeMs);
   if (entry.deactivated === true) registry.deactivated.add(id);
   if (entry.draining !== undefined) registry.draining.set(id, entry.draining);
+  if (entry.identity !== undefined) registry.identities.set(id, entry.identity);
   form.noteOrder(id, entry.order);
 }
 

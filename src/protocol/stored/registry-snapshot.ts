@@ -18,6 +18,7 @@ import { findFault } from '../schema/refusal.js';
 import { agentId, list, longList, number, object, optional, since, text, timeMs } from '../schema/schema.js';
 import { nodeOf } from '../schema/shape.js';
 import { emptyRegistry, type Registry, roleUsages, storedPromises } from './registry.js';
+import { agentIdentity } from './agent-identity.js';
 
 export const registrySnapshot = object(
   {
@@ -35,6 +36,10 @@ export const registrySnapshot = object(
       ),
     ),
     unreachableInfos: since(6, optional(longList(agentInfo, 'The last descriptions of unreachable agents.'))),
+    identities: since(
+      7,
+      optional(longList(object({ agentId, identity: agentIdentity }, 'An agent.'), 'Agents with volumes.')),
+    ),
     gone: optional(
       longList(
         object({ agentId, goneTimeMs: timeMs('Since when.', 'timestamp') }, 'An agent.'),
@@ -67,6 +72,7 @@ export function snapshotRegistry(registry: Registry): RegistrySnapshot {
     principals: [...principals].map(([id, principal]) => ({ agentId: id, principal })),
     unreachable: [...unreachable].map(([id, unreachableTimeMs]) => ({ agentId: id, unreachableTimeMs })),
     unreachableInfos: [...registry.unreachableInfos.values()],
+    identities: [...registry.identities].map(([id, identity]) => ({ agentId: id, identity })),
     gone: [...gone].map(([id, goneTimeMs]) => ({ agentId: id, goneTimeMs })),
     deactivated: [...deactivated],
     draining: [...draining].map(([id, info]) => ({ agentId: id, info })),
@@ -110,6 +116,7 @@ export function restoreRegistry(snapshot: unknown): Registry {
   for (const info of rest.unreachableInfos ?? []) {
     if (info.id !== undefined) registry.unreachableInfos.set(info.id, info);
   }
+  for (const { agentId: id, identity } of rest.identities ?? []) registry.identities.set(id, identity);
   for (const { agentId: id, goneTimeMs } of rest.gone ?? []) registry.gone.set(id, goneTimeMs);
   for (const id of rest.deactivated ?? []) registry.deactivated.add(id);
   for (const { agentId: id, info } of rest.draining ?? []) registry.draining.set(id, info);

@@ -23,18 +23,18 @@ import type {
 } from '../messages/operator-shapes.js';
 import { applyJobOperation, type JobOperation, type JobRegistry, noJobs } from './jobs.js';
 import { type AgentId, integer, longList, number, object, since, text, timeMs } from '../schema/schema.js';
+import type { AgentIdentity } from './agent-identity.js';
 
 export interface Registry {
   /** Admitted agents, by id. */
   readonly agents: Map<AgentId, AgentInfo>;
   /** The principals that registered the agents; also of unreachable ones. */
   readonly principals: Map<AgentId, string>;
+  /** Of agents with volumes; also of unreachable ones. */
+  readonly identities: Map<AgentId, AgentIdentity>;
   /** Agents that became unreachable, with the time. */
   readonly unreachable: Map<AgentId, number>;
-  /**
-   * The last descriptions of unreachable agents that have attributes, by which jobs still select them. Others are not
-   * kept, since masters before 0.3.0 cannot read a registry with such a description.
-   */
+  /** The last descriptions of unreachable agents. Masters before 0.4.0 have not kept all. */
   readonly unreachableInfos: Map<AgentId, AgentInfo>;
   /** Agents that were marked gone, with the time. */
   readonly gone: Map<AgentId, number>;
@@ -108,6 +108,9 @@ export type RegistryOperation =
   /** An unreachable or unknown agent has reregistered. */
   | { readonly type: 'MARK_AGENT_REACHABLE'; readonly agentInfo: AgentInfo; readonly principal?: string }
   | { readonly type: 'REMOVE_AGENT'; readonly agentId: AgentId }
+  | { readonly type: 'SET_AGENT_IDENTITY'; readonly agentId: AgentId; readonly identity: AgentIdentity | null }
+  /** Adds an agent as unreachable, of which only the id is known. */
+  | { readonly type: 'RECALL_AGENT'; readonly agentId: AgentId; readonly unreachableTimeMs: number }
   /** Removes expired entries of unreachable and gone agents; missing ones are ignored. */
   | {
       readonly type: 'PRUNE_AGENTS';
@@ -143,6 +146,7 @@ export function emptyRegistry(): Registry {
   return {
     agents: new Map(),
     principals: new Map(),
+    identities: new Map(),
     unreachable: new Map(),
     unreachableInfos: new Map(),
     gone: new Map(),
@@ -172,6 +176,10 @@ export function applyToRegistry(registry: Registry, operation: RegistryOperation
       return bound(registry, operation, markReachable(registry, operation.agentInfo));
     case 'REMOVE_AGENT':
       return remove(registry, operation.agentId);
+    case 'SET_AGENT_IDENTITY':
+      return setIdentity(registry, operation.agentId, operation.identity);
+    case 'RECALL_AGENT':
+      return recall(registry, operation.agentId, operation.unreachableTimeMs);
     case 'PRUNE_AGENTS':
       return prune(registry, operation.unreachable, operation.gone);
     case 'SET_JOB':
@@ -191,7 +199,14 @@ export function applyToRegistry(registry: Registry, operation: RegistryOperation
 }
 
 type AgentOperation =
-  'ADMIT_AGENT' | 'UPDATE_AGENT' | 'MARK_AGENT_UNREACHABLE' | 'MARK_AGENT_REACHABLE' | 'REMOVE_AGENT' | 'PRUNE_AGENTS';
+  | 'ADMIT_AGENT'
+  | 'UPDATE_AGENT'
+  | 'MARK_AGENT_UNREACHABLE'
+  | 'MARK_AGENT_REACHABLE'
+  | 'REMOVE_AGENT'
+  | 'SET_AGENT_IDENTITY'
+  | 'RECALL_AGENT'
+  | 'PRUNE_AGENTS';
 type OperatorOperation = Exclude<RegistryOperation, JobOperation | { readonly type: AgentOperation }>;
 
 /** Applies operations of operators. */
@@ -272,13 +287,31 @@ function prune(registry: Registry, unreachable: readonly AgentId[], gone: readon
   for (const id of unreachable) {
     if (!forgetUnreachable(registry, id)) continue;
     changed = true;
-    registry.principals.delete(id);
-    registry.deactivated.delete(id);
-    registry.draining.delete(id);
+    forgetAgent(registry, id);
   }
   for (const id of gone) if (registry.gone.delete(id)) changed = true;
   noteCapabilities(registry);
   return changed ? CHANGED : UNCHANGED;
+}
+
+/** Deletes the parts of an agent's record that it has in every state. */
+function forgetAgent({ principals, identities, deactivated, draining }: Registry, id: AgentId): void {
+  for (const part of [principals, identities, deactivated, draining]) part.delete(id);
+}
+
+function setIdentity(registry: Registry, id: AgentId, identity: AgentIdentity | null): RegistryOutcome {
+  if (!isKnown(registry, id)) return NOT_ADMITTED;
+
+  if (identity === null) registry.identities.delete(id);
+  else registry.identities.set(id, identity);
+  return CHANGED;
+}
+
+function recall(registry: Registry, id: AgentId, sinceMs: number): RegistryOutcome {
+  if (isKnown(registry, id) || registry.gone.has(id)) return UNCHANGED;
+
+  registry.unreachable.set(id, sinceMs);
+  return CHANGED;
 }
 
 function isKnown({ agents, unreachable }: Registry, id: AgentId): boolean {
@@ -287,9 +320,7 @@ function isKnown({ agents, unreachable }: Registry, id: AgentId): boolean {
 
 function remove(registry: Registry, id: AgentId): RegistryOutcome {
   if (!registry.agents.delete(id)) return NOT_ADMITTED;
-  registry.principals.delete(id);
-  registry.deactivated.delete(id);
-  registry.draining.delete(id);
+  forgetAgent(registry, id);
   noteCapabilities(registry);
   return CHANGED;
 }
@@ -300,7 +331,7 @@ function markUnreachable(registry: Registry, id: AgentId, sinceMs: number): Regi
 
   registry.agents.delete(id);
   registry.unreachable.set(id, sinceMs);
-  if ((info.attributes ?? []).length > 0) registry.unreachableInfos.set(id, info);
+  registry.unreachableInfos.set(id, info);
   return CHANGED;
 }
 
@@ -315,9 +346,7 @@ function markGone(registry: Registry, id: AgentId, goneTimeMs: number): Registry
   if (!isKnown(registry, id)) return { ok: false, refusal: 'Agent to be marked gone is not known' };
   registry.agents.delete(id);
   forgetUnreachable(registry, id);
-  registry.principals.delete(id);
-  registry.deactivated.delete(id);
-  registry.draining.delete(id);
+  forgetAgent(registry, id);
   registry.gone.set(id, goneTimeMs);
   return CHANGED;
 }

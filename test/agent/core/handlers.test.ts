@@ -26,6 +26,7 @@ const REACTIONS: { readonly [K in Received['type']]: readonly [Extract<Received,
   SHUTDOWN_FRAMEWORK: [{ type: 'SHUTDOWN_FRAMEWORK', frameworkId: FRAMEWORK }, 'EXECUTOR_SHUTDOWN'],
   FRAMEWORK_TO_EXECUTOR: [{ type: 'FRAMEWORK_TO_EXECUTOR', ...E1, data: uuid(1) }, 'FRAMEWORK_MESSAGE'],
   UPDATE_FRAMEWORK_INFO: [{ type: 'UPDATE_FRAMEWORK_INFO', frameworkInfo: frameworkInfo() }, 'STATUS_UPDATE'],
+  AGENT_CONFLICT: [{ type: 'AGENT_CONFLICT', agentId: AGENT, action: 'RENOUNCE' }, 'EXECUTOR_SHUTDOWN'],
   UPDATE_ACCESS: [{ type: 'UPDATE_ACCESS', revoked: ['1f'] }, 'RevokeCertificates'],
   CHECKPOINT_RESOURCES: [{ type: 'CHECKPOINT_RESOURCES', resources: [CPU] }, 'total'],
   APPLY_OPERATION: [

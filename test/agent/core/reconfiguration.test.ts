@@ -89,7 +89,7 @@ test('[C15] additive: additions are accepted, other changes are errors with the 
   for (const [actual, expected] of cases) assert.equal(actual, expected);
 });
 
-test('[C15] any: everything may change but the address', () => {
+test('[C15] any: everything may change, also the address', () => {
   assert.equal(reconfigurationRefusal('any', BEFORE, info('cpus:1', 'rack:y')), null);
-  assert.match(reconfigurationRefusal('any', BEFORE, info('cpus:1', '', { port: 2 })) ?? '', /info: port 2$/);
+  assert.equal(reconfigurationRefusal('any', BEFORE, info('cpus:1', '', { hostname: 'new', port: 2 })), null);
 });

@@ -56,7 +56,13 @@ test('[C61] checkpoint keys follow the paths of Mesos; finished objects are remo
   const { agent, link } = working();
   agent.take();
   const run = `runs/${agent.executor().containerId}`;
-  const there = ['agent.info', `frameworks/${FRAMEWORK}/framework.info`, `${run}/executor.info`, `${run}/forked.pid`];
+  const there = [
+    'lineage',
+    'agent.info',
+    `frameworks/${FRAMEWORK}/framework.info`,
+    `${run}/executor.info`,
+    `${run}/forked.pid`,
+  ];
   const ofTask = [`${run}/tasks/t1/task.info`, `${run}/tasks/t1/updates/00000000`];
   assert.deepEqual([...agent.disk.keys()].sort(), [...there, ...ofTask].sort());
   const stored = entries(agent.disk).find(([key]) => key.endsWith('task.info'))?.[1];
@@ -68,7 +74,7 @@ test('[C61] checkpoint keys follow the paths of Mesos; finished objects are remo
   assert.deepEqual([...agent.disk.keys()].sort(), there.sort());
   agent.exit();
   agent.take();
-  assert.deepEqual([...agent.disk.keys()], ['agent.info']);
+  assert.deepEqual([...agent.disk.keys()], ['lineage', 'agent.info']);
 });
 
 test('[C61] frameworks without checkpointing are not recorded', () => {
@@ -76,7 +82,7 @@ test('[C61] frameworks without checkpointing are not recorded', () => {
   agent.run(task('t1'));
   agent.update(agent.subscribe(), 't1', 'TASK_RUNNING', 1);
   agent.take();
-  assert.deepEqual([...agent.disk.keys()], ['agent.info']);
+  assert.deepEqual([...agent.disk.keys()], ['lineage', 'agent.info']);
 });
 
 test('[C67] a restarted agent reregisters with all its tasks after its executors have reconnected', () => {
@@ -297,7 +303,7 @@ test('[C64] invalid checkpoint records are skipped and reported', () => {
   for (const key of agent.disk.keys()) {
     const rest = entries(agent.disk).filter(([other]) => other !== key);
     const { errors, agentInfo } = recoverAgent(rest, []);
-    const may = /forked\.pid$|updates|agent\.info$/.test(key);
+    const may = /forked\.pid$|updates|lineage|agent\.info$/.test(key);
     assert.equal(errors.length > 0, !may, key);
     if (key === 'agent.info') assert.equal(agentInfo, null);
   }

@@ -27,6 +27,7 @@ import { addSums } from '../resource-sums.js';
 import { TaskList } from '../tasks/task-list.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';
 import { allocationsOf } from '../usage.js';
+import { claimantsOf } from './claimants.js';
 
 export type Registration = MessageOf<'REGISTER_AGENT'> | MessageOf<'REREGISTER_AGENT'>;
 
@@ -94,6 +95,8 @@ export function newAgent(state: MasterState, id: AgentId, call: Registration, li
     operations: new Map(),
     pingTimeouts: 0,
     pinged: false,
+    openPings: 0,
+    hasTokens: call.lineage !== undefined,
     url: null,
   };
 }
@@ -118,6 +121,15 @@ export function changeTotal({ counters }: MasterState, agent: Agent, total: Reso
   agent.total = total;
 }
 
+/** Maintenance is scheduled by hostname and address, which may change. */
+export function applyMaintenance(state: MasterState, agent: Agent): void {
+  const unavailability = machineOf(state.maintenance, agent.info.hostname, agent.ip)?.unavailability ?? null;
+  if (unavailability === agent.unavailability) return;
+
+  agent.unavailability = unavailability;
+  state.allocator.updateUnavailability(agent.id, unavailability);
+}
+
 /** Adds an agent with its tasks and executors. Without a connection it is disconnected immediately. */
 export function addAgent(state: MasterState, agent: Agent, link: LinkRecord | null, effects: MasterEffect[]): void {
   state.agents.set(agent.id, agent);
@@ -133,11 +145,7 @@ export function addAgent(state: MasterState, agent: Agent, link: LinkRecord | nu
   if (!state.batches.allowsHostname(hostname)) {
     info(effects, 'agent is not on the whitelist', { agent: agent.id, hostname });
   }
-  const machine = machineOf(state.maintenance, hostname, agent.ip);
-  if (machine !== null) {
-    agent.unavailability = machine.unavailability;
-    state.allocator.updateUnavailability(agent.id, machine.unavailability);
-  }
+  applyMaintenance(state, agent);
   if (state.deactivatedAgents.has(agent.id)) deactivateAgent(state, agent, effects);
   if (agent.hasDiskPressure) stopForDisk(state, agent, effects);
   agentAdded(state, agent);
@@ -160,6 +168,7 @@ export function moveToLink(
   if (before !== null && before !== link.id) {
     closeLink(state, before, 'agent reregistered on another connection', effects);
   }
+  if (before !== link.id) agent.openPings = 0;
   agent.link = link.id;
   agent.ip = ipOfAgent(call, link);
   agent.url = null;
@@ -186,9 +195,18 @@ export function reregisterTimer(agent: Agent): string {
   return `reregister/${agent.id}`;
 }
 
+/** Claimants that have waited for the end of this connection lose theirs, too, so that they retry without backoff. */
+export function dropLink(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
+  agent.link = null;
+  for (const [link] of claimantsOf(state.claimants, agent.id, 'probing')) {
+    state.claimants.delete(link);
+    closeLink(state, link, 'the former connection of the agent has ended; register again', effects);
+  }
+}
+
 /** An agent lost its connection. */
 export function disconnectAgent(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
-  agent.link = null;
+  dropLink(state, agent, effects);
   deactivateAgent(state, agent, effects);
   for (const framework of frameworksOn(agent)) {
     if (framework.info.checkpoint !== true) removeFrameworkFrom(state, agent, framework, effects);

@@ -24,6 +24,7 @@ import type { Agent, Draining, LinkRecord, MasterState, Task } from '../state.js
 import { forwardedState, lossState, masterStatus } from '../tasks/master-statuses.js';
 import { storeInRegistry } from '../registry-writes.js';
 import { takeUnreachableTasks } from '../tasks/tasks.js';
+import { forgetAgent, isKnownAgent } from './record.js';
 
 const GONE = 'Agent has been marked gone';
 
@@ -40,11 +41,6 @@ export function shutdownReason(state: MasterState, link: LinkRecord, call: Regis
   return machine?.mode === 'DOWN' ? 'Machine is `DOWN`' : null;
 }
 
-/** Whether an agent is registered, recovered from the registry, or unreachable. */
-export function isKnownAgent(state: MasterState, id: AgentId): boolean {
-  return state.agents.has(id) || state.recoveredAgents.has(id) || state.unreachableAgents.has(id);
-}
-
 /** Stops offers for an agent. */
 export function deactivate(state: MasterState, id: AgentId, effects: MasterEffect[]): void {
   state.deactivatedAgents.add(id);
@@ -57,9 +53,8 @@ export function reactivate(state: MasterState, id: AgentId): boolean {
   state.deactivatedAgents.delete(id);
   state.draining.delete(id);
   const agent = state.agents.get(id);
-  if (agent === undefined) return false;
-  activateAgent(state, agent);
-  return true;
+  if (agent !== undefined) activateAgent(state, agent);
+  return isKnownAgent(state, id);
 }
 
 export function movesItself({ extras }: Task): boolean {
@@ -177,12 +172,7 @@ export function goneStored(
   }
   state.goneAgents.set(id, goneMs);
   scheduleRegistryGc(state, effects);
-  state.deactivatedAgents.delete(id);
-  state.draining.delete(id);
-  state.recoveredAgents.delete(id);
-  state.agentPrincipals.delete(id);
-  state.unreachableAgents.delete(id);
-  state.unreachableInfos.delete(id);
+  forgetAgent(state, id);
   const agent = state.agents.get(id);
   if (agent === undefined) endUnreachableTasks(state, id, effects);
   else removeGoneAgent(state, agent, effects);

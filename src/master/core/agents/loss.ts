@@ -5,9 +5,9 @@
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import { isTerminal, type Reason, type TaskState } from '../../../protocol/messages/task.js';
 import { removeAddress } from './addresses.js';
-import { closeLink, reregisterTimer } from './agents.js';
+import { closeLink, reregisterTimer, dropLink } from './agents.js';
 import { agentRemoved } from '../changes.js';
-import type { RemovalReason } from '../continuation.js';
+import type { RemovalReason, Continuation } from '../continuation.js';
 import type { MasterEffect } from '../events.js';
 import { removeExecutor } from '../tasks/executors.js';
 import { removeInverseOffer, rescindOffer } from '../offers/offers.js';
@@ -21,6 +21,7 @@ import { lossState, masterStatus, forwardedState } from '../tasks/master-statuse
 import { storeInRegistry } from '../registry-writes.js';
 import { addSums } from '../resource-sums.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';
+import { forgetAgent, lastInfoOf, volumesOn } from './record.js';
 
 /**
  * Starts to mark an agent unreachable; takes effect when the registry is updated. False if the agent is unknown or
@@ -36,6 +37,13 @@ export function markUnreachable(state: MasterState, id: AgentId, message: string
   return true;
 }
 
+function noteUnreachable(state: MasterState, id: AgentId, sinceMs: number, effects: MasterEffect[]): void {
+  const known = lastInfoOf(state, id);
+  if (known !== undefined) state.unreachableInfos.set(id, known);
+  state.unreachableAgents.set(id, sinceMs);
+  scheduleRegistryGc(state, effects);
+}
+
 /** The registry has marked an agent unreachable: updates its tasks. */
 export function unreachableStored(
   state: MasterState,
@@ -48,11 +56,8 @@ export function unreachableStored(
   if (!endTransition(state, id, 'MARKING_UNREACHABLE', ok, effects)) return;
   state.counters.plain.slave_removals++;
   state.counters.plain['slave_removals/reason_unhealthy']++;
-  state.unreachableAgents.set(id, unreachableMs);
-  scheduleRegistryGc(state, effects);
+  noteUnreachable(state, id, unreachableMs, effects);
   const agent = state.agents.get(id);
-  const known = agent?.info ?? state.recoveredAgents.get(id);
-  if (known !== undefined) state.unreachableInfos.set(id, known);
   if (agent === undefined) {
     if (state.recoveredAgents.delete(id)) state.counters.plain.recovery_slave_removals++;
     agentLost(state, id, effects);
@@ -67,7 +72,7 @@ export function unreachableStored(
   removeAgentRecord(state, agent, 'agent is unreachable', effects);
 }
 
-/** Starts to remove an agent; takes effect when the registry is updated. */
+/** Starts to remove an agent; takes effect when the registry is updated. The record of one with volumes stays. */
 export function removeAgent(
   state: MasterState,
   agent: Agent,
@@ -78,27 +83,31 @@ export function removeAgent(
   const { id } = agent;
   if (!beginTransition(state, id, 'REMOVING')) return;
   const continuation = { type: 'remove', agentId: id, cause, reason } as const;
-  storeInRegistry(state, { type: 'REMOVE_AGENT', agentId: id }, continuation, effects);
+  if (volumesOn(state, id).length === 0) {
+    storeInRegistry(state, { type: 'REMOVE_AGENT', agentId: id }, continuation, effects);
+  } else {
+    const operation = { type: 'MARK_AGENT_UNREACHABLE', agentId: id, unreachableTimeMs: state.nowMs } as const;
+    storeInRegistry(state, operation, { ...continuation, keptSinceMs: state.nowMs }, effects);
+  }
   info(effects, 'removing agent', { agent: id, reason: cause });
 }
 
 /** The registry has removed an agent: its tasks are lost. */
 export function removalStored(
   state: MasterState,
-  id: AgentId,
-  cause: string,
-  reason: RemovalReason,
+  { agentId: id, cause, reason, keptSinceMs }: Extract<Continuation, { type: 'remove' }>,
   ok: boolean,
   effects: MasterEffect[],
 ): void {
   if (!endTransition(state, id, 'REMOVING', ok, effects)) return;
   const agent = state.agents.get(id);
   if (agent === undefined) return;
-  state.agentPrincipals.delete(id);
+
+  if (keptSinceMs === undefined) forgetAgent(state, id);
+  else noteUnreachable(state, id, keptSinceMs, effects);
+
   state.counters.plain.slave_removals++;
   if (reason !== null) state.counters.plain[reason]++;
-  state.deactivatedAgents.delete(id);
-  state.draining.delete(id);
   state.allocator.removeAgent(id);
   const message = `Agent ${agent.info.hostname} removed: ${cause}`;
   for (const task of [...agent.tasks]) loseTask(state, task, 'TASK_LOST', { message, unreachable: false }, effects);
@@ -168,7 +177,7 @@ export function removeAgentRecord(state: MasterState, agent: Agent, reason: stri
   stopPings(agent, effects);
   effects.push({ type: 'ClearTimer', timer: reregisterTimer(agent) });
   if (agent.link !== null) closeLink(state, agent.link, reason, effects);
-  agent.link = null;
+  dropLink(state, agent, effects);
   agentLost(state, agent.id, effects);
 }
 

@@ -14,6 +14,11 @@ export function isPingTimer(timer: string): boolean {
   return timer.startsWith('ping/');
 }
 
+/** An agent that is silent for this time is unreachable. */
+export function totalPingTimeoutMs({ settings }: MasterState): number {
+  return settings.agentPingTimeoutMs * settings.maxAgentPingTimeouts;
+}
+
 export function startPings(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
   agent.pingTimeouts = 0;
   ping(state, agent, effects);
@@ -23,10 +28,15 @@ export function stopPings(agent: Agent, effects: MasterEffect[]): void {
   effects.push({ type: 'ClearTimer', timer: pingTimer(agent) });
 }
 
+export function sendPing(agent: Agent, effects: MasterEffect[]): void {
+  agent.openPings++;
+  toAgent(agent, { type: 'PING', connected: true }, effects);
+}
+
 /** Sends a ping and sets the timer for its response. */
 export function ping(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
   agent.pinged = true;
-  toAgent(agent, { type: 'PING', connected: true }, effects);
+  sendPing(agent, effects);
   effects.push({ type: 'SetTimer', timer: pingTimer(agent), atMs: state.nowMs + state.settings.agentPingTimeoutMs });
 }
 
@@ -35,7 +45,12 @@ export function isSilent({ link, pingTimeouts }: Agent): boolean {
   return link !== null && pingTimeouts > 0;
 }
 
+export function isOutOfContact(agent: Agent): boolean {
+  return agent.link === null || isSilent(agent);
+}
+
 export function pong(agent: Agent): void {
   agent.pingTimeouts = 0;
   agent.pinged = false;
+  agent.openPings = Math.max(0, agent.openPings - 1);
 }

@@ -1,6 +1,7 @@
 /**
- * Garbage collection of the registry: removes unreachable and gone agents that exceed the maximum age or number. No
- * timer runs while there are none. Facts: `doRegistryGc` of Mesos' master.
+ * Garbage collection of the registry: removes unreachable and gone agents that exceed the maximum age or number,
+ * unless they have volumes or jobs refer to them. No timer runs while there are none.
+ * Facts: `doRegistryGc` of Mesos' master.
  */
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';
@@ -8,6 +9,8 @@ import { info } from '../send.js';
 import type { MasterState } from '../state.js';
 import { storeInRegistry } from '../registry-writes.js';
 import { takeUnreachableTasks } from '../tasks/tasks.js';
+import { forgetAgent, volumesOn } from './record.js';
+import type { Continuation } from '../continuation.js';
 
 /** Schedules the next garbage collection, if there are entries. */
 export function scheduleRegistryGc(state: MasterState, effects: MasterEffect[]): void {
@@ -22,6 +25,8 @@ function expiredAgents(state: MasterState, entries: ReadonlyMap<AgentId, number>
   const { registryMaxAgentAgeMs, registryMaxAgentCount } = state.settings;
   const old: AgentId[] = [];
   for (const [id, sinceMs] of entries) {
+    if (volumesOn(state, id).length > 0) continue;
+
     const tooMany = entries.size - old.length > registryMaxAgentCount;
     if (tooMany || state.nowMs - sinceMs > registryMaxAgentAgeMs) old.push(id);
   }
@@ -41,19 +46,18 @@ export function runRegistryGc(state: MasterState, effects: MasterEffect[]): void
 /** The registry has removed the agents: drops their unreachable tasks. */
 export function pruned(
   state: MasterState,
-  unreachable: readonly AgentId[],
-  gone: readonly AgentId[],
+  expired: Extract<Continuation, { type: 'pruned' }>,
+  kept: ReadonlySet<AgentId>,
   effects: MasterEffect[],
 ): void {
-  const forgotten = new Set<AgentId>();
-  // Skip agents that have reregistered since.
-  for (const id of unreachable) if (!state.agents.has(id) && state.unreachableAgents.delete(id)) forgotten.add(id);
+  // Some may have reregistered since.
+  const unreachable = expired.unreachable.filter((id) => !kept.has(id) && state.unreachableAgents.has(id));
+  const gone = expired.gone.filter((id) => !kept.has(id));
+  if (unreachable.length + gone.length === 0) return;
+
   for (const id of gone) state.goneAgents.delete(id);
-  for (const id of [...forgotten, ...gone]) state.agentPrincipals.delete(id);
-  for (const id of forgotten) {
-    state.unreachableInfos.delete(id);
-    state.deactivatedAgents.delete(id);
-    state.draining.delete(id);
+  for (const id of unreachable) {
+    forgetAgent(state, id);
     for (const task of takeUnreachableTasks(state, id)) task.framework.unreachableTasks.delete(task.id);
   }
   info(effects, 'pruned agents from the registry', { unreachable: unreachable.length, gone: gone.length });

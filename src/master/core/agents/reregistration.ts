@@ -26,6 +26,7 @@ import {
   registeredTotal,
   rescindAgentOffers,
   setDiskPressure,
+  applyMaintenance,
 } from './agents.js';
 import { scheduleReport } from './completed-tasks.js';
 import { shutdownReason, continueDrain } from './drain.js';
@@ -38,10 +39,10 @@ import { recoverEnds } from '../offers/time-limits.js';
 import { reconcileAgentOperations } from '../operations/feedback.js';
 import { sendCheckpointed } from '../operations/resource-operations.js';
 import { markUnreachable } from './loss.js';
-import { startPings } from './pings.js';
+import { startPings, totalPingTimeoutMs } from './pings.js';
 import { bindPrincipal, ownerRefusal } from './principals.js';
 import { accessForAgent, agentAccessRefusal } from '../authorization.js';
-import { agentRefusal, createAgent, refuseAgent, totalPingTimeoutSeconds, totalRefusal } from './registration.js';
+import { agentRefusal, createAgent, refuseAgent, totalRefusal, registeredMessage } from './admission.js';
 import { beginTransition, endTransition, isChanging } from './transitions.js';
 import { cancelRemoval } from './unreachable.js';
 import { auditDenial, info, toAgent, warn } from '../send.js';
@@ -62,8 +63,9 @@ import {
 } from './reported-tasks.js';
 import { awaitDevices } from './devices.js';
 import { noteAgentId } from '../id-numbers.js';
-
-type Call = MessageOf<'REREGISTER_AGENT'>;
+import { dismissIfRenamed, judgeClaim } from './identity.js';
+import { noteIdentity } from './record.js';
+import type { Readmission as Call } from '../continuation.js';
 
 export function reregisterAgent(state: MasterState, link: LinkRecord, call: Call, effects: MasterEffect[]): void {
   state.counters.plain.messages_reregister_slave++;
@@ -76,8 +78,11 @@ export function reregisterAgent(state: MasterState, link: LinkRecord, call: Call
   if (isChanging(state, id)) return;
   const forbidden = agentAccessRefusal(state, link, call.agentInfo, 'reregister');
   if (forbidden !== null) auditDenial(link, call.type, { reason: forbidden }, effects);
-  const refusal =
-    forbidden ?? validateReregisterAgent(call) ?? ownerRefusal(state, link, id) ?? agentRefusal(state, call);
+  const stolen = ownerRefusal(state, link, id);
+  const isIdBarred = stolen !== null || state.goneAgents.has(id);
+  if (forbidden === null && isIdBarred && dismissIfRenamed(id, link, call, effects)) return;
+
+  const refusal = forbidden ?? validateReregisterAgent(call) ?? stolen ?? agentRefusal(state, call);
   if (refusal !== null) {
     refuseAgent(link, refusal, effects);
     return;
@@ -89,15 +94,25 @@ export function reregisterAgent(state: MasterState, link: LinkRecord, call: Call
   }
   const agent = state.agents.get(id);
   if (isStale(state, agent ?? null, link, effects)) return;
-  if (agent !== undefined && agent.info.hostname !== agentInfo.hostname) {
+
+  // Only tokens tell a renamed machine from another one.
+  if (call.lineage === undefined && agent !== undefined && agent.info.hostname !== agentInfo.hostname) {
     shutDown(state, link, 'Agent attempted to reregister with different IP / hostname', effects);
     return;
   }
+  if (judgeClaim(state, id, link, call, effects)) readmit(state, link, call, effects);
+}
+
+/** Admits an agent that may have its id. REQUIRES: the agent has no transition. */
+export function readmit(state: MasterState, link: LinkRecord, call: Call, effects: MasterEffect[]): void {
+  const { agentInfo } = call;
+  const id = agentInfo.id!;
+  state.claimants.delete(link.id);
   noteAgentId(state, id);
   cancelRemoval(state, id);
   beginTransition(state, id, 'REREGISTERING');
   const continuation = { type: 'readmit', link: link.id, call } as const;
-  const known = agent?.info ?? state.recoveredAgents.get(id);
+  const known = state.agents.get(id)?.info ?? state.recoveredAgents.get(id);
   const owner = bindPrincipal(state, link, id);
   const type = known === undefined ? 'MARK_AGENT_REACHABLE' : 'UPDATE_AGENT';
   const isStored = known !== undefined && isUnchanged(known, agentInfo) && owner.principal === undefined;
@@ -159,6 +174,8 @@ function readmitAgent(
   agent.reregisteredMs = state.nowMs;
   state.counters.plain.slave_reregistrations++;
   addAgent(state, agent, link, effects);
+  noteIdentity(state, agent, effects, call.lineage);
+  if (call.lacksId === true) toAgent(agent, registeredMessage(state, agent), effects);
   recoverEnds(state, agent, call.tasks ?? []);
   restoreUnreachableTasks(state, agent);
   toAgent(agent, reregisteredMessage(state, agent, missingTasks(state, agent, call, effects)), effects);
@@ -201,7 +218,7 @@ function reregisteredMessage(
     type: 'AGENT_REREGISTERED',
     agentId: agent.id,
     masterId: state.settings.masterInfo.id,
-    totalPingTimeoutSeconds: totalPingTimeoutSeconds(state),
+    totalPingTimeoutSeconds: totalPingTimeoutMs(state) / 1000,
     ...accessForAgent(state),
     ...(reconciliations.length === 0 ? {} : { reconciliations }),
   };
@@ -246,8 +263,13 @@ function reconnectAgent(state: MasterState, agent: Agent, call: Call, link: Link
     closeLink(state, agent.link, 'agent reregistered on another connection', effects);
     disconnectAgent(state, agent, effects);
   }
+
+  const { ip, info: before } = agent;
   updateDescription(state, agent, call);
   moveToLink(state, agent, call, link, effects);
+  if (agent.ip !== ip || agent.info.hostname !== before.hostname) applyMaintenance(state, agent);
+  noteIdentity(state, agent, effects, call.lineage);
+
   recoverFrameworks(state, call, effects);
   reconcileKnown(state, agent, call, effects);
   cancelReregistrationTimeout(agent, effects);
@@ -268,6 +290,7 @@ function updateDescription(state: MasterState, agent: Agent, call: Call): void {
   indexAddress(state, agent);
   agent.version = call.version;
   agent.release = call.release;
+  agent.hasTokens = call.lineage !== undefined;
   awaitDevices(state, agent);
   agent.capabilities = new Set(call.capabilities ?? []);
   agent.resourceVersion = call.resourceVersion;

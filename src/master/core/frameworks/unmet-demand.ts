@@ -84,6 +84,7 @@ function unknownResources({ request, agents, most }: UnmetRequest): { unknownRes
 
 /** Why no agent can meet a request, after "it": `needs 64 cpus; the largest agent has 16`. */
 export function unmetText({ request, agents, most, room, lacksNear }: UnmetRequest, allAgents: number): string {
+  if (allAgents === 0) return 'needs an agent, and none is registered';
   if (agents === 0) return `has constraints that exclude ${agentsText(allAgents, allAgents)}${modelHint(request)}`;
   const { resources, count, near } = request;
   const suitable = agents < allAgents ? 'suitable ' : '';

@@ -19,6 +19,7 @@ import { auditFrameworkDenial, toAgent, toFramework, warn } from '../send.js';
 import type { Agent, Framework, MasterState } from '../state.js';
 import { usedByFramework } from '../usage.js';
 import { validateOperation } from '../validation/index.js';
+import { noteIdentity } from '../agents/record.js';
 
 export function dropOperation(
   state: MasterState,
@@ -151,6 +152,8 @@ export function convertAgent(
 ): void {
   changeTotal(state, agent, applyConversions(agent.total, conversions));
   agent.checkpointed = agent.total.filter(needsCheckpointing);
+  if (operation.type !== 'RESERVE' && operation.type !== 'UNRESERVE') noteIdentity(state, agent, effects);
+
   // Agents up to protocol version 2 get all their reservations and volumes.
   const isOlder = agent.link !== null && state.links.get(agent.link)?.isOlder === true;
   if (isOlder) sendCheckpointed(agent, effects);

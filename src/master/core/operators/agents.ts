@@ -1,15 +1,20 @@
-/** Operator calls for agents; implemented in agents/drain.ts. */
+/** Operator calls for agents; implemented in agents/drain.ts and agents/identity.ts. */
 import { machineOf } from '../../../protocol/messages/maintenance.js';
 import type { DrainConfig } from '../../../protocol/messages/operator-shapes.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
-import { deactivate, isKnownAgent, markGone, reactivate, continueDrain } from '../agents/drain.js';
+import { deactivate, markGone, reactivate, continueDrain } from '../agents/drain.js';
 import { type CallResult, type CallOf, DONE, type OperatorHandler } from './handler.js';
 import { printMachine } from './maintenance.js';
 import type { MasterState } from '../state.js';
+import { isKnownAgent, lastInfoOf } from '../agents/record.js';
+import { claimantsOf, type Claimant } from '../agents/claimants.js';
+import { resolveConflict } from '../agents/identity.js';
+import { isChanging } from '../agents/transitions.js';
+import { hostPort } from '../../../base/host-port.js';
 
 const UNKNOWN: CallResult = { status: 400, body: 'Unknown agent' };
 
-type Calls = 'DRAIN_AGENT' | 'DEACTIVATE_AGENT' | 'REACTIVATE_AGENT' | 'MARK_AGENT_GONE';
+type Calls = 'DRAIN_AGENT' | 'DEACTIVATE_AGENT' | 'REACTIVATE_AGENT' | 'MARK_AGENT_GONE' | 'RESOLVE_AGENT';
 
 export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<CallOf<T>> } = {
   DRAIN_AGENT: {
@@ -36,7 +41,11 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
   REACTIVATE_AGENT: {
     check(state, { agentId }) {
       if (!state.deactivatedAgents.has(agentId)) return { status: 400, body: 'Agent is not deactivated' };
-      if (state.draining.get(agentId)?.info.state !== 'DRAINING') return null;
+      const draining = state.draining.get(agentId);
+      if (draining?.info.state !== 'DRAINING') return null;
+
+      // The drain of an absent agent cannot end, so it can be taken back.
+      if (state.agents.get(agentId)?.link == null) return null;
       return { status: 400, body: 'Agent is still in the DRAINING state' };
     },
     store: (_state, { agentId }) => ({ type: 'REACTIVATE_AGENT', agentId }),
@@ -53,7 +62,41 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
       return null;
     },
   },
+  RESOLVE_AGENT: {
+    act(state, { agentId, keep }, effects) {
+      const claimants = claimantsOf(state.claimants, agentId, 'refused').map(([, claimant]) => claimant);
+      if (claimants.length === 0) return { status: 400, body: `Agent '${agentId}' has no conflict` };
+      if (isChanging(state, agentId)) return { status: 503, body: `Agent '${agentId}' is changing its state` };
+
+      const holder = holderOf(state, agentId);
+      const matches = claimants.filter((claimant) => namesOf(claimant).includes(keep));
+
+      // A machine whose disk was restored from a snapshot has the IP address of the absent holder.
+      const isConnected = state.agents.get(agentId)?.link != null;
+      const isReplaced = !isConnected && matches.some(({ ip, port }) => keep === ip || keep === hostPort(ip, port));
+      const isHolder = namesOf(holder).includes(keep) && !isReplaced;
+      if (matches.length + Number(isHolder) !== 1) {
+        const names = [holder, ...claimants].map(({ ip, hostname, port }) => hostPort(ip || hostname, port));
+        return { status: 400, body: `'${keep}' does not name exactly one of ${names.join(', ')}` };
+      }
+
+      resolveConflict(state, agentId, matches[0] ?? null, effects);
+      return DONE;
+    },
+  },
 };
+
+type Place = Pick<Claimant, 'hostname' | 'ip' | 'port'>;
+
+/** The machine that has registered last with an id. Its IP address is known only while it is registered. */
+function holderOf(state: MasterState, id: AgentId): Place {
+  const { hostname = id, port = 0 } = lastInfoOf(state, id) ?? {};
+  return { hostname, port, ip: state.agents.get(id)?.ip ?? '' };
+}
+
+function namesOf({ hostname, ip, port }: Place): string[] {
+  return [hostname, ip].flatMap((host) => (host === '' ? [] : [host, hostPort(host, port)]));
+}
 
 function configOf({ maxGracePeriodMs, markGone: isGone = false }: CallOf<'DRAIN_AGENT'>): DrainConfig {
   return { ...(maxGracePeriodMs === undefined ? {} : { maxGracePeriodMs }), markGone: isGone };

@@ -23,6 +23,9 @@ import { memoizeByValue } from './memoize.js';
 import { type Pieces, printInside, printItems, printViews } from './print.js';
 import type { Visibility } from './visibility.js';
 import { fullResources, seconds, type Sparse } from './json.js';
+import { volumesOn } from '../agents/record.js';
+import { conflictsIn } from '../agents/claimants.js';
+import type { AgentId } from '../../../protocol/schema/schema.js';
 
 function attributeMap(info: AgentInfo): AgentJson['attributes'] {
   const map: Record<string, string | number> = {};
@@ -43,6 +46,23 @@ function viewAbsent(info: AgentInfo): Sparse<AwaitedAgentJson> {
     attributes: attributeMap(info),
     domain: viewDomain(info),
     resources: resourceModel(resourcesFromMessages(info.resources ?? [])),
+  };
+}
+
+/** What the master keeps of an agent that is not registered, beside its description. */
+function viewRecord(
+  state: MasterState,
+  id: AgentId,
+  visibility: Visibility,
+): Sparse<Pick<AwaitedAgentJson, 'deactivated' | 'drain_info' | 'volumes'>> {
+  const draining = state.draining.get(id);
+  const volumes = volumesOn(state, id)
+    .filter(({ role }) => visibility?.role(role) ?? true)
+    .map(({ sizeMb, ...volume }) => ({ ...volume, size_mb: sizeMb }));
+  return {
+    deactivated: state.deactivatedAgents.has(id) ? true : undefined,
+    drain_info: draining && (toV1Json(drainInfo, draining.info) as { state?: string }),
+    volumes: volumes.length === 0 ? undefined : volumes,
   };
 }
 
@@ -144,13 +164,18 @@ function selected<T>(agents: Iterable<T>, { id, text, limit }: AgentSearch, of: 
   return found;
 }
 
-/** Unreachable agents as JSON; the description may be missing if a former leader marked them. */
-export function printUnreachable(state: MasterState, search: AgentSearch = {}): Pieces {
+/** Unreachable agents as JSON; the description may be missing if a master before 0.4.0 marked them. */
+export function printUnreachable(state: MasterState, search: AgentSearch = {}, visibility: Visibility = null): Pieces {
   const { unreachableAgents, unreachableInfos } = state;
   const agents = selected(unreachableAgents, search, ([id]) => ({ id, ...unreachableInfos.get(id) }));
   return printViews(agents, ([id, sinceMs]): Sparse<UnreachableAgentJson> => {
     const info = unreachableInfos.get(id);
-    return { ...(info && viewAbsent(info)), id, unreachable_time: seconds(sinceMs) };
+    return {
+      ...(info && viewAbsent(info)),
+      ...viewRecord(state, id, visibility),
+      id,
+      unreachable_time: seconds(sinceMs),
+    };
   });
 }
 
@@ -159,12 +184,37 @@ export function printAgents(
   state: MasterState,
   search: AgentSearch = {},
   visibility: Visibility = null,
-): Record<Exclude<keyof AgentListJson, 'unreachable_agents'>, Pieces> {
+): Record<'slaves' | 'recovered_slaves', Pieces> {
   const agents = selected(state.agents.values(), search, ({ info }) => info);
   const recovered = selected(state.recoveredAgents.values(), search, (info) => info);
   const print = agentPrinter(state, visibility);
   return {
     slaves: printItems(agents, (agent) => `{${print(agent)}}`),
-    recovered_slaves: printViews(recovered, viewAbsent),
+    recovered_slaves: printViews(recovered, (info) => ({
+      ...viewAbsent(info),
+      ...viewRecord(state, info.id!, visibility),
+    })),
+  };
+}
+
+/** The lists of `/slaves`. */
+export function printAgentLists(
+  state: MasterState,
+  search: AgentSearch,
+  visibility: Visibility,
+): Partial<Record<keyof AgentListJson, Pieces>> {
+  const claims = conflictsIn(state.claimants).map(({ agentId, hostname, ip, port }) => ({
+    id: agentId,
+    hostname,
+    ip,
+    port,
+  }));
+  const conflicts = selected(claims, search, (claim) => claim);
+  const gone = search.text === undefined ? [] : selected(state.goneAgents, search, ([id]) => ({ id }));
+  return {
+    ...printAgents(state, search, visibility),
+    unreachable_agents: printUnreachable(state, search, visibility),
+    ...(conflicts.length === 0 ? {} : { conflicts: printViews(conflicts, (claim) => claim) }),
+    ...(gone.length === 0 ? {} : { gone_agents: printViews(gone, ([id, atMs]) => ({ id, gone_time: seconds(atMs) })) }),
   };
 }

@@ -1,6 +1,6 @@
 /** Read-only views of the master's state, with Mesos' field names. */
 export { viewMetrics, viewQuickMetrics } from './metrics.js';
-export { type AgentSearch, printAgents, printUnreachable } from './agents.js';
+export { type AgentSearch, printAgentLists, printUnreachable } from './agents.js';
 export {
   printMessage,
   printMessages,

@@ -14,6 +14,7 @@ import { frameworkFields } from './frameworks.js';
 import { seconds } from './json.js';
 import { printViews, printWithLists } from './print.js';
 import { type Visibility, visibleItems } from './visibility.js';
+import { isOutOfContact } from '../agents/pings.js';
 
 type Tasks = Pick<Framework, 'unreachableTasks'> & { readonly counters: Pick<FrameworkCounters, 'live' | 'ended'> };
 
@@ -78,6 +79,7 @@ export function printOverview(
   const counts = countsOf([...active, ...completed]);
   // The master's counters include evicted frameworks; they are shown only without a visibility filter.
   if (visibility === null) for (const taskState of TERMINAL_STATES) counts[taskState] = state.counters.ended[taskState];
+  const silent = [...state.agents.values()].filter(isOutOfContact).length;
   const full = [...state.agents.values()].filter(({ hasDiskPressure }) => hasDiskPressure).length;
   const head: OverviewFields = {
     now: seconds(atMs),
@@ -92,6 +94,7 @@ export function printOverview(
     elected_time: seconds(state.electedMs ?? 0),
     agents: viewAgentCounts(state),
     ...(full === 0 ? {} : { disk_pressure_agents: full }),
+    ...(silent === 0 ? {} : { silent_agents: silent }),
     tasks: counts,
     resources: viewResources(state),
     offers: state.offers.size,

@@ -1,0 +1,203 @@
+/**
+ * Decides which machine gets the id of an agent: the one with its work directory, and none with a copy of it.
+ * docs/internals/agent-identity.md has the rules.
+ */
+import type { LinkId } from '../../../base/core.js';
+import type { Lineage } from '../../../protocol/messages/agent.js';
+import { isTerminal } from '../../../protocol/messages/task.js';
+import type { AgentId } from '../../../protocol/schema/schema.js';
+import { type AgentIdentity, volumesIn } from '../../../protocol/stored/agent-identity.js';
+import type { MasterEffect } from '../events.js';
+import { toLink, warn } from '../send.js';
+import type { Agent, LinkRecord, MasterState } from '../state.js';
+import { addressOf } from './addresses.js';
+import { closeLink, disconnectAgent, ipOfAgent, type Registration } from './agents.js';
+import { type Claimant, claimantsOf } from './claimants.js';
+import { removeAgent } from './loss.js';
+import { sendPing } from './pings.js';
+import { lastInfoOf, volumesOn } from './record.js';
+import { returnTimeMs } from './outage.js';
+
+type Token = NonNullable<AgentIdentity['token']>;
+
+const OTHER_DIRECTORY = 'another copy of this work directory has the agent id';
+
+function hasToken({ serial, tokens }: Lineage, token: Token): boolean {
+  return tokens[tokens.length - 1 - (serial - token.serial)] === token.value;
+}
+
+/** After a restore, the registry's token may be older than all that the directory remembers. */
+function descendsFrom(lineage: Lineage, token: Token): boolean {
+  return hasToken(lineage, token) || token.serial <= lineage.serial - lineage.tokens.length;
+}
+
+function volumeIdsOf({ checkpointedResources }: Registration): Set<string> {
+  return new Set(volumesIn(checkpointedResources).map(({ id }) => id));
+}
+
+function isAtLastAddress(state: MasterState, id: AgentId, link: LinkRecord, call: Registration): boolean {
+  const info = lastInfoOf(state, id);
+  const ip = state.agents.get(id)?.ip ?? '';
+  const isSameIp = ip === '' || ip === ipOfAgent(call, link);
+  return info !== undefined && addressOf(info) === addressOf(call.agentInfo) && isSameIp;
+}
+
+/** Whether nothing shows that the claimant has another directory than the one that registered last. */
+function mayBeOriginal(state: MasterState, id: AgentId, link: LinkRecord, call: Registration): boolean {
+  const { lineage, agentInfo } = call;
+  const token = state.identities.get(id)?.token;
+  if (lineage?.isCopy === true) return false;
+  if (lineage !== undefined && token !== undefined && !descendsFrom(lineage, token)) return false;
+  if (isAtLastAddress(state, id, link, call)) return true;
+  if (agentInfo.id === undefined && (lineage === undefined || token === undefined)) return false;
+
+  // A copy from before the creation of a volume can have the newest token.
+  const own = volumeIdsOf(call);
+  return volumesOn(state, id).every((volume) => own.has(volume.id));
+}
+
+/**
+ * The id that an agent with volumes had before it was shut down for good, or started with `--recover none`. Volumes
+ * only select the candidates; `judgeClaim` decides.
+ */
+export function formerIdOf(state: MasterState, link: LinkRecord, call: Registration): AgentId | undefined {
+  const { lineage } = call;
+  const own = volumeIdsOf(call);
+  if (own.size === 0) return undefined;
+
+  let absent: AgentId | undefined;
+  for (const [id, { token, volumes }] of state.identities) {
+    if (!volumes.some((volume) => own.has(volume.id))) continue;
+    if (lineage !== undefined && token !== undefined && hasToken(lineage, token)) return id;
+    if (isAtLastAddress(state, id, link, call)) return id;
+    if (state.agents.get(id)?.link == null) absent ??= id;
+  }
+  return absent;
+}
+
+function isDispensable(call: Registration): boolean {
+  if (call.type === 'REGISTER_AGENT') return false;
+
+  // An older agent cannot mark itself as a copy, so it must lose the id. It keeps its volumes.
+  const hasData = call.lineage !== undefined && volumeIdsOf(call).size > 0;
+  return !hasData && (call.tasks ?? []).every((task) => isTerminal(task.state));
+}
+
+/** Whether a registration may have this id. If not, its sender becomes a claimant, and retries. */
+export function judgeClaim(
+  state: MasterState,
+  id: AgentId,
+  link: LinkRecord,
+  call: Registration,
+  effects: MasterEffect[],
+): boolean {
+  const agent = state.agents.get(id);
+  if (agent?.link === link.id) return true;
+
+  const known = state.claimants.get(link.id);
+  if (known?.agentId === id) {
+    awaitRetry(state, link.id, effects);
+    respond(link.id, known, effects);
+    return known.stage === 'chosen';
+  }
+
+  const ip = ipOfAgent(call, link);
+  const isPlausible = mayBeOriginal(state, id, link, call) && claimantsOf(state.claimants, id, 'chosen').length === 0;
+  const isSameProcess = agent?.resourceVersion === call.resourceVersion && agent?.ip === ip;
+  if (isPlausible && (agent?.link == null || isSameProcess)) return true;
+
+  const { hostname, port = 0 } = call.agentInfo;
+  const facts = { hasTokens: call.lineage !== undefined, isDispensable: isDispensable(call) };
+  const claimant: Claimant = { agentId: id, hostname, ip, port, ...facts, stage: 'probing', awaitedPongs: 0 };
+  for (const [other, one] of state.claimants) {
+    if (one.ip === ip && one.port === port && one.hostname === hostname && other < link.id)
+      dropClaim(state, other, effects);
+  }
+  state.claimants.set(link.id, claimant);
+  awaitRetry(state, link.id, effects);
+
+  if (isPlausible && agent !== undefined) {
+    sendPing(agent, effects);
+    claimant.awaitedPongs = agent.openPings;
+  } else {
+    refuse(link.id, claimant, effects);
+  }
+  return false;
+}
+
+/** A machine that loses power leaves its connection open. */
+function awaitRetry(state: MasterState, link: LinkId, effects: MasterEffect[]): void {
+  effects.push({ type: 'SetTimer', timer: `claim/${link}`, atMs: state.nowMs + returnTimeMs(state) });
+}
+
+export function dropClaim(state: MasterState, link: LinkId, effects: MasterEffect[]): void {
+  if (state.claimants.delete(link)) closeLink(state, link, OTHER_DIRECTORY, effects);
+}
+
+/** An agent that answers a ping which was sent after a claim is the original. */
+export function refuteClaims({ claimants }: MasterState, agent: Agent, effects: MasterEffect[]): void {
+  if (claimants.size === 0) return;
+
+  for (const [link, claimant] of claimantsOf(claimants, agent.id, 'probing')) {
+    if (--claimant.awaitedPongs === 0) refuse(link, claimant, effects);
+  }
+}
+
+function refuse(link: LinkId, claimant: Claimant, effects: MasterEffect[]): void {
+  const { agentId: agent, hostname, ip } = claimant;
+  claimant.stage = claimant.isDispensable ? 'dismissed' : 'refused';
+  respond(link, claimant, effects);
+
+  const outcome = claimant.isDispensable ? 'it must join as a new agent' : 'mete agent resolve decides the conflict';
+  warn(effects, `a machine with another copy of its work directory claims an agent; ${outcome}`, {
+    agent,
+    hostname,
+    ip,
+  });
+}
+
+function respond(link: LinkId, { agentId, stage, hasTokens }: Claimant, effects: MasterEffect[]): void {
+  if (stage === 'dismissed') dismiss(link, agentId, hasTokens, effects);
+  else if (stage === 'refused' && hasTokens) toLink(link, { type: 'AGENT_CONFLICT', agentId, action: 'WAIT' }, effects);
+}
+
+/** An older agent forgets its id when it is shut down. */
+function dismiss(link: LinkId, agentId: AgentId, hasTokens: boolean, effects: MasterEffect[]): void {
+  if (hasTokens) toLink(link, { type: 'AGENT_CONFLICT', agentId, action: 'RENOUNCE' }, effects);
+  else toLink(link, { type: 'SHUTDOWN_AGENT', message: OTHER_DIRECTORY }, effects);
+}
+
+/**
+ * A machine from the image of an agent cannot have an id that is gone, or that belongs to another principal. If it has
+ * a name of its own and nothing to lose, it joins as a new agent. Returns whether it does.
+ */
+export function dismissIfRenamed(id: AgentId, link: LinkRecord, call: Registration, effects: MasterEffect[]): boolean {
+  const isNewMachine = call.type === 'REREGISTER_AGENT' && call.isRenamed === true && isDispensable(call);
+  if (isNewMachine) dismiss(link.id, id, true, effects);
+  return isNewMachine;
+}
+
+/** Gives an id to a claimant; null: it stays where it is. The other machines become new agents. */
+export function resolveConflict(
+  state: MasterState,
+  id: AgentId,
+  chosen: Claimant | null,
+  effects: MasterEffect[],
+): void {
+  for (const [link, claimant] of claimantsOf(state.claimants, id, 'refused')) {
+    claimant.stage = claimant === chosen ? 'chosen' : 'dismissed';
+    respond(link, claimant, effects);
+  }
+
+  const agent = state.agents.get(id);
+  if (chosen === null || agent === undefined) return;
+
+  if (agent.link !== null) {
+    dismiss(agent.link, id, agent.hasTokens, effects);
+    closeLink(state, agent.link, OTHER_DIRECTORY, effects);
+    disconnectAgent(state, agent, effects);
+  }
+
+  // A reconnect would impose the volumes of this machine on the chosen one, which would delete its others.
+  removeAgent(state, agent, 'an operator has given its id to another machine', null, effects);
+}

@@ -1,0 +1,118 @@
+/**
+ * Detects an outage: most agents have fallen silent together. The fault is then more likely with the master or its
+ * network than with each of them. Agents are still marked unreachable, as frameworks expect. But services keep their
+ * instances listed, and the leader gives way to a standby. docs/internals/agent-identity.md has the rules.
+ */
+import type { AgentId } from '../../../protocol/schema/schema.js';
+import type { MasterState } from '../state.js';
+import { totalPingTimeoutMs, isOutOfContact } from './pings.js';
+
+/** The share of the silent agents whose instances may be replaced in each ping interval; at least one agent. */
+const RELEASED_SHARE = 0.1;
+
+/** Agents may need this long to reconnect, however short the ping timeout is. */
+const MIN_RETURN_MS = 20_000;
+
+/** `held`: the instances of the agent wait for it. `released`: their replacements may start. */
+export type OutageStage = 'held' | 'released';
+
+/** The time that agents get to find a new leader, or to notice that the network has healed. */
+export function returnTimeMs(master: MasterState): number {
+  return Math.max(MIN_RETURN_MS, totalPingTimeoutMs(master));
+}
+
+function isMost(silent: number, answering: number): boolean {
+  return silent > 1 && silent > answering;
+}
+
+export class OutageWatch {
+  /** The agents of the outage; empty if there is none. */
+  readonly agents = new Map<AgentId, OutageStage>();
+  /** Grows with each change of `agents`. */
+  version = 0;
+  /** Whether most agents have been silent for the whole ping timeout. */
+  isOverdue = false;
+  private hasBegun = false;
+  private lastMajorityMs = 0;
+  private nextReleaseMs = 0;
+
+  constructor(private readonly master: MasterState) {}
+
+  /** Takes the time, since that of an idle master stands still. REQUIRES: the master has loaded its registry. */
+  update(nowMs: number): void {
+    const { agents, recoveredAgents, unreachableAgents, removals, draining, electedMs } = this.master;
+    if (!this.hasBegun) this.inherit(nowMs);
+    if (this.agents.size + recoveredAgents.size + unreachableAgents.size === 0) return;
+
+    const timeoutMs = totalPingTimeoutMs(this.master);
+    const awaited = nowMs - electedMs! >= timeoutMs ? [...recoveredAgents.keys()] : [];
+    const late = [...agents.values()].filter(isOutOfContact).map(({ id }) => id);
+    const silent = new Set([...awaited, ...late]);
+    const answering = agents.size + recoveredAgents.size - silent.size;
+    for (const id of this.agents.keys()) if (!silent.has(id) && !unreachableAgents.has(id)) this.remove(id);
+
+    // Operators switch drained agents off on purpose.
+    const recent = [...unreachableAgents].filter(([, atMs]) => Math.abs(nowMs - atMs) <= this.togetherMs);
+    const together = [...recent.map(([id]) => id), ...silent].filter((id) => !draining.has(id));
+    if (recent.length + awaited.length > 0 && isMost(together.length, answering)) this.add(together);
+
+    // When the network heals, the last agents get some time to return.
+    if (isMost(this.agents.size, answering)) this.lastMajorityMs = nowMs;
+    else if (nowMs - this.lastMajorityMs >= returnTimeMs(this.master))
+      for (const id of this.agents.keys()) this.remove(id);
+
+    const overdue = [...this.agents.keys()].filter((id) => !agents.has(id) || removals.waiting.has(id));
+    this.isOverdue = isMost(overdue.length, answering + this.agents.size - overdue.length);
+    this.release(nowMs, agents.size > late.length);
+  }
+
+  /** Agents that become unreachable within this time have fallen silent together. */
+  private get togetherMs(): number {
+    return 2 * totalPingTimeoutMs(this.master);
+  }
+
+  /** Finds the outages of former leaders by the times in the registry. */
+  private inherit(nowMs: number): void {
+    const { agents, recoveredAgents, unreachableAgents, draining } = this.master;
+    const marks = [...unreachableAgents].filter(([id]) => !draining.has(id)).sort(([, a], [, b]) => a - b);
+    this.hasBegun = true;
+    this.lastMajorityMs = nowMs;
+
+    let first = 0;
+    let added = 0;
+    for (const [last, [, atMs]] of marks.entries()) {
+      while (atMs - marks[first]![1] > this.togetherMs) first++;
+      if (!isMost(last + 1 - first, agents.size + recoveredAgents.size)) continue;
+
+      this.add(marks.slice(Math.max(first, added), last + 1).map(([id]) => id));
+      added = last + 1;
+    }
+  }
+
+  /** The first release comes one interval after an agent answers, since the others may be about to follow it. */
+  private release(nowMs: number, isAnyAnswering: boolean): void {
+    const { unreachableAgents, settings } = this.master;
+    if (isAnyAnswering && nowMs < this.nextReleaseMs) return;
+
+    this.nextReleaseMs = nowMs + settings.agentPingTimeoutMs;
+    if (!isAnyAnswering) return;
+
+    const held = [...this.agents].filter(([id, stage]) => stage === 'held' && unreachableAgents.has(id));
+    for (const [id] of held.slice(0, Math.ceil(RELEASED_SHARE * this.agents.size))) {
+      this.agents.set(id, 'released');
+      this.version++;
+    }
+  }
+
+  private add(ids: readonly AgentId[]): void {
+    for (const id of ids.filter((one) => !this.agents.has(one))) {
+      this.agents.set(id, 'held');
+      this.version++;
+    }
+  }
+
+  private remove(id: AgentId): void {
+    this.agents.delete(id);
+    this.version++;
+  }
+}

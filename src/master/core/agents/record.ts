@@ -1,0 +1,84 @@
+/**
+ * The parts of an agent's record that it has in every state: its token, its volumes, its principal, and what operators
+ * have set. They last until the agent is gone, or nothing refers to it.
+ */
+import type { Lineage } from '../../../protocol/messages/agent.js';
+import type { AgentInfo } from '../../../protocol/messages/framework.js';
+import type { AgentId } from '../../../protocol/schema/schema.js';
+import {
+  type AgentIdentity,
+  type AgentVolume,
+  type JobVolume,
+  volumesIn,
+} from '../../../protocol/stored/agent-identity.js';
+import { resourcesToMessages } from '../../../resources/message-form.js';
+import type { MasterEffect } from '../events.js';
+import { storeInRegistry } from '../registry-writes.js';
+import type { Agent, MasterState } from '../state.js';
+
+/** Whether an agent is registered, recovered from the registry, or unreachable. */
+export function isKnownAgent(state: MasterState, id: AgentId): boolean {
+  return state.agents.has(id) || state.recoveredAgents.has(id) || state.unreachableAgents.has(id);
+}
+
+export function lastInfoOf(state: MasterState, id: AgentId): AgentInfo | undefined {
+  return state.agents.get(id)?.info ?? state.recoveredAgents.get(id) ?? state.unreachableInfos.get(id);
+}
+
+export function volumesOn({ identities }: MasterState, id: AgentId): readonly AgentVolume[] {
+  return identities.get(id)?.volumes ?? [];
+}
+
+/** Masters before 0.4.0 cannot read an identity, so the registry has only those that protect data. */
+function isStored(identity: AgentIdentity | undefined): boolean {
+  return identity?.token !== undefined && identity.volumes.length > 0;
+}
+
+/**
+ * Notes the volumes of an agent, and with `lineage` its new token. Nothing waits for the write: if it is lost, the
+ * agent still has the token that the registry knows.
+ */
+export function noteIdentity(state: MasterState, agent: Agent, effects: MasterEffect[], lineage?: Lineage): void {
+  const before = state.identities.get(agent.id);
+  const token = lineage === undefined ? before?.token : { serial: lineage.serial, value: lineage.tokens.at(-1) ?? '' };
+  const volumes = volumesIn(resourcesToMessages(agent.checkpointed));
+  const identity = token === undefined ? { volumes } : { token, volumes };
+  state.identities.set(agent.id, identity);
+  if (!isStored(before) && !isStored(identity)) return;
+
+  const stored = isStored(identity) ? identity : null;
+  storeInRegistry(
+    state,
+    { type: 'SET_AGENT_IDENTITY', agentId: agent.id, identity: stored },
+    { type: 'record' },
+    effects,
+  );
+}
+
+/** Adds what only the jobs know: the volumes of older agents, and agents that an older master has pruned. */
+export function recallVolumes(state: MasterState, ofJobs: readonly JobVolume[], effects: MasterEffect[]): void {
+  for (const { agentId, volume } of ofJobs) {
+    if (state.goneAgents.has(agentId) || isStored(state.identities.get(agentId))) continue;
+
+    state.identities.set(agentId, { volumes: [...volumesOn(state, agentId), volume] });
+    if (isKnownAgent(state, agentId)) continue;
+
+    state.unreachableAgents.set(agentId, state.nowMs);
+    storeInRegistry(
+      state,
+      { type: 'RECALL_AGENT', agentId, unreachableTimeMs: state.nowMs },
+      { type: 'record' },
+      effects,
+    );
+  }
+}
+
+export function forgetAgent(state: MasterState, id: AgentId): void {
+  state.recoveredAgents.delete(id);
+  state.unreachableAgents.delete(id);
+  state.unreachableInfos.delete(id);
+  state.identities.delete(id);
+  state.agentPrincipals.delete(id);
+  state.deactivatedAgents.delete(id);
+  state.draining.delete(id);
+}

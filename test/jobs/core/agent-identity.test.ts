@@ -1,0 +1,198 @@
+/** A database on a simulated cluster whose agent is cloned, renamed or shut down. All cores are the real ones. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { MAX_TOKENS } from '../../../src/agent/core/identity.js';
+import { conflictsIn } from '../../../src/master/core/agents/claimants.js';
+import fc from '../../property.js';
+import { ControlledCluster } from './controlled-cluster.js';
+
+const SETTLE_MS = 15_000;
+
+class Machines extends ControlledCluster {
+  readonly id = this.agent('a1').info.id!;
+
+  constructor() {
+    super(1, [], { registryMaxAgentAgeMs: 5000, registryGcIntervalMs: 1000 });
+  }
+
+  withDatabase(): this {
+    this.create({ role: 'db', volume: { path: 'data', size: '10MB' } });
+    this.advance(SETTLE_MS);
+    return this;
+  }
+
+  agent(name: string) {
+    return this.cluster.agents.get(name)!.process.state;
+  }
+
+  records(name: string) {
+    return this.cluster.agents.get(name)!.disk['records'];
+  }
+
+  /** A larger machine gets a copy of the disk, and stays off. */
+  copy(from: string, to: string): void {
+    this.cluster.addAgent(to, 'cpus:16;mem:8192;disk:1000');
+    this.cluster.crashAgent(to);
+    for (const [key, record] of this.records(from)) this.records(to).set(key, record);
+  }
+
+  boot(name: string, ms = SETTLE_MS): void {
+    this.cluster.restartAgent(name, 'reboot');
+    this.advance(ms);
+  }
+
+  powerOff(name: string): void {
+    this.cluster.crashAgent(name);
+    for (const one of [...this.cluster.executors.values()]) if (one.host === name) this.cluster.killExecutor(one, 9);
+  }
+
+  resolve(keep: string): void {
+    this.cluster.operate({ type: 'RESOLVE_AGENT', agentId: this.id, keep });
+    this.advance(SETTLE_MS);
+  }
+
+  /** Where the database runs, and which machines wait for an operator. */
+  expect(hosts: string[], conflicts: string[] = []): void {
+    const waiting = conflictsIn(this.cluster.master.state.claimants).map(({ hostname }) => hostname);
+    assert.deepEqual([[...this.cluster.executors.values()].map(({ host }) => host), waiting], [hosts, conflicts]);
+
+    const volumes = this.launchedInfos.map(
+      ({ resources }) => resources!.find(({ disk }) => disk)!.disk!.persistence!.id,
+    );
+    assert.equal(new Set(volumes).size, 1, 'it has never got another volume');
+  }
+}
+
+for (const awayMs of [0, 60_000]) {
+  test(`[C15] id and volume follow the work directory to another name and size after ${awayMs} ms`, () => {
+    const on = new Machines().withDatabase();
+    on.powerOff('a1');
+    on.advance(awayMs);
+    on.copy('a1', 'moved');
+    on.boot('moved');
+    on.expect(['moved']);
+    assert.deepEqual([...on.cluster.master.state.agents.keys()], [on.id]);
+  });
+}
+
+test('the copy of a connected agent stays refused, also after its reboot, a failover and the end of the original', () => {
+  const on = new Machines().withDatabase();
+  on.copy('a1', 'clone');
+  on.boot('clone');
+  on.expect(['a1'], ['clone']);
+
+  on.powerOff('a1');
+  on.failOver();
+  on.boot('clone', 60_000);
+  on.expect([], ['clone']);
+
+  on.boot('a1');
+  on.resolve('a1');
+  on.expect(['a1']);
+  assert.equal(on.cluster.master.state.agents.size, 2);
+  assert.ok(on.agent('clone').checkpointedResources.isEmpty);
+});
+
+test('a copy from before the last registration is refused however often it tries, until an operator chooses it', () => {
+  const on = new Machines().withDatabase();
+  on.copy('a1', 'snapshot');
+  on.failOver();
+  on.advance(SETTLE_MS);
+  on.powerOff('a1');
+  on.failOver();
+  for (let boots = 0; boots < MAX_TOKENS + 2; boots++) on.boot('snapshot', 2000);
+  on.expect([], ['snapshot']);
+
+  on.resolve('snapshot');
+  on.expect(['snapshot']);
+});
+
+test('an original that appears after its clone keeps its volume, and gets its id back by one command', () => {
+  const on = new Machines().withDatabase();
+  on.copy('a1', 'clone');
+  on.powerOff('a1');
+  on.boot('clone');
+  on.boot('a1');
+  on.resolve('nowhere');
+  on.expect(['clone'], ['a1']);
+
+  on.resolve('a1');
+  on.expect(['a1']);
+  assert.deepEqual([on.agent('a1').info.id, on.cluster.master.state.agents.size], [on.id, 2]);
+});
+
+test('a copy from before the first volume joins as a new agent, also while the original is off', () => {
+  const on = new Machines();
+  on.copy('a1', 'image');
+  on.withDatabase().powerOff('a1');
+  on.boot('image');
+  on.boot('a1');
+  on.expect(['a1']);
+  assert.equal(on.cluster.master.state.agents.size, 2);
+});
+
+test('machines from the image of a gone agent join as new agents', () => {
+  const on = new Machines();
+  on.copy('a1', 'image');
+  on.cluster.operate({ type: 'MARK_AGENT_GONE', agentId: on.id });
+  on.boot('image');
+  assert.equal(on.agent('image').phase, 'RUNNING');
+  assert.notEqual(on.agent('image').info.id, on.id);
+});
+
+test('an agent with a volume gets its id back after it has forgotten it', () => {
+  const on = new Machines().withDatabase();
+  on.powerOff('a1');
+  on.copy('a1', 'moved');
+  on.records('moved').delete('agent.info');
+  on.boot('moved');
+  on.expect(['moved']);
+  assert.equal(on.agent('moved').info.id, on.id);
+});
+
+for (const registrations of [1, MAX_TOKENS - 1, MAX_TOKENS]) {
+  test(`a master whose token is ${registrations} registrations old, as after a restore, accepts the agent`, () => {
+    const on = new Machines().withDatabase();
+    const { identities } = on.cluster.master.state;
+    const saved = identities.get(on.id)!;
+    for (let count = 1; count < registrations; count++) on.boot('a1');
+
+    identities.set(on.id, saved);
+    on.boot('a1');
+    on.expect(['a1']);
+  });
+}
+
+test('through crashes at any moment, the original keeps its id, and a refused copy never gets it', () => {
+  const faults: Record<string, (on: Machines) => void> = {
+    restart: (on) => on.cluster.restartAgent('a1', 'disk'),
+    reboot: (on) => on.boot('a1', 0),
+    off: (on) => on.powerOff('a1'),
+    clone: (on) => on.boot('clone', 0),
+    failover: (on) => on.failOver(),
+    cut: (on) => on.network.cut('master', 'a1'),
+    heal: (on) => on.network.healAll(),
+    // The next fault hits the registration.
+    register(on) {
+      on.cluster.restartAgent('a1', 'disk');
+      for (let ms = 0; ms < 3000 && on.agent('a1').masterLink === null; ms++) on.advance(1);
+    },
+  };
+  const step = fc.tuple(fc.constantFrom(...Object.keys(faults)), fc.oneof(fc.nat(8), fc.nat(8000)));
+
+  const property = fc.property(fc.array(step, { minLength: 4, maxLength: 12 }), (steps) => {
+    const on = new Machines().withDatabase();
+    on.copy('a1', 'clone');
+    on.boot('clone');
+    for (const [name, ms] of steps) {
+      faults[name]!(on);
+      on.advance(ms);
+      assert.notEqual(on.agent('clone').phase, 'RUNNING');
+    }
+
+    on.network.healAll();
+    on.boot('a1', 90_000);
+    on.expect(['a1'], ['clone']);
+  });
+  fc.assert(property, { numRuns: 40 });
+});
