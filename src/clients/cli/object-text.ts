@@ -12,7 +12,7 @@ export function shortTaskId(id: string): string {
 
 /** `agent M-S12 (node12:5051)`, for messages. */
 export function nameOfAgent({ id, hostname, port }: AgentJson): string {
-  return printableCell(`agent ${id} (${hostPort(hostname, port)})`);
+  return printableCell(hostname === '' ? `agent ${id}` : `agent ${id} (${hostPort(hostname, port)})`);
 }
 
 /** The time since a moment: `42s`, `3m`, `2h`, `5d`. */

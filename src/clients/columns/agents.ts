@@ -2,6 +2,7 @@
 import { hostPort } from '../../base/host-port.js';
 import type { AgentJson, DeviceJson } from '../../protocol/master-responses.js';
 import { amountOf, resourceText, type SharedColumn } from './column.js';
+import type { KnownAgent } from './known-agents.js';
 
 /** `europe / a` */
 function domainText({ domain }: AgentJson): string {
@@ -105,10 +106,11 @@ export const AGENT_LISTS = {
   ],
 } as const satisfies Readonly<Record<string, readonly AgentColumn[]>>;
 
-export function agentState(agent: AgentJson): string {
-  const { connected, deactivated, drain_info: drain } = agent;
-  if (drain !== undefined) return (drain.state ?? 'draining').toLowerCase();
-  if (deactivated) return 'deactivated';
+export function agentState(agent: KnownAgent): string {
+  const { connected, deactivated, drain_info: drain, absence } = agent;
+  const ordered = drain === undefined ? 'deactivated' : (drain.state ?? 'draining').toLowerCase();
+  if (drain !== undefined || deactivated) return absence === undefined ? ordered : `${absence}, ${ordered}`;
+  if (absence !== undefined) return absence;
   if (!connected) return 'disconnected';
   return activityOf(agent);
 }

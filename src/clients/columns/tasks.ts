@@ -58,8 +58,15 @@ export const TASK_LISTS = {
   web: ['task', 'state', 'framework', 'role', 'cpus', 'mem', 'agent', 'started', 'ended'],
 } as const satisfies Readonly<Record<string, readonly TaskColumn[]>>;
 
+/** The message of an unreachable task is about its agent, which Mesos' wording does not say. */
+export function messageOf({ state, message = '' }: TaskJson): string {
+  return state === 'TASK_UNREACHABLE' ? 'its agent does not answer the master; the task may still run' : message;
+}
+
 /** `Command exited with status 1 (REASON_COMMAND_EXECUTOR_FAILED)` */
-export function reasonOf({ message = '', reason }: TaskJson): string {
+export function reasonOf(task: TaskJson): string {
+  const { reason } = task;
+  const message = messageOf(task);
   const isCheck = reason?.endsWith('_CHECK_STATUS_UPDATED') === true;
   if (reason === undefined || (message === '' && isCheck)) return message;
   return message === '' ? reason : `${message} (${reason})`;

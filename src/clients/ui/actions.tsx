@@ -14,6 +14,7 @@ import { ConfirmButton, Field } from './confirm.jsx';
 import { agentName, count, kindName } from './format.js';
 import { requestChange, requestJson } from './http-client.js';
 import { usePoll } from './poll.js';
+import { volumesOf, volumeText } from '../columns/known-agents.js';
 
 /** A call of the operator API: `{"type": "DRAIN_AGENT", "drain_agent": {…}}`. */
 function operate(type: string, body: object): Promise<void> {
@@ -97,6 +98,7 @@ export function AgentActions({ agent }: { readonly agent: AgentJson }): JSX.Elem
     const grace = minutes === '' ? {} : { max_grace_period: { seconds: Math.round(60 * Number(minutes)) } };
     return operate('DRAIN_AGENT', { ...agentId, ...grace, mark_gone: fields.has('gone') });
   };
+  const volumes = volumesOf(agent).map(volumeText).join(', ');
   const isAway = deactivated || drain !== undefined;
   return (
     <p class="actions">
@@ -109,6 +111,7 @@ export function AgentActions({ agent }: { readonly agent: AgentJson }): JSX.Elem
           </label>
           <label>
             <input name="gone" type="checkbox" /> Then mark the agent as gone. It cannot return.
+            {volumes === '' ? null : ` This gives up its volumes: ${volumes}.`}
           </label>
         </ConfirmButton>
       ) : null}

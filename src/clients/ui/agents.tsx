@@ -4,6 +4,7 @@ import type {
   AgentListJson,
   AwaitedAgentJson,
   UnreachableAgentJson,
+  AgentConflictJson,
 } from '../../protocol/master-responses.js';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
@@ -32,16 +33,32 @@ function columnsFor(agents: readonly AgentJson[]): readonly Column<AgentJson>[] 
   return COLUMNS.filter(({ title }) => !hidden.some((column) => column.title === title));
 }
 
+type Absent = Pick<UnreachableAgentJson, 'id' | 'hostname' | 'port'>;
+
+function nameOrId({ id, hostname, port = 0 }: Absent): string {
+  return hostname === undefined ? id : agentName({ hostname, port });
+}
+
+function agentLink(agent: Absent): JSX.Element {
+  return <a href={link(['agents', agent.id])}>{nameOrId(agent)}</a>;
+}
+
+function Conflict({ of: { id, hostname, ip } }: { readonly of: AgentConflictJson }): JSX.Element {
+  return (
+    <p class="notice">
+      {hostname} ({ip}) has another copy of the work directory of <a href={link(['agents', id])}>an agent</a>. Decide
+      with <code>mete agent resolve {id} --keep HOST</code>
+    </p>
+  );
+}
+
 const AWAITED: readonly Column<AwaitedAgentJson>[] = [
-  { title: 'Agent', value: agentName },
+  { title: 'Agent', value: agentName, show: agentLink },
   webColumn({ title: 'ID', value: ({ id }) => id, format: 'id' }),
 ];
 
 const UNREACHABLE: readonly Column<UnreachableAgentJson>[] = [
-  {
-    title: 'Agent',
-    value: ({ id, hostname, port = 0 }) => (hostname === undefined ? id : agentName({ hostname, port })),
-  },
+  { title: 'Agent', value: nameOrId, show: agentLink },
   webColumn({ title: 'Unreachable', value: ({ unreachable_time: at }) => at, format: 'time' }),
   webColumn({ title: 'ID', value: ({ id }) => id, format: 'id' }),
 ];
@@ -53,15 +70,20 @@ export function AgentsPage(): JSX.Element {
   const agents = data?.slaves ?? null;
   const columns = useMemo(() => columnsFor(agents ?? []), [agents]);
   const keyOf = ({ id }: { readonly id: string }): string => id;
+  const absence =
+    awaited.length === 0 ? 'All agents are unreachable.' : 'None has reregistered since the last failover.';
   return (
     <Page title="Agents" hasHeading={false}>
       {error === null ? null : <ErrorNotice error={error} />}
+      {data?.conflicts?.map((one) => (
+        <Conflict key={`${one.ip} ${one.port}`} of={one} />
+      ))}
       <Table
         title="Agents"
         rows={agents}
         columns={columns}
         keyOf={keyOf}
-        empty={awaited.length === 0 ? <NoAgents /> : 'None has reregistered since the last failover.'}
+        empty={awaited.length + unreachable.length === 0 ? <NoAgents /> : absence}
       />
       <Table name="awaited" title="Awaited agents" rows={awaited} columns={AWAITED} keyOf={keyOf} />
       <Table name="unreachable" title="Unreachable agents" rows={unreachable} columns={UNREACHABLE} keyOf={keyOf} />

@@ -21,6 +21,7 @@ import { RolePage, RolesPage } from './roles.jsx';
 import { link, type Route, useRoute } from './route.js';
 import { SessionStatus, SignInPage } from './session.jsx';
 import { TaskPage } from './task.jsx';
+import { StaleNotice } from './stale-notice.jsx';
 
 /** Pages of the navigation bar, in this order. */
 const MAIN_PAGES: readonly (readonly [name: string, path: string, page: () => JSX.Element])[] = [
@@ -171,6 +172,7 @@ function App(): JSX.Element {
       </header>
       {overview?.journal === undefined ? null : <JournalBar event={overview.journal.event} />}
       {error === null ? null : <Notice error={error} />}
+      {overview === null ? null : <StaleNotice overview={overview} now={now} isFailing={error !== null} />}
       {overview === null || isLeaving ? null : (
         <PageContext.Provider value={{ route, overview, now, masterError: error }}>
           <main key={place} ref={main} tabIndex={-1}>

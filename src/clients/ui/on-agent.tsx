@@ -7,6 +7,8 @@ import { type ParentPages, Page, Time } from './components.jsx';
 import { usePoll } from './poll.js';
 import { link } from './route.js';
 import { ErrorNotice } from './error-notice.jsx';
+import { knownAgents } from '../columns/known-agents.js';
+import { AgentActions } from './actions.jsx';
 
 const AGENTS = ['Agents', link(['agents'])] as const;
 
@@ -37,6 +39,7 @@ export function OnAgent({ agentId, title, show }: Props): JSX.Element {
           files are only available from the agent.
         </p>
       )}
+      {data === null ? null : knownAgents(data).map((one) => <AgentActions key={one.id} agent={one} />)}
       {data === null || (awaited ?? lost) !== undefined ? null : (
         <p>Agent not found. It may have been removed. Its executors and files are only available from the agent.</p>
       )}

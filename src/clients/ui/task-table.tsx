@@ -1,7 +1,7 @@
 /** Tasks of the cluster, a framework, an agent or an executor. The master does the search, since there may be many. */
 import type { JSX } from 'preact';
 import { jobNameOf } from '../columns/jobs.js';
-import { LIVE_STATES, TASK_COLUMNS, TASK_LISTS } from '../columns/tasks.js';
+import { LIVE_STATES, TASK_COLUMNS, TASK_LISTS, messageOf } from '../columns/tasks.js';
 import type { TaskState } from '../../protocol/messages/task.js';
 import type { OverviewJson, TaskJson, TaskListJson } from '../../protocol/master-responses.js';
 import { requestJson } from './http-client.js';
@@ -24,8 +24,8 @@ interface Props {
 }
 
 /** Message, or else reason, of a task that failed or was killed. */
-function reasonOf({ state, message = '', reason }: TaskJson): string | null {
-  return EXPLAINED.has(state) ? message || (reason ?? null) : null;
+function reasonOf(task: TaskJson): string | null {
+  return EXPLAINED.has(task.state) ? messageOf(task) || (task.reason ?? null) : null;
 }
 
 const SHARED = webColumns(TASK_COLUMNS, TASK_LISTS.web, {

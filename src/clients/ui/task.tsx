@@ -9,7 +9,7 @@ import type {
 import type { AgentStateJson } from '../../protocol/agent-responses.js';
 import type { JSX } from 'preact';
 import { jobNameOf } from '../columns/jobs.js';
-import { directoriesOf, LIVE_STATES, networksOf, userText } from '../columns/tasks.js';
+import { directoriesOf, LIVE_STATES, networksOf, userText, messageOf } from '../columns/tasks.js';
 import { KillTask } from './actions.jsx';
 import { filesOf, useAgent } from './agent-client.jsx';
 import { type Fact, FactList, Page, type ParentPages, State, Time } from './components.jsx';
@@ -154,7 +154,8 @@ function TaskFacts({ task, agent }: TaskProps): JSX.Element {
 }
 
 function Reason({ task }: { readonly task: TaskJson }): JSX.Element | null {
-  const { state, message = '', reason } = task;
+  const { state, reason } = task;
+  const message = messageOf(task);
   if (!EXPLAINED.has(state) || (message === '' && reason === undefined)) return null;
   return (
     <section class="reason" aria-label="Reason">

@@ -1,10 +1,11 @@
 /** Names and ids from the cluster that complete a word. Every request returns a bounded number of objects. */
 import { resourceText } from '../../columns/column.js';
-import type { AgentJson, FrameworkJson, RoleJson, TaskJson } from '../../../protocol/master-responses.js';
+import type { FrameworkJson, RoleJson, TaskJson, AgentListJson } from '../../../protocol/master-responses.js';
 import { listJobs } from '../lookup/job-list.js';
 import type { ObjectKind } from '../lookup/records.js';
 import type { MasterClient } from '../master-client.js';
 import { shortIdsAmong } from '../../columns/ids.js';
+import { knownAgents } from '../../columns/known-agents.js';
 
 export interface Candidate {
   readonly value: string;
@@ -57,9 +58,9 @@ async function frameworks(request: MasterClient, typed: string): Promise<Candida
 }
 
 async function agents(request: MasterClient, typed: string): Promise<Candidate[]> {
-  const { slaves } = (await request(`/slaves?${queryOf(typed)}`)) as { slaves: AgentJson[] };
+  const lists = (await request(`/slaves?${queryOf(typed)}`)) as AgentListJson;
   return candidatesOf(
-    slaves.map(({ id, hostname, resources }) => [id, hostname, resourceText(resources)]),
+    knownAgents(lists).map(({ id, hostname, resources }) => [id, hostname, resourceText(resources)]),
     typed,
   );
 }

@@ -105,6 +105,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   'agent drain': [['mete agent drain node2']],
   'agent mark-gone': [['mete agent mark-gone node2']],
+  'agent resolve': [['mete agent resolve S3 --keep 10.0.0.7']],
   'agent deactivate': [['mete agent deactivate node2']],
   'agent reactivate': [['mete agent reactivate node2']],
   'quota show': [['mete quota show']],

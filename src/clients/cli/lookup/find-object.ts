@@ -79,7 +79,13 @@ function bestMatches(objects: readonly ClusterObject[], search: Search): readonl
   const ranks = objects.map((object) => rankOf(object, search));
   const best = ranks.reduce((least, rank) => Math.min(least, rank), Infinity);
   if (best === Infinity) return [];
-  const matches = objects.filter((_, i) => ranks[i] === best);
+
+  const all = objects.filter((_, i) => ranks[i] === best);
+  if (search.isFinal === true) return all;
+
+  // A machine that has come back with a new id leaves an absent agent of the same name.
+  const present = all.filter((one) => one.kind !== 'agent' || one.record.absence === undefined);
+  const matches = present.length > 0 ? present : all;
   const active = matches.filter(({ isActive }) => isActive);
   // A task takes precedence over a framework of the same name.
   const isOneKind = !search.isTarget || new Set(matches.map(({ kind }) => kind)).size === 1;
@@ -129,6 +135,8 @@ interface Search {
   readonly text: string;
   /** The command changes the object. */
   readonly isTarget: boolean;
+  /** The change cannot be undone, so no match is preferred to another. */
+  readonly isFinal?: boolean;
   /** Takes the newest of several objects with the same id or name, and is called with their number. */
   readonly onSeveral?: ((runs: number, newest: string) => void) | undefined;
   /** Searches only the tasks of this framework. */
@@ -223,6 +231,21 @@ export async function findTarget<K extends ObjectKind>(
   text: string,
 ): Promise<ClusterObject<K>> {
   return (await find({ request, kinds, text, isTarget: true })) as ClusterObject<K>;
+}
+
+/** As `findTarget`, for an agent that is to be given up. */
+export async function findAgentToGiveUp(request: MasterClient, text: string): Promise<ClusterObject<'agent'>> {
+  return (await find({ request, kinds: ['agent'], text, isTarget: true, isFinal: true })) as ClusterObject<'agent'>;
+}
+
+/** As `findTarget`, for a change that the agent itself must make. Throws MeteError UNAVAILABLE if it is absent. */
+export async function findRegisteredAgent(request: MasterClient, text: string): Promise<ClusterObject<'agent'>> {
+  const agent = await findTarget(request, ['agent'], text);
+  const { absence } = agent.record;
+  if (absence === undefined) return agent;
+
+  const hint = 'try again when it is back; mete agents shows its state';
+  throw new MeteError('UNAVAILABLE', { field: 'agent', value: text, reason: `it is ${absence}`, hint });
 }
 
 /** A client that sends each GET request only once. */

@@ -1,10 +1,18 @@
 /** Lists the objects of a cluster whose id or name may contain a text. */
 import { withOfJob } from '../../../protocol/legacy-text.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
-import type { AgentJson, FrameworkJson, RoleJson, TaskJson, TaskListJson } from '../../../protocol/master-responses.js';
+import type {
+  AgentJson,
+  FrameworkJson,
+  RoleJson,
+  TaskJson,
+  TaskListJson,
+  AgentListJson,
+} from '../../../protocol/master-responses.js';
 import type { MasterClient } from '../master-client.js';
 import { LISTS } from '../tasks/task-table.js';
 import type { ClusterObject, ObjectKind } from './records.js';
+import { knownAgents, type KnownAgent } from '../../columns/known-agents.js';
 
 export interface ObjectList<K extends ObjectKind = ObjectKind> {
   readonly objects: readonly ClusterObject<K>[];
@@ -20,8 +28,13 @@ const NO_TASKS: ObjectList = { objects: [], hidden: 0, namesakes: 0 };
 
 /** All registered agents, or the one with an id. */
 export async function readAgents(request: MasterClient, id?: string): Promise<AgentJson[]> {
+  return (await readKnownAgents(request, id)).filter(({ absence }) => absence === undefined);
+}
+
+/** Also those that are not registered. */
+export async function readKnownAgents(request: MasterClient, id?: string): Promise<KnownAgent[]> {
   const query = id === undefined ? '' : `?${new URLSearchParams({ slave_id: id }).toString()}`;
-  return ((await request(`/slaves${query}`)) as { slaves: AgentJson[] }).slaves;
+  return knownAgents((await request(`/slaves${query}`)) as AgentListJson);
 }
 
 export async function readRoles(request: MasterClient): Promise<RoleJson[]> {
@@ -97,8 +110,8 @@ async function listFrameworks(request: MasterClient): Promise<ClusterObject[]> {
 }
 
 async function listAgents(request: MasterClient, text: string): Promise<ClusterObject[]> {
-  const [exact] = await readAgents(request, text);
-  const records = exact === undefined ? await readAgents(request) : [exact];
+  const [exact] = await readKnownAgents(request, text);
+  const records = exact === undefined ? await readKnownAgents(request) : [exact];
   return records.map((record) => {
     return { kind: 'agent', id: record.id, name: record.hostname, isActive: record.active, record };
   });

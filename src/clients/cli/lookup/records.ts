@@ -1,10 +1,11 @@
 /** Objects that commands find by id or name: tasks, frameworks, agents and roles. */
-import type { AgentJson, FrameworkJson, RoleJson, TaskJson } from '../../../protocol/master-responses.js';
+import type { FrameworkJson, RoleJson, TaskJson } from '../../../protocol/master-responses.js';
+import type { KnownAgent } from '../../columns/known-agents.js';
 
 interface Records {
   readonly task: TaskJson;
   readonly framework: FrameworkJson;
-  readonly agent: AgentJson;
+  readonly agent: KnownAgent;
   readonly role: RoleJson;
 }
 

@@ -6,6 +6,9 @@ import { type ClientFlags, withClientFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { flagReader } from '../settings-flags.js';
 import type { DrainFlags } from './agents.js';
+import type { GiveUpFlags, ResolveFlags } from './give-up.js';
+
+const YES = ['-y, --yes', 'do not ask before volumes are given up'] as const;
 
 /** With the flags that precede the verb: `mete agent --master M drain A`. */
 function withOuter<F extends ClientFlags>(flags: F, command: Command): F {
@@ -28,7 +31,8 @@ export function addAgentVerbs(agent: Command, context: CommandContext): void {
       'upper bound of the time between SIGTERM and SIGKILL of a task, and of the time that services get to move',
       flagReader(duration(), '--max-grace-period', context),
     )
-    .option('--mark-gone', 'then mark the agent as gone: it can never reregister')
+    .option('--mark-gone', 'then mark the agent as gone: its volumes are given up, and it can never reregister')
+    .option(...YES)
     .option('--no-wait', 'do not wait until the tasks have ended')
     .action(async (texts: string[], flags: DrainFlags, command: Command) => {
       const { drainAgents } = await import('./agents.js');
@@ -36,11 +40,22 @@ export function addAgentVerbs(agent: Command, context: CommandContext): void {
     });
   verb(
     'mark-gone',
-    'give up an agent that is lost for good: its tasks count as ended, and it can never reregister',
-  ).action(async (texts: string[], flags: ChangeFlags, command: Command) => {
-    const { markAgentsGone } = await import('./agents.js');
-    await markAgentsGone(texts, withOuter(flags, command), context);
-  });
+    'give up an agent that is lost for good, with its volumes: its tasks count as ended, and it can never reregister',
+  )
+    .option(...YES)
+    .action(async (texts: string[], flags: GiveUpFlags, command: Command) => {
+      const { markAgentsGone } = await import('./give-up.js');
+      await markAgentsGone(texts, withOuter(flags, command), context);
+    });
+  withClientFlags(agent.command('resolve').description('decide which of the machines that claim an agent keeps its id'))
+    .argument('<agent>', 'its id, also without the prefix of the master (S12), or its hostname')
+    .requiredOption('--keep <host>', 'the machine with the right data: its hostname or IP address, or HOST:PORT')
+    .option(...YES)
+    .option(...JSON_CHANGES)
+    .action(async (text: string, flags: ResolveFlags, command: Command) => {
+      const { resolveAgent } = await import('./give-up.js');
+      await resolveAgent(text, withOuter(flags, command), context);
+    });
   verb('deactivate', 'offer no resources of an agent; its tasks keep running').action(
     async (texts: string[], flags: ChangeFlags, command: Command) => {
       const { changeAgents } = await import('./agents.js');

@@ -1,6 +1,6 @@
-/** `mete agent drain|deactivate|reactivate|mark-gone`: take agents out of service and back. */
+/** `mete agent drain|deactivate|reactivate`: take agents out of service and back. */
 import { counted } from '../../../base/counted.js';
-import { invalid, MeteError } from '../../../base/errors.js';
+import { MeteError } from '../../../base/errors.js';
 import { hostPort } from '../../../base/host-port.js';
 import { agentState } from '../../columns/agents.js';
 import type { AgentJson, AgentListJson } from '../../../protocol/master-responses.js';
@@ -8,14 +8,15 @@ import { type Change, type ChangeFlags, type ReportChange, reportChanges } from 
 import { clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { findTargets } from '../lookup/find-object.js';
-import type { ClusterObject } from '../lookup/records.js';
 import type { MasterClient } from '../master-client.js';
 import { nameOfAgent } from '../object-text.js';
 import { operatorCall } from '../operator-call.js';
 import { searchTasks, taskTable } from '../tasks/task-table.js';
 import { previewText, progressPrinter, readDrain } from './drain-preview.js';
+import { agentsToGiveUp, type GiveUpFlags, markGone } from './give-up.js';
+import type { KnownAgent } from '../../columns/known-agents.js';
 
-export interface DrainFlags extends ChangeFlags {
+export interface DrainFlags extends GiveUpFlags {
   /** In milliseconds. */
   readonly maxGracePeriod?: number;
   readonly markGone?: boolean;
@@ -23,69 +24,14 @@ export interface DrainFlags extends ChangeFlags {
   readonly wait?: boolean;
 }
 
-type Agent = ClusterObject<'agent'>;
-
 const POLL_MS = 250;
 
-function changeOf(action: string, { id, name }: Agent): Change {
-  return { action, kind: 'agent', id, hostname: name };
+function changeOf(action: string, { id, hostname }: KnownAgent): Change {
+  return { action, kind: 'agent', id, hostname };
 }
 
-/** By text: the agents that are not registered, because they are unreachable or awaited after a failover. */
-async function findUnreachable(request: MasterClient, texts: readonly string[]): Promise<Map<string, Change>> {
-  const lists = (await request('/slaves')) as AgentListJson;
-  const absent = [...(lists.unreachable_agents ?? []), ...(lists.recovered_slaves ?? [])];
-  const found = new Map<string, Change>();
-  for (const text of texts) {
-    const isMeant = ({ id, hostname }: { id: string; hostname?: string }): boolean =>
-      id === text || id.endsWith(`-${text}`) || hostname === text;
-    const [agent, ...others] = absent.filter(isMeant);
-    if (agent === undefined) continue;
-    if (others.length > 0 || lists.slaves?.some(isMeant) === true) {
-      throw invalid('agent', text, 'several agents match', `give the whole id, such as ${agent.id}`);
-    }
-    found.set(text, { action: 'mark-gone', kind: 'agent', id: agent.id, hostname: agent.hostname ?? '' });
-  }
-  return found;
-}
-
-/** An agent that becomes unreachable between the two requests is in neither response, so a failure is checked again. */
-async function findWithUnreachable(
-  request: MasterClient,
-  texts: readonly string[],
-): Promise<{ lost: Map<string, Change>; agents: Agent[] }> {
-  const lost = await findUnreachable(request, texts);
-  const others = texts.filter((text) => !lost.has(text));
-  try {
-    return { lost, agents: await findTargets(request, ['agent'], others) };
-  } catch (error) {
-    if ((await findUnreachable(request, others)).size === 0) throw error;
-    return findWithUnreachable(request, texts);
-  }
-}
-
-async function markGone(
-  request: MasterClient,
-  change: Change,
-  flags: ChangeFlags,
-  report: ReportChange,
-): Promise<void> {
-  if (flags.dryRun !== true) await operatorCall(request, 'MARK_AGENT_GONE', { agent_id: { value: change.id } });
-  report(`${flags.dryRun === true ? 'would mark' : 'marked'} agent ${String(change.id)} as gone`, change);
-}
-
-/** Gives up agents, whether they are registered or not. */
-export async function markAgentsGone(
-  texts: readonly string[],
-  flags: ChangeFlags,
-  context: CommandContext,
-): Promise<void> {
-  const request = clientOf(flags, context);
-  const { lost, agents } = await findWithUnreachable(request, texts);
-  await reportChanges(flags, context, async (report) => {
-    const changes = [...lost.values(), ...agents.map((agent) => changeOf('mark-gone', agent))];
-    for (const change of changes) await markGone(request, change, flags, report);
-  });
+async function findAgents(request: MasterClient, texts: readonly string[]): Promise<KnownAgent[]> {
+  return (await findTargets(request, ['agent'], texts)).map(({ record }) => record);
 }
 
 /** Throws MeteError UNAVAILABLE if the agent becomes unreachable: its tasks may still run. */
@@ -117,7 +63,7 @@ function durationJson(milliseconds: number): { readonly seconds: number; readonl
 
 /** Starts to drain an agent. False if it is disconnected: then it drains when it is back. */
 async function startDrain(
-  agent: Agent,
+  agent: KnownAgent,
   request: MasterClient,
   { maxGracePeriod, markGone: isGone = false }: DrainFlags,
 ): Promise<boolean> {
@@ -126,20 +72,20 @@ async function startDrain(
     mark_gone: isGone,
     ...(maxGracePeriod === undefined ? {} : { max_grace_period: durationJson(maxGracePeriod) }),
   });
-  return agent.record.connected;
+  return agent.connected;
 }
 
 /** Moves or kills the tasks of agents, which get no new ones. */
 export async function drainAgents(texts: readonly string[], flags: DrainFlags, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
-  const { lost, agents } =
-    flags.markGone === true
-      ? await findWithUnreachable(request, texts)
-      : { lost: new Map<string, Change>(), agents: await findTargets(request, ['agent'], texts) };
-  const started: Agent[] = [];
-  const start = async (agent: Agent, report: ReportChange): Promise<void> => {
+  const isFinal = flags.markGone === true;
+  const agents = await (isFinal ? agentsToGiveUp(request, texts, flags, context) : findAgents(request, texts));
+  const started: KnownAgent[] = [];
+  const start = async (agent: KnownAgent, report: ReportChange): Promise<void> => {
+    if (isFinal && agent.absence !== undefined) return markGone(request, agent, flags, report);
+
     const tasks = await searchTasks(request, 'active', { slave_id: agent.id });
-    const what = `${nameOfAgent(agent.record)} with ${counted(tasks.total, 'task')}`;
+    const what = `${nameOfAgent(agent)} with ${counted(tasks.total, 'task')}`;
     const preview = await readDrain(request, agent.id);
     const change = {
       ...changeOf('drain', agent),
@@ -151,16 +97,15 @@ export async function drainAgents(texts: readonly string[], flags: DrainFlags, c
       return report(`would drain ${what}${fates ?? taskTable('Tasks that would be killed', tasks, context)}`, change);
     }
     const isConnected = await startDrain(agent, request, flags);
-    const later = isConnected ? '' : '; it is disconnected, and drains when it reregisters';
+    const later = isConnected ? '' : `; it is ${agent.absence ?? 'disconnected'}, and drains when it reregisters`;
     report(`draining ${what}${later}${fates ?? ''}`, change);
     if (isConnected && flags.wait !== false) started.push(agent);
   };
   await reportChanges(flags, context, async (report) => {
-    for (const change of lost.values()) await markGone(request, change, flags, report);
     for (const agent of agents) await start(agent, report);
     for (const agent of started) {
-      await untilDrained(request, agent.record, context);
-      report(`drained ${nameOfAgent(agent.record)}`);
+      await untilDrained(request, agent, context);
+      report(`drained ${nameOfAgent(agent)}`);
     }
   });
 }
@@ -173,19 +118,20 @@ export async function changeAgents(
   context: CommandContext,
 ): Promise<void> {
   const request = clientOf(flags, context);
-  const agents = await findTargets(request, ['agent'], texts);
+  const agents = await findAgents(request, texts);
   const type = verb === 'deactivate' ? 'DEACTIVATE_AGENT' : 'REACTIVATE_AGENT';
   const isDone = ({ deactivated, drain_info: drain }: AgentJson): boolean =>
     verb === 'deactivate' ? deactivated : !deactivated && drain === undefined;
   await reportChanges(flags, context, async (report) => {
     for (const agent of agents) {
-      if (isDone(agent.record)) {
-        report(`${nameOfAgent(agent.record)} is already ${agentState(agent.record)}`);
+      if (isDone(agent)) {
+        const state = agent.connected || agent.deactivated ? `already ${agentState(agent)}` : 'not deactivated';
+        report(`${nameOfAgent(agent)} is ${state}`);
       } else if (flags.dryRun === true) {
-        report(`would ${verb} ${nameOfAgent(agent.record)}`, changeOf(verb, agent));
+        report(`would ${verb} ${nameOfAgent(agent)}`, changeOf(verb, agent));
       } else {
         await operatorCall(request, type, { agent_id: { value: agent.id } });
-        report(`${verb}d ${nameOfAgent(agent.record)}`, changeOf(verb, agent));
+        report(`${verb}d ${nameOfAgent(agent)}`, changeOf(verb, agent));
       }
     }
   });

@@ -45,7 +45,10 @@ function changeOf(action: string, machines: readonly MachineJson[]): Change {
   return { action, kind: 'maintenance', machines };
 }
 
-function machineOf({ hostname, pid }: AgentJson): Required<MachineJson> {
+function machineOf({ hostname, pid }: AgentJson): MachineJson {
+  // The address of an agent that is not registered is unknown.
+  if (pid === '') return { hostname };
+
   return {
     hostname,
     ip: pid
@@ -95,7 +98,8 @@ async function findScheduled(
     const machine =
       named.get(text.toLowerCase()) ??
       all.find(({ hostname, ip }) => {
-        return (hostname ?? agent?.hostname) === agent?.hostname && (ip ?? agent?.ip) === agent?.ip;
+        if (agent?.ip === undefined) return hostname === agent?.hostname;
+        return (hostname ?? agent.hostname) === agent.hostname && (ip ?? agent.ip) === agent.ip;
       });
     if (machine !== undefined) return machine;
     const hint = 'mete maintenance show lists the schedule';

@@ -9,8 +9,8 @@ import { pushReservation } from '../../../resources/transform.js';
 import { type ChangeFlags, reportChanges } from '../changes.js';
 import { clientOf, type ShowFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
-import { findObject, findTarget } from '../lookup/find-object.js';
-import { readAgents } from '../lookup/list-objects.js';
+import { findObject, findRegisteredAgent } from '../lookup/find-object.js';
+import { readKnownAgents } from '../lookup/list-objects.js';
 import type { MasterClient } from '../master-client.js';
 import { shortIdsAmong } from '../../columns/ids.js';
 import { nameOfAgent } from '../object-text.js';
@@ -19,10 +19,10 @@ import { printableCell, printTable } from '../table.js';
 import { amountsOf, isDynamic, isVolume, resourcesOf, takeFrom } from './agent-resources.js';
 import { principalOf } from './own-principal.js';
 
-/** All registered agents, or the one that a text names. */
+/** All agents, or the one that a text names. */
 export async function agentsFor(request: MasterClient, text: string | undefined): Promise<readonly AgentJson[]> {
   if (text !== undefined) return [(await findObject(request, ['agent'], text)).record];
-  return readAgents(request);
+  return readKnownAgents(request);
 }
 
 interface ShownReservation {
@@ -76,7 +76,7 @@ export async function addReservation(
   }
   const request = clientOf(flags, context);
   const principal = principalOf(flags, context);
-  const { record: agent } = await findTarget(request, ['agent'], agentText);
+  const { record: agent } = await findRegisteredAgent(request, agentText);
   const taken = takeFrom(resourcesOf(agent).free, wanted, 'free');
   const reservation: Reservation = { type: 'DYNAMIC', role, ...(principal === undefined ? {} : { principal }) };
   const resources = pushReservation(taken, reservation);
@@ -103,7 +103,7 @@ export async function removeReservation(
   context: CommandContext,
 ): Promise<void> {
   const request = clientOf(flags, context);
-  const { record: agent } = await findTarget(request, ['agent'], agentText);
+  const { record: agent } = await findRegisteredAgent(request, agentText);
   const { reserved, used } = resourcesOf(agent);
   const removable = reserved.reserved(role).filter((lot) => isDynamic(lot) && !isVolume(lot));
   if (removable.isEmpty) {

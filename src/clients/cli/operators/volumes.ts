@@ -7,7 +7,7 @@ import { Resources } from '../../../resources/resources.js';
 import { type ChangeFlags, reportChanges } from '../changes.js';
 import { clientOf, type ShowFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
-import { findTarget } from '../lookup/find-object.js';
+import { findRegisteredAgent } from '../lookup/find-object.js';
 import { shortIdsAmong } from '../../columns/ids.js';
 import { nameOfAgent } from '../object-text.js';
 import { operatorCall } from '../operator-call.js';
@@ -28,8 +28,8 @@ interface ShownVolume {
   readonly id: string;
   readonly size_mb: number;
   readonly path: string;
-  /** Whether a task uses it. */
-  readonly used: boolean;
+  /** Whether a task uses it; null if its agent is not registered. */
+  readonly used: boolean | null;
 }
 
 function volumesOn(agent: AgentJson): { readonly lot: Lot; readonly shown: ShownVolume }[] {
@@ -50,13 +50,27 @@ function volumesOn(agent: AgentJson): { readonly lot: Lot; readonly shown: Shown
   });
 }
 
+function shownVolumes(agent: AgentJson): ShownVolume[] {
+  const { id, hostname, volumes } = agent;
+  const recorded = volumes?.map((volume) => ({ agent_id: id, hostname, ...volume, path: '', used: null }));
+  return recorded ?? volumesOn(agent).map(({ shown }) => shown);
+}
+
 export async function showVolumes(text: string | undefined, flags: ShowFlags, context: CommandContext): Promise<void> {
   const { terminal } = context;
-  const volumes = (await agentsFor(clientOf(flags, context), text)).flatMap(volumesOn).map(({ shown }) => shown);
+  const volumes = (await agentsFor(clientOf(flags, context), text)).flatMap(shownVolumes);
   if (flags.json === true) return context.out(JSON.stringify(volumes, null, 2));
   const shortId = shortIdsAmong(volumes.map(({ agent_id: id }) => id));
   const rows = volumes.map(({ agent_id: id, hostname, role, id: volume, size_mb: size, path, used }) => {
-    return [terminal.isTerminal ? shortId(id) : id, hostname, role, volume, String(size), path, used ? 'yes' : 'no'];
+    return [
+      terminal.isTerminal ? shortId(id) : id,
+      hostname,
+      role,
+      volume,
+      String(size),
+      path,
+      used === null ? 'unknown' : used ? 'yes' : 'no',
+    ];
   });
   context.out(printTable(['AGENT', 'HOST', 'ROLE', 'VOLUME', 'MB', 'PATH', 'IN USE'], rows, terminal));
 }
@@ -69,7 +83,7 @@ export async function createVolume(
 ): Promise<void> {
   const request = clientOf(flags, context);
   const principal = principalOf(flags, context);
-  const { record: agent } = await findTarget(request, ['agent'], agentText);
+  const { record: agent } = await findRegisteredAgent(request, agentText);
   const { reserved, used } = resourcesOf(agent);
   const disk = reserved
     .reserved(role)
@@ -113,7 +127,7 @@ export async function destroyVolume(
   context: CommandContext,
 ): Promise<void> {
   const request = clientOf(flags, context);
-  const { record: agent } = await findTarget(request, ['agent'], agentText);
+  const { record: agent } = await findRegisteredAgent(request, agentText);
   const { lot, shown } = findVolume(agent, id, flags.role);
   if (shown.used) {
     const hint = 'kill the task that uses it first';

@@ -23,6 +23,7 @@ import { findRun } from './find-run.js';
 import { filesOfTask } from './sandbox.js';
 import { presentRun, runsCalled } from './task-runs.js';
 import { FAILED, searchTasks, taskTable } from './task-table.js';
+import { volumesOf, volumeText } from '../../columns/known-agents.js';
 
 const KINDS = ['task', 'framework', 'agent'] as const;
 type Shown = ClusterObject<(typeof KINDS)[number]>;
@@ -141,6 +142,7 @@ async function agentStatus(agent: AgentJson, request: MasterClient, context: Com
       ['Used', resourceText(agent.used_resources)],
       ['Offered', resourceText(agent.offered_resources)],
       ['Reserved', reserved.map(([role, amounts]) => `${role}: ${resourceText(amounts)}`).join(', ')],
+      ['Volumes', volumesOf(agent).map(volumeText).join(', ')],
       ['Registered', timeText(agent.registered_time)],
       ['Reregistered', timeText(agent.reregistered_time)],
     ],

@@ -1,24 +1,36 @@
 /** `mete agents`: registered agents, then those that are awaited after a failover, and unreachable ones. */
 import { hostPort } from '../../../base/host-port.js';
-import { AGENT_COLUMNS, AGENT_LISTS, type AgentColumn, DEVICE_COLUMNS } from '../../columns/agents.js';
+import { AGENT_COLUMNS, AGENT_LISTS, type AgentColumn, DEVICE_COLUMNS, agentState } from '../../columns/agents.js';
 import type { AgentListJson, UnreachableAgentJson } from '../../../protocol/master-responses.js';
 import { ageText } from '../object-text.js';
 import { cellOf, headingOf, type Rows, scriptTable } from './columns.js';
+import { knownAgents } from '../../columns/known-agents.js';
+import { printableCell } from '../table.js';
 
 /** From this terminal width on, offered resources are shown. */
 const WIDE_COLUMNS = 120;
 
 function hostOf({ hostname, port }: Pick<UnreachableAgentJson, 'hostname' | 'port'>): string {
-  if (hostname === undefined) return '';
+  if (hostname === undefined || hostname === '') return '';
   return port === undefined ? hostname : hostPort(hostname, port);
 }
 
 /** Id, host and state of agents that are not registered. */
-function absentRows({ recovered_slaves: awaited = [], unreachable_agents: lost = [] }: AgentListJson): string[][] {
-  return [
-    ...awaited.map((agent) => [agent.id, hostOf(agent), 'awaited']),
-    ...lost.map((agent) => [agent.id, hostOf(agent), 'unreachable']),
-  ];
+function absentRows(lists: AgentListJson, stateOf = agentState): string[][] {
+  const absent = knownAgents(lists).filter(({ absence }) => absence !== undefined);
+  return absent.map((agent) => [agent.id, hostOf(agent), stateOf(agent)]);
+}
+
+function conflictRows({ conflicts = [] }: AgentListJson): string[][] {
+  return conflicts.map(({ id, ip, port }) => [id, hostPort(ip, port), 'conflict']);
+}
+
+export function conflictNotes({ conflicts = [] }: AgentListJson): string[] {
+  return conflicts.map(({ id, hostname, ip }) => {
+    const machine = printableCell(hostname === ip ? ip : `${hostname} (${ip})`);
+    const command = printableCell(`mete agent resolve ${id} --keep HOST`);
+    return `${machine} has another copy of an agent's work directory; decide with\n  ${command}`;
+  });
 }
 
 /** The columns that scripts get only in clusters with devices. */
@@ -29,7 +41,7 @@ function deviceKeys({ slaves }: AgentListJson): AgentColumn[] {
 /** For scripts: all resources, with complete ids. */
 export function agentRows(lists: AgentListJson): Rows {
   const { columns, rows } = scriptTable(AGENT_COLUMNS, [...AGENT_LISTS.script, ...deviceKeys(lists)], lists.slaves);
-  return { columns, rows: [...rows, ...absentRows(lists)] };
+  return { columns, rows: [...rows, ...absentRows(lists, ({ absence }) => absence!), ...conflictRows(lists)] };
 }
 
 /** `mete agents --devices`: a row for each device. */
@@ -53,8 +65,8 @@ export function agentTable(lists: AgentListJson, terminalColumns: number): Rows 
   const lostAt = new Map((lists.unreachable_agents ?? []).map(({ id, unreachable_time: at }) => [id, at]));
   const absent = absentRows(lists).map(([id = '', host = '', state = '']) => {
     const at = lostAt.get(id);
-    return [id, host, at === undefined ? state : `${state} ${ageText(at)}`];
+    return [id, host, at === undefined ? state : state.replace('unreachable', `unreachable ${ageText(at)}`)];
   });
   const { columns, rows } = scriptTable(AGENT_COLUMNS, keys, agents);
-  return { columns, rows: [...rows, ...absent] };
+  return { columns, rows: [...rows, ...absent, ...conflictRows(lists)] };
 }

@@ -10,7 +10,7 @@ import { ROLE_COLUMNS, ROLE_LISTS, type RoleRow } from '../../columns/roles.js';
 import { TASK_COLUMNS, TASK_LISTS } from '../../columns/tasks.js';
 import type { AgentListJson, MasterJson, OfferJson, TaskJson } from '../../../protocol/master-responses.js';
 import type { TerminalSize } from '../table.js';
-import { agentRows, agentTable } from './agent-list.js';
+import { agentRows, agentTable, conflictNotes } from './agent-list.js';
 import { type Rows, scriptTable } from './columns.js';
 
 export interface View {
@@ -73,6 +73,7 @@ export const VIEWS: readonly View[] = [
     summary: 'list agents with their resources',
     path: '/slaves',
     table: agentList,
+    notes: (response) => conflictNotes(response as unknown as AgentListJson),
   },
   {
     name: 'frameworks',

@@ -1,5 +1,4 @@
 /** `mete apply FILE`: shows the master's plan for the jobs of a file, asks, and applies all of them or none. */
-import { createInterface } from 'node:readline';
 import { MeteError } from '../../../../base/errors.js';
 import { ownValue } from '../../../../base/fields.js';
 import { changedFields } from '../../../../jobs/core/changed-fields.js';
@@ -9,7 +8,6 @@ import { clientOf } from '../../client-flags.js';
 import { type ChangeFlags, reportChanges } from '../../changes.js';
 import type { CommandContext } from '../../context.js';
 import type { MasterClient } from '../../master-client.js';
-import { CancelledError } from '../../report-error.js';
 import { printableCell } from '../../table.js';
 import type { Remark } from '../../../../jobs/files/foreign-fields.js';
 import { readJobFile } from '../../../../jobs/files/job-file.js';
@@ -20,6 +18,7 @@ import { listJobs } from '../../lookup/job-list.js';
 import { checkPermitted, findJob, type JobSummary } from './requests.js';
 import { userOfJob } from './submit.js';
 import { defaultUser } from '../../default-user.js';
+import { askYesOrNo, canAsk } from '../../confirm.js';
 
 export interface ApplyFlags extends ChangeFlags {
   readonly yes?: boolean;
@@ -143,23 +142,13 @@ function planLines(plan: AppliedJob, given: JobSpec, usualUser: string | undefin
   return [title, ...changeLines(before, spec, fields), ...state];
 }
 
-async function confirm(context: CommandContext): Promise<boolean> {
-  if (!context.terminal.isTerminal || !process.stdin.isTTY) {
+function confirm(context: CommandContext): Promise<boolean> {
+  if (!canAsk(context)) {
     const reason = 'it cannot ask without a terminal';
     const hint = 'add --yes, or --dry-run to see the changes';
     throw new MeteError('INVALID_ARGUMENT', { field: '--yes', value: undefined, reason, hint });
   }
-  const lines = createInterface({ input: process.stdin, output: process.stderr });
-  try {
-    // Ctrl-C and Ctrl-D close the reader.
-    const answer = await new Promise<string | null>((resolve) => {
-      lines.once('close', () => resolve(null)).question('Apply these changes? [y/N] ', resolve);
-    });
-    if (answer === null) throw new CancelledError();
-    return /^y(?:es)?$/i.test(answer.trim());
-  } finally {
-    lines.close();
-  }
+  return askYesOrNo('Apply these changes?');
 }
 
 /** Returns whether the file is applied; false if the user has declined. */

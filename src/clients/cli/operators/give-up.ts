@@ -1,0 +1,118 @@
+/** `mete agent mark-gone` and `mete agent resolve`. Both give up volumes, which cannot be undone. */
+import { MeteError } from '../../../base/errors.js';
+import type { AgentListJson } from '../../../protocol/master-responses.js';
+import { type KnownAgent, volumesOf, volumeText } from '../../columns/known-agents.js';
+import { type ChangeFlags, type ReportChange, reportChanges } from '../changes.js';
+import { clientOf } from '../client-flags.js';
+import { askYesOrNo, canAsk } from '../confirm.js';
+import type { CommandContext } from '../context.js';
+import { findAgentToGiveUp, readingOnce } from '../lookup/find-object.js';
+import type { MasterClient } from '../master-client.js';
+import { nameOfAgent } from '../object-text.js';
+import { operatorCall } from '../operator-call.js';
+import { CancelledError } from '../report-error.js';
+import { withShortIds } from '../short-ids.js';
+import { printableCell } from '../table.js';
+
+export interface GiveUpFlags extends ChangeFlags {
+  readonly yes?: boolean;
+}
+
+export interface ResolveFlags extends GiveUpFlags {
+  readonly keep: string;
+}
+
+function isIdOf(text: string, { id }: { readonly id: string }): boolean {
+  return id === text || id.endsWith(`-${text}`);
+}
+
+/** Scripts are not asked. Throws CancelledError if the user declines. */
+async function confirm(question: string, { yes, dryRun }: GiveUpFlags, context: CommandContext): Promise<void> {
+  if (yes === true || dryRun === true || !canAsk(context)) return;
+  if (!(await askYesOrNo(question))) throw new CancelledError();
+}
+
+/** Null if the agent is gone already. */
+async function findUnlessGone(request: MasterClient, text: string): Promise<KnownAgent | null> {
+  try {
+    return (await findAgentToGiveUp(request, text)).record;
+  } catch (error) {
+    if (!(error instanceof MeteError) || error.code !== 'NOT_FOUND') throw error;
+
+    const lists = (await request(`/slaves?${new URLSearchParams({ search: text }).toString()}`)) as AgentListJson;
+    if (lists.gone_agents?.some((agent) => isIdOf(text, agent)) === true) return null;
+    throw error;
+  }
+}
+
+/** Finds the agents, names their volumes, and asks if there are any. */
+export async function agentsToGiveUp(
+  request: MasterClient,
+  texts: readonly string[],
+  flags: GiveUpFlags,
+  context: CommandContext,
+): Promise<KnownAgent[]> {
+  const readOnce = readingOnce(request);
+  const agents: KnownAgent[] = [];
+  for (const text of texts) {
+    const agent = await findUnlessGone(readOnce, text);
+    if (agent === null) context.err(`mete: agent ${printableCell(text)} is gone already`);
+    else agents.push(agent);
+  }
+
+  const withData = agents.filter((agent) => volumesOf(agent).length > 0);
+  for (const agent of withData) {
+    context.err(withShortIds(`mete: this gives up the volumes of ${nameOfAgent(agent)}:`, context.terminal));
+    for (const volume of volumesOf(agent)) context.err(`  ${printableCell(volumeText(volume))}`);
+  }
+  if (withData.length > 0) await confirm('Their jobs start elsewhere with empty volumes. Go on?', flags, context);
+  return agents;
+}
+
+export async function markGone(
+  request: MasterClient,
+  agent: KnownAgent,
+  { dryRun }: ChangeFlags,
+  report: ReportChange,
+): Promise<void> {
+  const { id, hostname } = agent;
+  if (dryRun !== true) await operatorCall(request, 'MARK_AGENT_GONE', { agent_id: { value: id } });
+
+  const volumes = volumesOf(agent);
+  const change = { action: 'mark-gone', kind: 'agent', id, hostname, ...(volumes.length === 0 ? {} : { volumes }) };
+  report(`${dryRun === true ? 'would mark' : 'marked'} agent ${id} as gone`, change);
+}
+
+export async function markAgentsGone(
+  texts: readonly string[],
+  flags: GiveUpFlags,
+  context: CommandContext,
+): Promise<void> {
+  const request = clientOf(flags, context);
+  const agents = await agentsToGiveUp(request, texts, flags, context);
+  await reportChanges(flags, context, async (report) => {
+    for (const agent of agents) await markGone(request, agent, flags, report);
+  });
+}
+
+/** Decides which of the machines that claim an agent keeps its id. */
+export async function resolveAgent(text: string, flags: ResolveFlags, context: CommandContext): Promise<void> {
+  const { keep } = flags;
+  const request = clientOf(flags, context);
+  const { conflicts = [] } = (await request('/slaves')) as AgentListJson;
+
+  // The master may know nothing of the agent but the conflict.
+  const claimed = new Set(conflicts.filter((one) => isIdOf(text, one) || one.hostname === text).map((one) => one.id));
+  const id = claimed.size === 1 ? [...claimed][0]! : (await findAgentToGiveUp(request, text)).id;
+  if (!conflicts.some((one) => one.id === id)) {
+    const hint = 'mete agents lists a conflict while the agent of the other machine runs';
+    throw new MeteError('NOT_FOUND', { field: 'agent', value: text, reason: 'no other machine claims it', hint });
+  }
+
+  await confirm(`All machines but ${printableCell(keep)} give up their tasks and volumes. Go on?`, flags, context);
+  await reportChanges(flags, context, async (report) => {
+    await request('/slaves/resolve', new URLSearchParams({ slaveId: id, keep }));
+    report(`agent ${id} belongs to ${printableCell(keep)}`, { action: 'resolve', kind: 'agent', id, keep });
+    report('the other machines join as new agents; the data of their volumes stays on disk');
+  });
+}

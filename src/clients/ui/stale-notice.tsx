@@ -1,0 +1,36 @@
+/** Notices at the top of every page, when what it shows may no longer be true. */
+import type { JSX } from 'preact';
+import { counted } from '../../base/counted.js';
+import { timeBetween } from '../../base/duration.js';
+import type { OverviewJson } from '../../protocol/master-responses.js';
+import { link } from './route.js';
+
+interface Props {
+  readonly overview: OverviewJson;
+  /** The master's time, in seconds. */
+  readonly now: number;
+  /** The latest request has failed. */
+  readonly isFailing: boolean;
+}
+
+export function StaleNotice({ overview, now, isFailing }: Props): JSX.Element | null {
+  if (isFailing)
+    return (
+      <p class="notice">This page shows the cluster as it was {timeBetween(1000 * overview.now, 1000 * now)} ago.</p>
+    );
+
+  const { agents, silent_agents: late = 0 } = overview;
+  const silent = late + agents.unreachable + agents.awaited;
+  const all = Object.values(agents).reduce((sum, count) => sum + count, 0);
+  if (2 * silent <= all) return null;
+
+  return (
+    <p class="notice">
+      The master has no contact with{' '}
+      <a href={link(['agents'])}>
+        {silent} of {counted(all, 'agent')}
+      </a>
+      . Their tasks may still run, and what this page says about them may be outdated.
+    </p>
+  );
+}
