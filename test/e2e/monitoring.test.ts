@@ -1,7 +1,7 @@
 /** The shipped alert rules and dashboard, with a real Prometheus and a cluster that gets into every kind of trouble. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, rmSync, writeFileSync, cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { startAgent, startMaster } from '../../src/index.js';
@@ -114,6 +114,7 @@ test('each alert fires for its fault, and not on a healthy cluster', { skip }, a
   await fires('MeteQueueStuck', 'role="lab"');
   await fires('MeteServiceFailing', 'name="checkout"');
   await fires('MeteServiceDegraded', 'name="checkout"');
+  await fires('MeteServiceDown', 'name="checkout"');
   await fires('MeteScheduleFailing', 'name="yearly"');
   await fires('MeteRegistryFilling');
   await fires('MetePrincipalBudgetFilling', 'principal="alice"');
@@ -128,7 +129,7 @@ test('each alert fires for its fault, and not on a healthy cluster', { skip }, a
     acls,
     JSON.stringify({ register_frameworks: [{ principals: { type: 'NONE' }, roles: { values: ['lab'] } }] }),
   );
-  await open(startAgent({ ...secure, master: leader.address, port: portOf(lost), minFreeDisk: '1000TB' }));
+  const full = await open(startAgent({ ...secure, master: leader.address, port: portOf(lost), minFreeDisk: '1000TB' }));
   await fires('MeteJobsRefused', 'role="lab"');
   await fires('MeteAclsDiffer', `master="${standby.address}"`);
   await fires('MeteAgentDiskFull', `instance="${lost.address}"`);
@@ -136,6 +137,21 @@ test('each alert fires for its fault, and not on a healthy cluster', { skip }, a
   await standby.close();
   await fires('MeteTargetDown', `instance="${standby.address}"`);
   await fires('MeteNoStandby');
+
+  const ofClient = ['--master', leader.url, '--tls-ca', files.ca, '--tls-cert', files.cert, '--tls-key', files.key];
+  await mete('reserve', 'add', full.address, 'db', 'disk:1', ...ofClient);
+  await mete('volume', 'create', full.address, 'db', 'orders', '1MB', ...ofClient);
+  await until(async () => (await read(`${full.url}/state`)).includes('orders'));
+  const workDir = join(directory, 'clone');
+  cpSync(join(full.workDir, 'meta'), join(workDir, 'meta'), {
+    recursive: true,
+    filter: (path) => !/lock|commands/.test(path),
+  });
+  await open(startAgent({ ...secure, master: leader.address, workDir, reconfigurationPolicy: 'any' }));
+  await fires('MeteAgentConflict');
+
+  await Promise.all([agent.close(), full.close()]);
+  await fires('MeteNoAgents');
 
   const dead = await open(startEtcd());
   await dead.kill();

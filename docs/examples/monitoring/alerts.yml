@@ -37,6 +37,18 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The ACLs of {{ $labels.master }} differ from those of the leader.'
+      - alert: MeteNoAgents
+        expr: sum(mete_agents{state="connected"}) == 0
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: 'No agent is connected to the leader.'
+      - alert: MeteAgentConflict
+        expr: mete_agent_conflicts > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Two machines claim the same agent; mete agents names them.'
       - alert: MeteAgentMissing
         expr: mete_agents{state!="connected"} > 0
         for: 5m
@@ -55,6 +67,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'The service {{ $labels.name }} keeps crashing.'
+      - alert: MeteServiceDown
+        expr: max by (name) (mete_service_instances_healthy == 0 and mete_service_instances_wanted > 0)
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The service {{ $labels.name }} has no healthy instance.'
       - alert: MeteServiceDegraded
         expr: mete_service_instances_healthy < mete_service_instances_wanted
         for: 15m
