@@ -13,7 +13,7 @@ import { PreemptionCalls } from '../preemption/preemption-calls.js';
 import type { Shortage } from '../preemption/shortages.js';
 import { isUsable } from '../scheduler/pass/open-offers.js';
 import type { AllocatorState } from '../state.js';
-import { Standing } from './standing.js';
+import { Standing, type Waiter } from './standing.js';
 
 /** A client that has revived offers, and states no demand. */
 export interface Reviver {
@@ -31,12 +31,8 @@ export interface Reclaimed<O> {
 }
 
 /** What waits, in the same terms for jobs, stated demand and revivers. */
-interface Need {
-  readonly client: Client;
+interface Need extends Waiter {
   readonly tasks: number;
-  /** Whether fewer tasks are of no use. */
-  readonly isGang: boolean;
-  readonly isHolder: boolean;
   /** The tasks of a gang must have the same place. Null: the agent does not suit them. */
   placeOf(agentId: string): string | null;
   /** How many tasks fit into these resources of an agent, and what each takes. */
@@ -79,6 +75,7 @@ function statedNeed(calls: PreemptionCalls, shortage: Shortage): Need {
     client: queue.client,
     tasks: isGang ? (lane?.together ?? request.wanted) : calls.countWaiting(shortage, Infinity, Infinity),
     isGang,
+    isStated: true,
     isHolder: false,
     placeOf: (agentId) => view.placeOf(agentId),
     fit: (agentId, free) => countTasks(request, amountsFor(free), view.allowedOn(agentId)),
@@ -110,6 +107,7 @@ function revivedNeed(state: AllocatorState, { client, agents, isHolder, getsFree
     client,
     tasks: agents,
     isGang: false,
+    isStated: false,
     isHolder,
     placeOf: (agentId) => (view.suits(agentId) ? '' : null),
     fit: (_, resources) => Number(isUsable(resources) && isMore(resources)),
@@ -173,7 +171,7 @@ class Search<O extends ReturnedOffer> {
       free = more;
       pending.push(offer);
       const tasks = Math.min(missing, need.fit(agentId, free) - before);
-      if (tasks <= gained) continue;
+      if (tasks <= gained || !standing.leavesHeadroom(pending, need, need.sizeIn(free))) continue;
 
       standing.move(pending, need, need.sizeIn(free), tasks - gained);
       taken.push(...pending);

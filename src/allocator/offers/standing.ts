@@ -12,8 +12,11 @@ import { weightOnPath } from './fair-shares.js';
 /** Shares are sums of quotients, so equal ones may differ by this much. */
 const ROUNDING = 1e-9;
 
-interface Waiter {
+export interface Waiter {
   readonly client: Client;
+  /** Whether the size of its tasks is known. If not, any part of an offer may do. */
+  readonly isStated: boolean;
+  /** Whether fewer than all of its tasks are of no use. */
   readonly isGang: boolean;
   /** It holds offers itself. */
   readonly isHolder: boolean;
@@ -40,7 +43,30 @@ export class Standing {
     const holder = this.holderOf(offer);
     if (holder.framework === waiter.client.framework) return false;
 
-    return this.byQuota(offer, waiter.client, size) ?? this.byShare(holder, waiter, size);
+    return this.byQuota(offer, waiter, size) ?? this.byShare(holder, waiter, size);
+  }
+
+  /** Whether a task of this size would not take what is kept for guarantees, if these offers were rescinded. */
+  leavesHeadroom(offers: readonly ReturnedOffer[], { client, isStated }: Waiter, size: Quantities): boolean {
+    const { roleTree, totals } = this.state;
+    const own = topLevelRole(client.role.name);
+    const roles = [...roleTree.roles()].filter(({ parent }) => parent === null);
+
+    return [...size].every(([name, amount]) => {
+      let free = totals.amounts().get(name) ?? 0;
+      let kept = 0;
+      for (const role of roles) {
+        const consumed = this.consumedBy(role.name).get(name) ?? 0;
+        const unmet = Math.max(0, (role.quota.guarantees.get(name) ?? 0) - consumed);
+        if (role.name === own && unmet > 0) return true;
+
+        free -= consumed;
+        kept += unmet;
+      }
+
+      for (const { resources } of offers) free += resources.scalarQuantities().get(name) ?? 0;
+      return kept === 0 || free - kept >= (isStated ? amount : 1);
+    });
   }
 
   /** These offers are rescinded, and the waiter gets so many tasks. */
@@ -66,14 +92,12 @@ export class Standing {
   }
 
   /** Null if quotas do not decide. */
-  private byQuota(offer: ReturnedOffer, client: Client, size: Quantities): boolean | null {
-    const { roleTree, scheduler } = this.state;
+  private byQuota(offer: ReturnedOffer, { client, isStated }: Waiter, size: Quantities): boolean | null {
+    const { roleTree } = this.state;
     const own = topLevelRole(client.role.name);
     const other = topLevelRole(offer.role);
     if (own === other) return null;
 
-    // The size of a reviver's tasks is unknown: any part of the offer may do.
-    const isStated = client.demand !== null || scheduler.queues.byClient.has(client);
     const least = (name: string): number => (isStated ? size.get(name)! : 1);
     const spare = (role: string, name: string, quota: number): number => quota - (this.consumedBy(role).get(name) ?? 0);
     const needed = (quota: Quantities): [string, number][] => [...quota].filter(([name]) => size.has(name));

@@ -13,6 +13,8 @@ export interface Agent {
   readonly offers: Set<Offer>;
   /** When an offer or a task has last given resources back. */
   returnedMs: number;
+  /** When a held offer of it was last rescinded. */
+  rescindedMs?: number;
 }
 
 export interface Offer extends Amount {

@@ -20,12 +20,20 @@ function longestWait({ member, launches }: Client, endMs: number): number {
 }
 
 /** Law 1. */
-const workGetsDone: Check = ({ play, clients }, report, mesos) => {
+const workGetsDone: Check = (ledger, report, mesos) => {
+  const { play, clients } = ledger;
   if (play.isSaturated) return;
 
   for (const [i, client] of clients.entries()) {
     const waitMs = longestWait(client, play.endMs);
     if (waitMs <= longestWaitMs(play, client.member, 0) || client.rescinds.length > 0) continue;
+
+    // Law 4 hands declined agents to a holder that wants them, and takes them back only for a client that asks.
+    const wants = (other: Client) => other.revives.length + other.launches.length > 0;
+    const isHeldByOthers = clients.some((other) => other !== client && isHolder(other) && wants(other));
+    const hasNeverAsked = !client.statesDemand && client.revives.length === 0;
+    const isNothingFree = [...ledger.agents.values()].every((agent) => ledger.freeCpus(agent) < client.member.cpus);
+    if (isHeldByOthers && hasNeverAsked && isNothingFree) continue;
 
     // Another order of launches may put the client behind the tasks of each other one.
     const others = clients.filter((other) => other !== client);

@@ -24,15 +24,18 @@ function agentsFor(ledger: Ledger, client: Client): Agent[] {
   if (ledger.isBoundByQuota(client) || others.some((other) => other.statesDemand && ledger.asks(other))) return [];
   if (client.rescinds.length > 0) return [];
 
+  const hasAnswered = client.accepts.length > 0 || client.refusals.size > 0;
+  const hasOld = [...client.offers].some(({ madeMs }) => nowMs - madeMs >= INTERVAL_MS);
+  const mayHold = client.longestHoldMs >= INTERVAL_MS || hasOld || (!hasAnswered && client.revives.length === 0);
+
   // A declined agent goes to the others before it comes back.
   const turnMs = others.some(({ isSuppressed }) => !isSuppressed) ? LATELY_MS.most : 0;
   const free = [...agents.values()].filter((agent) => {
+    if (mayHold && nowMs - (agent.rescindedMs ?? -Infinity) <= HOLD_MS) return false;
     if (agent.returnedMs === nowMs || ledger.freeCpus(agent) < 1 || !ledger.mayHave(client, agent)) return false;
     return (client.refusals.get(agent)?.atMs ?? -Infinity) + Math.max(turnMs, INTERVAL_MS) < nowMs;
   });
 
-  const mayHold =
-    client.longestHoldMs >= INTERVAL_MS || [...client.offers].some(({ madeMs }) => nowMs - madeMs >= INTERVAL_MS);
   const isTenthKept = mayHold && others.some((other) => nowMs - activeMs(other) < LATELY_MS.most);
   return isTenthKept && free.length <= Math.floor(agents.size / 10) ? [] : free;
 }
@@ -69,6 +72,7 @@ function rescinds(ledger: Ledger, report: Report): Watcher {
       if (client.statesDemand) return;
 
       const { nowMs } = ledger;
+      agent.rescindedMs = nowMs;
       if (nowMs - madeMs < HOLD_MS) report('4-early-rescind', client, `loses ${agent.name} after ${nowMs - madeMs} ms`);
 
       const waiting = othersOf(ledger, client).filter((other) => ledger.asks(other));

@@ -89,6 +89,8 @@ export function reclaimOffers(state: MasterState, rescind: (offer: Offer) => voi
       for (const agentId of given) allocator.steering.keepFrom(other.client, agentId, nowMs + keptMs);
     }
 
+    for (const agentId of given) flow.freed.add(agentId);
+
     // The need of a reviver is unknown, so it gets twice as many agents each time, up to an event.
     const reviver = flow.recipients.get(client);
     if (reviver === undefined) continue;

@@ -45,7 +45,7 @@ export interface Sweep {
   wasComplete: boolean;
   /** When the filter of its latest decline ends. */
   refusesUntilMs: number;
-  /** It gets only freed agents in this time, so that its filters have all ended for the event after it. */
+  /** It gets no offers in this time, so that its filters have all ended for the event after it. */
   pause: { readonly fromMs: number; untilMs: number } | null;
   wasCut: boolean;
   /** When the latest pause was planned, and the least time until the next. */

@@ -1,5 +1,6 @@
 /** What the flow learns when an offer is made, used, declined or withdrawn, and when resources become free. */
 import type { Filters } from '../../../allocator/model.js';
+import { isUsable } from '../../../allocator/scheduler/pass/open-offers.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { Resources } from '../../../resources/resources.js';
 import type { MasterState, Offer } from '../state.js';
@@ -89,7 +90,7 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
 
     if (isFreed) recipient.isHungry = false;
     if (recipient.claim?.given.includes(agentId) === true) recipient.claim = null;
-    if (flow.first !== Infinity) noteFilter(recipient, madeMs, untilMs);
+    if (flow.first !== Infinity && isUsable(resources)) noteFilter(recipient, madeMs, untilMs);
 
     const { revivedMs } = recipient.window;
     if (flow.passesOn) flow.declines.push({ recipient, agentId, resources, revivedMs, untilMs });

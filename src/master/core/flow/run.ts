@@ -110,7 +110,7 @@ function offerFreed(state: MasterState, turns: Turns, { nowMs, first, depth }: T
     const { recipient, allowed, cap } = turn;
     const { credit, usedMs } = recipient.window;
     const mayBorrow = credit - first >= -depth || (recipient.isHungry && nowMs - usedMs < RESPONSE_MS);
-    if (!mayBorrow || !isWaiting(turn)) return usualLimit(turn);
+    if (!mayBorrow || !isWaiting(turn) || isPaused(recipient, nowMs)) return usualLimit(turn);
 
     return Math.min(cap, Math.max(allowed, first, Math.floor(credit)));
   };
@@ -119,9 +119,7 @@ function offerFreed(state: MasterState, turns: Turns, { nowMs, first, depth }: T
   steering.withoutLeftovers(openOffers(state), () => turns.visit(steering.agentsNamed(flow.freed), limit));
   turns.holdBackStocked(false);
 
-  for (const turn of turns.all) {
-    if (turn.offered > 0 && !isPaused(turn.recipient, nowMs)) turn.allowed = Math.max(turn.allowed, first);
-  }
+  for (const turn of turns.all) if (turn.offered > 0) turn.allowed = Math.max(turn.allowed, first);
 }
 
 /** A limited event has the agents with volumes or reservations of its role, even if freed agents have filled it. */
