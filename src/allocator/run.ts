@@ -168,7 +168,7 @@ function cycle(state: AllocatorState, visits: CycleVisits, due: Due): void {
   if (isAll) startGangs(state);
   const firstRow = offers.count;
   if (state.steer === null) visits.visit(candidates);
-  else state.steer(visits);
+  else state.steer.direct(visits);
   offers.addAll(completeGangs(state));
   const offered = visits.isCut ? offers.agentIds.slice(firstRow, offers.count) : null;
   if (scheduler.openOffers !== null) addOpenOffers(state, offersFrom(offers, firstRow));

@@ -13,7 +13,7 @@ import { checkOptions } from './checks/input-checks.js';
 import type { Client, FaultDomain, FrameworkRecord, RequestRecord, RoleClients } from './model.js';
 import type { OfferConstraintLimits } from './filters/offer-constraints.js';
 import { Declines, OfferFilters } from './filters/offer-filters.js';
-import type { SteeredCycle } from './offers/steered-cycle.js';
+import type { Steer } from './offers/steered-cycle.js';
 import { PLAN_ORDERS, type PlanOrder } from './scheduler/model.js';
 import { SchedulerTable } from './scheduler/table.js';
 import { EngineProgram } from './program/program.js';
@@ -115,7 +115,7 @@ export interface AllocatorState {
   readonly declines: Declines;
   readonly windows: OfferWindows<Client>;
   /** During a run of a master: directs the visits of each cycle. */
-  steer: ((cycle: SteeredCycle) => void) | null;
+  steer: Steer | null;
   /** Past use of roles; null unless the role sorter needs it. */
   readonly usage: UsageTable | null;
   readonly agents: AgentColumns;

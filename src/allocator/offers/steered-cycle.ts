@@ -2,6 +2,13 @@
 import type { AgentSet } from '../engine/agent-set.js';
 import type { Client } from '../model.js';
 
+/** The master's part in a run. */
+export interface Steer {
+  direct(cycle: SteeredCycle): void;
+  /** Whether the client will get no offer, so that jobs need not leave resources for it. */
+  isShutOut(client: Client): boolean;
+}
+
 export interface SteeredCycle {
   /** The agents for which the cycle was requested; null: all. */
   readonly candidates: AgentSet | null;

@@ -19,7 +19,7 @@ import { setRoom } from './cycle-visits.js';
 import { lackingShares, withoutLeftovers } from './fair-shares.js';
 import { reclaim, type Reclaimed, type Reviver } from './reclaim.js';
 import { ReservedAgents } from './reserved-agents.js';
-import type { SteeredCycle } from './steered-cycle.js';
+import type { Steer } from './steered-cycle.js';
 import { wishesOf } from './wishes.js';
 
 /** The generation of the filters of `skip`. No other filter has it, and they end before a batch at the same time. */
@@ -89,7 +89,7 @@ export class SteeringCalls {
   }
 
   /** Makes a run whose cycles `steer` directs. The open offers are read only if requests may wait. */
-  steer<T>(open: Iterable<OpenOffers>, steer: (cycle: SteeredCycle) => void, run: () => T): T {
+  steer<T>(open: Iterable<OpenOffers>, steer: Steer, run: () => T): T {
     const state = this.currentState();
     const { scheduler } = state;
     const { board, queues, changedClients } = scheduler;

@@ -1,5 +1,5 @@
 /** The parts of the laws that judge a whole play: by itself, or beside the same play under Mesos' flow. */
-import { earnedOffers, INTERVAL_MS, longestWaitMs, sweepMs, WHOLE_EVENT, WHOLE_EVENT_MS } from './bounds.js';
+import { earnedOffers, INTERVAL_MS, LATELY_MS, longestWaitMs, sweepMs, WHOLE_EVENT, WHOLE_EVENT_MS } from './bounds.js';
 import type { Client, Ledger } from './ledger.js';
 import type { Play } from './play.js';
 import { isHolder, type Report } from './watchers.js';
@@ -35,11 +35,15 @@ const workGetsDone: Check = (ledger, report, mesos) => {
     const isNothingFree = [...ledger.agents.values()].every((agent) => ledger.freeCpus(agent) < client.member.cpus);
     if (isHeldByOthers && hasNeverAsked && isNothingFree) continue;
 
+    // Law 4 keeps the last tenth from a gatherer until a minute after the others were active.
+    const needsTenth = client.member.work.some(({ count }) => count > play.agents - Math.floor(play.agents / 10));
+    const keptMs = client.member.kind === 'gathering' && needsTenth && clients.length > 1 ? LATELY_MS.most : 0;
+
     // Another order of launches may put the client behind the tasks of each other one.
     const others = clients.filter((other) => other !== client);
     const turnsMs = sum(others.map(({ member }) => Math.max(0, ...member.work.map(({ lengthMs }) => lengthMs))));
     const mesosMs = longestWait(mesos().clients[i], Infinity);
-    if (waitMs > longestWaitMs(play, client.member, mesosMs) + turnsMs) {
+    if (waitMs > longestWaitMs(play, client.member, mesosMs) + turnsMs + keptMs) {
       report('1-long-wait', client, `waits ${waitMs} ms; under Mesos ${mesosMs} ms`);
     }
   }
@@ -145,7 +149,11 @@ const sharesAreFair: Check = ({ play, clients }, report) => {
   const taken = sum(means.map((mean, i) => Math.max(0, mean - fair[i])));
   for (const [i, client] of clients.entries()) {
     const refuses = client.member.changes?.tasksPerOffer !== undefined && client.member.kind === 'plain';
-    if (refuses || Math.min(taken, fair[i] - means[i]) <= Math.max(0.2 * fair[i], (clients.length - 1) * play.agentCpus)) continue;
+    if (
+      refuses ||
+      Math.min(taken, fair[i] - means[i]) <= Math.max(0.2 * fair[i], (clients.length - 1) * play.agentCpus)
+    )
+      continue;
 
     report('5-unfair-share', client, `has ${means[i].toFixed(1)} cpus; DRF gives it ${fair[i]}`);
   }

@@ -5,6 +5,7 @@
  * Progress: a competitor that uses no offers keeps its low share for ever. What is left for it must not go to
  * competitors with a higher share than the waiting request again and again.
  */
+import { topLevelRole } from '../../../resources/role-name.js';
 import { isPlanned } from '../../demand/demand.js';
 import { NodeState } from '../../engine/opcodes.js';
 import type { Client } from '../../model.js';
@@ -14,8 +15,8 @@ import { withoutRank } from '../../demand/priorities.js';
 import { roomOn } from '../cluster/filters.js';
 import type { Board, Entry, Lane, Placement, Row } from '../model.js';
 import { isQueued } from '../requests/records.js';
-import { pathOf } from './open-offers.js';
-import { shareOfNode, shareOfStart, weightOf } from './shares.js';
+import { NEEDED_BY_TASKS, pathOf } from './open-offers.js';
+import { heldByNode, shareOfNode, shareOfStart, weightOf } from './shares.js';
 
 const NO_NODES: ReadonlySet<TreeNode> = new Set();
 
@@ -52,6 +53,7 @@ export class Competitors {
       if (client === undefined || client.node.state !== NodeState.ACTIVE) continue;
       if (state.scheduler.onlyPlanned.has(client)) continue;
       if (client.demand?.some((request) => request.wanted > 0 && !isPlanned(request)) === false) continue;
+      if (state.steer !== null && (state.steer.isShutOut(client) || isAtLimit(state, client))) continue;
 
       this.partyOf(client.node, client);
       for (const node of pathOf(this.state, client)) this.found.set(node, (this.found.get(node) ?? 0) + 1);
@@ -164,6 +166,15 @@ export class Competitors {
     }
     return party;
   }
+}
+
+/** Whether the quota limit of a client's role leaves nothing of a resource that every task needs. */
+function isAtLimit(state: AllocatorState, client: Client): boolean {
+  const { quota, reserved } = state.roleTree.get(topLevelRole(client.role.name))!;
+  if (quota.limits.size === 0 || reserved.size > 0) return false;
+
+  const held = heldByNode(state, pathOf(state, client).at(-1)!);
+  return NEEDED_BY_TASKS.some((name) => (held.get(name) ?? 0) >= (quota.limits.get(name) ?? Infinity));
 }
 
 /** `growth` is what the start adds to the share of `own`. The requests of a queue have priorities of their own. */

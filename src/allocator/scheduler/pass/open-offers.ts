@@ -10,7 +10,7 @@ import type { TreeNode } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
 import { addTimes } from '../requests/records.js';
 
-const NEEDED_BY_TASKS = ['cpus', 'mem'];
+export const NEEDED_BY_TASKS = ['cpus', 'mem'];
 
 /** The amounts of some open offers of a client. */
 export interface OpenOffers {

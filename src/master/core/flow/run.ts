@@ -1,6 +1,6 @@
 /** A run of the allocator under the flow's rule: who may get how many offers, and of which agents first. */
 import type { OfferRows } from '../../../allocator/model.js';
-import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
+import type { Steer, SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
 import type { MasterState } from '../state.js';
 import { openOffers } from './held-offers.js';
 import { type Recipient, termsOf } from './records.js';
@@ -27,7 +27,14 @@ export function runFlow(state: MasterState, isBatch: boolean): OfferRows {
   const run = (): OfferRows => (isBatch ? allocator.allocateRows(nowMs) : allocator.runRows(nowMs));
   if (!state.settings.adaptiveOffers) return run();
 
-  return allocator.steering.steer(openOffers(state), (cycle) => steer(state, cycle, isTick && cycle.isBatch), run);
+  const own: Steer = {
+    direct: (cycle) => direct(state, cycle, isTick && cycle.isBatch),
+    isShutOut(client) {
+      const recipient = flow.recipients.get(client);
+      return recipient !== undefined && (recipient.pacedBy === 'reserve' || !mayBorrow(recipient, termsOf(state)));
+    },
+  };
+  return allocator.steering.steer(openOffers(state), own, run);
 }
 
 function beginTick(state: MasterState): void {
@@ -43,7 +50,7 @@ function beginTick(state: MasterState): void {
   planPauses(state);
 }
 
-function steer(state: MasterState, cycle: SteeredCycle, isTick: boolean): void {
+function direct(state: MasterState, cycle: SteeredCycle, isTick: boolean): void {
   const { flow } = state;
   const terms = termsOf(state);
   payBudget(state, terms);
@@ -96,11 +103,20 @@ function allowedFor(recipient: Recipient, terms: Terms, isAsInMesos: boolean): n
   return isAsInMesos && recipient.window.size === Infinity ? Infinity : allowance(recipient.window, terms);
 }
 
+/** Whether a client gets freed agents even while its window is shut. */
+function mayBorrow(recipient: Recipient, { nowMs, first, depth }: Terms): boolean {
+  if (isPaused(recipient, nowMs)) return false;
+
+  const { credit, usedMs } = recipient.window;
+  return credit + depth >= first || (recipient.isHungry && nowMs - usedMs < RESPONSE_MS);
+}
+
 /**
  * Shares are decided where resources become free, so these agents come first, and shut windows may borrow for them.
  * Otherwise a client that spends its credit on leftovers would lose them all to its competitors.
  */
-function offerFreed(state: MasterState, turns: Turns, { nowMs, first, depth }: Terms): void {
+function offerFreed(state: MasterState, turns: Turns, terms: Terms): void {
+  const { nowMs, first } = terms;
   const { flow, allocator } = state;
   const { steering } = allocator;
   const isWaiting = ({ recipient }: Turn): boolean => nowMs - recipient.sinceMs >= steering.intervalMs;
@@ -108,11 +124,9 @@ function offerFreed(state: MasterState, turns: Turns, { nowMs, first, depth }: T
 
   const limit = (turn: Turn): number => {
     const { recipient, allowed, cap } = turn;
-    const { credit, usedMs } = recipient.window;
-    const mayBorrow = credit - first >= -depth || (recipient.isHungry && nowMs - usedMs < RESPONSE_MS);
-    if (!mayBorrow || !isWaiting(turn) || isPaused(recipient, nowMs)) return usualLimit(turn);
+    if (!isWaiting(turn) || !mayBorrow(recipient, terms)) return usualLimit(turn);
 
-    return Math.min(cap, Math.max(allowed, first, Math.floor(credit)));
+    return Math.min(cap, Math.max(allowed, first, Math.floor(recipient.window.credit)));
   };
 
   turns.holdBackStocked([...flow.freed].some((agentId) => isSkipped(state, agentId)));
