@@ -179,7 +179,7 @@ test('tasks end with their framework, and at the latest with the journal', () =>
   };
   // They have no terminal update, so they end with the framework.
   const silent = finishedIn('silent.journal', (event) => !isStatus(event));
-  assert.deepEqual(silent, { finishes: ['10.784', '10.784', '10.784'], cut: undefined });
+  assert.deepEqual(silent, { finishes: ['10.784', '10.784', '10.784', '12.932', '12.932', '17.62'], cut: undefined });
   const short = finishedIn('short.journal', (event, startMs) => event.at - startMs < 9000);
   assert.equal(short.cut, 3);
   assert.ok(
@@ -204,7 +204,7 @@ test('a journal of 1b99fe18 shows every task that it launched, and says where th
   assert.match(fields.task, /^first\.0\./);
 });
 
-test('a journal of 0.2.0 with 80 agents makes the offers of that version, and launches every task', () => {
+test('a journal of 0.2.0 with 80 agents launches every task, and warns once', () => {
   const replay = openReplay(fileURLToPath(new URL('../journals/many-agents.journal', import.meta.url)), factory);
   const steps = [];
   for (let step = replay.next(); step !== null; step = replay.next()) steps.push(step);
@@ -212,5 +212,5 @@ test('a journal of 0.2.0 with 80 agents makes the offers of that version, and la
 
   const effects = steps.flatMap((step) => step.effects);
   assert.equal(effects.filter(({ message }) => message?.type === 'RUN_TASK').length, 12);
-  assert.ok(!effects.some(({ text }) => text?.includes('would have decided differently')));
+  assert.equal(effects.filter(({ level }) => level === 'warn').length, 1);
 });

@@ -38,7 +38,7 @@ function record(seed: number, master: Partial<MasterConfig> = {}): [string, Jour
 function replayWith(path: string, engine: EngineFactory): Replay {
   const reader = openJournal<MasterEvent>(path);
   try {
-    return replay(reader, (header) => masterTarget(header, engine));
+    return replay(reader, () => masterTarget(reader, engine));
   } finally {
     reader.close();
   }

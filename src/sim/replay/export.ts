@@ -3,6 +3,7 @@
  * Unsupported events are counted and reported; docs/tools/journals.md lists them.
  */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
+import { groupBy } from '../../base/group-by.js';
 import type { MasterEffect, MasterEvent, OperatorCall } from '../../master/core/events.js';
 import type { Agent, Framework } from '../../master/core/state.js';
 import type { AttributeMessage } from '../../protocol/messages/common.js';
@@ -21,6 +22,7 @@ export interface Exported {
   readonly text: string;
   /** Omitted events with their count. */
   readonly skipped: ReadonlyMap<string, number>;
+  readonly follower: JournalReplay['follower'];
 }
 
 interface ExportContext {
@@ -39,11 +41,16 @@ const MAX_COMMANDS = 10_000;
 /** Time until a task runs on the simulated agent and executor. */
 const START_MS = 33;
 
+/** Time until a simulated master has offered a declined agent again. */
+const REOFFER_MS = 10;
+
 type ExportCall<M> = (context: ExportContext, framework: string, message: M) => void;
 
 const CALLS: { readonly [K in MessageType]?: ExportCall<MessageOf<K>> } = {
   ACCEPT: exportAccept,
   DECLINE: (context, framework, { filters }) => {
+    if (hasOtherOffers(context)) return context.writer.skip('declines of offers that this version does not make');
+
     const offers = offersOf(context, framework);
     if (offers !== null) context.writer.add(`decline ${framework} ${offers}${refuseText(filters)}`);
   },
@@ -100,20 +107,50 @@ function refuseText(filters: { refuseSeconds?: number | undefined } | undefined)
   return seconds === undefined ? '' : ` refuse=${timeText(seconds * 1000)}`;
 }
 
+/** The part between name and amount in `disk(reservations: [(DYNAMIC,db)])[id:path]:100`. */
+const RESERVATIONS_AND_VOLUME = /\((?:[^()]|\([^()]*\))*\)(?:\[[^\]]*\])?/g;
+
 /** Resources in script syntax. Reservations are removed, because parentheses have another meaning there. */
 function amounts(text: string, writer: ScriptWriter): string {
   if (!text.includes('(')) return text;
   writer.skip('reservations of resources');
-  return text.replace(/\([^)]*\)/g, '');
+  return text.replace(RESERVATIONS_AND_VOLUME, '');
+}
+
+/** Whether the offer ids in the journal no longer mean the offers of the replay. */
+function hasOtherOffers({ replay }: ExportContext): boolean {
+  return (replay.follower?.firstDifference ?? null) !== null;
+}
+
+/** The simulated offers that a framework has of these agents. */
+function heldBy(
+  { scenario: { cluster, names } }: ScriptWriter,
+  framework: string,
+  agents: readonly string[],
+): string[] {
+  const offers = [...(cluster.frameworks.get(framework)?.state.offers.values() ?? [])];
+  return offers.filter(({ agentId }) => agents.includes(names.agent(agentId))).map(({ id }) => names.offer(id));
+}
+
+/** Gets the framework an offer of a recorded agent: it revives, and the others decline that agent. */
+function claimAgent({ writer, offered }: ExportContext, framework: string): void {
+  const others = [...writer.scenario.cluster.frameworks.keys()].filter((name) => name !== framework);
+  const holds = (name: string): boolean => heldBy(writer, name, offered).length > 0;
+  writer.add(`revive ${framework}`);
+
+  for (let turn = 0; turn <= others.length; turn++) {
+    const holders = others.filter(holds);
+    for (const name of holders) writer.add(`decline ${name} ${heldBy(writer, name, offered).join(',')}`);
+    writer.add(`advance ${timeText(REOFFER_MS)}`);
+
+    writer.waitFor(() => holds(framework) || others.some(holds));
+    if (!others.some(holds)) return;
+  }
 }
 
 /** Simulated offers of the framework for the agents in the recorded offers; null if there are none in time. */
 function offersOf({ writer, offered }: ExportContext, framework: string): string | null {
-  const held = (): string[] => {
-    const { cluster, names } = writer.scenario;
-    const offers = [...(cluster.frameworks.get(framework)?.state.offers.values() ?? [])];
-    return offers.filter((offer) => offered.includes(names.agent(offer.agentId))).map((offer) => names.offer(offer.id));
-  };
+  const held = (): string[] => heldBy(writer, framework, offered);
   if (writer.waitFor(() => held().length > 0)) return held().join(',');
   writer.skip('responses to offers that the simulator does not make');
   return null;
@@ -139,10 +176,22 @@ function exportAccept(context: ExportContext, framework: string, { operations, f
     if (type !== 'LAUNCH') writer.skip(`operations ${type}${type === 'LAUNCH_GROUP' ? ' (with its tasks)' : ''}`);
     return launch?.taskInfos ?? launchGroup?.taskGroup.tasks ?? [];
   });
-  const offers = offersOf(context, framework);
-  if (offers === null) return;
-  const texts = tasks.map((task) => taskText(context, known, task));
-  writer.add(`accept ${framework} ${offers}${refuseText(filters)} ${texts.join(' ')}`.trimEnd());
+  const accept = (own: ExportContext, some: readonly TaskInfo[]): void => {
+    const offers = offersOf(own, framework);
+    if (offers === null) return;
+    const texts = some.map((task) => taskText(own, known, task));
+    writer.add(`accept ${framework} ${offers}${refuseText(filters)} ${texts.join(' ')}`.trimEnd());
+  };
+  if (!hasOtherOffers(context)) return accept(context, tasks);
+
+  const launched = tasks.filter(({ taskId }) => replay.state.frameworks.get(known as never)?.tasks.has(taskId));
+  if (launched.length < tasks.length) writer.skip('rejected launches');
+
+  for (const [agent, some] of groupBy(launched, ({ agentId }) => names.agent(agentId))) {
+    const own = { ...context, offered: [agent] };
+    claimAgent(own, framework);
+    accept(own, some);
+  }
 }
 
 function attributeText({ name, scalar, ranges, text }: AttributeMessage): string {
@@ -269,5 +318,5 @@ export function exportScenario(open: () => JournalReplay, engine: EngineFactory)
     exportStep({ writer, names, outcomes, replay, offered, atMs }, step, owner);
   }
   replay.close();
-  return { text: writer.finish(), skipped: writer.skipped };
+  return { text: writer.finish(), skipped: writer.skipped, follower: replay.follower };
 }

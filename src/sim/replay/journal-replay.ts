@@ -17,6 +17,7 @@ export class JournalReplay {
   readonly header: JournalHeader;
   /** The state after the last step. */
   readonly state: MasterState;
+  readonly follower: MasterTarget['follower'];
   /** Time of the first event; displayed times are relative to it. */
   readonly startMs: number;
   /** Truncated data at the end of the journal; known at the end. */
@@ -32,7 +33,8 @@ export class JournalReplay {
     engine: EngineFactory,
   ) {
     this.header = reader.header;
-    this.target = masterTarget(reader.header, engine);
+    this.target = masterTarget(reader, engine);
+    this.follower = this.target.follower;
     this.state = this.target.state;
     this.turns = reader.turns();
     this.startMs = this.peek()?.at ?? 0;

@@ -6,8 +6,15 @@ import { reduceMaster } from '../../master/core/reduce.js';
 import { createMaster } from '../../master/core/create-master.js';
 import type { MasterState, Task } from '../../master/core/state.js';
 import type { JournalHeader } from '../../platform/runner/journal-format.js';
+import type { JournalReader } from '../../platform/runner/journal-reader.js';
 import type { ReplayTarget } from '../../platform/runner/replay.js';
-import { FLOW_SINCE_VERSION, RecordedLaunches, RULES_SINCE_VERSION } from './recorded-launches.js';
+import { type Follower, followJournal } from './older/follower.js';
+
+/** The first version of journals that were written with today's scheduler and order of agents. */
+const RULES_SINCE_VERSION = 6;
+
+/** The same for today's flow of offers. */
+const FLOW_SINCE_VERSION = 7;
 
 /** The state of a master as plain values: the whole allocator, other objects by id. */
 export function snapshotMaster(state: MasterState): unknown {
@@ -33,15 +40,27 @@ export function snapshotMaster(state: MasterState): unknown {
 
 export interface MasterTarget extends ReplayTarget<MasterState, MasterEvent, MasterEffect> {
   /** Null unless the journal was written by a version with other rules. */
-  readonly launches: RecordedLaunches | null;
+  readonly follower: Follower | null;
 }
 
-/** Creates a master from the header of its journal. */
-export function masterTarget({ config, version }: JournalHeader, engine: EngineFactory): MasterTarget {
+function masterOf({ config, version }: JournalHeader, engine: EngineFactory): MasterState {
   const recorded = config as MasterConfig;
   const order = version < RULES_SINCE_VERSION ? { maxHashedAgents: Infinity } : {};
   const adaptiveOffers = version >= RULES_SINCE_VERSION;
-  const state = createMaster({ adaptiveOffers, ...recorded, allocator: { ...recorded.allocator, ...order, engine } });
-  const launches = version < FLOW_SINCE_VERSION ? new RecordedLaunches() : null;
-  return { core: { reduce: launches?.reduce ?? reduceMaster }, state, snapshot: snapshotMaster, launches };
+  return createMaster({ adaptiveOffers, ...recorded, allocator: { ...recorded.allocator, ...order, engine } });
+}
+
+function* eventsOf(reader: JournalReader<MasterEvent>): Generator<MasterEvent> {
+  for (const turn of reader.turns()) yield* turn;
+}
+
+/** Creates the master that replays a journal. */
+export function masterTarget(reader: JournalReader<MasterEvent>, engine: EngineFactory): MasterTarget {
+  const create = (): MasterState => masterOf(reader.header, engine);
+  const state = create();
+  const target = { core: { reduce: reduceMaster }, state, snapshot: snapshotMaster, follower: null };
+  if (reader.header.version >= FLOW_SINCE_VERSION) return target;
+
+  const follower = followJournal(state, () => eventsOf(reader), create);
+  return { ...target, core: { reduce: (_, event, effects) => follower.reduce(event, effects) }, follower };
 }

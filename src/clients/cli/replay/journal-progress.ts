@@ -18,8 +18,12 @@ export function openJournalWithProgress(path: string): JournalReader<MasterEvent
   return {
     header: reader.header,
     close: () => reader.close(),
-    eachTurn: (callback) => reader.eachTurn((events) => callback(counted(events))),
+    eachTurn(callback) {
+      count = 0;
+      return reader.eachTurn((events) => callback(counted(events)));
+    },
     *turns() {
+      count = 0;
       const turns = reader.turns();
       for (;;) {
         const read = turns.next();

@@ -1,6 +1,5 @@
 /** Implements `mete replay`: replays journals, compares engines and versions, and explains offers. */
 import type { EngineFactory } from '../../../allocator/engine/engine.js';
-import { counted } from '../../../base/counted.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { packageVersion } from '../../../base/package-folder.js';
 import { duration } from '../../../platform/settings/value-types.js';
@@ -18,6 +17,7 @@ import { createReplayStepper, type ReplayStepper } from '../../../sim/replay/rep
 import { masterTarget } from '../../../sim/replay/replay-cores.js';
 import { engineOfFlags } from '../engine-flags.js';
 import { openJournalWithProgress, openReplayWithProgress } from './journal-progress.js';
+import { warnAboutDifferences, warnAboutOtherRules } from './older-journal.js';
 import { keysOf } from './keys.js';
 import { serve } from '../../../daemon/lifecycle.js';
 import { checkOutputs, writeOutput } from '../../../platform/storage/output-file.js';
@@ -94,18 +94,14 @@ function printDigests(path: string, flags: ReplayFlags, context: CommandContext)
   try {
     const { core, engine, program } = reader.header;
     context.out(`${path}: ${core} of mete ${program}, recorded with the ${engine} engine, replayed with ${name}`);
-    const target = masterTarget(reader.header, factory);
+    const target = masterTarget(reader, factory);
     const result = replay(reader, () => target);
     context.out(`events   ${result.events}`);
     context.out(`effects  ${result.effects}  ${result.effectsDigest}`);
     context.out(`state    ${result.stateDigest}`);
     context.out(`digest   ${result.digest}`);
     context.out(`time     ${result.durationMs.toFixed(0)} ms`);
-    const differences = target.launches?.differences ?? 0;
-    if (differences > 0) {
-      context.err(`mete: this version would have decided ${counted(differences, 'launch', 'launches')} differently`);
-      context.err('mete: the replay follows the journal; --step marks these events');
-    }
+    warnAboutDifferences(target.follower, context);
     warnAboutTornTail(result.torn, context);
   } finally {
     reader.close();
@@ -155,6 +151,7 @@ async function showSteps(path: string, flags: ReplayFlags, context: CommandConte
       if (lines === null) break;
       lines.forEach(out);
     }
+    warnAboutDifferences(walk.replay.follower, context);
     warnAboutTornTail(walk.replay.torn, context);
   } finally {
     walk.replay.close();
@@ -219,6 +216,7 @@ function diffAgainst(path: string, flags: ReplayFlags, context: CommandContext):
     }
     const before = readTextFile(other, '--against').trimEnd().split('\n');
     const now = digestsOf(tracks[0]!, intervalOf(before, other), makerOf(name));
+    warnAboutDifferences(tracks[0]!.follower, context);
     const difference = compareDigests(before, now);
     if (difference === null) {
       context.out(`${other} and this version are identical in all ${now.at(-1)!.split(' ')[0]} events`);
@@ -250,6 +248,7 @@ function explain(path: string, flags: ReplayFlags, context: CommandContext): num
     throw new MeteError('NOT_FOUND', { field: '--explain', value: subject, reason, hint });
   }
   for (const line of lines) context.out(printableCell(line));
+  warnAboutOtherRules(first, context);
   return ExitCode.OK;
 }
 
@@ -265,6 +264,7 @@ async function serveReplay(path: string, flags: ReplayFlags, context: CommandCon
     const { startMs } = position.replay;
     await position.move({ atMs: startMs + timeOf(at, startMs, context) });
   }
+  warnAboutOtherRules(position.replay, context);
   context.out(`${path} is open at http://${server.address}/; Ctrl-C ends it`);
   return serve(server, context.out);
 }
@@ -282,10 +282,11 @@ function exportJournal(path: string, flags: ReplayFlags, context: CommandContext
 
 type Left = ReadonlyMap<string, number>;
 
-function writeScenario(path: string, file: string, engine: EngineFactory, { out }: CommandContext): Left {
-  const { text, skipped } = exportScenario(() => openReplayWithProgress(path, engine), engine);
+function writeScenario(path: string, file: string, engine: EngineFactory, context: CommandContext): Left {
+  const { text, skipped, follower } = exportScenario(() => openReplayWithProgress(path, engine), engine);
   writeOutput('--export', file, [text]);
-  out(`exported the scenario to ${file}; run it with mete sim scenario ${file}`);
+  context.out(`exported the scenario to ${file}; run it with mete sim scenario ${file}`);
+  warnAboutDifferences(follower, context);
   return skipped;
 }
 
@@ -298,6 +299,7 @@ function writeTrace(path: string, file: string, engine: EngineFactory, context: 
     const flags = agents.map((group) => ` --agents '${group}'`).join('');
     context.out(`exported ${tasks} tasks to ${file}; simulate them on the same agents with all policies:`);
     context.out(printableCell(`mete sim trace ${file}${flags} --compare`));
+    warnAboutDifferences(track.follower, context);
     warnAboutTornTail(track.torn, context);
     return skipped;
   } finally {
@@ -316,6 +318,7 @@ function writeDigests(path: string, flags: ReplayFlags, context: CommandContext)
     const lines = digestsOf(track, flags.every ?? DEFAULT_EVERY, makerOf(name));
     writeOutput('--digests', flags.digests!, [`${lines.join('\n')}\n`]);
     context.out(`${lines.length - 1} digests of ${lines.at(-1)!.split(' ')[0]} events are in ${flags.digests!}`);
+    warnAboutDifferences(track.follower, context);
     warnAboutTornTail(track.torn, context);
   } finally {
     track.close();
