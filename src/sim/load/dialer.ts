@@ -31,9 +31,14 @@ interface Source {
   readonly localAddress?: string;
 }
 
+type Peer = 'agent' | 'framework';
+
 export interface Dialer {
-  /** Queues a connection; `opened` is called before any data arrives on it. */
-  readonly dial: (handlers: LinkHandlers, opened: (link: Link) => void) => void;
+  /**
+   * Queues a connection; `opened` is called before any data arrives on it. Frameworks go first: real ones have their own
+   * processes, so they do not wait until thousands of agents have dialed.
+   */
+  readonly dial: (handlers: LinkHandlers, opened: (link: Link) => void, peer?: Peer) => void;
   readonly nextSource: () => Source;
   readonly close: () => void;
 }
@@ -50,12 +55,13 @@ const LIMITS = { idleTimeoutMs: 600_000, handshakeTimeoutMs: 30_000 };
 interface PendingConnection {
   readonly handlers: LinkHandlers;
   readonly opened: (link: Link) => void;
+  readonly peer: Peer;
 }
 
 export function createDialer({ master, sources, credential, tls = null, onFault, setRefusal }: DialerOptions): Dialer {
   const open = connectWithTls(wsTransport, tls);
   const connect = credential === null ? open : connectWith(open, credential);
-  let pending: PendingConnection[] = [];
+  const pending: Record<Peer, PendingConnection[]> = { agent: [], framework: [] };
   let native: string | null = null;
   let isAvailable = false;
   let connecting = 0;
@@ -69,7 +75,11 @@ export function createDialer({ master, sources, credential, tls = null, onFault,
   };
   const next = (): void => {
     const limit = isAvailable ? MAX_CONCURRENT : 1;
-    while (!isClosed && !isDelayed && connecting < limit && pending.length > 0) void connectNext(pending.pop()!);
+    while (!isClosed && !isDelayed && connecting < limit) {
+      const call = pending.framework.pop() ?? pending.agent.pop();
+      if (call === undefined) return;
+      void connectNext(call);
+    }
   };
   const delayNext = (): void => {
     if (isDelayed) return;
@@ -99,21 +109,20 @@ export function createDialer({ master, sources, credential, tls = null, onFault,
       }
       native = null; // another master may lead by now
       isAvailable = false;
-      pending.push(call);
+      pending[call.peer].push(call);
       delayNext();
     }
     connecting--;
     next();
   };
   return {
-    dial(handlers, opened) {
-      pending.push({ handlers, opened });
+    dial(handlers, opened, peer = 'agent') {
+      pending[peer].push({ handlers, opened, peer });
       next();
     },
     nextSource,
     close() {
       isClosed = true;
-      pending = [];
     },
   };
 }

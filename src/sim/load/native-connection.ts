@@ -36,13 +36,12 @@ export function openNativeConnection(context: WorkerContext, handlers: Connectio
     backoff.failed(refusal);
     setTimeout(connect, backoff.delayMs).unref();
   };
-  const connect = (): void => {
-    context.dialer.dial({ frame, closed }, (link) => {
-      box.link = link;
-      refusal = null;
-      handlers.opened();
-    });
+  const opened = (link: Link): void => {
+    box.link = link;
+    refusal = null;
+    handlers.opened();
   };
+  const connect = (): void => context.dialer.dial({ frame, closed }, opened, 'framework');
   connect();
   return {
     call: box.send,

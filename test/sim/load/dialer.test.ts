@@ -63,3 +63,23 @@ test('with TLS, too, one connection is tried until the master accepts it', async
   silent.close();
   for (const socket of sockets) socket.destroy();
 });
+
+test('a framework does not wait for the agents that are queued before or after it', async (t) => {
+  const listener = await listen(0, () => HANDLERS);
+  t.after(() => listener.close());
+  const onFault = (error: unknown): void => assert.fail(String(error));
+  const master = (): string => `127.0.0.1:${listener.port}`;
+  const dialer = createDialer({ master, sources: [], credential: null, onFault, setRefusal: onFault });
+
+  let agents = 0;
+  const dialAgents = (): void => {
+    for (let i = 0; i < 500; i++) dialer.dial(HANDLERS, () => agents++);
+  };
+  dialAgents();
+  const framework = new Promise((resolve) => dialer.dial(HANDLERS, resolve, 'framework'));
+  dialAgents();
+
+  await framework;
+  dialer.close();
+  assert.ok(agents < 250, `${agents} agents came first`);
+});
