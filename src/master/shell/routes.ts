@@ -77,6 +77,13 @@ const MAX_SUBSCRIBERS = 1000;
 /** Send buffer limit of an operator event stream. */
 const SUBSCRIBER_BUFFER_BYTES = 32 * 2 ** 20;
 
+/** About this many agents or tasks are printed in a millisecond. */
+const ITEMS_PER_MS = 100;
+
+function countItems({ agents, frameworks }: MasterState): number {
+  return [...frameworks.values()].reduce((sum, { tasks }) => sum + tasks.size, agents.size);
+}
+
 export function createRoutes(options: RouteOptions): ExchangeHandler {
   const { state, driver, nowMs, version, level, log, leadershipStatus = STANDALONE } = options;
   // Half of the transport's limit: beyond that limit the transport closes a stream without notice.
@@ -95,7 +102,8 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
     yield* views.viewMetrics(state, nowMs());
     yield processMetrics();
   };
-  const context: ReadContext = { state, access, metrics, files, level, sharedReads: new SharedReads() };
+  const sharedReads = new SharedReads(() => countItems(state) / ITEMS_PER_MS);
+  const context: ReadContext = { state, access, metrics, files, level, sharedReads };
   const operatorRequests = createOperatorRequests(state, driver, access);
   const { maxSubscribers = MAX_SUBSCRIBERS } = options;
   const subscriberBytes = Math.min(maxBufferedBytes, SUBSCRIBER_BUFFER_BYTES);

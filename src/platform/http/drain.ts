@@ -1,5 +1,6 @@
 /** Waits until a client has read the written data, optionally with a timeout. */
 import type { BodyStream } from '../../base/exchange.js';
+import { type Chunk, unpark } from './parked-bytes.js';
 import { TimeSlice } from './time-slices.js';
 
 /** Idle timeout for clients that do not read a response kept in memory. */
@@ -33,14 +34,14 @@ export function createDrain(stream: BodyStream, idleTimeoutMs: number | null): D
 export async function writeChunks(
   stream: BodyStream,
   drain: Drain,
-  chunks: Iterable<Uint8Array>,
+  chunks: Iterable<Chunk>,
   isOpen: () => boolean,
   mostWaiting = 0,
 ): Promise<void> {
   const slice = new TimeSlice();
   for (const chunk of chunks) {
     if (!isOpen()) return;
-    if (!stream.write(chunk) && stream.bufferedBytes > mostWaiting && isOpen()) await drain.wait();
+    if (!stream.write(unpark(chunk)) && stream.bufferedBytes > mostWaiting && isOpen()) await drain.wait();
 
     // A fast client drains immediately, which gives the event loop no pause.
     if (slice.isOver) await slice.next();

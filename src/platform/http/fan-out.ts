@@ -8,6 +8,10 @@
  */
 import type { BodyStream, ExchangeRequest, Responder } from '../../base/exchange.js';
 import { createDrain, type Drain, IDLE_TIMEOUT_MS, writeChunks } from './drain.js';
+import { type Chunk, park } from './parked-bytes.js';
+
+/** From this lag on, chunks are likely to wait for long. */
+const PARK_FROM_BYTES = 4 * 2 ** 20;
 
 type Headers = Readonly<Record<string, string>>;
 
@@ -19,7 +23,7 @@ export interface LagBudget {
 
 class Client {
   queuedBytes = 0;
-  private readonly queue: Uint8Array[] = [];
+  private readonly queue: Chunk[] = [];
   private out: { readonly stream: BodyStream; readonly drain: Drain } | null = null;
   private isWriting = false;
   private isEnded = false;
@@ -42,7 +46,7 @@ class Client {
     this.out = { stream, drain: createDrain(stream, IDLE_TIMEOUT_MS) };
   }
 
-  write(chunk: Uint8Array): void {
+  write(chunk: Chunk): void {
     this.queue.push(chunk);
     this.queuedBytes += chunk.length;
     this.flush();
@@ -64,7 +68,7 @@ class Client {
     void writeChunks(this.out!.stream, this.out!.drain, this.chunks(), () => !this.isGone);
   }
 
-  private *chunks(): Generator<Uint8Array> {
+  private *chunks(): Generator<Chunk> {
     for (let chunk = this.queue.shift(); chunk !== undefined; chunk = this.queue.shift()) {
       yield chunk;
       this.queuedBytes -= chunk.length;
@@ -130,7 +134,8 @@ export class FanOut implements Responder {
 
   private write(chunk: Uint8Array): boolean {
     this.formerLagBytes = this.lagBytes;
-    for (const client of this.clients) client.write(chunk);
+    const waiting = this.lagBytes < PARK_FROM_BYTES ? chunk : park(chunk);
+    for (const client of this.clients) client.write(client.queuedBytes === 0 ? chunk : waiting);
 
     this.countLag();
     return this.wantsMore;

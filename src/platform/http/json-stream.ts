@@ -9,6 +9,7 @@ import { constants, createGzip, gzip } from 'node:zlib';
 import { invalid } from '../../base/errors.js';
 import type { BodyStream, Responder } from '../../base/exchange.js';
 import { createDrain, IDLE_TIMEOUT_MS } from './drain.js';
+import { type Chunk, park } from './parked-bytes.js';
 import { TimeSlice } from './time-slices.js';
 
 /** Approximate size of the first chunk; shorter texts are sent as a whole. */
@@ -164,11 +165,11 @@ function packing(stream: BodyStream, plain: Sink, isGone: () => boolean): Sink {
 }
 
 /** Generates a text in chunks, with pauses; stops when `isWanted` returns false. */
-export async function collectPieces(pieces: Iterable<string>, isWanted: () => boolean = () => true): Promise<Buffer[]> {
-  const chunks: Buffer[] = [];
+export async function collectPieces(pieces: Iterable<string>, isWanted: () => boolean = () => true): Promise<Chunk[]> {
+  const chunks: Chunk[] = [];
   for await (const chunk of slices(pieces, ['', ''])) {
     if (!isWanted()) break;
-    chunks.push(Buffer.from(chunk));
+    chunks.push(park(Buffer.from(chunk)));
   }
   return chunks;
 }

@@ -4,6 +4,7 @@
  */
 import type { Exchange } from '../../base/exchange.js';
 import { createDrain, writeChunks } from './drain.js';
+import type { Chunk } from './parked-bytes.js';
 import { frameRecord, frameText } from './record-io.js';
 
 /** Timeout for sending buffered data after `close`. */
@@ -33,7 +34,7 @@ export interface RecordStream {
    * Writes one record in parts, with backpressure; resolves when the last one was written or the stream has ended. Do
    * not write anything else meanwhile.
    */
-  writeParts(parts: readonly Uint8Array[]): Promise<void>;
+  writeParts(parts: readonly Chunk[]): Promise<void>;
   /** Writes many framed records with backpressure, each generated when it is sent; resolves like `writeParts`. */
   writeMany(records: Iterable<Uint8Array>): Promise<void>;
   /** Ends the stream after the written data. */
@@ -53,7 +54,7 @@ export function openRecordStream(exchange: Exchange, options: RecordStreamOption
     onEnd(isSlow);
   };
   exchange.onAborted(() => ended(false));
-  const writeAll = (chunks: Iterable<Uint8Array>, mostWaiting: number): Promise<void> =>
+  const writeAll = (chunks: Iterable<Chunk>, mostWaiting: number): Promise<void> =>
     writeChunks(out, drain, chunks, () => isOpen, mostWaiting);
   const writeFramed = (record: Uint8Array): void => {
     if (!isOpen) return;

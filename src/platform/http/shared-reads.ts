@@ -3,7 +3,8 @@
  *
  * - A response is begun after all its requests have arrived, so it shows every change that was acknowledged before.
  * - A request waits while an equal response is in progress, for at most MAX_WAIT_MS from the start of that one.
- * - If the last equal response took long, a request also waits for an eighth of that time, so that others can join.
+ * - If the response takes long, a batch also waits while requests keep coming: until none has come for an eighth of
+ *   that time, and for at most MAX_WAIT_MS.
  */
 import type { Responder } from '../../base/exchange.js';
 import { RecentMap } from '../../base/recent-map.js';
@@ -20,7 +21,7 @@ const LONG_MS = 100;
 /** A batch writes each chunk to all its clients without a pause, so further requests form another one. */
 const MAX_CLIENTS = 32;
 
-/** Beyond this number of different requests, the oldest is forgotten; its next response starts at once. */
+/** Beyond this number of different requests, the oldest is forgotten. */
 const MAX_KEYS = 256;
 
 const MAX_LAG_BYTES = 256 * MIB;
@@ -33,12 +34,16 @@ interface Series {
   open: { readonly fanOut: FanOut; readonly done: Promise<void> } | null;
   /** Resolves when the response in progress no longer delays the next one. */
   previous: Promise<unknown> | null;
-  lastDurationMs: number;
+  /** That of the last response; an estimate before the first. */
+  durationMs: number;
 }
 
 export class SharedReads {
   private readonly series = new RecentMap<string, Series>(MAX_KEYS);
   private readonly budget: LagBudget = { maxBytes: MAX_LAG_BYTES, bytes: 0 };
+
+  /** `estimateMs`: how long a response may take that no query narrows. */
+  constructor(private readonly estimateMs: () => number = () => 0) {}
 
   /**
    * Requests are equal if their method, query, compression and `identity` are. `identity` must have all else that the
@@ -47,7 +52,11 @@ export class SharedReads {
   serve(exchange: Responder, identity: readonly (string | null)[], respond: Respond): Promise<void> {
     const { request } = exchange;
     const key = JSON.stringify([request.method, request.query, acceptsGzip(exchange), ...identity]);
-    const series = this.series.get(key) ?? { open: null, previous: null, lastDurationMs: 0 };
+    const series = this.series.get(key) ?? {
+      open: null,
+      previous: null,
+      durationMs: request.query === '' ? this.estimateMs() : 0,
+    };
     this.series.set(key, series);
 
     if (series.open === null || series.open.fanOut.size === MAX_CLIENTS) {
@@ -60,8 +69,8 @@ export class SharedReads {
 }
 
 async function runBatch(series: Series, fanOut: FanOut, respond: Respond): Promise<void> {
-  const { previous, lastDurationMs } = series;
-  if (lastDurationMs >= LONG_MS) await sleep(Math.min(lastDurationMs, MAX_WAIT_MS) / 8);
+  const { previous, durationMs } = series;
+  if (durationMs >= LONG_MS) await waitForOthers(fanOut, Math.min(durationMs / 8, MAX_WAIT_MS / 4));
   await previous;
 
   if (series.open?.fanOut === fanOut) series.open = null;
@@ -71,5 +80,14 @@ async function runBatch(series: Series, fanOut: FanOut, respond: Respond): Promi
   const response = respond(fanOut);
   series.previous = atMost(MAX_WAIT_MS, response).catch(() => undefined);
   await response;
-  series.lastDurationMs = performance.now() - startMs;
+  series.durationMs = performance.now() - startMs;
+}
+
+async function waitForOthers(fanOut: FanOut, quietMs: number): Promise<void> {
+  let size = 1;
+  for (let waitedMs = quietMs; waitedMs <= MAX_WAIT_MS; waitedMs += quietMs) {
+    await sleep(quietMs);
+    if (fanOut.size <= size) return;
+    size = fanOut.size;
+  }
 }

@@ -98,6 +98,40 @@ test('requests during a response share the next one, which a stalled client does
   while (!clients[2].isComplete) await pause();
 });
 
+test('a long response waits while further requests arrive, but not for ever', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  for (const [requests, expectedMs] of [
+    [1, 200],
+    [5, 800],
+    [25, 2000],
+  ]) {
+    const reads = new SharedReads(() => 1600);
+    let hasBegun = false;
+    const respond = () => Promise.resolve(void (hasBegun = true));
+
+    let steps = 0;
+    while (!hasBegun) {
+      if (steps++ < requests) void reads.serve(clientOf(), [], respond);
+      t.mock.timers.tick(100);
+      await pause();
+    }
+    assert.equal(steps * 100, expectedMs);
+  }
+});
+
+test('a client that lags by megabytes gets the same bytes', async () => {
+  const pieces = Array.from({ length: 100 }, (_, i) => `${i} é日`.repeat(10_000));
+  const [fast, slow] = [clientOf(), clientOf({ isFast: false })];
+  const fanOut = new FanOut(fast.request, { maxBytes: Infinity, bytes: 0 });
+  for (const client of [fast, slow]) fanOut.add(client);
+  await respondPieces(fanOut, pieces);
+
+  slow.isFast = true;
+  slow.read();
+  await until(() => slow.isComplete && fast.isComplete);
+  for (const { text } of [fast, slow]) assert.ok(text() === pieces.join(''));
+});
+
 test('an error reaches all requests of its batch, and no later one', async () => {
   const reads = new SharedReads();
   const fail = () => reads.serve(clientOf(), [], () => assert.fail('broken view'));

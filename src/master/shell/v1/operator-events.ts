@@ -10,6 +10,7 @@ import { MIB } from '../../../base/size.js';
 import { type ResponseBudget, RESPONSES, type ResponseShare } from '../../../platform/http/response-budget.js';
 import { IDLE_TIMEOUT_MS } from '../../../platform/http/drain.js';
 import { collectPieces } from '../../../platform/http/json-stream.js';
+import { type Chunk, unpark } from '../../../platform/http/parked-bytes.js';
 import { frameRecord, frameText } from '../../../platform/http/record-io.js';
 import { openRecordStream, type RecordStream } from '../../../platform/http/record-stream.js';
 import { JSON_TYPE, PROTOBUF_TYPE } from '../../../platform/http/v1-call.js';
@@ -59,7 +60,7 @@ interface EventCodec {
     intervalMs: number,
     share: ResponseShare,
     isWanted: () => boolean,
-  ): Promise<readonly Uint8Array[]>;
+  ): Promise<readonly Chunk[]>;
 }
 
 const CODECS: { readonly [F in Form]: EventCodec } = {
@@ -204,6 +205,6 @@ async function writeState(subscriber: Subscriber, state: MasterState, share: Res
   const { heartbeatIntervalMs } = state.settings;
   const parts = await CODECS[form].subscribed(state, visibility, heartbeatIntervalMs, share, () => stream.isOpen);
   if (!stream.isOpen) return;
-  if (parts.length === 1) stream.write(parts[0]!);
+  if (parts.length === 1) stream.write(unpark(parts[0]!));
   else await stream.writeParts(parts);
 }

@@ -7,6 +7,7 @@ import type { Responder } from '../../../base/exchange.js';
 import { type ResponseShare, RESPONSES } from '../../../platform/http/response-budget.js';
 import { createDrain, type Drain, IDLE_TIMEOUT_MS, writeChunks } from '../../../platform/http/drain.js';
 import { collectPieces } from '../../../platform/http/json-stream.js';
+import { type Chunk, park, unpark } from '../../../platform/http/parked-bytes.js';
 import { gather } from '../../../platform/http/time-slices.js';
 import { PROTOBUF_TYPE } from '../../../platform/http/v1-call.js';
 import {
@@ -24,10 +25,14 @@ const FORMS: Readonly<Record<OperatorResponseType, OperatorForm>> = OPERATOR_RES
 /** Chunk size of larger responses, sent as fast as the client reads. */
 const CHUNK_BYTES = 256 * 1024;
 
-type Parts = readonly Uint8Array[];
+type Parts = readonly Chunk[];
 
 function lengthOf(parts: Parts): number {
   return parts.reduce((sum, part) => sum + part.length, 0);
+}
+
+function joined(parts: Parts): Buffer {
+  return Buffer.concat(parts.map(unpark));
 }
 
 function* fieldsOf({ schema, lists }: ViewMessage): Generator<Uint8Array> {
@@ -60,7 +65,7 @@ async function serialized(message: ViewMessage, share: ResponseShare, isWanted: 
 
 /** Serializes messages as the fields 1, 2, … of another message. */
 async function nested(messages: readonly ViewMessage[], share: ResponseShare, isWanted: () => boolean): Promise<Parts> {
-  const parts: Uint8Array[] = [];
+  const parts: Chunk[] = [];
   for (const [index, message] of messages.entries()) {
     const fields = await serialized(message, share, isWanted);
     parts.push(headOf(index + 1, lengthOf(fields)), ...fields);
@@ -93,7 +98,7 @@ export async function respondMessages(
     const parts = [startOf('response', type, lengthOf(fields)), ...fields];
     const length = lengthOf(parts);
     const head = { 'content-type': PROTOBUF_TYPE };
-    if (length <= CHUNK_BYTES) return exchange.respond(200, head, Buffer.concat(parts));
+    if (length <= CHUNK_BYTES) return exchange.respond(200, head, joined(parts));
     const stream = exchange.stream(200, { ...head, 'content-length': String(length) });
     drain = createDrain(stream, idleTimeoutMs);
     await writeChunks(stream, drain, parts, isWanted);
@@ -104,7 +109,7 @@ export async function respondMessages(
 }
 
 /** Joins parts into chunks of at least CHUNK_BYTES, with an empty chunk wherever the caller may pause. */
-function* chunksOf(parts: Iterable<Uint8Array>): Generator<Uint8Array> {
+function* chunksOf(parts: Iterable<Uint8Array>): Generator<Chunk> {
   let waiting: Uint8Array[] = [];
   let bytes = 0;
   for (const part of parts) {
@@ -115,11 +120,11 @@ function* chunksOf(parts: Iterable<Uint8Array>): Generator<Uint8Array> {
       continue;
     }
 
-    yield Buffer.concat(waiting);
+    yield park(Buffer.concat(waiting));
     waiting = [];
     bytes = 0;
   }
-  if (bytes > 0) yield Buffer.concat(waiting);
+  if (bytes > 0) yield park(Buffer.concat(waiting));
 }
 
 /** The SUBSCRIBED event in parts. */
@@ -133,12 +138,12 @@ export async function subscribedParts(
   const rest = fieldsToProtobuf(OPERATOR_EVENTS.SUBSCRIBED.body, { heartbeatIntervalSeconds });
   const body = [headOf(1, lengthOf(state)), ...state, rest];
   const parts = [startOf('event', 'SUBSCRIBED', lengthOf(body)), ...body];
-  return lengthOf(parts) <= CHUNK_BYTES ? [Buffer.concat(parts)] : parts;
+  return lengthOf(parts) <= CHUNK_BYTES ? [joined(parts)] : parts;
 }
 
 /** Converts a JSON response to protobuf and sends it. */
 export async function respondProtobuf(exchange: Responder, pieces: Iterable<string>): Promise<void> {
-  const text = String(Buffer.concat(await collectPieces(pieces)));
+  const text = String(joined(await collectPieces(pieces)));
   const json = JSON.parse(text) as { readonly type: OperatorResponseType };
   const { type } = json;
   const inner = (json as Readonly<Record<string, unknown>>)[type.toLowerCase()];
