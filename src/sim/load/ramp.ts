@@ -65,13 +65,17 @@ function outcomeText({ verdict }: Step): string {
 }
 
 export function trialText(trial: Trial): string {
-  const isOverLimit = !trial.hasPassed && trial.verdict?.outcome === 'held';
-  const outcome = isOverLimit
-    ? verdictText(trial.verdict, 'held, but not passed')
-    : trial.hasPassed
-      ? 'passed'
-      : outcomeText(trial);
+  const outcome = trialOutcome(trial);
+  if (trial.isRepeat === true) return `repeated for longer: ${outcome}`;
   return trial.isLong ? `long run: ${outcome}` : outcome;
+}
+
+function trialOutcome(trial: Trial): string {
+  const { hasPassed: isPass, verdict } = trial;
+  if (isPass) return 'passed';
+  if (verdict?.outcome === 'held') return verdictText(verdict, 'held, but not passed');
+  if (verdict?.outcome === 'inconclusive' && verdict.isReached === true) return verdictText(verdict, 'over the limit');
+  return outcomeText(trial);
 }
 
 /** One row per step or run; null if the test had one rate. */

@@ -6,6 +6,7 @@ import type { PackedLatencies } from './histograms.js';
 import type { JobFigures } from './jobs/job-figures.js';
 import type { LostWork } from './lost-work.js';
 import type { Counts } from './measures.js';
+import type { ReadFigures } from './read-figures.js';
 import type { Api } from './worker-context.js';
 import type { Setup } from './scenarios.js';
 import type { Verdict } from './verdict.js';
@@ -33,6 +34,8 @@ export interface Trial extends Step {
   /** It is a long run, which confirms a rate. */
   readonly isLong: boolean;
   readonly hasPassed: boolean;
+  /** It repeats the run before, which had not enough data, for longer. */
+  readonly isRepeat?: boolean;
 }
 
 /** The search for the highest rate. */
@@ -56,6 +59,8 @@ export interface Measured {
   readonly verdict?: Verdict;
   /** What a scenario of jobs has measured itself. */
   readonly jobs?: JobFigures;
+  /** Only with `--readers`. */
+  readonly reads?: readonly ReadFigures[];
   readonly marks: readonly Mark[];
   /** Outages of the master that the test has not caused. Absent in results of earlier versions. */
   readonly events?: readonly Mark[];

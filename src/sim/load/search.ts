@@ -4,7 +4,7 @@
  */
 import type { Objective } from './objective.js';
 import type { Measured, Search, Trial } from './result.js';
-import { hasPassed as isPass, USUAL_LIMIT } from './verdict.js';
+import { hasFailed, hasPassed as isPass, USUAL_LIMIT } from './verdict.js';
 
 /** The condition that fails a run, unless the user sets another. */
 export const DEFAULT_LIMIT = `${USUAL_LIMIT.figure} >= ${USUAL_LIMIT.bound}`;
@@ -20,7 +20,10 @@ const MAX_LONG_RUNS = 10;
 const MIN_RATE = 1;
 const MAX_RATE = 10_000_000;
 
-type RunAt<R> = (rate: number, isLong: boolean) => Promise<R>;
+/** A run without enough data is repeated once, this many times as long. */
+const STRETCH = 3;
+
+type RunAt<R> = (rate: number, isLong: boolean, stretch: number) => Promise<R>;
 
 /** Three significant digits. */
 function rounded(rate: number): number {
@@ -29,6 +32,11 @@ function rounded(rate: number): number {
 
 function isBroken({ isCut, failure, problems }: Measured): boolean {
   return isCut || failure !== undefined || problems.length > 0;
+}
+
+/** A run that has reached the limit has failed, however few tasks it had. */
+function isOpen({ verdict }: Pick<Trial, 'verdict'>): boolean {
+  return verdict?.outcome === 'inconclusive' && !hasFailed(verdict);
 }
 
 /** Resolves to the last run and the search. A run that is interrupted, fails or loses tasks ends the search. */
@@ -44,33 +52,45 @@ export async function searchRate<R extends Measured>(
     const confirmed = trials.find(({ isLong, hasPassed }) => isLong && hasPassed);
     return { limit: limit.text, trials, rate: confirmed?.verdict?.rate ?? confirmed?.rate ?? null };
   };
-  const run = async (rate: number, isLong: boolean): Promise<Trial> => {
-    last = await runAt(rate, isLong);
+  const runOnce = async (rate: number, isLong: boolean, stretch: number): Promise<Trial> => {
+    last = await runAt(rate, isLong, stretch);
     const { steady: figures, verdict } = last;
     const hasPassed = verdict !== undefined && isPass(verdict) && !isBroken(last);
-    const trial = { rate, figures, ...(verdict === undefined ? {} : { verdict }), isLong, hasPassed };
+    const trial = {
+      rate,
+      figures,
+      ...(verdict === undefined ? {} : { verdict }),
+      isLong,
+      hasPassed,
+      ...(stretch > 1 ? { isRepeat: true } : {}),
+    };
     trials.push(trial);
     onTrial(trial, last, search());
     return trial;
+  };
+  // Another run would have no samples of the limit either.
+  const isHopeless = (): boolean => isBroken(last) || last.verdict?.lacks === 'samples';
+  const run = async (rate: number, isLong: boolean): Promise<Trial> => {
+    const trial = await runOnce(rate, isLong, 1);
+    return isOpen(trial) && !isHopeless() ? runOnce(rate, isLong, STRETCH) : trial;
   };
 
   // The highest rate that has passed or was too low to be judged, and the lowest that has failed.
   let low = 0;
   let high = Infinity;
   for (let rate = firstRate; rate >= MIN_RATE && rate <= MAX_RATE && rate > low && rate < high;) {
-    const { hasPassed, verdict } = await run(rate, false);
-    // Another rate would have no samples of the limit either.
-    if (isBroken(last) || verdict?.lacks === 'samples') return { last, search: search() };
+    const trial = await run(rate, false);
+    if (isHopeless()) return { last, search: search() };
 
-    if (hasPassed || verdict?.outcome === 'inconclusive') low = rate;
+    if (trial.hasPassed || isOpen(trial)) low = rate;
     else high = rate;
     if (high <= low * PRECISION) break;
     rate = rounded(high === Infinity ? 2 * low : low === 0 ? high / 2 : Math.sqrt(low * high));
   }
 
   for (let i = 0; i < MAX_LONG_RUNS && low >= MIN_RATE; i++, low = rounded(low * LOWERING)) {
-    const { hasPassed, verdict } = await run(low, true);
-    if (hasPassed || isBroken(last) || verdict?.outcome === 'inconclusive') break;
+    const trial = await run(low, true);
+    if (trial.hasPassed || isBroken(last) || isOpen(trial)) break;
   }
   return { last, search: search() };
 }

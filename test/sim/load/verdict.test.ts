@@ -176,7 +176,7 @@ function measured(outcome: Outcome, p99: number, more: Partial<Measured> = {}): 
   };
 }
 
-async function search(firstRate: number, runAt: (rate: number, isLong: boolean) => Measured) {
+async function search(firstRate: number, runAt: (rate: number, isLong: boolean, stretch: number) => Measured) {
   const limit = parseObjective(DEFAULT_LIMIT);
   const found = await searchRate(
     firstRate,
@@ -213,4 +213,28 @@ test('the search confirms nothing if no rate holds, and ends with a run that los
   assert.equal((await search(1000, () => measured('master', 500))).rate, null);
   const { rate, trials } = await search(1000, (at) => measured('held', 30, at > 1000 ? { problems: ['lost'] } : {}));
   assert.deepEqual([rate, trials.length], [null, 2]);
+});
+
+test('the search never raises a rate whose latency was too high, however little data it had', async () => {
+  const { rate, trials } = await search(40, (at) => (at > 20 ? measured('inconclusive', 3000) : measured('held', 30)));
+  assert.equal(rate, 20);
+  assert.equal(Math.max(...trials.map((trial) => trial.rate)), 40);
+
+  const lowered = await search(40, (at, isLong) => {
+    if (isLong && at > 36) return measured('inconclusive', 3000);
+    return measured('held', at > 40 ? 500 : 30);
+  });
+  assert.equal(lowered.rate, 36);
+});
+
+test('the search repeats a run without enough data for longer, and follows that verdict', async () => {
+  const { rate, trials } = await search(40, (at, _isLong, stretch) =>
+    measured(stretch === 1 ? 'inconclusive' : at > 20 ? 'cluster' : 'held', 30),
+  );
+  assert.equal(rate, 20);
+  assert.deepEqual(
+    trials.slice(0, 4).map((trial) => trial.rate),
+    [40, 40, 20, 20],
+  );
+  assert.ok(trials.every(({ isRepeat = false }, at) => isRepeat === (at % 2 === 1)));
 });

@@ -76,10 +76,10 @@ export async function findHighestRate(
 
   const interrupts = watchSignals();
   const ends: TestEnd[] = [];
-  const runAt = async (rate: number, isLong: boolean): Promise<LoadResult> => {
+  const runAt = async (rate: number, isLong: boolean, stretch: number): Promise<LoadResult> => {
     // A run that is not longer than its tasks has no verdict.
     const usualMs = Math.max(warmUpMs + (isLong ? LONG_RUN_MS : stepMs), 2 * longestTaskMs(base));
-    const durationMs = isLong ? (config.durationMs ?? usualMs) : usualMs;
+    const durationMs = stretch * (isLong ? (config.durationMs ?? usualMs) : usualMs);
     const setup = { ...base, parameters: { ...base.parameters, rate, durationMs } };
     const plan = {
       setup,
