@@ -43,6 +43,19 @@ test('frameworks that await each response lose no task', async () => {
   assert.deepEqual([counts.ended, awaitsResponses], [300, true]);
 });
 
+test('readers get the whole state with its labels, before a restart that loses no task', async () => {
+  const flags = ['--agents', '30', '--tasks', '300', '--mix', 'service:3', '--step', '500ms', '--restart-at', '1secs'];
+  const { reads = [], problems, marks } = await resultOf(ground, 'readers', ['readers', ...flags]);
+  assert.deepEqual(problems, []);
+  assert.ok(marks.some(({ text }) => text === 'a task submitted at the kill runs'));
+
+  const [none, ...others] = reads;
+  assert.deepEqual([none?.name, others.length], ['none', 10]);
+  for (const { name, bytes, cpuMs, longestWaitMs } of others)
+    assert.ok(bytes! > 0 && cpuMs! > 0 && longestWaitMs > 0, name);
+  assert.ok(reads.find(({ name }) => name === '/tasks')!.bytes! > 100 * 600, 'a task without labels has 400 bytes');
+});
+
 /** One agent that runs ten tasks per second. */
 const TINY = ['--agents', '1*cpus:1;mem:1000', '--job-tasks', '5', '--warm-up', '0'];
 
@@ -77,16 +90,15 @@ test('tasks that fit no agent are refused before the test', async () => {
 test('a search writes its runs so far, also if it is interrupted', async () => {
   const json = join(ground.directory, 'search.json');
   const running = ground.start(['load', 'max', ...TINY, '--rate', '2', '--step', '1secs', '--json', json]);
-  await until(() => /^4 tasks\/s: /m.test(running.output.stderr));
+  await until(() => running.output.stderr.split(/^[\d.]+ tasks\/s: /m).length > 2);
   running.child.kill('SIGINT');
   const { code, stdout } = await running.ended;
   assert.equal(code, 130);
   assert.match(stdout, /^highest rate +none; limit: taskLatencyMs\.p99 >= 100$/m);
   const { search } = JSON.parse(readFileSync(json, 'utf8')) as LoadResult;
-  assert.deepEqual(
-    search?.trials.slice(0, 2).map(({ rate }) => rate),
-    [2, 4],
-  );
+  const [first, second] = search!.trials;
+  // The first run has too few tasks, so it is repeated, unless a busy machine has delayed them.
+  assert.deepEqual([first!.rate, second!.rate], [2, first!.verdict!.isReached === true ? 1 : 2]);
   await ground.nothingButLives([]);
 });
 

@@ -83,6 +83,7 @@ const WORK_SETTINGS = {
   ),
   taskCpus: optional(number({ min: 0.001 }), `cpus of a task; ${AS_KIND}`),
   taskMem: optional(megabytes(), `memory of a task in MB; ${AS_KIND}`),
+  taskLabels: optional(integer({ min: 0, max: 1000 }), 'number of labels of each task; with labels, all tasks differ'),
   demand: optional(FLAG, 'frameworks state what their waiting tasks need, and are offered no more'),
   durations: optional(FLAG, 'as --demand, and frameworks state how long tasks take, so that starts are planned'),
   acknowledgeStarts: optional(
@@ -123,8 +124,15 @@ export const JOB_LOAD_SETTINGS = {
   jobPrincipals: optional(FLAG, 'each user of jobs authenticates as a principal with the started master'),
 };
 
+const READER_SETTINGS = {
+  readers: optional(
+    integer({ min: 0, max: 1000 }),
+    'measure each large read of the master for a --step, and /state with this many clients at once; 0: none',
+  ),
+};
+
 /** All parameters of scenarios. */
-export const SCENARIO_SETTINGS = { ...WORK_SETTINGS, ...JOB_LOAD_SETTINGS, ...TURNOVER_SETTINGS };
+export const SCENARIO_SETTINGS = { ...WORK_SETTINGS, ...JOB_LOAD_SETTINGS, ...READER_SETTINGS, ...TURNOVER_SETTINGS };
 
 const SEED = setting(
   integer({ min: 0, max: 0xffffffff }),

@@ -6,6 +6,7 @@ import { apiText, faultOf, machineText, masterText, pointsOf } from './load-repo
 import { JOB_FIGURES, type JobFigure } from './jobs/job-figures.js';
 import type { LostWork } from './lost-work.js';
 import { heldRate } from './ramp.js';
+import { comparedReads } from './read-figures.js';
 import type { LoadResult } from './result.js';
 import { isLimited, OUTCOME_TEXTS } from './verdict.js';
 
@@ -69,6 +70,7 @@ export function comparedRows(results: readonly LoadResult[]): ComparedRow[] {
       const values = results.map(({ jobs }) => jobs?.[name as JobFigure] ?? null);
       return { name, unit, values, ...(unit === 'ms' ? { better: 'less' } : {}) };
     }),
+    ...comparedReads(results),
     lost('tasksPreempted', 'tasks'),
     lost('cpuSecondsLost', 'cpuSeconds'),
     memory('bytesPerAgent'),

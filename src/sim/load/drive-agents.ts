@@ -186,7 +186,7 @@ function driveAgent(options: SimulatedAgentOptions, context: WorkerContext, flee
     setTimeout(connect, backoff.delayMs).unref();
   };
   const register = (link: Link, waitMs: number): void => {
-    outbox.send(registration(agent));
+    outbox.send(registration(agent, context.hasLabels));
     const due = (): void => {
       if (outbox.link === link && !agent.isRegistered && !isClosed) register(link, nextBackoffMs(waitMs));
     };

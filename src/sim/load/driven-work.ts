@@ -12,7 +12,7 @@ export interface DrivenWork {
   readonly begin: (startMs: number) => void;
   /** Submits due tasks, and kills tasks that must end. */
   readonly advance: (nowMs: number) => void;
-  /** The master was killed. Causes a new task, which is counted separately when it runs (`runningAfterKill`). */
+  /** The master was killed, or is being read. Causes a new task, which is counted separately when it runs (`runningAfterKill`). */
   readonly submitOne: (nowMs: number) => void;
   /** Records the latencies that tasks which have not ended will have at least. */
   readonly recordUnfinished: (recorder: LatencyRecorder, nowMs: number) => void;

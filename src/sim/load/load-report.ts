@@ -9,6 +9,7 @@ import { LATENCIES, type Latency, LATENCY_NAMES } from './histograms.js';
 import { jobFacts } from './jobs/job-figures.js';
 import { agentGroupsOf } from './mixed-workload.js';
 import { rampFacts, rampSections } from './ramp.js';
+import { readSections } from './read-figures.js';
 import type { LoadResult } from './result.js';
 import { loadKindOf, longestTaskMs } from './scenarios.js';
 import { lackText, OUTCOME_TEXTS, utilizationText, verdictText } from './verdict.js';
@@ -316,6 +317,7 @@ export function loadReport(result: LoadResult): Report {
   };
   const sections: Section[] = [
     ...rampSections(result),
+    ...readSections(result),
     { title: 'Throughput', parts: [endCheck(result), ...WORK.map((chart) => lineChart(result, chart))] },
     {
       title: 'Latencies',

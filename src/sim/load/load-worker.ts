@@ -91,6 +91,7 @@ export function createWorker(options: WorkerOptions): LoadWorker {
   const common = { ...options, tls, master: () => leader, setRefusal };
   const context: WorkerContext = {
     ...common,
+    hasLabels: options.workload.frameworks.some(({ behavior }) => behavior.taskLabels !== undefined),
     nowMs,
     timers,
     measures,

@@ -11,7 +11,7 @@ export const COUNTERS = {
   ended: 'tasks whose framework received a terminal update',
   lost: 'launches whose task was lost and relaunched',
   lostRunning: 'lost launches whose task had reached TASK_RUNNING',
-  runningAfterKill: 'tasks submitted when the master was killed that reached TASK_RUNNING',
+  runningAfterKill: 'extra tasks, submitted when the master was killed or during reads, that reached TASK_RUNNING',
   endedAgain: 'duplicate terminal updates',
   startedAgain: 'instances of jobs that were started a second time without a reason',
   toldAgain: 'status updates that agents retried because the acknowledgement was late',

@@ -7,6 +7,8 @@ import type { Watch, WatchOptions } from './watch.js';
 export interface OutageOptions extends Pick<WatchOptions, 'workers'> {
   /** Resolves to `host:port` of the leader if it has changed since the last call, else to null. Never rejects. */
   readonly findNewLeader?: (() => Promise<string | null>) | undefined;
+  /** Tells the user at once what has happened. */
+  readonly onNotice?: (text: string) => void;
 }
 
 const SEARCH_INTERVAL_MS = 250;
@@ -22,13 +24,15 @@ export class Outages {
   /** The latest sample during an outage. That outage explains the silence until then. */
   private downAtMs = -Infinity;
   private isSilent = false;
+  /** The latest notice of why the outage lasts. */
+  private cause: string | null = null;
   /** A master process that has started after this time is a new one; Infinity: no outage is left to explain. */
   private lostAtMs = Infinity;
   private nextSearchMs = 0;
 
   /** REQUIRES: all agents and frameworks are registered. */
   constructor(
-    private readonly watch: Pick<Watch, 'last' | 'elapsedMs'>,
+    private readonly watch: Pick<Watch, 'last' | 'elapsedMs' | 'refusal'>,
     private readonly options: OutageOptions,
   ) {
     this.previous = watch.last;
@@ -56,8 +60,19 @@ export class Outages {
 
     this.downAtMs = atMs;
     this.isDown = counts.agents < expected.agents || counts.frameworks < expected.frameworks;
+    this.noticeCause();
     if (!this.isDown) this.record('all have reconnected');
     else if (atMs >= this.nextSearchMs) void this.followLeader();
+  }
+
+  private noticeCause(): void {
+    const { last, refusal } = this.watch;
+    let cause: string | null = null;
+    if (silenceMs(last) >= SILENT_MS) cause = 'the master is down; the test waits for it until --drain expires';
+    else if (refusal !== null) cause = `the master rejects simulated agents or frameworks: ${refusal}`;
+
+    if (this.isDown && cause !== null && cause !== this.cause) this.options.onNotice?.(cause);
+    this.cause = cause;
   }
 
   /** A master that is frozen keeps its connections, so only its unanswered requests show it. */
@@ -86,5 +101,6 @@ export class Outages {
 
   private record(text: string, agoMs = 0): void {
     this.events.push({ atMs: Math.round(this.watch.elapsedMs() - agoMs), text });
+    this.options.onNotice?.(text);
   }
 }

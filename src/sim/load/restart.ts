@@ -91,6 +91,7 @@ export function createRestart(watch: Watch, options: RestartOptions, registered:
       const isFull = tasks === 0 || isSubmitted(counts, tasks);
       if (state === 'waits' && watch.elapsedMs() >= restartAtMs && isFull) {
         state = 'starts';
+        expected.runningAfterKill += counts.runningAfterKill; // those during reads do not count
         mark('master killed');
         const fail = (error: unknown): void => void (failure = { error });
         killMaster!({ mark, follow }).then(() => {

@@ -14,6 +14,7 @@ import { lostWorkOf } from './lost-work.js';
 import type { Counts } from './measures.js';
 import { memoryOf, rssOf } from './memory.js';
 import { type OutageOptions, Outages } from './outages.js';
+import { measureReads, type ReaderOptions } from './readers.js';
 import { createRestart, isSubmitted, joinTimeout, type Restart, type RestartOptions } from './restart.js';
 import type { Measured } from './result.js';
 import { loadKindOf } from './scenarios.js';
@@ -21,7 +22,7 @@ import { Steps } from './steps.js';
 import { isLimited } from './verdict.js';
 import { type Span, Watch, type WatchOptions } from './watch.js';
 
-export interface LoadOptions extends WatchOptions, RestartOptions, JudgeOptions, OutageOptions {
+export interface LoadOptions extends WatchOptions, RestartOptions, JudgeOptions, OutageOptions, ReaderOptions {
   readonly workload: Pick<Workload, 'agents' | 'frameworks'>;
   /** The number of tasks of a workload that ends with its last task; undefined: it does not end by itself. */
   readonly allTasks?: number | undefined;
@@ -29,6 +30,8 @@ export interface LoadOptions extends WatchOptions, RestartOptions, JudgeOptions,
   readonly nameSuffix: string;
   /** Principal of agents and frameworks; undefined: no authentication. */
   readonly principal?: string | undefined;
+  /** The file of their certificate. */
+  readonly certificate?: string | undefined;
   /** All of /metrics/snapshot. */
   readonly readAll: () => Promise<Readonly<Record<string, number>>>;
   /** The number of this test's jobs that the master lists as active; absent without jobs. */
@@ -54,7 +57,7 @@ interface Findings {
   /** Null if the test kills the master itself. */
   outages: Outages | null;
   readonly problems: string[];
-  more: Pick<Measured, 'makespanMs' | 'lostWork'>;
+  more: Pick<Measured, 'makespanMs' | 'lostWork' | 'reads'>;
 }
 
 /** Resolves to the results, however the test ends. */
@@ -120,6 +123,8 @@ async function submitAll(watch: Watch, options: LoadOptions, found: Findings): P
   const restart = createRestart(watch, options, { agents, frameworks });
   const steps = objective === null ? null : new Steps(watch, options, objective);
   Object.assign(found, { steady: endSteady, restart, steps });
+  if ((parameters.readers ?? 0) > 0) await readAllKinds(watch, options, found);
+
   const isOver = (counts: Counts): boolean => {
     const isDone = jobPhase(watch) === 'done' || (allTasks === Infinity && isSubmitted(counts, tasks));
     const isLate = durationMs > 0 && watch.elapsedMs() >= durationMs;
@@ -137,6 +142,22 @@ async function submitAll(watch: Watch, options: LoadOptions, found: Findings): P
 
   found.problems.push(...restart.problems());
   if (jobPhase(watch) === 'unfinished') found.problems.push('the scenario did not finish within --duration');
+}
+
+/** The readers begin when a limited number of tasks runs. */
+async function readAllKinds(watch: Watch, options: LoadOptions, found: Findings): Promise<void> {
+  const { tasks, durationMs } = options.setup.parameters;
+  const isReady = (counts: Counts): boolean => (tasks === 0 ? counts.submitted > 0 : isSubmitted(counts, tasks));
+  await watch.until('steady', (counts) => isReady(counts) || watch.elapsedMs() >= durationMs);
+  if (options.isStopped()) return;
+
+  if (!isReady(watch.last.counts)) {
+    found.problems.push('the readers did not begin: too few tasks ran within --duration');
+    return;
+  }
+  for await (const read of measureReads(watch, options)) {
+    found.more = { ...found.more, reads: [...(found.more.reads ?? []), read] };
+  }
 }
 
 /** Throws if the scenario of jobs has failed. */
@@ -219,21 +240,28 @@ async function waitForAll(watch: Watch, options: LoadOptions): Promise<{ agents:
   const areAll = (counts: Counts): boolean => counts.agents >= agents && counts.frameworks >= frameworks;
   // The workers respond when they have read their trace.
   let respondedMs: number | null = null;
+  let isSilent = false;
   const hasFailed = (): boolean => {
     const nowMs = watch.elapsedMs();
     respondedMs ??= nowMs;
+
+    const wasSilent = isSilent;
+    isSilent = silenceMs(watch.last) >= SILENT_MS;
+    if (isSilent && !wasSilent) options.onNotice?.('the master has stopped answering');
     return watch.refusal !== null || nowMs - respondedMs > timeoutMs;
   };
   await watch.until('joining', (counts) => areAll(counts) || hasFailed());
   const { counts } = watch.last;
   if (areAll(counts) || options.isStopped()) return { agents, frameworks };
   const refusal = watch.refusal;
-  if (refusal !== null) throw rejectedError(refusal, options.principal);
+  if (refusal !== null) throw rejectedError(refusal, options);
   throw new MeteError('TIMED_OUT', {
     field: 'agents',
     value: counts.agents,
     reason: `expected ${agents} to register in time; ${counts.frameworks} of ${frameworks} frameworks subscribed`,
-    hint: 'use fewer agents, or check the log of the master',
+    hint: isSilent
+      ? 'the master does not answer; check that it runs'
+      : 'use fewer agents, or check the log of the master',
   });
 }
 
@@ -246,11 +274,17 @@ function silentError(ms: number, drainMs: number): MeteError {
   });
 }
 
-function rejectedError(refusal: string, principal: string | undefined): MeteError {
+function rejectedError(refusal: string, { principal, certificate }: LoadOptions): MeteError {
+  const reason = `the master rejects simulated agents or frameworks: ${refusal}`;
+  if (principal === undefined && certificate !== undefined) {
+    const hint =
+      'the test registers both agents and frameworks; of the certificates of mete certs, only that of a master may';
+    return new MeteError('NOT_AUTHENTICATED', { field: '--tls-cert', value: certificate, reason, hint });
+  }
   return new MeteError('NOT_AUTHENTICATED', {
     field: '--principal',
     value: principal,
-    reason: `the master rejects simulated agents or frameworks: ${refusal}`,
+    reason,
     hint: 'set credentials that the master accepts: --principal NAME and --secret-file FILE, or --credential FILE',
   });
 }

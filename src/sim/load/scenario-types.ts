@@ -48,6 +48,10 @@ export interface ScenarioParameters extends MixParameters, JobTraits, JobParamet
   readonly durationMs: number;
   /** When the master is killed and restarted; 0: never. */
   readonly restartAtMs: number;
+  /** The number of labels of each task. With labels, all tasks differ. */
+  readonly taskLabels?: number | undefined;
+  /** The master's state is read in each form, and by this many clients at once; 0: it is not. */
+  readonly readers?: number | undefined;
   /** One of the `sizes` of the scenario. */
   readonly size?: string | undefined;
   /** Settings of a master that is started for the test, as its flags without dashes: `role-sorter=hdrf`. */

@@ -64,6 +64,22 @@ const PLAYED: ScenarioParameters = { ...STEADY, mix: '', rate: 0, fill: 0, durat
 /** The default parameters of a trace. */
 export const TRACE_PARAMETERS: ScenarioParameters = { ...PLAYED, agentResources: 'cpus:64;mem:262144' };
 
+/** A cluster in production, as in the benchmarks of Mesos' master: long tasks that all differ, with ten labels each. */
+const LARGE: ScenarioParameters = {
+  ...STEADY,
+  agents: 15_000,
+  agentResources: 'cpus:12;mem:64000',
+  mix: 'service:50',
+  taskCpus: 1,
+  taskMem: 256,
+  taskLabels: 10,
+  jobTasks: 50,
+  rate: 5000,
+  tasks: 150_000,
+  warmUpMs: 0,
+  durationMs: 600_000,
+};
+
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   steady: { about: 'short tasks at a steady rate', parameters: STEADY },
   c1m: {
@@ -171,6 +187,15 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       durationMs: 600_000,
     },
   },
+  readers: {
+    about:
+      'tools read a master with 15,000 agents and 150,000 different tasks: its CPU time, and the delay of new tasks',
+    parameters: { ...LARGE, readers: 5, stepMs: 2500 },
+  },
+  'large-restart': {
+    about: 'the master of 15,000 agents and 150,000 different tasks is killed and restarted: time until all are back',
+    parameters: { ...LARGE, restartAtMs: 1000 },
+  },
   kueue: {
     about: "Kueue's performance tests: 15,000 tasks in 30 queues; --size large: 50,000 in 1,000; topology: gangs",
     sizes: {
@@ -275,8 +300,9 @@ export function played(workload: Workload, parameters: ScenarioParameters): Work
 }
 
 function stating(given: Workload, parameters: ScenarioParameters): Workload {
-  const { demand, durations = false, preemption, acknowledgeStarts = true } = parameters;
-  const workload = acknowledgeStarts ? given : withBehavior(given, { acknowledgesStarts: false });
+  const { demand, durations = false, preemption, acknowledgeStarts = true, taskLabels = 0 } = parameters;
+  const labelled = taskLabels === 0 ? given : withBehavior(given, { taskLabels });
+  const workload = acknowledgeStarts ? labelled : withBehavior(labelled, { acknowledgesStarts: false });
   const isStated = demand === true || durations || preemption === true;
   return isStated ? withBehavior(workload, { statesDemand: true, statesDurations: durations }) : workload;
 }

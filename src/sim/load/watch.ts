@@ -4,8 +4,9 @@
  */
 import { MeteError } from '../../base/errors.js';
 import { atMost, sleep } from '../../base/wait.js';
+import { percentileMs } from '../workloads/model/duration-histogram.js';
 import { type Moment, overSeconds, type Row, rowOf } from './figures.js';
-import { addLatencies, createLatencySet, type LatencySet } from './histograms.js';
+import { addLatencies, createLatencySet, type Latency, type LatencySet } from './histograms.js';
 import type { JobProgress } from './jobs/job-figures.js';
 import type { PeriodLatencies } from './latency-recorder.js';
 import { type Counter, type Counts, noCounts, type SampleDetail, type WorkerSample } from './measures.js';
@@ -71,6 +72,8 @@ export class Watch {
   private startMs = performance.now();
   private rowStart: Moment | null = null;
   private inRow = createLatencySet();
+  /** Of `longest`. */
+  private recent: LatencySet | null = null;
 
   constructor(
     private readonly options: WatchOptions,
@@ -112,6 +115,17 @@ export class Watch {
     return () => {
       const seconds = this.rows.slice(firstRow).map(({ figures }) => figures);
       return { from, to: this.last, seconds, backlog: this.backlog.slice(firstSample) };
+    };
+  }
+
+  /** The returned function gives the longest latency from now on, with the unfinished tasks of the latest sample. */
+  longest(name: Latency): () => number {
+    const recent = createLatencySet();
+    this.recent = recent;
+    return () => {
+      this.recent = null;
+      for (const { latencies } of this.unfinished) addLatencies(recent, latencies);
+      return percentileMs(recent[name], 100);
     };
   }
 
@@ -162,6 +176,7 @@ export class Watch {
       if (!this.byPeriod.has(period)) this.byPeriod.set(period, createLatencySet());
       addLatencies(this.byPeriod.get(period)!, latencies);
       addLatencies(this.inRow, latencies);
+      if (this.recent !== null) addLatencies(this.recent, latencies);
     }
   }
 

@@ -32,6 +32,8 @@ export interface WorkerContext extends WorkerSettings {
   readonly master: () => string;
   /** Certificates for connections to the master; absent or null: clear text. */
   readonly tls?: TlsIdentity | null;
+  /** The workload gives its tasks labels. */
+  readonly hasLabels?: boolean;
   readonly timers: TimerWheel;
   readonly dialer: Dialer;
   readonly batcher: MessageBatcher;

@@ -33,7 +33,7 @@ const LOAD: Topics = {
   Frameworks: 'mix roles guaranteed api await-responses demand durations acknowledge-starts',
   'Scenarios with jobs': 'job-*',
   Faults: 'link-drops agent-turnover framework-turnover restart-at',
-  'Master under test': 'master shared-master master-flag engine preemption tls zk masters',
+  'Master under test': 'master shared-master master-flag engine preemption tls zk masters readers',
   Results: 'json html',
   Process: PROCESS,
 };

@@ -1,5 +1,6 @@
 /** One load test: starts its processes, shows its progress, and stops them. */
 import { randomBytes } from 'node:crypto';
+import { setMaxListeners } from 'node:events';
 import { rmSync } from 'node:fs';
 import { availableParallelism, cpus, loadavg } from 'node:os';
 import { invalid } from '../../../base/errors.js';
@@ -18,6 +19,7 @@ import { checkOpenFiles, type LoadSizes, sourceAddresses } from '../../../sim/lo
 import { Tls, type TlsFiles } from '../../../platform/tls/tls.js';
 import { countAgents, quotasOfWorkload } from '../../../sim/workloads/model/amounts.js';
 import { createLiveDisplay, type LiveDisplay } from '../live-display.js';
+import { download } from './download.js';
 import { rowLine, rowTable } from './output.js';
 import type { OpenWorkload } from './setup.js';
 import { certificatesIn, withoutSettings } from './surroundings.js';
@@ -131,7 +133,12 @@ export async function runOneTest<T>(
 }
 
 /** Rejects flags that would have no effect, or would make the check at the end wrong. */
-function checkFlags({ setup, config }: TestPlan): void {
+function checkFlags({ setup, config, objective, limit }: TestPlan): void {
+  const { readers = 0 } = setup.parameters;
+  if (readers > 0 && (objective !== null || limit !== undefined)) {
+    throw invalid('--readers', readers, 'reads are measured at one rate', 'remove it, or run without max and --until');
+  }
+
   const { api, awaitResponses, sharedMaster, processes = 1 } = config;
   if (awaitResponses && api === 'native') {
     throw invalid('--await-responses', true, 'native calls have no responses', 'add --api json or --api protobuf');
@@ -214,6 +221,9 @@ async function measure(test: Test, interrupts: Interrupts, onFailure: (error: un
     const { jobs } = (await request('/history/jobs?active')) as JobRecordsJson;
     return jobs.filter(({ name }) => name.endsWith(nameSuffix)).length;
   };
+  const reading = new AbortController();
+  setMaxListeners(Infinity, reading.signal);
+
   interrupts.begin();
   return runLoad({
     setup,
@@ -228,7 +238,10 @@ async function measure(test: Test, interrupts: Interrupts, onFailure: (error: un
     drainMs: config.drainMs ?? (jobCaseOf(setup) === null ? DRAIN_MS.tasks : DRAIN_MS.jobs),
     killMaster: master.kill,
     principal: credential?.principal,
+    certificate: test.tls?.cert,
     nameSuffix,
+    download: (read) => download(master.address(), read, { credential, tls: identity, signal: reading.signal }),
+    onNotice: (text) => live.say(`mete: ${text}`),
     workers,
     readMaster: figures.read,
     readAll: figures.readAll,
@@ -237,7 +250,7 @@ async function measure(test: Test, interrupts: Interrupts, onFailure: (error: un
       master.check();
       return interrupts.isStopped();
     },
-  });
+  }).finally(() => reading.abort());
 }
 
 function openParts({ setup, config, sizes, master, processes, live, ...more }: Test): Promise<RemoteWorker[]> {

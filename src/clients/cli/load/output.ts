@@ -5,6 +5,7 @@ import { LATENCY_NAMES } from '../../../sim/load/histograms.js';
 import { factsOf } from '../../../sim/load/load-report.js';
 import { PROFILES } from '../../../sim/load/profiles.js';
 import { stepTable, trialText } from '../../../sim/load/ramp.js';
+import { readTable } from '../../../sim/load/read-figures.js';
 import type { LoadResult, Trial } from '../../../sim/load/result.js';
 import { SCENARIOS } from '../../../sim/load/scenarios.js';
 import type { TimedRow } from '../../../sim/load/watch.js';
@@ -73,7 +74,7 @@ export function resultText(result: LoadResult): string {
   const facts = factsOf(result);
   const width = Math.max(...facts.map(([name]) => name.length));
   const lines = facts.map(([name, value]) => `${name.padEnd(width)}  ${value}`).join('\n');
-  const steps = stepTable(result);
+  const steps = stepTable(result) ?? readTable(result);
   return steps === null ? lines : `${lines}\n\n${formatTable(steps.heads, steps.rows)}\n`;
 }
 

@@ -1,6 +1,6 @@
 /** How a simulated framework asks for offers and responds to them. */
 import { groupBy } from '../../../base/group-by.js';
-import type { CommandInfo } from '../../../protocol/messages/common.js';
+import type { CommandInfo, Label } from '../../../protocol/messages/common.js';
 import type { DemandMessage } from '../../../protocol/messages/demand.js';
 import type { OfferMessage } from '../../../protocol/messages/offer.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
@@ -168,6 +168,7 @@ function launch(
   outlet: FrameworkOutlet,
 ): void {
   const prefix = framework.taskPrefix ?? framework.plan.name;
+  const { taskLabels = 0 } = framework.plan.behavior;
   const taskInfos: TaskInfo[] = [];
   const gang = offers[0]!.gang === undefined ? undefined : { tasks: new Set<TaskId>(), lost: 0 };
   /** Tasks of a job share their description, so that it is sent once. */
@@ -185,11 +186,17 @@ function launch(
       framework.tasks.set(taskId, task);
       outlet.stepped('launched', task, atMs);
       if (job?.batch !== batch) job = { batch, name: `job ${batch.job}`, command: sleepCommand(batch.lengthMs) };
-      taskInfos.push({ name: job.name, taskId, agentId, resources, command: job.command });
+      const info: TaskInfo = { name: job.name, taskId, agentId, resources, command: job.command };
+      if (taskLabels > 0) info.labels = labelsOf(taskId, taskLabels);
+      taskInfos.push(info);
     }
   }
   const operations = [{ type: 'LAUNCH' as const, launch: { taskInfos } }];
   const filters = { refuseSeconds: framework.plan.behavior.refuseSeconds };
   framework.hasFilters = true;
   outlet.call({ type: 'ACCEPT', offerIds: offers.map(({ id }) => id), operations, filters });
+}
+
+function labelsOf(taskId: TaskId, count: number): Label[] {
+  return Array.from({ length: count }, (_, i) => ({ key: `key${i}`, value: i === 0 ? taskId : `value${i}` }));
 }

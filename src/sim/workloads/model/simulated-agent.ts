@@ -119,8 +119,11 @@ export function ordinalOfHost(hostname: string): number {
   return Number(/^agent(\d+).*\.load\.invalid$/.exec(hostname)?.[1] ?? 0);
 }
 
-/** The first message on a new connection: REGISTER_AGENT, or REREGISTER_AGENT with all running tasks. */
-export function registration(agent: SimulatedAgent): AgentCall {
+/**
+ * The first message on a new connection: REGISTER_AGENT, or REREGISTER_AGENT with all running tasks. Only workloads that
+ * ask for labels report them, so that the results of others stay comparable with those of earlier versions.
+ */
+export function registration(agent: SimulatedAgent, reportsLabels = false): AgentCall {
   agent.isRegistered = false;
   const { hostname, port, resources, attributes, id } = agent;
   const common = { version: VERSION, capabilities: CAPABILITIES };
@@ -131,7 +134,10 @@ export function registration(agent: SimulatedAgent): AgentCall {
   for (const task of agent.tasks.values()) {
     if (task.state === 'TASK_DROPPED') continue; // it never ran here
     frameworks.set(task.frameworkInfo.id!, task.frameworkInfo);
-    tasks.push(taskMessage(task, id, agent.ordinal));
+
+    const reported = taskMessage(task, id, agent.ordinal);
+    if (reportsLabels && task.info.labels !== undefined) reported.labels = task.info.labels;
+    tasks.push(reported);
   }
   const running = { tasks, frameworks: [...frameworks.values()] };
   return { type: 'REREGISTER_AGENT', agentInfo: { ...agentInfo, id }, ...common, ...running };

@@ -53,6 +53,8 @@ export interface OfferBehavior {
   readonly statedJobs?: number;
   /** Accepts only agents with this attribute (`rack:r1`). */
   readonly requiredAttribute?: string;
+  /** The number of labels of each task. The first has the id of the task, so that no two tasks are equal. */
+  readonly taskLabels?: number;
   /** Share of its tasks that it kills early. */
   readonly killShare: number;
 }
