@@ -27,7 +27,7 @@ export type DriverEvent<M> =
  */
 export type DriverEffect<M> =
   | { readonly type: 'Send'; readonly link: LinkId; readonly message: M }
-  | { readonly type: 'CloseLink'; readonly link: LinkId; readonly reason: string }
+  | { readonly type: 'CloseLink'; readonly link: LinkId; readonly reason: string; readonly isRefusal?: boolean }
   | { readonly type: 'SetTimer'; readonly timer: string; readonly atMs: number }
   | { readonly type: 'ClearTimer'; readonly timer: string }
   | { readonly type: 'Log'; readonly level: LogLevel; readonly text: string; readonly fields?: LogFields };

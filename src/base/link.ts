@@ -17,11 +17,16 @@ export interface Link {
   readonly bufferedBytes: number;
   /** This side has closed the connection because the peer was silent. */
   readonly hasTimedOut?: boolean;
+  /** The peer has closed the connection as a refusal. Peers before protocol version 7 never say that. */
+  readonly isRefused?: boolean;
   send(frame: Uint8Array): SendResult;
   /** The peer is authenticated: the limits of unauthenticated clients end. Absent: there are none. */
   admit?(): void;
-  /** Closes the connection; the peer receives the reason (at most 120 bytes). Later calls do nothing. */
-  close(reason: string): void;
+  /**
+   * Closes the connection; the peer receives the reason (at most 120 bytes). Later calls do nothing. `isRefusal`: the
+   * cause is the peer, not a passing state of this side.
+   */
+  close(reason: string, isRefusal?: boolean): void;
 }
 
 export interface LinkHandlers {

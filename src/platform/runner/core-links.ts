@@ -182,8 +182,9 @@ export class CoreLinks<M extends Message> {
     }
   }
 
-  close(id: LinkId, reason: string): void {
-    (this.links.get(id) ?? this.messageLinks.get(id))?.close(reason);
+  close(id: LinkId, reason: string, isRefusal?: boolean): void {
+    this.links.get(id)?.close(reason, isRefusal);
+    this.messageLinks.get(id)?.close(reason);
   }
 
   /** Also closes the connections that open later. One that was just being made would keep the process from exiting. */

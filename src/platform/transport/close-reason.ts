@@ -13,6 +13,8 @@ export const CLOSE = {
   TOO_BIG: 1009,
   INTERNAL_ERROR: 1011,
   TRY_AGAIN_LATER: 1013,
+  /** From the range for private use: the peer is not accepted. */
+  REFUSED: 4003,
 } as const;
 
 /** The reason of a standby master. It is part of the protocol: clients of all versions compare it. */

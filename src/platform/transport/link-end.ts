@@ -69,6 +69,7 @@ export class LinkEnd implements Link {
   /** Timeout checks since the last received data; any frame, ping or pong resets it. */
   quietSweeps = 0;
   hasTimedOut = false;
+  isRefused = false;
   /** Whether a frame was received. */
   hasReceivedFrame = false;
   /** Timeout checks since the connection was opened. */
@@ -140,8 +141,8 @@ export class LinkEnd implements Link {
     return 'buffered';
   }
 
-  close(reason: string): void {
-    this.end(CLOSE.NORMAL, reason);
+  close(reason: string, isRefusal = false): void {
+    this.end(isRefusal ? CLOSE.REFUSED : CLOSE.NORMAL, reason);
   }
 
   admit(): void {
@@ -236,6 +237,7 @@ export class LinkEnd implements Link {
   lost(code: number, text: string): void {
     if (this.isEnded) return;
     this.isEnded = true;
+    this.isRefused = code === CLOSE.REFUSED;
     this.queue = null;
     this.queuedBytes = 0;
     this.options.onEnd(this);

@@ -71,8 +71,9 @@ interface DrivenAgent {
 /** The master's close reason after UNREGISTER_AGENT. */
 const UNREGISTERED = /unregistered/;
 
-/** Close reasons that reject the agent itself. */
-const REJECTED = /not authenticated|not authorized|agent version|domain/i;
+/** Masters before this protocol version do not mark refusals, so only these texts of their releases show them. */
+const MARKS_REFUSALS_SINCE = 7;
+const OLDER_REFUSALS = /not authenticated|not authorized|certificate|agent version|domain/i;
 
 /** The first wait for the answer to a registration. A master ignores one while it stores another of the same agent. */
 const REGISTRATION_RETRY_MS = 3000;
@@ -173,7 +174,7 @@ function driveAgent(options: SimulatedAgentOptions, context: WorkerContext, flee
     backoff.succeeded();
     if (isLeaving) unregister(agent, outbox); // a failed master did not store the removal
   };
-  const closed = (_link: Link, reason: string): void => {
+  const closed = (link: Link, reason: string): void => {
     const wasRegistered = agent.isRegistered;
     outbox.link = null;
     agent.isRegistered = false;
@@ -182,7 +183,7 @@ function driveAgent(options: SimulatedAgentOptions, context: WorkerContext, flee
     if (wasRegistered && !isDropped && !isLeaving) context.measures.counts.disconnects++;
     isDropped = false;
     if (wasRegistered) return connect();
-    backoff.failed(refusal ?? (REJECTED.test(reason) ? reason : null));
+    backoff.failed(refusal ?? (isRefusal(link, reason) ? reason : null));
     setTimeout(connect, backoff.delayMs).unref();
   };
   const register = (link: Link, waitMs: number): void => {
@@ -218,6 +219,10 @@ function driveAgent(options: SimulatedAgentOptions, context: WorkerContext, flee
       batcher.defer(() => outbox.link?.close('the load test has ended'));
     },
   };
+}
+
+function isRefusal({ isRefused = false, protocolVersion = Infinity }: Link, reason: string): boolean {
+  return protocolVersion < MARKS_REFUSALS_SINCE ? OLDER_REFUSALS.test(reason) : isRefused;
 }
 
 function unregister({ id }: SimulatedAgent, { send }: Outbox): void {

@@ -62,18 +62,22 @@ test('an agent waits for a master that is not ready, and reports persistent reje
   driveAgents([{ count: 1, resources: 'cpus:4;mem:1024' }], recording);
   const nothing = (): void => undefined;
   openNativeConnection(recording, { opened: nothing, received: nothing, lost: nothing });
-  const end = (reason: string, errors: readonly string[] = []): void => {
+  const end = (reason: string, errors: readonly string[] = [], facts = {}): void => {
     const [agent, framework] = accept();
     for (const message of errors) framework!.says({ type: 'ERROR', message });
-    for (const link of [agent, framework]) link!.ends(reason);
+    for (const link of [agent, framework]) link!.ends(reason, facts);
     t.mock.timers.tick(10_000);
   };
   const passing = ['not the leading master', NOT_RECOVERED, 'UNAVAILABLE: too many messages are queued'];
   for (const reason of [...passing, 'the connection was lost']) end(reason);
   assert.deepEqual(refusals, []);
   const refusal = 'the agent is not authenticated';
-  for (let i = 0; i < 3; i++) end(refusal, ['no such role']);
-  assert.deepEqual(refusals, [refusal, 'no such role']);
+  for (let i = 0; i < 3; i++) end(refusal, ['no such role'], { protocolVersion: 6 });
+  assert.deepEqual(refusals.splice(0), [refusal, 'no such role']);
+
+  end('a text with the word domain');
+  end('any other text', [], { isRefused: true });
+  assert.deepEqual(refusals, ['any other text']);
 });
 
 test('agents of two load tests on one master do not mix', () => {

@@ -17,7 +17,7 @@ export interface WrittenLink {
   readonly sent: () => Message[];
   readonly says: (...messages: readonly Message[]) => void;
   /** Closes the connection with this reason. */
-  readonly ends: (reason: string) => void;
+  readonly ends: (reason: string, facts?: Partial<Link>) => void;
 }
 
 export interface WrittenMaster {
@@ -52,7 +52,7 @@ export function writtenMaster(): WrittenMaster {
       return {
         sent: () => sent.get(link)!.splice(0),
         says: (...messages) => handlers.frame(link, encodeFrame(messages)),
-        ends: (reason) => handlers.closed(link, reason),
+        ends: (reason, facts) => handlers.closed(Object.assign(link, facts), reason),
       };
     });
   const context: WorkerContext = {

@@ -45,7 +45,7 @@ function capacityRefusal({ batches }: MasterState, { agentInfo }: Registration):
 /** Rejects an agent by closing its connection with the reason. */
 export function refuseAgent(link: LinkRecord, reason: string, effects: MasterEffect[]): void {
   warn(effects, 'refusing agent', { remote: link.remote, reason });
-  if (link.owner === null) effects.push({ type: 'CloseLink', link: link.id, reason });
+  if (link.owner === null) effects.push({ type: 'CloseLink', link: link.id, reason, isRefusal: true });
 }
 
 /**
