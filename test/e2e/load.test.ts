@@ -89,16 +89,17 @@ test('tasks that fit no agent are refused before the test', async () => {
 
 test('a search writes its runs so far, also if it is interrupted', async () => {
   const json = join(ground.directory, 'search.json');
-  const running = ground.start(['load', 'max', ...TINY, '--rate', '2', '--step', '1secs', '--json', json]);
+  // With the default limit or a full agent, the next rate would depend on how busy this machine is.
+  const flags = ['--rate', '2', '--step', '1secs', '--until', 'taskLatencyMs.p99 >= 100000', '--json', json];
+  const running = ground.start(['load', 'max', '--agents', '1', '--job-tasks', '5', '--warm-up', '0', ...flags]);
   await until(() => running.output.stderr.split(/^[\d.]+ tasks\/s: /m).length > 2);
   running.child.kill('SIGINT');
   const { code, stdout } = await running.ended;
   assert.equal(code, 130);
-  assert.match(stdout, /^highest rate +none; limit: taskLatencyMs\.p99 >= 100$/m);
+  assert.match(stdout, /^highest rate +none; limit: taskLatencyMs\.p99 >= 100000$/m);
   const { search } = JSON.parse(readFileSync(json, 'utf8')) as LoadResult;
   const [first, second] = search!.trials;
-  // The first run has too few tasks, so it is repeated, unless a busy machine has delayed them.
-  assert.deepEqual([first!.rate, second!.rate], [2, first!.verdict!.isReached === true ? 1 : 2]);
+  assert.deepEqual([first!.rate, second!.rate, second!.isRepeat], [2, 2, true], 'the first run has too few tasks');
   await ground.nothingButLives([]);
 });
 
