@@ -110,14 +110,14 @@ function checkSum(sums: Sums, all: Resources, what: string): void {
 function checkFlow({ flow, frameworks }: MasterState): void {
   for (const id of flow.stating) assert.ok(frameworks.get(id)?.active, `${id} may take offers, so it is active`);
 
-  for (const { frameworkId, client, window, skipped } of flow.recipients.values()) {
+  for (const { frameworkId, client, offerWindow, skipped } of flow.recipients.values()) {
     const { active, suppressedRoles, offers } = frameworks.get(frameworkId)!;
     assert.ok(
       active && !suppressedRoles.has(client.role.name) && client.demand === null,
       `${frameworkId} has a window`,
     );
-    assert.ok(window.awaitedMs === Infinity || offers.size > 0, `${frameworkId} is awaited, so it has offers`);
-    assert.ok(!Number.isNaN(window.credit));
+    assert.ok(offerWindow.awaitedMs === Infinity || offers.size > 0, `${frameworkId} is awaited, so it has offers`);
+    assert.ok(!Number.isNaN(offerWindow.credit));
     for (const agentId of skipped) assert.ok(flow.rounds.has(agentId), `${agentId} is skipped, so it has a round`);
   }
 }

@@ -26,7 +26,9 @@ export function hasUsableOffer({ conduct, client }: Recipient): boolean {
 
 /** Whether its REVIVE still counts. That of a client with offers to use does so only for a while. */
 function hasClaim(recipient: Recipient, nowMs: number): boolean {
-  return recipient.claim !== null && (!hasUsableOffer(recipient) || nowMs - recipient.window.revivedMs < LATELY_MS);
+  return (
+    recipient.claim !== null && (!hasUsableOffer(recipient) || nowMs - recipient.offerWindow.revivedMs < LATELY_MS)
+  );
 }
 
 /** Whether a client keeps offers that it could use, and has asked for no more. */
@@ -56,8 +58,8 @@ function oldOffers({ offers, nowMs }: MasterState): Offer[] {
 /** The clients that have revived, and whose windows would let more offers through. */
 function* revivers({ flow, frameworks, nowMs }: MasterState): Generator<Reviver> {
   for (const recipient of flow.recipients.values()) {
-    const { frameworkId, client, window, claim, pacedBy } = recipient;
-    if (!hasClaim(recipient, nowMs) || window.isFull) continue;
+    const { frameworkId, client, offerWindow, claim, pacedBy } = recipient;
+    if (!hasClaim(recipient, nowMs) || offerWindow.isFull) continue;
 
     const isHolder = hasUsableOffer(recipient) && holdsOffers(frameworks.get(frameworkId)!, nowMs);
     yield { client, agents: claim!.agents, isHolder, getsFreeAgents: pacedBy === null };
@@ -96,7 +98,7 @@ export function reclaimOffers(state: MasterState, rescind: (offer: Offer) => voi
     if (reviver === undefined) continue;
 
     reviver.claim = { agents: Math.min(2 * given.length, flow.first), given, givenMs: nowMs };
-    reviver.window.credit = Math.max(reviver.window.credit, flow.first);
+    reviver.offerWindow.credit = Math.max(reviver.offerWindow.credit, flow.first);
     if (reviver.sweep !== null) reviver.sweep.pause = null;
   }
 }

@@ -30,7 +30,7 @@ function addRecipient(state: MasterState, { id, conduct }: Framework, role: stri
     frameworkId: id,
     conduct,
     client: state.allocator.steering.clientOf(id, role),
-    window: subscribedWindow(termsOf(state, clients), clients),
+    offerWindow: subscribedWindow(termsOf(state, clients), clients),
     sinceMs: state.nowMs,
     isHungry: false,
     pacedBy: null,
@@ -66,7 +66,7 @@ export function noteRevive(state: MasterState, framework: Framework, roles: read
     const recipient = recipients.get(role);
     if (recipient === undefined) return;
 
-    revived(recipient.window, termsOf(state), wereSuppressed[at]!);
+    revived(recipient.offerWindow, termsOf(state), wereSuppressed[at]!);
     recipient.skipped.clear();
     recipient.claim ??= { agents: 1, given: [], givenMs: -Infinity };
     if (recipient.sweep !== null) recipient.sweep.pause = null;

@@ -22,7 +22,7 @@ export interface Recipient {
   readonly frameworkId: FrameworkId;
   readonly conduct: Conduct;
   readonly client: Client;
-  readonly window: Window;
+  readonly offerWindow: Window;
   readonly sinceMs: number;
   /** Whether it has used an offer, and declined no freed agent since. */
   isHungry: boolean;

@@ -44,11 +44,16 @@ export function noteRemoved(state: MasterState, offer: Offer): void {
   else if (!hasHeldLately && offers.size === 0) conduct.heldMs = -Infinity;
 
   // A response to the latest event shows that the framework has received all offers.
-  const window = conduct.recipients.get(role)?.window;
-  if (window === undefined || window.awaitedMs === Infinity || (madeMs < window.stepMs && offers.size > 0)) return;
+  const offerWindow = conduct.recipients.get(role)?.offerWindow;
+  if (
+    offerWindow === undefined ||
+    offerWindow.awaitedMs === Infinity ||
+    (madeMs < offerWindow.stepMs && offers.size > 0)
+  )
+    return;
 
-  window.awaitedMs = Infinity;
-  requestTurn(state, window);
+  offerWindow.awaitedMs = Infinity;
+  requestTurn(state, offerWindow);
 }
 
 /** Call it when an offer was used, and its rest is recovered. Without a filter, the framework wants the rest again. */
@@ -61,10 +66,10 @@ export function noteUsed(state: MasterState, offer: Offer, rest: Resources, filt
 
   const recipient = framework.conduct.recipients.get(role);
   if (recipient !== undefined) {
-    used(recipient.window, termsOf(state));
+    used(recipient.offerWindow, termsOf(state));
     recipient.isHungry = true;
     if (recipient.sweep !== null) recipient.sweep.pause = null;
-    requestTurn(state, recipient.window);
+    requestTurn(state, recipient.offerWindow);
   }
 
   if (filters.refuseSeconds !== 0 && !rest.isEmpty) passOn(state, framework, [agentId]);
@@ -92,7 +97,7 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
     if (recipient.claim?.given.includes(agentId) === true) recipient.claim = null;
     if (flow.first !== Infinity && isUsable(resources)) noteFilter(recipient, madeMs, untilMs);
 
-    const { revivedMs } = recipient.window;
+    const { revivedMs } = recipient.offerWindow;
     if (flow.passesOn) flow.declines.push({ recipient, agentId, resources, revivedMs, untilMs });
   }
 

@@ -28,8 +28,8 @@ export function passOn(state: MasterState, { id }: Framework, agentIds: readonly
 
   // A full window has a timer of its own, but a freed agent may be gone by then.
   const takers: Client[] = [];
-  for (const { frameworkId, conduct, client, window, isHungry } of flow.recipients.values()) {
-    const isOpen = !window.isFull || (isHungry && flow.freed.size > 0);
+  for (const { frameworkId, conduct, client, offerWindow, isHungry } of flow.recipients.values()) {
+    const isOpen = !offerWindow.isFull || (isHungry && flow.freed.size > 0);
     if (frameworkId !== id && isOpen && isBusy(conduct, nowMs)) takers.push(client);
   }
 
@@ -38,7 +38,7 @@ export function passOn(state: MasterState, { id }: Framework, agentIds: readonly
 }
 
 function isCurrent({ flow }: MasterState, { recipient, revivedMs }: Decline): boolean {
-  return flow.recipients.get(recipient.client) === recipient && recipient.window.revivedMs === revivedMs;
+  return flow.recipients.get(recipient.client) === recipient && recipient.offerWindow.revivedMs === revivedMs;
 }
 
 /** Before a run: enters the new declines. Most clients have suppressed offers by now, and cost nothing. */

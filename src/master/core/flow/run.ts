@@ -95,19 +95,19 @@ function payBudget(state: MasterState, terms: Terms): void {
   const income = flow.budget === Infinity ? Infinity : paidMs * incomePerMs(state, terms);
   flow.paidMs = nowMs;
 
-  for (const { window } of flow.recipients.values()) advance(window, terms, income);
+  for (const { offerWindow } of flow.recipients.values()) advance(offerWindow, terms, income);
 }
 
 function allowedFor(recipient: Recipient, terms: Terms, isAsInMesos: boolean): number {
   if (isPaused(recipient, terms.nowMs)) return 0;
-  return isAsInMesos && recipient.window.size === Infinity ? Infinity : allowance(recipient.window, terms);
+  return isAsInMesos && recipient.offerWindow.size === Infinity ? Infinity : allowance(recipient.offerWindow, terms);
 }
 
 /** Whether a client gets freed agents even while its window is shut. */
 function mayBorrow(recipient: Recipient, { nowMs, first, depth }: Terms): boolean {
   if (isPaused(recipient, nowMs)) return false;
 
-  const { credit, usedMs } = recipient.window;
+  const { credit, usedMs } = recipient.offerWindow;
   return credit + depth >= first || (recipient.isHungry && nowMs - usedMs < RESPONSE_MS);
 }
 
@@ -126,7 +126,7 @@ function offerFreed(state: MasterState, turns: Turns, terms: Terms): void {
     const { recipient, allowed, cap } = turn;
     if (!isWaiting(turn) || !mayBorrow(recipient, terms)) return usualLimit(turn);
 
-    return Math.min(cap, Math.max(allowed, first, Math.floor(recipient.window.credit)));
+    return Math.min(cap, Math.max(allowed, first, Math.floor(recipient.offerWindow.credit)));
   };
 
   turns.holdBackStocked([...flow.freed].some((agentId) => isSkipped(state, agentId)));
@@ -164,11 +164,11 @@ function fillEvents(turns: Turns): void {
 }
 
 function settle({ recipient, allowed, cap, offered, swept }: Turn, terms: Terms): void {
-  const { window } = recipient;
-  charge(window, terms, offered - swept, offered >= allowed);
+  const { offerWindow } = recipient;
+  charge(offerWindow, terms, offered - swept, offered >= allowed);
 
   if (offered >= cap && cap < allowed) recipient.pacedBy = 'reserve';
-  else recipient.pacedBy = window.isFull && window.size === Infinity ? 'budget' : null;
+  else recipient.pacedBy = offerWindow.isFull && offerWindow.size === Infinity ? 'budget' : null;
 
   const isCut = offered > 0 && offered >= Math.min(allowed, cap) && offered < terms.agents;
   if (isCut) noteCut(recipient, terms.nowMs);

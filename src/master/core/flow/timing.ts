@@ -12,19 +12,19 @@ export function isWithinBudget({ flow, agents, allocator }: MasterState): boolea
 export function incomePerMs(state: MasterState, { depth }: Terms): number {
   const { budget, recipients } = state.flow;
   let lacking = 0;
-  for (const { window } of recipients.values()) if (window.credit < depth) lacking++;
+  for (const { offerWindow } of recipients.values()) if (offerWindow.credit < depth) lacking++;
 
   return (isWithinBudget(state) ? budget : budget / 2) / 1000 / Math.max(1, lacking);
 }
 
 /** Requests a run for when a full window opens. Without `income`, a window that lacks credit keeps its timer. */
-export function requestTurn({ flow, nowMs }: MasterState, window: Window, income = 0): void {
-  if (!window.isFull) return;
+export function requestTurn({ flow, nowMs }: MasterState, offerWindow: Window, income = 0): void {
+  if (!offerWindow.isFull) return;
 
-  let atMs = Math.max(nowMs, opensAtMs(window));
-  if (window.credit < flow.first) {
+  let atMs = Math.max(nowMs, opensAtMs(offerWindow));
+  if (offerWindow.credit < flow.first) {
     // Clients that wait for the budget share their runs.
-    const paidMs = nowMs + Math.max(1, (flow.first - window.credit) / income);
+    const paidMs = nowMs + Math.max(1, (flow.first - offerWindow.credit) / income);
     atMs = Math.ceil(paidMs / GROW_MS) * GROW_MS;
   }
 
@@ -38,11 +38,11 @@ export function planNextRun(state: MasterState, terms: Terms): void {
   let needsTick = flow.rounds.size > 0;
   flow.dueMs = Infinity;
 
-  for (const { window, sweep } of flow.recipients.values()) {
+  for (const { offerWindow, sweep } of flow.recipients.values()) {
     const pause = sweep?.pause ?? null;
     if (pause !== null) flow.dueMs = Math.min(flow.dueMs, Math.max(pause.untilMs, nowMs + GROW_MS));
-    if (pause === null || nowMs < pause.fromMs) requestTurn(state, window, income);
-    needsTick ||= window.isFull || (sweep?.refusesUntilMs ?? 0) > nowMs;
+    if (pause === null || nowMs < pause.fromMs) requestTurn(state, offerWindow, income);
+    needsTick ||= offerWindow.isFull || (sweep?.refusesUntilMs ?? 0) > nowMs;
   }
 
   if (needsTick) flow.dueMs = Math.min(flow.dueMs, flow.tickMs + allocator.steering.intervalMs);

@@ -60,12 +60,12 @@ export function noteFilter(recipient: Recipient, madeMs: number, untilMs: number
 export function planPauses(state: MasterState): void {
   const { flow, nowMs, allocator } = state;
   for (const recipient of flow.recipients.values()) {
-    const { sweep, window, client } = recipient;
+    const { sweep, offerWindow, client } = recipient;
     if (sweep === null || isPaused(recipient, nowMs) || sweep.refusesUntilMs <= nowMs) continue;
-    if (nowMs < Math.max(sweep.plannedMs, window.usedMs) + sweep.backoffMs) continue;
+    if (nowMs < Math.max(sweep.plannedMs, offerWindow.usedMs) + sweep.backoffMs) continue;
     if (sweep.wasComplete && !isWithinBudget(state)) continue;
 
-    const firstEndMs = window.isFull ? nowMs : allocator.steering.firstFilterEndMs(client);
+    const firstEndMs = offerWindow.isFull ? nowMs : allocator.steering.firstFilterEndMs(client);
     const untilMs = sweep.refusesUntilMs + 1;
     const fromMs = Math.min(untilMs, Math.max(firstEndMs, untilMs - MAX_PAUSE_MS));
     if (sweep.wasCut || firstEndMs < sweep.refusesUntilMs) sweep.pause = { fromMs, untilMs };
@@ -94,7 +94,7 @@ export function sweepCluster(state: MasterState, turns: Turns): void {
 
   const { flow, nowMs } = state;
   const waiting = turns.all.filter(({ recipient }) => {
-    return recipient.sweep !== null && recipient.window.size === Infinity && !isPaused(recipient, nowMs);
+    return recipient.sweep !== null && recipient.offerWindow.size === Infinity && !isPaused(recipient, nowMs);
   });
   waiting.sort((a, b) => a.recipient.sweep!.sweptMs - b.recipient.sweep!.sweptMs);
 

@@ -56,55 +56,55 @@ export function opensAtMs({ isFull, stepMs, awaitedMs }: Window): number {
 }
 
 /** How many offers the client may get now: none, or a whole event. */
-export function allowance(window: Window, { nowMs, first }: Terms): number {
-  if (window.credit < first || nowMs < opensAtMs(window)) return 0;
-  return Math.min(window.size, Math.floor(window.credit));
+export function allowance(offerWindow: Window, { nowMs, first }: Terms): number {
+  if (offerWindow.credit < first || nowMs < opensAtMs(offerWindow)) return 0;
+  return Math.min(offerWindow.size, Math.floor(offerWindow.credit));
 }
 
 /** Time has passed, in which the budget has paid `income` to each client that lacks credit. */
-export function advance(window: Window, { nowMs, first, depth }: Terms, income: number): void {
-  if (window.credit < depth) window.credit = Math.min(depth, window.credit + income);
+export function advance(offerWindow: Window, { nowMs, first, depth }: Terms, income: number): void {
+  if (offerWindow.credit < depth) offerWindow.credit = Math.min(depth, offerWindow.credit + income);
 
-  const steps = Math.floor((nowMs - window.stepMs) / GROW_MS);
-  if (window.size === Infinity || steps === 0 || nowMs < opensAtMs(window)) return;
+  const steps = Math.floor((nowMs - offerWindow.stepMs) / GROW_MS);
+  if (offerWindow.size === Infinity || steps === 0 || nowMs < opensAtMs(offerWindow)) return;
 
   // A full window grows by one step even if that is late: a busy master has yet to read the responses.
-  const size = window.size * GROWTH ** (window.isFull ? 1 : steps);
-  window.size = size < first * WINDOW_END ? size : Infinity;
-  window.stepMs = nowMs;
-  window.isFull = false;
+  const size = offerWindow.size * GROWTH ** (offerWindow.isFull ? 1 : steps);
+  offerWindow.size = size < first * WINDOW_END ? size : Infinity;
+  offerWindow.stepMs = nowMs;
+  offerWindow.isFull = false;
 }
 
 /**
  * A REVIVE after a SUPPRESS earns one offer of each agent. Some frameworks revive after every task and never suppress,
  * so any other REVIVE earns one event, or the client's part of the budget since the previous one.
  */
-export function revived(window: Window, { nowMs, first, agents, depth }: Terms, wasSuppressed: boolean): void {
-  const earned = wasSuppressed || depth === Infinity ? Infinity : (depth * (nowMs - window.revivedMs)) / 1000;
-  window.credit = Math.max(first, Math.min(window.credit + earned, agents + depth));
+export function revived(offerWindow: Window, { nowMs, first, agents, depth }: Terms, wasSuppressed: boolean): void {
+  const earned = wasSuppressed || depth === Infinity ? Infinity : (depth * (nowMs - offerWindow.revivedMs)) / 1000;
+  offerWindow.credit = Math.max(first, Math.min(offerWindow.credit + earned, agents + depth));
 
   // If the events since the previous REVIVE were of no use, they do not get smaller.
-  if (wasSuppressed || window.usedMs >= window.revivedMs) {
-    window.size = first;
-    window.stepMs = nowMs;
+  if (wasSuppressed || offerWindow.usedMs >= offerWindow.revivedMs) {
+    offerWindow.size = first;
+    offerWindow.stepMs = nowMs;
   }
 
-  window.isFull = false;
-  window.revivedMs = nowMs;
+  offerWindow.isFull = false;
+  offerWindow.revivedMs = nowMs;
 }
 
 /** A used offer earns another event. */
-export function used(window: Window, { nowMs, first, agents, depth }: Terms): void {
-  window.credit = Math.min(window.credit + Math.max(first, GROWTH), agents + depth);
-  window.usedMs = nowMs;
+export function used(offerWindow: Window, { nowMs, first, agents, depth }: Terms): void {
+  offerWindow.credit = Math.min(offerWindow.credit + Math.max(first, GROWTH), agents + depth);
+  offerWindow.usedMs = nowMs;
 }
 
 /** A run has made `count` offers to the client. `isFull`: the window has let no more through. */
-export function charge(window: Window, { nowMs, depth }: Terms, count: number, isFull: boolean): void {
-  window.credit = Math.max(-depth, window.credit - count);
-  window.isFull = isFull;
+export function charge(offerWindow: Window, { nowMs, depth }: Terms, count: number, isFull: boolean): void {
+  offerWindow.credit = Math.max(-depth, offerWindow.credit - count);
+  offerWindow.isFull = isFull;
   if (!isFull || count === 0) return;
 
-  window.stepMs = nowMs;
-  window.awaitedMs = Math.min(window.awaitedMs, nowMs);
+  offerWindow.stepMs = nowMs;
+  offerWindow.awaitedMs = Math.min(offerWindow.awaitedMs, nowMs);
 }
