@@ -46,6 +46,9 @@ const ALL = {
     ['--roles N', 'with --agents: the number of roles (default: those with a quota or weight, or else 10)'],
     ['--quota ROLE=RES', "with --agents: a guarantee, as 'ads=cpus:100;mem:4096'; repeatable"],
     ['--weight ROLE=N', 'with --agents: the weight of a role; repeatable'],
+    ['--size NAME=V,V…', 'with --agents: a table for each number of agents, frameworks or roles'],
+    ['--role-sorter LIST', 'a table for each of these sorters: drf, hdrf, usage, random, or modules of your own'],
+    ['--framework-sorter LIST', 'the same for the frameworks of a role: drf, random, or modules'],
     ['--snapshot FILE', 'compare the engines on the JSON of allocator.snapshot()'],
   ],
   Repetitions: [

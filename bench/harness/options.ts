@@ -1,8 +1,10 @@
 /** The command line of the benchmarks. */
 import { parseArgs, type ParseArgsConfig } from 'node:util';
 import { MeteError } from '../../src/base/errors.js';
-import { readCluster } from '../allocator/own-cluster/description.js';
+import { ENGINE_NOTE } from '../../src/daemon/settings/sorters.js';
+import { type ClusterFlags, readCluster } from '../allocator/own-cluster/description.js';
 import { ownCluster } from '../allocator/own-cluster/scenario.js';
+import { sweepCases } from '../allocator/own-cluster/sweep.js';
 import { readBudgets } from './budgets.js';
 import { CONTENDER_NAMES, CONTENDERS } from './contenders.js';
 import { benchHelp } from './help.js';
@@ -54,6 +56,8 @@ const FLAGS = {
   roles: { type: 'string' },
   quota: { type: 'string', multiple: true, default: [] as string[] },
   weight: { type: 'string', multiple: true, default: [] as string[] },
+  'role-sorter': { type: 'string' },
+  'framework-sorter': { type: 'string' },
   snapshot: { type: 'string' },
   budgets: { type: 'boolean', default: false },
   peers: { type: 'boolean', default: false },
@@ -78,17 +82,15 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
   if (unknown !== undefined) return { wrong: `unknown problem ${unknown}; --list shows all` };
   let cluster;
   try {
-    cluster = readCluster(values);
+    cluster = ownProblem(values);
   } catch (error) {
     if (!(error instanceof MeteError)) throw error;
     return { wrong: error.message };
   }
-  if (
-    cluster !== null &&
-    (positionals.length + values.size.length > 0 || values.all || values.budgets || values.peers)
-  ) {
+  if (typeof cluster === 'string') return { wrong: cluster };
+  if (cluster !== null && (positionals.length > 0 || values.all || values.budgets || values.peers)) {
     return {
-      wrong: '--agents and --snapshot replace the problems: remove their names, --size, --all, --budgets and --peers',
+      wrong: '--agents and --snapshot replace the problems: remove their names, --all, --budgets and --peers',
     };
   }
   const isChosen = positionals.length + values.contender.length + values.size.length > 0 || values.engine !== undefined;
@@ -96,7 +98,7 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
   const isOverview =
     cluster !== null ||
     tokens.every((token) => token.kind === 'option' && ['json', 'html', 'processes'].includes(token.name));
-  const problems = (cluster === null ? all : [ownCluster(cluster)]).filter((problem) => {
+  const problems = (cluster === null ? all : [cluster.problem]).filter((problem) => {
     if (cluster !== null) return true;
     if (isOverview) return problem.name === 'overview' || (problem.name === 'growth' && values.html !== undefined);
     if (budgetsOnly) return readBudgets(problem).length > 0;
@@ -117,10 +119,16 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
     const possible = new Set(problems.flatMap((problem) => Object.keys(problem.contenders)));
     return { wrong: `--engine and --contender leave nothing to run; choose among ${[...possible].join(', ')}` };
   }
+  if (
+    cluster?.problem.scales.default.some((one) => one.contenders !== undefined) &&
+    !contenders.includes('typescript')
+  ) {
+    return { wrong: `${ENGINE_NOTE}: remove --engine and --contender` };
+  }
   if (values.size.length > 0 && positionals.length === 0 && problems.length > 1) {
     return { wrong: `--size ${values.size[0]}: name the problem, such as overview; --list shows all` };
   }
-  const sizes = valuesOf(values.size, problems);
+  const sizes = valuesOf(cluster === null ? values.size : [], problems);
   if (typeof sizes === 'string') return { wrong: sizes };
   const [repeats = null, processes = null] = [values.repeats, values.processes].map((text) =>
     text === undefined ? null : Number(text),
@@ -151,6 +159,16 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
       html: values.html ?? null,
     },
   };
+}
+
+/** The problem of the user's cluster, or an error; null if the flags describe none. Throws MeteError. */
+function ownProblem(flags: ClusterFlags): { readonly problem: Problem; readonly input: unknown } | string | null {
+  const cluster = readCluster(flags);
+  if (cluster === null) return null;
+
+  const values = valuesOf(flags.size, [ownCluster([{ name: 'own', ...cluster }])]);
+  if (typeof values === 'string') return values;
+  return { problem: ownCluster(sweepCases(flags, gridOf({}, values))), input: cluster.input };
 }
 
 /** The selected contenders, or an error. */

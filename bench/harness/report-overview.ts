@@ -1,4 +1,6 @@
 /** The table of `mete bench` without a problem, in 80 columns: both engines and their ratio, cold and warm. */
+import { groupBy } from '../../src/base/group-by.js';
+import { wrapWords } from '../../src/clients/cli/table.js';
 import { mesosFigure } from './mesos.js';
 import { digits, shortDuration } from './numbers.js';
 import { type Problem, sizeText } from './problem.js';
@@ -37,8 +39,8 @@ function line(name: string, cells: readonly string[] = []): string {
   return `${name.padEnd(21)}${cells.map((cell, i) => cell.padStart(WIDTHS[i]!)).join('')}`.trimEnd();
 }
 
-export function overviewText(problem: Problem, record: BenchRecord): string {
-  const runs = record.runs.filter((run) => run.problem === problem.name);
+/** The table of one case. */
+function tableOf(problem: Problem, runs: readonly RunRecord[]): string[] {
   const engines = ['native', 'typescript'].map((name) => runs.find(({ contender }) => contender === name));
   const size = runs[0]?.size ?? {};
   const hasMesos = Object.keys(problem.metrics).some((name) => mesosFigure(problem, size, name) !== null);
@@ -53,13 +55,20 @@ export function overviewText(problem: Problem, record: BenchRecord): string {
     return [...(group === undefined ? [] : [group]), line(`  ${name}`, [...cells, ...mesos])];
   });
   const memory = engines.map((run) => (run === undefined ? '–' : `${digits(run.peakRssMb)} MB`));
-  const table = [
-    line(sizeText(size)),
+  return [
+    wrapWords(sizeText(size), 80, '  '),
     `${' '.repeat(23)}cold ${'-'.repeat(16)}  warm ${'-'.repeat(21)}`,
     line('', ['native', 'TS', 'ratio', 'native', 'TS', 'ratio', '', hasMesos ? 'Mesos *' : '']),
     ...body,
     line('peak memory', ['', '', '', ...memory]),
     '',
+  ];
+}
+
+export function overviewText(problem: Problem, record: BenchRecord): string {
+  const runs = record.runs.filter((run) => run.problem === problem.name);
+  const table = [
+    ...[...groupBy(runs, (run) => run.case).values()].flatMap((ofCase) => tableOf(problem, ofCase)),
     'TS: the TypeScript engine. Ratio: TS / native. Cold: the first time in a new',
     'process. Warm: the median after V8 has compiled the code.',
     ...SPREAD_LEGEND,

@@ -27,6 +27,7 @@ export const SERVERS = [
   'e2e/array-output',
   'e2e/batch-jobs',
   'e2e/commands',
+  'e2e/custom-sorter',
   'e2e/detached',
   'e2e/disk-faults',
   'e2e/failover',

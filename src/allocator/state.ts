@@ -14,6 +14,7 @@ import type { Client, FaultDomain, FrameworkRecord, RequestRecord, RoleClients }
 import type { OfferConstraintLimits } from './filters/offer-constraints.js';
 import { Declines, OfferFilters } from './filters/offer-filters.js';
 import type { Steer } from './offers/steered-cycle.js';
+import { checkedKey, type CustomSorter, isCustomSorter } from './roles/custom-sorter.js';
 import { PLAN_ORDERS, type PlanOrder } from './scheduler/model.js';
 import { SchedulerTable } from './scheduler/table.js';
 import { EngineProgram } from './program/program.js';
@@ -55,8 +56,8 @@ export interface AllocatorOptions {
   readonly fairSharingExcludedResourceNames?: readonly string[];
   /** Whether agents with gpus are offered only to frameworks with GPU_RESOURCES. */
   readonly filterGpuResources?: boolean;
-  readonly roleSorter?: RoleSorter;
-  readonly frameworkSorter?: FrameworkSorter;
+  readonly roleSorter?: RoleSorter | CustomSorter;
+  readonly frameworkSorter?: FrameworkSorter | CustomSorter;
   /** With the role sorter `usage`: the time after which past use counts half. */
   readonly usageHalfLifeMs?: number;
   /** The order of the requests of one user and priority (docs/run/queue.md). */
@@ -184,9 +185,14 @@ export function noConstraints(): ConstraintTable {
   return { ids: new Ids(), rows: [], numbers: new Map(), shared: new Map(), keys: new Map(), unused: new Set() };
 }
 
-function checkSorter(field: string, value: string, known: readonly string[]): void {
-  if (known.includes(value)) return;
-  throw invalid(field, value, 'unknown sorter', `give ${known.map((name) => `'${name}'`).join(' or ')}`);
+function checkSorter(field: string, value: string | CustomSorter, known: readonly string[]): void {
+  if (isCustomSorter(value) || known.includes(value)) return;
+  throw invalid(
+    field,
+    value,
+    'unknown sorter',
+    `give ${known.map((name) => `'${name}'`).join(' or ')}, or { name, key }`,
+  );
 }
 
 export function settingsOf(options: AllocatorOptions): Settings {
@@ -241,7 +247,10 @@ function checkCount(field: string, value: number): void {
   throw invalid(field, value, 'it is out of range', hint);
 }
 
-export function newProgram(settings: Settings, kinds: number): EngineProgram {
+export function newProgram(settings: Settings, kinds: number, kindNames: () => readonly string[]): EngineProgram {
+  const roles = checkedKey(settings.roleSorter);
+  const frameworks = checkedKey(settings.frameworkSorter);
+
   return new EngineProgram(
     settings.engine({
       kinds,
@@ -250,6 +259,7 @@ export function newProgram(settings: Settings, kinds: number): EngineProgram {
       hierarchicalRoles: settings.roleSorter === 'hdrf',
       randomFrameworks: settings.frameworkSorter === 'random',
       incremental: settings.incremental,
+      ...(roles === null && frameworks === null ? {} : { sortKeys: { roles, frameworks, kindNames } }),
     }),
   );
 }
@@ -268,7 +278,7 @@ export function roomFor(kinds: number): number {
 
 export function createState(options: AllocatorOptions): AllocatorState {
   const settings = settingsOf(options);
-  const program = newProgram(settings, initialKinds(settings));
+  const program = newProgram(settings, initialKinds(settings), (): string[] => encoding.kindNames());
   const encoding = new Encoding(program);
   const nodeIds = new Ids();
   const clients = new ClientColumns();

@@ -25,7 +25,7 @@ import {
 } from '../platform/tls/tls.js';
 import { clientLimit } from '../platform/transport/client-limit.js';
 import { masterAccess } from './access-options.js';
-import { allocatorOptions } from './allocator-options.js';
+import { allocatorOptions, masterSorters } from './allocator-options.js';
 import { hostnameOf } from './hostname.js';
 import { registrarOpener, registryOf } from './open-registry.js';
 import { storeOf } from './open-store.js';
@@ -123,6 +123,7 @@ async function startIn(
   if (exposure !== null) logger.log('warn', exposure);
   const log: Logger['log'] = (level, text, fields) => logger.log(level, text, fields);
   const warn = (text: string): void => log('warn', text);
+  const sorters = await masterSorters(config, log);
   const tls = tlsOfServer(config, environment, warn, 'master');
   const reloadFailures = new Map<string, boolean>();
   const transport = await openTransport(config.transport, tls, warn);
@@ -144,7 +145,7 @@ async function startIn(
     reloadFailures,
     limits: { maxConnections: clientLimit(config.maxConnections, warn) },
     engine: engine.factory,
-    allocator: allocatorOptions(config),
+    allocator: allocatorOptions(config, sorters),
     version: packageVersion(),
     workDir: config.workDir,
     journal: config.journal,

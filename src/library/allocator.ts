@@ -34,6 +34,8 @@ export type { OfferConstraintsFilter } from '../allocator/filters/offer-constrai
 export { RoleTree, type Quota } from '../allocator/roles/role-tree.js';
 export type { AllocatorSnapshot } from '../allocator/snapshot/snapshot-format.js';
 export { weightedShuffle } from '../allocator/roles/sorter.js';
+export type { CustomSorter } from '../allocator/roles/custom-sorter.js';
+export type { SortKey, SortKeys } from '../allocator/engine/engine.js';
 export type { Asked, Explanation } from '../allocator/explain/explain.js';
 export type { WaitReason, WaitVerdict } from '../allocator/explain/why.js';
 export type { PlanOrder } from '../allocator/scheduler/model.js';

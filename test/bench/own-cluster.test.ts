@@ -43,6 +43,18 @@ test('the engines are compared on groups of agents, with roles, quotas and weigh
   for (const line of text.split('\n').filter((one) => !one.startsWith('not run'))) assert.ok(line.length <= 80, line);
 });
 
+test('a sweep has a table for each size and sorter, and a module runs only in TypeScript', async () => {
+  const agents = ['--agents', '2*cpus:16;mem:65536', '--agents', '1*cpus:8;mem:1000', '--size', 'agents=1,50'];
+  const { text, offers } = await bench(...agents, '--role-sorter', 'hdrf,docs/examples/sorters/asset.mjs');
+
+  const titles = [...text.matchAll(/^(\d+) agents.*roleSorter\s+\S*?([\w.]+)$/gm)].map(([, ...parts]) =>
+    parts.join(' '),
+  );
+  assert.deepEqual(titles, ['1 hdrf', '1 asset.mjs', '50 hdrf', '50 asset.mjs']);
+  assert.match(text.split('asset.mjs').at(-1), /\n {2}round +– +\d/);
+  assert.equal(offers[0], 'first cycle, of 50');
+});
+
 test('a snapshot in which everything is offered is measured with its resources released', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'mete-bench-test-'));
   t.after(() => rmSync(folder, { recursive: true }));
@@ -70,6 +82,10 @@ test('an invalid description is rejected before anything runs', () => {
     ['--agents 5 --weight ..=2', /not a valid role/],
     ['--agents 5 --roles 9 --frameworks 2', /each of the 9 roles needs one/],
     ['--agents 5 --snapshot a.json', /the snapshot has the whole cluster/],
+    ['--role-sorter hdrf', /needs a cluster of your own/],
+    ['--agents 5 --role-sorter drf,best', /give one of drf/],
+    ['--agents 5 --role-sorter a.mjs --engine native', /runs in the TypeScript engine/],
+    ['--agents 5 --roles 9 --size frameworks=20,2', /each of the 9 roles needs one/],
     ['--agents 5 --all', /replace the problems/],
   ];
   for (const [line, message] of cases) {

@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { HierarchicalAllocator } from '../../../src/allocator/hierarchical-allocator.js';
 import { createEngineFactory } from '../../../src/allocator/native/create-engine.js';
 import type { AllocatorSnapshot } from '../../../src/allocator/snapshot/snapshot-format.js';
+import { defined } from '../../../src/base/defined.js';
 import { invalid } from '../../../src/base/errors.js';
 import { agentGroups, quotasOf, weightsOf } from '../../../src/clients/cli/sim/flags.js';
 import { readStoredJsonFile } from '../../../src/platform/settings/text-file.js';
@@ -12,6 +13,9 @@ import { countAgents } from '../../../src/sim/workloads/model/amounts.js';
 import type { AgentGroup } from '../../../src/sim/workloads/model/workload.js';
 
 export interface ClusterFlags {
+  readonly size: readonly string[];
+  readonly 'role-sorter'?: string | undefined;
+  readonly 'framework-sorter'?: string | undefined;
   readonly agents: readonly string[];
   readonly frameworks?: string | undefined;
   readonly roles?: string | undefined;
@@ -35,7 +39,7 @@ export type ClusterCounts = { readonly agents: number; readonly frameworks: numb
 const DEFAULT_FRAMEWORKS = 100;
 const DEFAULT_ROLES = 10;
 const COUNT = integer({ min: 1, max: 100_000 });
-const AGENT_COUNT = integer({ min: 1, max: 10_000_000 });
+export const AGENT_COUNT = integer({ min: 1, max: 10_000_000 });
 
 /** The roles that have a quota or a weight. */
 export function namedRoles({ quotas, weights }: Pick<DescribedCluster, 'quotas' | 'weights'>): string[] {
@@ -59,9 +63,15 @@ export function readCluster(
   const [name, value] = given.find(([, one]) => one !== undefined) ?? [];
   if (snapshot !== undefined) {
     if (name !== undefined) throw invalid(`--${name}`, value, 'the snapshot has the whole cluster', 'remove it');
-    return { input: { snapshot: resolve(snapshot) }, size: countsOf(readSnapshot(snapshot)) };
+    if (flags.size.length > 0)
+      throw invalid('--size', flags.size[0], 'the snapshot has the whole cluster', 'remove it');
+    return { input: { snapshot: resolve(snapshot) }, size: countsOf(readSnapshot(snapshot), flags) };
   }
-  if (name === undefined) return null;
+  if (name === undefined) {
+    const flag = (['role-sorter', 'framework-sorter'] as const).find((one) => flags[one] !== undefined);
+    if (flag === undefined) return null;
+    throw invalid(`--${flag}`, flags[flag], 'it needs a cluster of your own', 'add --agents 1000, or --snapshot FILE');
+  }
   if (agents.length === 0)
     throw invalid(`--${name}`, value, 'the cluster has no agents', "add --agents '20*cpus:16;mem:65536'");
 
@@ -87,8 +97,14 @@ export function readCluster(
 }
 
 /** Restoring a snapshot validates it. */
-function countsOf(snapshot: AllocatorSnapshot): ClusterCounts {
-  const allocator = HierarchicalAllocator.restore(snapshot, { engine: createEngineFactory('typescript') });
+function countsOf(snapshot: AllocatorSnapshot, flags: ClusterFlags): ClusterCounts {
+  // Counting needs no module, but a snapshot that names one is refused unless a flag chooses the sorter.
+  const standIn = (text: string | undefined): 'drf' | undefined => (text === undefined ? undefined : 'drf');
+  const sorters = defined({
+    roleSorter: standIn(flags['role-sorter']),
+    frameworkSorter: standIn(flags['framework-sorter']),
+  });
+  const allocator = HierarchicalAllocator.restore(snapshot, { ...sorters, engine: createEngineFactory('typescript') });
   const { agents, frameworks, roles } = allocator.list();
   allocator.close();
   return { agents: agents.length, frameworks: frameworks.length, roles: roles.length };

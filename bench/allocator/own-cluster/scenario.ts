@@ -2,6 +2,7 @@
 import { HierarchicalAllocator } from '../../../src/allocator/hierarchical-allocator.js';
 import type { OfferRows } from '../../../src/allocator/model.js';
 import type { AllocatorOptions } from '../../../src/allocator/state.js';
+import { loadSorters, type SorterTexts } from '../../../src/daemon/settings/sorters.js';
 import { limitsFromRecord } from '../../../src/resources/limits.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
 import { quantitiesFromRecord } from '../../../src/resources/quantities.js';
@@ -9,7 +10,7 @@ import { amountsOf } from '../../../src/sim/workloads/model/amounts.js';
 import { reportRows } from '../../harness/batches.js';
 import { agentId, createEach, frameworkId, INTERVAL_MS, MULTI_ROLE } from '../../harness/cluster.js';
 import { engineFactory } from '../../harness/contenders.js';
-import { type Benchmark, type ContenderName, ms, problem, type Problem } from '../../harness/problem.js';
+import { type Benchmark, type Case, type ContenderName, ms, problem, type Problem } from '../../harness/problem.js';
 import {
   type ClusterCounts,
   type ClusterInput,
@@ -17,6 +18,7 @@ import {
   namedRoles,
   readSnapshot,
 } from './description.js';
+import { scaledGroups } from './sweep.js';
 
 const ROUNDS = 3;
 const CAPABILITIES = [...MULTI_ROLE, 'GPU_RESOURCES', 'RESERVATION_REFINEMENT'];
@@ -37,7 +39,7 @@ function build(cluster: DescribedCluster, size: ClusterCounts, options: Allocato
   }
 
   let added = 0;
-  for (const { count, resources } of cluster.groups) {
+  for (const { count, resources } of scaledGroups(cluster.groups, size.agents)) {
     allocator.addAgents({ ids: createEach(count, () => agentId(added++)), total: parseResources(resources) });
   }
   return allocator;
@@ -65,8 +67,9 @@ function releaseAll(allocator: HierarchicalAllocator): void {
 }
 
 function on(contender: ContenderName): Benchmark<ClusterCounts> {
-  return (run, size, input) => {
-    const create = creatorOf(input as ClusterInput, size, { engine: engineFactory(contender) });
+  return async (run, size, input) => {
+    const sorters = await loadSorters(size as SorterTexts);
+    const create = creatorOf(input as ClusterInput, size, { ...sorters, engine: engineFactory(contender) });
     const allocator = run.once('set up', () => {
       const created = create();
       created.counters();
@@ -117,11 +120,9 @@ const OWN_CLUSTER = problem<ClusterCounts>({
   contenders: { native: on('native'), typescript: on('typescript') },
 });
 
-/** The problem with this cluster as its only case. */
-export function ownCluster({ input, size }: { readonly input: ClusterInput; readonly size: ClusterCounts }): Problem {
-  const cases = (repeats: number, processes: number): Problem['scales']['default'] => [
-    { name: 'own', size, input, repeats, processes },
-  ];
+/** The problem with these cases. */
+export function ownCluster(given: readonly Case[]): Problem {
+  const cases = (repeats: number, processes: number): Case[] => given.map((one) => ({ ...one, repeats, processes }));
   return { ...OWN_CLUSTER, scales: { tiny: cases(1, 1), quick: cases(5, 1), default: cases(9, 3) } };
 }
 

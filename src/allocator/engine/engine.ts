@@ -29,6 +29,24 @@ export interface EngineCounters {
   sorts: number;
 }
 
+/**
+ * Gives the key of a role or a framework; the smallest key gets the next offer. Amounts are by resource name, in
+ * thousandths. Both records have the same names: those that the cluster has, and that count for fair sharing.
+ */
+export type SortKey = (
+  allocation: Readonly<Record<string, number>>,
+  totals: Readonly<Record<string, number>>,
+  weight: number,
+) => number;
+
+/** Keys that replace the dominant share; null: that sorter is built in. */
+export interface SortKeys {
+  readonly roles: SortKey | null;
+  readonly frameworks: SortKey | null;
+  /** The resource name of each kind. */
+  readonly kindNames: () => readonly string[];
+}
+
 export interface EngineOptions {
   /** Resource kinds per vector. A caller that meets more kinds rebuilds the engine with more. */
   readonly kinds: number;
@@ -39,6 +57,8 @@ export interface EngineOptions {
   readonly hierarchicalRoles: boolean;
   /** False: re-sort everything at each visit and visit every agent at each cycle. For comparison only. */
   readonly incremental: boolean;
+  /** Only the TypeScript engine takes them. */
+  readonly sortKeys?: SortKeys;
 }
 
 /** Throws a RangeError unless an engine can be made with these options. */

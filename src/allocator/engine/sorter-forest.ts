@@ -256,14 +256,14 @@ export class SorterForest {
     return weightedShare(share, this.usage[node]!, this.weight[node]!);
   }
 
-  private rekey(node: number): void {
+  protected rekey(node: number): void {
     this.share[node] = this.currentShare(node);
     this.keyGrants[node] = this.grants[node]!;
     this.keyLabel[node] = this.label[node]!;
   }
 
   /** Whether `a` comes before `b`, by stored keys. */
-  private before(a: number, b: number): boolean {
+  protected before(a: number, b: number): boolean {
     const { share, keyGrants, keyLabel } = this;
     const order = compareSiblings(share[a]!, keyGrants[a]!, share[b]!, keyGrants[b]!);
     if (order !== 0) return order < 0;

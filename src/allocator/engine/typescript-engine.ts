@@ -14,6 +14,7 @@ import {
 } from './engine.js';
 import { GrantList } from './grants.js';
 import { Interpreter } from './interpreter.js';
+import { KeyedForest } from './keyed-forest.js';
 import { QuotaLedger } from './quota-ledger.js';
 import { RefusalTable } from './refusals.js';
 import { RoleTable } from './role-table.js';
@@ -32,12 +33,14 @@ export class TypeScriptEngine implements AllocationEngine {
   private readonly cycleOfTables: Cycle;
   private readonly interpreter: Interpreter;
   private readonly shuffles = new Shuffles();
+  private readonly keyed: KeyedForest | null;
   private closed = false;
 
   constructor(options: EngineOptions, makeVisit: VisitMaker = (...parts) => new Visit(...parts)) {
     checkOptions(options);
     this.kinds = options.kinds;
-    const forest = new SorterForest(options.kinds, options.incremental, options.hierarchicalRoles);
+    this.keyed = options.sortKeys === undefined ? null : new KeyedForest(options, options.sortKeys);
+    const forest = this.keyed ?? new SorterForest(options.kinds, options.incremental, options.hierarchicalRoles);
     const roles = new RoleTable(options.kinds);
     const agents = new AgentTable(options.kinds);
     const demands = new DemandTable();
@@ -68,6 +71,7 @@ export class TypeScriptEngine implements AllocationEngine {
 
   private mustBeOpen(): void {
     if (this.closed) throw new TypeError('the engine is closed');
+    if (this.keyed?.failure) throw this.keyed.failure;
   }
 
   apply(length: number): void {

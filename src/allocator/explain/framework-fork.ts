@@ -91,7 +91,7 @@ export function forkFor(state: AllocatorState, waiting: Waiting, options: ForkOp
   const sorters = { roleSorter: 'drf', frameworkSorter: 'drf' } as const;
   const unlimited = { offersPerRun: Infinity, maxHashedAgents: Infinity };
   const settings = { ...state.settings, ...sorters, ...unlimited, engine, incremental: false };
-  const program = newProgram(settings, state.encoding.kinds);
+  const program = newProgram(settings, state.encoding.kinds, () => state.encoding.kindNames());
   const encoding = new Encoding(program);
   // The same numbers as in the allocator's encoding, for the vectors of the load.
   for (const name of state.encoding.kindNames()) encoding.kind(name);

@@ -8,7 +8,7 @@ import { invalid, MeteError } from '../../base/errors.js';
 import { type AddonLoad, loadAddon } from './load-addon.js';
 import { NativeEngine } from './native-engine.js';
 
-/** 'auto' is the native engine if it can be loaded, else the TypeScript engine. */
+/** 'auto' is the native engine if it can be loaded and the sorters are built in, else the TypeScript engine. */
 export type EngineChoice = 'auto' | 'native' | 'typescript';
 
 const CHOICES: readonly string[] = ['auto', 'native', 'typescript'] satisfies EngineChoice[];
@@ -52,7 +52,17 @@ export function chooseEngine(
   const loaded = load();
   if ('addon' in loaded) {
     const { addon } = loaded;
-    return { name: 'native', factory: (options) => new NativeEngine(addon, options), reasons: [] };
+    const factory: EngineFactory = (options) => {
+      if (options.sortKeys === undefined) return new NativeEngine(addon, options);
+      if (choice === 'auto') return createTypeScript(options);
+      throw invalid(
+        'engine',
+        choice,
+        'a sorter of your own runs only in the TypeScript engine',
+        "use 'typescript' or 'auto'",
+      );
+    };
+    return { name: 'native', factory, reasons: [] };
   }
   if (choice === 'auto') return { name: 'typescript', factory: createTypeScript, reasons: loaded.reasons };
   throw new MeteError('ENGINE_UNAVAILABLE', {

@@ -103,7 +103,7 @@ export function rebuildEngine(state: AllocatorState, kinds: number, changed: Par
   old.flush();
   const names = state.encoding.kindNames();
   const contents = [...trees(state)].flatMap((tree) => contentsOf(old.engine, tree, names));
-  const program = newProgram({ ...state.settings, ...changed }, kinds);
+  const program = newProgram({ ...state.settings, ...changed }, kinds, () => state.encoding.kindNames());
   state.encoding = new Encoding(program);
   // All at once, also those not needed now: capacity is computed from their number.
   for (const name of kindsInUse(state)) state.encoding.kind(name);

@@ -170,6 +170,9 @@ export interface AllocatorSnapshot {
   pendingAgents: string[];
   /** Absent if all runs use the hashed order of agents, as in 0.2 and earlier. */
   permutesAgents?: boolean;
+  /** Absent for built-in sorters. */
+  roleSorter?: { readonly name: string };
+  frameworkSorter?: { readonly name: string };
   whitelist: string[] | null;
   weights: { role: string; weight: number }[];
   quotas: { role: string; guarantees: Amounts; limits: Amounts }[];

@@ -2,7 +2,7 @@
  * Snapshots: converts the allocator's state to JSON values and back. A restored allocator continues exactly like the
  * original, with either engine.
  */
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import { compareUtf8 } from '../../base/utf8.js';
 import { limitsFromRecord, limitsToRecord } from '../../resources/limits.js';
 import { parseResourcesJson } from '../../resources/parse-json.js';
@@ -16,6 +16,7 @@ import { trackClient } from '../roles/clients.js';
 import { replaceDemand } from '../demand/demand-changes.js';
 import { checkDemand } from '../demand/demand-checks.js';
 import { stateOf } from '../demand/demand.js';
+import { customSorterNames, SORTER_OPTIONS } from '../roles/custom-sorter.js';
 import { addFramework } from '../roles/frameworks.js';
 import { restoreGangs, takeGangs } from './gang-snapshot.js';
 import { addHeld, countHeld, noteUnclaimed, recountAvailable } from '../offers/holdings.js';
@@ -72,6 +73,7 @@ export function takeSnapshot(state: AllocatorState): AllocatorSnapshot {
     pendingAll: state.pendingAll,
     pendingAgents: [...state.agents.keys()].filter((id) => state.pendingAgents.has(state.agents.indexOf(id))),
     ...(state.settings.maxHashedAgents === Infinity ? {} : { permutesAgents: true }),
+    ...customSorterNames(state.settings),
     whitelist: state.whitelist === null ? null : [...state.whitelist],
     weights: roles.filter((role) => role.weight !== 1).map((role) => ({ role: role.name, weight: role.weight })),
     quotas: roles
@@ -197,6 +199,12 @@ function checkFormat(snapshot: AllocatorSnapshot): void {
 export function optionsFor(snapshot: AllocatorSnapshot, options: AllocatorOptions): AllocatorOptions {
   checkOptions(options);
   checkFormat(snapshot);
+  for (const option of SORTER_OPTIONS) {
+    const name = snapshot[option]?.name;
+    if (name === undefined || options[option] !== undefined) continue;
+    throw invalid(option, undefined, `the snapshot was taken with the sorter ${name}`, 'give that sorter, or another');
+  }
+
   if (snapshot.permutesAgents === true) return options;
   return { ...options, maxHashedAgents: options.maxHashedAgents ?? Infinity };
 }

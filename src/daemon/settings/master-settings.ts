@@ -29,10 +29,11 @@ import {
   TEXT,
 } from '../../platform/settings/value-types.js';
 import { REGISTRY_SETTINGS } from './registry-settings.js';
+import { SORTER_TYPES } from './sorters.js';
 import { STORE_SETTINGS } from './store-settings.js';
 import { RATE, SHARE } from './rate-types.js';
 import { optional, setting } from '../../platform/settings/setting.js';
-import { FRAMEWORK_SORTERS, MIN_HALF_LIFE_MS, MAX_HALF_LIFE_MS, ROLE_SORTERS } from '../../allocator/state.js';
+import { MIN_HALF_LIFE_MS, MAX_HALF_LIFE_MS } from '../../allocator/state.js';
 import { MAX_FIRST_OFFERS } from '../../allocator/filters/windows.js';
 import { quantitiesFromRecord } from '../../resources/quantities.js';
 
@@ -41,8 +42,6 @@ const MINUTE = 60 * SECOND;
 const DAY = 24 * 60 * MINUTE;
 const COUNT = integer({ min: 0, max: 1_000_000 });
 const POSITIVE_TIME = duration({ min: 1 });
-const ROLE_SORTER = oneOf(ROLE_SORTERS);
-const FRAMEWORK_SORTER = oneOf(FRAMEWORK_SORTERS);
 
 const ALLOCATION = {
   allocationIntervalMs: setting(POSITIVE_TIME, SECOND, 'interval between allocation cycles', 'allocation_interval'),
@@ -64,10 +63,10 @@ const ALLOCATION = {
     'offers a second that no framework has asked for or earned by using offers; 0: no limit',
   ),
   roleSorter: setting(
-    ROLE_SORTER,
+    SORTER_TYPES.roleSorter,
     'drf',
-    'sorter for roles: dominant resource fairness (drf), hierarchical DRF (hdrf), DRF with past use (usage), or ' +
-      'weighted random (random)',
+    'sorter for roles: dominant resource fairness (drf), hierarchical DRF (hdrf), DRF with past use (usage), ' +
+      'weighted random (random), or a module of your own (docs/tools/sorters.md)',
     'role_sorter',
   ),
   usageHalfLifeMs: setting(
@@ -81,7 +80,12 @@ const ALLOCATION = {
     "order of one user's jobs with equal priority: short and old ones first (fair), short ones " +
       'first (short-first), or by arrival (fifo)',
   ),
-  frameworkSorter: setting(FRAMEWORK_SORTER, 'drf', 'sorter for frameworks within a role', 'framework_sorter'),
+  frameworkSorter: setting(
+    SORTER_TYPES.frameworkSorter,
+    'drf',
+    'sorter for frameworks within a role',
+    'framework_sorter',
+  ),
   minAllocatableResources: setting(
     QUANTITY_SETS,
     [quantitiesFromRecord({ cpus: 0.01 }), quantitiesFromRecord({ mem: 32 })],

@@ -1,5 +1,8 @@
 /** Creates cores for replay from a journal header, and defines the part of their state that is compared. */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
+import { type CustomSorter, SORTER_OPTIONS, type SorterOption } from '../../allocator/roles/custom-sorter.js';
+import type { AllocatorOptions } from '../../allocator/state.js';
+import { invalid } from '../../base/errors.js';
 import type { MasterConfig } from '../../master/core/config.js';
 import type { MasterEffect, MasterEvent } from '../../master/core/events.js';
 import { reduceMaster } from '../../master/core/reduce.js';
@@ -8,6 +11,7 @@ import type { MasterState, Task } from '../../master/core/state.js';
 import type { JournalHeader } from '../../platform/runner/journal-format.js';
 import type { JournalReader } from '../../platform/runner/journal-reader.js';
 import type { ReplayTarget } from '../../platform/runner/replay.js';
+import { flagOf } from '../../platform/settings/setting.js';
 import { type Follower, followJournal } from './older/follower.js';
 
 /** The first version of journals that were written with today's scheduler and order of agents. */
@@ -43,11 +47,42 @@ export interface MasterTarget extends ReplayTarget<MasterState, MasterEvent, Mas
   readonly follower: Follower | null;
 }
 
-function masterOf({ config, version }: JournalHeader, engine: EngineFactory): MasterState {
+/** An engine, with the code of the custom sorters, of which a journal has only the names. */
+export type ReplayEngine = EngineFactory & { readonly sorters?: Pick<AllocatorOptions, SorterOption> };
+
+/** A journal is data, so the modules that it names are not imported. Throws MeteError unless the caller has done that. */
+function sortersFor({ allocator }: MasterConfig, { sorters = {} }: ReplayEngine): Partial<AllocatorOptions> {
+  const found: Partial<Record<SorterOption, CustomSorter>> = {};
+
+  for (const option of SORTER_OPTIONS) {
+    const recorded = allocator[option];
+    const given = sorters[option];
+    const flag = flagOf(option);
+    if (typeof recorded !== 'object') {
+      if (given !== undefined) throw invalid(flag, undefined, 'the master had a built-in sorter', 'remove the flag');
+    } else if (typeof given === 'object') {
+      found[option] = { ...given, name: recorded.name };
+    } else {
+      throw invalid(
+        flag,
+        given,
+        `the master had the sorter ${recorded.name}`,
+        `add ${flag} with the path of that module`,
+      );
+    }
+  }
+  return found;
+}
+
+function masterOf({ config, version }: JournalHeader, engine: ReplayEngine): MasterState {
   const recorded = config as MasterConfig;
   const order = version < RULES_SINCE_VERSION ? { maxHashedAgents: Infinity } : {};
   const adaptiveOffers = version >= RULES_SINCE_VERSION;
-  return createMaster({ adaptiveOffers, ...recorded, allocator: { ...recorded.allocator, ...order, engine } });
+  return createMaster({
+    adaptiveOffers,
+    ...recorded,
+    allocator: { ...recorded.allocator, ...order, ...sortersFor(recorded, engine), engine },
+  });
 }
 
 function* eventsOf(reader: JournalReader<MasterEvent>): Generator<MasterEvent> {
@@ -55,7 +90,7 @@ function* eventsOf(reader: JournalReader<MasterEvent>): Generator<MasterEvent> {
 }
 
 /** Creates the master that replays a journal. */
-export function masterTarget(reader: JournalReader<MasterEvent>, engine: EngineFactory): MasterTarget {
+export function masterTarget(reader: JournalReader<MasterEvent>, engine: ReplayEngine): MasterTarget {
   const create = (): MasterState => masterOf(reader.header, engine);
   const state = create();
   const target = { core: { reduce: reduceMaster }, state, snapshot: snapshotMaster, follower: null };

@@ -1,4 +1,5 @@
 /** Simulates a workload with a policy, until all tasks have ended or for a given time, and returns the result. */
+import { basename } from 'node:path';
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { AllocatorOptions } from '../../allocator/state.js';
 import { defined } from '../../base/defined.js';
@@ -34,6 +35,9 @@ export interface SimulateOptions {
 export interface SimulationResult extends Measured {
   readonly workload: string;
   readonly policy: PolicyName;
+  /** The names of sorters that replace those of the policy. */
+  readonly roleSorter?: string;
+  readonly frameworkSorter?: string;
   readonly seed: number;
   /** Duration of the excluded warm-up. */
   readonly warmUpMs: number;
@@ -54,6 +58,16 @@ const SAMPLES = 500;
 
 /** A sample visits every agent, so larger clusters are sampled less often. */
 const AGENTS_PER_SAMPLE = 2000;
+
+function nameOf(sorter: AllocatorOptions['roleSorter']): string | undefined {
+  return typeof sorter === 'object' ? sorter.name : sorter;
+}
+
+/** Names a run in tables. Beside sorters, the default policy is left out. */
+export function runName({ policy, roleSorter, frameworkSorter }: SimulationResult): string {
+  const sorters = [roleSorter, frameworkSorter].flatMap((name) => (name === undefined ? [] : [basename(name)]));
+  return (policy === 'weighted' && sorters.length > 0 ? sorters : [policy, ...sorters]).join('/');
+}
 
 export function simulateWorkload(given: Workload, options: SimulateOptions): SimulationResult {
   const { engine, seed, policy, untilMs, warmUpMs = 0, offerTimeoutMs, latencyMs, preemption, onProgress } = options;
@@ -97,6 +111,10 @@ export function simulateWorkload(given: Workload, options: SimulateOptions): Sim
   return {
     workload: workload.name,
     policy,
+    ...defined({
+      roleSorter: nameOf(options.allocator?.roleSorter),
+      frameworkSorter: nameOf(options.allocator?.frameworkSorter),
+    }),
     seed,
     warmUpMs,
     submitted: simulation.submittedTasks,

@@ -114,7 +114,7 @@ export class Round {
     if (passed.claimBefore(lane, placements)) return 'complete';
 
     const share = shareOfStart(state, board, entry, amounts);
-    turns.charge(lane, share);
+    turns.charge(lane, share, amounts);
     const end = this.start(turn, placements, share);
     return this.starts.work >= state.settings.offersPerRun ? 'cut' : end;
   }

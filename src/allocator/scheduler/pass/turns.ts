@@ -5,6 +5,7 @@ import type { TreeNode } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
 import type { Board, Entry, Lane, Shape, UserQueue } from '../model.js';
 import { comesFirst } from '../order.js';
+import { type RoleKey, roleKeyOf } from './role-keys.js';
 import { servedMsOf, shareOfNode, shareOfUser, weightOf } from './shares.js';
 
 /** The position of a user in its queue. The caller moves it. */
@@ -22,6 +23,8 @@ interface TurnNode {
   readonly growth: number;
   readonly servedMs: number;
   share: number;
+  /** Of a role under a custom sorter: it gives `share`. */
+  key: RoleKey | null;
   waitsSinceMs: number;
   serial: number;
   /** The smallest share of a child with a request that did not fit. */
@@ -55,6 +58,7 @@ function newNode(
     growth,
     servedMs,
     share,
+    key: null,
     waitsSinceMs: 0,
     serial: 0,
     leastPassed: Infinity,
@@ -80,7 +84,7 @@ export class Turns<T extends Waiting = Entry> {
   /** `advance` moves a cursor to the user's next request that needs a turn, and returns it; null if there is none. */
   constructor(
     state: AllocatorState,
-    board: Pick<Board, 'queuesOf'>,
+    board: Pick<Board, 'queuesOf'> & Partial<Pick<Board, 'names'>>,
     private readonly advance: (cursor: Cursor) => T | null,
   ) {
     const roles = new Map<TreeNode, TurnNode>();
@@ -88,7 +92,11 @@ export class Turns<T extends Waiting = Entry> {
       if (node.parent === null) return this.root;
       if (!roles.has(node)) {
         const weight = weightOf(state, node);
-        roles.set(node, newNode(nodeOf(node.parent), shareOfNode(state, node, weight), 1 / weight, null));
+        const role = newNode(nodeOf(node.parent), 0, 1 / weight, null);
+        // Preemption gives no names: it restores dominant shares under any sorter.
+        if (board.names !== undefined) role.key = roleKeyOf(state, board.names, node, weight);
+        role.share = role.key?.([], []) ?? shareOfNode(state, node, weight);
+        roles.set(node, role);
       }
       return roles.get(node)!;
     };
@@ -146,9 +154,15 @@ export class Turns<T extends Waiting = Entry> {
   }
 
   /** Tasks of the current turn start, so its user and roles have larger shares. Services do not count for a user. */
-  charge({ isService }: Pick<Shape, 'isService'>, share: number): void {
+  charge(
+    { isService, kinds }: Pick<Shape, 'isService'> & Partial<Shape>,
+    share: number,
+    amounts: readonly number[] = [],
+  ): void {
     const current = this.current!;
-    for (let node = current.parent; node !== null; node = node.parent) node.share += share * node.growth;
+    for (let node = current.parent; node !== null; node = node.parent) {
+      node.share = node.key?.(kinds!, amounts) ?? node.share + share * node.growth;
+    }
     if (isService) return;
 
     for (const user of current.namesakes) {

@@ -142,8 +142,10 @@ export function bookInOrder(
     const estimate = tasks > 0 && hasRoom(board, lane) ? forecast.place(entry, lane, tasks) : null;
     if (estimate !== null && !isClaimed && !starts.has(entry.serial)) starts.set(entry.serial, estimate);
 
-    if (estimate !== null)
-      turns.charge(entry.shape, shareOfStart(state, board, entry, amountsOn(board, lane, estimate.booked)));
+    if (estimate !== null) {
+      const amounts = amountsOn(board, lane, estimate.booked);
+      turns.charge(entry.shape, shareOfStart(state, board, entry, amounts), amounts);
+    }
     left.set(entry, estimate?.booked.reduce((rest, one) => rest - one.tasks, wanted) ?? 0);
     if (left.get(entry) === 0) cursor.at++;
   }

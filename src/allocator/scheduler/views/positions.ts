@@ -29,7 +29,10 @@ export function positionsOf(state: AllocatorState): Map<Entry, number> {
     const { kinds, amounts } = entry.shape;
     positions.set(entry, positions.size + 1);
 
-    if (kinds !== null) turns.charge(entry.shape, entry.left * shareOfStart(state, board, entry, amounts));
+    if (kinds !== null) {
+      const all = amounts.map((amount) => entry.left * amount);
+      turns.charge(entry.shape, entry.left * shareOfStart(state, board, entry, amounts), all);
+    }
     cursor.at++;
   }
   return positions;

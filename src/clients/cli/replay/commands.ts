@@ -32,6 +32,8 @@ export function addReplayCommand(program: Command, context: CommandContext, done
       '--export <file>',
       'write a scenario for mete sim scenario or, if the file name ends in .csv, a trace for mete sim trace',
     )
+    .option('--role-sorter <file>', 'the module, if the master had a sorter of your own for roles')
+    .option('--framework-sorter <file>', 'the same for frameworks')
     .option('--every <n>', 'number of events per digest (default: 1000)', number('--every'))
     .action(async (journal: string, flags: ReplayFlags) => {
       const { replayJournal } = await import('./replay.js');

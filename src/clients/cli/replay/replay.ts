@@ -2,6 +2,7 @@
 import type { EngineFactory } from '../../../allocator/engine/engine.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { packageVersion } from '../../../base/package-folder.js';
+import { isSorterModule, loadSorters, type Sorters } from '../../../daemon/settings/sorters.js';
 import { duration } from '../../../platform/settings/value-types.js';
 import { readTextFile } from '../../../platform/settings/text-file.js';
 import { chooseEngine } from '../../../allocator/native/create-engine.js';
@@ -14,7 +15,7 @@ import { exportScenario } from '../../../sim/replay/export.js';
 import { exportTrace } from '../../../sim/replay/export-trace.js';
 import { type JournalReplay, openReplay } from '../../../sim/replay/journal-replay.js';
 import { createReplayStepper, type ReplayStepper } from '../../../sim/replay/replay-stepper.js';
-import { masterTarget } from '../../../sim/replay/replay-cores.js';
+import { masterTarget, type ReplayEngine } from '../../../sim/replay/replay-cores.js';
 import { engineOfFlags } from '../engine-flags.js';
 import { openJournalWithProgress, openReplayWithProgress } from './journal-progress.js';
 import { warnAboutDifferences, warnAboutOtherRules } from './older-journal.js';
@@ -38,6 +39,10 @@ export interface ReplayFlags extends Readonly<Record<string, unknown>> {
   readonly every?: number;
   readonly export?: string;
   readonly explain?: string;
+  readonly roleSorter?: string;
+  readonly frameworkSorter?: string;
+  /** These two, loaded. */
+  readonly sorters?: Sorters;
   readonly serve?: boolean;
   readonly ip?: string;
   readonly port?: number;
@@ -79,7 +84,20 @@ export async function replayJournal(path: string, flags: ReplayFlags, context: C
     throw invalid('--every', flags.every, reason, 'add --digests FILE');
   }
   checkOutputs({ '--export': flags.export, '--digests': flags.digests }, [path]);
-  return run(path, flags, context);
+
+  // The master has logged the failures of keys, and gone on.
+  const sorters = await loadSorters(flags, () => undefined);
+  return run(path, { ...flags, sorters }, context);
+}
+
+function withSorters(factory: EngineFactory, { sorters = {} }: ReplayFlags): ReplayEngine {
+  return Object.assign(factory.bind(null), { sorters });
+}
+
+function replayEngine(flags: ReplayFlags, context: CommandContext): { factory: ReplayEngine; name: string } {
+  const { factory, name } = engineOfFlags(flags, context);
+  const isCustom = isSorterModule(flags.roleSorter) || isSorterModule(flags.frameworkSorter);
+  return { factory: withSorters(factory, flags), name: isCustom ? 'typescript' : name };
 }
 
 function warnAboutTornTail(torn: TornTail | null, context: CommandContext): void {
@@ -89,7 +107,7 @@ function warnAboutTornTail(torn: TornTail | null, context: CommandContext): void
 }
 
 function printDigests(path: string, flags: ReplayFlags, context: CommandContext): number {
-  const { factory, name } = engineOfFlags(flags, context);
+  const { factory, name } = replayEngine(flags, context);
   const reader = openJournalWithProgress(path);
   try {
     const { core, engine, program } = reader.header;
@@ -119,7 +137,7 @@ function timeOf(text: string, startMs: number, context: CommandContext): number 
 }
 
 async function showSteps(path: string, flags: ReplayFlags, context: CommandContext): Promise<number> {
-  const { factory } = engineOfFlags(flags, context);
+  const { factory } = replayEngine(flags, context);
   const { fromEvent = 1, toEvent = Infinity, at, step = false } = flags;
   const out = (line: string): void => {
     context.out(printableCell(line));
@@ -190,7 +208,7 @@ function engineNamed(name: string): EngineFactory {
 
 function diffEngines(path: string, flags: ReplayFlags, context: CommandContext): number {
   const [first = '', second = ''] = flags.diff!.split(',');
-  const factories = [engineNamed(first), engineNamed(second)] as const;
+  const factories = [withSorters(engineNamed(first), flags), withSorters(engineNamed(second), flags)] as const;
   const comparison = compareEngines(() => [openReplayWithProgress(path, factories[0]), openReplay(path, factories[1])]);
   return printComparison(comparison, [first, second], context);
 }
@@ -206,7 +224,7 @@ function isJournal(path: string): boolean {
 }
 
 function diffAgainst(path: string, flags: ReplayFlags, context: CommandContext): number {
-  const { factory, name } = engineOfFlags(flags, context);
+  const { factory, name } = replayEngine(flags, context);
   const other = flags.against!;
   const tracks: JournalReplay[] = [openReplayWithProgress(path, factory)];
   try {
@@ -236,7 +254,7 @@ function diffAgainst(path: string, flags: ReplayFlags, context: CommandContext):
 }
 
 function explain(path: string, flags: ReplayFlags, context: CommandContext): number {
-  const { factory } = engineOfFlags(flags, context);
+  const { factory } = replayEngine(flags, context);
   const { explain: subject = '', fromEvent, at } = flags;
   const first = openReplayWithProgress(path, factory);
   const atMs = at === undefined ? undefined : timeOf(at, first.startMs, context);
@@ -254,7 +272,7 @@ function explain(path: string, flags: ReplayFlags, context: CommandContext): num
 
 /** Serves the web UI at an event of the journal until the process is stopped. */
 async function serveReplay(path: string, flags: ReplayFlags, context: CommandContext): Promise<number> {
-  const { factory } = engineOfFlags(flags, context);
+  const { factory } = replayEngine(flags, context);
   const { ip: host = '127.0.0.1', port = 0, fromEvent, at } = flags;
   const { startJournalServer } = await import('./serve-journal.js');
   const server = await startJournalServer({ path, engine: factory, host, port });
@@ -270,7 +288,7 @@ async function serveReplay(path: string, flags: ReplayFlags, context: CommandCon
 }
 
 function exportJournal(path: string, flags: ReplayFlags, context: CommandContext): number {
-  const { factory } = engineOfFlags(flags, context);
+  const { factory } = replayEngine(flags, context);
   const file = flags.export!;
   const write = file.endsWith('.csv') ? writeTrace : writeScenario;
   const skipped = write(path, file, factory, context);
@@ -312,7 +330,7 @@ function makerOf(engine: string): string {
 }
 
 function writeDigests(path: string, flags: ReplayFlags, context: CommandContext): number {
-  const { factory, name } = engineOfFlags(flags, context);
+  const { factory, name } = replayEngine(flags, context);
   const track = openReplayWithProgress(path, factory);
   try {
     const lines = digestsOf(track, flags.every ?? DEFAULT_EVERY, makerOf(name));

@@ -1,5 +1,6 @@
 /** Flags shared by all workload simulations, and how they change a workload. */
 import { invalid } from '../../../base/errors.js';
+import type { Sorters } from '../../../daemon/settings/sorters.js';
 import { validateQuota } from '../../../master/core/validation/index.js';
 import { isSelfOrAncestor } from '../../../resources/role-name.js';
 import { POLICIES, type PolicyName } from '../../../sim/workloads/policies.js';
@@ -12,6 +13,10 @@ import type { AgentGroup, FrameworkPlan, Workload } from '../../../sim/workloads
 export interface ResultFlags {
   readonly policy?: string | undefined;
   readonly compare?: boolean | undefined;
+  readonly roleSorter?: string | undefined;
+  readonly frameworkSorter?: string | undefined;
+  /** Each combination of these two lists, loaded. */
+  readonly sorters?: readonly Sorters[] | undefined;
   readonly json?: string | undefined;
   readonly html?: string | undefined;
 }
@@ -55,7 +60,11 @@ export function notesOnIdleFlags(flags: SimulationFlags): string[] {
   const notes: string[] = [];
   const policies = policiesOf(flags);
   if (flags.compare === true && flags.policy !== undefined) notes.push('--policy has no effect with --compare');
-  if (flags.usageHalfLife !== undefined && !policies.includes('usage')) {
+  if (
+    flags.usageHalfLife !== undefined &&
+    !policies.includes('usage') &&
+    !flags.sorters?.some(({ roleSorter }) => roleSorter === 'usage')
+  ) {
     notes.push('--usage-half-life has no effect without --policy usage');
   }
   if (flags.weight !== undefined && policies.every((policy) => policy === 'drf')) {

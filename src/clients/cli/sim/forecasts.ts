@@ -1,6 +1,7 @@
 /** `mete sim … --forecasts`: how many real waits are in the intervals that `mete why` forecasts. */
 import { invalid } from '../../../base/errors.js';
 import { valueText } from '../../../charts/units.js';
+import { flagOf } from '../../../platform/settings/setting.js';
 import { type CheckedForecast, checkForecasts } from '../../../sim/workloads/forecast-check.js';
 import { writeOutput } from '../../../platform/storage/output-file.js';
 import type { Workload } from '../../../sim/workloads/model/workload.js';
@@ -27,8 +28,8 @@ export function measureForecasts(
   context: CommandContext,
 ): number {
   const reason = 'it cannot be combined with --forecasts';
-  for (const other of ['policy', 'compare', 'html'] as const) {
-    if (flags[other] !== undefined) throw invalid(`--${other}`, flags[other], reason, 'leave it out');
+  for (const other of ['policy', 'compare', 'html', 'roleSorter', 'frameworkSorter'] as const) {
+    if (flags[other] !== undefined) throw invalid(flagOf(other), flags[other], reason, 'leave it out');
   }
   if (preemptionOfFlags(flags) !== undefined) throw invalid('--preemption', true, reason, 'leave it out');
   const { factory } = engineOfFlags({ ...flags }, context);

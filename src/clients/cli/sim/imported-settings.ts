@@ -1,7 +1,10 @@
 /** Imports the allocation settings of a running master into a simulation, from its flags. */
+import { SORTER_OPTIONS } from '../../../allocator/roles/custom-sorter.js';
 import type { AllocatorOptions } from '../../../allocator/state.js';
+import { invalid } from '../../../base/errors.js';
 import { loadConfig } from '../../../daemon/settings/config.js';
 import { MASTER_SETTINGS } from '../../../daemon/settings/master-settings.js';
+import { isSorterModule, loadSorters, SORTER_FLAGS, type SorterTexts } from '../../../daemon/settings/sorters.js';
 import { publicName } from '../../../platform/settings/setting.js';
 import { allocatorOptions } from '../../../daemon/allocator-options.js';
 
@@ -33,9 +36,10 @@ export interface ImportedSettings {
 }
 
 /** Throws MeteError INVALID_ARGUMENT for a value that this version does not support. */
-export function importSettings(
+export async function importSettings(
   flags: readonly { readonly name: string; readonly value?: string | undefined }[],
-): ImportedSettings {
+  given: SorterTexts = {},
+): Promise<ImportedSettings> {
   const values = new Map(flags.map(({ name, value = '' }) => [name, value]));
   const settings: Record<string, string> = {};
   for (const name of IMPORTED) {
@@ -43,13 +47,28 @@ export function importSettings(
     const value = values.get(known) ?? '';
     if (value !== '') settings[known] = value;
   }
+  for (const option of SORTER_OPTIONS) {
+    const flag = SORTER_FLAGS[option];
+    const known = publicName(option, MASTER_SETTINGS[option]);
+    if (given[option] !== undefined) settings[known] = given[option];
+    else if (isSorterModule(settings[known])) {
+      // A response must not choose code that runs here.
+      throw invalid(
+        flag,
+        undefined,
+        `the master has the sorter ${settings[known]}`,
+        `add ${flag} with a copy of that module`,
+      );
+    }
+  }
+
   const config = loadConfig(MASTER_SETTINGS, settings, {}, undefined);
   // Mesos has no such flag: it offers freed resources in the next allocation cycle.
   const isMesos = flags.length > 0 && !values.has(publicName('reofferIntervalMs', MASTER_SETTINGS.reofferIntervalMs));
   const { allocationIntervalMs, offerBudget, offerTimeoutMs } = config;
   const reofferIntervalMs = isMesos ? allocationIntervalMs : config.reofferIntervalMs;
   const master = { reofferIntervalMs, offerBudget, ...(offerTimeoutMs === undefined ? {} : { offerTimeoutMs }) };
-  return { settings, allocator: allocatorOptions(config), master };
+  return { settings, allocator: allocatorOptions(config, await loadSorters(config)), master };
 }
 
 /** The sorters, and settings that differ from their defaults. */

@@ -1,6 +1,6 @@
 /** Metrics of simulation results, shown on the terminal and in reports. */
 import type { ByKind } from '../../../sim/workloads/measure.js';
-import type { SimulationResult } from '../../../sim/workloads/simulate-workload.js';
+import { runName, type SimulationResult } from '../../../sim/workloads/simulate-workload.js';
 import { valueText } from '../../../charts/units.js';
 
 export interface Metric {
@@ -64,11 +64,12 @@ export const spanText = (ms: number): string => valueText(ms, 'ms');
 /** Notes printed below the tables. */
 export function notesOn(results: readonly SimulationResult[]): string[] {
   const notes: string[] = [];
-  for (const { policy, probeWaitingMs } of results) {
+  for (const result of results) {
+    const { probeWaitingMs } = result;
     if (probeWaitingMs === null || probeWaitingMs.count === 0) continue;
     const { count, p50, p90, p99, max } = probeWaitingMs;
     const waits = [p50, p90, p99, max].map(spanText).join(', ');
-    notes.push(`Wait times of ${count} probe tasks: ${waits} (p50, p90, p99, max; ${policy})`);
+    notes.push(`Wait times of ${count} probe tasks: ${waits} (p50, p90, p99, max; ${runName(result)})`);
   }
   const { warmUpMs, makespanMs } = results[0]!;
   if (warmUpMs > 0) {
@@ -76,7 +77,7 @@ export function notesOn(results: readonly SimulationResult[]): string[] {
     const ended = 'is longer than the simulation, so there are no results: reduce --warm-up';
     notes.push(`The warm-up of ${spanText(warmUpMs)} ${isOver ? 'is excluded from the results' : ended}`);
   }
-  const left = results.filter((result) => result.open > 0).map((result) => `${result.open} (${result.policy})`);
+  const left = results.filter((result) => result.open > 0).map((result) => `${result.open} (${runName(result)})`);
   if (left.length > 0) notes.push(`Unfinished tasks at the end of the simulation: ${left.join(', ')}`);
   return notes;
 }

@@ -35,7 +35,16 @@ const USE_DURATIONS = 'use the policy durations, with which the master plans';
 const OWN = ['order', 'samples', 'sampleSize', 'overstate', 'withMaster'] as const;
 
 /** Flags that have no effect on a plan. */
-const UNUSED = ['compare', 'html', 'quota', 'until', 'forecasts', 'usageHalfLife'] as const;
+const UNUSED = [
+  'compare',
+  'html',
+  'quota',
+  'until',
+  'forecasts',
+  'usageHalfLife',
+  'roleSorter',
+  'frameworkSorter',
+] as const;
 
 /** Whether the flags choose a plan. Throws MeteError if they cannot be combined. */
 export function isPlanned(flags: SimulationFlags & PlanFlags): boolean {

@@ -1,7 +1,7 @@
 /** The HTML report of simulations: a comparison of policies, then charts over time for each. */
 import type { Cell, LineChart, Part, Report, Section, Table } from '../../../sim/report/report.js';
 import type { GroupResult, Moment } from '../../../sim/workloads/measure.js';
-import type { SimulationResult } from '../../../sim/workloads/simulate-workload.js';
+import { runName, type SimulationResult } from '../../../sim/workloads/simulate-workload.js';
 import type { Workload } from '../../../sim/workloads/model/workload.js';
 import { jobMetricsOf, type Metric, metricsOf } from './metrics.js';
 
@@ -50,25 +50,25 @@ function overviewOf(results: readonly SimulationResult[], notes: readonly string
       { title: 'policy', text: true },
       ...metrics.map((metric) => ({ title: metric.title, unit: unitOf(metric) })),
     ],
-    rows: results.map((result) => [result.policy, ...metrics.map(({ valueOf }) => valueOf(result))]),
+    rows: results.map((result) => [runName(result), ...metrics.map(({ valueOf }) => valueOf(result))]),
   };
   const allNotes = notes.map((text): Part => ({ kind: 'text', text }));
   const rows = metrics.map((metric) => {
     const { title, name = title, better, valueOf } = metric;
     return { name, unit: unitOf(metric), better, values: results.map(valueOf) };
   });
-  const runs = results.map(({ policy }) => policy);
+  const runs = results.map(runName);
   const compared: Part[] = results.length > 1 ? [{ kind: 'comparison', title: 'Ratio to the first', runs, rows }] : [];
   return { title: 'Overview', parts: [table, ...allNotes, ...compared] };
 }
 
 function sectionOf(result: SimulationResult): Section {
-  const { policy, moments, roles, frameworks, warmUpMs } = result;
+  const { moments, roles, frameworks, warmUpMs } = result;
   const marks = warmUpMs > 0 ? [{ at: warmUpMs, text: 'end of warm-up' }] : [];
   const charts = [sharesChart(moments, roles), ...clusterCharts(result)];
   const parts: Part[] = charts.map((chart) => ({ ...chart, marks }));
   parts.push(groupTable('Roles', roles), groupTable('Frameworks', frameworks));
-  return { title: `Policy ${policy}`, parts };
+  return { title: `Policy ${runName(result)}`, parts };
 }
 
 function sharesChart(moments: readonly Moment[], roles: readonly GroupResult[]): LineChart {

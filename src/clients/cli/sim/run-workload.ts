@@ -1,8 +1,10 @@
 /** `mete sim workload`, `load`, `synthetic` and `trace`: run simulations, print results, write files. */
+import { isCustomSorter } from '../../../allocator/roles/custom-sorter.js';
 import { defined } from '../../../base/defined.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import type { SimulatedLoadConfiguration } from '../../../daemon/settings/load-settings.js';
 import type { ChosenEngine } from '../../../allocator/native/create-engine.js';
+import { ENGINE_NOTE } from '../../../daemon/settings/sorters.js';
 import type { Turnover } from '../../../sim/load/scenario-types.js';
 import { findScenario, workloadOf } from '../../../sim/load/scenarios.js';
 import { reportPage } from '../../../sim/report/page.js';
@@ -174,18 +176,26 @@ interface RunOptions extends Omit<SimulateOptions, 'engine' | 'policy'> {
 function simulatePolicies(
   workload: Workload,
   flags: ResultFlags,
-  { factory, name }: ChosenEngine,
+  engine: ChosenEngine,
   context: CommandContext,
   { notes = [], ...options }: RunOptions,
 ): number {
   checkOutputs({ '--json': flags.json, '--html': flags.html });
+  const { sorters = [{}] } = flags;
+  const isCustom = sorters.some((one) => Object.values(one).some(isCustomSorter));
+  const name = isCustom ? 'typescript' : engine.name;
+  if (isCustom) context.err(`mete: ${ENGINE_NOTE}`);
+
+  const runs = policiesOf(flags).flatMap((policy) =>
+    sorters.map((one) => ({ policy, allocator: { ...options.allocator, ...one } })),
+  );
   const live = createSyncLiveDisplay();
   const preemption = preemptionOfFlags(flags);
   // Only frameworks that state their demand can preempt.
   const played = preemption === undefined ? workload : withBehavior(workload, { statesDemand: true });
   const run = (more: Partial<SimulateOptions>): SimulationResult[] =>
-    policiesOf(flags).map((policy) => {
-      const common = { ...options, ...more, engine: factory, policy };
+    runs.map(({ policy, allocator }) => {
+      const common = { ...options, ...more, engine: engine.factory, policy, allocator };
       const onProgress = (elapsedMs: number, ended: number): void => {
         live.show([`${policy}: ${valueText(elapsedMs, 'ms')} of virtual time, ${ended} tasks done`]);
       };

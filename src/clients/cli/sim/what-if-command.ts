@@ -29,6 +29,8 @@ export function addWhatIfCommand(sim: Command, context: CommandContext, done: (c
     )
     .option('--weight <role=n>', 'change the weight of a role; repeatable', collect)
     .option('--quota <role=resources>', "change the quota guarantee of a role, as 'ads=cpus:100'; repeatable", collect)
+    .option('--role-sorter <sorter>', "in place of the master's sorter for roles; needed if that is a module")
+    .option('--framework-sorter <sorter>', 'the same for frameworks')
     .option('--policy <name>', 'change the allocation policy (default: that of the master)')
     .addOption(after)
     .option('--seed <n>', 'random seed', (text) => SEED.read(text, '--seed'), 1)

@@ -1,6 +1,7 @@
 /** `mete sim what-if`: reads the state of a running master and simulates the cluster with and without changes. */
 import { counted } from '../../../base/counted.js';
 import { invalid, MeteError } from '../../../base/errors.js';
+import type { SorterTexts } from '../../../daemon/settings/sorters.js';
 import type { QuotaConfig } from '../../../master/core/events.js';
 import type { DemandJson, FrameworkFields } from '../../../protocol/master-responses.js';
 import { OPERATOR_RESPONSES, type OperatorCallType } from '../../../protocol/messages/operator.js';
@@ -38,6 +39,8 @@ export interface WhatIfFlags extends Omit<ClientFlags, 'master' | 'context'> {
   readonly weight?: readonly string[];
   readonly quota?: readonly string[];
   readonly policy?: string;
+  readonly roleSorter?: string;
+  readonly frameworkSorter?: string;
   readonly after: number;
   readonly seed: number;
   readonly json?: boolean;
@@ -58,7 +61,7 @@ async function readDemand(request: MasterClient): Promise<Map<string, readonly D
   return new Map(frameworks.flatMap(({ id, demand }) => (demand === undefined ? [] : [[id, demand] as const])));
 }
 
-async function readMaster(request: MasterClient, withDemand: boolean): Promise<Read> {
+async function readMaster(request: MasterClient, withDemand: boolean, sorters: SorterTexts): Promise<Read> {
   const read = (type: OperatorCallType): Promise<unknown> => operatorCall(request, type);
   const flagsIfAllowed = read('GET_FLAGS').catch((error: unknown) => {
     if (error instanceof MeteError && error.code === 'FORBIDDEN') return { flags: [] };
@@ -72,7 +75,7 @@ async function readMaster(request: MasterClient, withDemand: boolean): Promise<R
     snapshot: { state: fromV1Json(OPERATOR_RESPONSES.GET_STATE.body, state), atMs: Date.now(), ...demand },
     weights: Object.fromEntries(weightInfos.map(({ role = '*', weight }) => [role, weight])),
     quotas: fromV1Json(OPERATOR_RESPONSES.GET_QUOTA.body, quota).status.configs,
-    own: importSettings(fromV1Json(OPERATOR_RESPONSES.GET_FLAGS.body, flags).flags),
+    own: await importSettings(fromV1Json(OPERATOR_RESPONSES.GET_FLAGS.body, flags).flags, sorters),
   };
 }
 
@@ -102,7 +105,7 @@ export async function whatIf(flags: WhatIfFlags, context: CommandContext): Promi
   const access = { ...flags, ...(flags.from === undefined ? {} : { master: flags.from }) };
   const preemption = preemptionOfFlags(flags);
   const client = clientOf(access, context, '--from');
-  const { snapshot, weights, quotas, own } = await readMaster(client, preemption !== undefined);
+  const { snapshot, weights, quotas, own } = await readMaster(client, preemption !== undefined, flags);
   const roles = [...rolesIn(snapshot), ...wanted.frameworks.map(({ role }) => role)];
   checkWeights(wanted.weights, roles);
   const { factory: engine } = engineOfFlags({ ...flags }, context);

@@ -4,6 +4,7 @@ import { MIN_HALF_LIFE_MS, MAX_HALF_LIFE_MS } from '../../../allocator/state.js'
 import type { Fields } from '../../../base/fields.js';
 import { ENGINE_SETTINGS } from '../../../daemon/settings/common-settings.js';
 import { SIMULATED_LOAD_SETTINGS, TRAIT_SETTINGS } from '../../../daemon/settings/load-settings.js';
+import { loadSorters, sorterCombinations } from '../../../daemon/settings/sorters.js';
 import { duration, integer, number, TEXT } from '../../../platform/settings/value-types.js';
 import { collect, configOf, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
@@ -19,10 +20,22 @@ const FACTOR = number({ min: 1, max: 1000 });
 const TIME = duration({ min: 1 });
 const HALF_LIFE = duration({ min: MIN_HALF_LIFE_MS, max: MAX_HALF_LIFE_MS });
 
+/** Simulations are synchronous, so modules are imported before them. */
+async function loadSorterFlags(command: Command): Promise<void> {
+  const combinations = sorterCombinations(command.opts());
+  command.setOptionValue('sorters', await Promise.all(combinations.map((texts) => loadSorters(texts))));
+}
+
 /** Adds the flags for policies and results. */
 function withResults(command: Command): Command {
   return withPreemptionFlags(command, 'simulate with and without preemption; frameworks state their demand')
     .option('--policy <names>', 'comma-separated allocation policies; each is simulated')
+    .option(
+      '--role-sorter <sorters>',
+      "comma-separated sorters in place of the policy's: drf, hdrf, usage, random, or modules of your own",
+    )
+    .option('--framework-sorter <sorters>', 'the same for the frameworks of a role: drf, random, or modules')
+    .hook('preAction', loadSorterFlags)
     .option('--compare', 'simulate all policies')
     .option('--json <file>', 'write the results to this file, as JSON')
     .option('--html <file>', 'write a report with charts to this file');
@@ -58,10 +71,20 @@ export function addWorkloadCommands(sim: Command, context: CommandContext, done:
   withResults(withSettings(sim.command('load'), SIMULATED_LOAD_SETTINGS))
     .description('run a scenario of mete load in virtual time, without failover and dropped connections')
     .argument('[scenario]', 'scenario to run; mete load --list prints them', 'steady')
-    .action(async (scenario: string, { policy, compare, json, html, ...flags }: ResultFlags & Fields) => {
+    .action(async (scenario: string, given: ResultFlags & Fields) => {
+      const {
+        policy,
+        compare,
+        json,
+        html,
+        sorters,
+        roleSorter: _roles,
+        frameworkSorter: _frameworks,
+        ...flags
+      } = given;
       const { simulateLoadScenario } = await import('./run-workload.js');
       const config = configOf(SIMULATED_LOAD_SETTINGS, withoutPreemptionFlags(flags), context);
-      done(simulateLoadScenario(scenario, config, { ...flags, policy, compare, json, html }, context));
+      done(simulateLoadScenario(scenario, config, { ...flags, policy, compare, json, html, sorters }, context));
     });
   const synthetic = simulationCommand(
     sim,

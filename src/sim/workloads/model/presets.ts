@@ -44,8 +44,25 @@ function gpuTasks(framework: number): TaskBatch[] {
   return Array.from({ length: 100 }, (_, i) => ({ ...common, lengthMs: 50_000 + 1000 * i }));
 }
 
+/** In thirtieths of the cluster, a task of one role needs 1 of the cpus and 3 of the memory; of the other, 1 and 1. */
+function twoResources(): Workload {
+  const behavior = { ...DEFAULT_BEHAVIOR, statesDemand: true, tasksPerOffer: 1, refuseSeconds: 0 };
+  const batches = [3072, 1024].map((mem, framework) => {
+    return { atMs: 0, framework, job: framework, count: 200, need: { cpus: 1, mem }, lengthMs: 60_000 };
+  });
+  return {
+    name: 'two-resources',
+    about: 'two roles with tasks of different shapes (Ghodsi et al., 2011)',
+    endMs: 600_000,
+    agents: [{ count: 1, resources: 'cpus:30;mem:30720' }],
+    frameworks: ['memory-heavy', 'balanced'].map((role) => ({ name: role, role, behavior })),
+    batches: () => batches,
+  };
+}
+
 export const PRESETS: Readonly<Record<string, () => Workload>> = {
   'hdrf-starvation': hdrfStarvation,
   ...KUEUE_WORKLOADS,
   'mesos-mix': mesosMix,
+  'two-resources': twoResources,
 };

@@ -1,0 +1,52 @@
+/** Sorters that order siblings by the keys of custom sorters. `currentShare` remains the dominant share. No C++ twin. */
+import type { EngineOptions, SortKeys } from './engine.js';
+import { ROLES } from './hierarchical-shares.js';
+import { KeyArguments } from './key-arguments.js';
+import { SorterForest } from './sorter-forest.js';
+
+export class KeyedForest extends SorterForest {
+  /** What a key has thrown. It has interrupted a sort, so the engine cannot go on. */
+  failure: Error | null = null;
+  /** The priority of a framework arrives as its usage. It is compared first, since keys have no upper bound. */
+  private readonly keyRank: number[] = [];
+  private keyArguments: KeyArguments | null = null;
+
+  constructor(
+    { kinds, incremental, hierarchicalRoles }: EngineOptions,
+    private readonly keys: SortKeys,
+  ) {
+    super(kinds, incremental, hierarchicalRoles);
+  }
+
+  override totalsChanged(): void {
+    super.totalsChanged();
+    this.keyArguments = null;
+  }
+
+  protected override rekey(node: number): void {
+    super.rekey(node);
+
+    // The trees of frameworks are flat.
+    const isRole = this.parent[node] === ROLES || this.depth[node]! > 1;
+    const key = isRole ? this.keys.roles : this.keys.frameworks;
+    while (this.keyRank.length <= node) this.keyRank.push(0);
+    this.keyRank[node] = key === null ? 0 : this.usage[node]!;
+    if (key === null) return;
+
+    this.keyArguments ??= new KeyArguments(
+      this.keys.kindNames(),
+      this.totals.map((total, kind) => (this.unfairKinds[kind] === 0 ? total : 0)),
+    );
+    try {
+      this.share[node] = this.keyArguments.call(key, this.allocation, node * this.kinds, this.weight[node]!);
+    } catch (error) {
+      this.failure = error as Error;
+      throw error;
+    }
+  }
+
+  protected override before(a: number, b: number): boolean {
+    const { keyRank } = this;
+    return keyRank[a] === keyRank[b] ? super.before(a, b) : keyRank[a]! < keyRank[b]!;
+  }
+}

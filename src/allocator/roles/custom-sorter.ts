@@ -1,0 +1,69 @@
+/** Sorters that users write: a function gives the key by which a role or a framework is ordered among its siblings. */
+import { invalid, type MeteError, printValue } from '../../base/errors.js';
+import { isObject } from '../../base/fields.js';
+import type { SortKey } from '../engine/engine.js';
+import { weightedShare } from '../engine/share-order.js';
+
+/** A sorter of your own; see docs/tools/sorters.md. It needs the TypeScript engine. */
+export interface CustomSorter {
+  /** For errors, snapshots and journals, such as the path of its module. */
+  readonly name: string;
+  readonly key: SortKey;
+  /**
+   * Called when `key` throws or returns no number; the key of DRF is then used. Without it the allocator throws the
+   * error, and allocates no more.
+   */
+  readonly onError?: (error: MeteError) => void;
+}
+
+/** The options of the allocator that take a sorter. */
+export const SORTER_OPTIONS = ['roleSorter', 'frameworkSorter'] as const;
+export type SorterOption = (typeof SORTER_OPTIONS)[number];
+
+export function isCustomSorter(value: unknown): value is CustomSorter {
+  return isObject(value) && typeof value['name'] === 'string' && typeof value['key'] === 'function';
+}
+
+/** What snapshots and journals store of custom sorters. */
+export type SorterNames = Partial<Record<SorterOption, { readonly name: string }>>;
+
+export function customSorterNames(
+  options: Partial<Record<SorterOption, string | { readonly name: string }>>,
+): SorterNames {
+  const names: SorterNames = {};
+  for (const option of SORTER_OPTIONS) {
+    const sorter = options[option];
+    if (typeof sorter === 'object') names[option] = { name: sorter.name };
+  }
+  return names;
+}
+
+const drfKey: SortKey = (allocation, totals, weight) => {
+  const shares = Object.entries(totals).map(([name, total]) => allocation[name]! / total || 0);
+  return weightedShare(Math.max(0, ...shares), 0, weight);
+};
+
+/** The key of a custom sorter, which is never NaN; null for a built-in sorter. */
+export function checkedKey(sorter: string | CustomSorter): SortKey | null {
+  if (typeof sorter === 'string') return null;
+
+  return (allocation, totals, weight) => {
+    let fault: string;
+    let cause: unknown;
+    try {
+      const key: unknown = sorter.key(allocation, totals, weight);
+      if (typeof key === 'number' && !Number.isNaN(key)) return key;
+      fault = `returned ${printValue(key)}`;
+    } catch (error) {
+      cause = error;
+      fault = `threw ${printValue(error instanceof Error ? error.message : error)}`;
+    }
+
+    const given = `allocation ${printValue(allocation)}, totals ${printValue(totals)} and weight ${weight}`;
+    const error = invalid('sorter', sorter.name, `its key ${fault} for ${given}`, 'return a number', cause);
+    if (sorter.onError === undefined) throw error;
+
+    sorter.onError(error);
+    return drfKey(allocation, totals, weight);
+  };
+}

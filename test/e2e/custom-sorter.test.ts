@@ -1,0 +1,62 @@
+/** A sorter in a module, with the commands of docs/tools/sorters.md. */
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { ROOT } from '../../scripts/lib/process.mjs';
+import { openGround, waitFor } from './ground.js';
+
+test('the module of the manual gives the shares that it shows', async (t) => {
+  const ground = await openGround();
+  t.after(() => ground.close());
+  const page = readFileSync(join(ROOT, 'docs/tools/sorters.md'), 'utf8');
+  const [, code, command, shares] = /```js\n(.*?)```.*?\$ mete (.*?)\n…\n(.*?)```/s.exec(page);
+  writeFileSync(join(ground.directory, 'asset.mjs'), code);
+
+  const { stdout, stderr } = await ground.run(command.split(' '));
+  assert.ok(stdout.includes(shares), stdout + stderr);
+  assert.match(stderr, /runs in the TypeScript engine/);
+});
+
+test('a failing key ends a simulation but not a master, whose journal names the module', async (t) => {
+  const ground = await openGround();
+  t.after(() => ground.close());
+  writeFileSync(join(ground.directory, 'bad.mjs'), 'export default async () => { throw new Error("late"); };');
+  const sorter = ['--role-sorter', 'bad.mjs'];
+
+  const simulation = await ground.run(['sim', 'two-resources', ...sorter]);
+  assert.match(simulation.stderr, /bad\.mjs": its key threw "a key cannot be async"/);
+  assert.equal(simulation.code, 64);
+
+  const listen = ['--ip', '127.0.0.1', '--port', '0'];
+  const master = ground.start(['master', ...listen, ...sorter, '--work-dir', 'master', '--journal', 'journal']);
+  const address = await waitFor(
+    'the master',
+    () => /http:\/\/(\S+)/.exec(master.output.stdout)?.[1],
+    () => master.output,
+  );
+  ground.start([
+    'agent',
+    ...listen,
+    '--master',
+    address,
+    '--work-dir',
+    'agent',
+    '--runtime-dir',
+    join(ground.directory, 'run'),
+  ]);
+  assert.equal(await ground.succeed(['run', '--master', address, '--count', '2', '--', 'echo', 'a']), 'a\na\n');
+
+  master.child.kill();
+  const { code, stderr } = await master.ended;
+  assert.equal(code, 0);
+  assert.equal(stderr.match(/a sort key has failed/g).length, 1);
+  assert.match(
+    (await ground.run(['replay', 'journal'])).stderr,
+    /the master had the sorter \/.*bad\.mjs; add --role-sorter/,
+  );
+  assert.match(
+    await ground.succeed(['replay', 'journal', ...sorter]),
+    /with the typescript engine, replayed with typescript/,
+  );
+});
