@@ -80,6 +80,10 @@ stage_test() {
   npm test
 }
 
+stage_more() {
+  npm run --silent test:more
+}
+
 stage_native() {
   need libgtest-dev
   npm run --silent test:native -- --required --gtest_brief=1

@@ -1,6 +1,6 @@
 /**
  * `npm test`: shows within minutes whether a checkout works: every part of the product, both engines, real processes.
- * `--servers` and `--long` run the other suites of lib/test-suites.mjs instead, `--all` runs all three.
+ * `--more`, `--servers` and `--long` run the other suites of lib/test-suites.mjs instead, `--all` runs all four.
  *
  * Arguments without a dash select test files by a part of their path; options are passed to Node's test runner
  * (`npm test -- allocator --test-name-pattern=A27`). A test process times out after ten minutes. lib/test-files.mjs
@@ -16,7 +16,7 @@ import { ROOT, run, say, withholdExtraCertificates } from './lib/process.mjs';
 import { filesBelow } from './lib/stamp.mjs';
 import { translateTests } from './lib/test-files.mjs';
 import { writeGroups } from './lib/test-groups.mjs';
-import { suiteOf } from './lib/test-suites.mjs';
+import { isLight, runsIn } from './lib/test-suites.mjs';
 
 const WITH_VALUE = [
   '--test-name-pattern',
@@ -50,8 +50,8 @@ const args = process.argv.slice(2);
 let suites = ['quick'];
 for (let i = 0; i < args.length; i++) {
   const arg = args[i] ?? '';
-  if (arg === '--all') suites = ['quick', 'servers', 'long'];
-  else if (arg === '--servers' || arg === '--long') suites = [arg.slice(2)];
+  if (arg === '--all') suites = ['quick', 'more', 'servers', 'long'];
+  else if (['--more', '--servers', '--long'].includes(arg)) suites = [arg.slice(2)];
   else if (!arg.startsWith('-')) words.push(arg.replace(/^\.\//, ''));
   else if (WITH_VALUE.includes(arg) && i + 1 < args.length) options.push(`${arg}=${args[++i]}`);
   else options.push(arg);
@@ -64,7 +64,7 @@ withholdExtraCertificates();
 
 const all = filesBelow('test').filter((path) => path.endsWith('.test.ts'));
 const files = all.filter((path) => {
-  return words.length === 0 ? suites.includes(suiteOf(path)) : words.some((word) => path.includes(word));
+  return words.length === 0 ? suites.some((suite) => runsIn(path, suite)) : words.some((word) => path.includes(word));
 });
 if (files.length === 0) {
   say(`no test file matches ${words.join(' or ')} (${all.length} files in test/)`);
@@ -75,7 +75,9 @@ if (!given('--test-reporter')) options.unshift('--test-reporter=spec');
 // Without a timeout, a failed test with open handles would block the runner forever.
 if (!given('--test-timeout')) options.unshift('--test-timeout=600000');
 
-const isQuick = files.every((path) => suiteOf(path) === 'quick');
+if (words.length === 0 && suites.join() === 'quick') process.env['METE_FEW_SEEDS'] ??= '1';
+
+const isQuick = files.every(isLight);
 if (isQuick) options.unshift(...QUICK_V8_FLAGS);
 // More than the number of processors, because some tests wait. Most of the slower tests start several processes.
 const concurrency = availableParallelism() + (isQuick ? 2 : 1);

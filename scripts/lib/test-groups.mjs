@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path/posix';
 import { ROOT } from './process.mjs';
 import { compiledTest } from './test-files.mjs';
-import { suiteOf } from './test-suites.mjs';
+import { isLight } from './test-suites.mjs';
 
 /** In these folders, the files of the slower suites run long, or start programs that exit with the process. */
 const SEPARATE = new Set([
@@ -60,7 +60,7 @@ function groupOf(file) {
   const path = file.slice('test/'.length);
   const folder = dirname(path);
   if (folder === 'e2e') return path;
-  if (suiteOf(file) !== 'quick') return SEPARATE.has(folder) ? path : folder;
+  if (!isLight(file)) return SEPARATE.has(folder) ? path : folder;
 
   const own = OWN_GROUPS.find((start) => path.startsWith(start));
   if (own !== undefined) return own.slice(0, -1);

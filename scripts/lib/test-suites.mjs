@@ -1,9 +1,42 @@
 /**
- * Each test file is in one of three suites. `npm test` runs the quick one, which has every file that is not listed here.
+ * Each test file is in one of four suites. `npm test` runs the quick one, which has every file that is not listed here.
  * The lists have beginnings of paths below test/.
  */
 
-/** @typedef {'quick' | 'servers' | 'long'} Suite */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROOT } from './process.mjs';
+
+/** @typedef {'quick' | 'more' | 'servers' | 'long'} Suite */
+
+/** `npm run test:more`: slow tests of side features, unless a list below has them. CI runs it for each change. */
+export const MORE = [
+  'agent/executor/stop-signals',
+  'agent/shell/keys',
+  'agent/shell/memory-events',
+  'agent/shell/ports-watch',
+  'agent/shell/sandbox-guards',
+  'agent/shell/sandbox-watch',
+  'agent/shell/v1/authentication',
+  'agent/shell/v1/executor-checks',
+  'agent/shell/v1/sessions',
+  'clients/cli/contexts/',
+  'clients/cli/execute-networks',
+  'clients/cli/interrupted-start',
+  'clients/cli/tasks/exec',
+  'clients/slurm/job-fields',
+  'clients/slurm/parsers',
+  'clients/ui/agent-tokens',
+  'clients/ui/foreign-host',
+  'clients/ui/journal',
+  'containers/archive/',
+  'containers/images/',
+  'containers/oci/',
+  'library/paused-program',
+  'library/small-faults',
+  'platform/storage/s3-',
+  'protocol/compiled-readers',
+];
 
 /**
  * `npm run test:servers`: what matters most among the tests with real servers: ZooKeeper, etcd, Docker, runc, a browser,
@@ -56,7 +89,6 @@ export const LONG = [
   'agent/shell/large-tasks',
   'agent/shell/uri-passwords',
   'agent/shell/v1/executor-streams',
-  'allocator/engine/twins',
   'allocator/errors-random',
   'allocator/gangs-random',
   'allocator/laws-random',
@@ -155,5 +187,20 @@ export const LONG = [
 export function suiteOf(path) {
   const isIn = (/** @type {readonly string[]} */ list) => list.some((part) => path.startsWith(`test/${part}`));
   if (isIn(SERVERS)) return 'servers';
-  return isIn(LONG) ? 'long' : 'quick';
+  if (isIn(LONG)) return 'long';
+  return isIn(MORE) ? 'more' : 'quick';
+}
+
+/**
+ * The suite `more` also repeats, with all their seeds, the quick tests that import test/seeds.ts.
+ * @param {string} path @param {string} suite
+ */
+export function runsIn(path, suite) {
+  if (suite !== 'more' || suiteOf(path) !== 'quick') return suiteOf(path) === suite;
+  return readFileSync(join(ROOT, path), 'utf8').includes("../seeds.js';");
+}
+
+/** Whether it may share a process with other tests of its folder. @param {string} path */
+export function isLight(path) {
+  return ['quick', 'more'].includes(suiteOf(path));
 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HierarchicalAllocator, parseResources } from '../../src/library/allocator.js';
 import fc from '../property.js';
+import { seedCount } from '../seeds.js';
 
 async function example(name: string) {
   const { default: key } = await import(new URL(`../../docs/examples/sorters/${name}`, import.meta.url).href);
@@ -50,7 +51,7 @@ test('DRF as a key gives the offers of the built-in sorter', () => {
       const both = { roleSorter: roleSorter === 'drf' ? DRF : roleSorter, frameworkSorter: DRF };
       assert.deepEqual(play(both, list), play({ roleSorter }, list));
     }),
-    { numRuns: 30 },
+    { numRuns: seedCount(30) },
   );
 });
 
@@ -60,7 +61,7 @@ test('any key gives the same offers with and without incremental sorting', () =>
       const options = { roleSorter: sorter, frameworkSorter: sorter };
       assert.deepEqual(play(options, list), play({ ...options, incremental: false }, list));
     }),
-    { numRuns: 20 },
+    { numRuns: seedCount(20) },
   );
 });
 

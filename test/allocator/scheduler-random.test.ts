@@ -8,11 +8,12 @@ import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocato
 import { createRandom } from '../../src/base/random.js';
 import { Resources } from '../../src/resources/resources.js';
 import { FRAMEWORK, ReferenceScheduler } from '../oracle/scheduler.js';
+import { seedCount } from '../seeds.js';
 import { ENGINES } from './engines.js';
 import { quantities, quota } from './fixtures.js';
 
 const FIRST_SEED = Number(process.env['METE_SEED'] ?? 1);
-const RUNS = Number(process.env['METE_RUNS'] ?? 40);
+const RUNS = Number(process.env['METE_RUNS'] ?? seedCount(40));
 const STEPS = 60;
 const ROLES = ['a', 'b'];
 const KINDS = ['cpus', 'mem', 'gpus'];

@@ -9,10 +9,11 @@ import { limitsFromRecord } from '../../src/resources/limits.js';
 import { parseResources } from '../../src/resources/parse-text.js';
 import { quantitiesFromRecord } from '../../src/resources/quantities.js';
 import fc from '../property.js';
+import { seedCount } from '../seeds.js';
 import { ENGINES } from './engines.js';
 import { Decisions } from './model/decisions.js';
 
-const RUNS = Number(process.env['METE_PROPERTY_RUNS'] ?? 20);
+const RUNS = Number(process.env['METE_PROPERTY_RUNS'] ?? seedCount(20));
 const ROLES = ['a', 'a', 'a/sub', 'b', 'c'];
 const USUAL = ['cpus:4;mem:400', 'cpus:2;mem:800;ports:[1-3]'];
 const RARE = ['cpus:16;mem:400', 'cpus:4;mem:400;gpus:2', 'cpus:1;cpus(a):4;mem(a):200', 'cpus(b):2;mem:100;disk:9'];

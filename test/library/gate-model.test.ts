@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import fc from '../property.js';
 import { FairGate } from '../../src/library/gate/fair-gate.js';
+import { seedCount } from '../seeds.js';
 
 const CPUS = 6;
 const ONE = { cpus: 1 };
@@ -90,7 +91,7 @@ test('a job starts once, in order, if and only if it fits; every job settles and
       assert.deepEqual([wrong, model.of('waiting')], [[], []]);
       for (const { running, waiting } of gate.use().values()) assert.equal(running + waiting, 0);
     }),
-    { numRuns: 200 },
+    { numRuns: seedCount(200) },
   );
 });
 
@@ -115,7 +116,7 @@ test('in a gate for one job, starts follow the weights, whatever the tenants did
         assert.ok(Math.abs(rounds.filter((other) => other === name).length - 20 * weight) <= weight + 1);
       }
     }),
-    { numRuns: 30 },
+    { numRuns: seedCount(30) },
   );
 });
 

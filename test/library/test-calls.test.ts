@@ -7,6 +7,7 @@ import type { RemoteCall } from '../../src/library/calls/cluster-types.js';
 import { testCluster } from '../../src/library/testing/testing.js';
 import type { Cluster as SimulatedCluster } from '../../src/sim/cluster/cluster.js';
 import fc from '../property.js';
+import { seedCount } from '../seeds.js';
 import { callsSuite } from './calls-suite.js';
 import { fail, pid, square } from './functions.js';
 
@@ -212,7 +213,7 @@ test('every call settles with its own result, whatever agents are lost and calls
       // Nothing is left: a call that needs a whole agent runs.
       assert.equal(await (await cluster.connect()).run(square, 2, { cpus: 2, memMb: 368 }), 4);
     }),
-    { numRuns: 15 },
+    { numRuns: seedCount(15) },
   );
 });
 

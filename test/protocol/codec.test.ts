@@ -10,6 +10,7 @@ import { withoutRepeats } from '../../src/protocol/codec/repeats.js';
 import { type Message, OPCODES } from '../../src/protocol/messages/messages.js';
 import type { TaskId } from '../../src/protocol/schema/schema.js';
 import { refuses } from '../resources/refuses.js';
+import { seedCount } from '../seeds.js';
 import { anyMessage, messagesOf, TYPES } from './arbitraries.js';
 
 const packr = new Packr({ useRecords: true });
@@ -32,7 +33,7 @@ for (const type of TYPES) {
     const frames = fc.array(messagesOf(type), { maxLength: 3 });
     fc.assert(
       fc.property(frames, (messages) => assert.deepEqual(decodeFrame(encodeFrame(messages)), messages)),
-      { numRuns: 15 },
+      { numRuns: seedCount(15) },
     );
   });
 }
@@ -42,7 +43,7 @@ test('a frame with many types of messages, and more kinds of objects than record
     fc.property(fc.array(anyMessage, { minLength: 30, maxLength: 60 }), (messages) =>
       assert.deepEqual(decodeFrame(encodeFrame(messages)), messages),
     ),
-    { numRuns: 15 },
+    { numRuns: seedCount(15) },
   );
 });
 
@@ -86,7 +87,7 @@ test('encoding further frames does not change earlier ones', () => {
       const frames = messages.map((message) => encodeFrame([message]));
       frames.forEach((frame, i) => assert.deepEqual(decodeFrame(frame), [messages[i]]));
     }),
-    { numRuns: 20 },
+    { numRuns: seedCount(20) },
   );
 });
 
@@ -97,7 +98,7 @@ test('msgpackr decodes our frames', () => {
       const reader = new Packr({ useRecords: true, mapsAsObjects: true });
       assert.deepEqual(plain(reader.unpack(encodeFrame([message]))), plain([OPCODES[type], body]));
     }),
-    { numRuns: 100 },
+    { numRuns: seedCount(100) },
   );
 });
 
@@ -122,14 +123,14 @@ test('rejects a truncated frame', () => {
         assert.equal(decodeOrRefuse(bytes.slice(0, length)), null, `${length} of ${bytes.length} bytes`);
       }
     }),
-    { numRuns: 10 },
+    { numRuns: seedCount(10) },
   );
 });
 
 test('rejects random bytes', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => void decodeOrRefuse(bytes)),
-    { numRuns: 2000 },
+    { numRuns: seedCount(2000) },
   );
 });
 
@@ -142,7 +143,7 @@ test('a frame with changed bytes is rejected or has valid messages', () => {
       const messages = decodeOrRefuse(bytes);
       if (messages !== null) assert.deepEqual(decodeFrame(encodeFrame(messages)), messages);
     }),
-    { numRuns: 500 },
+    { numRuns: seedCount(500) },
   );
 });
 
@@ -249,7 +250,7 @@ test('accepts other encodings: names in another order, maps', () => {
       const frame = (asMap ? maps : packr).pack([OPCODES[type], turned]);
       assert.deepEqual(decodeFrame(frame), decodeFrame(encodeFrame([message])));
     }),
-    { numRuns: 300 },
+    { numRuns: seedCount(300) },
   );
 });
 
@@ -283,6 +284,6 @@ test('a frame with one changed byte decodes like in msgpackr, or is rejected', (
         expected,
       );
     }),
-    { numRuns: 2000 },
+    { numRuns: seedCount(2000) },
   );
 });

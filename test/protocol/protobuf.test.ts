@@ -46,6 +46,7 @@ import { callFromV1, callToV1, eventFromV1 } from '../../src/protocol/v1/calls.j
 import { type Form, TABLES, type V1Api } from '../../src/protocol/v1/forms.js';
 import { fromV1Json, toV1Json } from '../../src/protocol/v1/json.js';
 import { refuses } from '../resources/refuses.js';
+import { seedCount } from '../seeds.js';
 import { messagesOf, valuesOf } from './arbitraries.js';
 import { eventToV1, operatorCallToProtobuf, operatorEventFromProtobuf, responseFromProtobuf } from './client-forms.js';
 
@@ -111,7 +112,7 @@ test('round trip of every call, equal to JSON', () => {
           assert.deepEqual(back, callFromProtobuf(api as 'scheduler', callToProtobuf(api, back)));
           assert.equal(back.message!.type, message.type);
         }),
-        { numRuns: 10 },
+        { numRuns: seedCount(10) },
       );
     }
   }
@@ -127,7 +128,7 @@ test('round trip of every event, equal to JSON', () => {
           const back = eventFromProtobuf(api as 'scheduler', eventToProtobuf(api, fromJson));
           assert.deepEqual(eventToV1(back), eventToV1(event));
         }),
-        { numRuns: 10 },
+        { numRuns: seedCount(10) },
       );
     }
   }
@@ -142,7 +143,7 @@ function operatorBodies(form: Bodied, numbers: unknown, check: (body: object, no
   const layout = layouts.layoutOf(node, numbers as never);
   fc.assert(
     fc.property(valuesOf(node), (any) => check(fitted(layout, any as Fields), node)),
-    { numRuns: 6 },
+    { numRuns: seedCount(6) },
   );
 }
 

@@ -20,6 +20,7 @@ import { taskInfo, taskStatus } from '../../src/protocol/messages/task.js';
 import { callFromV1, callToV1, eventFromV1, printEventV1 } from '../../src/protocol/v1/calls.js';
 import { fromV1Json, printV1Json, toV1Json } from '../../src/protocol/v1/json.js';
 import { refuses } from '../resources/refuses.js';
+import { seedCount } from '../seeds.js';
 import { messagesOf, valuesOf } from './arbitraries.js';
 import { eventToV1 } from './client-forms.js';
 
@@ -56,7 +57,7 @@ for (const [name, schema] of Object.entries({ frameworkInfo, offer, taskInfo, ta
         assert.deepEqual(fromV1Json(schema, tree), asItReturns(node, value));
         assert.deepEqual(JSON.parse(printV1Json(schema, value as never)), JSON.parse(JSON.stringify(tree)));
       }),
-      { numRuns: 40 },
+      { numRuns: seedCount(40) },
     );
   });
 }
@@ -74,7 +75,7 @@ test('round trip of every call of the scheduler API', () => {
         assert.deepEqual(Object.keys(back.message!).includes('frameworkId'), 'frameworkId' in message);
         if (message.type !== 'SUBSCRIBE') assert.equal(back.frameworkId, frameworkId);
       }),
-      { numRuns: 10 },
+      { numRuns: seedCount(10) },
     );
   }
 });
@@ -91,7 +92,7 @@ test('round trip of every call of the executor API', () => {
         assert.equal(back.executorId, ids.executorId);
         assert.deepEqual(callToV1('executor', back), json);
       }),
-      { numRuns: 10 },
+      { numRuns: seedCount(10) },
     );
   }
 });
@@ -107,7 +108,7 @@ test('round trip of every event, and text and tree are equal', () => {
         assert.deepEqual(eventToV1(back(type, json)), json);
         assert.deepEqual(JSON.parse(printEventV1(event)), JSON.parse(JSON.stringify(json)));
       }),
-      { numRuns: 10 },
+      { numRuns: seedCount(10) },
     );
   }
 });

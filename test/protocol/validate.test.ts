@@ -12,6 +12,7 @@ import { LIMITS } from '../../src/protocol/schema/schema.js';
 import { MAP_ENTRIES, nodeOf } from '../../src/protocol/schema/shape.js';
 import { checkMessage } from '../../src/protocol/schema/validate.js';
 import { refuses } from '../resources/refuses.js';
+import { seedCount } from '../seeds.js';
 import { anyMessage, messagesOf, TYPES } from './arbitraries.js';
 
 const nodes = TYPES.map((type) => nodeOf(MESSAGES[type]));
@@ -20,7 +21,7 @@ const checks = compileChecks(nodes);
 test('valid messages pass and are returned unchanged', () => {
   fc.assert(
     fc.property(anyMessage, (message) => assert.equal(checkMessage(message), message)),
-    { numRuns: 300 },
+    { numRuns: seedCount(300) },
   );
 });
 
@@ -55,7 +56,7 @@ test('the compiled check and the fault search agree', () => {
       context.log(TYPES[i]!);
       assert.equal(checks[i]!(value), findFault(nodes[i]!, value, 'x') === null);
     }),
-    { numRuns: 1500 },
+    { numRuns: seedCount(1500) },
   );
 });
 

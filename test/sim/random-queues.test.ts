@@ -1,10 +1,11 @@
 /** Random plays of the queue. A violation prints its seed; METE_SEED and METE_RUNS select others. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { seedCount } from '../seeds.js';
 import { playQueue } from './queue-plays.js';
 
 const FIRST_SEED = Number(process.env['METE_SEED'] ?? 1);
-const RUNS = Number(process.env['METE_RUNS'] ?? 60);
+const RUNS = Number(process.env['METE_RUNS'] ?? seedCount(60));
 
 for (const [seed, what] of [
   [2515, 'a start that is put off for a hold loses no place to a lower priority'],

@@ -8,8 +8,9 @@ import { runPlay } from '../../src/sim/faults/run-play.js';
 import { FRAMEWORK, frameworkInfo, Harness, sent, task as agentTask } from '../agent/core/harness.js';
 import { reregisterAgent, running } from '../master/agent-fixtures.js';
 import { task, World } from '../master/harness.js';
+import { seedCount } from '../seeds.js';
 
-const RUNS = Number(process.env['METE_RUNS'] ?? 30);
+const RUNS = Number(process.env['METE_RUNS'] ?? seedCount(30));
 
 /** An agent with the task t1, and the connection of its executor. */
 function agentWithTask(): { agent: Harness; link: number } {

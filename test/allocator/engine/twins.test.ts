@@ -6,6 +6,7 @@ import { TypeScriptEngine } from '../../../src/allocator/engine/typescript-engin
 import type { EngineFactory } from '../../../src/allocator/engine/engine.js';
 import { loadAddon } from '../../../src/allocator/native/load-addon.js';
 import { NativeEngine } from '../../../src/allocator/native/native-engine.js';
+import { seedCount } from '../../seeds.js';
 import { playAll, type Step } from './play.js';
 import { crowdSteps, noise, numbers, options, prologue, stepsOf } from './programs.js';
 
@@ -17,7 +18,7 @@ const native: EngineFactory = (engineOptions) => {
   return new NativeEngine(loaded.addon, engineOptions);
 };
 
-const RUNS = Number(process.env['METE_TWIN_RUNS'] ?? 300);
+const RUNS = Number(process.env['METE_TWIN_RUNS'] ?? seedCount(300));
 
 test('engines agree on valid programs, including counters', { skip }, () => {
   fc.assert(

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { MAX_TOKENS } from '../../../src/agent/core/identity.js';
 import { conflictsIn } from '../../../src/master/core/agents/claimants.js';
 import fc from '../../property.js';
+import { seedCount } from '../../seeds.js';
 import { ControlledCluster } from './controlled-cluster.js';
 
 const SETTLE_MS = 15_000;
@@ -194,5 +195,5 @@ test('through crashes at any moment, the original keeps its id, and a refused co
     on.boot('a1', 90_000);
     on.expect(['a1'], ['clone']);
   });
-  fc.assert(property, { numRuns: 40 });
+  fc.assert(property, { numRuns: seedCount(40) });
 });

@@ -6,6 +6,7 @@ import { QueueView } from '../../../src/jobs/shell/queue-view.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import type { TaskInfo } from '../../../src/protocol/messages/task.js';
 import fc from '../../property.js';
+import { seedCount } from '../../seeds.js';
 import { ControlledCluster, ends } from './controlled-cluster.js';
 
 const GANG = { gang: true, count: 2, restart: 'never', resources: { cpus: 8 } } as const satisfies Partial<JobSpec>;
@@ -225,6 +226,6 @@ test('after any losses, failovers and changes, exactly one whole attempt runs; a
       on.advance(30_000);
       assert.deepEqual(ids(on), []);
     }),
-    { numRuns: 25 },
+    { numRuns: seedCount(25) },
   );
 });

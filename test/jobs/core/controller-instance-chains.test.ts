@@ -5,6 +5,7 @@ import { checkJob } from '../../../src/jobs/core/check-job.js';
 import { recordOf } from '../../../src/jobs/shell/job-record.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import fc from '../../property.js';
+import { seedCount } from '../../seeds.js';
 import { ControlledCluster, ends } from './controlled-cluster.js';
 
 const SHORT = ends('finish', 100);
@@ -114,7 +115,7 @@ test('exactly the instances whose counterparts have succeeded run, across stops 
     assert.deepEqual(succeeded('b'), succeeded('a'));
     assert.equal(on.job('b').waiting, stopIfUnmet ? 0 : 4 - succeeded('a').length);
   };
-  fc.assert(fc.property(steps, fc.boolean(), check), { numRuns: 40 });
+  fc.assert(fc.property(steps, fc.boolean(), check), { numRuns: seedCount(40) });
 });
 
 test('unknown jobs and indices, cycles, and jobs that cannot wait so are refused', () => {

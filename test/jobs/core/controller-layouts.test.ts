@@ -9,6 +9,7 @@ import { PREEMPTION_DEFAULTS } from '../../../src/master/core/preemption/setting
 import { attributesToMessages, resourcesFromMessages } from '../../../src/resources/message-form.js';
 import { parseAttributes } from '../../../src/resources/attributes.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
+import { seedCount } from '../../seeds.js';
 import { ControlledCluster, ends } from './controlled-cluster.js';
 import { shown, why } from './queue-views.js';
 
@@ -251,7 +252,7 @@ test('a higher priority preempts the task that has its model, although another G
   assert.deepEqual([...on.tasks().keys()], ['high.0', 'young.0']);
 });
 
-const RUNS = Number(process.env['METE_RUNS'] ?? 15);
+const RUNS = Number(process.env['METE_RUNS'] ?? seedCount(15));
 
 function anyJob(random) {
   const count = random.whole(2, 14);

@@ -9,6 +9,7 @@ import { parseJobText } from '../../../src/jobs/files/job-syntax.js';
 import { jobSpec } from '../../../src/protocol/messages/job.js';
 import { nodeOf } from '../../../src/protocol/schema/shape.js';
 import fc from '../../property.js';
+import { seedCount } from '../../seeds.js';
 
 const schema = Compile(JSON.parse(JSON.stringify(jobFileSchema())) as object);
 
@@ -164,7 +165,7 @@ test('the schema and apply agree on combinations of fields', () => {
     fc.property(fc.constantFrom(...BASES), fc.array(setting, { minLength: 2, maxLength: 4 }), (base, settings) => {
       compare(Object.assign({ name: 'a' }, base, ...settings));
     }),
-    { numRuns: Number(process.env['METE_RUNS'] ?? 5000) },
+    { numRuns: Number(process.env['METE_RUNS'] ?? seedCount(5000)) },
   );
 });
 

@@ -9,6 +9,7 @@ import { rotateLogs } from '../../../src/agent/shell/log-rotation.js';
 import { readLogPart } from '../../../src/platform/http/log-parts.js';
 import { LogReader, type LogSource } from '../../../src/platform/http/log-reader.js';
 import { createFiles, fixedRoots } from '../../../src/platform/http/virtual-files.js';
+import { seedCount } from '../../seeds.js';
 
 const FILES = 3;
 
@@ -71,7 +72,7 @@ test('a reader gets each byte once, however often the log is rotated between its
       assert.equal(seen, written);
       log.close();
     }),
-    { numRuns: 60 },
+    { numRuns: seedCount(60) },
   );
 });
 

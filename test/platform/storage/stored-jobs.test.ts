@@ -8,6 +8,7 @@ import { applyToRegistry, emptyRegistry } from '../../../src/protocol/stored/reg
 import { restoreRegistry, snapshotRegistry } from '../../../src/protocol/stored/registry-snapshot.js';
 import { readRegistry, RegistryForm } from '../../../src/protocol/stored/registry-form.js';
 import { refuses } from '../../resources/refuses.js';
+import { seedCount } from '../../seeds.js';
 
 const names = fc.constantFrom('web', 'web-1', 'sweep');
 const indices = fc.integer({ min: 0, max: 300 });
@@ -135,6 +136,6 @@ test('a shared entry lasts as long as a job or version uses it', () => {
       assert.deepEqual([...entries.keys()].sort(), ['head', 'job/large']);
       assert.deepEqual([read.form.bytesOf('ann'), read.form.bytesOf('bob')], [0, 0]);
     }),
-    { numRuns: 15 },
+    { numRuns: seedCount(15) },
   );
 });

@@ -1,6 +1,7 @@
 /** The laws of docs/internals/offer-flow.md in a few plays. `npm run test:flow` has 5,000, and explains a failure. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { seedCount } from '../../seeds.js';
 import { breachesOf, underMesos } from './judge.js';
 import { KNOWN_PLAYS } from './known-plays.js';
 import { Ledger } from './ledger.js';
@@ -8,7 +9,7 @@ import { perform } from './perform.js';
 import { randomPlay } from './play.js';
 
 const FIRST_SEED = Number(process.env['METE_SEED'] ?? 1);
-const RUNS = Number(process.env['METE_RUNS'] ?? 20);
+const RUNS = Number(process.env['METE_RUNS'] ?? seedCount(20));
 
 for (const [name, play] of Object.entries(KNOWN_PLAYS)) {
   test(`the laws of the flow of offers hold: ${name}`, () => assert.deepEqual(breachesOf(play), []));
