@@ -1,43 +1,13 @@
-/** The spread of samples, and whether a difference between two contenders exceeds it. */
+/** Prints the spread of samples, and marks ratios that are within it. */
+import { type Estimate, estimate, isWithinNoise, MIN_SAMPLES } from '../../src/sim/report/estimate.js';
 import type { Measurement } from './measure-case.js';
 import { times } from './numbers.js';
-import { quantile } from './statistics.js';
 
-/** The median of a step, and the range in which its samples usually are. */
-export interface Estimate {
-  readonly median: number;
-  readonly low: number;
-  readonly high: number;
-  readonly count: number;
-}
-
-/** Fewer samples have no known spread, and no meaningful quartiles. */
-const MIN_SAMPLES = 3;
-const MIN_SAMPLES_FOR_QUARTILES = 5;
-
-/** Equal code differs by this factor from process to process, even on a quiet machine. */
-const MIN_RATIO = 1.1;
+export { type Estimate, estimate };
 
 /** The samples of each process, in order. */
 export function samplesByProcess({ samples, processes }: Measurement): readonly (readonly number[])[] {
   return processes ?? [samples];
-}
-
-function sorted(samples: readonly number[]): number[] {
-  return [...samples].sort((a, b) => a - b);
-}
-
-/** The range is that between the quartiles, widened to the median of each process: a whole process can be slow. */
-export function estimate(processes: readonly (readonly number[])[]): Estimate {
-  const all = sorted(processes.flat());
-  const tail = all.length < MIN_SAMPLES_FOR_QUARTILES ? 0 : 0.25;
-  const medians = processes.map((samples) => quantile(sorted(samples), 0.5));
-  return {
-    median: quantile(all, 0.5),
-    low: Math.min(quantile(all, tail), ...medians),
-    high: Math.max(quantile(all, 1 - tail), ...medians),
-    count: all.length,
-  };
 }
 
 /** `±12%`: half of the range, relative to the median. For a ratio, give both of its estimates. '' if it is unknown. */
@@ -55,8 +25,7 @@ export function ratioText(of: Estimate, to: Estimate): string {
   if (of === to || !Number.isFinite(ratio)) return times(ratio);
   if (Math.min(of.count, to.count) < MIN_SAMPLES) return `?${times(ratio)}`;
 
-  const isNoise = (of.low <= to.high && to.low <= of.high) || Math.max(ratio, 1 / ratio) < MIN_RATIO;
-  return `${isNoise ? '~' : ''}${times(ratio)}`;
+  return `${isWithinNoise(of, to) ? '~' : ''}${times(ratio)}`;
 }
 
 /** Explains the marks, in lines of at most 80 columns. */

@@ -1,13 +1,7 @@
 /** Medians and percentiles of samples. */
+import { quantile } from '../../src/sim/report/estimate.js';
 
-/** The quantile (0 to 1) of sorted samples, with linear interpolation. */
-export function quantile(sorted: readonly number[], share: number): number {
-  if (sorted.length === 0) return NaN;
-  const place = share * (sorted.length - 1);
-  const low = sorted[Math.floor(place)]!;
-  const high = sorted[Math.ceil(place)]!;
-  return low + (high - low) * (place - Math.floor(place));
-}
+export { quantile };
 
 export interface Summary {
   readonly count: number;

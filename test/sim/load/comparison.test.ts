@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { comparisonText, resultText } from '../../../src/clients/cli/load/output.js';
+import { reportGate } from '../../../src/clients/cli/regression-gate.js';
 import type { Row } from '../../../src/sim/load/figures.js';
 import { noCounts } from '../../../src/sim/load/measures.js';
+import { compareWithFirst } from '../../../src/sim/load/regressions.js';
 import { type LoadResult, resultOf, type Step } from '../../../src/sim/load/result.js';
 import { findScenario } from '../../../src/sim/load/scenarios.js';
 import type { Outcome, Verdict } from '../../../src/sim/load/verdict.js';
@@ -124,4 +126,26 @@ test('the summary says what ran, and claims nothing that was not observed', () =
   ];
   assert.match(resultText(ramp(false, ...steps)), /^sustained rate +80 .*\n.*not reached up to 80 tasks/m);
   assert.doesNotMatch(resultText(result({ unfinishedTasks: 7 })), /unfinished/);
+});
+
+test('a threshold fails a lasting regression, a failed test and other work, but not one pause', () => {
+  const withP99 = (...seconds: number[]): LoadResult => {
+    const rows = seconds.map((ms) => ({ phase: 'steady', figures: { 'taskLatencyMs.p99': ms } }));
+    return result({ rows, steady: { 'taskLatencyMs.p99': Math.max(...seconds) }, verdict: verdictOf('held') });
+  };
+  const usual = withP99(9, 10, 8, 9, 10);
+  const gate = (later: LoadResult, baseline = usual): string => {
+    const lines: string[] = [];
+    const code = reportGate(compareWithFirst(['a', 'b'], [baseline, later]), 0.2, (line) => lines.push(line));
+    return `${code} ${lines.at(-1)}`;
+  };
+  const held = (rate: number): LoadResult => ramp(false, step(rate, {}));
+
+  assert.match(gate(withP99(9, 500, 8, 9, 10)), /^0 passed/);
+  assert.equal(gate(withP99(14, 15, 13, 14, 15)), '1 FAILED: b: taskLatencyMs.p99 is 50% worse');
+  assert.match(gate({ ...usual, isCut: true }), /^1 .*interrupted/);
+  assert.match(gate({ ...usual, verdict: verdictOf('master') }), /^1 .*limited by the master/);
+  assert.match(gate({ ...usual, setup: { ...usual.setup, scenario: 'churn' } }), /^1 .*in scenario/);
+  assert.equal(gate(held(700), held(1000)), '1 FAILED: b: heldRate is 30% worse');
+  assert.match(gate(held(2000), held(1000)), /^0 passed/);
 });

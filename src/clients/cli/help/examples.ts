@@ -145,7 +145,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'load run': LOAD,
   'load max': [['mete load max --agents 1000'], ['mete load max --api json --rate 1000']],
   'load trace': [["mete load trace jobs.csv --agents '20*cpus:16;mem:65536'"]],
-  'load compare': [['mete load compare a.json b.json --html both.html']],
+  'load compare': [
+    ['mete load compare a.json b.json --html both.html'],
+    ['mete load compare a.json b.json --threshold 20%', 'a gate for CI'],
+  ],
   sim: [
     ['mete sim', '100 runs with random faults'],
     ['mete sim mesos-mix --compare', 'compare policies'],

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { defined } from '../../../base/defined.js';
 import { LOAD_SETTINGS, TRACE_LOAD_SETTINGS } from '../../../daemon/settings/load-settings.js';
 import { untilStopped } from '../../../daemon/lifecycle.js';
+import { readThreshold, THRESHOLD_HELP } from '../regression-gate.js';
 import { configOf, withSettings } from '../settings-flags.js';
 import { type TraceFileFlags, withTraceFiles } from '../trace-flags.js';
 import { ExitCode, type CommandContext } from '../context.js';
@@ -57,9 +58,10 @@ export function addLoadCommands(program: Command, context: CommandContext, done:
     .description('compare results; values are also printed as ratios to the first')
     .argument('<results...>', 'result files written with --json')
     .option('--html <path>', 'write a report with charts to this file')
-    .action(async (paths: string[], { html }: { readonly html?: string }) => {
+    .option('--threshold <percent>', THRESHOLD_HELP, readThreshold)
+    .action(async (paths: string[], flags: { readonly html?: string; readonly threshold?: number }) => {
       const { compareLoads } = await import('./load.js');
-      done(compareLoads(paths, html, context));
+      done(compareLoads(paths, flags, context));
     });
   // Set last, because commands inherit it. `mete load --help` then prints the help of `run`.
   load.helpOption(false);

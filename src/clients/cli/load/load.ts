@@ -6,12 +6,14 @@ import { comparisonReport } from '../../../sim/load/comparison.js';
 import { loadReport } from '../../../sim/load/load-report.js';
 import { parseObjective } from '../../../sim/load/objective.js';
 import { heldRate, lacksSamples } from '../../../sim/load/ramp.js';
+import { compareWithFirst } from '../../../sim/load/regressions.js';
 import { type LoadResult, readResult, type Search, type Trial } from '../../../sim/load/result.js';
 import { loadKindOf, longestTaskMs, type Setup } from '../../../sim/load/scenarios.js';
 import { DEFAULT_LIMIT, searchRate } from '../../../sim/load/search.js';
 import { isLimited, OUTCOME_TEXTS } from '../../../sim/load/verdict.js';
 import { reportPage } from '../../../sim/report/page.js';
 import { type CommandContext, ExitCode } from '../context.js';
+import { reportGate } from '../regression-gate.js';
 import { watchSignals } from './interrupts.js';
 import { runOneTest, type TestEnd, type TestPlan } from './one-test.js';
 import { comparisonText, resultText, trialLine } from './output.js';
@@ -122,14 +124,16 @@ export async function findHighestRate(
 /** Compares results of `--json` and returns the exit code. */
 export function compareLoads(
   paths: readonly string[],
-  html: string | undefined,
+  { html, threshold }: { readonly html?: string; readonly threshold?: number },
   { out }: Pick<CommandContext, 'out'>,
 ): number {
+  if (threshold !== undefined && paths.length < 2)
+    throw invalid('results', paths[0], '--threshold needs two', 'give the baseline first, then the new result');
   checkOutputs({ '--html': html }, paths);
   const results = paths.map(readResult);
   out(comparisonText(paths, results));
   if (html !== undefined) writeOutput('--html', html, [reportPage(comparisonReport(paths, results))]);
-  return ExitCode.OK;
+  return threshold === undefined ? ExitCode.OK : reportGate(compareWithFirst(paths, results), threshold, out);
 }
 
 function save(result: LoadResult, { json, html }: TestConfiguration): void {
