@@ -19,6 +19,7 @@ import { addExecutorDeadline, armDeadlines, dropMessage, log, sendExited, sendKi
 import { shutdownExecutor } from './shutdown.js';
 import { type AgentState, droppedState, endsWithAgent, type Executor, hasUnfinishedTasks, type Task } from './state.js';
 import { dequeue, executorUpdate, updateByAgent } from './task-status.js';
+import { taskToRun } from './task-users.js';
 
 /** An executor subscribes or resubscribes. */
 export function subscribe(
@@ -102,7 +103,11 @@ export function deliver(state: AgentState, executor: Executor, effects: Effects)
   const lacksDevices = ({ deviceIds }: Task): boolean => deviceIds === undefined && state.devices.all.length > 0;
   for (const task of executor.queued.values()) {
     if (task.group !== null || lacksDevices(task)) continue;
-    sendToExecutor(executor, { type: 'LAUNCH', task: task.info }, effects);
+    sendToExecutor(
+      executor,
+      { type: 'LAUNCH', task: taskToRun(state.config, executor.framework.info, task.info) },
+      effects,
+    );
     markDelivered(task, effects);
   }
   for (const group of executor.queuedGroups) {

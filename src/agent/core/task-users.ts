@@ -7,7 +7,7 @@ import { hasImage } from '../../protocol/container-images.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
 import type { Resource } from '../../protocol/messages/common.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
-import type { ExecutorInfo } from '../../protocol/messages/task.js';
+import type { ExecutorInfo, TaskInfo } from '../../protocol/messages/task.js';
 import type { ResolvedConfig, TaskUsersBy } from './config.js';
 
 export { TASK_USER };
@@ -88,4 +88,19 @@ export function userOfFramework(
   if (user !== ROOT && user !== '') return user;
   if (chosen === ROOT && hasImage(container)) return user;
   return replacementOfRoot(settings, { principal, role }, chosen) ?? user;
+}
+
+/**
+ * A task as its executor gets it. As in Mesos, `switchUser` concerns the user of a framework, not one that a command
+ * names. But the jobs share a framework, so each names its submitter in its command.
+ */
+export function taskToRun(
+  { switchUser }: Pick<Settings, 'switchUser'>,
+  { runsJobs }: FrameworkInfo,
+  task: TaskInfo,
+): TaskInfo {
+  if (switchUser || runsJobs !== true || task.command?.user === undefined) return task;
+
+  const { user: _user, ...command } = task.command;
+  return { ...task, command };
 }

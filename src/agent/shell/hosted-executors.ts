@@ -21,7 +21,7 @@ import { devicesOfTask } from '../core/device-state.js';
 import type { LaunchExecutor } from '../core/events.js';
 import { describeLaunch } from '../core/launch.js';
 import type { AgentState, Executor } from '../core/state.js';
-import { userOfGrouped } from '../core/task-users.js';
+import { taskToRun, userOfGrouped } from '../core/task-users.js';
 import type { CommandHosts, GivenTask, HostedEvents, NestedRequest } from './command-hosts.js';
 import type { TaskSecrets } from './task-secrets.js';
 import { pathWithProgram, type WorkDir } from './work-dir.js';
@@ -96,9 +96,9 @@ export class HostedExecutor implements Container {
 }
 
 /** The user of the command. Without `switchUser` it is the agent's, unless the command itself names one. */
-function userOf({ user, task }: LaunchExecutor, switchUser: boolean): User | null {
+function userOf({ user, task, frameworkInfo }: LaunchExecutor, switchUser: boolean): User | null {
   if (user !== null) return userToRunAs(user, switchUser);
-  return userToRunAs(task?.command?.user, canSwitchUser());
+  return task && userToRunAs(taskToRun({ switchUser }, frameworkInfo, task).command?.user, canSwitchUser());
 }
 
 /** The task of an executor; null: not delivered yet; undefined: none is left. */
