@@ -199,6 +199,12 @@ class Play {
     this.checkClaims(place);
     this.checkUnfit(place);
 
+    // An instance that was launched elsewhere gives its place up.
+    for (const { job } of started) {
+      const idle = job.left + this.restarts.filter((restart) => restart.job === job).length;
+      if (job.places.splice(idle).length > 0) this.state(job);
+    }
+
     this.seen.starts += started.length;
     this.seen.frameworkOffers += all.length - started.length;
     this.seen.overtakings += reference.overtakings.filter(({ endMs }) => endMs === this.nowMs).length;

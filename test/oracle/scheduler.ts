@@ -247,7 +247,7 @@ export class ReferenceScheduler {
     return [...placed].flatMap(([agent, length]) => Array.from({ length }, () => ({ job, agent, ...times })));
   }
 
-  /** Returns the losses of claims: of the job's own, of its place if it starts elsewhere, and of lower tiers. */
+  /** Returns the losses of claims: of the job's own, and of lower tiers. */
   start(job, placed, shares) {
     const tasks = this.tasksOf(job, placed);
     const own = this.claimOf(job);
@@ -268,8 +268,9 @@ export class ReferenceScheduler {
     }
     this.claims = this.claims.filter((claim) => claim.job !== job);
 
-    const used = job.places.splice(Math.max(0, job.places.indexOf(tasks[0].agent)), 1);
-    return used.every((agent) => placed.has(agent)) ? losses : [...losses, { job, agents: used }];
+    const used = job.places.indexOf(tasks[0].agent);
+    if (used >= 0) job.places.splice(used, 1);
+    return losses;
   }
 
   // Agents

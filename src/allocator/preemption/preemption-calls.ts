@@ -13,15 +13,26 @@ import type { Client, Offer, PlannedOffer, Used } from '../model.js';
 import { addEnd } from '../scheduler/cluster/ends.js';
 import { afterMaintenance } from '../scheduler/cluster/filters.js';
 import { plannedAmounts } from '../scheduler/cluster/pools.js';
+import type { UserQueue } from '../scheduler/model.js';
+import { outranks } from '../scheduler/order.js';
+import { keptBy } from '../scheduler/pass/withheld.js';
 import { noteServed } from '../scheduler/requests/changes.js';
-import { addTimes, isQueued, type QueuedRecord, tasksByAgent, tierOf } from '../scheduler/requests/records.js';
+import {
+  addTimes,
+  isQueued,
+  keepsPlace,
+  type QueuedRecord,
+  tasksByAgent,
+  tierOf,
+} from '../scheduler/requests/records.js';
 import type { Quota } from '../roles/role-tree.js';
+import { updateBoard } from '../scheduler/update.js';
 import { entryOf } from '../scheduler/views/view.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
 import { viewWaitingClient } from '../explain/waiting-client.js';
+import { limitBorrowers, type Rights } from './borrowers.js';
 import { consumedByRoles, heldByRoles } from './loads.js';
-import { placesBefore, withoutPlaces } from './service-places.js';
 import { inOrder, type Portion } from './shortage-order.js';
 import {
   allShortages,
@@ -104,9 +115,13 @@ export class PreemptionCalls {
     return tasks;
   }
 
-  /** See `Lane.awaitsVictims`. */
-  setAwaitsVictims({ lane }: Shortage, awaitsVictims: boolean): void {
-    if (lane !== null) lane.awaitsVictims = awaitsVictims;
+  limitBorrowers(shortages: readonly Shortage[], rightsOf: (shortage: Shortage) => Rights | null): void {
+    limitBorrowers(this.state, shortages, rightsOf);
+  }
+
+  /** Rooms take resources before the pass. Call this first, so that the places of services have them already. */
+  updatePlaces(): void {
+    if ([...this.state.scheduler.queues.changed].some(keepsPlace)) updateBoard(this.state);
   }
 
   searchKeyOf(shortage: Shortage): string {
@@ -179,7 +194,7 @@ export class PreemptionCalls {
     }
     const allowedOn = isQueued(request) ? allowedByAgent(request) : (): number => Infinity;
     const sizes = sizesOf(state, request);
-    const places = placesBefore(state, name.role, tierOf(request));
+    const queue = { client, tier: tierOf(request) };
     return {
       sizes,
       allowedOn: (agentId) => Math.min(sizes.mostPerAgent, allowedOn(agentId)),
@@ -196,7 +211,7 @@ export class PreemptionCalls {
         return request.near === undefined ? '' : attributeValue(agent, request.near);
       },
       gathered: (agentId) => client.gang?.pieces.get(agentId)?.resources ?? Resources.EMPTY,
-      available: (agentId) => withoutPlaces(this.available(agentId), places.get(agentId)),
+      available: (agentId) => this.availableTo({ queue }, agentId),
     };
   }
 
@@ -205,8 +220,12 @@ export class PreemptionCalls {
   }
 
   /** What is available, without the places that restarting services keep from a shortage. */
-  availableTo({ role, queue }: Shortage, agentId: string): Resources {
-    return withoutPlaces(this.available(agentId), placesBefore(this.state, role, queue.tier).get(agentId));
+  availableTo({ queue }: { readonly queue: Pick<UserQueue, 'client' | 'tier'> }, agentId: string): Resources {
+    const { scheduler, agents } = this.state;
+    const row = scheduler.board?.rowOf.get(agents.indexOf(agentId));
+    const places = row?.parts.filter(({ claim }) => claim.kind === 'place' && !outranks(queue, claim.owner)) ?? [];
+    const available = this.available(agentId);
+    return places.length === 0 ? available : available.minus(keptBy(scheduler.board!, row!, places));
   }
 
   /** What the client would be offered; this allocator stays unchanged. */

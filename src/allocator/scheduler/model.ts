@@ -104,6 +104,8 @@ export interface Shape {
   readonly together: number;
   readonly maxPerAgent: number;
   readonly isService: boolean;
+  /** Its tasks may not be preemptible from their start on. */
+  readonly isProtected: boolean;
   /** The capabilities that its framework lacks. */
   readonly lacks: number;
   /** The top-level role. */
@@ -129,11 +131,6 @@ export interface Lane extends Shape {
   hasRoom: boolean | null;
   /** It may fit on any agent. Other lanes can fit only on agents that have changed. */
   isFresh: boolean;
-  /**
-   * It could preempt tasks once they have had their minimum run time. Its claim lends nothing meanwhile, because that
-   * time would begin again with each borrower.
-   */
-  awaitsVictims: boolean;
   /** Where its search of this round continues. `extend` adds a row, if there are more. */
   search: { readonly round: number; readonly rows: readonly Row[]; at: number; extend(): boolean } | null;
 }
@@ -165,6 +162,7 @@ export interface Entry {
   readonly client: Client;
   readonly tier: number;
   readonly sinceMs: number;
+  readonly nice: number;
   /** How much later than its arrival it counts in the order, because of its duration. */
   readonly delayMs: number;
   record: RequestRecord;
@@ -199,6 +197,11 @@ export interface Claim {
   lacksQuota: boolean;
   /** Short jobs may use its resources, since a task without a known end is in its way (claims/lending.ts). */
   isLending: boolean;
+  /**
+   * Who may use its resources before its start: `any` work, or unprotected work with one of these `classOf`. Null until
+   * `updateLending` has seen the claim.
+   */
+  borrowers: 'any' | ReadonlySet<string> | null;
   /** It is a promise of the former leader, and some of its agents are not back (claims/promises.ts). */
   awaitsAgents: boolean;
   /** When its agents were last chosen. */

@@ -1,6 +1,6 @@
-/** The order of waiting requests (docs/run/queue.md): by role, tier, user, and then by age, duration and size. */
+/** The order of waiting requests (docs/run/queue.md): by role, tier, user, and then by nice, age, duration and size. */
 import type { DemandState } from '../model.js';
-import type { Entry, PlanOrder } from './model.js';
+import type { Entry, PlanOrder, Shape } from './model.js';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -41,7 +41,7 @@ export function isOverdue(order: PlanOrder, entry: Entry, nowMs: number): boolea
 
 /** The order of the requests of one user and tier. It does not depend on the time, so lists stay sorted. */
 export function isBefore(a: Entry, b: Entry): boolean {
-  return (a.sinceMs + a.delayMs - (b.sinceMs + b.delayMs) || a.serial - b.serial) < 0;
+  return (a.nice - b.nice || a.sinceMs + a.delayMs - (b.sinceMs + b.delayMs) || a.serial - b.serial) < 0;
 }
 
 /** What roles, tiers and users are compared by, each with its siblings. */
@@ -58,7 +58,12 @@ export function comesFirst(a: Standing, b: Standing): boolean {
   return (a.share - b.share || a.waitsSinceMs - b.waitsSinceMs || a.serial - b.serial) < 0;
 }
 
+/** Whether work may preempt other work depends only on the priority and role of both. */
+export function classOf({ sample, client }: Shape): string {
+  return `${sample.priority ?? 0} ${client.role.name}`;
+}
+
 /** A request may use what is claimed for lower tiers of its role. */
-export function outranks(a: Entry, b: Entry): boolean {
+export function outranks(a: Pick<Entry, 'tier' | 'client'>, b: Entry): boolean {
   return a.tier > b.tier && a.client.role === b.client.role;
 }

@@ -98,9 +98,10 @@ export class QueueCalls {
     if (scheduler.queues.waiting.size > 0) triggerAll(this.state);
   }
 
-  taskEnded(name: ClientName, taskName: string, agentId: string): void {
+  /** `taskId` is null if the task leaves no place. */
+  taskEnded(name: ClientName, taskName: string, agentId: string, taskId: string | null = null): void {
     const record = this.find(name)?.byId.get(requestOfTask(taskName));
-    if (record !== undefined) noteTaskEnd(this.state, record, agentId);
+    if (record !== undefined) noteTaskEnd(this.state, record, agentId, taskId);
   }
 
   isTaskOfService(name: ClientName, taskName: string): boolean {

@@ -63,6 +63,8 @@ export class SchedulerTable {
   board: Board | null = null;
   /** What the last pass has returned as not fitting. Passes are far more frequent than checks for preemption. */
   unfit: readonly Lane[] = [];
+  /** The `classOf` of waiting work that had no right to preempt at the last check; null without preemption. */
+  withoutRights: ReadonlySet<string> | null = null;
   /** During a master's run: the amounts of the open offers of each node of the sorters (pass/open-offers.ts). */
   openOffers: Map<TreeNode, Map<string, number>> | null = null;
   /** The claims while there is no board. */

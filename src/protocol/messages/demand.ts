@@ -15,6 +15,7 @@ import {
   object,
   optional,
   since,
+  taskId,
   text,
 } from '../schema/schema.js';
 
@@ -76,6 +77,13 @@ const queuedRequest = object(
     surplus: since(5, optional(map(number('Amount.'), 'What its running tasks hold together beyond `resources`.'))),
     ports: since(5, optional(list(integer('Port.'), 'The numbers that some ports of each task must have.'))),
     gpuModel: since(5, optional(text('Of the GPUs of an agent, only those of this model count.'))),
+    keptFor: since(
+      7,
+      optional(list(taskId, 'The ended task of each entry of `keptOn`; the master knows its place best.')),
+    ),
+    runningTasks: since(7, optional(list(taskId, 'With `keptFor`: the tasks that leave a place when they end.'))),
+    nice: since(7, optional(integer('Among the requests of its user and priority, a lower value comes first.'))),
+    protected: since(7, optional(flag('Its tasks cannot be preempted from their start on.'))),
   },
   'A request in a queue.',
 );

@@ -167,7 +167,7 @@ export function beginClaim(state: AllocatorState, board: Board, lane: Lane, like
   const quick = isLarge ? choose(state, board, claim, rowsWithSomething(board, lane, likely)) : null;
   const choice = quick !== null && quick.placements.length > 0 ? quick : choose(state, board, claim, board.rows);
   const lost = apply(state, board, claim, choice);
-  updateLending(board, [claim]);
+  updateLending(state, board, [claim]);
   return lost;
 }
 
@@ -246,5 +246,5 @@ export function reviseClaims(state: AllocatorState, board: Board): void {
     else endClaim(board, claim);
   }
 
-  updateLending(board, board.claims);
+  updateLending(state, board, board.claims);
 }

@@ -9,7 +9,8 @@ import { freeAfterLimits } from '../cluster/rows.js';
 import type { Board, Claim, ClaimPart, Entry, Placement, Row } from '../model.js';
 import { outranks } from '../order.js';
 import { reorder } from '../requests/lanes.js';
-import type { QueueFields } from '../requests/records.js';
+import { openPlaces } from '../requests/places.js';
+import type { QueuedRecord } from '../requests/records.js';
 
 /** The claim for the next start of a request. */
 export function claimOf(entry: Entry): Claim | null {
@@ -27,6 +28,7 @@ export function newClaim(kind: Claim['kind'], owner: Entry, sinceMs: number): Cl
     isPromised: false,
     lacksQuota: false,
     isLending: false,
+    borrowers: null,
     awaitsAgents: false,
     revisedMs: sinceMs,
   };
@@ -116,7 +118,8 @@ function replaceParts(board: Board, claim: Claim, placements: readonly Placement
  * The places of a request follow from its fields. It has none on agents that are away, or could not run it. What they
  * keep is computed later, once for each row of `Board.undivided`.
  */
-export function setPlaces(state: AllocatorState, board: Board, entry: Entry, { keptOn, endedOn }: QueueFields): void {
+export function setPlaces(state: AllocatorState, board: Board, entry: Entry, record: QueuedRecord): void {
+  const { keptOn, endedOn } = record.queued;
   if (entry.places.length + keptOn.length + endedOn.length === 0) return;
 
   const claimOn = (kind: Claim['kind'], ids: readonly string[]): Claim => {
@@ -129,7 +132,7 @@ export function setPlaces(state: AllocatorState, board: Board, entry: Entry, { k
       board.undivided.add(row);
     return claim;
   };
-  const places = [claimOn('place', keptOn), claimOn('turn', endedOn)];
+  const places = [claimOn('place', openPlaces(record)), claimOn('turn', endedOn)];
   entry.places = keptOn.length + endedOn.length === 0 ? [] : places;
 }
 

@@ -1,19 +1,28 @@
 /**
  * A claim that waits for a task without a known end may wait for weeks. Meanwhile it lends its resources to short jobs.
  * It stops when only tasks with time limits are in its way, so borrowers delay it by one loan at most.
+ *
+ * A claim that may preempt would wait only for a notice. So only work that it could preempt at once may use its
+ * resources. The master knows the tasks, and says at each check which work that is (../../preemption/borrowers.ts).
  */
+import type { Quantities } from '../../../resources/quantities.js';
+import type { AllocatorState } from '../../state.js';
 import { tasksWith } from '../cluster/needs.js';
 import { poolsFor, sumOf } from '../cluster/pools.js';
 import { isShortOf, quotaRoomOf } from '../cluster/quotas.js';
 import { freeAfterLimits } from '../cluster/rows.js';
 import type { Board, Claim, ClaimPart } from '../model.js';
+import { classOf } from '../order.js';
 
-/** Whether its tasks would not fit on the agent even after all tasks with a time limit. */
-export function isBlocked(board: Board, { claim, row, tasks }: ClaimPart): boolean {
+const NOBODY: ReadonlySet<string> = new Set();
+
+/** Whether its tasks would not fit on the agent even after all tasks with a time limit, and with `more` amounts. */
+export function isBlocked(board: Board, { claim, row, tasks }: ClaimPart, more?: Quantities): boolean {
   const { shape } = claim.owner;
   const pools = poolsFor(board, shape, row);
   const free = freeAfterLimits(row);
-  return shape.kinds!.some((kind, at) => tasksWith(board, shape, row, at, sumOf(free, pools, kind)) < tasks);
+  const amountOf = (kind: number): number => sumOf(free, pools, kind) + (more?.get(board.names[kind]!) ?? 0);
+  return shape.kinds!.some((kind, at) => tasksWith(board, shape, row, at, amountOf(kind)) < tasks);
 }
 
 /** The board with the use of quotas that remains when all tasks with a time limit have ended. */
@@ -34,7 +43,7 @@ function afterLimits(board: Board): Board {
 }
 
 /** Decides for these claims whether they lend. A service comes before batch work, so its claim never does. */
-export function updateLending(board: Board, claims: Iterable<Claim>): void {
+export function updateLending({ scheduler }: AllocatorState, board: Board, claims: Iterable<Claim>): void {
   let later: Board | undefined;
   const waitsForUnknownEnd = ({ owner, parts, lacksQuota }: Claim): boolean => {
     const lane = owner.lane!;
@@ -47,8 +56,10 @@ export function updateLending(board: Board, claims: Iterable<Claim>): void {
   };
 
   for (const claim of claims) {
-    const mayLend = !claim.owner.shape.isService && claim.owner.lane?.awaitsVictims !== true;
-    const isLending = mayLend && claim.fromMs === Infinity && waitsForUnknownEnd(claim);
+    const { shape } = claim.owner;
+    claim.borrowers ??= (scheduler.withoutRights?.has(classOf(shape)) ?? true) ? 'any' : NOBODY;
+
+    const isLending = !shape.isService && claim.fromMs === Infinity && waitsForUnknownEnd(claim);
     if (isLending && !claim.isLending) for (const { row } of claim.parts) board.opened.add(row);
     claim.isLending = isLending;
   }

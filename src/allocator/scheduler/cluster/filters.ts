@@ -2,7 +2,7 @@
 import { hasPort } from '../../../resources/task-resources.js';
 import { attributeValue, isExcluded } from '../../filters/constraint-rows.js';
 import { type Board, type Claim, type Lane, LONGEST_LOAN_MS, type Placement, type Row, type Shape } from '../model.js';
-import { outranks } from '../order.js';
+import { classOf, outranks } from '../order.js';
 import { freeGpusOfModel, gpusOfModel, shareGpus, tasksWithGpus, usesSomeGpus } from './gpus.js';
 import { needOn, tasksWith } from './needs.js';
 import { countsAgents, pack } from './packing.js';
@@ -60,9 +60,16 @@ export function groupOf({ sample: { near } }: Shape, row: Row): string {
   return near === undefined ? '' : (attributeValue(row.agent, near) ?? '');
 }
 
+/** A claim that may preempt leaves its resources only to work that it could preempt (claims/lending.ts). */
+export function admits({ borrowers }: Claim, shape: Shape): boolean {
+  return borrowers === null || borrowers === 'any' || (!shape.isProtected && borrowers.has(classOf(shape)));
+}
+
 /** Whether a task of this duration may use the resources of a claim: it ends in time, or they are lent to it. */
-export function mayBorrow({ fromMs, isLending }: Claim, nowMs: number, durationMs: number): boolean {
-  return fromMs < Infinity ? nowMs + durationMs <= fromMs : isLending && durationMs <= LONGEST_LOAN_MS;
+export function mayBorrow(claim: Claim, shape: Shape, nowMs: number, durationMs: number): boolean {
+  const { fromMs, isLending } = claim;
+  const isShort = fromMs < Infinity ? nowMs + durationMs <= fromMs : isLending && durationMs <= LONGEST_LOAN_MS;
+  return isShort && admits(claim, shape);
 }
 
 /** Whether a claim keeps a task of the lane's head that starts now off its resources. */
@@ -70,7 +77,7 @@ export function binds(claim: Claim, { entries, durationMs }: Lane, nowMs: number
   const head = entries[0]!;
   if (claim.owner === head) return claim.kind === 'turn';
 
-  return !mayBorrow(claim, nowMs, durationMs) && !outranks(head, claim.owner);
+  return !mayBorrow(claim, head.shape, nowMs, durationMs) && !outranks(head, claim.owner);
 }
 
 /** The free amount at a position of the row's vectors that no claim keeps from a request. */

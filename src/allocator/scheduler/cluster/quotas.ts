@@ -100,7 +100,9 @@ export function claimsOnQuota(board: Board, entry: Entry, startMs = 0, durationM
     isBefore &&= claim.owner !== entry;
     if (claim.owner === entry || outranks(entry, claim.owner)) return false;
 
-    return !mayBorrow(claim, startMs, durationMs) && (claim.fromMs < Infinity || (claim.lacksQuota && isBefore));
+    return (
+      !mayBorrow(claim, entry.shape, startMs, durationMs) && (claim.fromMs < Infinity || (claim.lacksQuota && isBefore))
+    );
   });
 }
 

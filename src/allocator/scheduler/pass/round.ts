@@ -139,7 +139,7 @@ export class Round {
     return 'reopened';
   }
 
-  /** Books tasks on an agent. That reopens the order if it affects another claim, or a place elsewhere. */
+  /** Books tasks on an agent. That reopens the order if it affects another claim. */
   private occupy(entry: Entry, placement: Placement): RoundEnd {
     const { state, board, search } = this;
     const { row, tasks } = placement;
@@ -151,8 +151,7 @@ export class Round {
     lane.running?.set(row.agent.id, (lane.running.get(row.agent.id) ?? 0) + tasks);
     this.starts.add(entry, placement, amounts);
 
-    const place = this.usePlace(entry, row);
-    if (place !== row) search.close([place]);
+    this.usePlace(entry, row);
     if (row.parts.length > 0) updateKept(board, row);
 
     // A claim that has lost a GPU to this task no longer keeps cpus. They go by the order, as when a claim ends.
@@ -163,22 +162,21 @@ export class Round {
     );
     if (affectsClaim && takesSpecial) search.close([row]);
 
-    return affectsClaim || place !== row ? 'reopened' : 'complete';
+    return affectsClaim ? 'reopened' : 'complete';
   }
 
-  /** An instance of a service uses up its place on this row, or else its first one. Returns that row, or this one. */
-  private usePlace({ places }: Entry, row: Row): Row {
-    const claim = places.find(({ kind, parts }) => kind === 'place' && parts.length > 0);
-    if (claim === undefined) return row;
+  /** The offer for an instance of a service stands in for a place on this row. Other places last until its launch. */
+  private usePlace({ places }: Entry, row: Row): void {
+    const used = places.find(({ kind }) => kind === 'place')?.parts.find((part) => part.row === row);
+    if (used === undefined) return;
 
-    const used = claim.parts.find((part) => part.row === row) ?? claim.parts[0]!;
+    const { claim } = used;
     const rest = claim.parts.map((part) => ({ row: part.row, tasks: part.tasks - Number(part === used) }));
     setParts(
       this.board,
       claim,
       rest.filter(({ tasks }) => tasks > 0),
     );
-    return used.row;
   }
 
   /** Ends the claim of a request that starts. */

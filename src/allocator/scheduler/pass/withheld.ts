@@ -9,7 +9,7 @@ import { sendOfferable } from '../../program/send.js';
 import type { AllocatorState } from '../../state.js';
 import { keyOf, lastOf, plannedAmounts } from '../cluster/pools.js';
 import { headroomOf } from '../cluster/quotas.js';
-import type { Board, Row } from '../model.js';
+import type { Board, ClaimPart, Row } from '../model.js';
 import { numberedPorts } from '../cluster/ports.js';
 
 /** Updates what is withheld on the rows that have changed. With guarantees, all rows with claims share the surplus. */
@@ -20,11 +20,17 @@ export function withhold(state: AllocatorState, board: Board): void {
 
   const hasGuarantees = [...board.quotas.values()].some(({ guarantees }) => guarantees.some((amount) => amount > 0));
   const rows = hasGuarantees ? board.rows.filter((row) => row.parts.length > 0 || unsettled.has(row)) : unsettled;
-  for (const row of rows) setWithheld(state, row.agent, keptOn(board, row, surplus));
+  for (const row of rows) setWithheld(state, row.agent, keptBy(board, row, row.parts, surplus));
   unsettled.clear();
 }
 
-function keptOn({ names }: Board, { parts, pools, agent }: Row, surplus: number[]): Resources {
+/** The free resources that these parts of a row keep. Of unreserved ones they take at most `surplus`, which shrinks. */
+export function keptBy(
+  { names }: Board,
+  { pools, agent }: Row,
+  parts: readonly ClaimPart[],
+  surplus = names.map(() => Infinity),
+): Resources {
   if (parts.length === 0) return Resources.EMPTY;
 
   const amounts = new Map<string, number>();

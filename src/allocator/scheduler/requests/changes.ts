@@ -17,6 +17,7 @@ import { constraintCompiler } from '../../filters/offer-constraints.js';
 import type { Client, DemandRequest, RequestIdentity, RequestRecord } from '../../model.js';
 import { hasEqualTasks } from './identities.js';
 import type { AllocatorState } from '../../state.js';
+import { placesAfterEnd, placesAfterRequest } from './places.js';
 import { addTimes, type Queue, type QueuedRecord, type QueueFields } from './records.js';
 
 /** An offer for a request that its framework has not answered. */
@@ -50,6 +51,9 @@ function checkFields({ gang, resources }: RequestRecord, fields: QueueFields): v
   if (ports.length > 0 && !resources.has('ports') && layout?.perAgent?.['ports'] === undefined) {
     throw invalid('ports', ports, 'the request has no resource ports', 'add their number to its resources');
   }
+  if (fields.keptFor !== undefined && fields.keptFor.length !== fields.keptOn.length) {
+    throw invalid('keptFor', fields.keptFor, 'its length is not that of keptOn', 'name one task for each place');
+  }
   if (gpuModel !== undefined) modelPattern(gpuModel);
   if (surplus !== undefined) quantitiesFromRecord(surplus, 'surplus');
   if (layout === undefined) return;
@@ -82,6 +86,8 @@ export function putRequest(
 
   const queue = queueOf(state, client);
   let record = queue.byId.get(id);
+  const former = record?.queued;
+  const launched = queued.keptFor === undefined ? null : new Map(record?.offered);
   const { user, isService, sinceMs } = queued;
   const isSame =
     record !== undefined &&
@@ -111,10 +117,14 @@ export function putRequest(
     const most = hasOwnAgent ? Math.min(1, record.wanted) : record.wanted;
     countOffer(state, record, agentId, countTasks(record, amountsFor(resources), most));
   }
+  if (launched !== null && former !== undefined) {
+    addTimes(launched, record.offered, -1);
+    record.queued = withFields(queued, placesAfterRequest(former, queued, launched));
+  }
   // The framework has not yet learned of the latest ends if it counts more tasks than there are.
   const unknown = Math.min(endedOn.length, queued.running, queued.running + count - record.wanted - charged);
   if (queued.isLimited && unknown > 0) {
-    record.queued = afterEnds(queued, unknown, { endedOn: endedOn.slice(-unknown) });
+    record.queued = afterEnds(record.queued, unknown, { endedOn: endedOn.slice(-unknown) });
   }
   recount(state, record);
   return isSame;
@@ -222,21 +232,19 @@ export function noteServed(state: AllocatorState, record: QueuedRecord, offer: O
 
   countOffer(state, record, agentId, tasks);
   queueOf(state, record.client).users.get(record.queued.user)!.servedMs = state.clockMs;
-  const at = record.queued.keptOn.indexOf(agentId);
-  if (record.queued.keptOn.length === 0) return;
-  record.queued = withFields(record.queued, { keptOn: record.queued.keptOn.toSpliced(Math.max(0, at), tasks) });
 }
 
 /**
  * A task has ended. Its framework learns that only after the next run. So if the end lets another task of the request
  * start, the place is held until the framework has learned it.
  */
-export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId: string): void {
-  const { isService, isLimited, keptOn, endedOn } = record.queued;
-  if (!isService) queueOf(state, record.client).users.get(record.queued.user)!.servedMs = state.clockMs;
-  const kept = isService ? [...keptOn, agentId] : keptOn;
+export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId: string, taskId: string | null): void {
+  const { isService, isLimited, endedOn } = record.queued;
+  if (isService) record.queued = withFields(record.queued, placesAfterEnd(record.queued, taskId, agentId));
+  else queueOf(state, record.client).users.get(record.queued.user)!.servedMs = state.clockMs;
+
   const ended = isLimited ? [...endedOn, agentId] : endedOn;
-  record.queued = afterEnds(record.queued, 1, { keptOn: kept, endedOn: ended });
+  record.queued = afterEnds(record.queued, 1, { endedOn: ended });
   recount(state, record);
 }
 

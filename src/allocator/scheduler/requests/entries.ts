@@ -38,10 +38,16 @@ function keysOf(board: Board, { record, shape, client, tier, serial }: Entry): L
   const queue = JSON.stringify([client.index, tier, user]);
   const line = queue + JSON.stringify([constraints, agentId, special]);
   const own = isUnique(record) ? serial : null;
-  const { kinds, amounts, together, lacks, gpuModel } = shape;
+  const { kinds, amounts, together, lacks, gpuModel, isProtected } = shape;
   const layout = isQueued(record) ? record.queued.layout : null;
-  const lane = line + JSON.stringify([kinds, amounts, record.durationMs, together, near, lacks, own, layout, gpuModel]);
+  const lane =
+    line +
+    JSON.stringify([kinds, amounts, record.durationMs, together, near, lacks, own, layout, gpuModel, isProtected]);
   return { user, queue, line, lane };
+}
+
+function niceOf(record: RequestRecord): number {
+  return isQueued(record) ? (record.queued.nice ?? 0) : 0;
 }
 
 function newEntry({ settings }: AllocatorState, client: Client, record: RequestRecord, shape: Shape): Entry {
@@ -51,6 +57,7 @@ function newEntry({ settings }: AllocatorState, client: Client, record: RequestR
     client,
     tier: tierOf(record),
     sinceMs,
+    nice: niceOf(record),
     delayMs: delayOf(settings.planOrder, record, shape.together),
     record,
     shape,
@@ -66,9 +73,11 @@ export function putEntry(state: AllocatorState, board: Board, client: Client, re
   const { serial, sinceMs } = record.identity!;
   const shape = shapeOf(board, client, record);
 
-  // A request with another age, or a gang of another size, has another place in the order.
+  // A request with another age or nice value, or a gang of another size, has another place in the order.
   const known = board.entries.get(serial);
-  if (known?.sinceMs !== sinceMs || known.shape.together !== shape.together) removeEntry(board, serial);
+  const keepsOrder =
+    known?.sinceMs === sinceMs && known.nice === niceOf(record) && known.shape.together === shape.together;
+  if (!keepsOrder) removeEntry(board, serial);
 
   const entry = board.entries.get(serial) ?? newEntry(state, client, record, shape);
   const isUpdatedFramework = entry.capabilities !== client.framework.capabilities;
@@ -78,7 +87,7 @@ export function putEntry(state: AllocatorState, board: Board, client: Client, re
   entry.capabilities = client.framework.capabilities;
   entry.left = record.wanted;
 
-  if (isQueued(record)) setPlaces(state, board, entry, record.queued);
+  if (isQueued(record)) setPlaces(state, board, entry, record);
   if (entry.left === 0) {
     stopWaiting(board, entry);
     return entry;

@@ -85,6 +85,7 @@ function newLane(key: string, line: Line, shape: Shape): Lane {
     together: shape.together,
     maxPerAgent: shape.maxPerAgent,
     isService: shape.isService,
+    isProtected: shape.isProtected,
     lacks: shape.lacks,
     quotaRole: shape.quotaRole,
     key,
@@ -97,7 +98,6 @@ function newLane(key: string, line: Line, shape: Shape): Lane {
     running: null,
     hasRoom: null,
     isFresh: true,
-    awaitsVictims: false,
     search: null,
   };
 }

@@ -29,8 +29,15 @@ export interface QueueFields {
   readonly maxPerAgent: number | null;
   /** The agent of each running task, for a service or with `maxPerAgent`. */
   readonly runningOn: readonly string[];
-  /** For each entry, the resources of one task are held on that agent. */
+  /** The places of a service (places.ts): the agent of each, and the task that has left it. */
   readonly keptOn: readonly string[];
+  readonly keptFor?: readonly string[];
+  /** With `keptFor`: the tasks that leave a place when they end. */
+  readonly runningTasks?: readonly string[];
+  /** Among the requests of its user and tier, a lower value comes first; default: 0. */
+  readonly nice?: number;
+  /** Its tasks cannot be preempted from their start on. */
+  readonly isProtected?: boolean;
   /** With `isLimited`: the agents of ended tasks that the framework still counts as running. Their places are held. */
   readonly endedOn: readonly string[];
   /** Not used if another agent could run a task. */

@@ -56,6 +56,8 @@ export function shapeOf(board: Board, client: Client, record: RequestRecord): Sh
     together: record.gang === true ? record.wanted : 1,
     maxPerAgent: queued?.maxPerAgent ?? Infinity,
     isService: queued?.isService ?? false,
+    // A stated demand does not say which labels its tasks will have.
+    isProtected: queued === null || queued.isProtected === true,
     lacks: lacksOf(client.framework, client.role.name),
     quotaRole: topLevelRole(client.role.name),
   };

@@ -5,6 +5,7 @@ import { hasReservations } from '../claims/choice.js';
 import { claimOf } from '../claims/claims.js';
 import { isBlocked } from '../claims/lending.js';
 import {
+  admits,
   afterMaintenance,
   binds,
   competes,
@@ -119,7 +120,7 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   const asHead = { ...lane, entries: [entry] };
   const lender = rest
     .flatMap(({ parts }) => parts)
-    .find(({ claim }) => claim.isLending && binds(claim, asHead, clockMs))?.claim;
+    .find(({ claim }) => claim.isLending && admits(claim, lane) && binds(claim, asHead, clockMs))?.claim;
   const own = claimOf(entry)?.parts ?? [];
   const claimed = own.length > 0 ? own : (lender?.parts ?? []);
   const ownClaims = [...entry.places, claimOf(entry) ?? []].flat();

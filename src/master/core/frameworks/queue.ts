@@ -79,7 +79,7 @@ function tasksOf(message: QueuedRequestMessage): DemandRequest & { readonly id: 
 }
 
 function fieldsOf(message: QueuedRequestMessage, nowMs: number): QueueFields {
-  const { layout, surplus, gpuModel, ports } = message;
+  const { layout, surplus, gpuModel, ports, keptFor, runningTasks, nice, protected: isProtected } = message;
   const fields = {
     user: message.user ?? '',
     sinceMs: Number.isFinite(message.sinceMs) ? message.sinceMs : nowMs,
@@ -94,5 +94,5 @@ function fieldsOf(message: QueuedRequestMessage, nowMs: number): QueueFields {
     failedOn: message.failedOn ?? NO_AGENTS,
     excluded: message.excluded ?? NO_AGENTS,
   };
-  return Object.assign(fields, defined({ layout, surplus, gpuModel, ports }));
+  return Object.assign(fields, defined({ layout, surplus, gpuModel, ports, keptFor, runningTasks, nice, isProtected }));
 }

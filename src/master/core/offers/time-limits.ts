@@ -103,9 +103,18 @@ export function moveLimits(state: MasterState, framework: Framework, job: string
 }
 
 /** Before the resources of a task are released. */
-export function forgetEnd(state: MasterState, task: Task): void {
-  const { framework, name, role } = task;
-  if (framework.usesQueue) state.allocator.queue.taskEnded({ frameworkId: framework.id, role }, name, task.agentId);
+export function forgetEnd(state: MasterState, task: Task, hasEnded = false): void {
+  const { framework, name, role, kill } = task;
+  if (framework.usesQueue) {
+    // An unreachable task may return, and the place of a victim goes to its claimant.
+    const leavesPlace = hasEnded && kill?.preemption === undefined;
+    state.allocator.queue.taskEnded(
+      { frameworkId: framework.id, role },
+      name,
+      task.agentId,
+      leavesPlace ? task.id : null,
+    );
+  }
   if (task.latestEndMs === undefined) return;
   state.allocator.moveEnd(heldBy(task), task.latestEndMs, Infinity);
   task.latestEndMs = undefined;

@@ -64,6 +64,7 @@ export function killedFirst({ running }: PreemptionState): Preemption[] {
 export function serveRooms(state: MasterState, own: PreemptionState, effects: MasterEffect[]): void {
   const calls = state.allocator.preemption;
   const covered = new Map<string, number>();
+  calls.updatePlaces();
 
   for (const preemption of killedFirst(own)) {
     const shortage = calls.renewed(preemption.shortage);

@@ -21,7 +21,7 @@ import type { Outlook } from './outlook.js';
 import { barredUntilMs } from './room.js';
 import { checkIntervalMs } from './settings.js';
 import { nameOfRequest } from './text.js';
-import { entitlementsOf, lowestPriorities, noteWaits, tasksStartingSoon } from './waits.js';
+import { entitlementsOf, lowestPriorities, noteWaits, rightsOf, tasksStartingSoon } from './waits.js';
 
 /** A search with its trial takes at least as long as the examination of so many agents and tasks. */
 const WORK_PER_SEARCH = 150;
@@ -40,6 +40,7 @@ export function runStage(
   const shortages = state.allocator.isPaused ? [] : calls.shortages();
   const search = searchOf(state, own, outlook, shortages);
   noteWaits(search, shortages);
+  calls.limitBorrowers(shortages, (shortage) => rightsOf(search, shortage));
 
   const due = dueShortages(search, shortages);
   const covered = new Map<Shortage, number>();
@@ -97,14 +98,12 @@ function dueShortages(search: Search, shortages: readonly Shortage[]): Map<Short
   const all = new Map<string, Attempts>();
   const due = new Map<Shortage, Attempts>();
   for (const shortage of shortages) {
-    state.allocator.preemption.setAwaitsVictims(shortage, false);
     const isBarred = barredUntilMs(own, frameworkOf(state, shortage)) > state.nowMs;
     if (isBarred || entitlementsOf(search, shortage, 1).length === 0) continue;
 
     const key = state.allocator.preemption.searchKeyOf(shortage);
     const attempts = all.get(key) ?? own.attempts.get(key) ?? { cursor: 0, failures: 0, obstacle: null, retryMs: 0 };
     all.set(key, attempts);
-    state.allocator.preemption.setAwaitsVictims(shortage, attempts.obstacle === 'too young');
     if (hasNotices || attempts.retryMs <= state.nowMs) due.set(shortage, attempts);
   }
 

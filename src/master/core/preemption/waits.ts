@@ -1,9 +1,12 @@
 /** How long shortages have lasted, and which entitlements that gives them (docs/run/preemption.md, "When"). */
+import type { Rights } from '../../../allocator/preemption/borrowers.js';
 import type { Shortage, WaitingRequest } from '../../../allocator/preemption/shortages.js';
-import type { MasterState } from '../state.js';
-import type { Search } from './candidates.js';
+import type { AgentId } from '../../../protocol/schema/schema.js';
+import { amountsFor } from '../../../resources/task-resources.js';
+import type { MasterState, Task } from '../state.js';
+import { MAX_PREEMPTIONS, type Search } from './candidates.js';
 import { type Entitlement, priorityEntitlement, quotaEntitlement, shareEntitlement } from './entitlements.js';
-import { isLive, priorityOf } from './task-facts.js';
+import { formerClaimants, isLive, minRuntimeMs, priorityOf, sumOf } from './task-facts.js';
 
 /** Role names have no spaces. */
 export function waitKey({ frameworkId, role, request }: Shortage): string {
@@ -26,6 +29,10 @@ function againstOtherRoles({ ledger, preemption }: Search, shortage: Shortage, r
   const { fairShare } = preemption.settings;
   const byShare = fairShare === 0 ? null : shareEntitlement(ledger, shortage, request, fairShare);
   return [quotaEntitlement(ledger, shortage, request), byShare].filter((one) => one !== null);
+}
+
+function againstOwnRole(search: Search, shortage: Shortage, request: WaitingRequest): Entitlement[] {
+  return (request.priority ?? 0) > search.lowestPriority(shortage.role) ? [priorityEntitlement(shortage, request)] : [];
 }
 
 /** Begins the waits of new shortages, and forgets those that have ended. */
@@ -68,8 +75,33 @@ export function entitlementsOf(search: Search, shortage: Shortage, tasks: number
     return { ...one, sinceMs, maxCost: maxLoss * starvedMs * ledger.share(request.resources) };
   });
 
-  const hasLower = (request.priority ?? 0) > search.lowestPriority(shortage.role);
-  return hasLower ? [...found, priorityEntitlement(shortage, request)] : found;
+  return [...found, ...againstOwnRole(search, shortage, request)];
+}
+
+/** What a shortage may preempt once it has waited, and its victims are old enough; null if it has no such right. */
+export function rightsOf(search: Search, shortage: Shortage): Rights | null {
+  const { state, preemption: own } = search;
+  const { request } = shortage;
+  const all = [...againstOtherRoles(search, shortage, request), ...againstOwnRole(search, shortage, request)];
+  if (all.length === 0) return null;
+
+  const mayBeVictim = (task: Task): boolean => {
+    const isProtected = minRuntimeMs(own, task) === Infinity || formerClaimants(task).length >= MAX_PREEMPTIONS;
+    const isCovered = (one: Entitlement): boolean => one.concerns(task.role, priorityOf(state, task));
+    // The ledger no longer counts a victim, so its role may seem to have nothing to give.
+    return isLive(task) && (own.endings.has(task) || (!isProtected && all.some(isCovered)));
+  };
+
+  return {
+    coversNewTask: (role, priority) =>
+      own.settings.minRuntimeMs === 0 && all.some((one) => one.concerns(role, priority)),
+    endlessVictimsOn(agentId) {
+      const victims = [...(state.agents.get(agentId as AgentId)?.tasks ?? [])].filter(mayBeVictim);
+      return victims.length === 0
+        ? null
+        : amountsFor(sumOf(victims.filter(({ latestEndMs }) => latestEndMs === undefined)));
+    },
+  };
 }
 
 /** How many tasks of a shortage will start at most one waiting time later than a preemption could let them. */

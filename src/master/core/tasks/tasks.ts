@@ -186,7 +186,7 @@ export function setState(state: MasterState, task: Task, next: TaskState): void 
   if (isTerminal(task.state)) return;
   if (task.state !== 'TASK_UNREACHABLE' && hasReleasedResources(next)) {
     task.endedMs = state.nowMs;
-    forgetEnd(state, task);
+    forgetEnd(state, task, isTerminal(next));
   }
   task.state = next;
 }

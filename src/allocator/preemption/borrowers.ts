@@ -1,0 +1,65 @@
+/** Decides who may use the resources of claims that may preempt (../scheduler/claims/lending.ts). */
+import type { Quantities } from '../../resources/quantities.js';
+import { isBlocked } from '../scheduler/claims/lending.js';
+import type { Board, Claim, Lane } from '../scheduler/model.js';
+import { classOf } from '../scheduler/order.js';
+import { entryOf } from '../scheduler/views/view.js';
+import type { AllocatorState } from '../state.js';
+import { triggerAll } from '../triggers.js';
+import type { Shortage } from './shortages.js';
+
+/** What a shortage may preempt when it has waited long enough. */
+export interface Rights {
+  /** Whether a new task of this role and priority could be its victim at once. */
+  coversNewTask(role: string, priority: number): boolean;
+  /** What its possible victims without a time limit hold on an agent; null if it has no possible victim there. */
+  endlessVictimsOn(agentId: string): Quantities | null;
+}
+
+/** A claim behind work that it cannot preempt may wait for weeks, like any other. */
+function gainsByPreemption(board: Board, { owner, parts, lacksQuota }: Claim, rights: Rights): boolean {
+  const victims = parts.map(({ row }) => rights.endlessVictimsOn(row.agent.id));
+  const isOpen = parts.map((part, at) => !isBlocked(board, part, victims[at] ?? undefined));
+  if (owner.shape.together > 1 && isOpen.includes(false)) return false;
+
+  return lacksQuota || parts.length === 0 || victims.some((amounts, at) => amounts !== null && isOpen[at]!);
+}
+
+function isWider(next: NonNullable<Claim['borrowers']>, former: Claim['borrowers']): boolean {
+  if (former === null || former === 'any') return false;
+  return next === 'any' || [...next].some((one) => !former.has(one));
+}
+
+/** `rightsOf` returns null for a shortage that may preempt nothing. */
+export function limitBorrowers(
+  state: AllocatorState,
+  shortages: readonly Shortage[],
+  rightsOf: (shortage: Shortage) => Rights | null,
+): void {
+  const { scheduler } = state;
+  const { board } = scheduler;
+  const withoutRights = new Set<string>();
+  scheduler.withoutRights = withoutRights;
+  if (board === null || board.claims.size === 0) return;
+
+  const byLane = new Map(shortages.map((shortage) => [entryOf(state, shortage.record)?.lane, shortage]));
+  const waiting = [...board.queues.values()].map(({ lanes }) => lanes[0]!);
+  for (const claim of board.claims) {
+    const shortage = byLane.get(claim.owner.lane);
+    const rights = shortage === undefined ? null : rightsOf(shortage);
+    if (shortage !== undefined && rights === null) withoutRights.add(classOf(claim.owner.shape));
+
+    const isCovered = ({ client, sample }: Lane): boolean =>
+      rights!.coversNewTask(client.role.name, sample.priority ?? 0);
+    const borrowers =
+      rights !== null && gainsByPreemption(board, claim, rights)
+        ? new Set(waiting.filter(isCovered).map(classOf))
+        : 'any';
+    if (isWider(borrowers, claim.borrowers)) {
+      for (const { row } of claim.parts) board.opened.add(row);
+      scheduler.isStale = true;
+      triggerAll(state);
+    }
+    claim.borrowers = borrowers;
+  }
+}
