@@ -11,7 +11,7 @@ import { refusedConnection } from '../base/audit.js';
 import { type MeteError, stackText } from '../base/errors.js';
 import type { ExchangeHandler } from '../base/exchange.js';
 import type { Link, LinkHandlers } from '../base/link.js';
-import { JobArchive } from '../jobs/shell/archive.js';
+import { JobHistory } from '../jobs/shell/job-history.js';
 import { NOT_LEADING } from '../platform/transport/close-reason.js';
 import { domainOf } from '../protocol/messages/common.js';
 import type { MasterInfo } from '../protocol/messages/framework.js';
@@ -354,11 +354,11 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     }),
   );
   const common = { state, driver: withTokens(driver, tokens), clock, log, onDefect, mayAct };
-  const archive = options.history && new JobArchive(options.history, nowMs, log);
+  const jobHistory = history && new JobHistory(options.history, history, nowMs, log);
   const jobs =
     options.jobs === false
       ? null
-      : createJobControllers({ ...common, archive, ...jobOptions(options, masterInfo, state) });
+      : createJobControllers({ ...common, history: jobHistory, ...jobOptions(options, masterInfo, state) });
   const revocations = new Revocations(options.tls ?? null, driver);
   let registrar: MasterRegistrar | null = null;
   const references = () => referencesOf(registrar!.registry.jobs);
@@ -406,7 +406,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     roster.stop();
     jobs?.stop();
     driver.stop();
-    await Promise.all([history?.close(), archive?.close()]);
+    await Promise.all([history?.close(), jobHistory?.close()]);
     await registrar?.close?.();
     await leadership.close();
     await listener.close('master shutting down');

@@ -66,6 +66,8 @@ export interface JobRecord {
   readonly resources: Readonly<Record<string, number>>;
   readonly constraints: Readonly<Record<string, string>>;
   readonly priority: number;
+  /** Only if the job has it. */
+  readonly nice?: number;
   /** The number of its instances, also with `indices`. */
   readonly count: number;
   readonly indices: string | null;
@@ -114,4 +116,12 @@ export interface JobRecordsJson {
 /** Whose job it is. Agents replace root by a user of the principal, so root says nothing about who submitted a job. */
 export function submitterOf({ user, principal }: Pick<JobRecord, 'user' | 'principal'>): string {
   return user === 'root' ? (principal ?? user) : user;
+}
+
+/** The response of `GET /permissions/caller`. */
+export interface CallerJson {
+  /** Null without authentication. */
+  readonly principal: string | null;
+  /** Whether it may manage the jobs of all roles. */
+  readonly operator: boolean;
 }

@@ -30,6 +30,8 @@ export interface JobSummary {
   readonly state: JobState;
   readonly role: string;
   readonly principal: string | null;
+  /** Only in the response to a stop: the indices, such as `3-5`, whose agents have not acknowledged it yet. */
+  readonly stop_pending?: string;
   /** Whether its instances always run. */
   readonly service: boolean;
   readonly count: number;
@@ -265,4 +267,11 @@ export interface JobNotification {
   readonly message: string;
   /** One line, which chat services display. */
   readonly text: string;
+}
+
+/** The warning for a response with `stop_pending`; null for others. */
+export function pendingStopText({ name, stop_pending: indices }: JobSummary): string | null {
+  return indices === undefined
+    ? null
+    : `the stop of ${name}.${indices} is stored, but pending: it may run until its agent responds`;
 }

@@ -286,6 +286,11 @@ export function refusesEnvPattern(reason: string): boolean {
   return /^INVALID_ARGUMENT: envPatterns\.\w+ "%\w": %\w has no meaning; /.test(reason);
 }
 
+/** Whether a master before 0.4.0 has refused the field `nice`. */
+export function refusesNice(reason: string): boolean {
+  return /^INVALID_ARGUMENT: nice -?\d+: unknown field/.test(reason);
+}
+
 /** Adds `shortage` to a job in the response of an older master. */
 export function withShortage<T extends Pick<JobSummary, 'warning' | 'shortage'>>(job: T): T {
   if (job.shortage !== undefined) return job;

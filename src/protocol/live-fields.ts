@@ -5,6 +5,7 @@ import { type JobSpec, jobSpec } from './messages/job.js';
 export const LIVE_FIELDS: ReadonlySet<string> = new Set<keyof JobSpec>([
   'count',
   'priority',
+  'nice',
   'parallelism',
   'unreachable',
   'update',

@@ -71,7 +71,7 @@ export interface Cluster {
   readonly agents: AgentProcess[];
   addAgent(flags?: readonly string[], options?: SpawnOptions): Promise<AgentProcess>;
   /** Kills the master and starts it again with the same address; `program`: that of another version. */
-  restartMaster(program?: string): Promise<void>;
+  restartMaster(program?: string, meanwhile?: () => Promise<unknown>): Promise<void>;
   /** Restarts an agent with the same address and directory. */
   restart(agent: AgentProcess, flags?: readonly string[]): Promise<AgentProcess>;
   /** A request of a person to the master, or to this agent; with a body, a POST of a form or JSON. */
@@ -130,9 +130,10 @@ export async function startCluster(ground: Ground, kind: Kind, options: ClusterO
     ground.start(['master', ...common, '--port', port, ...masterFlags], { ...site.masterOptions, program });
   let masterProcess = startMaster('0');
   const master = await addressOf(masterProcess, 'the master');
-  const restartMaster: Cluster['restartMaster'] = async (program) => {
+  const restartMaster: Cluster['restartMaster'] = async (program, meanwhile) => {
     masterProcess.child.kill('SIGKILL');
     await masterProcess.ended;
+    await meanwhile?.();
     masterProcess = startMaster(master.split(':')[1]!, program);
     await addressOf(masterProcess, 'the master');
   };

@@ -44,6 +44,37 @@ async function submit(name: string, count: number, text: string, ...flags: strin
 const sorted = (numbers: number[]): number[] => numbers.sort((a, b) => a - b);
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
 
+test(
+  'an index does not begin after its stop was confirmed, also if the index before waits for that',
+  native,
+  async () => {
+    const url = `http://${cluster.master}/jobs/stopping/cancel?indices=$((METE_INDEX + 1))`;
+    const stopNext = `if [ $((METE_INDEX % 50)) = 24 ]; then curl -sf -X POST "${url}"; fi`;
+    const starts = await submit('stopping', 200, stopNext, '--parallelism', '1');
+
+    await until('stopping', 'its end', ({ state }) => state === 'FAILED');
+    assert.deepEqual(
+      sorted(starts()),
+      upTo(200).filter((index) => index % 50 !== 25),
+    );
+  },
+);
+
+test('the stop of an index on a silent agent is stored, and reported as pending', async () => {
+  await submit('silent', 2, 'sleep 600');
+  await until('silent', 'its start', ({ running }) => running === 2);
+  const cancel = async (index: number) => {
+    const response = await cluster.request('alice', `/jobs/silent/cancel?indices=${index}`, {});
+    return [response.status, ((await response.json()) as JobView).stop_pending];
+  };
+  assert.deepEqual(await cancel(0), [200, undefined]);
+
+  const { child } = cluster.agents[0]!.running;
+  child.kill('SIGSTOP');
+  assert.deepEqual(await cancel(1).finally(() => child.kill('SIGCONT')), [202, '1']);
+  await until('silent', 'its end', ({ state }) => state === 'FAILED');
+});
+
 test('each index has its status, output, files, kill, retry and history', native, async () => {
   const fixed = join(ground.directory, 'fixed');
   const starts = await submit(

@@ -10,7 +10,7 @@ const EXCEPTIONS = {
   'what mete has installed or stored, and must open at any size': `agent/shell/legacy-identity agent/shell/sandbox-owners
     agent/shell/task-users base/package-folder clients/cli/jobs/detached/driver containers/cni/networks
     containers/images/layers/ containers/images/store/ containers/launch/ jobs/shell/archive- master/shell/history/
-    platform/ha/ platform/transport/load-uws protocol/stored/`,
+    jobs/shell/job-history platform/ha/ platform/transport/load-uws protocol/stored/`,
   'responses of masters and agents, which grow with the cluster': `agent/shell/cluster-acls clients/cli/master-client
     clients/cli/jobs/managed/service-watch clients/cli/tasks/ clients/cli/views/ master/shell/master-roster
     platform/tls/fetch protocol/error-header sim/load/`,

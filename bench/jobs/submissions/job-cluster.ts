@@ -5,6 +5,8 @@
 import { AGENT_POLL_MS, watchAgents } from '../../../src/jobs/core/agent-watch.js';
 import type { ControllerEffect, ControllerEvent, JobCall, WebhookResult } from '../../../src/jobs/core/events.js';
 import { createController } from '../../../src/jobs/core/create.js';
+import { addNote } from '../../../src/jobs/core/restore/evidence.js';
+import type { JobNote } from '../../../src/jobs/core/restore/notes.js';
 import { JOBS_REMOTE } from '../../../src/protocol/job-identity.js';
 import { reduceController } from '../../../src/jobs/core/reduce.js';
 import { createFindings } from '../../../src/jobs/core/restore/findings.js';
@@ -31,6 +33,8 @@ export interface JobClusterOptions extends ClusterOptions {
   readonly jobAnswered: (answer: JobAnswer) => void;
   /** Gets the notifications of jobs; default: they are delivered. */
   readonly webhook?: Webhook;
+  /** Collects the notes for the history, and has them after a restore; default: there is no history. */
+  readonly notes?: JobNote[];
 }
 
 export class JobCluster extends Cluster {
@@ -68,13 +72,22 @@ function startJobController(
   const { nowMs } = common.world;
   const seed = nameSalt(`${common.name} ${nowMs}`);
   const findings = createFindings(jobs);
+  if (findings?.isSettled === false) for (const note of options.notes ?? []) addNote(findings, note);
   const listAgents = watchAgents(masterState, findings);
   const reportAgents = (isForced: boolean): void => {
     const list = listAgents(isForced, common.world.nowMs);
     if (list !== null) process.push({ type: 'AgentsChanged', at: process.now(), list });
   };
+  let isUnsettled = findings?.isSettled === false;
   const poll = (): void => {
     if (!process.alive) return;
+    if (isUnsettled && findings!.isSettled) {
+      isUnsettled = false;
+      registrar.store(
+        [{ type: 'SET_JOB_RESTORE', restore: { atMs: findings!.restoredMs, settled: true } }],
+        () => undefined,
+      );
+    }
     reportAgents(false);
     common.world.schedule(common.world.nowMs + AGENT_POLL_MS, poll);
   };
@@ -94,6 +107,7 @@ function startJobController(
     }),
     perform: (effect, self) => {
       if (effect.type === 'AnswerJobCall') answered(effect);
+      else if (effect.type === 'NoteJobs') options.notes?.push(...effect.notes);
       else if (effect.type === 'ListAgents') reportAgents(true);
       else if (effect.type === 'ConnectMaster') connect(network, self, effect.address);
       else if (effect.type === 'PostWebhook') {

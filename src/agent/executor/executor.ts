@@ -12,7 +12,8 @@ import { startTimer } from '../../base/long-timer.js';
 import { hasCapability } from '../../protocol/messages/framework-capabilities.js';
 import type { KillCause } from '../../protocol/messages/kill-notice.js';
 import type { ExecutorCall, ExecutorEvent, MessageOf } from '../../protocol/messages/messages.js';
-import { signalIn, warningIn } from '../../protocol/messages/task-signals.js';
+import { labelValue } from '../../protocol/messages/preemption-labels.js';
+import { HOLDER_DONE, HOLDER_LABEL, signalIn, warningIn } from '../../protocol/messages/task-signals.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import { limitIn } from '../../protocol/messages/time-limit.js';
 import { killAfterNotice } from './kill-notice.js';
@@ -296,7 +297,7 @@ export class Executor {
     if (this.supportsTaskKilling) this.sendUpdate(task.info.taskId, { state: 'TASK_KILLING' });
   }
 
-  /** This executor knows two framework messages for its command: a signal, and a new time limit. */
+  /** This executor knows three framework messages for its command: a signal, a new time limit, and `HOLDER_DONE`. */
   private message(data: Uint8Array): void {
     const text = this.alone ? new TextDecoder().decode(data.subarray(0, 100)) : '';
     const signal = signalIn(text);
@@ -304,6 +305,8 @@ export class Executor {
 
     if (signal !== null) for (const { handle } of this.tasks.values()) handle?.signal?.(signal);
     else if (limitMs !== null) for (const task of this.tasks.values()) changeLimit(task, limitMs);
+    else if (text === HOLDER_DONE)
+      for (const task of this.tasks.values()) task.isDone = labelValue(task.info.labels, HOLDER_LABEL) !== undefined;
     else this.options.log('ignored a framework message: not supported by this executor');
   }
 

@@ -22,6 +22,8 @@ export interface RunningTask extends NoticedTask {
   readonly group: Group | null;
   handle: TaskHandle | null;
   killed: boolean;
+  /** It has got `HOLDER_DONE`. */
+  isDone?: boolean;
   timedOut: boolean;
   /** When its time began, by `performance.now`, and how much it has; Infinity: it has no limit. */
   startMs: number;
@@ -63,6 +65,8 @@ export function endOverdue(task: RunningTask, limitMs: number): void {
 /** Adjusts a report: the reason for a kill takes precedence over the exit status. */
 export function finalReport(task: RunningTask, report: TaskReport): TaskReport {
   if (!task.killed && !task.timedOut) return report;
+  if (task.isDone === true) return { state: 'TASK_FINISHED', message: 'It has ended with the command of its job' };
+
   const { reason: _reason, takenPort: _takenPort, ...rest } = report;
   const ended = task.cause === '' ? rest : { ...rest, message: `${task.cause} ${report.message ?? ''}`.trimEnd() };
   if (task.timedOut) return { ...ended, state: 'TASK_FAILED', reason: 'REASON_MAX_COMPLETION_TIME_REACHED' };

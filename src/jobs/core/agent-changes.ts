@@ -9,7 +9,7 @@ import { setHealthy } from './instances.js';
 import { startIfDue } from './lifecycle.js';
 import { noteMisplaced } from './misplaced.js';
 import { killStray } from './restore/adopt-task.js';
-import { adoptFindings } from './restore/adoption.js';
+import { adoptAllFindings } from './restore/adoption.js';
 import { isUndecided } from './restore/findings.js';
 import type { ControllerState, Job } from './state.js';
 import { continueUpdateSoon } from './update.js';
@@ -24,7 +24,7 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
   state.isListRequested = false;
   for (const [id, { hostname }] of list.agents) state.hostnames.set(id, hostname);
   adoptFramework(state);
-  adoptFindings(state, state.jobs.values(), effects);
+  adoptAllFindings(state, effects);
   killUnknownTasks(state, list, effects);
   relistReturned(state, list, effects);
   followRenamed(state, list);

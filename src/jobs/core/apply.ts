@@ -8,7 +8,7 @@ import type { AppliedJob } from '../../protocol/job-responses.js';
 import { LIVE_FIELDS } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { awaitedJobsOf, isRecurring, predecessorsOf } from './after.js';
-import { changedFields } from './changed-fields.js';
+import { changedFields, workHashOf } from './changed-fields.js';
 import {
   badRequest,
   conflict,
@@ -21,19 +21,21 @@ import {
 } from './events.js';
 import { createJob, recreateJob, startIfDue, stopJob } from './lifecycle.js';
 import { nextName } from './numbers.js';
-import { hasIndex, isBatch, isService } from './policies.js';
+import { hasIndex, isBatch, isLost, isService } from './policies.js';
+import { describeAgain } from './restore/lost-jobs.js';
 import { announceRun } from './runs.js';
 import { reschedule, runIfDue } from './schedule.js';
-import { amend, type ControllerState, hasTasks, isIdle, isOver, type Job, latestSpecOf } from './state.js';
+import { amend, type ControllerState, hasTasks, isIdle, isOver, type Job, latestSpecOf, roleOf } from './state.js';
 import { announceLimit, keepFormerLimit } from './time-limits.js';
 import { continueUpdateSoon } from './update.js';
 import { changeSpec, isCompatible, nextVersion } from './versions.js';
 
 /**
  * `create`: a new job. `rerun`: the job starts afresh. `adjust`: only live fields change. `redescribe`: the instances
- * that start later get the new description. `roll`: the instances of a service are replaced.
+ * that start later get the new description. `roll`: the instances of a service are replaced. `describe`: a one-time
+ * job gets the description back that a restore has lost.
  */
-type Step = 'none' | 'create' | 'rerun' | 'adjust' | 'redescribe' | 'roll';
+type Step = 'describe' | 'none' | 'create' | 'rerun' | 'adjust' | 'redescribe' | 'roll';
 
 interface Plan {
   readonly step: Step;
@@ -157,6 +159,13 @@ function planFor(state: ControllerState, call: Submission, { suspend, ...given }
   const hasCount = (given.count ?? given.indices) !== undefined || given.everyAgent === true;
   const created: Plan = { step: 'create', spec: given, hasCount, isStopped: suspend === true };
   if (job === undefined) return created;
+  if (isLost(job.stored.spec)) {
+    const step = stepForLost(job, given, call);
+    return typeof step === 'string'
+      ? { ...created, step, isStopped: created.isStopped || (step === 'describe' && job.stored.stopped === true) }
+      : step;
+  }
+
   const before = latestSpecOf(job);
   if (job.stored.volumes !== undefined && (before.volume?.size !== given.volume?.size || before.role !== given.role)) {
     return badRequest(`job ${name} has volumes, so its role and volume.size are fixed; delete it to change them`);
@@ -178,6 +187,19 @@ function planFor(state: ControllerState, call: Submission, { suspend, ...given }
   const runsAgain = call.type === 'APPLY' && !isLasting && isOver(job) && !isStopped;
   const step = runsAgain ? 'rerun' : stepFor(job, spec, fields, isLasting, isStopped);
   return typeof step === 'string' ? { step, spec, hasCount, isStopped } : step;
+}
+
+/** A new service or schedule adopts the tasks of a lost job. As ever, an unchanged file repeats no one-time job. */
+function stepForLost(job: Job, spec: JobSpec, call: Submission): Step | Refusal {
+  const { spec: lost } = job.stored;
+  const isSameWork = (workHashOf(lost) ?? workHashOf(spec)) === workHashOf(spec) && roleOf(job) === (spec.role ?? '*');
+  const hasBegun = [...job.instances.values()].some(({ task, ended }) => (task ?? ended) !== null);
+  if (isSameWork && hasBegun && isBatch(spec) && isBatch(lost) && (!isOver(job) || call.type === 'APPLY_ALL'))
+    return 'describe';
+
+  const isSameKind = !isBatch(spec) && isService(spec) === isService(lost) && roleOf(job) === (spec.role ?? '*');
+  if (!hasTasks(job) || (isSameKind && job.stored.stopped !== true)) return 'create';
+  return conflict(`job ${spec.name} is running with another description, which a restore has lost; stop it first`);
 }
 
 function stepFor(
@@ -206,7 +228,7 @@ function stepFor(
 
 function describe(state: ControllerState, { step, spec, isStopped }: Plan): AppliedJob {
   const job = state.jobs.get(spec.name);
-  const before = job === undefined || step === 'create' ? null : latestSpecOf(job);
+  const before = job === undefined || step === 'create' || step === 'describe' ? null : latestSpecOf(job);
   const wasStopped = job?.stored.stopped === true;
   // The submission has passed the checks that the job fails, and gives it a new credential.
   const unblocks = before !== null && job !== undefined && job.refusal !== '' && !isOver(job) && !isStopped;
@@ -228,6 +250,7 @@ function carryOut(state: ControllerState, plan: Plan, effects: ControllerEffects
   const { step, spec, hasCount, isStopped } = plan;
   let job = state.jobs.get(spec.name);
   if (job === undefined || step === 'create') job = createJob(state, spec, effects, plan.key);
+  else if (step === 'describe') describeAgain(state, job, spec);
   else if (step === 'rerun') job = recreateJob(state, job, spec, effects);
   else if (step === 'adjust') adjust(state, job, spec, effects);
   else if (step === 'redescribe') redescribe(state, job, spec, effects);

@@ -16,8 +16,8 @@ import {
 } from './events.js';
 import { cancel, requeue, sendSignal, startAfresh } from './instance-calls.js';
 import { recreateJob, removeJob, stopJob } from './lifecycle.js';
-import { countOf, isService, isBatch } from './policies.js';
-import { changeRun, runIfDue, startRun } from './schedule.js';
+import { countOf, isBatch, isLost, isService } from './policies.js';
+import { reopenRun, runIfDue, startRun } from './schedule.js';
 import {
   amend,
   type ControllerState,
@@ -31,6 +31,9 @@ import {
 } from './state.js';
 import { continueUpdateSoon, rollBack, startUpdate } from './update.js';
 import { changeSpec, isCompatible, previousOf, restoredSpec } from './versions.js';
+
+/** The calls that need no description. */
+const ENDING_CALLS: readonly Change['type'][] = ['STOP', 'CANCEL', 'SIGNAL', 'REMOVE'];
 
 export function handleCall(state: ControllerState, event: JobCalled, effects: ControllerEffects): void {
   const { request, call, credential } = event;
@@ -52,6 +55,10 @@ export function handleCall(state: ControllerState, event: JobCalled, effects: Co
 export function change(state: ControllerState, call: Change, effects: ControllerEffects): Refusal | null {
   const job = state.jobs.get(call.name);
   if (job === undefined) return { status: 404, message: `there is no job ${call.name}; mete jobs lists them` };
+  if (isLost(job.stored.spec) && !ENDING_CALLS.includes(call.type)) {
+    return badRequest(`a restore has lost the description of job ${call.name}; submit it again`);
+  }
+
   runIfDue(state, job, effects); // a change must not drop a run that is due
   continueUpdateSoon(state, job, effects);
   switch (call.type) {
@@ -205,9 +212,7 @@ function retry(state: ControllerState, job: Job, effects: ControllerEffects): Re
   if (unmet !== null) return conflict(`job ${spec.name} ${unmet}`);
   changeSpec(state, job, spec);
   amend(state, job, { stopped: undefined });
-  if (lastRunOf(job) !== undefined) {
-    changeRun(state, job, ({ endedMs: _ended, message: _failure, ...run }) => ({ ...run, state: 'RUNNING' }));
-  }
+  if (lastRunOf(job) !== undefined) reopenRun(state, job);
   startAfresh(state, job, failed);
   return null;
 }

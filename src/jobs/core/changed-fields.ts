@@ -3,17 +3,33 @@ import { cached } from '../../base/cached.js';
 import { nameSalt } from '../../base/mix32.js';
 import { LIVE_FIELDS } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-import { isBatch } from './policies.js';
+import { labelValue } from '../../protocol/messages/preemption-labels.js';
+import type { TaskInfo } from '../../protocol/messages/task.js';
+import { isNumberName } from './numbers.js';
+import { isBatch, isLost, isService } from './policies.js';
 
-/** The label with the `specHashOf` of a task's job. After a restore, only this says which version a task runs. */
+/** The label with the `workHashOf` of a task's job. After a restore, only this says which version a task runs. */
 export const SPEC_HASH_LABEL = 'mete.spec';
 
 /** Equal for descriptions that differ only in fields that can change while an instance runs. */
-export const specHashOf = cached((spec: JobSpec): string => {
+const specHashOf = cached((spec: JobSpec): string => {
   const isFixed = (name: string): boolean => !LIVE_FIELDS.has(name) && !(name === 'duration' && isBatch(spec));
   const names = (Object.keys(spec) as (keyof JobSpec)[]).filter((name) => spec[name] !== undefined && isFixed(name));
   return nameSalt(canonical(names.sort().map((name) => [name, valueOf(spec, name)]))).toString(36);
 });
+
+/** Null for a job that is named after its number: other work would have another name. */
+export function workHashOf(spec: JobSpec): string | null {
+  if (isLost(spec)) return spec.labels?.[SPEC_HASH_LABEL] ?? null;
+  return isService(spec) || !isNumberName(spec.name) ? specHashOf(spec) : null;
+}
+
+/** Whether a task with these labels runs this description; null if they do not say. */
+export function runsSpec(spec: JobSpec, labels: TaskInfo['labels']): boolean | null {
+  const hash = labelValue(labels, SPEC_HASH_LABEL);
+  const own = workHashOf(spec);
+  return hash === undefined || own === null ? null : hash === own;
+}
 
 /** The names of the fields that differ. */
 export function changedFields(before: JobSpec, after: JobSpec): string[] {

@@ -1,4 +1,5 @@
 /** Validates the description of a job. The errors name the field, and the similar one for a misspelled field. */
+import { MAX_PRIORITY } from '../../allocator/demand/demand-checks.js';
 import { checkZoneName, parseCron } from '../../base/cron.js';
 import { type ErrorDetail, MeteError } from '../../base/errors.js';
 import { utf8Length } from '../../base/utf8.js';
@@ -92,8 +93,9 @@ function checkDurations({ startingDeadline, shutdownDelay, update }: JobSpec): E
   ]);
 }
 
-function checkNumbers({ retries, parallelism, maxPerAgent, update }: JobSpec): ErrorDetail | null {
+function checkNumbers({ retries, parallelism, maxPerAgent, update, nice }: JobSpec): ErrorDetail | null {
   return rangeFault([
+    ['nice', nice, -MAX_PRIORITY, MAX_PRIORITY],
     ['parallelism', parallelism, 1, MAX_COUNT],
     ['maxPerAgent', maxPerAgent, 1, MAX_COUNT],
     ['retries', retries, 0, MAX_COUNT],

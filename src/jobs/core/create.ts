@@ -121,6 +121,7 @@ export function createController(options: ControllerOptions): ControllerState {
     changedJobs: new Set(),
     removedJobs: new Set(),
     changedInstances: new Set(),
+    marks: new Map(),
     storedFramework: registry.frameworks.get(principal ?? '') ?? null,
     continuations: [],
     writes: new Map(),

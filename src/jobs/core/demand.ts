@@ -4,7 +4,9 @@
  */
 import type { DemandRequestMessage, QueuedRequestMessage } from '../../protocol/messages/demand.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-import type { AgentId } from '../../protocol/schema/schema.js';
+import type { AgentId, TaskId } from '../../protocol/schema/schema.js';
+import type { EndedTask } from '../../protocol/stored/jobs.js';
+import { msOf } from '../../framework/task/core/template.js';
 import { call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
 import { recentlyFailedOn } from './failing-agents.js';
@@ -12,7 +14,16 @@ import { addLayout } from './layout.js';
 import { requestOf } from './needs.js';
 import { joinRoles } from './permissions.js';
 import { isService, maxPerAgentOf, volumeMbOf } from './policies.js';
-import { type ControllerState, isStartable, type Job, lastRunOf, requestIdOf, roleOf } from './state.js';
+import {
+  type ControllerState,
+  type Instance,
+  isStartable,
+  isWanted,
+  type Job,
+  lastRunOf,
+  requestIdOf,
+  roleOf,
+} from './state.js';
 import { agentsKeptByVolumes } from './volumes.js';
 import { agentOfRequest } from '../../protocol/messages/request-id.js';
 
@@ -27,18 +38,42 @@ function shareUserOf({ stored }: Job): string {
   return stored.principal === undefined ? (stored.spec.user ?? '') : '';
 }
 
-/** The agents of the tasks of a job, and the places that its other instances keep, by the id of their request. */
-function placesOf({ stored: { spec }, instances }: Job): { runningOn: AgentId[]; keptOn: Map<string, AgentId[]> } {
-  const places = { runningOn: [] as AgentId[], keptOn: new Map<string, AgentId[]>() };
-  if (!isService(spec) && maxPerAgentOf(spec) === undefined) return places;
-  for (const instance of instances.values()) {
-    const { task, phase, keptOn } = instance;
-    if (task !== null && phase !== 'storing') places.runningOn.push(task.agentId);
-    if (keptOn === null || (phase !== 'ready' && phase !== 'delayed')) continue;
-    const id = requestIdOf(instance);
-    places.keptOn.set(id, [...(places.keptOn.get(id) ?? []), keptOn]);
+interface Tasks {
+  readonly runningOn: AgentId[];
+  /** The tasks of the instances that keep their place: those that run, and by request those that have ended. */
+  readonly running: TaskId[];
+  readonly ended: Map<string, EndedTask[]>;
+}
+
+/** The scheduler owns the places of a service. The controller only names the latest task of each wanted instance. */
+function tasksOf(job: Job): Tasks {
+  const { spec } = job.stored;
+  const tasks: Tasks = { runningOn: [], running: [], ended: new Map() };
+  if (!isService(spec) && maxPerAgentOf(spec) === undefined) return tasks;
+
+  // A gang needs room for all instances at once, so none keeps a place.
+  const keepsPlaces = isService(spec) && spec.gang !== true && isStartable(job);
+  for (const instance of job.instances.values()) {
+    const { task, phase, index, ended } = instance;
+    const isLaunched = task !== null && phase !== 'storing';
+    if (isLaunched) tasks.runningOn.push(task.agentId);
+    if (!keepsPlaces || !isWanted(job, index)) continue;
+
+    if (isLaunched) tasks.running.push(task.id);
+    else if (ended !== null && ended.cause !== 'preempted') {
+      const id = requestIdOf(instance);
+      if (!tasks.ended.has(id)) tasks.ended.set(id, []);
+      tasks.ended.get(id)!.push(ended);
+    }
   }
-  return places;
+  return tasks;
+}
+
+/** Work that was preempted has a respite after its next start. */
+function isProtected({ preemptible, minRuntime }: JobSpec, next: Instance | undefined): boolean {
+  return (
+    preemptible === false || (minRuntime !== undefined && msOf(minRuntime) > 0) || next?.ended?.cause === 'preempted'
+  );
 }
 
 /** Instances that are bound to an agent wait for that one. The others need disk for their volume, too. */
@@ -60,11 +95,11 @@ function requestsOf({ followers }: ControllerState, job: Job): QueuedRequestMess
   const { spec } = stored;
   const { name } = spec;
   const maxPerAgent = maxPerAgentOf(spec);
-  const { runningOn, keptOn } = placesOf(job);
+  const { runningOn, running: runningTasks, ended } = tasksOf(job);
   // The instances of a range start in one task.
   const running =
     Math.ceil((counts.starting + counts.trailing) / (job.rangeSize ?? 1)) + counts.running + counts.stopping;
-  const ids = new Set(isStartable(job) ? [...placement.waiting.keys(), ...keptOn.keys()] : []);
+  const ids = new Set(isStartable(job) ? [...placement.waiting.keys(), ...ended.keys()] : []);
   const waitingIds = new Set(ids);
   if (running + runningOn.length > 0) ids.add(name);
   // The scheduler keeps other jobs off fixed ports only while a request names them.
@@ -92,11 +127,17 @@ function requestsOf({ followers }: ControllerState, job: Job): QueuedRequestMess
       running: id === name ? running : 0,
       service: isService(spec),
       runningOn: id === name || !isService(spec) ? runningOn : [],
-      keptOn: waitingIds.has(id) ? (keptOn.get(id) ?? []) : [],
       avoided: failing,
       failedOn: spec.gang === true ? recent : ofRetry,
       excluded: [...placement.excluded.keys(), ...(id === name && first !== undefined ? agentsKeptByVolumes(job) : [])],
     };
+    if (isService(spec)) {
+      request.runningTasks = id === name ? runningTasks : [];
+      request.keptFor = ended.get(id)?.map(({ taskId }) => taskId) ?? [];
+      request.keptOn = ended.get(id)?.map(({ agentId }) => agentId) ?? [];
+    }
+    if (spec.nice !== undefined) request.nice = spec.nice;
+    if (isProtected(spec, first)) request.protected = true;
     if (isLimited) request.limited = true;
     if (id === name && (job.withFormerLimit?.size ?? 0) > 0) request.movesLimits = true;
     if (maxPerAgent !== undefined) request.maxPerAgent = maxPerAgent;

@@ -39,7 +39,7 @@ export function handleEnds(state: ControllerState, effects: ControllerEffects): 
   removeOldest(state);
 }
 
-function recordEnd(state: ControllerState, job: Job): void {
+export function recordEnd(state: ControllerState, job: Job): void {
   const { spec, stopped, isEndNotified } = job.stored;
   if (isBetweenRuns(job) || (isService(spec) && stopped !== true)) return;
   const end = stopped === true ? 'stopped' : job.counts.failed > 0 ? 'failed' : 'succeeded';

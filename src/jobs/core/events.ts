@@ -13,6 +13,7 @@ import type { TaskSignal } from '../../protocol/messages/task-signals.js';
 import type { JobOperation, StoredNotification } from '../../protocol/stored/jobs.js';
 import type { SchedulerEffect, SchedulerInput } from '../../framework/driver/core/events.js';
 import type { AgentList } from './agent-watch.js';
+import type { JobNote } from './restore/notes.js';
 import type { Job, RemovedJob } from './state.js';
 
 /** In `CREATE`: the job is named after its number. */
@@ -170,6 +171,8 @@ export type ControllerEffect =
   | { readonly type: 'RouteInheritedTasks'; readonly job: Job }
   /** It precedes the write that removes these jobs. */
   | { readonly type: 'ArchiveJobs'; readonly jobs: readonly RemovedJob[] }
+  /** For the history; it precedes the write of the same changes. */
+  | { readonly type: 'NoteJobs'; readonly notes: readonly JobNote[] }
   /** The healthy instances of a job have changed. */
   | { readonly type: 'PublishService'; readonly name: string }
   /** `name`: the job that was changed; with an error status `message` is the reason. */

@@ -36,6 +36,8 @@ function passProgress(state: ControllerState, { job, index }: Instance, follower
 
 function checkFollower(state: ControllerState, job: Job): void {
   const { isHeld, counts, instances, stored } = job;
+  if (job.awaitsAgents) return;
+
   const isUnstarted = isHeld || (counts.blocked > 0 && counts.blocked === instances.size);
   const mayStop = isUnstarted && stored.spec.stopIfUnmet === true;
   const blocker = mayStop ? (directBlockerOf(state, job) ?? commonObstacleOf(state, job)?.blocker ?? null) : null;

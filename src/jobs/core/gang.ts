@@ -37,8 +37,6 @@ export function keepGangsTogether(state: ControllerState): void {
 function keepTogether(state: ControllerState, job: Job): void {
   const { counts, instances, stored } = job;
   const all = [...instances.values()];
-  // A gang needs room for all instances at once, so none keeps a place.
-  for (const instance of all) instance.keptOn = null;
   if (stored.spec.firstOnly === true && instances.get(0)?.phase === 'succeeded') return endWithFirst(state, all);
   const { ready, delayed, queued, stopping } = counts;
   const isWhole = ready === all.length || ready + delayed + queued + stopping + counts.failed === 0;
@@ -121,7 +119,7 @@ interface Placing {
 }
 
 /** With `tasks`, a job has an instance on each agent that it is offered. New ones share the attempts of the first. */
-function fitInstances(state: ControllerState, job: Job, agentCount: number): void {
+export function fitInstances(state: ControllerState, job: Job, agentCount: number): void {
   if (agentCount === wantedCount(job)) return;
 
   const { retries, backoffs } = job.instances.get(0)!;

@@ -2,8 +2,9 @@
  * When an instance is healthy, and how it stops: it leaves the healthy instances, that is stored, and after the
  * shutdown delay its task is killed. So a load balancer stops sending requests first, also across a failover.
  */
+import { HOLDER_DONE } from '../../protocol/messages/task-signals.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
-import type { TaskId } from '../../protocol/schema/schema.js';
+import type { ExecutorId, TaskId } from '../../protocol/schema/schema.js';
 import { call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
 import { setHealthy, setPhase, setSilent } from './instances.js';
@@ -13,6 +14,9 @@ import { timerOf } from './timers.js';
 
 /** An instance without a health check is healthy when it has run for this time. */
 const WARM_MS = 5_000;
+
+/** The holder of a job that has succeeded gets this time to start, so that it can end as finished. */
+const HOLDER_START_MS = 5_000;
 
 function becomeHealthy(state: ControllerState, instance: LaunchedInstance): void {
   const { task } = instance;
@@ -80,5 +84,19 @@ export function killIfDue(state: ControllerState, instance: Instance, effects: C
   const { id: taskId, agentId, trailers = [] } = instance.task;
   // Its task may run another index by now.
   if (instance.isCancelled && trailers.length > 0) return;
+
+  const { stored, instances } = instance.job;
+  if (stored.spec.firstOnly === true && instances.get(0)?.phase === 'succeeded') {
+    // Only a holder that runs can take the message. Its TASK_RUNNING leads here again.
+    const atMs = instance.task.launchedMs + HOLDER_START_MS;
+    if (instance.task.startedMs === null && state.nowMs < atMs) {
+      effects.push({ type: 'SetTimer', timer: timerOf('kill', taskId), atMs });
+      return;
+    }
+
+    // The executor of a command has the id of its task.
+    const executorId = taskId as string as ExecutorId;
+    call(state.driver, { type: 'MESSAGE', agentId, executorId, data: new TextEncoder().encode(HOLDER_DONE) }, effects);
+  }
   call(state.driver, { type: 'KILL', taskId, agentId }, effects);
 }

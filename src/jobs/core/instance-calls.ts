@@ -10,9 +10,11 @@ import { addInstance, removeInstance, setCancelled, setPhase } from './instances
 import { stopJob } from './lifecycle.js';
 import { countOf, hasIndex, isBatch, isService } from './policies.js';
 import { hasTrailers } from './ranges.js';
+import { markInstances } from './restore/take-notes.js';
 import { announceRun } from './runs.js';
 import {
   type ControllerState,
+  hasResult,
   hasTask,
   type Instance,
   isIdle,
@@ -39,12 +41,8 @@ function indexRefusal(job: Job, indices: Indices | undefined): Refusal | null {
 }
 
 /** Without indices: all. */
-function chosen({ instances }: Job, indices: Indices | undefined): Instance[] {
+export function chosen({ instances }: Job, indices: Indices | undefined): Instance[] {
   return indices === undefined ? [...instances.values()] : indices.flatMap((index) => instances.get(index) ?? []);
-}
-
-function hasEnded({ phase }: Instance): boolean {
-  return phase === 'succeeded' || phase === 'failed' || phase === 'stopped';
 }
 
 /** Ends some indices for good. They count as failed, so `mete retry` runs them again. */
@@ -64,7 +62,10 @@ export function cancel(state: ControllerState, job: Job, indices: Indices): Refu
   for (const index of job.isHeld ? indices : []) {
     if (hasIndex(spec, index) && !job.instances.has(index)) addInstance(state, job, index);
   }
-  for (const instance of chosen(job, indices).filter((one) => !hasEnded(one))) {
+
+  const active = chosen(job, indices).filter((one) => !hasResult(one));
+  markInstances(state, 'cancelled', active);
+  for (const instance of active) {
     instance.isCancelled = true;
     instance.isUnmet = false;
     if (mayRun(instance)) stopTask(state, instance);
@@ -74,8 +75,16 @@ export function cancel(state: ControllerState, job: Job, indices: Indices): Refu
   return null;
 }
 
+/** Lets an instance that has ended wait again, with all its retries. */
+export function resetInstance(state: ControllerState, instance: Instance): void {
+  Object.assign(instance, { backoffs: 0, retries: 0, isCancelled: false });
+  setPhase(state, instance, 'ready');
+  state.changedInstances.add(instance);
+}
+
 /** Starts instances again that have ended, with all their retries. */
 export function startAfresh(state: ControllerState, job: Job, instances: readonly Instance[]): void {
+  markInstances(state, 'requeued', instances);
   for (const instance of instances) {
     // One that has never run is added again below, and so waits for its conditions.
     if (instance.ended === null && job.stored.spec.afterInstances !== undefined) {
@@ -83,9 +92,7 @@ export function startAfresh(state: ControllerState, job: Job, instances: readonl
       continue;
     }
 
-    Object.assign(instance, { backoffs: 0, retries: 0, isCancelled: false });
-    setPhase(state, instance, 'ready');
-    state.changedInstances.add(instance);
+    resetInstance(state, instance);
   }
   job.crash = null;
   announceRun(state, job, 'retry');
@@ -104,10 +111,16 @@ export function requeue(state: ControllerState, job: Job, indices: Indices | und
   const refusal = indexRefusal(job, indices);
   if (refusal !== null) return refusal;
   const instances = chosen(job, indices);
-  const ended = instances.filter(hasEnded);
+  const ended = instances.filter(hasResult);
   if (isIdle(job)) changeSpec(state, job, spec);
   // The task of a range may run any of its indices; they count as waiting.
-  for (const instance of instances) if (mayRun(instance) && !hasTrailers(instance)) stopTask(state, instance);
+  const running = instances.filter((one) => mayRun(one) && one.task !== null && !hasTrailers(one));
+  markInstances(
+    state,
+    'requeued',
+    running.filter(({ isCancelled }) => !isCancelled),
+  );
+  for (const instance of running) stopTask(state, instance);
   if (ended.length > 0) startAfresh(state, job, ended);
   return null;
 }

@@ -69,6 +69,7 @@ export function newTask(
     isHealthy: false,
     healthyMs: null,
     healthError: '',
+    isKilling: false,
     isMoving: false,
     isSurplus: false,
     trailers: undefined,
@@ -98,7 +99,6 @@ export function addInstance(
     failedWith: null,
     failedOn: null,
     failedPort: 0,
-    keptOn: null,
     isCancelled: false,
     isUnmet: false,
     backoffs: 0,
@@ -203,10 +203,7 @@ function replaceTask(state: ControllerState, instance: Instance, task: InstanceT
   }
 
   slotsOf(instance).task = task;
-  if (!hasTask(instance)) return;
-
-  instance.keptOn = null;
-  state.byTask.set(instance.task.id, instance);
+  if (hasTask(instance)) state.byTask.set(instance.task.id, instance);
 }
 
 /** The task of a range will not run these instances. */

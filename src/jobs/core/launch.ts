@@ -16,6 +16,7 @@ import { layoutOf } from './layout.js';
 import type { Launch } from './placement.js';
 import { hasHealth } from './policies.js';
 import { withRange } from './ranges.js';
+import { addMark } from './restore/take-notes.js';
 import {
   type ControllerState,
   type Instance,
@@ -169,5 +170,6 @@ function beginLaunch(
     task.address = { hostname: offer.hostname, ports };
   }
   setPhase(state, instance, 'storing', task);
+  if (spec.requeue === false) addMark(state, job, { type: 'launched', taskId: task.id, agentId: task.agentId });
   state.changedInstances.add(instance);
 }

@@ -18,7 +18,7 @@ import type { ControllerEffects } from './events.js';
 import { noInstances, removeInstance } from './instances.js';
 import { takeNumbers } from './numbers.js';
 import { newPlacement } from './placement.js';
-import { beginMsOf, isService, numbersOf } from './policies.js';
+import { beginMsOf, isLost, isService, numbersOf } from './policies.js';
 import { announceRun } from './runs.js';
 import { reschedule } from './schedule.js';
 import { amend, type ControllerState, isOver, type Job, setHeld, timeOfDayMs } from './state.js';
@@ -39,7 +39,7 @@ export function addJob(state: ControllerState, stored: StoredJob): Job {
     healthy: 0,
     isHeld: stored.held === true,
     isEarly: beginMsOf(stored.spec) > timeOfDayMs(state),
-    awaitsAgents: state.findings?.isInGrace ?? false,
+    awaitsAgents: state.findings?.isInGrace === true || (state.findings !== null && isLost(stored.spec)),
     surge: 0,
     placement: newPlacement(),
     progressMs: state.nowMs,
@@ -92,7 +92,9 @@ function replace(state: ControllerState, spec: JobSpec, keepsUsed: boolean, { nu
   const { nowMs, principal } = state;
   const former = state.jobs.get(spec.name);
   const { revision = 0, version = 0, runs, notifications, inputs, volumes, credential } = former?.stored ?? {};
-  if (former !== undefined && number === undefined) archive(state, former);
+  // The tasks of a lost job go on in the job that describes them.
+  const isTakenBack = former !== undefined && isLost(former.stored.spec) && !isOver(former);
+  if (former !== undefined && number === undefined && !isTakenBack) archive(state, former);
   if (former !== undefined) dropJob(state, former);
   const owner = defined({ principal: principal ?? undefined, key });
   const times = { createdMs: nowMs, changedMs: nowMs };
@@ -161,7 +163,8 @@ export function removeJob(state: ControllerState, job: Job, isDeleted = false): 
   dropJob(state, job);
 }
 
-function dropJob(state: ControllerState, job: Job): void {
+/** Removes a job without a record in the archive. */
+export function dropJob(state: ControllerState, job: Job): void {
   const { spec, key, number } = job.stored;
   if (key !== undefined) state.byKey.delete(key);
   if (number !== undefined) state.byNumber.delete(number);

@@ -23,6 +23,15 @@ export function takeNumbers(state: { readonly numbering: Numbering; usedNumber: 
   return first;
 }
 
+/** A restore skips so many numbers for jobs that have left no trace: ten arrays of the largest size. */
+const LOST_NUMBERS = 1_000_000;
+
+/** After a restore: a job has had this number. If the registry does not know that, later ones may be given, too. */
+export function skipNumbers(state: Parameters<typeof takeNumbers>[0], given: number): void {
+  const { last } = state.numbering;
+  if (given > last) takeNumbers(state, given - last + LOST_NUMBERS);
+}
+
 /** Whether a job may be named after its number. A resubmission of such a job gets another name. */
 export function isNumberName(name: string): boolean {
   return /^\d{1,15}$/.test(name);

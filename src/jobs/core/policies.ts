@@ -52,6 +52,11 @@ export function isBatch(spec: JobSpec): boolean {
   return !isService(spec) && spec.schedule === undefined;
 }
 
+/** A description without a program stands for one that a restore has lost (restore/lost-jobs.ts). */
+export function isLost({ command, args, image, script, module }: JobSpec): boolean {
+  return (command ?? args ?? image ?? script ?? module) === undefined;
+}
+
 export function restartOf({ restart, retries }: JobSpec): NonNullable<JobSpec['restart']> {
   return restart ?? (retries === undefined ? 'never' : 'on-failure');
 }

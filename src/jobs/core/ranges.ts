@@ -160,7 +160,7 @@ export function splitRange(
   end: EndOfTask,
 ): LaunchedInstance {
   const { job } = leader;
-  const { agentId, trailers = [] } = leader.task;
+  const { agentId, isKilling, trailers = [] } = leader.task;
   if (trailers.length === 0) return leader;
 
   const reportedMs = succeededIn(labels);
@@ -188,6 +188,7 @@ export function splitRange(
   }
 
   const task = newTask(state, taskId, agentId, reportedMs === null ? null : startedMs);
+  task.isKilling = isKilling;
   if (reportedMs !== null) task.trailers = [];
   state.changedInstances.add(current);
   setPhase(state, current, 'starting', task);

@@ -9,6 +9,7 @@ import { killAfter } from './health.js';
 import { setPhase } from './instances.js';
 import { deliver } from './notify.js';
 import type { Launch } from './placement.js';
+import { takeNotes } from './restore/take-notes.js';
 import type { ControllerState, Instance, Job } from './state.js';
 
 export function recordOf(instance: Instance): StoredInstance {
@@ -96,6 +97,9 @@ export function hasChangesToStore(state: ControllerState): boolean {
 /** Writes the changes since the last write. What depends on them, or on earlier ones, continues when they are stored. */
 export function storeChanges(state: ControllerState, effects: ControllerEffects): void {
   if (state.forgotten.length > 0) effects.push({ type: 'ArchiveJobs', jobs: state.forgotten.splice(0) });
+  const notes = takeNotes(state);
+  if (notes.length > 0) effects.push({ type: 'NoteJobs', notes });
+
   const operations = takeOperations(state);
   const continuations = state.continuations.splice(0);
   if (operations.length === 0) {

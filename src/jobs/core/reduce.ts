@@ -22,9 +22,10 @@ import { matchOffers } from './launch.js';
 import { forgetJob, stopJob } from './lifecycle.js';
 import { deliver, post, webhookPosted } from './notify.js';
 import { checkPermissions, joinRoles } from './permissions.js';
-import { isBatch } from './policies.js';
+import { isBatch, isLost } from './policies.js';
 import { hasChangesToStore, jobsStored, storeChanges } from './record.js';
 import { adoptFindings } from './restore/adoption.js';
+import { failUnstartable } from './restore/lost-jobs.js';
 import { resumeSchedule, runIfDue } from './schedule.js';
 import { amend, type ControllerState, isOver, type Job, type LaunchedInstance } from './state.js';
 import { awaitRetry, handleStatus, retryTimerFired } from './statuses.js';
@@ -69,8 +70,9 @@ function reduceOne(state: ControllerState, event: ControllerEvent, effects: Cont
   do {
     checkFollowers(state);
     keepGangsTogether(state);
+    for (const job of state.touched) failUnstartable(state, job);
     handleEnds(state, effects);
-    adoptFindings(state, state.amended, effects);
+    if (state.amended.size > 0) adoptFindings(state, state.amended, effects);
   } while (hasFollowersToCheck(state) || state.ending.size > 0);
   checkWaiting(state, effects);
   if (state.amended.size > 0) {
@@ -129,7 +131,7 @@ function resume(state: ControllerState, job: Job, effects: ControllerEffects): v
 
   // The job has changed since its submission, and nothing records in which fields.
   const { spec, createdMs, changedMs } = job.stored;
-  if (changedMs > createdMs && isBatch(spec)) announceLimit(state, job, effects);
+  if (changedMs > createdMs && isBatch(spec) && !isLost(spec)) announceLimit(state, job, effects);
 }
 
 function inherited(state: ControllerState, names: readonly string[], effects: ControllerEffects): void {

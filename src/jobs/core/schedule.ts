@@ -56,7 +56,7 @@ function awaitRun(state: ControllerState, { stored: { spec, dueMs } }: Job, effe
 export function runIfDue(state: ControllerState, job: Job, effects: ControllerEffects): void {
   const { spec, dueMs } = job.stored;
   const nowMs = timeOfDayMs(state);
-  if (dueMs === undefined || dueMs > nowMs) return;
+  if (dueMs === undefined || dueMs > nowMs || job.awaitsAgents) return;
   const times = timesOf(state, spec, dueMs);
   if (times === null) return;
   let missed = 0;
@@ -108,6 +108,18 @@ function addRun(state: ControllerState, job: Job, run: StoredRun, others: readon
 export function changeRun(state: ControllerState, job: Job, change: (run: StoredRun) => StoredRun): void {
   const last = lastRunOf(job);
   amend(state, job, { runs: job.stored.runs?.map((run) => (run === last ? change(run) : run)) });
+}
+
+/** The latest run continues although it has ended. */
+export function reopenRun(state: ControllerState, job: Job): void {
+  changeRun(state, job, ({ endedMs: _ended, message: _failure, ...run }) => ({ ...run, state: 'RUNNING' }));
+}
+
+/** After a restore: a former leader has run the schedule until this time. */
+export function passDueTimes(state: ControllerState, job: Job, untilMs: number): void {
+  const { spec, dueMs = 0 } = job.stored;
+  if (spec.schedule !== undefined && dueMs <= untilMs)
+    amend(state, job, { dueMs: timesOf(state, spec, untilMs)?.next().value });
 }
 
 /** Starts a run; `scheduledMs` null: a user has requested it. An index starts when its old task has ended. */

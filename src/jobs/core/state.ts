@@ -6,23 +6,25 @@ import type { TimeZones } from '../../base/cron.js';
 import type { CommandExit } from '../../protocol/messages/command-exit.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
-import type {
-  Address,
-  EndedTask,
-  StoredJob,
-  StoredRun,
-  StoredVersion,
-  StoredVolume,
-  SilentTask,
+import {
+  type Address,
+  type EndedTask,
+  type SilentTask,
+  startedRunOf,
+  type StoredJob,
+  type StoredRun,
+  type StoredVersion,
+  type StoredVolume,
 } from '../../protocol/stored/jobs.js';
 import type { SchedulerState } from '../../framework/driver/core/scheduler-state.js';
 import type { AgentList } from './agent-watch.js';
 import type { Continuation } from './continuation.js';
 import type { Numbering } from './numbers.js';
 import type { FailingAgents, Placement } from './placement.js';
-import { countOf, hasIndex, indicesOf } from './policies.js';
+import { countOf, hasIndex, indicesOf, isLost } from './policies.js';
 import { printRequestId } from '../../protocol/messages/request-id.js';
 import type { Findings } from './restore/findings.js';
+import type { Mark } from './restore/notes.js';
 
 /** The task of an instance, until it has ended or is given up. */
 export interface InstanceTask {
@@ -45,6 +47,8 @@ export interface InstanceTask {
   healthyMs: number | null;
   /** Why its latest health check failed; empty if it did not. */
   healthError: string;
+  /** Its agent has acknowledged a kill. */
+  isKilling: boolean;
   /** Its agent is draining. */
   isMoving: boolean;
   /** Its index is no longer wanted, but it serves until enough others are healthy. */
@@ -93,8 +97,6 @@ export interface LastingFields {
   failedOn: AgentId | null;
   /** The highest port of its last task, if that has failed; else 0. The next task gets higher ones. */
   failedPort: number;
-  /** For a service: the agent of its last task, on which its resources are held until it starts again. */
-  keptOn: AgentId | null;
   /** A user has stopped this index. */
   isCancelled: boolean;
   /** With `isCancelled`: `stopIfUnmet` has cancelled it, not a user. */
@@ -254,6 +256,8 @@ export interface ControllerState {
   readonly changedJobs: Set<Job>;
   readonly removedJobs: Set<string>;
   readonly changedInstances: Set<Instance>;
+  /** What the next notes for the history add to the state of their jobs. */
+  readonly marks: Map<Job, Mark[]>;
   /** The framework in the registry. */
   storedFramework: FrameworkId | null;
   readonly continuations: Continuation[];
@@ -317,7 +321,7 @@ export function latestSpecOf({ stored }: Job): JobSpec {
 
 /** The latest run that has started. */
 export function lastRunOf({ stored }: Job): StoredRun | undefined {
-  return stored.runs?.find(({ startedMs }) => startedMs !== undefined);
+  return startedRunOf(stored);
 }
 
 /** Whether a job with a schedule has no run now. */
@@ -355,6 +359,11 @@ export function mayRun({ phase }: Instance): boolean {
   return isStarting || phase === 'running' || phase === 'unreachable' || phase === 'stopping';
 }
 
+/** Whether an instance starts again only if a user asks for it. */
+export function hasResult({ phase }: Instance): boolean {
+  return phase === 'succeeded' || phase === 'failed' || phase === 'stopped';
+}
+
 export function hasTask(instance: Instance): instance is LaunchedInstance {
   return instance.task !== null;
 }
@@ -380,7 +389,7 @@ export function isOver(job: Job): boolean {
 }
 
 export function isStartable({ refusal, isEarly, awaitsAgents, stored }: Job): boolean {
-  return refusal === '' && !isEarly && !awaitsAgents && stored.spec.hold !== true;
+  return refusal === '' && !isEarly && !awaitsAgents && stored.spec.hold !== true && !isLost(stored.spec);
 }
 
 /** Instances that need the same agents wait in one request. Its id begins with the name of the job. */

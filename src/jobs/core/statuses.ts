@@ -12,12 +12,13 @@ import { causeOf, noteAbandonedTask, noteEndedTask } from './ended-task.js';
 import type { ControllerEffects } from './events.js';
 import { noteEnd } from './failing-agents.js';
 import { excuseFailure } from './gang.js';
-import { killIfDue, noteHealth } from './health.js';
+import { killIfDue, noteHealth, stopTask } from './health.js';
 import { describeEnd, removeInstance, setCancelled, setDelayed, setHealthy, setPhase } from './instances.js';
 import { notifyFailing } from './notify.js';
-import { isService, restartOf, waitsForAgents } from './policies.js';
+import { isLost, isService, restartOf, waitsForAgents } from './policies.js';
 import { endOfIndex, type EndOfTask, noteRunTime, splitRange, splitsRange } from './ranges.js';
-import { isUndecided, ownerIn } from './restore/findings.js';
+import { isUndecided } from './restore/findings.js';
+import { holdUnknown, isEndUnknown, needsRelease } from './restore/unknown-ends.js';
 import { noteStart } from './run-times.js';
 import { type ControllerState, type Instance, type InstanceTask, isWanted, type LaunchedInstance } from './state.js';
 import { TIMERS } from './timers.js';
@@ -55,13 +56,13 @@ export function handleStatus(
     // The master forgets a task whose end is acknowledged, and its job would then run the index again.
     if (mayBeAdopted && hasEnded(status) && !isAgentListed(state, status)) return;
 
-    if (!mayBeAdopted || holdsUpDrain(state, status)) killUnknown(state, status, effects);
+    if (!mayBeAdopted) killUnknown(state, status, effects);
     acknowledge(state.driver, status, effects);
     return;
   }
-  if (mayHaveCompleted(state, instance, status)) {
-    state.findings!.missing.set(taskId, status);
-    return;
+  if (isEndUnknown(state, instance, status)) {
+    if (instance.job.awaitsAgents) return void state.findings!.missing.set(taskId, status);
+    if (needsRelease(instance.job)) return holdUnknown(state, instance, effects);
   }
 
   if (hasEnded(status)) {
@@ -79,17 +80,6 @@ export function handleStatus(
     acknowledge(state.driver, status, effects);
   }
   continueUpdateSoon(state, instance.job, effects);
-}
-
-/** A restored master does not know a task that has ended since the backup, but its agent may still report the end. */
-function mayHaveCompleted({ findings }: ControllerState, { job, phase }: Instance, status: TaskStatus): boolean {
-  if (!job.awaitsAgents || phase === 'stopping' || findings?.completed.has(job.stored.spec.name) !== true) return false;
-  return status.reason === 'REASON_RECONCILIATION' && outcomeOf(status) === 'lost';
-}
-
-/** A drain waits for a service to move its instance, but nothing moves one whose job the restored backup lacks. */
-function holdsUpDrain({ numbering }: ControllerState, { taskId, reason }: TaskStatus): boolean {
-  return reason === 'REASON_AGENT_DRAINING' && !numbering.isNameTaken(ownerIn(taskId)!.name);
 }
 
 function isAgentListed({ agents }: ControllerState, { agentId }: TaskStatus): boolean {
@@ -112,7 +102,9 @@ function isAlive(
   effects: ControllerEffects,
 ): void {
   const { task } = instance;
+  task.isKilling ||= status.state === 'TASK_KILLING';
   if (instance.phase === 'stopping') {
+    if (status.state === 'TASK_RUNNING') noteStart(task, status, receivedMs);
     // The KILL may have been lost.
     if (status.state !== 'TASK_KILLING') killIfDue(state, instance, effects);
     return;
@@ -127,7 +119,11 @@ function isAlive(
     task.healthError ||= 'it is being killed';
     setHealthy(state, instance, false);
   } else if (instance.phase !== 'running') setPhase(state, instance, 'starting', task);
-  if (status.reason === 'REASON_AGENT_DRAINING') move(state, instance);
+  if (status.reason !== 'REASON_AGENT_DRAINING') return;
+
+  // A drain would wait in vain for the replacement of an instance without a description.
+  if (isLost(instance.job.stored.spec) && isService(instance.job.stored.spec)) stopTask(state, instance);
+  else move(state, instance);
 }
 
 /** Its task may still run. It is replaced or waits for its agent. */
@@ -184,7 +180,6 @@ export function taskEnded(
   if (isPortTaken) job.placement.takenPorts.set(agentId, port);
   const end = isPortTaken ? 'lost' : outcomeOf(status);
   instance.failedOn = null;
-  if (isService(job.stored.spec) && end !== 'evicted') instance.keptOn = agentId;
   const isOwnEnd = phase !== 'stopping' && (end === 'finished' || end === 'failed');
   if (isOwnEnd) noteEnd(state, instance, task, end === 'failed', effects);
   state.changedInstances.add(instance);

@@ -10,17 +10,15 @@ import { PORTS_LABEL } from '../../protocol/messages/ports-label.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import { parseResources } from '../../resources/parse-text.js';
 import { afterPreemption, batchFieldsOf, holderOf, killNoticeLabels, warningLabels } from './batch-template.js';
-import { SPEC_HASH_LABEL, specHashOf } from './changed-fields.js';
+import { SPEC_HASH_LABEL, workHashOf } from './changed-fields.js';
 import { restartsOf } from './ended-task.js';
-import { isNumberName } from './numbers.js';
 import { isBound, isService, numberOffsetOf, portsOf, volumeNameOf } from './policies.js';
 import { SERVICE_LABEL } from '../../protocol/messages/service-label.js';
+import { runLabelOf } from './restore/job-run.js';
 import { type Instance, lastRunOf, type LaunchedInstance, wantedCount } from './state.js';
 
 /** The driver of a module leaves the work to its tasks. */
 const DRIVER_RESOURCES = { cpus: 0.1 } as const;
-
-const NO_LABELS: NonNullable<TaskInfo['labels']> = [];
 
 /** What the fields for networks and specific resources add to the template of a command. */
 function specificFieldsOf(spec: JobSpec): Partial<TaskTemplate> {
@@ -38,7 +36,8 @@ export const templateOf = cached((spec: JobSpec): TaskTemplate => {
   const own: Record<string, string> = {};
   if (isService(spec)) own[SERVICE_LABEL] = spec.name;
   if (isService(spec) && !isBound(spec)) own[MOVES_LABEL.key] = MOVES_LABEL.value;
-  if (isService(spec) || !isNumberName(spec.name)) own[SPEC_HASH_LABEL] = specHashOf(spec);
+  const hash = workHashOf(spec);
+  if (hash !== null) own[SPEC_HASH_LABEL] = hash;
   if (portsOf(spec).length > 0) own[PORTS_LABEL.key] = PORTS_LABEL.value;
 
   // With spreads, each template would have a hidden class of its own in Node 20, and be ten times slower to read.
@@ -146,8 +145,8 @@ export function taskOf(
     env: Object.assign(environmentOf(instance, share, master, hostname), env),
   });
 
-  // The JSON of a job's task always has this list.
-  task.labels ??= NO_LABELS;
+  // The first label with a key counts, so one of the user cannot replace this one.
+  if (!isService(spec)) task.labels = [runLabelOf(instance.job.stored), ...(task.labels ?? [])];
   if (share.ports.length > 0) task.discovery = discoveryOf(spec, share.ports);
 
   const { container } = task;

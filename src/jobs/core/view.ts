@@ -21,9 +21,9 @@ import { changedFields } from './changed-fields.js';
 import { restartsOf } from './ended-task.js';
 import { misplacedText } from './misplaced.js';
 import { FAILING_MS } from './notify.js';
-import { isService } from './policies.js';
+import { isLost, isService } from './policies.js';
 import { listedTaskId, rangeObstacleOf } from './ranges.js';
-import { unadoptedText } from './restore/adoption.js';
+import { unadoptedText } from './restore/unadopted.js';
 import {
   type ControllerState,
   type Instance,
@@ -124,10 +124,17 @@ function delayIn(state: ControllerState, job: Job): string {
 /** What keeps the whole job from starting instances; null if nothing does. */
 function standstillOf(state: ControllerState, job: Job): string | null {
   const { name, notBefore, timezone = 'UTC' } = job.stored.spec;
+  if (isLost(job.stored.spec)) {
+    const hint = isOver(job) ? failureIn(job) : 'it starts no instance until it is submitted again';
+    return `a restore has lost its description${hint === '' ? '' : `; ${hint}`}`;
+  }
   if (job.refusal !== '' && !isOver(job)) return `it cannot start instances: ${job.refusal}`;
   if (state.rejection !== '') return `the master rejects the framework: ${state.rejection}`;
   if (state.timeZones(timezone) === null) return `this master does not know the time zone ${timezone}`;
-  if (job.stored.spec.hold === true && !isOver(job)) return `it is held; mete release ${name} lets it start`;
+  if (job.stored.spec.hold === true && !isOver(job)) {
+    const { message } = job.stored;
+    return `it is held${message === undefined ? '' : `: ${message}`}; mete release ${name} lets it start`;
+  }
   if (job.awaitsAgents && job.ready.size > 0) return 'it waits for agents to report what they have, after a restore';
   if (job.isEarly && !isOver(job)) return `it does not start before ${notBefore}`;
   return null;

@@ -88,6 +88,7 @@ const VALUES = fields({
   parallelism: range(1, MAX_COUNT),
   maxPerAgent: range(1, MAX_COUNT),
   retries: range(0, MAX_COUNT),
+  nice: range(-MAX_PRIORITY, MAX_PRIORITY),
   priority: range(-MAX_PRIORITY, MAX_PRIORITY),
   resources: RESOURCES,
   tasks: fields({

@@ -28,7 +28,7 @@ export function keyOf({ first, name, created }: JobFacts): string {
   return first === 0 ? `${name} ${created}` : String(first);
 }
 
-export class JobArchive {
+export class JobArchive<Entry = JobRecord> {
   private readonly files: ArchiveFiles;
   private readonly unwritten: ListedJob[] = [];
   private unwrittenBytes = 0;
@@ -50,7 +50,7 @@ export class JobArchive {
     this.files = new ArchiveFiles(settings, nowMs);
   }
 
-  add(jobs: readonly EndedJob[]): void {
+  add(jobs: readonly (readonly [ArchivedFacts, Entry])[]): void {
     for (const [facts, record] of jobs) {
       if (this.isBehind && this.unwrittenBytes >= MAX_UNWRITTEN_BYTES) {
         if (this.droppedCount++ === 0) this.log('error', 'dropping records of jobs: too many are waiting for the disk');
@@ -73,10 +73,14 @@ export class JobArchive {
 
   /** Includes all jobs that were added before the call, each once. Rejects with MeteError UNAVAILABLE. */
   async find(filter: JobFilter): Promise<ListedJob[]> {
+    return [...new Map((await this.findAll(filter)).map((job) => [keyOf(job.facts), job])).values()];
+  }
+
+  /** The same with every entry of each job, the oldest first. */
+  async findAll(filter: JobFilter): Promise<ListedJob[]> {
     const unwritten = this.unwritten.filter(({ facts }) => matches(filter, facts));
     try {
-      const all = [...(await this.files.find(filter)), ...unwritten];
-      return [...new Map(all.map((job) => [keyOf(job.facts), job])).values()];
+      return [...(await this.files.find(filter)), ...unwritten];
     } catch (cause) {
       throw queryError(this.settings.directory, cause);
     }

@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { LinkId, LogFunction } from '../../base/core.js';
+import { errorMessage } from '../../base/errors.js';
 import { intoColumns, intoRows } from '../../protocol/codec/columns.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import { AGENT_POLL_MS, type AgentList, watchAgents } from '../core/agent-watch.js';
@@ -17,7 +18,8 @@ import {
   namesOf,
   specsOf,
 } from '../core/events.js';
-import { isNumberName, type Numbering } from '../core/numbers.js';
+import type { Numbering } from '../core/numbers.js';
+import { isLost, isService } from '../core/policies.js';
 import { needsFramework, reduceController } from '../core/reduce.js';
 import { createFindings, type Findings, foundNames } from '../core/restore/findings.js';
 import type { ControllerState, Job } from '../core/state.js';
@@ -37,6 +39,7 @@ import { createPartSharer } from './equal-parts.js';
 import { evictableJobs } from './evict-ended.js';
 import type { FoundJob } from './found-job.js';
 import { InheritedTasks } from './inherited-tasks.js';
+import { JobHistory } from './job-history.js';
 import { endedJobOf } from './job-record.js';
 import { caseConflict, hasAddresses, nameConflict } from './names.js';
 import type { JobPolicy, Submitter } from './policy.js';
@@ -63,7 +66,7 @@ export interface JobControllersOptions {
   readonly webhooks: Webhooks;
   readonly budget?: JobBudget | undefined;
   /** Absent: the master keeps no history. */
-  readonly archive?: JobArchive | undefined;
+  readonly history?: JobHistory | undefined;
   /** Checked before effects are performed; if false, they are dropped. */
   readonly mayAct: () => boolean;
 }
@@ -73,6 +76,8 @@ export interface JobControllers {
   readonly archive: JobArchive | undefined;
   /** Starts the jobs of the registry; this master leads. */
   recover(registrar: MasterRegistrar): void;
+  /** For some seconds after a restore, jobs are as old as the backup. This resolves then; it is null at other times. */
+  readonly catchingUp: Promise<void> | null;
   find(name: string): FoundJob | undefined;
   /** The job whose first number this is. */
   findByNumber(number: number): FoundJob | undefined;
@@ -109,6 +114,9 @@ const CLOCK_TOLERANCE_MS = 1_000;
 /** A revocation stops jobs within this time after the master has read it. */
 const POLICY_CHECK_MS = 1_000;
 
+/** How often a restored master looks whether its jobs have caught up. */
+const CATCH_UP_CHECK_MS = 50;
+
 /** The registry may have the change already. */
 const STOPPED = 'This master has stopped before it could confirm the change; look at the job before you repeat it';
 
@@ -117,6 +125,7 @@ export function createJobControllers(options: JobControllersOptions): JobControl
 }
 
 class Controllers implements JobControllers {
+  catchingUp: Promise<void> | null = null;
   private readonly controllers = new Map<string | null, Controller>();
   private readonly waiting = new WaitingCalls();
   private readonly listeners = new Set<(name: string) => void>();
@@ -133,6 +142,7 @@ class Controllers implements JobControllers {
   private cancelClockCheck: (() => void) | null = null;
   private cancelPolicyCheck: (() => void) | null = null;
   private cancelAgentCheck: (() => void) | null = null;
+  private cancelSettling: (() => void) | null = null;
   private listAgents: (isForced: boolean, nowMs: number) => AgentList | null = () => null;
   private findings: Findings | null = null;
 
@@ -143,7 +153,7 @@ class Controllers implements JobControllers {
   }
 
   get archive(): JobArchive | undefined {
-    return this.options.archive;
+    return this.options.history?.archive;
   }
 
   recover(registrar: MasterRegistrar): void {
@@ -155,7 +165,34 @@ class Controllers implements JobControllers {
     this.archive?.index();
     for (const { job } of registrar.registry.jobs.jobs.values()) this.controllerOf(job.principal ?? null);
     for (const { job } of this.list()) this.noteInherited(job);
+    if (this.findings?.isSettled === false) {
+      void this.readHistory(this.findings);
+      this.catchingUp = this.awaitCatchUp(this.findings);
+    }
     this.checkAgents();
+  }
+
+  private async readHistory(findings: Findings): Promise<void> {
+    const { history, log } = this.options;
+    findings.isHistoryAwaited = true;
+    try {
+      await history?.collect(findings, (name) => this.find(name) !== undefined);
+    } catch (error) {
+      log('error', `only agents can say what has happened since the backup: ${errorMessage(error)}`);
+    }
+
+    findings.isHistoryAwaited = false;
+    if (!this.hasStopped) this.reportAgents(true);
+  }
+
+  private async awaitCatchUp(findings: Findings): Promise<void> {
+    const { clock } = this.options;
+    const isBehind = (): boolean =>
+      findings.isInGrace || [...this.controllers.keys()].some((one) => !findings.caughtUp.has(one));
+    while (isBehind() && !this.hasStopped) {
+      await new Promise<void>((resolve) => clock.wakeAt(clock.nowMs() + CATCH_UP_CHECK_MS, resolve));
+    }
+    this.catchingUp = null;
   }
 
   find(name: string): FoundJob | undefined {
@@ -199,7 +236,8 @@ class Controllers implements JobControllers {
 
   missingNames(isVisible: Parameters<typeof foundNames>[1]): string[] {
     const names = this.findings === null ? [] : foundNames(this.findings, isVisible);
-    return names.filter((name) => this.find(name) === undefined);
+    const lacksDescription = (spec?: JobSpec): boolean => spec === undefined || (isLost(spec) && isService(spec));
+    return names.filter((name) => lacksDescription(this.find(name)?.job.stored.spec));
   }
 
   call(
@@ -367,6 +405,7 @@ class Controllers implements JobControllers {
     this.cancelClockCheck?.();
     this.cancelPolicyCheck?.();
     this.cancelAgentCheck?.();
+    this.cancelSettling?.();
     this.options.webhooks.close();
     for (const controller of this.controllers.values()) controller.stop();
     for (const { answer } of this.waiting.takeAll()) answer(503, STOPPED);
@@ -426,19 +465,29 @@ class Controllers implements JobControllers {
     });
   }
 
-  /** The tasks from before a restore need a controller for their statuses, and their numbers must not be reused. */
-  private serveFindings({ frameworks, tasks, isSettled, restoredMs }: Findings, wasSettled: boolean): void {
-    for (const principal of frameworks.keys()) adoptFramework(this.controllerOf(principal).state);
-    for (const name of tasks.keys()) {
-      const isLost = isNumberName(name) && this.find(name) === undefined;
-      if (isLost) this.numbering.last = Math.max(this.numbering.last, Number(name));
-    }
+  /** The tasks from before a restore need a controller for their statuses and results. */
+  private serveFindings({ principals, isSettled, restoredMs }: Findings, wasSettled: boolean): void {
+    for (const principal of principals) adoptFramework(this.controllerOf(principal).state);
     if (isSettled === wasSettled) return;
 
-    this.registrar!.store([{ type: 'SET_JOB_RESTORE', restore: { atMs: restoredMs, settled: true } }], () => undefined);
-    for (const job of this.missingNames(() => true)) {
-      this.options.log('warn', 'agents have tasks or volumes of a job that the backup lacks; apply it again', { job });
-    }
+    // The next leader reads the evidence again, unless the controllers have had the time to store what follows from it.
+    const { clock, log, mayAct } = this.options;
+    this.cancelSettling = clock.wakeAt(clock.nowMs() + AGENT_POLL_MS, () => {
+      if (!mayAct()) return;
+
+      const restore = { atMs: restoredMs, settled: true };
+      this.store([{ type: 'SET_JOB_RESTORE', restore }], () => undefined);
+      for (const job of this.missingNames(() => true)) {
+        log('warn', 'agents have tasks or volumes of a job that the backup lacks; apply it again', { job });
+      }
+    });
+  }
+
+  /** Writes keep their order, and follow those of the archive. */
+  private store(operations: readonly JobOperation[], stored: () => void): void {
+    const store = (): void => this.registrar!.store(operations, stored);
+    if (this.archive === undefined) store();
+    else this.archive.afterWrites(store);
   }
 
   /** Also tears down the frameworks of jobs that no controller will subscribe with, as after the loss of a registry. */
@@ -499,10 +548,9 @@ class Controllers implements JobControllers {
         const { write, operations } = effect;
         // The stored launches of a large array would otherwise wait until all its other offers are matched.
         const stored = (): void => controller.pushAhead({ type: 'JobsStored', at: controller.now(), write });
-        const all = [...this.takeOver(controller, operations), ...operations];
-        const store = (): void => this.registrar!.store(all, stored);
-        if (this.archive === undefined) store();
-        else this.archive.afterWrites(store);
+        this.store([...this.takeOver(controller, operations), ...operations], stored);
+      } else if (effect.type === 'NoteJobs') {
+        this.options.history?.note(effect.notes);
       } else if (effect.type === 'ArchiveJobs') {
         this.archive?.add(effect.jobs.map((job) => endedJobOf(controller.state, job)));
       } else if (effect.type === 'PublishService') {

@@ -145,6 +145,7 @@ export function recordOf(found: FoundJob, summary: JobSummary, isActiveOnly = fa
     resources: quantitiesToRecord(needsOf(templateOf(spec)).scalarQuantities()),
     constraints: spec.constraints ?? {},
     priority: spec.priority ?? 0,
+    ...(spec.nice === undefined ? {} : { nice: spec.nice }),
     count: summary.count,
     indices: spec.indices ?? null,
     parallelism: spec.parallelism ?? null,

@@ -50,6 +50,7 @@ function specOf({ name, record }: PastJob): JobSpec {
     indices: indices ?? undefined,
     gang: record.gang || undefined,
     priority: record.priority || undefined,
+    nice: record.nice,
     parallelism: record.parallelism ?? undefined,
     duration: limit === null ? undefined : `${limit}secs`,
     chdir: record.chdir ?? undefined,

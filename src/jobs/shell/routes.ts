@@ -20,6 +20,7 @@ import type { AgentId } from '../../protocol/schema/schema.js';
 import { BY_PASSWORD } from '../../protocol/stored/jobs.js';
 import type { MasterState } from '../../master/core/state.js';
 import { visibilityOf } from '../../master/core/views/visibility.js';
+import { confirmStop, isStop } from './confirm-stop.js';
 import { viewDrain } from './drain-view.js';
 import { isLeading, type LeadershipStatus } from '../../master/shell/leadership-status.js';
 import type { FoundJob } from './found-job.js';
@@ -144,6 +145,12 @@ function factsOfRefusal(status: number, call: JobCall, session: JobSession): Err
   return status === 409 && session.meetsOtherOwner(call) ? { kind: 'JOB_OF_OTHER_PRINCIPAL' } : {};
 }
 
+async function respondToStop(exchange: Exchange, found: FoundJob, call: JobCall, summary: JobSummary): Promise<void> {
+  const pending = await confirmStop(found, call);
+  if (pending === '') respondJson(exchange, summary);
+  else respondJson(exchange, { ...summary, stop_pending: pending }, 202);
+}
+
 function changing({ access: { audit }, store = null }: JobRouteOptions, readCall: ReadCall): Handler {
   return async (given, session, name, queue) => {
     const read = await readCall(given, name);
@@ -169,6 +176,8 @@ function changing({ access: { audit }, store = null }: JobRouteOptions, readCall
       const changed = session.find(applied?.[0]?.name ?? namesOf(call)[0] ?? '');
       if (status !== 200) respondRejection(exchange, status, { message, facts: factsOfRefusal(status, call, session) });
       else if (past !== undefined) respondJson(exchange, summarizePastJob(past));
+      else if (changed !== undefined && isStop(call))
+        void respondToStop(exchange, changed, call, summaryOf(changed, queue));
       else if (call.type !== 'APPLY_ALL') respondJson(exchange, changed === undefined ? {} : summaryOf(changed, queue));
       else respondJson(exchange, { jobs: applied?.map((job) => withFields(job, { warning: warningOf(job.name) })) });
     };
@@ -188,6 +197,9 @@ function routeOf(options: JobRouteOptions, method: 'GET' | 'POST', path: string,
       const principal = authenticatePrincipal(access, exchange, method === 'GET' ? 'readonly' : 'readwrite');
       if (principal === REFUSED || !isLeading(exchange, leadershipStatus())) return;
       if (jobs === null) return respondRejection(exchange, 404, { message: NO_JOBS });
+      // A workflow would act on the outdated result of a job. Load balancers need their addresses at once.
+      if (jobs.catchingUp !== null && !path.startsWith('/services')) await jobs.catchingUp;
+
       const { certificate } = exchange.request;
       const used = certificate?.name === principal ? certificate.id : BY_PASSWORD;
       const credential = principal !== null && jobs.policy.hasCertificates ? used : undefined;

@@ -113,6 +113,7 @@ const BATCH_FIELDS = {
   afterInstances: since(5, optional(list(instanceCondition, 'Single instances of other jobs to wait for.'))),
   stopIfUnmet: since(5, optional(flag('Stop what waits for a job or instance that has ended in another way.'))),
   firstOnly: since(4, optional(flag('With `gang`: only instance 0 runs the command; the others hold resources.'))),
+  nice: since(7, optional(integer('Among the jobs of one user and priority, the lowest starts first; default: 0.'))),
 };
 
 export const jobSpec = object(

@@ -33,6 +33,9 @@ export const WARNING_LABEL = 'mete.warning';
 /** With any value: the command only holds resources for steps, so they get the SIGTERM and grace period of a kill. */
 export const HOLDER_LABEL = 'mete.holder';
 
+/** The framework message before the kill of a holder whose job has succeeded. It then ends with TASK_FINISHED. */
+export const HOLDER_DONE = 'done';
+
 export interface TaskSignal {
   readonly signal: (typeof SIGNALS)[number];
   readonly target: (typeof SIGNAL_TARGETS)[number];

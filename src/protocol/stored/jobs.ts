@@ -158,6 +158,11 @@ export const storedJob = object(
 );
 export type StoredJob = Type.Static<typeof storedJob>;
 
+/** The latest run that has started. */
+export function startedRunOf({ runs }: StoredJob): StoredRun | undefined {
+  return runs?.find(({ startedMs }) => startedMs !== undefined);
+}
+
 export const INSTANCE_STATES = ['WAITING', 'LAUNCHED', 'SUCCEEDED', 'FAILED'] as const;
 
 const silentTask = object(

@@ -3,12 +3,14 @@ import assert from 'node:assert/strict';
 import { type JobAnswer, JobCluster } from '../../../bench/jobs/submissions/job-cluster.js';
 import { checkJob } from '../../../src/jobs/core/check-job.js';
 import type { JobCall, WebhookResult } from '../../../src/jobs/core/events.js';
+import type { JobNote } from '../../../src/jobs/core/restore/notes.js';
 import { summarizeJob, viewJob, viewService } from '../../../src/jobs/core/view.js';
 import type { JobNotification, JobSummary, JobView } from '../../../src/protocol/job-responses.js';
 import { chooseEngine } from '../../../src/allocator/native/create-engine.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import type { Message } from '../../../src/protocol/messages/messages.js';
 import type { TaskInfo } from '../../../src/protocol/messages/task.js';
+import { restoreRegistry } from '../../../src/protocol/stored/registry-snapshot.js';
 import type { ClusterOptions } from '../../../src/sim/cluster/cluster-options.js';
 import { Network } from '../../../src/sim/cluster/network.js';
 import { createWorld } from '../../../src/sim/cluster/world.js';
@@ -31,6 +33,8 @@ export class ControlledCluster {
   readonly launched: string[] = [];
   /** The same tasks, whole. */
   readonly launchedInfos: TaskInfo[] = [];
+  /** What the history has noted of jobs. */
+  readonly notes: JobNote[] = [];
   private readonly answers = new Map<number, JobAnswer>();
 
   constructor(agents = 2, attributes: readonly string[] = [], master: ClusterOptions['master'] = {}) {
@@ -47,6 +51,7 @@ export class ControlledCluster {
         agentReregisterTimeoutMs: 20_000,
         ...master,
       },
+      notes: this.notes,
       storeMs: () => 5,
       executorFate: () => ({ startMs: 10, bootMs: 20, outcome: 'runs' }),
       jobAnswered: (answer) => void this.answers.set(answer.request, answer),
@@ -108,6 +113,17 @@ export class ControlledCluster {
     this.cluster.masters.crash('master');
     this.advance(downMs);
     this.cluster.masters.start('master');
+  }
+
+  /** Returns a function that restores the backup. */
+  backUp(): () => void {
+    const { masters } = this.cluster;
+    const backup = masters.disk.load();
+    return () => {
+      masters.crash('master');
+      masters.disk.write(masters.disk.number, restoreRegistry({ ...backup, jobRestore: { atMs: this.world.nowMs } }));
+      masters.start('master');
+    };
   }
 
   /** The ids of the healthy tasks. */

@@ -117,13 +117,69 @@ test('an urgent job does not lend its claim to one task after another that is to
   assert.equal(on.job('urgent').running, 1);
 });
 
-test('a service that restarts during a notice keeps its place', () => {
-  const on = preempting(1);
-  submit(on, 'web', 4, { role: 'prod', restart: 'always', labels: ends('fail', 4700) });
-  submit(on, 'long', 4);
-  submit(on, 'urgent', 4, { priority: 10 });
+const BORROWERS = {
+  'is not preemptible': { preemptible: false },
+  'has a minimum run time': { minRuntime: '30mins' },
+  'has its priority': { priority: 10, user: 'other' },
+  'has another role': { role: 'other' },
+};
 
-  on.advance(ROUND_MS);
-  assert.deepEqual([preempted(on), on.job('urgent').running], [1, 1]);
-  assert.equal(on.started().filter((name) => name === 'web').length, 2);
+for (const [kind, fields] of Object.entries(BORROWERS)) {
+  test(`an urgent job does not leave its claim to a job that ${kind}`, () => {
+    for (const limit of [{}, { duration: '10hrs' }]) {
+      const on = preempting(1);
+      submit(on, 'long', 4, limit);
+      submit(on, 'urgent', 8, { priority: 10 });
+      // A job gets its claim when another one would overtake it.
+      submit(on, 'endless', 1);
+      submit(on, 'later', 1, { duration: '1hrs', ...fields });
+
+      on.advance(ROUND_MS);
+      assert.deepEqual(on.started(), ['long', 'urgent']);
+    }
+  });
+}
+
+test('an urgent job lends its claim to work that it can preempt, and to any if preemption would not help it', () => {
+  for (const preemptible of [true, false]) {
+    const on = preempting(1);
+    submit(on, 'long', 4, { preemptible });
+    submit(on, 'urgent', 8, { priority: 10 });
+    submit(on, 'later', 1, { duration: '1hrs', preemptible });
+
+    on.advance(ROUND_MS);
+    assert.deepEqual(on.started(), ['long', 'later', ...(preemptible ? ['urgent'] : [])]);
+  }
+});
+
+test('nice orders the jobs of one user, and neither overtakes nor preempts those of another', () => {
+  const on = preempting(1);
+  const job = (name, user, nice) => submit(on, name, 8, { user, nice, labels: ends('finish', 2 * ROUND_MS) });
+  job('running', 'ann', 10);
+  job('waiting', 'eve', 10);
+  job('plain', 'bob', 0);
+  job('late', 'bob', 5);
+  job('early', 'bob', -1);
+  on.call({ type: 'ADJUST', name: 'plain', changes: { nice: 6 } });
+
+  on.advance(10 * ROUND_MS);
+  assert.deepEqual([on.started(), preempted(on)], [['running', 'waiting', 'early', 'late', 'plain'], 0]);
+});
+
+test('a service keeps its place, whenever it restarts during the wait and notice of an urgent job', () => {
+  // The checks come at whole seconds, and so does the deadline.
+  for (let second = 1; second <= 8; second++) {
+    for (const offsetMs of [-300, -12, -6, -4, -3, -2, -1, 0, 1, 3, 300]) {
+      const on = preempting(1);
+      const endMs = on.world.nowMs + 1000 * second + offsetMs;
+      submit(on, 'web', 4, { role: 'prod', restart: 'always' });
+      submit(on, 'long', 4);
+      submit(on, 'urgent', 4, { priority: 10 });
+
+      on.advance(endMs - on.world.nowMs);
+      on.cluster.killExecutor([...on.cluster.executors.values()][0], 9);
+      on.advance(ROUND_MS + 2000 - 1000 * second);
+      assert.deepEqual([preempted(on), on.started().sort()], [1, ['long', 'urgent', 'web', 'web']], `at ${endMs}`);
+    }
+  }
 });

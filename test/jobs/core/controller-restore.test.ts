@@ -16,17 +16,6 @@ const WEB: JobSpec = { name: 'web', command: 'one', restart: 'always', count: 2,
 const DB: JobSpec = { ...WEB, name: 'db', role: 'db', volume: { path: 'data', size: '10MB' } };
 const SETTLE_MS = 60_000;
 
-/** Returns a function that restores the backup. */
-function backUp(on: ControlledCluster): () => void {
-  const { masters } = on.cluster;
-  const backup = masters.disk.load();
-  return () => {
-    masters.crash('master');
-    masters.disk.write(masters.disk.number, restoreRegistry({ ...backup, jobRestore: { atMs: on.world.nowMs } }));
-    masters.start('master');
-  };
-}
-
 function running(spec: JobSpec, maxReportedTasks = 10_000): ControlledCluster {
   const on = new ControlledCluster(2, [], { maxReportedTasks });
   on.apply(spec);
@@ -54,7 +43,7 @@ const SERVICES: Record<string, JobSpec> = {
 for (const [kind, spec] of Object.entries(SERVICES)) {
   test(`${kind} keeps the instances that were started after the backup`, () => {
     const on = running(spec);
-    const restore = backUp(on);
+    const restore = on.backUp();
     on.cluster.addAgent('late', 'cpus:64;mem:65536;ports:[31000-31009]', '');
     on.call({ type: 'RESTART', name: spec.name });
     on.advance(SETTLE_MS);
@@ -66,14 +55,16 @@ for (const [kind, spec] of Object.entries(SERVICES)) {
 
   test(`${kind} that the backup lacks runs on, and is taken back when it is applied`, () => {
     const on = new ControlledCluster();
-    const restore = backUp(on);
+    const restore = on.backUp();
     on.apply(spec);
     on.advance(SETTLE_MS);
     const { volumes } = on.view(spec.name);
+    const listed = on.listed(spec.name);
 
     assertUndisturbed(
       on,
       restore,
+      () => assert.deepEqual(on.listed(spec.name), listed),
       () => on.failOver(),
       () => on.apply(spec),
     );
@@ -88,7 +79,7 @@ for (const [kind, spec] of Object.entries(SERVICES)) {
 
 test('a drain does not wait for a service that the backup lacks to move', () => {
   const on = new ControlledCluster();
-  const restore = backUp(on);
+  const restore = on.backUp();
   on.apply(WEB);
   on.advance(SETTLE_MS);
   assertUndisturbed(on, restore);
@@ -103,7 +94,7 @@ test('a service that was resumed after the backup keeps running', () => {
   const on = running(WEB);
   on.call({ type: 'STOP', name: 'web' });
   on.advance(SETTLE_MS);
-  const restore = backUp(on);
+  const restore = on.backUp();
   on.call({ type: 'RESTART', name: 'web' });
   on.advance(SETTLE_MS);
 
@@ -113,7 +104,7 @@ test('a service that was resumed after the backup keeps running', () => {
 
 test('an index that runs is not started again, and its result counts', () => {
   const on = running({ name: 'sweep', command: 'x', count: 4, parallelism: 2, labels: ends('finish', 200_000) }, 0);
-  const restore = backUp(on);
+  const restore = on.backUp();
   on.advance(200_000);
 
   assertUndisturbed(on, restore);
@@ -135,7 +126,7 @@ for (const [kind, spec] of Object.entries(BATCHES)) {
     const on = running(spec);
     on.apply({ ...SWEEP, name: 'second', after: { sweep: 'ended' } });
     on.apply({ ...SWEEP, name: 'third', after: { second: 'succeeded' } });
-    const restore = backUp(on);
+    const restore = on.backUp();
     on.advance(700_000);
 
     const instances = () => ['sweep', 'second', 'third'].flatMap((name) => on.view(name).instances);
@@ -152,7 +143,7 @@ test('indices that have run in ranges since the backup keep their results', () =
   on.apply({ ...SWEEP, count: 300, labels: ends('finish', 5) });
   on.advance(300);
   assert.equal(on.job('sweep').state, 'RUNNING');
-  const restore = backUp(on);
+  const restore = on.backUp();
   on.advance(SETTLE_MS);
   assert.ok(on.launched.length < 300);
 
@@ -168,7 +159,7 @@ for (const type of ['RESTART', 'REQUEUE'] as const) {
     assert.equal(on.call({ type, name: 'sweep' }).status, 200);
     on.advance(10_000);
 
-    backUp(on)();
+    on.backUp()();
     on.advance(SETTLE_MS);
     assert.equal(on.job('sweep').succeeded, 0);
   });
@@ -177,7 +168,7 @@ for (const type of ['RESTART', 'REQUEUE'] as const) {
 test('an array that was restarted after the backup runs each index once more', () => {
   const on = running({ ...SWEEP, parallelism: 1 });
   on.advance(400_000);
-  const restore = backUp(on);
+  const restore = on.backUp();
   on.call({ type: 'RESTART', name: 'sweep' });
   on.advance(110_000);
 
@@ -187,21 +178,22 @@ test('an array that was restarted after the backup runs each index once more', (
   assert.deepEqual([on.job('sweep').state, on.launched.length], ['SUCCEEDED', 8]);
 });
 
-test('a job says that it has adopted an instance of a later description', () => {
+test('a job that was replaced after the backup is listed as the later one', () => {
   const on = running({ name: 'train', command: 'one' });
-  const restore = backUp(on);
+  const restore = on.backUp();
   on.call({ type: 'STOP', name: 'train' });
   on.advance(10_000);
   on.create({ name: 'train', command: 'two', restart: 'never' });
   on.advance(10_000);
 
   assertUndisturbed(on, restore);
-  assert.match(on.job('train').message, /run a later description/);
+  assert.deepEqual([on.job('train').state, on.job('train').number], ['RUNNING', 2]);
+  assert.match(on.job('train').message, /has lost its description/);
 });
 
 test('a run of a schedule that began after the backup is not started again', () => {
   const on = running({ name: 'report', command: 'x', schedule: '@yearly' });
-  const restore = backUp(on);
+  const restore = on.backUp();
   on.call({ type: 'RESTART', name: 'report' });
   on.advance(SETTLE_MS);
 
@@ -211,17 +203,23 @@ test('a run of a schedule that began after the backup is not started again', () 
 
 test('other work under the same name does not take the tasks and volumes, and names them', () => {
   const on = new ControlledCluster();
-  const restore = backUp(on);
+  const restore = on.backUp();
   on.apply({ ...DB, count: 1 });
   on.advance(SETTLE_MS);
   const [id] = on.listed('db');
   assertUndisturbed(on, restore);
 
-  on.apply({ name: 'db', role: 'db', command: 'other', labels: ends('finish', 100) });
+  const other = { name: 'db', role: 'db', command: 'other', labels: ends('finish', 100) };
+  assert.match(on.call({ type: 'APPLY', spec: other }).message, /stop it first/);
+  on.call({ type: 'STOP', name: 'db' });
+  on.advance(SETTLE_MS);
+  assert.deepEqual(on.infos(), []);
+
+  on.apply(other);
   on.advance(SETTLE_MS);
   const { state } = on.cluster.jobs!;
   assert.equal(on.job('db').state, 'SUCCEEDED');
-  assert.match(noticeOf(state, state.jobs.get('db')!), new RegExp(`tasks ${id} .* volumes ${id} `));
+  assert.match(noticeOf(state, state.jobs.get('db')!), new RegExp(`volumes ${id} `));
 });
 
 test('whatever was deployed since, a service keeps an instance while it returns to the backup', () => {
@@ -232,7 +230,7 @@ test('whatever was deployed since, a service keeps an instance while it returns 
   });
   const property = fc.property(fc.constantFrom(WEB, DB), fc.array(deploy, { maxLength: 3 }), (spec, deploys) => {
     const on = running(spec);
-    const restore = backUp(on);
+    const restore = on.backUp();
     for (const { waitMs, ...fields } of deploys) {
       on.apply({ ...spec, ...fields });
       on.advance(waitMs);
@@ -255,7 +253,7 @@ test('whatever was deployed since, a service keeps an instance while it returns 
 
 test('clients find the tasks that a job has taken back, although they are older than the job', () => {
   const on = new ControlledCluster();
-  const restore = backUp(on);
+  const restore = on.backUp();
   on.apply(WEB);
   on.advance(SETTLE_MS);
   assertUndisturbed(on, restore, () => on.apply(WEB));
@@ -271,7 +269,7 @@ test('a restore names the jobs that it loses or changes, and a service names it 
   const stored = () => restoreRegistry(on.cluster.masters.disk.load());
   on.apply({ ...WEB, name: 'same' });
   const { jobs } = stored().jobs;
-  const restore = backUp(on);
+  const restore = on.backUp();
   on.apply({ ...WEB, command: 'two' });
   on.apply({ name: 'cron', command: 'x', schedule: '0 2 * * *' });
   on.advance(SETTLE_MS);

@@ -18,7 +18,7 @@ const RUN: Topics = {
   'When it starts':
     'schedule timezone concurrency-policy starting-deadline after after-once stop-if-unmet not-before hold',
   'Where it runs': 'constraint any-of none-of max-per-agent',
-  'Sharing the cluster': 'role priority preemptible min-runtime',
+  'Sharing the cluster': 'role priority nice preemptible min-runtime',
   'Modules only (docs/run/modules.md)':
     'input copies out local agents resources max-attempts task-* driver-resources advertise-ip failover-timeout',
   Process: PROCESS,

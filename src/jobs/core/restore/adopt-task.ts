@@ -6,19 +6,12 @@ import { rangeOf, succeededIn } from '../../../protocol/messages/ranges.js';
 import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
 import { quantitiesToRecord } from '../../../resources/quantities.js';
 import type { ControllerEffects } from '../events.js';
-import { addInstance, describeEnd, newTask, setHealthy, setPhase } from '../instances.js';
+import { addInstance, describeEnd, newTask, setCancelled, setHealthy, setPhase } from '../instances.js';
 import { layoutOf } from '../layout.js';
 import { hasHealth, isService } from '../policies.js';
-import { keepResult, recoverTrailers } from '../ranges.js';
-import {
-  amend,
-  type ControllerState,
-  type Instance,
-  type InstanceTask,
-  isWanted,
-  type Job,
-  wantedCount,
-} from '../state.js';
+import { hasTrailers, recoverTrailers } from '../ranges.js';
+import { amend, type ControllerState, type Instance, type InstanceTask, isWanted, type Job } from '../state.js';
+import { retire } from '../update.js';
 import type { FoundTask } from './findings.js';
 
 /** Kills a task that no instance has. If the call is lost, reconciliation reports the task again. */
@@ -32,13 +25,17 @@ export function finishedInRange({ statuses }: Task): number | null {
   return succeededIn(statuses.find(({ labels }) => labels !== undefined)?.labels)?.length ?? null;
 }
 
-/** The backup may list an instance as the trailer in a range that has been split since. */
-function leaveRange(state: ControllerState, instance: Instance): void {
-  if (instance.phase === 'trailing') dropRange(state, instance.leader);
+/** The backup may have an instance in a range that was split, or lost, before a task with this launch. */
+export function leaveRange(state: ControllerState, instance: Instance, launchMs: number): void {
+  const leader = instance.phase === 'trailing' ? instance.leader : instance;
+  if (hasTrailers(leader) && launchMsIn(leader.task!.id) <= launchMs) dropRange(state, leader);
 }
 
 /** The indices of a range wait again, until they adopt a task. */
 export function dropRange(state: ControllerState, leader: Instance): void {
+  if (leader.isCancelled) return setCancelled(state, leader);
+  if (!isWanted(leader.job, leader.index)) return retire(state, leader);
+
   setPhase(state, leader, 'ready');
   state.changedInstances.add(leader);
 }
@@ -47,14 +44,10 @@ function isWaiting(instance: Instance | undefined): instance is Instance {
   return instance?.task === null && (instance.phase === 'ready' || instance.phase === 'queued');
 }
 
-function adoptRange(state: ControllerState, instance: Instance, { task, index: first }: FoundTask): void {
+function adoptRange(state: ControllerState, instance: Instance, { task }: FoundTask): void {
   const { job, index } = instance;
   if (finishedInRange(task) !== null) {
     instance.task!.trailers = [];
-    for (let at = first; at < index; at++) {
-      const finished = job.instances.get(at);
-      if (isWaiting(finished)) keepResult(state, finished);
-    }
     return;
   }
 
@@ -95,14 +88,13 @@ export function adoptTask(
 
   // Clients take tasks that are older than their job for those of a former job with this name.
   if (launchMs < createdMs) amend(state, job, { createdMs: launchMs });
-  if (spec.tasks !== undefined && index >= wantedCount(job)) amend(state, job, { agentCount: index + 1 });
   if (spec.everyAgent === true) {
     for (const [other, id] of job.agents) if (id === agentId) job.agents.delete(other);
     job.agents.set(index, agentId);
   }
 
   const instance = job.instances.get(index) ?? addInstance(state, job, index);
-  leaveRange(state, instance);
+  leaveRange(state, instance, Infinity);
   if (instance.task !== null) killStray(state, instance.task.id, instance.task.agentId, effects);
 
   const own = newTask(state, taskId, agentId, Math.min(launchMs, state.nowMs));

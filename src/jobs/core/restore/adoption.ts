@@ -1,29 +1,40 @@
 /**
- * Which tasks and volumes from before a restore belong to a job (docs/operate/backup.md).
+ * A restored job catches up with history and agents (docs/operate/backup.md): the backup says what was asked for, and
+ * they say what has happened since.
  *
- * 1. Such a task is killed only if its index has had a later one, or its job was stopped after its launch.
- * 2. A job adopts only what has its name and role, and its principal or one whose jobs it may take over.
- * 3. A job that may have tasks or volumes on an agent that is still awaited starts and replaces no instance.
- * 4. What no job adopts stays as it is, until a job does or its agent is drained.
+ * 1. Each index has the state of its latest task, unless a user has cancelled or requeued it later.
+ * 2. A task from before the restore is killed only if its index has had a later one, or was stopped after its launch.
+ * 3. A job takes only what has its name and role, and its principal or one whose jobs it may take over.
+ * 4. A job that may have tasks or volumes on an agent that is still awaited starts and replaces no instance.
+ * 5. What has run under a name that no job has becomes a job without a program (lost-jobs.ts).
+ * 6. What a job of its name does not take stays as it is, and the job names it.
+ *
+ * Progress: when the agents have reported or are overdue, each instance runs, has ended, may start, or is held.
  */
 import { reconcileKnown } from '../../../framework/driver/core/reconciliation.js';
 import { launchMsIn } from '../../../protocol/legacy-text.js';
-import { isTerminal } from '../../../protocol/messages/task.js';
-import { allUsed } from '../after.js';
-import { SPEC_HASH_LABEL, specHashOf } from '../changed-fields.js';
+import { isRecurring } from '../after.js';
+import { runsSpec } from '../changed-fields.js';
 import type { ControllerEffects } from '../events.js';
-import { updateRequest } from '../instances.js';
-import { isNumberName } from '../numbers.js';
-import { isService } from '../policies.js';
+import { setPhase, updateRequest } from '../instances.js';
+import { dropJob, stopJob } from '../lifecycle.js';
+import { isNumberName, skipNumbers } from '../numbers.js';
+import { isLost, isService } from '../policies.js';
 import { hasTrailers } from '../ranges.js';
-import { announceRun, resetInstances } from '../runs.js';
-import { startRun } from '../schedule.js';
-import { amend, type ControllerState, isBetweenRuns, isOver, isRegular, type Job, roleOf, setHeld } from '../state.js';
+import { resumeSchedule } from '../schedule.js';
+import { amend, type ControllerState, hasTasks, isOver, isRegular, type Job, roleOf } from '../state.js';
+import { handleStatus } from '../statuses.js';
 import { continueUpdateSoon, matchCount } from '../update.js';
 import { idOf } from '../volumes.js';
 import { adoptTask, dropRange, finishedInRange } from './adopt-task.js';
-import { type Findings, type FoundTask, foundTasks, type FoundVolume, foundVolumes } from './findings.js';
-import { adoptResults } from './results.js';
+import { addLostJobs, attemptsOf, attemptsOfRun, beginLatestRun, predecessorsFirst } from './catch-up.js';
+import { type Attempt, attemptsIn, isSince } from './evidence.js';
+import { type Findings, type FoundTask, foundTasks, foundVolumes } from './findings.js';
+import { runBeginMs } from './job-run.js';
+import { isOfService, widenLost } from './lost-jobs.js';
+import { inferStop, isStoppedSince, lastLaunchOf, prepareLaunch, replayAttempts, replayNote } from './replay.js';
+import { holdUnknown, needsRelease } from './unknown-ends.js';
+import { mayAdopt } from './unadopted.js';
 
 /** The revision of an instance that runs another description than its job has. An update replaces it. */
 const OTHER_REVISION = 0;
@@ -31,20 +42,8 @@ const OTHER_REVISION = 0;
 const RETURNED = 'a restore has returned it to the version of the backup';
 const RUNS_LATER = 'a restore has given it instances that run a later description than that of the backup';
 
-const NAMED_IDS = 3;
-
-function mayAdopt(state: ControllerState, { principal, role }: FoundTask | FoundVolume): boolean {
-  return principal === state.principal || state.mayManage(role);
-}
-
-/** Whether a task runs the description of the job; null if it has no label that says so. */
-function runsSpec(job: Job, { task }: FoundTask): boolean | null {
-  const hash = task.extras.labels?.find(({ key }) => key === SPEC_HASH_LABEL)?.value;
-  return hash === undefined ? null : hash === specHashOf(job.stored.spec);
-}
-
 function verdictOn(state: ControllerState, job: Job, found: FoundTask): 'adopt' | 'reject' | 'leave' {
-  const { spec, stopped, createdMs, changedMs } = job.stored;
+  const { spec, createdMs } = job.stored;
   const { task, principal, role } = found;
   const launchMs = launchMsIn(task.id);
   const isEarlier = launchMs < createdMs;
@@ -52,43 +51,20 @@ function verdictOn(state: ControllerState, job: Job, found: FoundTask): 'adopt' 
   if (role !== roleOf(job) || !mayAdopt(state, found) || isInOtherFramework) return 'leave';
 
   // The end of other work with this name must not become the result of the job.
-  const isSameWork = runsSpec(job, found) ?? !(isEarlier && isNumberName(spec.name));
+  const isSameWork = runsSpec(spec, task.extras.labels) ?? !(isEarlier && isNumberName(spec.name));
   if (!isService(spec) && !isSameWork && spec.schedule === undefined && (isEarlier || isOver(job))) return 'leave';
 
   const index = found.index + (finishedInRange(task) ?? 0);
   const instance = job.instances.get(index);
-  const latest = instance?.task?.id ?? instance?.ended?.taskId;
-  if (latest !== undefined && launchMsIn(latest) >= launchMs) return 'reject';
-  if (stopped === true && changedMs >= launchMs) return 'reject';
-  if (instance?.isCancelled === true && !job.awaitsAgents) return 'reject';
+  // A master may have given a task up that its agent still runs.
+  const isGivenUp = instance?.task === null && instance.ended?.cause === 'lost' && spec.gang !== true;
+  const isReplaced = isGivenUp ? lastLaunchOf(instance) > launchMs : lastLaunchOf(instance) >= launchMs;
+  if (isReplaced || isStoppedSince(job, index, launchMs)) return 'reject';
 
   // An update must not begin before the predecessors have ended.
   if (job.isHeld && !isSameWork) return 'leave';
   if (isService(spec)) return 'adopt';
-  return stopped !== true && (isRegular(job, index) || spec.tasks !== undefined) ? 'adopt' : 'leave';
-}
-
-/** A task proves that the job has started since the backup: by a restart, by its predecessors or by its schedule. */
-function markStarted(state: ControllerState, job: Job): void {
-  const { stopped, inputs } = job.stored;
-  if (stopped === true) amend(state, job, { stopped: undefined });
-  if (isBetweenRuns(job)) startRun(state, job, null);
-  if (!job.isHeld) return;
-
-  setHeld(state, job, false);
-  amend(state, job, { inputs: inputs === undefined ? undefined : allUsed(inputs) });
-  matchCount(state, job);
-}
-
-/** An index that had succeeded runs again, so the results in the backup may all be those of an earlier run. */
-function markRestarted(state: ControllerState, job: Job, index: number): void {
-  if (isService(job.stored.spec) || !isOver(job) || job.instances.get(index)?.phase !== 'succeeded') return;
-
-  // `adoptResults` takes only the tasks since this time.
-  amend(state, job, { changedMs: job.endedMs });
-  resetInstances(state, job);
-  announceRun(state, job, 'run');
-  matchCount(state, job);
+  return isRegular(job, index) || spec.tasks !== undefined ? 'adopt' : 'leave';
 }
 
 /** Returns whether the job has adopted a task. */
@@ -106,18 +82,18 @@ function adoptTasks(state: ControllerState, findings: Findings, job: Job, effect
     const verdict = state.byTask.has(task.id) ? null : verdictOn(state, job, found);
     if (verdict === 'leave') continue;
 
-    findings.tasks.get(spec.name)!.delete(task.id);
+    // The job that replaces a lost one adopts the task again.
+    if (!isLost(spec) || verdict === 'reject') findings.tasks.get(spec.name)!.delete(task.id);
     findings.decided.add(task.id);
     if (verdict === 'reject') findings.rejected.add(task);
     if (verdict !== 'adopt') continue;
 
-    const isCurrent = !isService(spec) || runsSpec(job, found) === true;
+    const isCurrent = !isService(spec) || isLost(spec) || runsSpec(spec, task.extras.labels) === true;
     const isReturned = !isCurrent && job.stored.changedMs <= findings.restoredMs;
     if (isReturned) amend(state, job, { message: RETURNED, changeFailed: undefined });
 
-    markRestarted(state, job, found.index);
-    markStarted(state, job);
-    if (!isService(spec) && runsSpec(job, found) === false) amend(state, job, { message: RUNS_LATER });
+    prepareLaunch(state, job, attemptsIn(task).at(-1)!);
+    if (!isService(spec) && runsSpec(spec, task.extras.labels) === false) amend(state, job, { message: RUNS_LATER });
 
     adoptTask(state, job, found, isCurrent ? revision : OTHER_REVISION, effects);
     if (principal !== state.principal) hosts[task.id] = principal ?? '';
@@ -131,18 +107,67 @@ function adoptTasks(state: ControllerState, findings: Findings, job: Job, effect
   return hasAdopted;
 }
 
-/** A follower takes its results when its predecessors have released it. */
-function adoptCompleted(state: ControllerState, findings: Findings, job: Job, effects: ControllerEffects): void {
-  const { name } = job.stored.spec;
-  const completed = findings.completed.get(name);
-  if (completed === undefined || job.awaitsAgents || (job.isHeld && job.instances.size === 0)) return;
+/** Returns the job that has the name afterwards, and whether it has tasks to reconcile. */
+function catchUp(state: ControllerState, findings: Findings, given: Job, effects: ControllerEffects): [Job, boolean] {
+  const { name } = given.stored.spec;
+  const isOwn = (owner: Pick<Attempt, 'principal' | 'role'>): boolean =>
+    owner.role === roleOf(given) && mayAdopt(state, owner);
+  const attempts = attemptsOf(findings, name).filter((one) => isOwn(one) && !isOfService(one));
+  const evidence = findings.evidence.get(name);
+  if (evidence === undefined) return [given, false];
 
-  findings.completed.delete(name);
-  const own = completed.filter(
-    (one) => one.role === roleOf(job) && mayAdopt(state, one) && runsSpec(job, one) !== false,
+  const { note: latest, marks, removal } = evidence;
+  const note =
+    latest !== null && isOwn({ principal: latest.principal, role: latest.fields.role ?? '*' }) ? latest : null;
+  const job = beginLatestRun(state, findings, given, note, attempts, effects);
+  const { changedMs } = job.stored;
+  const ofRun = attemptsOfRun(state, findings, job, attempts);
+  widenLost(
+    state,
+    job,
+    attempts.filter((one) => isSince(one, runBeginMs(job.stored))),
   );
-  const tasks = own.map(({ task }) => task);
-  adoptResults(state, findings, job, tasks, effects);
+
+  const tracked = state.driver.tasks.size;
+  replayAttempts(state, job, ofRun, effects);
+  const hasAdopted = adoptTasks(state, findings, job, effects);
+
+  const isNoted = note?.run.beginMs === runBeginMs(job.stored) && note.changedMs >= changedMs;
+  if (isNoted && !evidence.isReplayed) replayNote(state, job, note, marks);
+  evidence.isReplayed ||= isNoted;
+  evidence.isTaken = true;
+
+  const wasRemoved = removal !== null && removal.endedMs >= Math.floor(job.stored.changedMs);
+  if (wasRemoved && !isOver(job) && !hasTasks(job) && !isRecurring(state, job.stored.spec)) {
+    // The history has the result of a job that has made room for others.
+    if (removal.isDeleted) stopJob(state, job);
+    else dropJob(state, job);
+  } else if (!awaitsAgents(findings, job) && !evidence.isReplayed && changedMs <= findings.restoredMs) {
+    inferStop(state, job, ofRun);
+  }
+
+  return [job, hasAdopted || state.driver.tasks.size > tracked];
+}
+
+/** A job is decided with what is known, and its schedule goes on. */
+function endWait(state: ControllerState, findings: Findings, job: Job, effects: ControllerEffects): void {
+  const { spec } = job.stored;
+  const instances = [...job.instances.values()];
+  const isDecided =
+    spec.gang === true &&
+    (job.counts.failed > 0 || (spec.firstOnly === true && job.instances.get(0)?.phase === 'succeeded'));
+
+  for (const instance of instances) {
+    const loss = instance.task === null ? undefined : findings.missing.get(instance.task.id);
+    if (loss !== undefined && isDecided) setPhase(state, instance, 'queued');
+    else if (loss !== undefined) handleStatus(state, loss, state.nowMs, effects);
+
+    // Another rank proves that this one was launched.
+    const isUnreported = spec.gang === true && instance.phase === 'queued';
+    if (isUnreported && !isDecided && needsRelease(job)) holdUnknown(state, instance, effects);
+  }
+
+  if (spec.schedule !== undefined) resumeSchedule(state, job, effects);
 }
 
 /** Each index gets its latest volume: the one in the backup may have been lost or deleted since. */
@@ -173,6 +198,33 @@ function awaitsAgents(findings: Findings, { stored: { spec, createdMs, volumes }
   return isInGrace || (areAgentsAwaited && (mayLackVolumes || (!isSettled && createdMs <= restoredMs)));
 }
 
+/** Services need their instances at once. Other jobs wait for the grace period, so that they see most evidence together. */
+function adoptAll(state: ControllerState, findings: Findings, job: Job, effects: ControllerEffects): [Job, boolean] {
+  const { spec } = job.stored;
+  adoptVolumes(state, findings, job);
+  if (!isService(spec)) return findings.isInGrace ? [job, false] : catchUp(state, findings, job, effects);
+
+  widenLost(
+    state,
+    job,
+    foundTasks(findings, spec.name).flatMap(({ task }) => attemptsIn(task)),
+  );
+  return [job, adoptTasks(state, findings, job, effects)];
+}
+
+/** Call it with each list of the agents. */
+export function adoptAllFindings(state: ControllerState, effects: ControllerEffects): void {
+  const { findings, principal } = state;
+  if (findings === null) return;
+
+  skipNumbers(state, findings.lastNumber);
+  if (!findings.isInGrace) {
+    addLostJobs(state, findings, effects);
+    findings.caughtUp.add(principal);
+  }
+  adoptFindings(state, state.jobs.values(), effects);
+}
+
 /** Gives these jobs what belongs to them, and decides whether they must wait for more. */
 export function adoptFindings(state: ControllerState, jobs: Iterable<Job>, effects: ControllerEffects): void {
   const { findings, driver } = state;
@@ -180,12 +232,14 @@ export function adoptFindings(state: ControllerState, jobs: Iterable<Job>, effec
 
   const rejected = findings.rejected.size;
   let needsStatuses = false;
-  for (const job of [...jobs]) {
-    adoptVolumes(state, findings, job);
-    const hasAdopted = adoptTasks(state, findings, job, effects);
-    const wasWaiting = job.awaitsAgents;
+  for (const given of predecessorsFirst(state, jobs)) {
+    const wasWaiting = given.awaitsAgents;
+    const [job, hasAdopted] = adoptAll(state, findings, given, effects);
+    if (state.jobs.get(job.stored.spec.name) !== job) continue;
+
     job.awaitsAgents = awaitsAgents(findings, job);
-    adoptCompleted(state, findings, job, effects);
+    if (!job.awaitsAgents) findings.evidence.get(job.stored.spec.name)?.attempts.clear();
+    if (wasWaiting && !job.awaitsAgents) endWait(state, findings, job, effects);
     if (!hasAdopted && wasWaiting === job.awaitsAgents) continue;
 
     needsStatuses ||= hasAdopted;
@@ -199,24 +253,4 @@ export function adoptFindings(state: ControllerState, jobs: Iterable<Job>, effec
 
   if (needsStatuses && driver.phase === 'SUBSCRIBED') reconcileKnown(driver, effects);
   if (findings.rejected.size > rejected) effects.push({ type: 'ListAgents' });
-}
-
-function listOf(ids: readonly string[]): string {
-  return ids.slice(0, NAMED_IDS).join(', ') + (ids.length > NAMED_IDS ? ` and ${ids.length - NAMED_IDS} more` : '');
-}
-
-/** Names the tasks and volumes that have the name of a job, but that it has not taken back; empty if there are none. */
-export function unadoptedText(state: ControllerState, job: Job): string {
-  const { findings } = state;
-  if (findings === null) return '';
-
-  const { spec, volumes: own = [] } = job.stored;
-  const ownIds = new Set(own.map(idOf));
-  const tasks = foundTasks(findings, spec.name).filter((one) => mayAdopt(state, one) && !isTerminal(one.task.state));
-  const volumes = foundVolumes(findings, spec.name).filter((one) => mayAdopt(state, one) && !ownIds.has(one.id));
-
-  const parts: string[] = [];
-  if (tasks.length > 0) parts.push(`the tasks ${listOf(tasks.map(({ task }) => task.id))} (see mete tasks)`);
-  if (volumes.length > 0) parts.push(`the volumes ${listOf(volumes.map(({ id }) => id))} (see mete volume show)`);
-  return parts.length === 0 ? '' : `from before the restore, it has not taken back ${parts.join(' and ')}`;
 }

@@ -1,6 +1,6 @@
 /**
- * What agents have from before the restore of a backup: tasks and volumes that the registry may lack. The driver of the
- * controllers collects them (agent-watch.ts). All controllers share them, since a job may have changed its principal.
+ * What agents and history have from before the restore of a backup. The driver of the controllers collects it
+ * (agent-watch.ts). All controllers share it, since a job may have changed its principal.
  */
 import type { Agent, MasterState, Task } from '../../../master/core/state.js';
 import { launchMsIn } from '../../../protocol/legacy-text.js';
@@ -10,10 +10,17 @@ import { isTerminal, type TaskStatus } from '../../../protocol/messages/task.js'
 import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { JobRegistry } from '../../../protocol/stored/jobs.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
-import { isService } from '../policies.js';
+import { isLost } from '../policies.js';
+import { addAttempt, type AllEvidence, attemptsIn } from './evidence.js';
 
-/** A restored master starts nothing for this time: agents that have joined after the backup cannot be awaited by id. */
-const RESTORE_GRACE_MS = 8_000;
+/**
+ * A restored master starts nothing until its first list of the agents after this time: those that have joined after the
+ * backup cannot be awaited by id.
+ */
+const RESTORE_GRACE_MS = 7_500;
+
+/** So many numbers count as given in each second since the backup. Then two restores of one backup differ, too. */
+const LOST_NUMBERS_PER_SECOND = 10;
 
 interface Found {
   readonly index: number;
@@ -32,8 +39,14 @@ export interface FoundVolume extends Found {
   readonly resource: Resource;
 }
 
-export interface Findings {
+export interface Findings extends AllEvidence {
   readonly restoredMs: number;
+  /** The backup was made at this time or later. */
+  readonly backupMs: number;
+  /** The driver of the controllers is still reading the history. */
+  isHistoryAwaited: boolean;
+  /** The principals whose jobs have taken the evidence of the grace period. */
+  readonly caughtUp: Set<string | null>;
   /** `RESTORE_GRACE_MS` has not passed. */
   isInGrace: boolean;
   /** Agents of the registry have not reregistered or not reported their completed tasks, and are not overdue. */
@@ -42,9 +55,7 @@ export interface Findings {
   isSettled: boolean;
   /** The tasks that no job has adopted, by the name of their job. */
   readonly tasks: Map<string, Map<TaskId, FoundTask>>;
-  /** The completed tasks of each batch job of the backup, until it has taken their results. */
-  readonly completed: Map<string, FoundTask[]>;
-  /** The statuses that call tasks of these jobs lost. They count only if no agent reports the real end. */
+  /** The statuses that call tasks of the backup lost. They count only if no agent reports the real end. */
   readonly missing: Map<TaskId, TaskStatus>;
   /** The tasks that a job has adopted or rejected. The usual rules apply to them. */
   readonly decided: Set<TaskId>;
@@ -57,18 +68,29 @@ export interface Findings {
 }
 
 /** Null if the registry was never restored. */
-export function createFindings({ restore, jobs }: JobRegistry): Findings | null {
+export function createFindings({ restore, jobs, lastNumber }: JobRegistry): Findings | null {
   if (restore === undefined) return null;
 
   const { atMs, settled = false } = restore;
-  const batchJobs = settled ? [] : [...jobs.values()].filter(({ job }) => !isService(job.spec));
+  const changes = [...jobs.values()].flatMap(({ job }) =>
+    job.changedMs > atMs || isLost(job.spec) ? [] : job.changedMs,
+  );
+  const backupMs = changes.reduce((latest, changedMs) => Math.max(latest, changedMs), 0);
+  const ageSeconds = backupMs === 0 ? 0 : (atMs - backupMs) / 1000;
+
   return {
     restoredMs: atMs,
+    backupMs,
+    isHistoryAwaited: false,
+    caughtUp: new Set(),
+    evidence: new Map(),
+    // One controller must store the jump of the numbers, also if there is no job.
+    principals: new Set(settled || jobs.size > 0 ? [] : [null]),
+    lastNumber: settled ? 0 : lastNumber + 1 + Math.floor(ageSeconds * LOST_NUMBERS_PER_SECOND),
     isInGrace: !settled,
     areAgentsAwaited: true,
     isSettled: settled,
     tasks: new Map(),
-    completed: new Map(batchJobs.map(({ job }) => [job.spec.name, []])),
     missing: new Map(),
     decided: new Set(),
     rejected: new Set(),
@@ -84,7 +106,7 @@ export function ownerIn(id: string): { readonly name: string; readonly index: nu
 }
 
 /** Nothing starts during the grace period, so then the result does not depend on the clock of the restore. */
-function predatesRestore({ isInGrace, restoredMs }: Findings, id: string): boolean {
+export function predatesRestore({ isInGrace, restoredMs }: Findings, id: string): boolean {
   return isInGrace || launchMsIn(id) <= restoredMs;
 }
 
@@ -105,6 +127,7 @@ export function collectFindings(findings: Findings, agent: Agent): void {
 
     const { name, index } = ownerIn(id)!;
     const principal = framework.info.principal ?? null;
+    for (const attempt of attemptsIn(task)) addAttempt(findings, name, attempt);
     if (!frameworks.has(principal)) frameworks.set(principal, framework.id);
     tasks.set(name, (tasks.get(name) ?? new Map<TaskId, FoundTask>()).set(id, { task, index, principal, role }));
   }
@@ -120,20 +143,25 @@ export function collectFindings(findings: Findings, agent: Agent): void {
   }
 }
 
-function collectCompleted({ completed }: Findings, { reports }: MasterState): void {
-  for (const task of reports.ofJobs?.splice(0) ?? []) {
+/** Returns whether there were any. */
+function collectCompleted(findings: Findings, { reports }: MasterState): boolean {
+  const tasks = reports.ofJobs?.splice(0) ?? [];
+  for (const task of tasks) {
     const owner = ownerIn(task.id);
-    const principal = task.framework.info.principal ?? null;
-    if (owner !== null) completed.get(owner.name)?.push({ task, index: owner.index, principal, role: task.role });
+    if (owner === null || (findings.isSettled && !predatesRestore(findings, task.id))) continue;
+
+    for (const attempt of attemptsIn(task)) addAttempt(findings, owner.name, attempt);
   }
+  return tasks.length > 0;
 }
 
-function areReportsAwaited({ isSettled, completed }: Findings, { reports, agents }: MasterState): boolean {
-  if (isSettled || completed.size === 0) return false;
+function areReportsAwaited({ isSettled, isHistoryAwaited }: Findings, { reports, agents }: MasterState): boolean {
+  if (isSettled) return false;
+  if (isHistoryAwaited) return true;
   return [...reports.unrequested, ...reports.requested].some((id) => (agents.get(id)?.link ?? null) !== null);
 }
 
-/** Ends the waits whose time is over, and forgets the volumes of lost agents. Returns whether a wait has ended. */
+/** Ends the waits whose time is over, and forgets the volumes of lost agents. Returns whether there is news. */
 export function updateFindings(
   findings: Findings,
   master: MasterState,
@@ -145,13 +173,12 @@ export function updateFindings(
   findings.areAgentsAwaited = !isOverdue && (master.recoveredAgents.size > 0 || areReportsAwaited(findings, master));
   findings.isSettled ||= !findings.isInGrace && !findings.areAgentsAwaited;
 
-  collectCompleted(findings, master);
-  if (findings.isSettled) master.reports.ofJobs = null;
+  const hasResults = collectCompleted(findings, master);
 
   for (const volumes of findings.volumes.values()) {
     for (const { id, agent } of volumes.values()) if (master.agents.get(agent.id) !== agent) volumes.delete(id);
   }
-  return isInGrace !== findings.isInGrace || areAgentsAwaited !== findings.areAgentsAwaited;
+  return hasResults || isInGrace !== findings.isInGrace || areAgentsAwaited !== findings.areAgentsAwaited;
 }
 
 /** The unadopted tasks of a job that their agents still have. */

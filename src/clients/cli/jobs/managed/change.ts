@@ -1,7 +1,7 @@
 /** `mete scale|restart|stop|retry|hold|release|requeue|signal|rollback|delete|wait`: change jobs, and wait for them. */
 import { defined } from '../../../../base/defined.js';
 import { invalid, MeteError } from '../../../../base/errors.js';
-import type { VolumeView } from '../../../../protocol/job-responses.js';
+import { pendingStopText, type VolumeView } from '../../../../protocol/job-responses.js';
 import { hasEnded } from '../../../columns/jobs.js';
 import { type ChangeFlags, reportChanges } from '../../changes.js';
 import { type ClientFlags, clientOf } from '../../client-flags.js';
@@ -127,6 +127,8 @@ export async function changeJobs(
       const [name, action] = await targetOf(request, verb, text, flags);
       try {
         const job = await changeJob(request, name, action, body);
+        const pending = pendingStopText(job);
+        if (pending !== null) context.err(`mete: ${pending}`);
         if (job.state === 'STOPPING' && flags.wait !== false) stopping.push(name);
         else print(job);
       } catch (error) {

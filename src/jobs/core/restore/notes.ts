@@ -1,0 +1,26 @@
+/**
+ * What the history notes of one-time jobs and schedules. Ended tasks say most of what has happened, but not that a job
+ * was accepted, stopped before its start, or has a task that may never be reported. A restore reads the notes again.
+ */
+import type { JobSpec } from '../../../protocol/messages/job.js';
+import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
+import type { JobRun } from './job-run.js';
+
+/** `after` is the number in the id of the latest task before it, which orders marks and tasks without a clock. */
+export type Mark =
+  | { readonly type: 'cancelled' | 'requeued'; readonly indices: readonly number[]; readonly after: number }
+  | { readonly type: 'launched'; readonly taskId: TaskId; readonly agentId: AgentId };
+
+export interface JobNote {
+  readonly run: JobRun;
+  readonly principal: string | null;
+  /** What a task has apart from `run`. */
+  readonly fields: Pick<JobSpec, 'role' | 'user' | 'resources' | 'labels'>;
+  readonly specHash: string | null;
+  readonly changedMs: number;
+  readonly isStopped: boolean;
+  /** As in a mark. */
+  readonly after: number;
+  /** It stays last: the history takes a line as complete if it ends with a list. */
+  readonly marks: readonly Mark[];
+}

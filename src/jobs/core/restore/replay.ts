@@ -1,0 +1,272 @@
+/**
+ * Replays on a job what has happened to it since the backup. Each step applies only if it is newer than what the job
+ * has, so evidence may come twice, and in any order.
+ */
+import { outcomeOf } from '../../../framework/task/core/outcome.js';
+import { launchMsIn } from '../../../protocol/legacy-text.js';
+import { withChanges } from '../../../protocol/live-fields.js';
+import { quantitiesToRecord } from '../../../resources/quantities.js';
+import { allUsed, isRecurring } from '../after.js';
+import { noteAbandonedTask } from '../ended-task.js';
+import type { ControllerEffects } from '../events.js';
+import { fitInstances } from '../gang.js';
+import { cancel, requeue, resetInstance } from '../instance-calls.js';
+import { newTask, removeInstance, setPhase } from '../instances.js';
+import { layoutOf } from '../layout.js';
+import { stopJob } from '../lifecycle.js';
+import { isBatch, isService } from '../policies.js';
+import { announceRun } from '../runs.js';
+import { changeRun, passDueTimes, reopenRun, startRun } from '../schedule.js';
+import {
+  amend,
+  type ControllerState,
+  hasResult,
+  hasTask,
+  hasTasks,
+  type Instance,
+  isBetweenRuns,
+  isRegular,
+  type Job,
+  lastRunOf,
+  type LaunchedInstance,
+  setHeld,
+  wantedCount,
+} from '../state.js';
+import { taskEnded } from '../statuses.js';
+import { matchCount } from '../update.js';
+import { killStray, leaveRange } from './adopt-task.js';
+import { type Attempt, endMsOfAttempt, runOfAttempt } from './evidence.js';
+import type { JobNote, Mark } from './notes.js';
+
+/** The number in the id of the present or last task of an instance; 0 if it has had none. */
+export function lastLaunchOf(instance: Instance | undefined): number {
+  const id = instance?.task?.id ?? instance?.ended?.taskId;
+  return id === undefined ? 0 : launchMsIn(id);
+}
+
+/** The ranks of a gang get consecutive numbers in their ids, so this is equal for the tasks of one launch. */
+function gangLaunchOf({ id, index }: Pick<Attempt, 'id' | 'index'>): number {
+  return launchMsIn(id) - index;
+}
+
+/** Whether a user has stopped this index or its job after a launch. */
+export function isStoppedSince({ stored, instances }: Job, index: number, launchMs: number): boolean {
+  return (stored.stopped === true || instances.get(index)?.isCancelled === true) && stored.changedMs >= launchMs;
+}
+
+function resumeStopped(state: ControllerState, job: Job): void {
+  amend(state, job, { stopped: undefined });
+  if (!isBatch(job.stored.spec)) return;
+
+  for (const instance of job.instances.values()) if (instance.phase === 'stopped') resetInstance(state, instance);
+  announceRun(state, job, 'retry');
+  matchCount(state, job);
+}
+
+/** A follower that has started must not start again when the results of its predecessors become known. */
+export function noteInputsUsed(state: ControllerState, job: Job): void {
+  const { spec, inputs } = job.stored;
+  const met = Object.entries(spec.after ?? {}).map(
+    ([name, condition]) => [name, { succeeded: condition !== 'failed', used: true }] as const,
+  );
+  if (met.length > 0) amend(state, job, { inputs: allUsed({ ...Object.fromEntries(met), ...inputs }) });
+}
+
+/** Starts the run of a schedule that began at this time. */
+export function beginRunAt(
+  state: ControllerState,
+  job: Job,
+  startedMs: number,
+  scheduledMs: number | null = null,
+): void {
+  for (const instance of [...job.instances.values()]) removeInstance(state, instance);
+  amend(state, job, { stopped: undefined });
+  startRun(state, job, scheduledMs);
+  changeRun(state, job, (run) => ({ ...run, startedMs }));
+  passDueTimes(state, job, startedMs);
+}
+
+/** A task with a label is of the last run, which was retried. One without a label begins the next run. */
+function resumeRun(state: ControllerState, job: Job, attempt: Attempt): void {
+  if (runOfAttempt(attempt) !== null && lastRunOf(job) !== undefined) reopenRun(state, job);
+  else beginRunAt(state, job, Math.floor(Math.min(launchMsIn(attempt.id), attempt.startedMs)));
+}
+
+/** A task proves that nothing kept its job from starting: no stop, no hold, no schedule and no predecessor. */
+function noteJobStarted(state: ControllerState, job: Job, attempt: Attempt): void {
+  const launchMs = launchMsIn(attempt.id);
+  const { spec, stopped, changedMs } = job.stored;
+  if (stopped === true) resumeStopped(state, job);
+  if (spec.hold === true && launchMs > changedMs) amend(state, job, { spec: withChanges(spec, { hold: null }) });
+  if (isBetweenRuns(job)) resumeRun(state, job, attempt);
+  passDueTimes(state, job, launchMs);
+  if (!job.isHeld) return;
+
+  setHeld(state, job, false);
+  noteInputsUsed(state, job);
+  matchCount(state, job);
+}
+
+/** The other ranks were launched with this task, so their earlier tasks and results no longer count. */
+function noteGangLaunched(state: ControllerState, job: Job, attempt: Attempt): void {
+  const ranks = (): Instance[] => [...job.instances.values()];
+  const isEarlier = (rank: Instance): boolean => lastLaunchOf(rank) - rank.index < gangLaunchOf(attempt);
+  if (job.stored.spec.tasks !== undefined) {
+    const known = ranks().every(isEarlier) ? 1 : wantedCount(job);
+    fitInstances(state, job, Math.max(known, attempt.index + 1, runOfAttempt(attempt)?.outline.count ?? 0));
+  }
+
+  const retries = Math.max(...ranks().map((rank) => rank.retries));
+  for (const rank of ranks().filter(isEarlier)) {
+    noteAbandonedTask(state, rank);
+    Object.assign(rank, { retries, isCancelled: false });
+    setPhase(state, rank, 'queued');
+    state.changedInstances.add(rank);
+  }
+}
+
+/** Brings a job into the state in which it has launched this task. REQUIRES: its index has had no later one. */
+export function prepareLaunch(state: ControllerState, job: Job, attempt: Attempt): void {
+  noteJobStarted(state, job, attempt);
+  if (isService(job.stored.spec)) return;
+
+  const instance = job.instances.get(attempt.index);
+  if (instance !== undefined && hasResult(instance)) {
+    resetInstance(state, instance);
+    announceRun(state, job, 'retry');
+  }
+  if (job.stored.spec.gang === true) noteGangLaunched(state, job, attempt);
+}
+
+/** Whether a call has ended the task, not a limit, a health check or the master. */
+function wasKilled({ end }: Attempt): boolean {
+  const isByCall = end?.reason === undefined || end.reason === 'REASON_TASK_KILLED_DURING_LAUNCH';
+  return end?.state === 'TASK_KILLED' && isByCall && end.healthy !== false;
+}
+
+/** Whether the end of this rank has made the controller kill the others. */
+function endsGang({ stored }: Job, attempt: Attempt): boolean {
+  const { end, index } = attempt;
+  if (end === null || wasKilled(attempt)) return false;
+  return end.state !== 'TASK_FINISHED' || (stored.spec.firstOnly === true && index === 0);
+}
+
+/** The instance that takes an attempt, with its task; null if the job knows the attempt or a later one. */
+function launchAgain(
+  state: ControllerState,
+  job: Job,
+  attempt: Attempt,
+  effects: ControllerEffects,
+): LaunchedInstance | null {
+  const { id, index, agentId, end } = attempt;
+  const launchMs = launchMsIn(id);
+  const known = job.instances.get(index);
+  if (known !== undefined && end !== null) leaveRange(state, known, launchMs);
+
+  const lastMs = lastLaunchOf(known);
+  if (launchMs === lastMs && hasTask(known!)) return known;
+
+  const correctsLoss = known?.ended?.cause === 'lost' && end !== null && outcomeOf(end) !== 'lost';
+  const isNews = launchMs > lastMs || (launchMs === lastMs && correctsLoss);
+  if (!isNews || known?.phase === 'trailing' || isStoppedSince(job, index, launchMs)) return null;
+
+  prepareLaunch(state, job, attempt);
+  const instance = job.instances.get(index)!;
+  if (instance.task !== null) killStray(state, instance.task.id, instance.task.agentId, effects);
+
+  instance.revision = job.stored.revision;
+  instance.isCancelled = false;
+  setPhase(state, instance, 'starting', newTask(state, id, agentId));
+  state.lastNumber = Math.max(state.lastNumber, launchMs);
+  state.changedInstances.add(instance);
+  if (end === null) state.driver.tasks.set(id, { agentId, lastStatusMs: 0 });
+  return state.byTask.get(id)!;
+}
+
+/** REQUIRES: the attempts are of the job's present run, in the order of their launches. */
+export function replayAttempts(
+  state: ControllerState,
+  job: Job,
+  attempts: readonly Attempt[],
+  effects: ControllerEffects,
+): void {
+  const { spec } = job.stored;
+  const endedGangs = new Set(spec.gang === true ? attempts.filter((one) => endsGang(job, one)).map(gangLaunchOf) : []);
+
+  for (const attempt of attempts) {
+    const { index, agentId, hostname, amounts, startedMs, end } = attempt;
+    const isOwn =
+      isRegular(job, index) ||
+      (spec.tasks !== undefined && gangLaunchOf(attempt) >= lastLaunchOf(job.instances.get(0)));
+    const instance = isOwn ? launchAgain(state, job, attempt, effects) : null;
+    if (instance === null || end === null) continue;
+
+    const { task } = instance;
+    task.startedMs = Math.round(startedMs);
+    task.runningMs = task.startedMs;
+    if (hostname !== undefined) state.hostnames.set(agentId, hostname);
+    if (amounts !== undefined && layoutOf(spec) !== null) instance.size = quantitiesToRecord(amounts);
+
+    // Without a later task or a mark, nothing says that a user has wanted it to run again.
+    const isUnexplained = wasKilled(attempt) && instance.phase !== 'stopping';
+    if (isUnexplained && endedGangs.has(gangLaunchOf(attempt))) setPhase(state, instance, 'stopping', task);
+    else if (isUnexplained) instance.isCancelled = true;
+    taskEnded(state, instance, task, end, effects);
+  }
+}
+
+/** Stops a job with the time of its real stop. What the stop has killed counts as stopped, not as failed. */
+function stopAgain(state: ControllerState, job: Job, atMs: number): void {
+  const killed = [...job.instances.values()].filter(
+    ({ isCancelled, ended }) => isCancelled && (ended?.endedMs ?? 0) >= Math.floor(atMs),
+  );
+  for (const instance of killed) if (instance.task === null) resetInstance(state, instance);
+
+  stopJob(state, job);
+  amend(state, job, { changedMs: Math.min(atMs, state.nowMs) });
+}
+
+/** Repeats the calls of users. REQUIRES: the job has all its tasks, and the note is of its present run. */
+export function replayNote(state: ControllerState, job: Job, note: JobNote, marks: readonly Mark[]): void {
+  const lastMs = [...job.instances.values()].reduce((latest, one) => Math.max(latest, lastLaunchOf(one)), 0);
+  const isOneTime = !isRecurring(state, job.stored.spec);
+  if (job.stored.stopped === true && (note.isStopped || !isOneTime)) return;
+  if (job.stored.stopped === true) resumeStopped(state, job);
+
+  for (const mark of marks) {
+    if (mark.type === 'launched') continue;
+
+    const indices = mark.indices.filter(
+      (index) => isRegular(job, index) && lastLaunchOf(job.instances.get(index)) <= mark.after,
+    );
+    if (indices.length === 0) continue;
+
+    if (mark.type === 'cancelled') cancel(state, job, indices);
+    else requeue(state, job, job.stored.spec.gang === true ? undefined : indices);
+  }
+
+  if (note.isStopped && isOneTime && lastMs <= note.after) stopAgain(state, job, note.changedMs);
+  else amend(state, job, { changedMs: Math.min(note.changedMs, state.nowMs) });
+}
+
+/** Without notes, a job counts as stopped if its last tasks were killed. Call it when all agents have reported. */
+export function inferStop(state: ControllerState, job: Job, attempts: readonly Attempt[]): void {
+  const { spec, stopped, changedMs } = job.stored;
+  if (stopped === true || hasTasks(job) || isRecurring(state, spec)) return;
+
+  const isCancelled = (attempt: Attempt): boolean =>
+    wasKilled(attempt) && job.instances.get(attempt.index)?.isCancelled === true;
+  const otherMs = attempts.reduce(
+    (latest, one) => (isCancelled(one) ? latest : Math.max(latest, one.startedMs)),
+    changedMs,
+  );
+  const kills = attempts.filter((one) => isCancelled(one) && endMsOfAttempt(one) > otherMs);
+  const byEnd = attempts.toSorted((a, b) => endMsOfAttempt(a) - endMsOfAttempt(b));
+  if (!kills.includes(byEnd.at(-1)!)) return;
+
+  stopAgain(
+    state,
+    job,
+    kills.reduce((first, one) => Math.min(first, endMsOfAttempt(one)), Infinity),
+  );
+}

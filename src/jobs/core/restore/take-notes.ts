@@ -1,0 +1,56 @@
+/** Collects the notes for the history (notes.ts) with each write of the registry. */
+import { defined } from '../../../base/defined.js';
+import { workHashOf } from '../changed-fields.js';
+import { isBatch } from '../policies.js';
+import { type ControllerState, type Instance, type Job, lastRunOf } from '../state.js';
+import { runOf } from './job-run.js';
+import type { JobNote, Mark } from './notes.js';
+
+/** No task so far has a higher number in its id. A new leader knows only the numbers of the tasks that still run. */
+function latestLaunch({ lastNumber, nowMs }: ControllerState): number {
+  return Math.max(lastNumber, Math.floor(nowMs));
+}
+
+export function addMark({ marks }: ControllerState, job: Job, mark: Mark): void {
+  const others = marks.get(job);
+  if (others === undefined) marks.set(job, [mark]);
+  else others.push(mark);
+}
+
+export function markInstances(
+  state: ControllerState,
+  type: 'cancelled' | 'requeued',
+  instances: readonly Instance[],
+): void {
+  if (instances.length === 0) return;
+
+  state.lastNumber = latestLaunch(state);
+  addMark(state, instances[0]!.job, { type, indices: instances.map(({ index }) => index), after: state.lastNumber });
+}
+
+function noteOf(state: ControllerState, job: Job): JobNote {
+  const { principal, marks } = state;
+  const { spec, changedMs, stopped = false } = job.stored;
+  const { role, user, resources, labels } = spec;
+  return {
+    run: runOf(job.stored),
+    principal,
+    fields: defined({ role, user, resources, labels }),
+    specHash: workHashOf(spec),
+    changedMs,
+    isStopped: stopped,
+    after: latestLaunch(state),
+    marks: marks.get(job) ?? [],
+  };
+}
+
+/** Call it before the changes are taken for a write. */
+export function takeNotes(state: ControllerState): JobNote[] {
+  const { changedJobs, marks } = state;
+  if (changedJobs.size + marks.size === 0) return [];
+
+  const hasRun = (job: Job): boolean => isBatch(job.stored.spec) || lastRunOf(job) !== undefined;
+  const notes = [...new Set([...changedJobs, ...marks.keys()])].filter(hasRun).map((job) => noteOf(state, job));
+  marks.clear();
+  return notes;
+}

@@ -1,0 +1,28 @@
+/**
+ * When the stop of an instance is confirmed: it cannot begin any more, and if it runs, its agent is ending it. A range
+ * may start any of its indices until it is split, which takes `RANGE_MS` at most once it runs.
+ */
+import { chosen } from './instance-calls.js';
+import { isService, shutdownDelayMsOf } from './policies.js';
+import { hasTrailers } from './ranges.js';
+import { type ControllerState, type Instance, isWanted, type Job } from './state.js';
+
+export function isStopPending({ nowMs }: ControllerState, instance: Instance): boolean {
+  const { job, index, isCancelled } = instance;
+  if (job.instances.get(index) !== instance || (isWanted(job, index) && !isCancelled)) return false;
+  if (instance.phase !== 'stopping') return instance.phase === 'trailing';
+
+  const isDelayed = instance.killMs > nowMs && shutdownDelayMsOf(job.stored.spec) > 0;
+  return hasTrailers(instance) || !(instance.task.isKilling || isDelayed);
+}
+
+/** Without indices: of all instances. Those of a service start again and again, so nothing depends on one more start. */
+export function pendingStops(state: ControllerState, job: Job, indices?: readonly number[]): Instance[] {
+  return isService(job.stored.spec) ? [] : chosen(job, indices).filter((one) => isStopPending(state, one));
+}
+
+/** Whether the agent of a pending stop may acknowledge it soon. */
+export function isReachable({ agents }: ControllerState, instance: Instance): boolean {
+  const { task } = instance.phase === 'trailing' ? instance.leader : instance;
+  return task !== null && agents?.get(task.agentId)?.isConnected !== false;
+}

@@ -1,0 +1,198 @@
+/** After a restore, the backup says what was asked for, and history and agents say what has happened since. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { JobCall } from '../../../src/jobs/core/events.js';
+import { runIn } from '../../../src/jobs/core/restore/job-run.js';
+import type { JobSpec } from '../../../src/protocol/messages/job.js';
+import fc from '../../property.js';
+import { ControlledCluster, ends } from './controlled-cluster.js';
+
+const WORK: JobSpec = { name: 'work', command: 'x', labels: ends('finish', 4000) };
+const ARRAY: JobSpec = { ...WORK, count: 3, parallelism: 2 };
+const GANG: JobSpec = { ...WORK, count: 2, gang: true };
+const SETTLE_MS = 40_000;
+
+function cluster(maxReportedTasks = 10_000): ControlledCluster {
+  return new ControlledCluster(2, [], { maxReportedTasks, agentPingTimeoutMs: 10_000 });
+}
+
+const plays = fc.record({
+  spec: fc.constantFrom<JobSpec>(
+    WORK,
+    ARRAY,
+    GANG,
+    { ...ARRAY, requeue: false },
+    { ...ARRAY, labels: ends('fail', 4000), retries: 1 },
+    { ...GANG, requeue: false },
+    { ...GANG, labels: ends('fail', 4000) },
+    { ...WORK, gang: true, firstOnly: true, tasks: { count: 10 } },
+  ),
+  steps: fc.array(
+    fc.constantFrom<JobCall | number>(
+      1300,
+      4700,
+      9100,
+      { type: 'STOP', name: 'work', ifActive: true },
+      { type: 'CANCEL', name: 'work', indices: [0] },
+      { type: 'CANCEL', name: 'work', indices: [2] },
+      { type: 'REQUEUE', name: 'work' },
+      { type: 'REQUEUE', name: 'work', indices: [1] },
+      { type: 'RETRY', name: 'work' },
+      { type: 'RESTART', name: 'work' },
+    ),
+    { minLength: 1, maxLength: 7 },
+  ),
+  backupAt: fc.nat(6),
+  afterOnce: fc.boolean(),
+});
+type Play = typeof plays extends fc.Arbitrary<infer Value> ? Value : never;
+
+/** A failover loses nothing, so it is the reference for a restore. */
+function outcomeOf({ spec, steps, backupAt, afterOnce }: Play, fault: 'failover' | 'restore') {
+  const on = cluster();
+  on.apply(spec);
+  on.apply({ ...WORK, name: 'next', after: { work: 'succeeded' }, afterOnce, labels: ends('finish', 50) });
+
+  let restore = on.backUp();
+  for (const [at, step] of steps.entries()) {
+    if (at === backupAt % steps.length) restore = on.backUp();
+    if (typeof step !== 'number') on.call(step);
+    on.advance(typeof step === 'number' ? step : 450);
+  }
+
+  if (fault === 'restore') restore();
+  else on.failOver();
+  on.advance(SETTLE_MS);
+
+  const results = ['work', 'next'].map((name) => `${on.job(name).state} ${on.job(name).succeeded}`);
+  return { results, launched: on.launched.sort().join(), running: on.infos().length };
+}
+
+test('whatever users did since the backup, a restore leads to the same runs and results as a failover', () => {
+  const property = fc.property(plays, (play) =>
+    assert.deepEqual(outcomeOf(play, 'restore'), outcomeOf(play, 'failover')),
+  );
+  fc.assert(property, { numRuns: Number(process.env['METE_RUNS'] ?? 40) });
+});
+
+for (const [kind, spec] of Object.entries({ 'a job': WORK, 'an array': ARRAY, 'a gang': GANG })) {
+  test(`${kind} that was stopped while it ran stays stopped, although the history is lost`, () => {
+    const on = cluster();
+    on.apply({ ...spec, hold: true });
+    const restore = on.backUp();
+    on.call({ type: 'RELEASE', name: 'work' });
+    on.advance(2000);
+    on.call({ type: 'STOP', name: 'work' });
+    on.advance(2000);
+
+    const launched = [...on.launched];
+    on.notes.length = 0;
+    restore();
+    on.advance(SETTLE_MS);
+    assert.deepEqual([on.job('work').state, on.launched], ['STOPPED', launched]);
+  });
+
+  test(`${kind} that only its agents know is listed with its number, and can be stopped after a failover`, () => {
+    const on = cluster();
+    const restore = on.backUp();
+    on.apply({ ...WORK, name: 'done' });
+    on.apply({ ...spec, labels: {}, displayName: 'my run' });
+    on.advance(10_000);
+
+    const facts = () =>
+      ['done', 'work']
+        .map((name) => on.job(name))
+        .map((job) => [job.state, job.number, job.display_name, job.count, job.running]);
+    const before = facts();
+    on.notes.length = 0;
+    restore();
+    on.advance(SETTLE_MS);
+    assert.deepEqual(facts(), before);
+
+    on.failOver();
+    on.advance(SETTLE_MS);
+    assert.match(on.call({ type: 'REQUEUE', name: 'work' }).message, /lost the description/);
+    on.call({ type: 'STOP', name: 'work' });
+    on.apply({ ...WORK, name: 'new' });
+    on.advance(10_000);
+    assert.deepEqual([on.job('work').state, on.infos()], ['STOPPED', []]);
+    assert.ok(on.job('new').number! > 1_000_000);
+  });
+}
+
+test('a lost job fails instead of waiting for ever, and its file then runs only the missing indices', () => {
+  const on = cluster();
+  const restore = on.backUp();
+  on.apply(ARRAY);
+  on.apply({ ...WORK, name: 'next', after: { work: 'succeeded' } });
+  on.advance(2000);
+
+  restore();
+  on.advance(SETTLE_MS);
+  assert.deepEqual([on.job('work').state, on.job('work').succeeded, on.job('next').state], ['FAILED', 2, 'FAILED']);
+
+  on.applyAll([ARRAY, { ...WORK, name: 'next', after: { work: 'succeeded' } }]);
+  on.advance(SETTLE_MS);
+  assert.deepEqual(on.launched.sort(), ['next.0', 'work.0', 'work.1', 'work.2']);
+});
+
+for (const spec of [WORK, GANG]) {
+  for (const when of ['before', 'after']) {
+    test(`${spec.gang ? 'a gang' : 'a job'} that began ${when} the backup is held if its end is unknown`, () => {
+      const on = cluster(0);
+      on.apply({ ...spec, requeue: false, hold: when === 'after' });
+      on.advance(2000);
+      const restore = on.backUp();
+      on.call({ type: 'RELEASE', name: 'work' });
+      on.advance(10_000);
+
+      restore();
+      on.advance(SETTLE_MS);
+      assert.equal(on.launched.length, spec.count ?? 1);
+      assert.match(on.job('work').message, /^it is held: instance \d began before a restore.*mete release work/);
+
+      on.call({ type: 'RELEASE', name: 'work' });
+      on.advance(10_000);
+      assert.equal(on.job('work').state, 'SUCCEEDED');
+    });
+  }
+}
+
+test('a schedule and its follower repeat no run, and go on', () => {
+  const on = cluster();
+  on.apply({ ...ARRAY, schedule: '* * * * *' });
+  on.apply({ ...WORK, name: 'next', after: { work: 'succeeded' } });
+  const restore = on.backUp();
+  on.advance(on.job('work').next_run! * 1000 - on.world.nowMs + 80_000);
+  assert.equal(on.launched.length, 8);
+
+  restore();
+  on.advance(30_000);
+  assert.deepEqual([on.launched.length, on.job('work').last_run?.state], [8, 'SUCCEEDED']);
+  on.advance(30_000);
+  assert.equal(on.launched.length, 12);
+});
+
+test('no number is given twice, also if no source knows the jobs, and one backup is restored twice', () => {
+  const on = cluster();
+  on.apply(WORK);
+  const restore = on.backUp();
+
+  const numbers = [1, 2, 3].map(() => {
+    on.apply({ ...WORK, name: 'waiting', hold: true });
+    const { number } = on.job('waiting');
+    on.notes.length = 0;
+    restore();
+    on.advance(SETTLE_MS);
+    return number;
+  });
+  assert.equal(new Set(numbers).size, 3);
+});
+
+test('a malformed label names no run', () => {
+  const property = fc.property(
+    fc.oneof(fc.string(), fc.json()),
+    (value) => runIn([{ key: 'mete.run', value }]) === null,
+  );
+  fc.assert(property);
+});
