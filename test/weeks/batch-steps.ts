@@ -2,15 +2,17 @@
 import { TEAM } from './access.js';
 import { AGENT_COUNT, AGENT_CPUS } from './cluster.js';
 import { type Batch, MARK, type Run } from './model.js';
+import { backup } from './operator-steps.js';
 import type { BATCH_KINDS } from './plan.js';
 import { applying, batchJob } from './project.js';
+import type { Random } from './random.js';
 import { type Action, type Condition, succeed, type World } from './world.js';
 
 /** Only one such task fits on an agent. */
 const LARGE_CPUS = AGENT_CPUS / 2 + 0.1;
 
-function addBatch({ model }: World, kind: string, fields: Omit<Batch, 'name'>): Batch {
-  const batch = { name: `${MARK}-${kind}-${model.batches.size}`, ...fields };
+function addBatch({ model, isUpgraded }: World, kind: string, fields: Omit<Batch, 'name'>): Batch {
+  const batch = { name: `${MARK}-${kind}-${model.batches.size}`, isOfRelease: !isUpgraded, ...fields };
   model.batches.set(batch.name, batch);
   return batch;
 }
@@ -103,4 +105,59 @@ const urgent: Action = async (world, random) => {
   return gate;
 };
 
-export const BATCH_STEPS: Record<(typeof BATCH_KINDS)[number], Action> = { array, chain, schedule, urgent };
+const gang: Action = async (world, random) => {
+  const owner = random.pick(TEAM);
+  const batch = addBatch(world, 'gang', { owner, statuses: [0, 0], isGated: true, isGang: true });
+
+  await succeed(world, owner, applying(world, [batchJob(world, batch, 2)]));
+  return holdAtGate(world, batch, 2);
+};
+
+/** Sometimes makes a backup, so that a later restore returns to the middle of a step. */
+async function perhapsBackUp(world: World, random: Random): Promise<void> {
+  if (random.oneIn(2) && world.isSettled && world.isUpgraded && world.faultEnd === null) await backup(world, random);
+}
+
+/** One index of an array that has ended runs once more. */
+const requeue: Action = async (world, random) => {
+  const { model, judge } = world;
+  const owner = random.pick(TEAM);
+  const batch = addBatch(world, 'requeued', { owner, statuses: [0, 0, 0] });
+  await succeed(world, owner, applying(world, [batchJob(world, batch)]));
+  await succeed(world, owner, ['wait', batch.name]);
+  await perhapsBackUp(world, random);
+
+  world.readWitness();
+  const runs = model.runsOf(batch.name, 1);
+  runs.at(-1)!.isRequeued = true;
+  await succeed(world, random.pick(TEAM), ['requeue', `${batch.name}.1`]);
+  await judge.eventually('progress', () => {
+    return model.runsOf(batch.name, 1).length > runs.length ? null : `${batch.name}.1 does not run again`;
+  });
+};
+
+/** Stops a job that runs, and its follower, which has not begun. */
+const cancel: Action = async (world, random) => {
+  const owner = random.pick(TEAM);
+  const first = addBatch(world, 'cancelled', { owner, statuses: [0], isGated: true });
+  const follower = addBatch(world, 'unwanted', { owner, statuses: [0], after: first });
+  await succeed(world, owner, applying(world, [batchJob(world, first, 1), batchJob(world, follower)]));
+  await holdAtGate(world, first, 1);
+  await perhapsBackUp(world, random);
+
+  first.isGated = undefined;
+  await succeed(world, random.pick(TEAM), ['stop', first.name, follower.name]);
+  world.readWitness();
+  first.isCancelled = true;
+  follower.isCancelled = true;
+};
+
+export const BATCH_STEPS: Record<(typeof BATCH_KINDS)[number], Action> = {
+  array,
+  chain,
+  schedule,
+  urgent,
+  gang,
+  requeue,
+  cancel,
+};

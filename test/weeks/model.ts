@@ -27,6 +27,8 @@ export interface Run extends Report {
   looks: number;
   /** A step has given mete a reason to start this index again. */
   mayRepeat: boolean;
+  /** A user has asked for one more run of its index. */
+  isRequeued?: boolean;
   /** A user has asked for its replacement. */
   mustEnd?: boolean;
   /** The master has lost contact with it. */
@@ -59,6 +61,11 @@ export interface Batch {
   readonly after?: Batch;
   readonly isScheduled?: boolean;
   readonly isUrgent?: boolean;
+  readonly isGang?: boolean;
+  /** The former release has accepted it, and made no note of that in the history. */
+  readonly isOfRelease?: boolean;
+  /** Its stop was confirmed. */
+  isCancelled?: boolean;
   /** It fills the cluster, and may be preempted. */
   readonly isFiller?: boolean;
   /** Some of its indices run until the play releases them. */
@@ -66,7 +73,9 @@ export interface Batch {
   /** Its end has been seen and checked. */
   hasEnded?: boolean;
   isDeleted?: boolean;
-  /** A backup that lacks it was restored. */
+  /** A backup that lacks it was restored, so it starts nothing any more. */
+  isLost?: boolean;
+  /** It is lost, and perhaps no source knows it. */
   isForgotten?: boolean;
 }
 
@@ -165,18 +174,22 @@ export class Model {
     return structuredClone({ services: this.services, batches: this.batches });
   }
 
-  /** Jobs return to their descriptions in the backup. Volumes and running instances stay. */
-  restore(snapshot: Snapshot): void {
+  /** Jobs return to their descriptions in the backup. Volumes, running instances and results stay. */
+  restore(snapshot: Snapshot, isUpgraded = true): void {
     for (const name of SERVICES) this.restoreService(name, structuredClone(snapshot.services.get(name)));
 
     for (const batch of this.batches.values()) {
       const saved = snapshot.batches.get(batch.name);
-      batch.isForgotten = saved === undefined || saved.isForgotten;
+      batch.isLost = saved === undefined || saved.isLost;
+      batch.isForgotten = batch.isLost && (batch.isOfRelease || batch.isScheduled);
+      if (saved === undefined && batch.isDeleted) continue;
+
       batch.isDeleted = saved?.isDeleted;
       batch.hasEnded = saved?.hasEnded;
     }
+    if (isUpgraded) return;
 
-    // Work that has ended since the backup may be done again. Only a gated index is sure to outlast the restore.
+    // The former release may repeat work that has ended since the backup.
     for (const run of this.runs) {
       const batch = this.batches.get(run.job);
       const goesOn = run.state === 'running' && batch?.isGated;
@@ -224,14 +237,24 @@ export class Model {
     this.judge.check('plans', !isDelayed, `${rival.name} has taken the resources that were promised to ${job.name}`);
   }
 
-  private checkBatchStart({ after, isScheduled }: Batch, { job, index, facts }: Report): void {
-    const sameRun = this.runsOf(job, index).filter((run) => !isScheduled || run.facts[0] === facts[0]);
-    this.judge.check('once', sameRun.at(-1)?.mayRepeat ?? true, `${job}.${index} starts again for no reason`);
-    if (sameRun.length > 0) usedAllowances.add('an index ran again');
+  private checkBatchStart({ after, isScheduled, isCancelled }: Batch, { job, index, facts }: Report): void {
+    const last = this.runsOf(job, index).findLast((run) => !isScheduled || run.facts[0] === facts[0]);
+    this.judge.check('once', !isCancelled, `${job}.${index} starts after its stop`);
+    if (last !== undefined && !last.isRequeued) {
+      this.judge.check('once', this.mayRepeat(last), `${job}.${index} starts again for no reason`);
+      usedAllowances.add('an index ran again');
+    }
     if (after === undefined) return;
 
     const isDue = after.statuses.every((status, i) => status === 0 && this.hasFinished(after.name, i));
     this.judge.check('statuses', isDue, `${job} starts although ${after.name} has not succeeded`);
+  }
+
+  /** The ranks of a gang end and start again together. */
+  private mayRepeat({ job, mayRepeat }: Run): boolean {
+    return (
+      mayRepeat || (this.batches.get(job)?.isGang === true && this.runs.some((run) => run.job === job && run.mayRepeat))
+    );
   }
 
   hasFinished(job: string, index: number): boolean {
@@ -252,7 +275,7 @@ export class Model {
   }
 
   private checkEnd(run: Run): void {
-    const { job, index, host, state, mayRepeat } = run;
+    const { job, index, host, state } = run;
     const isDown = this.available.has(job) && this.running(job).length === 0;
     if (isDown && this.services.get(job)?.isListed === false && this.evicting.has(host)) {
       usedAllowances.add('a drain ended a service that a restore had lost');
@@ -269,7 +292,8 @@ export class Model {
     }
 
     const batch = this.batches.get(job);
-    const mustGoOn = batch === undefined ? this.steady.has(job) : batch.isGated && state === 'killed' && !mayRepeat;
+    const mustGoOn =
+      batch === undefined ? this.steady.has(job) : batch.isGated && state === 'killed' && !this.mayRepeat(run);
     this.judge.check('continuity', !mustGoOn, `${job}.${index} was ended for no reason`);
   }
 }

@@ -10,7 +10,7 @@ function stopSignal(random: Random): NodeJS.Signals {
   return random.oneIn(3) ? 'SIGKILL' : 'SIGTERM';
 }
 
-const backup: Action = async (world) => {
+export const backup: Action = async (world) => {
   const file = join(world.directory, `backup-${world.backups.length}.json`);
   const agents = [...world.cluster.agents];
   world.backups.push({ file, snapshot: world.model.snapshot(), agents });
@@ -54,7 +54,7 @@ const restore: Action = async (world, random) => {
   await succeed(world, OPERATOR, ['registry', 'restore', file, '--force', ...cluster.storageFlags], 'backups');
 
   world.readWitness();
-  model.restore(snapshot);
+  model.restore(snapshot, world.isUpgraded);
   for (const { host } of world.drained) model.closed.delete(host);
   for (const agent of cluster.agents) if (!agents.includes(agent)) world.forgotten.add(agent);
 

@@ -75,7 +75,7 @@ test('the model lets a drain end instances of a service, but not the last one', 
   assert.throws(() => report('end', WEB, 1), { promise: 'availability' });
 });
 
-test('the model lets a restore repeat an index that has ended, but not one that runs', () => {
+test('the model lets a restore repeat no index', () => {
   const { model, report } = runningModel();
   model.batches.set('sweep', { name: 'sweep', owner: 'alice', statuses: [0, 0], isGated: true });
   const snapshot = model.snapshot();
@@ -85,7 +85,7 @@ test('the model lets a restore repeat an index that has ended, but not one that 
   assert.throws(() => report('start', 'sweep', 1), { promise: 'once' });
 
   model.restore(snapshot);
-  report('start', 'sweep', 1);
+  assert.throws(() => report('start', 'sweep', 1), { promise: 'once' });
   assert.throws(() => report('start', 'sweep', 0), { promise: 'once' });
 });
 

@@ -2,7 +2,7 @@
 import { Random } from './random.js';
 
 export const SERVICE_KINDS = ['deploy', 'apply-again', 'rollback', 'scale', 'restart', 'stop', 'delete'] as const;
-export const BATCH_KINDS = ['array', 'chain', 'schedule', 'urgent'] as const;
+export const BATCH_KINDS = ['array', 'chain', 'schedule', 'urgent', 'gang', 'requeue', 'cancel'] as const;
 export const OPERATOR_KINDS = [
   'backup',
   'restore',

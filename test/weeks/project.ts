@@ -65,7 +65,7 @@ export function serviceJob(world: World, name: string, release: Release, count: 
 
 /** `gated`: how many indices run until the play releases them. */
 export function batchJob(world: World, batch: Batch, gated = 0, cpus = 0.1): object {
-  const { name, statuses, after, isScheduled, isUrgent } = batch;
+  const { name, statuses, after, isScheduled, isUrgent, isGang } = batch;
   return {
     name,
     role: ROLE,
@@ -77,6 +77,8 @@ export function batchJob(world: World, batch: Batch, gated = 0, cpus = 0.1): obj
     killTimeout: '30secs',
     after: after && { [after.name]: 'succeeded' },
     schedule: isScheduled ? '* * * * *' : undefined,
+    gang: isGang,
+    unreachable: isGang && 'wait',
     priority: isUrgent ? 10 : undefined,
   };
 }

@@ -28,7 +28,13 @@ export async function settleService(world: World, name: string): Promise<void> {
     const job = await client.job(name);
     world.readWitness();
     const problem = processProblem(world, name);
-    if (!service?.isListed) return job === null ? problem : `${name} should not exist, but is ${job.state}`;
+    if (service === undefined) return job === null ? problem : `${name} should not exist, but is ${job.state}`;
+    if (!service.isListed) {
+      const { length } = model.running(name);
+      return !world.isUpgraded || (job?.running ?? 0) === length
+        ? null
+        : `the ${length} instances of the lost ${name} are not listed`;
+    }
 
     judge.check('lookup', job !== null, `${name} is unknown`);
     const status = `${name} is ${job.state} with ${job.healthy} healthy instances (${job.message})`;
@@ -68,6 +74,13 @@ async function checkResults(world: World, batch: Batch): Promise<void> {
 
   for (const [index, status] of statuses.entries()) {
     const instance = job.instances.find((one) => one.index === index);
+    const wasCutShort =
+      batch.isLost &&
+      instance?.state === 'FAILED' &&
+      (model.runsOf(name, index).length === 0 || model.runs.some((run) => run.job === name && run.mayRepeat));
+    if (wasCutShort && instance.exit_code !== status)
+      return void usedAllowances.add('a lost job could not start an index');
+
     const isListedRight = instance?.state === (status === 0 ? 'SUCCEEDED' : 'FAILED') && instance.exit_code === status;
     const isTrue = isListedRight && model.hasFinished(name, index);
     judge.check('statuses', isTrue, `${name}.${index} exits with ${status}, but is ${JSON.stringify(instance)}`);
@@ -92,7 +105,16 @@ async function checkResults(world: World, batch: Batch): Promise<void> {
 async function settleBatch(world: World, batch: Batch): Promise<void> {
   const { judge, client } = world;
   const { name, after } = batch;
-  const mustWait = after !== undefined && (await client.job(after.name))?.state !== 'SUCCEEDED';
+  if (batch.isCancelled) {
+    await judge.eventually('statuses', async () => {
+      const job = await client.job(name);
+      return job?.state === 'STOPPED' ? null : `${name} was stopped, but is ${job?.state}`;
+    });
+    batch.hasEnded = true;
+    return;
+  }
+
+  const mustWait = !batch.isLost && after !== undefined && (await client.job(after.name))?.state !== 'SUCCEEDED';
   if (mustWait) return;
 
   await judge.eventually(batch.isUrgent ? 'priority' : 'progress', async () => {
