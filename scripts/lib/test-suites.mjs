@@ -47,6 +47,7 @@ export const SERVERS = [
   'agent/shell/recovery',
   'agent/shell/restart',
   'clients/slurm/cases',
+  'clients/slurm/owners',
   'clients/slurm/steps',
   'clients/ui/jobs',
   'clients/ui/pages',

@@ -77,7 +77,7 @@ const SUPPORTED = {
   'mem-per-cpu': { value: 'SIZE', help: 'memory for each cpu' },
   'mem-per-gpu': { value: 'SIZE', help: 'memory for each GPU' },
   mincpus: { value: 'N', help: 'at least so many cpus on each node' },
-  nice: { value: 'N', isOptional: true, help: 'lower the priority by N; default: 100' },
+  nice: { value: 'N', isOptional: true, help: 'start after your jobs with a lower N; default: 100' },
   'no-kill': { short: 'k', value: 'off', isOptional: true, help: 'only for jobs on one node, where it has no effect' },
   nodefile: {
     short: 'F',

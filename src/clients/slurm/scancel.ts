@@ -2,12 +2,14 @@
 import { constants } from 'node:os';
 import { MeteError } from '../../base/errors.js';
 import { groupBy } from '../../base/group-by.js';
-import type { JobRecord } from '../../protocol/job-records.js';
+import { ownUser } from '../../base/own-user.js';
+import type { CallerJson, JobRecord } from '../../protocol/job-records.js';
 import type { TaskSignal } from '../../protocol/messages/task-signals.js';
-import type { MasterClient } from '../cli/master-client.js';
+import { type JobSummary, pendingStopText } from '../../protocol/job-responses.js';
+import { type MasterClient, unlessNotFound } from '../cli/master-client.js';
 import { connect, NUMBERS_PER_REQUEST, readJobs, withJobUser } from './cluster.js';
 import type { SlurmCommand } from './command.js';
-import type { Environment } from './environment.js';
+import { type Environment, jobUser } from './environment.js';
 import { refused, SlurmError, UNKNOWN_JOB } from './errors.js';
 import {
   isActive,
@@ -30,14 +32,15 @@ const FILTERS = ['me', 'user', 'name', 'account', 'partition', 'qos', 'nodelist'
 const REFUSALS: readonly MeteError['code'][] = ['FORBIDDEN', 'NOT_AVAILABLE', 'INVALID_ARGUMENT'];
 
 /** Sends an action to the job; with `indices` if the rows are only some of its members. */
-export async function actOn(request: MasterClient, rows: readonly JobRow[], action: string): Promise<void> {
+export async function actOn(request: MasterClient, rows: readonly JobRow[], action: string): Promise<JobSummary[]> {
   const indices = rows.flatMap(({ index }) => index?.replace(/%\d+$/, '').split(',') ?? []);
   const path = `/jobs/${rows[0]!.job.number}/${action}`;
-  if (indices.length === 0) await request(path, {});
+  const responses = indices.length === 0 ? [await request(path, {})] : [];
   for (let at = 0; at < indices.length; at += NUMBERS_PER_REQUEST) {
     const listed = indices.slice(at, at + NUMBERS_PER_REQUEST).join(',');
-    await request(`${path}${action.includes('?') ? '&' : '?'}indices=${listed}`, {});
+    responses.push(await request(`${path}${action.includes('?') ? '&' : '?'}indices=${listed}`, {}));
   }
+  return responses as JobSummary[];
 }
 
 /** Whether the rows are all that is left of the job. */
@@ -53,7 +56,12 @@ function isOfSlurm(row: JobRow): boolean {
   return labelOf(row, 'tasks') !== undefined;
 }
 
-/** The active rows that the ids and filters select. */
+/** Masters before 0.4.0 do not say it. */
+async function callerOf(request: MasterClient): Promise<CallerJson | null> {
+  return (await unlessNotFound(request('/permissions/caller'))) as CallerJson | null;
+}
+
+/** The active rows that the ids and filters select. Filters alone select the caller's, unless they name another user. */
 async function selectRows(
   request: MasterClient,
   ids: readonly JobId[] | undefined,
@@ -61,15 +69,24 @@ async function selectRows(
   environment: Environment,
 ): Promise<{ jobs: JobRecord[]; rows: JobRow[] }> {
   const states = readStates(options.list('state') ?? ['ALL']);
-  const jobs = await readJobs(request, {
+  const own = await withJobUser(request, environment);
+  const caller = ids === undefined ? await callerOf(request) : null;
+  const principal = caller?.principal ?? null;
+  // Without authentication root is the operator, as in Slurm.
+  const isOperator = caller !== null && (principal === null ? jobUser(environment) === 'root' : caller.operator);
+  const namesOthers = options.list('user')?.some((user) => ![ownUser(), jobUser(own)].includes(user)) ?? isOperator;
+  const isOwnOnly = ids === undefined && (options.has('me') || !namesOthers);
+
+  const found = await readJobs(request, {
     number: ids?.map(({ number }) => number),
     // Unlike squeue, it takes one name, which may have commas.
     name: options.has('name') ? [options.get('name')!] : undefined,
-    user: usersOf(options, await withJobUser(request, environment)),
+    user: usersOf(options, own, isOwnOnly),
     role: options.list('account'),
     active: true,
   });
 
+  const jobs = found.filter((job) => !isOwnOnly || principal === null || job.principal === principal);
   const rows = rowsWithIds(jobs, ids)
     .filter(rowFilterOf(options))
     .filter((row) => isActive(row) && states.includes(row.state));
@@ -98,14 +115,14 @@ async function verboseLines(
   return [...named.map((text) => `${action} ${text}`), ...errors];
 }
 
-async function cancelOrSignal(request: MasterClient, rows: readonly JobRow[], options: Options): Promise<void> {
+async function cancelOrSignal(request: MasterClient, rows: readonly JobRow[], options: Options): Promise<JobSummary[]> {
   const { job } = rows[0]!;
   const signal = readSignal(options.get('signal') ?? 'KILL');
   const target = options.has('full') ? 'all' : options.has('batch') ? 'command' : 'steps';
 
-  if (signal !== 'KILL') await actOn(request, rows, `signal?signal=${signal}&target=${target}`);
-  else if (isWhole(job, rows)) await request(`/jobs/${job.number}/stop?active`, {});
-  else await actOn(request, rows, 'cancel');
+  if (signal !== 'KILL') return actOn(request, rows, `signal?signal=${signal}&target=${target}`);
+  if (!isWhole(job, rows)) return actOn(request, rows, 'cancel');
+  return [(await request(`/jobs/${job.number}/stop?active`, {})) as JobSummary];
 }
 
 export const scancel: SlurmCommand = {
@@ -146,7 +163,8 @@ export const scancel: SlurmCommand = {
       }
 
       try {
-        await cancelOrSignal(request, rows, options);
+        const responses = await cancelOrSignal(request, rows, options);
+        for (const text of responses.flatMap((one) => pendingStopText(one) ?? [])) context.err(`scancel: ${text}`);
       } catch (error) {
         if (!(error instanceof MeteError) || !REFUSALS.includes(error.code)) throw error;
         fail(job.number, error.reason);

@@ -4,7 +4,7 @@ import type { JobChanges } from '../../protocol/live-fields.js';
 import { refused } from './errors.js';
 import { isArray } from './job-rows.js';
 import { readMoment } from './moments.js';
-import { durationOf, priorityOf } from './submit.js';
+import { durationOf, niceOf } from './submit.js';
 import { readTimeLimit } from './values.js';
 
 type ReadField = (text: string, job: JobRecord) => JobChanges;
@@ -49,7 +49,7 @@ function requeue(text: string): JobChanges {
 
 const FIELDS: Readonly<Record<string, ReadField>> = {
   TimeLimit: timeLimit,
-  Nice: (text) => ({ priority: priorityOf(text, 'Nice') }),
+  Nice: (text) => ({ nice: niceOf(text, 'Nice') || null }),
   Priority: priority,
   ArrayTaskThrottle: throttle,
   StartTime: startTime,

@@ -109,7 +109,7 @@ const FIELDS: readonly Field<JobRow>[] = [
   ['E', 'dependency', 'DEPENDENCY', ({ job, state }) => (state === 'PENDING' && printDependency(job)) || NONE],
   ['Q', 'prioritylong', 'PRIORITY', ({ job }) => job.priority],
   ['p', 'priority', 'PRIORITY', ({ job }) => job.priority],
-  ['y', 'nice', 'NICE', ({ job }) => 0 - job.priority],
+  ['y', 'nice', 'NICE', ({ job }) => job.nice ?? 0],
   ['k', 'comment', 'COMMENT', label('comment')],
   ['w', 'wckey', 'WCKEY', label('wckey')],
   ['o', 'command', 'COMMAND', label('command')],

@@ -5,7 +5,7 @@ import { defined } from '../../base/defined.js';
 import { MeteError } from '../../base/errors.js';
 import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
 import type { JobSummary } from '../../protocol/job-responses.js';
-import { refusesEnvPattern, withShortage } from '../../protocol/legacy-text.js';
+import { refusesEnvPattern, refusesNice, withShortage } from '../../protocol/legacy-text.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { type Allocation, allocationOf } from './allocation.js';
@@ -57,9 +57,9 @@ function warningOf(text: string): NonNullable<JobSpec['warning']> {
   return { signal: readSignal(signal), before: `${seconds}secs`, target: /b/i.test(flags) ? 'command' : 'steps' };
 }
 
-export function priorityOf(nice: string, option = '--nice'): number {
-  if (!/^-?\d{0,9}$/.test(nice)) throw malformed(option, nice, 'write a whole number');
-  return 0 - Number(nice || DEFAULT_NICE);
+export function niceOf(nice: string, option = '--nice'): number {
+  if (!/^-?\d{1,9}$/.test(nice || DEFAULT_NICE)) throw malformed(option, nice, 'write a whole number');
+  return Number(nice || DEFAULT_NICE);
 }
 
 /** A time limit as the duration of a job; null: there is none. */
@@ -85,7 +85,7 @@ function plainFieldsOf(options: Options, environment: Environment): NewJob {
     // Agents replace root as they do for `mete run`.
     user: user === 'root' ? undefined : user,
     role: jobRole(options, environment),
-    priority: read('nice', priorityOf),
+    nice: read('nice', niceOf) || undefined,
     duration,
     killTimeout: `${KILL_WAIT_SECONDS}secs`,
     warning: read('signal', warningOf),
@@ -170,6 +170,22 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
   };
 }
 
+/** Repeats a submission without what an older master refuses. */
+async function post(request: MasterClient, path: string, job: NewJob): Promise<unknown> {
+  try {
+    return await request(path, job);
+  } catch (error) {
+    if (!(error instanceof MeteError)) throw error;
+    if (refusesEnvPattern(error.reason)) return request(path, { ...job, envPatterns: formerPatterns(job.envPatterns) });
+
+    const { nice, ...rest } = job;
+    if (nice === undefined || !refusesNice(error.reason)) throw error;
+
+    const summary = (await post(request, path, rest)) as JobSummary;
+    return { ...summary, warning: summary.warning ?? '--nice has no effect, since the master is older than 0.4.0' };
+  }
+}
+
 /** The key makes a repeated request harmless. It needs no secrecy, and node:crypto would delay the start. */
 export async function submit(
   request: MasterClient,
@@ -179,11 +195,7 @@ export async function submit(
   const key = [Date.now(), process.pid, Math.floor(Math.random() * 2 ** 52)].map((part) => part.toString(36)).join('-');
   const singleton = isSingleton(options.get('dependency') ?? '') ? '&singleton' : '';
   const path = `/jobs?key=${key}${singleton}`;
-  const summary = (await request(path, job).catch((error: unknown) => {
-    if (!(error instanceof MeteError) || !refusesEnvPattern(error.reason)) throw error;
-
-    return request(path, { ...job, envPatterns: formerPatterns(job.envPatterns) });
-  })) as JobSummary & { number: number };
+  const summary = (await post(request, path, job)) as JobSummary & { number: number };
 
   // The instances of the job are its nodes, and a user of Slurm has not set maxPerAgent.
   const { shortage = null } = withShortage(summary);

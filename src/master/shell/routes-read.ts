@@ -253,6 +253,12 @@ export function readRoutes(options: ReadOptions): Route[] {
       const login = query.get('login') ?? 'root';
       return whole({ user: replacesLogin(state, principal, login) ? 'root' : login });
     }),
+    json(
+      '/permissions/caller',
+      (_query, principal) =>
+        whole({ principal, operator: state.authorizer?.approves(principal, 'MANAGE_JOBS') ?? false }),
+      READ_WRITE,
+    ),
     mastersRoute(options),
     json('/masters/self', () => whole(options.roster?.ownReport() ?? {}), PUBLIC),
     permissionsRoute(context, leadershipStatus),

@@ -1,4 +1,5 @@
 /** A cluster of mete with the nodes of cases.ts, and Slurm's commands in a directory. */
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Cluster, FAST, PORTABLE, startCluster } from '../../e2e/cluster.js';
 import { type Ground, waitFor } from '../../e2e/ground.js';
@@ -30,4 +31,15 @@ export async function startForSlurm(
   await ground.succeed(['slurm', 'link', bin]);
   const PATH = `${bin}:${process.env['PATH']}`;
   return { ...cluster, env: { PATH, METE_MASTER: cluster.master, HOME: directory, TMPDIR: directory } };
+}
+
+/** Makes a backup. Returns a function that restores it after the loss of the master's work directory. */
+export async function backUp(cluster: SlurmCluster): Promise<() => Promise<void>> {
+  const { ground } = cluster;
+  const workDir = join(ground.directory, 'master');
+  const registry = (verb: string): Promise<string> =>
+    ground.succeed(['registry', verb, 'backup.json', '--force', '--work-dir', workDir]);
+  await registry('backup');
+
+  return () => cluster.restartMaster(undefined, () => rm(workDir, { recursive: true }).then(() => registry('restore')));
 }

@@ -7,6 +7,7 @@ import { isolated } from '../../../../bench/harness/peers.js';
 import { waitFor } from '../../../e2e/ground.js';
 import { type Client, type Context, lastLines, MissingTool, runTool } from '../../../mesos-clients/real/client.js';
 import { CASES_FILE } from '../cases.js';
+import { backUp } from '../cluster.js';
 import { IN_NAMESPACES } from './parallel.js';
 import { installNextflow, installPython, VERSIONS, Workplace } from './workplace.js';
 
@@ -70,6 +71,17 @@ const SNAKEMAKE = client('Snakemake', VERSIONS.snakemake, {
     assert.deepEqual([...new Set(reported)].sort(), ['CANCELLED', 'FAILED', 'TIMEOUT']);
     assert.equal(await place.succeed('ls *.done'), 'succeed.done');
   },
+  async 'runs each step once through the restore of a backup from before its start'(place) {
+    const restore = await backUp(place.cluster);
+    const workflow = place.succeed(`snakemake -s restore.smk ${SNAKEMAKE_FLAGS}`);
+    workflow.catch(() => undefined);
+    await place.succeed('until [ "$(cat runs | wc -l)" = 2 ]; do sleep 0.2; done');
+
+    await restore();
+    await place.succeed('touch restored');
+    await workflow;
+    assert.equal(await place.succeed('sort runs | xargs'), '1.first 1.second 2.first 2.second');
+  },
 });
 
 const NEXTFLOW = client(
@@ -116,7 +128,8 @@ const PREEMPTED = client(
       const result = place.succeed('python others.py preemption');
       result.catch(() => undefined);
       await waitFor('the job to count', () => existsSync(join(place.cwd, 'counting')));
-      await place.succeed('sbatch --wait --nice=-10 -c 4 -w 127.0.0.1 --wrap true');
+      const urgent = await place.succeed('sbatch --parsable -c 4 -w 127.0.0.1 --wrap true');
+      await place.succeed(`scontrol update JobId=${urgent} Priority=10`);
       assert.equal(await result, 'resumed 1');
     },
   },
