@@ -34,9 +34,10 @@ export class SandboxReads {
   /** Forgets the reads that are over. */
   expire(): void {
     for (const [id, read] of this.reads) {
-      read.files = read.files.filter(isOpen);
+      // A file that was open at the last look may have been closed just now.
       if (read.files.length > 0) read.atMs = this.nowMs();
       else if (this.nowMs() - read.atMs >= this.holdMs) this.reads.delete(id);
+      read.files = read.files.filter(isOpen);
     }
   }
 }

@@ -74,7 +74,7 @@ test('a sandbox stays during a download and shortly after, even on a full disk',
   const file = await files.open('/s/out');
   assert.equal(await leftAfter(600), 'large');
   await file.close();
-  assert.equal(await leftAfter(5), 'large');
+  assert.equal(await leftAfter(60), 'large');
   assert.equal(await leftAfter(15), '');
 });
 
