@@ -4,6 +4,7 @@
 #ifdef __linux__
 #include <fcntl.h>
 #include <sys/fanotify.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/xattr.h>
@@ -73,6 +74,16 @@ int attributeBytes(const Call& call) {
   // Without a buffer, an overlay would also count the attributes that it hides.
   char names[4096];
   return static_cast<int>(flistxattr(descriptorAt(call, 0), names, sizeof names));
+}
+
+int writeMapped(const Call& call) {
+  void* const page = mmap(nullptr, 1, PROT_READ | PROT_WRITE, MAP_SHARED, descriptorAt(call, 0), 0);
+  if (page == MAP_FAILED) return errno;
+
+  // The read comes first: it may map the page as writable, so that the write causes no fault.
+  auto* const byte = static_cast<volatile char*>(page);
+  *byte = static_cast<char>(~*byte);
+  return munmap(page, 1);
 }
 
 #ifdef FAN_REPORT_FID
@@ -152,6 +163,7 @@ std::vector<std::pair<const char*, napi_callback>> fileCalls() {
   calls.emplace_back("stampFiles", fileCall<stampFiles>);
   calls.emplace_back("exchangeFiles", fileCall<exchangeFiles>);
   calls.emplace_back("attributeBytes", fileCall<attributeBytes>);
+  calls.emplace_back("writeMapped", fileCall<writeMapped>);
 #endif
 #ifdef FAN_REPORT_FID
   calls.emplace_back("openWatch", fileCall<openWatch>);

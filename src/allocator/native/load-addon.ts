@@ -19,6 +19,8 @@ export interface FileCalls {
   readonly exchangeFiles: (paths: Uint8Array) => number;
   /** The length of the names of a file's extended attributes; -1 if they are not supported. */
   readonly attributeBytes: (descriptor: number) => number;
+  /** Reads and changes the first byte of a file, which must have one, through mmap(2). Returns 0 or an errno value. */
+  readonly writeMapped: (descriptor: number) => number;
   /** Returns the descriptor of a new fanotify group, or -1. */
   readonly openWatch: () => number;
   /** Watches the inodes of the paths for all changes, and writes a key for each. Returns 0 or an errno value. */

@@ -5,6 +5,7 @@
 import { readdirSync, readlinkSync } from 'node:fs';
 import { nameOf } from '../../base/file-names.js';
 import { orElse } from '../../base/or-else.js';
+import { readOrEmpty } from '../../platform/system/files.js';
 import type { TreeLayout } from './tree-layout.js';
 import { pauseIfDue } from './user-trees.js';
 
@@ -42,6 +43,8 @@ export class LeftProcesses {
 
   private async isIn(pid: string, root: string): Promise<boolean> {
     if (nameBehind(`/proc/${pid}/cwd`, root) !== null) return true;
+    // A mapping outlasts the descriptor of its file.
+    if (readOrEmpty(`/proc/${pid}/maps`, 'utf8').includes(` ${root}/`)) return true;
 
     for (const descriptor of numbersIn(`/proc/${pid}/fd`)) {
       await pauseIfDue();

@@ -14,6 +14,7 @@ import { exchange } from './native-files.js';
 import type { Originals } from './originals.js';
 import { serveRange } from './range-socket.js';
 import { TreeLayout } from './tree-layout.js';
+import { timesShowWrites } from './unseen-writes.js';
 import { cloneTree, inFolder } from './user-trees.js';
 
 /** Writes the files into a folder, with times up to `nowSeconds`. Returns the size of the stored contents among them. */
@@ -28,6 +29,8 @@ export interface TreeHost {
   /** By sandbox. */
   readonly holders: Map<string, Holder>;
   readonly swapped: (folder: string) => void;
+  /** Whether the times of files show all writes in the work directory; absent before the first copy. */
+  trustsTimes?: boolean;
 }
 
 /** A sandbox that has a copy. */
@@ -83,7 +86,8 @@ export class SentTree {
     }
 
     try {
-      const layout = this.layout ?? (await TreeLayout.read(sandbox, others));
+      host.trustsTimes ??= await timesShowWrites(host.originals.scratch(), host.calls);
+      const layout = this.layout ?? (await TreeLayout.read(sandbox, others, !host.trustsTimes));
       const copy = new FolderCopy((this.layout ??= layout), host.calls);
       await copy.begin(sandbox);
       this.bytes = layout.bytes;

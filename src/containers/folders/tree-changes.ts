@@ -1,18 +1,18 @@
 /**
- * Finds the entries of a copy that a task has changed. Every change sets the ctime of an inode, which a task cannot set
- * back, so a scan finds them all. Where the kernel reports changes of inodes (fanotify), no scan is needed. Watching
- * only the folders would miss a write through a hard link.
+ * Finds the entries of a copy that a task has changed. A change sets the ctime of an inode, which a task cannot set
+ * back, so a scan finds it; unseen-writes.ts has the exception. Where the kernel reports changes of inodes (fanotify),
+ * no scan is needed. Watching only the folders would miss a write through a hard link.
  */
 import { close, fstatSync, lstatSync } from 'node:fs';
 import type { FileCalls } from '../../allocator/native/load-addon.js';
 import { pathOf } from '../../base/file-names.js';
 import { orElse } from '../../base/or-else.js';
 import { sleep } from '../../base/wait.js';
+import { tickMsOf } from '../../platform/system/files.js';
 import type { Batch, TreeLayout } from './tree-layout.js';
+import { checksumOf } from './unseen-writes.js';
 import { inFolder, pauseIfDue } from './user-trees.js';
 
-/** The times of files advance in ticks of up to 10 ms, or in whole seconds. */
-const TICK_MS = 20;
 /** A watch keeps replaced inodes in the kernel's memory, so it is renewed after so many. */
 const MAX_REPLACED = 10_000;
 /** The stamp of an entry has the number of its inode, its ctime, mtime, size and mode. */
@@ -63,7 +63,7 @@ export class TreeChanges {
 
       // A change in the tick in which a file was written would leave its ctime as it is.
       if (this.watch !== null || trees.length === 0) return;
-      await sleep(TICK_MS + (fstatSync(descriptor).ctimeMs % 1000 === 0 ? 1000 : 0));
+      await sleep(tickMsOf(fstatSync(descriptor).ctimeMs));
     });
 
     this.readEvents();
@@ -86,6 +86,7 @@ export class TreeChanges {
         }
       }
     });
+    if (this.layout.checksums.size > 0) await this.compareBytes(root, '');
     return this.changed;
   }
 
@@ -93,6 +94,27 @@ export class TreeChanges {
     // The kernel takes milliseconds to free a watch.
     if (this.watch !== null) close(this.watch.descriptor, () => undefined);
     this.watch = null;
+  }
+
+  /** Adds the files at or below an entry whose bytes differ. An entry that cannot be read counts as changed. */
+  private async compareBytes(path: string, name: string): Promise<void> {
+    const { layout, changed } = this;
+    const parts = layout.folders.get(name);
+    const checksum = layout.checksums.get(name);
+
+    try {
+      if (parts !== undefined) {
+        await inFolder(path, '', async (opened) => {
+          for (const part of parts) await this.compareBytes(`${opened}/${part}`, `${name}/${part}`);
+        });
+      } else if (checksum !== undefined && !changed.has(name) && (await checksumOf(path)) !== checksum) {
+        changed.add(name);
+      }
+    } catch (error) {
+      // A folder that is still in its place may hide changed files.
+      if (parts !== undefined && !changed.has(name)) throw error;
+      changed.add(name);
+    }
   }
 
   private stampsOf(root: string, descriptor: number, { from, to, paths }: Batch): Float64Array {

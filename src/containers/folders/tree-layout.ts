@@ -2,6 +2,7 @@
 import { lstatSync } from 'node:fs';
 import { pathOf } from '../../base/file-names.js';
 import { packPaths } from './native-files.js';
+import { checksumOf } from './unseen-writes.js';
 import { inFolder, partsIn, pauseIfDue } from './user-trees.js';
 
 /** So many entries take the addon a few milliseconds. */
@@ -21,13 +22,17 @@ export class TreeLayout {
   readonly indices = new Map<string, number>();
   /** By folder, the last parts of the names in it. */
   readonly folders = new Map<string, Set<string>>();
+  /** By file; none if the times of files show all writes. */
+  readonly checksums = new Map<string, string>();
   /** The disk space of a copy. */
   bytes = 0;
   private all: readonly Batch[] | undefined;
 
+  private constructor(private readonly hasChecksums: boolean) {}
+
   /** `others`: entries of the root that were not fetched. */
-  static async read(root: string, others: readonly string[]): Promise<TreeLayout> {
-    const layout = new TreeLayout();
+  static async read(root: string, others: readonly string[], hasChecksums = false): Promise<TreeLayout> {
+    const layout = new TreeLayout(hasChecksums);
     await layout.add(root, '', others);
     return layout;
   }
@@ -56,6 +61,7 @@ export class TreeLayout {
     this.indices.set(name, this.names.length);
     this.names.push(name);
     this.bytes += Math.max(found.size, BLOCK_BYTES);
+    if (this.hasChecksums && found.isFile()) this.checksums.set(name, await checksumOf(path));
     if (!found.isDirectory()) return;
 
     await inFolder(path, '', async (opened) => {

@@ -28,7 +28,7 @@ export async function pauseIfDue(): Promise<void> {
 
 type Work<T> = (opened: string, descriptor: number) => T | Promise<T>;
 
-async function withOpen<T>(path: string, flags: number, work: Work<T>): Promise<T> {
+export async function withOpen<T>(path: string, flags: number, work: Work<T>): Promise<T> {
   const descriptor = fs.openSync(pathOf(path), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | flags);
   try {
     return await work(pathOfOpenFile(descriptor, path), descriptor);
@@ -66,18 +66,23 @@ export function copyAttributes(from: fs.Stats, to: string): void {
   (isLink ? fs.lutimesSync : fs.utimesSync)(path, from.atimeMs / 1000, from.mtimeMs / 1000);
 }
 
-/** Builds folders and links anew, and leaves all other entries to `takeFile`. */
-async function rebuild(from: string, to: string, takeFile: (from: string, to: string) => unknown): Promise<void> {
+/** Builds folders anew, and links unless `takesLinks`. It leaves all other entries to `takeFile`. */
+async function rebuild(
+  from: string,
+  to: string,
+  takesLinks: boolean,
+  takeFile: (from: string, to: string) => unknown,
+): Promise<void> {
   await pauseIfDue();
   const found = fs.lstatSync(pathOf(from));
 
-  if (found.isSymbolicLink()) {
+  if (found.isSymbolicLink() && !takesLinks) {
     fs.symlinkSync(fs.readlinkSync(pathOf(from), 'buffer'), pathOf(to));
     copyAttributes(found, to);
   } else if (found.isDirectory()) {
     fs.mkdirSync(pathOf(to), S_IRWXU);
     await inFolder(from, '', async (opened, descriptor) => {
-      for (const part of partsIn(opened)) await rebuild(`${opened}/${part}`, `${to}/${part}`, takeFile);
+      for (const part of partsIn(opened)) await rebuild(`${opened}/${part}`, `${to}/${part}`, takesLinks, takeFile);
       copyAttributes(fs.fstatSync(descriptor), to);
     });
   } else {
@@ -87,7 +92,8 @@ async function rebuild(from: string, to: string, takeFile: (from: string, to: st
 
 /** Builds a tree of hard links. It fails if something is mounted in the tree. `onFile` may throw to stop it. */
 export function linkTree(from: string, to: string, onFile: () => void): Promise<void> {
-  return rebuild(from, to, (file, link) => {
+  // On other systems, link(2) follows a symbolic link.
+  return rebuild(from, to, process.platform === 'linux', (file, link) => {
     onFile();
     fs.linkSync(pathOf(file), pathOf(link));
   });
@@ -95,7 +101,7 @@ export function linkTree(from: string, to: string, onFile: () => void): Promise<
 
 /** Copies a tree, with reflinks where the file system has them. */
 export function cloneTree(from: string, to: string): Promise<void> {
-  return rebuild(from, to, (file, copy) =>
+  return rebuild(from, to, false, (file, copy) =>
     withOpen(file, 0, async (opened, descriptor) => {
       const found = fs.fstatSync(descriptor);
       if (!found.isFile()) throw new Error('a special file cannot be copied');

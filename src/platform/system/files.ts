@@ -59,3 +59,8 @@ export function readUntrusted(path: string | Buffer, maxBytes: number, owner?: n
     closeSync(file);
   }
 }
+
+/** How long after this time of a file a change may leave it as it is. Times advance in ticks, or in whole seconds. */
+export function tickMsOf(timeMs: number): number {
+  return timeMs % 1000 === 0 ? 1020 : 20;
+}

@@ -57,12 +57,12 @@ test('as a task user', { skip: !canSwitchUser() && 'it needs root' }, async (t) 
 });
 
 /** An agent on the file system that a script mounts at `m`; null if that fails. */
-function agentOn(t: TestContext, script: string): AgentFolders | null {
+function agentOn(t: TestContext, script: string, calls = nativeFiles()): AgentFolders | null {
   let cwd = '';
   t.after(() => void spawnSync('umount', ['-l', `${cwd}/m`]));
   cwd = temporaryFolder(t);
   const isMounted = spawnSync('sh', ['-ec', `mkdir m; ${script}`], { cwd }).status === 0;
-  return isMounted ? new AgentFolders(t, { workDir: `${cwd}/m` }) : null;
+  return isMounted ? new AgentFolders(t, { workDir: `${cwd}/m`, calls }) : null;
 }
 
 test('with a work directory on an overlay', async (t) => {
@@ -70,6 +70,24 @@ test('with a work directory on an overlay', async (t) => {
   if (agent === null) return t.skip('it needs the right to mount an overlay');
   await play(agent, 20);
 });
+
+const MAPPED_WRITE = `python3 -c "import mmap; f = open('d/b', 'r+b'); m = mmap.mmap(f.fileno(), 0); m[0] += 1"`;
+
+for (const [how, calls] of Object.entries({
+  'with the calls of this machine': nativeFiles(),
+  'with lost events': { ...nativeFiles(), readWatch: () => -1 },
+  'without the addon': {},
+})) {
+  test(`on tmpfs, a write through mmap stays with its task, ${how}`, async (t) => {
+    const agent = agentOn(t, 'command -v python3; mount -t tmpfs tmpfs m', calls);
+    if (agent === null) return t.skip('it needs python3, and the right to mount');
+
+    const sandboxes: string[] = [];
+    for (let i = 0; i < 5; i++) sandboxes.push(await agent.run(MAPPED_WRITE));
+    for (const sandbox of sandboxes)
+      assert.equal(String((await agent.filesOf(sandbox).read('/x/d/b', 0)).data), 'tent\n');
+  });
+}
 
 test('with reflinks, which also give concurrent tasks their copies', async (t) => {
   const agent = agentOn(t, 'truncate -s 320M disk; mkfs.xfs -q -m reflink=1 disk; mount -o loop disk m');
