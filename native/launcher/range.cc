@@ -36,6 +36,7 @@ namespace {
 constexpr char EVENTS_FILE[] = ".mete-range";
 constexpr sockaddr_un FOLDERS_SOCKET{AF_UNIX, ".mete-folders"};
 constexpr const char* STREAM_FILES[] = {"stdout", "stderr"};
+constexpr char LOGS_SUFFIX[] = ".mete-logs";
 constexpr size_t RANGE_BUFFER = 64 * 1024;
 /** Enough reads for the largest pipe. A process outside of the task may keep writing to it. */
 constexpr int LAST_READS = 32;
@@ -174,6 +175,7 @@ class Range {
     mode_ = found.st_mode & ACCESSPERMS;
     files_ = *names;
     for (const char* name : STREAM_FILES) std::erase(files_, name);
+    linksLogs_ = lstat(STREAM_FILES[0], &found) == 0 && S_ISLNK(found.st_mode);
     isSupplied_ = stat(("tasks/" + idOf(atol(arguments_[FIRST_INDEX]))).c_str(), &found) == 0;
     if (!isSupplied_) return mkdir("tasks", mode_) == 0;
 
@@ -232,10 +234,14 @@ class Range {
     const std::string path = "tasks/" + idOf(index);
     if (!isSupplied_ && mkdir(path.c_str(), mode_) != 0) return false;
     run.directory.reset(open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+    const std::string logs = linksLogs_ ? "../" + idOf(index) + LOGS_SUFFIX + '/' : "";
+    if (linksLogs_ && mkdirat(run.directory.get(), logs.c_str(), mode_) != 0) return false;
     for (size_t i = 0; i < 2; i++) {
       IndexStream& stream = run.streams[i];
       const int flags = O_WRONLY | O_APPEND | O_CREAT | O_EXCL | O_CLOEXEC;
-      stream.file.reset(openat(run.directory.get(), STREAM_FILES[i], flags, 0644));
+      const std::string log = logs + STREAM_FILES[i];
+      if (linksLogs_ && symlinkat(log.c_str(), run.directory.get(), STREAM_FILES[i]) != 0) return false;
+      stream.file.reset(openat(run.directory.get(), log.c_str(), flags, 0644));
       int ends[2];
       if (!stream.file.isOpen() || pipe2(ends, O_CLOEXEC) != 0) return false;
       stream.reader.reset(ends[0]);
@@ -362,6 +368,8 @@ class Range {
   mode_t mode_ = 0;
   /** What the agent has fetched into the sandbox. */
   std::vector<std::string> files_;
+  /** The logs of each index are beside its directory, as those of the sandbox are. */
+  bool linksLogs_ = false;
   /** The agent supplies the directories of the indices, with their files. */
   bool isSupplied_ = false;
   OwnedFile agent_;

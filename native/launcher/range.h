@@ -8,6 +8,9 @@
  * before the next one starts. ARGUMENTs begin with argv[0]. With SKIP > 0 the arguments from that position on are tried
  * as the command first.
  *
+ * If `stdout` of the sandbox is a link, so are the logs of each index: their data is in tasks/ID.mete-logs
+ * (src/containers/sandbox/log-folder.ts).
+ *
  * If the directory of the first index exists, the agent has put the files there, and supplies the other directories,
  * too: it answers a byte on the socket `.mete-folders` with a byte when the next one exists. Without an answer, the
  * range ends (src/containers/folders/range-socket.ts).

@@ -9,6 +9,7 @@ import { dirname, join } from 'node:path';
 import { commandOf } from '../../containers/launch/command.js';
 import type { FetchOptions } from '../../containers/sandbox/fetcher.js';
 import { refuseContainer, VOLUMES } from '../../containers/refuse-container.js';
+import { outputIn } from '../../containers/sandbox/log-folder.js';
 import { createDirectory, makeParents } from '../../containers/sandbox/sandbox.js';
 import type { SessionRecords } from '../../containers/processes/sessions.js';
 import { loginVariables } from '../../containers/launch/login-variables.js';
@@ -79,8 +80,7 @@ async function prepare(info: TaskInfo, alone: boolean, options: SandboxOptions, 
     environment: environmentOfTask(info, given, containerId, sandbox),
     user,
     openFiles: await options.openFiles(),
-    stdout: join(directory, 'stdout'),
-    stderr: join(directory, 'stderr'),
+    ...outputIn(sandbox, directory),
   };
 }
 

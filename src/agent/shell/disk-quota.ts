@@ -7,6 +7,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { changesIn } from '../../containers/oci/bundle.js';
+import { logsOf } from '../../containers/sandbox/log-folder.js';
 import { namesIn } from '../../platform/system/files.js';
 import { isVolume } from '../core/resource-operations.js';
 import { executorResources } from '../core/views.js';
@@ -43,7 +44,8 @@ export async function checkDiskQuotas({ state, push, now, warn }: CoreAccess): P
         .get('disk') / 1000;
     if (quotaMb <= 0) continue;
     try {
-      const usedMb = (await usedKib([directory, ...changesOf(state.config.workDir, containerId)])) / KIB_PER_MB;
+      const folders = [directory, logsOf(directory), ...changesOf(state.config.workDir, containerId)];
+      const usedMb = (await usedKib(folders)) / KIB_PER_MB;
       if (usedMb <= quotaMb || !state.containers.has(containerId)) continue;
       const message = `Disk usage (${Math.ceil(usedMb)}MB) exceeds quota (${Math.floor(quotaMb)}MB)`;
       push({ type: 'ExecutorLimited', at: now(), containerId, reason: 'REASON_CONTAINER_LIMITATION_DISK', message });

@@ -11,15 +11,16 @@ import type { ResourceLimits } from '../../containers/cgroups/cgroup-files.js';
 import type { ContainerGroup } from '../../containers/cgroups/cgroups.js';
 import type { Container, ContainerOptions, FoundContainer } from '../../containers/container.js';
 import { type Containerizer, containerizerFor } from '../../containers/containerizer.js';
-import type { Fetcher, FetchOptions } from '../../containers/sandbox/fetcher.js';
+import { type Fetcher, type FetchOptions, isSent } from '../../containers/sandbox/fetcher.js';
 import { type Command, commandOf } from '../../containers/launch/command.js';
 import { loginVariables } from '../../containers/launch/login-variables.js';
 import { childSoftLimit } from '../../containers/launch/open-files.js';
 import { findLauncher } from '../../containers/launch/program.js';
 import { LaunchTurns } from '../../containers/launch/launch-turns.js';
+import { linkLogs, logsOf } from '../../containers/sandbox/log-folder.js';
 import { linkVolumes, openVolumes } from '../../containers/sandbox/persistent-volumes.js';
 import { guardRun } from '../../containers/sandbox/guards.js';
-import { markEnd } from '../../containers/sandbox/sandbox.js';
+import { createDirectory, markEnd } from '../../containers/sandbox/sandbox.js';
 import { obstacleTo } from '../../containers/launch/start-failure.js';
 import { withRlimits } from '../../containers/launch/rlimits.js';
 import { type User, userToRunAs } from '../../containers/launch/users.js';
@@ -126,6 +127,10 @@ async function fetchUris(
   if (uris.length === 0) return;
   try {
     await fetcher.fetch({ uris, ...where });
+    if (!uris.some(isSent)) return;
+
+    createDirectory(logsOf(where.directory), where.user);
+    linkLogs(where.directory);
   } catch (error) {
     throw new Error(`Failed to fetch all URIs for container '${containerId}': ${(error as Error).message}`);
   }

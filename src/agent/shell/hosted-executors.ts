@@ -11,7 +11,7 @@ import type { Container } from '../../containers/container.js';
 import { type Containerizer, containerizerFor, type ContainerSetup, setupOf } from '../../containers/containerizer.js';
 import { CONTAINER_VARIABLE, type Marks } from '../../containers/processes/members.js';
 import { linkVolumes, openVolumes } from '../../containers/sandbox/persistent-volumes.js';
-import { areSent } from '../../containers/sandbox/fetcher.js';
+import { isSent } from '../../containers/sandbox/fetcher.js';
 import { guardGroup, guardRun } from '../../containers/sandbox/guards.js';
 import { createSandbox } from '../../containers/sandbox/sandbox.js';
 import { canSwitchUser, type User, userToRunAs } from '../../containers/launch/users.js';
@@ -130,7 +130,7 @@ export class HostedExecutors {
 
       // The task must be able to write to its files, and only the image says which user it runs as.
       const { uris = [] } = executorInfo.command ?? {};
-      const awaitsImage = containerizer.name === 'mesos' && hasImage(container) && areSent(uris);
+      const awaitsImage = containerizer.name === 'mesos' && hasImage(container) && uris.every(isSent);
       if (uris.length > 0 && !awaitsImage) await fetch(effect, user, signal);
 
       const { command = {}, resources = [], limits } = effect.task ?? {};

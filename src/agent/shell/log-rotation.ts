@@ -6,6 +6,7 @@
 import { constants, ftruncateSync, readSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { type FileHandle, open, readdir, realpath, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { logsOf } from '../../containers/sandbox/log-folder.js';
 import { noteRotation } from '../../containers/sandbox/rotated-bytes.js';
 
 export interface LogLimits {
@@ -89,7 +90,7 @@ export async function rotateLogs(sandbox: string, limits: LogLimits): Promise<vo
   // The work directory may be a link, directories of tasks may not.
   const real = await realpath(sandbox).catch(() => sandbox);
   const tasks = await readdir(join(real, 'tasks')).catch(() => []);
-  for (const directory of [real, ...tasks.map((name) => join(real, 'tasks', name))]) {
+  for (const directory of [real, logsOf(real), ...tasks.map((name) => join(real, 'tasks', name))]) {
     if ((await realpath(directory).catch(() => '')) !== directory) continue;
     for (const name of NAMES) await rotate(join(directory, name), limits).catch(() => undefined);
   }

@@ -8,6 +8,7 @@ import { invalid } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
 import { orElse } from '../../base/or-else.js';
 import { MIB } from '../../base/size.js';
+import { logsOf } from '../../containers/sandbox/log-folder.js';
 import { type Access, REFUSED } from '../../platform/http/access.js';
 import { readJson } from '../../platform/http/body.js';
 import { respondJson } from '../../platform/http/responses.js';
@@ -47,7 +48,8 @@ function readOutput(roots: Roots, path: string): ShortOutputJson | null {
   const root = realpathSync.native(sandbox);
   roots.noteRead?.(root);
 
-  const wanted = join(root, clean.slice(virtual.length));
+  const folder = join(root, clean.slice(virtual.length));
+  const wanted = existsSync(logsOf(folder)) ? logsOf(folder) : folder;
   const descriptor = openSync(wanted, constants.O_RDONLY | constants.O_DIRECTORY);
   try {
     const directory = pathOfOpenFile(descriptor, wanted);

@@ -14,6 +14,7 @@ import { lstat, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { LogFunction } from '../../base/core.js';
 import type { SentFolders } from '../../containers/folders/sent-folders.js';
+import { LOGS_SUFFIX, logsOf } from '../../containers/sandbox/log-folder.js';
 import { runTool } from '../../containers/sandbox/tool.js';
 import { diskSpace, type DiskSpace } from '../../platform/system/disk-space.js';
 import { chooseForRelief, measureTree } from './disk-relief.js';
@@ -97,7 +98,7 @@ export async function findSandboxes(root: string): Promise<string[]> {
     }
     found = next;
   }
-  return found;
+  return found.filter((path) => !path.endsWith(LOGS_SUFFIX));
 }
 
 /**
@@ -119,13 +120,13 @@ function removeEmpty(directory: string, root: string): void {
 }
 
 /**
- * Removes a directory tree. Its owner may replace directories by links meanwhile; `rm` uses directory file descriptors
- * and never follows links.
+ * Removes a directory tree, and the logs beside it. Its owner may replace directories by links meanwhile; `rm` uses
+ * directory file descriptors and never follows links.
  */
 export function removeTree(path: string): Promise<void> {
   const directory = dirname(path);
   const signal = AbortSignal.timeout(HOUR_MS);
-  return runTool('rm', ['-rf', '--', path], { directory, user: null, signal });
+  return runTool('rm', ['-rf', '--', logsOf(path), path], { directory, user: null, signal });
 }
 
 /** The job code files of all users. */

@@ -11,6 +11,7 @@ import type { Container, ContainerOptions, FoundContainer } from '../container.j
 import type { Containerizer, ContainerRequest } from '../containerizer.js';
 import { variablesOf } from '../launch/command-variables.js';
 import { CONTAINER_VARIABLE } from '../processes/members.js';
+import { outputIn } from '../sandbox/log-folder.js';
 import { openVolumes } from '../sandbox/persistent-volumes.js';
 import { createSandbox } from '../sandbox/sandbox.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
@@ -162,7 +163,7 @@ class DockerContainerizer implements Containerizer {
   }
 
   private optionsOf(name: string, directory: string, user: DockerContainerOptions['user']): DockerContainerOptions {
-    const output = { stdout: `${directory}/stdout`, stderr: `${directory}/stderr` };
+    const output = outputIn(directory);
     return { engine: this.engine, name, output, user };
   }
 

@@ -14,6 +14,7 @@ import {
 } from '../cgroups/cgroup-files.js';
 import { containsList, type Cpuset } from '../cgroups/cpuset.js';
 import type { User } from '../launch/users.js';
+import { sandboxMounts } from '../sandbox/log-folder.js';
 import { pathInSandbox, type PersistentVolume } from '../sandbox/persistent-volumes.js';
 import { checkHostPorts } from '../port-mappings.js';
 import type { CommandInfo, Resource } from '../../protocol/messages/common.js';
@@ -105,7 +106,8 @@ function mountsOf(request: DockerRequest, rules: DockerRules): BindMount[] {
   const kept = persistent.map(({ path, containerPath, mode }) =>
     mountOf(path, resolve(sandboxDirectory, containerPath), mode),
   );
-  return [...mounts, ...kept, mountOf(directory, sandboxDirectory, 'RW')];
+  const own = sandboxMounts(directory, sandboxDirectory).map(([from, to]) => mountOf(from, to, 'RW'));
+  return [...mounts, ...kept, ...own];
 }
 
 /** Publishes the mapped ports, which the task must hold. */

@@ -1,4 +1,7 @@
-/** Shows the folder of an ended task as the task has left it: its own files over the original of the sent ones. */
+/**
+ * Shows the folder of a task as the task has left it: its own files over the original of the sent ones. Its logs show
+ * as files, whatever has become of the links to them.
+ */
 import { existsSync, lstatSync, writeFileSync } from 'node:fs';
 import { lstat, readdir, readlink, realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -9,6 +12,7 @@ import { MIB } from '../../base/size.js';
 import type { FolderView } from '../../platform/http/folder-view.js';
 import { readUntrusted } from '../../platform/system/files.js';
 import { REMOVAL_MARK } from '../../protocol/file-store.js';
+import { LOG_FILE, LOGS_SUFFIX, logsOf } from '../sandbox/log-folder.js';
 import { parentOf } from './user-trees.js';
 
 const RECORD_FILE = '.mete-sent';
@@ -73,16 +77,24 @@ export class SandboxView implements FolderView {
 
   async resolve(path: string): Promise<string> {
     this.layerOf(path);
-    return realpath(pathOf(path), 'buffer').then(nameOf, () => this.followLinks(path));
+    if ((await this.storedLog(path)) !== null) return path;
+
+    const real = await realpath(pathOf(path), 'buffer').then(nameOf, () => this.followLinks(path));
+    const shown = join(dirname(real).slice(0, -LOGS_SUFFIX.length), basename(real));
+    return (await this.storedLog(shown)) === real ? shown : real;
   }
 
   async locate(path: string): Promise<string> {
+    const log = await this.storedLog(path);
+    if (log !== null) return log;
+
     const sent = this.inOriginal(path);
     if (sent === null || (await lstat(pathOf(path)).catch(() => null)) !== null) return path;
     return (await this.isFreeOfLinks(dirname(sent))) ? sent : path;
   }
 
-  async namesIn(path: string, own: readonly string[]): Promise<readonly string[]> {
+  async namesIn(path: string, stored: readonly string[]): Promise<readonly string[]> {
+    const own = await this.withLogs(path, stored);
     const folder = this.inOriginal(path);
     if (folder === null) return own;
 
@@ -94,6 +106,28 @@ export class SandboxView implements FolderView {
 
   close(opened?: string): void {
     this.owner.closed(opened);
+  }
+
+  /** Whether a path is the folder of a task, and has its logs beside it. */
+  private async hasLogs(folder: string): Promise<boolean> {
+    const isOfTask = folder === this.sandbox || dirname(folder) === `${this.sandbox}/tasks`;
+    return isOfTask && existsSync(logsOf(folder)) && (await this.isFreeOfLinks(logsOf(folder)));
+  }
+
+  /** Where the file of a log is stored; null for other paths. */
+  private async storedLog(path: string): Promise<string | null> {
+    if (!LOG_FILE.test(basename(path)) || !(await this.hasLogs(dirname(path)))) return null;
+
+    const stored = join(logsOf(dirname(path)), basename(path));
+    return orElse(() => lstatSync(stored).isFile(), false) ? stored : null;
+  }
+
+  private async withLogs(folder: string, names: readonly string[]): Promise<readonly string[]> {
+    if (folder === `${this.sandbox}/tasks`) return names.filter((name) => !name.endsWith(LOGS_SUFFIX));
+    if (!(await this.hasLogs(folder))) return names;
+
+    const logs = await readdir(logsOf(folder)).catch(() => []);
+    return [...new Set([...names, ...logs.filter((name) => LOG_FILE.test(name))])];
   }
 
   /** The user can later create a folder where the original has a link, which may lead anywhere on the agent. */

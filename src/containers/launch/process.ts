@@ -2,9 +2,9 @@
  * Starts a process as leader of its own session and process group and reports its exit. Its output is written to files.
  */
 import { closeSync, openSync } from 'node:fs';
-import { join } from 'node:path';
 import { endOomProtection } from '../processes/oom-score.js';
 import { untilEnded } from '../processes/process-watch.js';
+import { outputIn } from '../sandbox/log-folder.js';
 import { type Child, spawnChild } from './child.js';
 import { type CopiedOutput, copyOutput } from './output-copies.js';
 import { closeOutput, openOutput, type OutputFiles } from '../sandbox/sandbox.js';
@@ -27,11 +27,6 @@ export interface StartOptions {
   /** Its output goes through pipes, so that it does not empty the files when it opens `/dev/stdout`. */
   readonly hasPipes?: boolean | undefined;
 }
-
-const outputIn = (directory: string): OutputFiles => ({
-  stdout: join(directory, 'stdout'),
-  stderr: join(directory, 'stderr'),
-});
 
 /**
  * Starts a process. Its output goes to the files `stdout` and `stderr` in its directory unless `output` names others.

@@ -13,6 +13,7 @@ import { ownerOf } from '../container-names.js';
 import type { ContainerRequest } from '../containerizer.js';
 import { LaunchTurns } from '../launch/launch-turns.js';
 import { parseSignal } from '../processes/signals.js';
+import { sandboxMounts } from '../sandbox/log-folder.js';
 import { openVolumes } from '../sandbox/persistent-volumes.js';
 import { checkHostPorts } from '../port-mappings.js';
 import { sharedMemoryMb } from '../amounts.js';
@@ -172,7 +173,7 @@ export class OciContainers {
     signal.throwIfAborted();
     const user = userIn(prepared, request.user, request.command.user !== undefined);
     const isOfImage = user.uid !== statSync(directory).uid;
-    if (isOfImage) chownSync(directory, user.uid, user.gid);
+    if (isOfImage) for (const [own] of sandboxMounts(directory, sandboxDirectory)) chownSync(own, user.uid, user.gid);
     await request.fetchAs?.(
       isOfImage ? { name: String(user.uid), uid: user.uid, gid: user.gid, groups: [], home: '/' } : request.user,
     );

@@ -6,6 +6,7 @@ import { chownSync, existsSync, mkdirSync, realpathSync, statSync } from 'node:f
 import { isAbsolute, join, posix } from 'node:path';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
 import { findOnHost } from '../processes/host-files.js';
+import { sandboxMounts } from '../sandbox/log-folder.js';
 import { pathInSandbox, type PersistentVolume } from '../sandbox/persistent-volumes.js';
 import type { Mount } from './spec.js';
 
@@ -130,7 +131,7 @@ export function volumeMounts(
 ): Mount[] {
   const { directory, target } = rules;
   return [
-    bindMount(directory, target, 'RW'),
+    ...sandboxMounts(directory, target).map(([from, to]) => bindMount(from, to, 'RW')),
     ...persistent.map(({ path, containerPath, mode }) => bindMount(path, targetOf(containerPath, target), mode)),
     ...volumes.map((volume) => {
       const { path, isReadOnly = false } = sourceOf(volume, persistent, rules);

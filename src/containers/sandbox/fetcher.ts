@@ -155,14 +155,14 @@ function isStored({ value }: FetchUri): boolean {
   return parseStoreUri(value) !== null;
 }
 
-/** Whether the files came with the job. They are then the same at each fetch, and for each user. */
-export function areSent(uris: readonly FetchUri[]): boolean {
-  return uris.every((uri) => isStored(uri) || uri.value.startsWith('data:'));
+/** Whether a file came with the job. It is then the same at each fetch, and for each user. */
+export function isSent(uri: FetchUri): boolean {
+  return isStored(uri) || uri.value.startsWith('data:');
 }
 
 /** Names the files of a user if they are the same at each fetch. It covers the tickets, and so the access to them. */
 function keyOf(uris: readonly FetchUri[], user: User | null): string | null {
-  if (!areSent(uris)) return null;
+  if (!uris.every(isSent)) return null;
 
   return createHash('sha256')
     .update(JSON.stringify([user?.uid, user?.gid, uris]))

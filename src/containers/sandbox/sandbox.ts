@@ -22,6 +22,7 @@ import {
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { errorMessage, MeteError } from '../../base/errors.js';
 import type { User } from '../launch/users.js';
+import { outputIn } from './log-folder.js';
 
 /** The owner has full access, the group can read. */
 const SANDBOX_MODE = 0o750;
@@ -162,7 +163,7 @@ export function openNotes(path: string): number {
 
 /** Adds a text to the error output of a task that has not started yet. Throws like `openNotes`. */
 export function noteInStderr(sandbox: string, text: string): void {
-  const descriptor = openOwn(join(sandbox, 'stderr'), statSync(sandbox));
+  const descriptor = openOwn(outputIn(sandbox).stderr, statSync(sandbox));
   try {
     writeSync(descriptor, text);
   } finally {

@@ -1,4 +1,5 @@
 /** How the command host starts the command of a container. */
+import { outputIn } from '../../../containers/sandbox/log-folder.js';
 import type { HostedContainer } from '../protocol/messages.js';
 import { type Command, commandOf } from '../../../containers/launch/command.js';
 import { INPUT_VARIABLE } from '../../../containers/launch/command-variables.js';
@@ -37,6 +38,7 @@ export function launchOf(info: TaskInfo, container: HostedContainer, openFiles: 
   const { program } = container;
   // Those of Docker containers have limits from the engine.
   const limited = container.setup ? undefined : info.container;
+  const { stdout, stderr } = outputIn(directory);
   return {
     id: containerId,
     command:
@@ -48,7 +50,7 @@ export function launchOf(info: TaskInfo, container: HostedContainer, openFiles: 
     user,
     openFiles,
     entrances,
-    stdout: `${directory}/stdout`,
-    stderr: `${directory}/stderr`,
+    stdout,
+    stderr,
   };
 }
