@@ -30,7 +30,7 @@ export function killTask(state: AgentState, message: MessageOf<'KILL_TASK'>, eff
 export function killKnown(state: AgentState, task: Task, policy: KillPolicy | undefined, effects: Effects): void {
   const { executor } = task;
   if (executor.state === 'TERMINATING' || executor.state === 'TERMINATED') {
-    log(effects, 'warn', 'ignoring a kill: the executor is terminating', { taskId: task.id, executorId: executor.id });
+    log(effects, 'info', 'ignoring a kill: the executor is terminating', { taskId: task.id, executorId: executor.id });
     return;
   }
   if (task.stage === 'QUEUED') {

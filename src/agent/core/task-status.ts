@@ -124,9 +124,15 @@ function containerStatus(executor: Executor, received: TaskStatus): NonNullable<
   return reported === undefined ? executor.containerStatus : withFields(executor.containerStatus, reported);
 }
 
-function invalidUpdate(state: AgentState, effects: Effects, why: string, status: TaskStatus): void {
+function invalidUpdate(
+  state: AgentState,
+  effects: Effects,
+  why: string,
+  status: TaskStatus,
+  level: 'info' | 'warn' = 'warn',
+): void {
   state.counters.invalidStatusUpdates++;
-  log(effects, 'warn', `ignoring a status update: ${why}`, { taskId: status.taskId, state: status.state });
+  log(effects, level, `ignoring a status update: ${why}`, { taskId: status.taskId, state: status.state });
 }
 
 /** `link` is the connection of the sending executor; null for updates of the agent. */
@@ -142,7 +148,8 @@ function handleUpdate(
   const update = state.drainConfig === null ? own : updateWhileDraining(state.drainConfig, framework, own);
   const { status } = update;
   if (framework.terminating) {
-    invalidUpdate(state, effects, 'its framework is terminating', status);
+    // The tasks of a framework that has left report their ends, so this is no reason to warn.
+    invalidUpdate(state, effects, 'its framework is terminating', status, 'info');
     // Mesos sends nothing here. The acknowledgement lets the executor exit without waiting.
     acknowledgeExecutor(update, link, effects);
     return;

@@ -29,9 +29,10 @@ export interface EffectBatch<Effect, M> {
 
 /**
  * Result of a push. `overloaded`: the event is queued, but the queue is long, and the sources should pause until
- * `onDrain`. `refused`: the queue is full and the message was dropped; close its connection.
+ * `onDrain`. `refused`: the queue is full and the message was dropped; close its connection. `stopped`: the event
+ * was dropped, since the runner has ended; its owner closes the connections.
  */
-export type PushResult = 'accepted' | 'overloaded' | 'refused';
+export type PushResult = 'accepted' | 'overloaded' | 'refused' | 'stopped';
 
 /** Records events before they are reduced. */
 export interface EventSink<Event> {
@@ -167,7 +168,7 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
   }
 
   push(event: Event): PushResult {
-    if (this.stopped) return 'refused';
+    if (this.stopped) return 'stopped';
     const waiting = this.waiting;
     if (waiting >= this.queueLimit && event.type === 'MessageReceived') {
       this.counters.refused++;
@@ -184,7 +185,7 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
   }
 
   pushAhead(event: Event): void {
-    if (this.push(event) === 'refused') return;
+    if (this.stopped || this.push(event) === 'refused') return;
 
     this.queue.pop();
     this.queue.splice(this.head + this.ahead, 0, event);

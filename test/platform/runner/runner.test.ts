@@ -274,7 +274,7 @@ test('if reduce throws, the journal has the event, no effect of the turn is perf
   assert.deepEqual(log, ['MessageReceived', 'MessageReceived', 'final']);
   assert.deepEqual(defects, [['Error: boom', bad]]);
   assert.deepEqual(batches, []);
-  assert.equal(runner.push(bad), 'refused');
+  assert.equal(runner.push(bad), 'stopped');
   clock.advance(1000);
   assert.equal(state.seen.length, 2);
 });
@@ -323,7 +323,7 @@ test('a stopped runner accepts no events, fires no timers and has flushed its jo
   runner.stop();
   runner.stop();
   clock.advance(100);
-  assert.equal(runner.push(received(0, [])), 'refused');
+  assert.equal(runner.push(received(0, [])), 'stopped');
   assert.equal(state.seen.length, 1);
   assert.deepEqual(log, ['MessageReceived', 'commit', 'final']);
 });

@@ -66,7 +66,9 @@ export function executorEndpoint({ state, driver, access }: ExecutorEndpointOpti
     const link = executor.link ?? executor.formerLink;
     if (executor.state === 'REGISTERING' || link === null) return respond(403, 'Executor is not subscribed');
     if (message === null) return respond(501, '');
-    if (driver.receive(link, upgradeMessage(message)) === 'refused') return respond(503, 'Too many queued calls');
+    const result = driver.receive(link, upgradeMessage(message));
+    if (result === 'stopped') return respond(503, 'The agent is shutting down');
+    if (result === 'refused') return respond(503, 'Too many queued calls');
     return respond(202, '');
   };
 }

@@ -63,7 +63,7 @@ export function createSchedulerLink(options: SchedulerLinkOptions): SchedulerLin
           ({ protocolVersion } = link);
           const opened = { type: 'MasterLinkOpened', at: now(), link: id, master: address } as const;
           if (thisAttempt !== attempt) links.close(id, 'replaced by a newer attempt');
-          else if (push(opened) === 'refused') links.close(id, 'the scheduler has ended');
+          else if (push(opened) === 'stopped') links.close(id, 'the scheduler has ended');
         },
         (error: Error) => {
           const facts = error instanceof MeteError ? error.facts : {};

@@ -69,7 +69,9 @@ export function schedulerHandler(options: SchedulerHandlerOptions): RouteHandler
   ): void => {
     const stream = openStream(exchange, codec, { ...streamOptions, principal });
     streams.set(stream.link, stream);
-    if (driver.receive(stream.link, call) === 'refused') stream.end(OVERLOADED);
+    const result = driver.receive(stream.link, call);
+    if (result === 'stopped') stream.end(STOPPED);
+    if (result === 'refused') stream.end(OVERLOADED);
   };
 
   const rules: CallRules<V1Call<SchedulerCall>> = {
@@ -114,6 +116,7 @@ export function schedulerHandler(options: SchedulerHandlerOptions): RouteHandler
     }
     const result = driver.receive(subscription.link, message);
     if (result === 'limited') return respondTooMany(exchange, LIMITED_MS, 'the rate limit of the principal is reached');
+    if (result === 'stopped') return respondText(exchange, 503, STOPPED);
     if (result === 'refused') return respondText(exchange, 503, OVERLOADED);
     return driver.afterBackpressure(() => respondText(exchange, 202, ''));
   };
@@ -133,6 +136,7 @@ export function schedulerHandler(options: SchedulerHandlerOptions): RouteHandler
 
 /** Sent to a framework whose calls exceed the capacity of its rate limit. */
 const LIMITED_MS = 1000;
+const STOPPED = 'The master is shutting down';
 const OVERLOADED = 'Too many queued calls';
 const STREAM_ID_UNWANTED = "Subscribe calls should not include the 'Mesos-Stream-Id' header";
 const STREAM_ID_MISSING = "All non-subscribe calls should include the 'Mesos-Stream-Id' header";
