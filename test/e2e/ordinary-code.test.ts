@@ -39,6 +39,14 @@ test('pieces and parts are values as those of functions', async () => {
   assert.deepEqual(resultOf(ended), [true, true, true, 3, true]);
 });
 
+test('what a module posts to parentPort does not reach its executor', async () => {
+  const parts = `run() {
+    for (const message of [null, { type: 'read' }, { port: 1 }]) parentPort.postMessage(message);
+    return new Promise((done) => setTimeout(done, 50, 1));
+  },`;
+  assert.equal(resultOf(await run(parts, [], "import { parentPort } from 'node:worker_threads';")), 1);
+});
+
 test('what a module prints goes to standard error, and leaves the result alone', async () => {
   const ended = await run(
     "run() { console.log('one'); console.error('two'); process.stdout.write('three'); return 1; },",

@@ -1,10 +1,8 @@
 /**
- * Runs module tasks in worker threads. The number of threads is the sum of the cpus of all tasks, rounded up, and at
- * first at most the CPUs of the machine. An agent may offer more: if no task gets a thread for a second, the others get
- * threads, too. Idle threads stay warm for a while. A thread runs one task at a time: a task that crashes, hangs or
- * uses too much memory only loses its own thread.
+ * Runs module tasks in worker threads. Each task holds resources, so each gets a thread, however few cpus it has. Idle
+ * threads stay warm for a while. A thread runs one task at a time: a task that crashes, hangs or uses too much memory
+ * only loses its own thread.
  */
-import { availableParallelism } from 'node:os';
 import { startTimer } from '../../../base/long-timer.js';
 import { MIB } from '../../../base/size.js';
 import type { HttpClient } from '../../../platform/http/client.js';
@@ -26,30 +24,23 @@ export interface ModulePoolOptions {
   readonly http: HttpClient;
   /** Reports the completed units of a running task periodically. */
   readonly progress: (taskId: string, doneUnits: number) => void;
-  /** Maximum number of threads; default: the CPUs of the machine, and more for tasks that wait. */
+  /** Maximum number of threads; default: one for each task. */
   readonly maxThreads?: number;
 }
 
 const PROGRESS_MS = 500;
-/** How long tasks wait while no thread becomes free. */
-const MAX_WAIT_MS = 1000;
 /** Heap that a thread needs for itself and the shared code; it does not count toward the limit of a task. */
 const THREAD_BYTES = 16 * MIB;
 
 export class ModulePool {
-  private maxThreads: number;
-  /** When a task last got a thread. */
-  private startedMs = 0;
   private readonly slots: Slots;
   private readonly watch: MemoryWatch = createMemoryWatch();
   private readonly runs = new Set<ModuleRun>();
   private queue: ModuleRun[] = [];
-  private totalCpus = 0;
   private closed = false;
   private ticker: NodeJS.Timeout | null = null;
 
   constructor(private readonly options: ModulePoolOptions) {
-    this.maxThreads = options.maxThreads ?? availableParallelism();
     this.slots = createSlots(options.http, () => this.dispatch());
   }
 
@@ -69,7 +60,6 @@ export class ModulePool {
     }
     const run = createModuleRun(info, task, events);
     this.runs.add(run);
-    this.totalCpus += run.cpus;
     this.ticker ??= setInterval(() => this.tick(), PROGRESS_MS).unref();
     this.slots.warm(run.heapMb);
     void this.prepare(run);
@@ -90,7 +80,7 @@ export class ModulePool {
   };
 
   private wantedThreads(): number {
-    return Math.max(1, Math.min(this.maxThreads, Math.ceil(this.totalCpus - 1e-6)));
+    return Math.max(1, Math.min(this.options.maxThreads ?? Infinity, this.runs.size));
   }
 
   /** Loads the code, then queues the task for a thread. */
@@ -119,7 +109,6 @@ export class ModulePool {
   private async execute(run: ModuleRun, slot: Slot): Promise<void> {
     const { memoryMb, timeoutMs } = run.task.limits;
     run.slot = slot;
-    this.startedMs = performance.now();
     const watched = { threadId: slot.threadId, limitBytes: memoryMb * MIB + THREAD_BYTES };
     this.watch.add(watched, (usedBytes) => {
       run.usedBytes = usedBytes - THREAD_BYTES;
@@ -143,8 +132,6 @@ export class ModulePool {
     run.over = true;
     for (const timer of run.timers) clearTimeout(timer);
     this.runs.delete(run);
-    // Avoids drift from adding fractions.
-    this.totalCpus = this.runs.size === 0 ? 0 : this.totalCpus - run.cpus;
     run.events.ended(report);
   }
 
@@ -162,14 +149,6 @@ export class ModulePool {
     run.timers.push(startTimer(() => stop(run, 'kill'), graceMs));
   }
 
-  /** Tasks with a share of the CPUs must not wait for long ones. */
-  private adjustThreads(): void {
-    if (this.runs.size === 0) this.maxThreads = availableParallelism();
-    if (this.queue.length === 0 || performance.now() - this.startedMs < MAX_WAIT_MS) return;
-    this.maxThreads = Infinity;
-    this.dispatch();
-  }
-
   /** Periodically reports progress, terminates idle threads, and stops itself when there is nothing to do. */
   private tick(): void {
     for (const run of this.runs) {
@@ -178,7 +157,6 @@ export class ModulePool {
       run.reportedUnits = done;
       this.options.progress(run.info.taskId, done);
     }
-    if (this.options.maxThreads === undefined) this.adjustThreads();
     const wanted = this.wantedThreads();
     this.slots.retire(wanted);
     if (this.runs.size > 0 || this.slots.count > wanted || this.ticker === null) return;

@@ -16,7 +16,6 @@ export interface ModuleRun {
   readonly info: TaskInfo;
   readonly task: ModuleTask;
   readonly events: TaskEvents;
-  readonly cpus: number;
   /** Minimum heap of its thread. */
   readonly heapMb: number;
   codePath: string;
@@ -37,7 +36,6 @@ export function createModuleRun(info: TaskInfo, task: ModuleTask, events: TaskEv
     info,
     task,
     events,
-    cpus: cpusOf(info),
     heapMb: heapMbFor(task.limits.memoryMb),
     codePath: '',
     slot: null,
@@ -48,12 +46,6 @@ export function createModuleRun(info: TaskInfo, task: ModuleTask, events: TaskEv
     killAtMs: Infinity,
     timers: [],
   };
-}
-
-function cpusOf(info: TaskInfo): number {
-  let cpus = 0;
-  for (const resource of info.resources ?? []) if (resource.name === 'cpus') cpus += resource.scalar ?? 0;
-  return cpus;
 }
 
 /** Rounds the heap up to a power of two, so that threads can be reused for many tasks. */

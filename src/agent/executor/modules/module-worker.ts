@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { getPriority, setPriority } from 'node:os';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
-import { parentPort, threadId, workerData } from 'node:worker_threads';
+import { MessageChannel, parentPort, threadId, workerData } from 'node:worker_threads';
 import { MeteError } from '../../../base/errors.js';
 import { createHttpClient, type HttpClient } from '../../../platform/http/client.js';
 import type { AnyModule, RunContext } from '../../../modules/definition.js';
@@ -56,10 +56,12 @@ const STACK_LINES = 5;
 /** Piscina's own workers get a pair as `workerData`; this file gets what was passed to the pool. */
 const cells = cellsOf((workerData as WorkerSetup).shared);
 cells.kernelId[0] = markThread(threadId);
-post({ type: 'started' });
 
-function post(message: WorkerStarted | WorkerMessage): void {
-  parentPort?.postMessage(message);
+const channel = new MessageChannel();
+parentPort?.postMessage({ port: channel.port2 } satisfies WorkerStarted, [channel.port2]);
+
+function post(message: WorkerMessage): void {
+  channel.port1.postMessage(message);
 }
 
 async function load(path: string): Promise<AnyModule> {

@@ -8,6 +8,7 @@
  * limits of tasks; V8's limit is the last resort. An allocation beyond V8's own maximum (a string of 500 million
  * characters split into letters) aborts the process in any case: the executor is lost and its tasks are retried.
  */
+import { MessagePort } from 'node:worker_threads';
 import { Piscina } from 'piscina';
 import { errorMessage } from '../../../base/errors.js';
 import type { HttpClient } from '../../../platform/http/client.js';
@@ -75,7 +76,7 @@ export class Slot {
       resourceLimits: { maxOldGenerationSizeMb: heapMb, maxYoungGenerationSizeMb: YOUNG_MB },
     });
     this.threadId = this.pool.threads[0]!.threadId;
-    this.pool.on('message', (message: WorkerStarted | WorkerMessage) => this.receive(message));
+    this.pool.on('message', (message: Partial<WorkerStarted> | null) => this.receive(message));
     this.pool.on('error', () => this.die());
   }
 
@@ -111,12 +112,11 @@ export class Slot {
     return (this.destroyed ??= endThread(this.threadId, this.cells.kernelId[0]!, () => this.pool.destroy()));
   }
 
-  private receive(message: WorkerStarted | WorkerMessage): void {
-    if (message.type !== 'started') {
-      this.reads.take(message);
-      return;
-    }
+  /** Other messages on `parentPort` are those of tasks, or of code that NODE_OPTIONS has loaded. */
+  private receive(started: Partial<WorkerStarted> | null): void {
+    if (!this.starting || !(started?.port instanceof MessagePort)) return;
 
+    started.port.on('message', (message: WorkerMessage) => this.reads.take(message));
     this.starting = false;
     if (!this.dead) this.onChange(this);
   }

@@ -3,6 +3,7 @@
  * Cancellation and progress are in shared memory, so neither side waits for the other. Remote inputs are transferred
  * through a shared buffer, since `read` is synchronous.
  */
+import type { MessagePort } from 'node:worker_threads';
 
 /** An encoded task and the path of its code. */
 export interface WorkRequest {
@@ -39,7 +40,8 @@ export function cellsOf(shared: SharedArrayBuffer): SharedCells {
 
 /** The first message of a worker: it has loaded its code and lowered its priority. */
 export interface WorkerStarted {
-  readonly type: 'started';
+  /** Carries all further messages, since the code of users may write to `parentPort`. */
+  readonly port: MessagePort;
 }
 
 /** Messages of a worker about remote inputs. */

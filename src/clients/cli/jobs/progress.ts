@@ -26,6 +26,7 @@ function describe(progress: ModuleProgress): string {
   if (progress.doneUnits >= progress.totalUnits) return done;
   if (!progress.subscribed) return progress.blockedReason === '' ? 'waiting for a master' : progress.blockedReason;
   const parts = [done, `${progress.runningTasks} running`];
+  if ((progress.startingTasks ?? 0) > 0) parts.push(`${progress.startingTasks} starting`);
   if (progress.agents > 0) parts.push(`on ${counted(progress.agents, 'agent')}`);
   const again = progress.failedTasks + progress.lostTasks;
   if (again > 0) parts.push(`${again} retried`);

@@ -118,11 +118,15 @@ function driverOptions(
   return { driver: { ...driver, deliver }, ...(credential === null ? {} : { credential }) };
 }
 
+function hasTasks({ runningTasks, startingTasks = 0 }: ModuleProgress): boolean {
+  return runningTasks + startingTasks > 0;
+}
+
 /** A module waits while none of its tasks runs; its log has told the reason if no agent is large enough. */
 function noteWaiting(notice: WaitNotice, state: ModuleProgress): void {
-  const { frameworkId, subscribed, blockedReason, runningTasks, doneUnits, totalUnits } = state;
+  const { frameworkId, subscribed, blockedReason, doneUnits, totalUnits } = state;
   if (blockedReason !== '' || doneUnits >= totalUnits) notice.end();
-  else if (frameworkId === null || !subscribed || runningTasks > 0) notice.stop();
+  else if (frameworkId === null || !subscribed || hasTasks(state)) notice.stop();
   else notice.start(frameworkId);
 }
 
@@ -173,7 +177,7 @@ async function runOn(
       onProgress: (state) => {
         progress.update(request.module, state);
         noteWaiting(notice, state);
-        if (state.runningTasks + state.finishedTasks > 0) limit.start();
+        if (hasTasks(state) || state.finishedTasks > 0) limit.start();
       },
       // Standard output has only the result.
       onOutput: (_stream, bytes) => progress.say(Buffer.from(bytes).toString().replace(/\n$/, '')),

@@ -210,6 +210,8 @@ export interface ModuleProgress {
   /** Merged units plus the progress that running tasks reported. */
   readonly doneUnits: number;
   readonly runningTasks: number;
+  /** Launched tasks that have no thread yet. */
+  readonly startingTasks?: number;
   readonly finishedTasks: number;
   readonly failedTasks: number;
   readonly lostTasks: number;
@@ -222,7 +224,11 @@ export interface ModuleProgress {
 
 export function viewProgress(state: ModuleState): ModuleProgress {
   let running = 0;
-  for (const { piece, doneUnits } of state.attempts.values()) {
+  let startingTasks = 0;
+  let runningTasks = 0;
+  for (const { piece, doneUnits, runningMs, unreachable } of state.attempts.values()) {
+    if (runningMs === null) startingTasks++;
+    else if (!unreachable) runningTasks++;
     running += Math.min(doneUnits, piece.to - piece.from) / Math.max(1, piece.attempts.size);
   }
   let agents = 0;
@@ -232,7 +238,8 @@ export function viewProgress(state: ModuleState): ModuleProgress {
     totalUnits: state.config.work.units,
     unit: state.config.work.unit,
     doneUnits: state.doneUnits + running,
-    runningTasks: state.attempts.size,
+    runningTasks,
+    startingTasks,
     finishedTasks: state.finishedTasks,
     failedTasks: state.failedTasks,
     lostTasks: state.lostTasks,

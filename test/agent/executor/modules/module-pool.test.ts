@@ -49,11 +49,10 @@ test('a part that cannot be encoded fails the task with its path', async () => {
   assert.deepEqual(partOf(await start({ kind: 'keys' }).ended), value);
 });
 
-test('threads are reused, and scale with the cpus of the tasks', async () => {
-  const few = await Promise.all(Array.from({ length: 20 }, () => start({ kind: 'noop' }, { cpus: 0.01 }).ended));
-  assert.ok(few.every((report) => report.state === 'TASK_FINISHED'));
+test('threads are reused, and tasks get one each, however few cpus they have', async () => {
+  for (let i = 0; i < 20; i++) assert.equal((await start({ kind: 'noop' }).ended).state, 'TASK_FINISHED');
   assert.equal(pool.threads, 1);
-  const many = Array.from({ length: 6 }, () => start({ kind: 'cooperate' }, { cpus: 1 }));
+  const many = Array.from({ length: 6 }, () => start({ kind: 'cooperate' }, { cpus: 0.01 }));
   await many[1]!.running;
   assert.equal(pool.threads, 2);
   for (const { handle } of many) handle.kill(10_000);
