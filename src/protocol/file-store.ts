@@ -33,9 +33,15 @@ export function isPart(value: unknown): value is Part {
   return isSize && typeof digest === 'string' && DIGEST.test(digest);
 }
 
-/** `ages`: the order of the times of its entries (src/containers/sandbox/content-times.ts). */
-export function printManifest(parts: readonly Part[], ages?: string): string {
-  return JSON.stringify({ format: 1, parts, ages });
+/** What a manifest says about the times of its entries (src/containers/sandbox/content-times.ts). */
+export interface ContentTimes {
+  readonly ages?: string | undefined;
+  /** Differs after each edit, also after one that restores former bytes. An agent then dates the files anew. */
+  readonly edition?: string | undefined;
+}
+
+export function printManifest(parts: readonly Part[], { ages, edition }: ContentTimes = {}): string {
+  return JSON.stringify({ format: 1, parts, ages, edition });
 }
 
 /** REQUIRES: the text is a manifest. */
@@ -82,6 +88,28 @@ export function parseStoreUri(uri: string): StoreUri | null {
   if (hex === undefined) return null;
 
   return { digest: `sha256:${hex}`, grant: space === undefined ? undefined : { space, ticket } };
+}
+
+/** A client serves the objects of a content at `CLIENT_CONTENTS/DIGEST/OBJECT_DIGEST`. */
+export const CLIENT_CONTENTS = '/mete-contents';
+
+/** The URI of such a content has this name in place of an object. Agents before 0.4.0 get the whole archive there. */
+export const CONTENT_ARCHIVE = '.mete-content.tar';
+
+export interface ClientUri {
+  readonly digest: string;
+  /** With the password and the certificate of the client. */
+  readonly url: string;
+}
+
+/** Null for other URIs. */
+export function parseClientUri(url: string): ClientUri | null {
+  const [, route, digest = '', name] = /^https?:\/\/[^/]+(\/[^/]+)\/([^/]+)\/([^#]+)/.exec(url) ?? [];
+  return route === CLIENT_CONTENTS && DIGEST.test(digest) && name === CONTENT_ARCHIVE ? { digest, url } : null;
+}
+
+export function isContent({ value }: { readonly value: string }): boolean {
+  return (parseStoreUri(value) ?? parseClientUri(value)) !== null;
 }
 
 /** The response of `GET /store`. */

@@ -6,7 +6,7 @@
  */
 import type { LinkId } from '../../base/core.js';
 import { hasImage } from '../../protocol/container-images.js';
-import { parseStoreUri } from '../../protocol/file-store.js';
+import { isContent } from '../../protocol/file-store.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
 import { checkpointExecutor, checkpointProcess, checkpointTask, withoutData } from './checkpoint.js';
 import { takeDue } from './deadlines.js';
@@ -131,9 +131,9 @@ function markDelivered(task: Task, effects: Effects): void {
   checkpointExecutor(executor, effects);
 }
 
-/** Images and contents of the store may take long to download, so the timeout counts from the start of the process. */
+/** Images and contents may take long to download, so the timeout counts from the start of the process. */
 function isPreparing({ info, pid, registerByMs = 0 }: Executor, atMs: number): boolean {
-  const hasContent = info.command?.uris?.some(({ value }) => parseStoreUri(value) !== null) ?? false;
+  const hasContent = info.command?.uris?.some(isContent) ?? false;
   return (hasImage(info.container) || hasContent) && (pid === null || atMs < registerByMs);
 }
 

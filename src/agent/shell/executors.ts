@@ -120,13 +120,13 @@ function ownProgram(command: Command, { program }: WorkDir, user: User | null): 
 /** Fetches the URIs of an executor's command into its sandbox. */
 async function fetchUris(
   fetcher: Fetcher,
-  { executorInfo, containerId }: LaunchExecutor,
+  { executorInfo, containerId, frameworkInfo }: LaunchExecutor,
   where: Omit<FetchOptions, 'uris'>,
 ): Promise<void> {
   const uris = executorInfo.command?.uris ?? [];
   if (uris.length === 0) return;
   try {
-    await fetcher.fetch({ uris, ...where });
+    await fetcher.fetch({ uris, principal: frameworkInfo.principal, ...where });
     if (!uris.some(isSent)) return;
 
     createDirectory(logsOf(where.directory), where.user);

@@ -130,12 +130,15 @@ function checksumOf(block: Buffer): number {
   return sum;
 }
 
-/** A copy of a header with another time of modification. */
-export function withTime(block: Buffer, seconds: number): Buffer {
+/** A copy of a header with another time of modification, after an extended header with its fraction of a second. */
+export function withTime(block: Buffer, timeUs: number): Buffer {
+  const seconds = Math.floor(timeUs / 1e6);
   const copy = Buffer.from(block);
   copy.write(`${seconds.toString(8).padStart(11, '0')}\0`, FIELDS.mtime[0], 'latin1');
   copy.write(`${checksumOf(copy).toString(8).padStart(6, '0')}\0 `, CHECKSUM_AT, 'latin1');
-  return copy;
+
+  const exact = `${seconds}.${String(timeUs % 1e6).padStart(6, '0')}`;
+  return Buffer.concat([extendedHeader(paxRecord('mtime', exact)), copy]);
 }
 
 /** Parses a header. Null if the block is not one: wrong checksum, or a number that is none. */

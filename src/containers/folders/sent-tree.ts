@@ -17,8 +17,8 @@ import { TreeLayout } from './tree-layout.js';
 import { timesShowWrites } from './unseen-writes.js';
 import { cloneTree, inFolder } from './user-trees.js';
 
-/** Writes the files into a folder, with times up to `nowSeconds`. Returns the size of the stored contents among them. */
-export type Unpack = (tool: ToolOptions, nowSeconds: number) => Promise<number>;
+/** Writes the files into a folder, with times from `startMs` on. Returns the size of the contents among them. */
+export type Unpack = (tool: ToolOptions, startMs: number) => Promise<number>;
 
 export type IndexRange = RangeIds & { readonly last: number };
 
@@ -57,7 +57,7 @@ export class SentTree {
   /** The holders whose tasks have ended, from the oldest, with the time of the end. */
   readonly ended = new Map<Holder, number>();
   hasOriginal = false;
-  private readonly nowSeconds = Math.floor(Date.now() / 1000);
+  private readonly startMs = Date.now();
   private layout: TreeLayout | undefined;
   private making: Promise<boolean> | undefined;
   private retiring: Promise<void> | undefined;
@@ -82,7 +82,7 @@ export class SentTree {
   async write(sandbox: string, signal: AbortSignal, others: readonly string[]): Promise<void> {
     const { host, user } = this;
     if (!(await this.reflink(sandbox, signal))) {
-      if ((await this.unpack({ directory: sandbox, user, signal }, this.nowSeconds)) < LARGE_CONTENT_BYTES) return;
+      if ((await this.unpack({ directory: sandbox, user, signal }, this.startMs)) < LARGE_CONTENT_BYTES) return;
     }
 
     try {
@@ -129,7 +129,7 @@ export class SentTree {
 
     const write = (directory: string): Promise<number> => {
       createDirectory(directory, user);
-      return this.unpack({ directory, user, signal }, this.nowSeconds);
+      return this.unpack({ directory, user, signal }, this.startMs);
     };
     // After a failure, the task unpacks a copy of its own, and reports the cause.
     this.making ??= succeeds(this.addOriginal(write)).finally(() => (this.making = undefined));

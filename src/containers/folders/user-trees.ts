@@ -56,6 +56,11 @@ export function partsIn(folder: string): string[] {
     : parts;
 }
 
+/** Node cuts a time off after its microsecond. A rounding error would then change the order of sent files. */
+function secondsOf(timeMs: number): number {
+  return (Math.floor(1000 * timeMs + 0.25) + 0.5) / 1e6;
+}
+
 /** Sets owner, mode and times. `to` is a path that only the agent controls. */
 export function copyAttributes(from: fs.Stats, to: string): void {
   const path = pathOf(to);
@@ -63,7 +68,7 @@ export function copyAttributes(from: fs.Stats, to: string): void {
 
   if (process.getuid?.() === 0) (isLink ? fs.lchownSync : fs.chownSync)(path, from.uid, from.gid);
   if (!isLink) fs.chmodSync(path, from.mode);
-  (isLink ? fs.lutimesSync : fs.utimesSync)(path, from.atimeMs / 1000, from.mtimeMs / 1000);
+  (isLink ? fs.lutimesSync : fs.utimesSync)(path, from.atimeMs / 1000, secondsOf(from.mtimeMs));
 }
 
 /** Builds folders anew, and links unless `takesLinks`. It leaves all other entries to `takeFile`. */

@@ -12,14 +12,14 @@ import { rm, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize } from 'node:path';
 import { MeteError } from '../../base/errors.js';
 import { displayUri } from '../../base/url-passwords.js';
-import { parseStoreUri, type StoreUri } from '../../protocol/file-store.js';
+import { isContent, parseClientUri, parseStoreUri } from '../../protocol/file-store.js';
 import type { CommandInfo } from '../../protocol/messages/common.js';
 import type { FillRequest, SentFolders } from '../folders/sent-folders.js';
 import { statOnHost } from '../processes/host-files.js';
-import { withTimes } from './content-times.js';
+import { awaitNewest, withTimes } from './content-times.js';
 import { download } from './download.js';
 import { createFetchCache } from './fetch-cache.js';
-import { openContent, type StoreSource } from './stored-content.js';
+import { clientOrigin, openContent, type OpenContent, storeOrigin, type StoreSource } from './stored-content.js';
 import { keepingAccess } from './keep-access.js';
 import { runTool, type ToolOptions } from './tool.js';
 import { unpackerOf } from './unpackers.js';
@@ -34,6 +34,8 @@ export interface FetchOptions extends Pick<FillRequest, 'range'> {
   readonly directory: string;
   /** Null: the user of this process. */
   readonly user: User | null;
+  /** Of the framework. Only its own clients share cached parts. */
+  readonly principal?: string | undefined;
   /** Cancels the fetch. */
   readonly signal: AbortSignal;
 }
@@ -151,13 +153,19 @@ async function checkLocal(uri: FetchUri, path: string, maxBytes: number): Promis
 /** Files get the modes and times in the archive, but not its owner. */
 const UNPACK_CONTENT = ['-x', '-p', '-o', '-f', '-'];
 
-function isStored({ value }: FetchUri): boolean {
-  return parseStoreUri(value) !== null;
+async function unpackContent(
+  uri: FetchUri,
+  { archive, ages }: OpenContent,
+  newestMs: number,
+  tool: ToolOptions,
+): Promise<void> {
+  await runTool('tar', UNPACK_CONTENT, { ...tool, input: withTimes(archive, ages, newestMs) });
+  if (uri.extract === true && uri.outputFile !== undefined) await extractFile(uri, nameOf(uri, { path: '' }), tool);
 }
 
 /** Whether a file came with the job. It is then the same at each fetch, and for each user. */
 export function isSent(uri: FetchUri): boolean {
-  return isStored(uri) || uri.value.startsWith('data:');
+  return isContent(uri) || uri.value.startsWith('data:');
 }
 
 /** Names the files of a user if they are the same at each fetch. It covers the tickets, and so the access to them. */
@@ -184,21 +192,16 @@ export function createFetcher(
   const cache = createFetchCache(directory, limits.maxCacheBytes);
   const counts = { succeeded: 0, failed: 0 };
 
-  /** Returns the size of the content. `nowSeconds` is the same for all contents of a sandbox. */
-  const fetchContent = async (
-    uri: FetchUri,
-    { digest, grant }: StoreUri,
-    tool: ToolOptions,
-    nowSeconds: number,
-  ): Promise<number> => {
+  /** REQUIRES: `isContent`. */
+  const open = (uri: FetchUri, owner: string, signal: AbortSignal): Promise<OpenContent> => {
+    const request = { cache, timeoutMs: limits.stallTimeoutMs, signal };
+    const served = parseClientUri(uri.value);
+    if (served !== null) return openContent({ ...request, digest: served.digest, origin: clientOrigin(served, owner) });
+
+    const { digest, grant } = parseStoreUri(uri.value)!;
     if (source === undefined) throw refused(uri, 'only an agent can read the store', 'use a command task');
     if (grant === undefined) throw refused(uri, 'it has no ticket', 'start the master with --store');
-
-    const request = { source, cache, digest, grant, timeoutMs: limits.stallTimeoutMs, signal: tool.signal };
-    const { bytes, ages, archive } = await openContent(request);
-    await runTool('tar', UNPACK_CONTENT, { ...tool, input: withTimes(archive, ages, nowSeconds) });
-    if (uri.extract === true) await extractFile(uri, nameOf(uri, { path: '' }), tool);
-    return bytes;
+    return openContent({ ...request, digest, origin: storeOrigin(source, digest, grant) });
   };
 
   const fetchOne = async (uri: FetchUri, tool: ToolOptions): Promise<void> => {
@@ -225,27 +228,46 @@ export function createFetcher(
     }
   };
 
-  const fetchAll: Fetcher['fetch'] = async ({ uris, range, ...place }) => {
-    const unpack: FillRequest['unpack'] = async ({ signal, ...to }, nowSeconds) => {
+  const fetchAll: Fetcher['fetch'] = async ({ uris, range, principal, ...place }) => {
+    const owner = JSON.stringify([principal, place.user?.uid]);
+    const unpack: FillRequest['unpack'] = async ({ signal, ...to }, startMs) => {
       const timeout = AbortSignal.timeout(limits.totalTimeoutMs);
       const tool = { ...to, signal: AbortSignal.any([signal, timeout]) };
-      let contentBytes = 0;
-      for (const uri of uris) {
+      const step = async (uri: FetchUri, work: () => Promise<unknown>): Promise<void> => {
         try {
-          const stored = parseStoreUri(uri.value);
-          if (stored === null) await fetchOne(uri, tool);
-          else contentBytes += await fetchContent(uri, stored, tool, nowSeconds);
+          await work();
         } catch (error) {
           if (signal.aborted) throw refused(uri, 'cancelled: the container is terminating', 'launch it again', error);
           if (timeout.aborted) throw refused(uri, `timed out after ${limits.totalTimeoutMs} ms`, 'fetch less', error);
           if (!(error instanceof MeteError) || ['uri', 'files'].includes(error.field)) throw error;
           throw refused(uri, `${error.field} ${String(error.value)}: ${error.reason}`, error.hint, error);
         }
+      };
+
+      // The times keep their order across all contents, so their manifests come first.
+      const contents = new Map<number, OpenContent>();
+      for (const [i, uri] of uris.entries()) {
+        if (isContent(uri)) await step(uri, async () => contents.set(i, await open(uri, owner, tool.signal)));
       }
-      return contentBytes;
+      const all = [...contents.values()];
+      const newestMs =
+        all.length === 0
+          ? startMs
+          : await awaitNewest(
+              startMs,
+              all.flatMap(({ ages }) => ages),
+            );
+
+      for (const [i, uri] of uris.entries()) {
+        const content = contents.get(i);
+        await step(uri, () =>
+          content === undefined ? fetchOne(uri, tool) : unpackContent(uri, content, newestMs, tool),
+        );
+      }
+      return all.reduce((sum, { bytes }) => sum + bytes, 0);
     };
 
-    if (folders === undefined || !uris.some(isStored)) await unpack(place, Math.floor(Date.now() / 1000));
+    if (folders === undefined || !uris.some(isContent)) await unpack(place, Date.now());
     else await folders.fill({ ...place, range, unpack, key: keyOf(uris, place.user) });
   };
 

@@ -1,15 +1,19 @@
-/** Reads contents of the master's file store (docs/internals/file-store.md) through the cache of an agent. */
+/** Reads contents (docs/internals/file-store.md) from the master's store or a client, through the cache of an agent. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { backoffMs } from '../../base/backoff.js';
 import { errorMessage, MeteError } from '../../base/errors.js';
 import { sleep } from '../../base/wait.js';
+import { basicAuthorization } from '../../platform/settings/credentials.js';
 import { digestOf } from '../../platform/storage/objects/object-backend.js';
-import { sendRequest } from '../../platform/tls/fetch.js';
+import { type HttpResponse, sendRequest } from '../../platform/tls/fetch.js';
+import { pinnedIdentity } from '../../platform/tls/pinned.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
 import { factsOfResponse } from '../../protocol/error-header.js';
 import {
   agesInManifest,
   bytesOfParts,
+  CLIENT_CONTENTS,
+  type ClientUri,
   type Grant,
   parseManifest,
   type Part,
@@ -25,11 +29,57 @@ export interface StoreSource {
   readonly tls: TlsIdentity | null;
 }
 
+/** The server of one content. */
+export interface ContentOrigin {
+  readonly name: 'master' | 'client';
+  /** Whose contents may share cached parts. */
+  readonly space: string;
+  /** What gives access to the content. */
+  readonly ticket: string;
+  /** What to do if it cannot be reached. */
+  readonly hint: string;
+  readonly maxAttempts: number;
+  get(object: string, signal: AbortSignal): Promise<HttpResponse>;
+}
+
+export function storeOrigin(source: StoreSource, digest: string, { space, ticket }: Grant): ContentOrigin {
+  return {
+    name: 'master',
+    space,
+    ticket,
+    hint: 'check the connection of the agent to the master, and the log of the master',
+    maxAttempts: Infinity,
+    get(object, signal) {
+      const master = source.master();
+      if (master === null) throw new Error('no master leads');
+
+      const url = `${source.tls === null ? 'http' : 'https'}://${master}/store/contents/${digest}/${object}`;
+      const headers = { [TICKET_HEADER]: `${space}:${ticket}` };
+      return sendRequest(source.tls, url, { headers, signal, server: 'master' });
+    },
+  };
+}
+
+/** `owner` names the principal and the user of the task. */
+export function clientOrigin({ digest, url }: ClientUri, owner: string): ContentOrigin {
+  const { origin, host, username, password, hash } = new URL(url);
+  const headers = { authorization: basicAuthorization({ principal: username, secret: password }) };
+  return {
+    name: 'client',
+    space: `client ${owner}`,
+    ticket: url,
+    hint: `the agent must reach it at ${host}; --advertise-ip or advertisedHost sets that address`,
+    // Unlike a master, a client that has ended has no successor.
+    maxAttempts: 3,
+    get: (object, signal) =>
+      sendRequest(pinnedIdentity(hash), `${origin}${CLIENT_CONTENTS}/${digest}/${object}`, { headers, signal }),
+  };
+}
+
 export interface ContentRequest {
-  readonly source: StoreSource;
+  readonly origin: ContentOrigin;
   readonly cache: FetchCache;
   readonly digest: string;
-  readonly grant: Grant;
   /** How long a request may take, and how long failed ones are retried, as during a failover. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
@@ -39,26 +89,24 @@ const PARTS_AHEAD = 4;
 const FIRST_RETRY_MS = 100;
 const MAX_RETRY_MS = 3_000;
 
-/** Throws MeteError if the master rejects the request, and Error if a retry may help. */
+/** Throws MeteError if the origin rejects the request, and Error if a retry may help. */
 async function requestObject(request: ContentRequest, object: string): Promise<Buffer> {
-  const { source, digest, grant, timeoutMs } = request;
-  const master = source.master();
-  if (master === null) throw new Error('no master leads');
-
-  const url = `${source.tls === null ? 'http' : 'https'}://${master}/store/contents/${digest}/${object}`;
-  const headers = { [TICKET_HEADER]: `${grant.space}:${grant.ticket}` };
+  const { origin, digest, timeoutMs } = request;
   const cancel = new AbortController();
   const abort = (): void => cancel.abort(new Error('timeout'));
   const timer = setTimeout(abort, timeoutMs);
   request.signal.addEventListener('abort', abort);
 
   try {
-    const response = await sendRequest(source.tls, url, { headers, signal: cancel.signal, server: 'master' });
+    const response = await origin.get(object, cancel.signal);
     if (!response.ok) {
       const text = await response.text();
       if (response.status < 400 || response.status >= 500) throw new Error(text || `status ${response.status}`);
 
-      const { cause: reason = text, hint = 'check the log of the master' } = factsOfResponse(response.headers, text);
+      const { cause: reason = text, hint = `check the log of the ${origin.name}` } = factsOfResponse(
+        response.headers,
+        text,
+      );
       throw new MeteError('NOT_FOUND', { field: 'files', value: digest, reason, hint });
     }
 
@@ -77,7 +125,7 @@ async function requestObject(request: ContentRequest, object: string): Promise<B
 }
 
 async function downloadObject(request: ContentRequest, object: string): Promise<Buffer> {
-  const { digest, timeoutMs, signal } = request;
+  const { origin, digest, timeoutMs, signal } = request;
   const endMs = performance.now() + timeoutMs;
 
   for (let attempt = 0; ; attempt++) {
@@ -86,9 +134,9 @@ async function downloadObject(request: ContentRequest, object: string): Promise<
       return await requestObject(request, object);
     } catch (cause) {
       if (cause instanceof MeteError) throw cause;
-      if (performance.now() >= endMs) {
-        const reason = `they cannot be read from the master: ${errorMessage(cause)}`;
-        const hint = 'check the connection of the agent to the master, and the log of the master';
+      if (performance.now() >= endMs || attempt + 1 >= origin.maxAttempts) {
+        const reason = `they cannot be read from the ${origin.name}: ${errorMessage(cause)}`;
+        const { hint } = origin;
         throw new MeteError('UNREACHABLE', { field: 'files', value: digest, reason, hint, cause });
       }
     }
@@ -130,10 +178,10 @@ export interface OpenContent {
 
 /** Throws MeteError. */
 export async function openContent(request: ContentRequest): Promise<OpenContent> {
-  const { digest, grant } = request;
+  const { digest, origin } = request;
 
-  // A cached manifest proves that the master has accepted this ticket, and so the space of the parts.
-  const manifest = await readObject(request, `${grant.space}:${grant.ticket}`, digest);
+  // A cached manifest proves that the origin has accepted this ticket, and so the space of the parts.
+  const manifest = await readObject(request, `${origin.space}:${origin.ticket}`, digest);
   const parts = parseManifest(manifest.toString());
   const agesText = parts === null ? undefined : agesInManifest(manifest.toString());
   const ages = agesText === undefined ? [] : parseAges(agesText);
@@ -148,7 +196,7 @@ export async function openContent(request: ContentRequest): Promise<OpenContent>
 async function* readParts(request: ContentRequest, parts: readonly Part[]): AsyncGenerator<Uint8Array> {
   const ahead: Promise<Buffer>[] = [];
   for (const [part] of parts) {
-    const reading = readObject(request, request.grant.space, part);
+    const reading = readObject(request, request.origin.space, part);
     // Its error is thrown when it is the next part.
     reading.catch(() => undefined);
     ahead.push(reading);

@@ -1,4 +1,5 @@
 /** `run` and `map`: what a real cluster and a test cluster have in common. */
+import { cached } from '../../base/cached.js';
 import type { LogFunction } from '../../base/core.js';
 import { AsyncResource } from 'node:async_hooks';
 import { Interface } from 'node:readline';
@@ -9,7 +10,7 @@ import { noMasterError } from '../../framework/task/shell/execute-errors.js';
 import type { SharedFiles } from '../../framework/task/shell/file-server.js';
 import { rejectionIn } from '../../platform/tls/tls-errors.js';
 import { Call, type CallCode, type CallSpec, type Shape } from './call.js';
-import { originOf } from './exec-files.js';
+import { originOf } from './call-files.js';
 import { checkNames } from '../check-options.js';
 import type { CallOptions, Cluster, ConnectOptions, MapOptions, RemoteCall } from './cluster-types.js';
 import { interruptible, mapCalls } from './map-calls.js';
@@ -42,9 +43,25 @@ export interface CallHost extends RoleHost {
 /** The files must be released after the last call. */
 type Prepared = [client: RoleClient, spec: CallSpec, files?: SharedFiles | undefined];
 
-function withFiles({ template }: Shape, { uris }: SharedFiles, directory: string): Shape {
-  const whole = { ...template, uris, env: { ...template.env, [CALLER_VARIABLE]: pathToFileURL(`${directory}/`).href } };
+function withUris({ template }: Shape, more: SharedFiles['uris']): Shape {
+  const whole = { ...template, uris: [...(template.uris ?? []), ...more] };
   return { key: JSON.stringify(whole), template: whole };
+}
+
+/** By the URIs of packages. Each call of a function with packages needs its shape. */
+const variantsOf = cached((_shape: Shape) => new Map<CallCode['uris'], Shape>());
+
+function withPackages(shape: Shape, { uris }: CallCode): Shape {
+  if (uris.length === 0) return shape;
+
+  const variants = variantsOf(shape);
+  if (!variants.has(uris)) variants.set(uris, withUris(shape, uris));
+  return variants.get(uris)!;
+}
+
+function withFiles({ key, template }: Shape, { uris }: SharedFiles, directory: string): Shape {
+  const env = { ...template.env, [CALLER_VARIABLE]: pathToFileURL(`${directory}/`).href };
+  return withUris({ key, template: { ...template, env } }, uris);
 }
 
 function count(field: string, value: number, least: number): number {
@@ -231,7 +248,7 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     const { timeout, backoff } = options;
     const onProgress = options.onProgress && AsyncResource.bind(options.onProgress);
     const onOutput = options.onOutput && AsyncResource.bind(options.onOutput);
-    const shape = this.shapeOf(options);
+    const plain = this.shapeOf(options);
     const timeoutMs = durationMsOf('timeout', timeout);
     const backoffMs = durationMsOf('backoff', backoff);
     const retries = count('retries', options.retries ?? 0, 0);
@@ -239,6 +256,7 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
       throw invalid('function', String(call), 'it is not a function', 'pass a function, not its result');
     }
     const code = await this.host.codeOf(call);
+    const shape = withPackages(plain, code);
     const name = nameOfFunction(call);
     const spec = { name, function: call, code, shape, timeoutMs, retries, backoffMs, onProgress, onOutput };
     return [await this.clientOf(shape.template.role), spec];

@@ -1,72 +1,134 @@
 /**
- * The `files` of `run` and `map`. Threads share the working directory of their process, so the files are those of an
- * executor. Calls with the same files share one archive, and so their executors.
+ * The option `files` of `run`, `map` and `exec`. Each call checks its files, so an edit before it always arrives.
+ * Unchanged files are neither listed nor packed again. They keep their URI, and so calls keep their executors.
  */
-import { createHash } from 'node:crypto';
+import { realpathSync } from 'node:fs';
+import { basename, dirname, resolve } from 'node:path';
+import { orElse } from '../../base/or-else.js';
+import { MIB } from '../../base/size.js';
 import type { FileServer, SharedFiles } from '../../framework/task/shell/file-server.js';
-import type { TreeEntry } from '../../framework/task/shell/tree-entry.js';
-import { sentFiles, shareArchive } from './exec-files.js';
+import { nameInSandbox, readTree, RESERVED_NAMES } from '../../framework/task/shell/local-tree.js';
+import { missingPackages } from '../../framework/task/shell/node-packages.js';
+import { PathStamps } from '../../framework/task/shell/path-stamps.js';
+import { bytesOfEntries, type TreeEntry } from '../../framework/task/shell/tree-entry.js';
+import { warnOnce } from './leases/role-framework.js';
+import { checkPaths } from './task-options.js';
 
-/** So many archives stay after their last call, for later calls with the same files. */
+/** So many contents stay after their last call, for later calls with the same files. The latest may have any size. */
 const MAX_IDLE = 8;
+const MAX_IDLE_BYTES = 1024 * MIB;
 
-interface Archive {
+type Use = 'function' | 'command';
+
+interface Snapshot {
+  readonly entries: readonly TreeEntry[];
+  readonly bytes: number;
   readonly shared: Promise<SharedFiles>;
+  stamps: PathStamps;
   calls: number;
 }
 
-interface Listing {
-  readonly key: string;
-  readonly entries: readonly TreeEntry[];
+/** Throws MeteError INVALID_ARGUMENT. */
+export function sentFiles(paths: readonly string[], options?: Parameters<typeof readTree>[1]): TreeEntry[] {
+  checkPaths(paths);
+  const sources = paths.map((path) => ({ field: 'files', path, base: '.' }));
+  return [...readTree(sources, options)];
+}
+
+/** The folder of this machine for which the sandbox stands: the working directory, or the one around the first path. */
+export function originOf(paths: readonly string[]): string {
+  const isBelow = paths.some((path) => resolve(nameInSandbox(path)) === resolve(path));
+  if (paths.length === 0 || isBelow) return process.cwd();
+
+  // Node knows a module by its real path. A missing folder is reported when the files are read.
+  const folder = dirname(resolve(paths[0]!));
+  return orElse(() => realpathSync(folder), folder);
+}
+
+/** Programs for 0.2.0 expect each path of `exec` under its base name, so that is a link if it is free. */
+function baseNameLinks(paths: readonly string[], entries: readonly TreeEntry[]): TreeEntry[] {
+  const taken = new Set([...RESERVED_NAMES, '', ...entries.map(({ name }) => name.split('/')[0])]);
+
+  const links = new Map<string, TreeEntry>();
+  for (const given of paths) {
+    const path = resolve(given);
+    const name = basename(path);
+    if ((links.get(name)?.path ?? path) !== path) taken.add(name);
+    links.set(name, { kind: 'link', name, path, mode: 0o777, bytes: 0, target: nameInSandbox(given) || '.' });
+  }
+  return [...links.values()].filter(({ name }) => !taken.has(name));
+}
+
+/** The time of a folder also changes with files that are ignored, so it does not count. */
+function factsOf(entries: readonly TreeEntry[]): string {
+  return JSON.stringify(entries.map((entry) => (entry.kind === 'folder' ? [entry.name, entry.mode] : entry)));
 }
 
 export class CallFiles {
-  /** By the key of their listing, from the least recently used. */
-  private readonly archives = new Map<string, Archive>();
-  private readonly listings = new Map<string, Listing>();
+  /** The latest snapshot of each list of paths, from the least recently used. */
+  private readonly latest = new Map<string, Snapshot>();
+  private readonly log = warnOnce();
+
+  constructor(private readonly serve: FileServer['share']) {}
 
   /** Serves the files as they are now, until they are released. Throws MeteError INVALID_ARGUMENT. */
-  async share(server: FileServer, paths: readonly string[]): Promise<SharedFiles> {
-    const { key, entries } = this.listingOf(paths);
-    const archive = this.archives.get(key) ?? { shared: shareArchive(server, entries), calls: 0 };
-    this.archives.delete(key);
-    this.archives.set(key, archive);
-    archive.calls++;
+  async share(paths: readonly string[], use: Use): Promise<SharedFiles> {
+    checkPaths(paths);
+    if (paths.length === 0) return this.serve([]);
 
-    const { uris } = await archive.shared.catch((error: unknown) => {
-      if (this.archives.get(key) === archive) this.archives.delete(key);
+    const key = JSON.stringify([process.cwd(), paths, use]);
+    const former = this.latest.get(key);
+    const snapshot = former?.stamps.changes() === 'none' ? former : this.list(paths, use, former);
+    snapshot.calls++;
+    this.forget(key);
+    this.latest.set(key, snapshot);
+
+    const { uris } = await snapshot.shared.catch((error: unknown) => {
+      if (this.latest.get(key) === snapshot) this.forget(key);
       throw error;
     });
     const release = (): void => {
-      if (--archive.calls > 0) return;
-      const idle = [...this.archives].filter(([, { calls }]) => calls === 0);
-      for (const [old] of idle.slice(0, -MAX_IDLE)) void this.remove(old);
+      if (--snapshot.calls > 0) return;
+      if (this.latest.get(key) === snapshot) this.trim();
+      else discard(snapshot);
     };
     return { uris, release };
   }
 
-  async close(): Promise<void> {
-    await Promise.all([...this.archives.keys()].map((key) => this.remove(key)));
+  private list(paths: readonly string[], use: Use, former: Snapshot | undefined): Snapshot {
+    const stamps = new PathStamps();
+    const warn = (text: string): void => this.log('warn', text);
+    const tree = sentFiles(paths, { warn, observe: (path) => stamps.add(path) });
+    const entries = use === 'command' ? [...tree, ...baseNameLinks(paths, tree)] : tree;
+
+    // The former stamps are checked after the new ones were taken, so that no edit falls between them.
+    if (former !== undefined && former.stamps.changes() !== 'files' && factsOf(former.entries) === factsOf(entries)) {
+      former.stamps = stamps;
+      return former;
+    }
+
+    const missing = missingPackages(tree);
+    if (missing !== null) warn(missing);
+    return { entries, bytes: bytesOfEntries(entries), shared: this.serve(entries), stamps, calls: 0 };
   }
 
-  private async remove(key: string): Promise<void> {
-    const { shared } = this.archives.get(key)!;
-    this.archives.delete(key);
-    await shared.then((files) => files.release()).catch(() => undefined);
+  /** A snapshot that calls still use is discarded after the last of them. */
+  private forget(key: string): void {
+    const snapshot = this.latest.get(key);
+    this.latest.delete(key);
+    if (snapshot?.calls === 0) discard(snapshot);
   }
 
-  /** The calls that one loop makes at once list their folders only once. */
-  private listingOf(paths: readonly string[]): Listing {
-    const given = JSON.stringify([process.cwd(), paths]);
-    const known = this.listings.get(given);
-    if (known !== undefined) return known;
-
-    const entries = sentFiles(paths);
-    // The time of a folder also changes with files that are ignored.
-    const facts = entries.map((entry) => (entry.kind === 'folder' ? [entry.name, entry.mode] : entry));
-    const listing = { key: createHash('sha256').update(JSON.stringify(facts)).digest('hex'), entries };
-    if (this.listings.size === 0) queueMicrotask(() => this.listings.clear());
-    this.listings.set(given, listing);
-    return listing;
+  private trim(): void {
+    const idle = [...this.latest].filter(([, { calls }]) => calls === 0).reverse();
+    let bytes = 0;
+    for (const [i, [key, snapshot]] of idle.entries()) {
+      if (i > 0) bytes += snapshot.bytes;
+      if (i >= MAX_IDLE || bytes > MAX_IDLE_BYTES) this.forget(key);
+    }
   }
+}
+
+function discard({ shared }: Snapshot): void {
+  shared.then((files) => files.release()).catch(() => undefined);
 }

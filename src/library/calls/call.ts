@@ -6,6 +6,8 @@ import type { FunctionCode } from './functions/function-code.js';
 import type { RemoteFunction } from './functions/remote-function.js';
 
 export interface CallCode extends FunctionCode {
+  /** Of its packages. */
+  readonly uris: NonNullable<TaskTemplate['uris']>;
   /** The part of a batch that one call of it fills, by the time and the bytes of its latest calls; at most 1. */
   cost: number;
 }

@@ -36,7 +36,7 @@ export class ClusterClient implements Cluster {
   /** The running commands. */
   private readonly commands = new Map<AbortController, Promise<unknown>>();
   private readonly server = new LeaseServer();
-  private readonly files = new CallFiles();
+  private readonly files = new CallFiles((entries) => this.server.files!.share(entries));
   private readonly bundles: Bundles = new Map();
   private hasWarnedOfTimers = false;
   private closing: Promise<void> | null = null;
@@ -52,7 +52,7 @@ export class ClusterClient implements Cluster {
       clock: REAL_CLOCK,
       hasSingleCalls: false,
       codeOf: (call) => this.codeFor(call),
-      share: (paths) => this.files.share(this.server.files!, paths),
+      share: (paths) => this.files.share(paths, 'function'),
       open: (lease, memMb) => this.server.open(lease, memMb),
       wait: (promise) => promise,
     };
@@ -94,10 +94,9 @@ export class ClusterClient implements Cluster {
         codeOf(call, this.options.external ?? [], this.bundles),
         this.server.prepare(),
       ]);
-      this.server.offer(code.archive);
       // The exports that one expression creates differ in the variables around them.
       if (code.isExport && site !== null) this.codesBySite.delete(site);
-      return { ...code, cost: 1 };
+      return { ...code, uris: await this.server.sharePackages(code), cost: 1 };
     };
     const shared = site === null ? undefined : this.codesBySite.get(site);
     const made = shared?.then((code) => (code.isExport ? make() : code), make) ?? make();
@@ -119,7 +118,7 @@ export class ClusterClient implements Cluster {
     const client = { masters, connectTimeoutMs, ...defined({ tls, credential }), onLog: onLog ?? warnOnce() };
     const stop = new AbortController();
     const ignoreSignal = signal && onAbort(signal, () => stop.abort(signal.reason));
-    const ended = execCommand(command, copyOfOptions(options), { client, server: this.server.files!, role, stop });
+    const ended = execCommand(command, copyOfOptions(options), { client, files: this.files, role, stop });
     this.commands.set(stop, ended);
     try {
       return await ended;
@@ -137,7 +136,6 @@ export class ClusterClient implements Cluster {
   private async shut(): Promise<void> {
     for (const stop of this.commands.keys()) stop.abort(closed());
     await Promise.allSettled([this.calls.close(), ...this.commands.values()]);
-    await this.files.close();
     await this.server.files?.close();
     await this.place.release();
   }

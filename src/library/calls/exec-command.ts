@@ -6,18 +6,17 @@ import { type ErrorCode, invalid, MeteError } from '../../base/errors.js';
 import { timeLimitMsOf } from '../../framework/task/core/template.js';
 import { executeCommand } from '../../framework/task/shell/execute.js';
 import { exitCodeOf, hasOwnExit, interruptionOf } from '../../framework/task/shell/exit-code.js';
-import type { FileServer } from '../../framework/task/shell/file-server.js';
 import type { ClientOptions } from '../../framework/task/shell/run-one-task.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
+import type { CallFiles } from './call-files.js';
 import type { Cluster, ExecOptions, ExecResult } from './cluster-types.js';
-import { filesOfCommand, withSharedFiles } from './exec-files.js';
 import { templateOf } from './task-options.js';
 
 export type Command = Parameters<Cluster['exec']>[0];
 
 export interface ExecPlace {
   readonly client: Omit<ClientOptions, 'signal'>;
-  readonly server: FileServer;
+  readonly files: CallFiles;
   readonly role: string | undefined;
   /** Aborting it cancels the command, which rejects with the reason. */
   readonly stop: AbortController;
@@ -56,23 +55,22 @@ export async function execCommand(command: Command, options: ExecOptions, place:
   const program = typeof command === 'string' ? { command } : { args: words };
   const output = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
   let lost: string | null = null;
-  const last = await withSharedFiles(place.server, filesOfCommand(files), (uris) =>
-    executeCommand({
-      ...place.client,
-      name: `exec-${randomBytes(6).toString('hex')}`,
-      task: { ...template, ...program, ...defined({ image }), uris },
-      async onOutput(stream, bytes) {
-        try {
-          if (onOutput === undefined) output[stream].push(Uint8Array.from(bytes));
-          else await onOutput(stream, bytes);
-        } catch (error) {
-          place.stop.abort(error);
-        }
-      },
-      onOutputLost: (reason) => (lost = reason),
-      signal,
-    }),
-  );
+  const shared = await place.files.share(files, 'command');
+  const last = await executeCommand({
+    ...place.client,
+    name: `exec-${randomBytes(6).toString('hex')}`,
+    task: { ...template, ...program, ...defined({ image }), uris: shared.uris },
+    async onOutput(stream, bytes) {
+      try {
+        if (onOutput === undefined) output[stream].push(Uint8Array.from(bytes));
+        else await onOutput(stream, bytes);
+      } catch (error) {
+        place.stop.abort(error);
+      }
+    },
+    onOutputLost: (reason) => (lost = reason),
+    signal,
+  }).finally(() => shared.release());
   signal.throwIfAborted();
   const errorOf = (code: ErrorCode, reason: string, hint: string): MeteError =>
     new MeteError(code, { field: 'command', value: words.join(' '), reason, hint });

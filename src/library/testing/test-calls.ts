@@ -14,7 +14,7 @@ import { checkNames } from '../check-options.js';
 import type { Clock } from '../calls/clock.js';
 import type { Cluster, ConnectOptions, ExecOptions, ExecResult } from '../calls/cluster-types.js';
 import { wordsOf } from '../calls/exec-command.js';
-import { sentFiles } from '../calls/exec-files.js';
+import { sentFiles } from '../calls/call-files.js';
 import { siteOf } from '../calls/functions/function-place.js';
 import type { Lease, LeaseLink } from '../calls/leases/lease.js';
 import { Frame } from '../calls/leases/lease-wire.js';
@@ -131,7 +131,8 @@ function hostIn(time: VirtualTime, { onLog }: TestConnectOptions, isOwn: (call: 
     code: NO_BYTES,
     sha256: '',
     packages: NO_PACKAGES,
-    archive: null,
+    files: [],
+    uris: [],
     isExport: false,
     member: { keys: [], name: '' },
     cost: 1,

@@ -3,11 +3,13 @@
  * depends on: a package must not exist twice, once in the bundle and once beside it. One that the user names as
  * external, and mete itself, must be installed on the agents.
  */
+import { createHash } from 'node:crypto';
 import { sep } from 'node:path';
 import { invalid } from '../../../base/errors.js';
 import { findPackageFolder } from '../../../base/package-folder.js';
+import type { TreeEntry } from '../../task/shell/tree-entry.js';
 import { type InstalledPackage, NO_PACKAGES, platformName, type SentPackages } from '../worker/sent-code.js';
-import { PackageArchive } from './package-archive.js';
+import { filesOfPackage } from './package-files.js';
 import { dependenciesOf, isNative, packageOf } from './package-folders.js';
 
 /** Nesting is this deep only if versions of packages depend on each other in a cycle. */
@@ -17,8 +19,8 @@ const NESTED = '/node_modules/';
 
 export interface Placed {
   readonly packages: SentPackages;
-  /** Null: no package travels. */
-  readonly archive: PackageArchive | null;
+  /** Of the packages that travel. */
+  readonly files: readonly TreeEntry[];
   /** By folder at the top of `node_modules`, its folder on this machine; '' if it has none. */
   readonly folders: ReadonlyMap<string, string>;
 }
@@ -93,7 +95,7 @@ export class BundlePackages {
 
   /** Arranges the packages as npm does: each at the top, unless another version is in its way. */
   place(): Placed {
-    if (this.imports.size === 0) return { packages: NO_PACKAGES, archive: null, folders: new Map() };
+    if (this.imports.size === 0) return { packages: NO_PACKAGES, files: [], folders: new Map() };
 
     const imports = [...this.imports].sort(([a], [b]) => (a < b ? -1 : 1));
     const places = new Map(imports.map(([alias, one]) => [TOP + alias, one]));
@@ -119,15 +121,16 @@ export class BundlePackages {
       if (!hasCopy || isNative(folder)) installed.push({ name, path, folder, hasCopy });
     }
 
-    const archive = copies.size === 0 ? null : new PackageArchive(copies, installed);
+    const files = [...copies].flatMap(([path, folder]) => [...filesOfPackage(folder, path)]);
+    const facts = JSON.stringify([installed, files]);
     const packages = {
       imports: imports.map(([alias]) => alias),
       installed,
-      key: archive?.key ?? '',
+      key: files.length === 0 ? '' : createHash('sha256').update(facts).digest('hex'),
       platform: platformName(),
     };
     const top = [...places].filter(([path]) => !path.includes(NESTED));
-    return { packages, archive, folders: new Map(top.map(([path, { folder }]) => [path.slice(TOP.length), folder])) };
+    return { packages, files, folders: new Map(top.map(([path, { folder }]) => [path.slice(TOP.length), folder])) };
   }
 
   private dependenciesOf(folder: string): Map<string, string> {

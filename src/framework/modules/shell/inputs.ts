@@ -5,20 +5,15 @@
  */
 import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { stat } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { constants, gunzipSync } from 'node:zlib';
-import { glob, isDynamicPattern } from 'tinyglobby';
 import { defined } from '../../../base/defined.js';
 import { pathOf } from '../../../base/file-names.js';
 import { orElse } from '../../../base/or-else.js';
 import { compareUtf8 } from '../../../base/utf8.js';
-import { errorMessage, MeteError } from '../../../base/errors.js';
+import { MeteError } from '../../../base/errors.js';
 import type { InputFile } from '../../../modules/definition.js';
-import { completeReads } from './complete-reads.js';
-import { type Warn, warnOfIgnored, withoutIgnored } from './ignored-inputs.js';
-import { withoutLinkLoops } from './link-loops.js';
+import { inputPathsOf, unreadable, type Warn } from './input-paths.js';
 
 /** Maximum number of input files, copies included. */
 const MAX_INPUTS = 1_000_000;
@@ -32,7 +27,7 @@ const BATCH_SIZE = 256;
  */
 export async function gatherInputs(words: readonly string[], copies = 1, onIgnored?: Warn): Promise<InputFile[]> {
   const found = new Set<string>();
-  for (const word of words) for (const path of await filesOf(word, onIgnored)) found.add(path);
+  for (const word of words) for (const path of inputPathsOf(word, onIgnored)) found.add(path);
   const paths = [...found].sort(compareUtf8);
   if (paths.length * copies > MAX_INPUTS) {
     throw new MeteError('LIMIT_EXCEEDED', {
@@ -52,50 +47,6 @@ export async function gatherInputs(words: readonly string[], copies = 1, onIgnor
     for (const file of files) inputs.push({ ...file, index: inputs.length });
   }
   return inputs;
-}
-
-/** Hidden files and directories, which `**` does not match. */
-const HIDDEN = '**/.*';
-
-/**
- * The files that match a pattern, or all files below an input directory. Throws MeteError if a directory below the
- * latter cannot be read, or a link leads nowhere, because files would be missing. Patterns skip them: the user could
- * not exclude them.
- */
-async function filesIn(patterns: string | string[], directory?: string): Promise<string[]> {
-  const failures: NodeJS.ErrnoException[] = [];
-  const fs = completeReads((error) => failures.push(error));
-  const where = directory === undefined ? {} : { cwd: directory, ignore: HIDDEN };
-  const paths = await glob(patterns, { ...where, absolute: true, onlyFiles: true, fs });
-  const [failure] = failures;
-  if (failure !== undefined && directory !== undefined) {
-    const check = failure.code === 'ENOENT' ? 'remove this link, or restore its target' : 'check its permissions';
-    const hint = `${check}; the pattern ${join(directory, '**')} skips it`;
-    throw unreadable(resolve(failure.path ?? directory), hint, failure);
-  }
-  return withoutLinkLoops(paths);
-}
-
-/** The patterns for a word. A directory that it matches stands for all files below, also if it ends with `*`. */
-function patternsOf(word: string): string[] {
-  const pattern = word.replace(/\/+$/, '');
-  return /(^|[^*])\*$/.test(pattern) ? [pattern, `${pattern}/**`] : [word];
-}
-
-async function filesOf(word: string, onIgnored: Warn | undefined): Promise<string[]> {
-  const found = await stat(pathOf(word)).catch(() => null);
-  if (found?.isFile() === true) return [resolve(word)];
-  if (found?.isDirectory() === true) {
-    const files = await filesIn('**', word);
-    return onIgnored === undefined ? files : withoutIgnored(files, word, onIgnored);
-  }
-
-  if (found !== null) throw refusal(word, 'not a regular file or directory', 'pass files or directories');
-  if (!isDynamicPattern(word)) throw refusal(word, 'no such file or directory', 'check the path');
-  const matches = await filesIn(patternsOf(word));
-  if (matches.length === 0) throw refusal(word, 'no file matches the pattern', 'check the pattern, and quote it');
-  if (onIgnored !== undefined) warnOfIgnored(matches, onIgnored);
-  return matches;
 }
 
 /** Magic numbers of compressed files. */
@@ -162,13 +113,4 @@ function describe(path: string, index: number): InputFile {
 /** Decompresses the first bytes; empty if they are corrupted. */
 function startOfGzip(head: Uint8Array): Buffer {
   return orElse(() => gunzipSync(head, { finishFlush: constants.Z_SYNC_FLUSH }), Buffer.alloc(0));
-}
-
-function unreadable(path: string, hint: string, cause: unknown): MeteError {
-  const reason = `it cannot be read: ${errorMessage(cause)}`;
-  return refusal(path, reason, hint, cause);
-}
-
-function refusal(value: string, reason: string, hint: string, cause?: unknown): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field: 'input', value, reason, hint, cause });
 }

@@ -15,15 +15,12 @@ import type { Route } from '../../../platform/http/router.js';
 import type { InputFile } from '../../../modules/definition.js';
 import { type FileServer, notServed, type ServerPlace, startFileServer } from '../../task/shell/file-server.js';
 import { hashBefore } from './inputs.js';
-import { archiveRoute, type PackageArchive } from './package-archive.js';
 
 /** The largest result of one task. */
 const MAX_RESULT_BYTES = 1024 * 1024 * 1024;
 
 export interface ModuleServerOptions extends ServerPlace {
   readonly code: { readonly sha256: string; readonly bytes: Uint8Array };
-  /** The packages that travel with the code, if any. */
-  readonly archive?: PackageArchive | null;
   readonly inputs: readonly InputFile[];
   /** Directory for uploaded results. */
   readonly directory: string;
@@ -43,7 +40,7 @@ export interface ModuleServer extends FileServer {
 
 /** Starts the server. Throws the errors of `listen`. */
 export async function startModuleServer(options: ModuleServerOptions): Promise<ModuleServer> {
-  const { code, archive = null, inputs, directory, expects } = options;
+  const { code, inputs, directory, expects } = options;
   const received = new Map<string, Received>();
   const fileOf = (taskId: string): string => join(directory, `result-${encodeURIComponent(taskId)}`);
 
@@ -64,7 +61,6 @@ export async function startModuleServer(options: ModuleServerOptions): Promise<M
   };
 
   const routes: Route[] = [
-    archiveRoute(new Map(archive === null ? [] : [[archive.key, archive]])),
     { method: 'GET', path: '/blobs/:id', handle: (exchange, { id = '' }) => getCode(exchange, id) },
     { method: 'GET', path: '/inputs/:id', handle: (exchange, { id = '' }) => getInput(exchange, id) },
     { method: 'PUT', path: '/results/:id', handle: (exchange, { id = '' }) => putResult(exchange, id) },

@@ -40,7 +40,7 @@ import { type ModuleServer, startModuleServer } from './module-server.js';
 import type { RunnerPiece } from '../worker/module-wire.js';
 import { encodeValue } from '../worker/values.js';
 import { errorDetails, inputDetails } from './failure-details.js';
-import { archivesUrlOf } from './package-archive.js';
+import { forExecutors } from './package-files.js';
 import { bundleRunner, codeForAgents, type OnOutput, RunnerLinks } from './runner-links.js';
 import { thrownText } from './stack-mapper.js';
 
@@ -128,7 +128,6 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
       ...place,
       onUpgrade: links.onUpgrade,
       code,
-      archive: bundle.archive,
       inputs,
       directory,
       expects: (taskId) => state?.attempts.has(taskId as TaskId) === true,
@@ -140,6 +139,7 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
     const job = { name: module.name, sha256: code.sha256, bytes: code.bytes.length, url: server.codeUrl };
     const limits = { memoryMb: task.resources.mem, timeoutMs: 0 };
     const encode = taskEncoder({ job, options, limits }, work, inputs, server, links);
+    const { uris } = await server.share(forExecutors(bundle.files));
     state = createModule({
       scheduler: {
         frameworkInfo: frameworkInfo(given, module, task),
@@ -148,7 +148,7 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
       },
       name: module.name,
       task,
-      executor: executorOf(task, module.name, EXECUTOR_MEM_MB),
+      executor: executorOf(uris.length === 0 ? task : { ...task, uris }, module.name, EXECUTOR_MEM_MB),
       work,
       encodeTask: encode,
       describeFailure: failureDescriber(bundle, work, inputs, links),
@@ -261,7 +261,6 @@ function taskEncoder(
   const addresses = {
     url: new URL(links.path, codeUrl).href,
     ca: pinOptions(codeUrl).ca,
-    archivesUrl: archivesUrlOf(server),
   };
   const urlOf = ({ index, compression, encoding }: InputFile): string => {
     const compressed = work.decompress === true ? compression : undefined;

@@ -1,5 +1,5 @@
-/** Requests of a worker thread to the client that has sent its code. */
-import { type ClientRequest, type IncomingMessage, request as httpRequest, type RequestOptions } from 'node:http';
+/** The connection of a worker thread to the client that has sent its code. */
+import { type ClientRequest, request as httpRequest, type RequestOptions } from 'node:http';
 import type { Socket } from 'node:net';
 
 /** A URL of the client, and with TLS its certificate. */
@@ -9,8 +9,6 @@ export interface ClientAddress {
 }
 
 const CONNECT_MS = 10_000;
-/** The client packs what it sends before it responds, and its event loop is that of the user's program. */
-const SILENCE_MS = 120_000;
 
 async function open({ url, ca }: ClientAddress, options: RequestOptions): Promise<ClientRequest> {
   const request = ca === undefined ? httpRequest : (await import('node:https')).request;
@@ -37,18 +35,4 @@ export async function connectTo(address: ClientAddress, responseMs: number = CON
     sent.on('error', ({ message }) => fail(failure(address, message)));
     sent.end();
   });
-}
-
-/** Resolves to the body of a successful response. */
-export async function download(address: ClientAddress): Promise<IncomingMessage> {
-  const sent = await open(address, { timeout: SILENCE_MS });
-  const response = await new Promise<IncomingMessage>((done, fail) => {
-    sent.on('response', done).on('error', ({ message }) => fail(failure(address, message)));
-    sent.end();
-  });
-  if (response.statusCode === 200) return response;
-
-  let text = '';
-  for await (const chunk of response) text += String(chunk);
-  throw new Error(`the client responds with status ${response.statusCode}: ${text.trim()}`);
 }

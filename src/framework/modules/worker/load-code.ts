@@ -2,19 +2,13 @@
  * Loads a bundle in a worker thread. The bundle gets a folder in the sandbox, with a link in node_modules for each
  * package that was left out of it, so Node resolves these as usual.
  */
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, lstatSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { orElse } from '../../../base/or-else.js';
 import { isClosed, OWN_DIRECTORY } from '../../../platform/system/closed-directory.js';
-import { fetchPackages } from './fetch-packages.js';
-import {
-  type ArchiveAddress,
-  type InstalledPackage,
-  platformName,
-  type SentCode,
-  type SentPackages,
-} from './sent-code.js';
+import { type InstalledPackage, PACKAGES_FOLDER, platformName, type SentCode, type SentPackages } from './sent-code.js';
 
 /** The agent's own installation of a package: where the client has it, else in NODE_PATH or beside the agent's mete. */
 function installationOf({ name, folder }: InstalledPackage): string | undefined {
@@ -30,11 +24,24 @@ export function linkPackage(link: string, target: string): void {
   symlinkSync(target, link, 'junction');
 }
 
+/**
+ * Replaces the sent copy of a package by the agent's installation, if it has one. The threads of an executor may do so
+ * at once: only the first renames the copy, since a link cannot replace a folder.
+ */
+function useOwn(path: string, installation: string | undefined): void {
+  if (lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true) {
+    orElse(() => renameSync(path, `${path}.unused`), undefined);
+  }
+
+  try {
+    if (installation !== undefined) linkPackage(path, installation);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+  }
+}
+
 /** Returns the folder for the bundle. A package that the agent lacks is an error only when it is imported. */
-async function placePackages(
-  { imports, installed, key, platform }: SentPackages,
-  address: ArchiveAddress,
-): Promise<string> {
+function placePackages({ imports, installed, key, platform }: SentPackages): string {
   const own = new Map<string, string | undefined>();
   for (const one of installed) {
     const found = installationOf(one);
@@ -42,17 +49,13 @@ async function placePackages(
     if (!usesCopy) own.set(one.path, found);
   }
 
-  const useOwn = (root: string): void => {
-    for (const [path, found] of own) {
-      // A package below one that is replaced is out of reach, and its path would lead into the installation.
-      if ([...own.keys()].some((outer) => path.startsWith(`${outer}/`))) continue;
-      rmSync(join(root, path), { recursive: true, force: true });
-      if (found !== undefined) linkPackage(join(root, path), found);
-    }
-  };
   const paths = imports.map((name) => `node_modules/${name}`);
   const sandbox = isClosed(process.cwd()) ? OWN_DIRECTORY : process.cwd();
-  const root = paths.every((path) => own.has(path)) ? sandbox : await fetchPackages(address, key, sandbox, useOwn);
+  const root = key === '' ? sandbox : join(sandbox, PACKAGES_FOLDER);
+  for (const [path, found] of key === '' ? [] : own) {
+    // A package below one that is replaced is out of reach, and its path would lead into the installation.
+    if (![...own.keys()].some((outer) => path.startsWith(`${outer}/`))) useOwn(join(root, path), found);
+  }
 
   const folder = mkdtempSync(join(root, 'code-'));
   for (const path of paths) {
@@ -63,8 +66,8 @@ async function placePackages(
 }
 
 /** Resolves to the default export of the bundle. */
-export async function loadCode({ sha256, bytes, packages }: SentCode, address: ArchiveAddress): Promise<unknown> {
-  const folder = await placePackages(packages, address);
+export async function loadCode({ sha256, bytes, packages }: SentCode): Promise<unknown> {
+  const folder = placePackages(packages);
   const file = join(folder, `${sha256}.mjs`);
   writeFileSync(file, bytes!);
   try {

@@ -3,7 +3,6 @@ import type { ClientAddress } from './client-address.js';
 
 /** The piece of a task, as executors see it. */
 export interface RunnerPiece extends ClientAddress {
-  readonly archivesUrl: string;
   readonly taskId: string;
   /** The module's piece, encoded as values.ts does. */
   readonly value: Uint8Array;

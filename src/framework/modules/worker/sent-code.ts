@@ -1,5 +1,4 @@
 /** What a client sends to a worker thread so that it can load a bundle: the code, and the packages outside of it. */
-import type { ClientAddress } from './client-address.js';
 
 /** A package that agents may have installed themselves: one with native code, or one that the user has named. */
 export interface InstalledPackage {
@@ -8,7 +7,7 @@ export interface InstalledPackage {
   readonly path: string;
   /** Its folder on the machine of the client; '' if it has none. */
   readonly folder: string;
-  /** Whether the archive has a copy, which works on the platform of the client. */
+  /** Whether a copy travels, which works on the platform of the client. */
   readonly hasCopy: boolean;
 }
 
@@ -16,7 +15,7 @@ export interface SentPackages {
   /** The folders of `node_modules` that the bundle imports from. */
   readonly imports: readonly string[];
   readonly installed: readonly InstalledPackage[];
-  /** Names the content of the archive; '' if there is none. */
+  /** Names the files that travel; '' if there are none. */
   readonly key: string;
   /** `platformName()` of the client. */
   readonly platform: string;
@@ -31,11 +30,8 @@ export interface SentCode {
   readonly packages: SentPackages;
 }
 
-/** The archive is gzip of frames (frames.ts): the path of a file with its mode as the number, then its data. */
-export const ArchiveFrame = { FILE: 0, DATA: 1 } as const;
-
-/** The URL below which a client serves archives by their key. */
-export type ArchiveAddress = ClientAddress;
+/** The folder in the sandbox of an executor into which its agent fetches the packages. */
+export const PACKAGES_FOLDER = '.mete-packages';
 
 export function platformName(): string {
   return `${process.platform}-${process.arch}`;

@@ -4,8 +4,8 @@
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { MeteError } from '../../../base/errors.js';
+import { respondBytes } from '../../../platform/http/byte-stream.js';
 import { basicAuthorization } from '../../../platform/settings/credentials.js';
-import { respondFile } from '../../../platform/http/files.js';
 import { respondText } from '../../../platform/http/responses.js';
 import { createRouter, type Route } from '../../../platform/http/router.js';
 import { selfSignedCertificate } from '../../../platform/tls/certificates.js';
@@ -13,8 +13,11 @@ import { pinOf } from '../../../platform/tls/pinned.js';
 import { identityInMemory } from '../../../platform/tls/tls.js';
 import { chooseTransport, type TransportChoice } from '../../../platform/transport/choose-transport.js';
 import { hostPort, type ListenOptions, type Transport } from '../../../platform/transport/transport.js';
+import { CLIENT_CONTENTS, CONTENT_ARCHIVE } from '../../../protocol/file-store.js';
 import { listenHostFor, localAddressTowards } from '../../driver/shell/addresses.js';
 import type { TaskTemplate } from '../core/template.js';
+import { ServedContent } from './served-content.js';
+import type { TreeEntry } from './tree-entry.js';
 
 /** Where a client listens for agents. */
 export interface ServerPlace extends Pick<ListenOptions, 'onUpgrade'> {
@@ -35,14 +38,6 @@ export interface PlaceOptions {
   readonly transport?: TransportChoice | undefined;
 }
 
-/** A file of this machine for the sandbox of a task. */
-export interface SentFile {
-  /** Its path in the sandbox. */
-  readonly name: string;
-  readonly path: string;
-  readonly isExecutable?: boolean;
-}
-
 export interface SharedFiles {
   readonly uris: NonNullable<TaskTemplate['uris']>;
   /** Stops serving them. */
@@ -54,8 +49,8 @@ export interface FileServer {
   urlOf(path: string): string;
   /** A URL with the secret in its path. For executors, which get it in the data of a task and send no passwords. */
   secretUrlOf(path: string): string;
-  /** Serves files that the agent copies as they are. The first files of a server are at /files/0, /files/1, … */
-  share(files: readonly SentFile[]): SharedFiles;
+  /** Serves entries as one content. Throws MeteError INVALID_ARGUMENT. */
+  share(entries: readonly TreeEntry[]): Promise<SharedFiles>;
   close(): Promise<void>;
 }
 
@@ -78,6 +73,22 @@ function isSame(given: string, expected: string): boolean {
   return givenBytes.length === expectedBytes.length && timingSafeEqual(givenBytes, expectedBytes);
 }
 
+function contentRoute(contents: ReadonlySet<ServedContent>): Route {
+  return {
+    method: 'GET',
+    path: `${CLIENT_CONTENTS}/:digest/:object`,
+    async handle(exchange, { digest = '', object = '' }) {
+      const content = [...contents].find(({ packed }) => packed.id.digest === digest);
+      if (content === undefined) throw notServed('files', digest);
+      if (object === CONTENT_ARCHIVE) return respondBytes(exchange, 'application/x-tar', content.archive());
+
+      const bytes = content.read(object);
+      if (bytes === null) throw notServed('part', object);
+      exchange.respond(200, { 'content-type': 'application/octet-stream' }, bytes);
+    },
+  };
+}
+
 /** Serves shared files and further routes. Throws the errors of `listen`. */
 export async function startFileServer(
   place: ServerPlace,
@@ -86,14 +97,9 @@ export async function startFileServer(
 ): Promise<FileServer> {
   const secret = randomBytes(16).toString('hex');
   const authorization = basicAuthorization({ principal: USER, secret });
-  const paths = new Map<string, string>();
-  let nextId = 0;
-  const sendFile: Route['handle'] = async (exchange, { id = '' }) => {
-    const path = paths.get(id);
-    if (path === undefined) throw notServed('file', id);
-    await respondFile(exchange, path);
-  };
-  const routes: Route[] = [{ method: 'GET', path: '/files/:id', handle: sendFile }, ...more];
+  const contents = new Set<ServedContent>();
+  let isClosed = false;
+  const routes = [contentRoute(contents), ...more];
   const withPassword = createRouter(routes);
   const withPath = createRouter(routes.map((route) => ({ ...route, path: `/${secret}${route.path}` })));
   const certificate = place.isSecure === true ? selfSignedCertificate({ name: 'job', days: 3650 }) : null;
@@ -117,16 +123,25 @@ export async function startFileServer(
   return {
     urlOf,
     secretUrlOf: (path) => `${scheme}://${server}/${secret}${path}${pin}`,
-    share(files) {
-      const ids: string[] = [];
-      const uris = files.map(({ name, path, isExecutable = false }) => {
-        const id = String(nextId++);
-        ids.push(id);
-        paths.set(id, path);
-        return { value: urlOf(`/files/${id}`), outputFile: name, executable: isExecutable, extract: false };
-      });
-      return { uris, release: () => ids.forEach((id) => paths.delete(id)) };
+    async share(entries) {
+      if (entries.length === 0) return { uris: [], release: () => undefined };
+
+      const content = await ServedContent.pack(entries);
+      const release = (): void => {
+        contents.delete(content);
+        content.close();
+      };
+      contents.add(content);
+      if (isClosed) release();
+
+      // An older agent extracts the archive, and removes it from the sandbox since it is cached.
+      const value = urlOf(`${CLIENT_CONTENTS}/${content.packed.id.digest}/${CONTENT_ARCHIVE}`);
+      return { uris: [{ value, extract: true, cache: true }], release };
     },
-    close: () => listener.close('the client has ended'),
+    close() {
+      isClosed = true;
+      for (const content of contents) content.close();
+      return listener.close('the client has ended');
+    },
   };
 }

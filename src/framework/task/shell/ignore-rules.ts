@@ -6,7 +6,7 @@ import { isMissing } from '../../../base/errors.js';
 import { pathOf } from '../../../base/file-names.js';
 import { decodeText } from '../../../base/text-decoder.js';
 
-const IGNORE_FILE = '.meteignore';
+export const IGNORE_FILE = '.meteignore';
 const STICKY = 0o1000;
 
 class IgnoreFile {
@@ -83,6 +83,11 @@ export function isIgnored(rules: IgnoreRules, name: string, isFolder: boolean): 
     return false;
   };
   return name === '.git' || rules.some(excludes);
+}
+
+/** The paths on which `rulesAbove` depends. */
+export function ruleFilesAbove(path: string): string[] {
+  return pathsDownTo(dirname(path)).flatMap((folder) => [join(folder, IGNORE_FILE), join(folder, '.git')]);
 }
 
 export interface RulesAbove {

@@ -3,6 +3,8 @@ import { basename, isAbsolute, join, posix, resolve } from 'node:path';
 import { errorMessage, invalid } from '../../../base/errors.js';
 import { shownAs } from '../../../base/file-names.js';
 import { printableCell } from '../../../base/printable.js';
+import { CONTENT_ARCHIVE } from '../../../protocol/file-store.js';
+import { PACKAGES_FOLDER } from '../../modules/worker/sent-code.js';
 import { pathBelow } from './ignore-rules.js';
 import type { TreeEntry } from './tree-entry.js';
 import { TreeWalk, type WalkOptions } from './tree-walk.js';
@@ -11,7 +13,7 @@ import { TreeWalk, type WalkOptions } from './tree-walk.js';
 export const INPUT_FILE = '.stdin';
 
 /** The sandbox has files of its own with these names. */
-export const RESERVED_NAMES: readonly string[] = ['stdout', 'stderr', INPUT_FILE];
+export const RESERVED_NAMES: readonly string[] = ['stdout', 'stderr', INPUT_FILE, CONTENT_ARCHIVE, PACKAGES_FOLDER];
 
 /** A path that the user has given. */
 export interface FileSource {
@@ -61,9 +63,9 @@ function isPresent(tree: ReadonlyMap<string, TreeEntry>, { kind, name, path }: T
 /** The entries of the sources, each once and with folders before their contents. Throws MeteError INVALID_ARGUMENT. */
 export function* readTree(
   sources: readonly FileSource[],
-  options: Partial<Omit<WalkOptions, 'base'>> = {},
+  options: Partial<Pick<WalkOptions, 'keepsLinks' | 'warn' | 'observe'>> = {},
 ): Generator<TreeEntry> {
-  const { keepsLinks = true } = options;
+  const { keepsLinks = true, observe } = options;
   const warn = (text: string): void => options.warn?.(printableCell(shownAs(text)));
   const named = sources.map((source) => {
     const name = source.name ?? nameInSandbox(source.path, source.base);
@@ -81,7 +83,7 @@ export function* readTree(
       if (source.path === '') throw new Error('it is empty');
       checkName(name);
 
-      const walk = new TreeWalk({ base: resolve(base), keepsLinks, warn });
+      const walk = new TreeWalk({ base: resolve(base), keepsLinks, warn, observe });
       for (const entry of walk.entriesOf(resolve(base, source.path), name)) {
         const [top = ''] = entry.name.split('/');
         if (RESERVED_NAMES.includes(top)) {

@@ -22,10 +22,7 @@ const NOTHING = Buffer.alloc(0);
 
 export const END_OF_ARCHIVE = Buffer.alloc(2 * BLOCK_BYTES);
 
-/** An entry that is so many seconds older than the newest. */
-type AgedEntry = TreeEntry & { readonly age?: number | undefined };
-
-function headerOf(name: Buffer, type: string, mode: number, bytes: number, target: Buffer = NOTHING, age = 0): Buffer {
+function headerOf(name: Buffer, type: string, mode: number, bytes: number, target: Buffer = NOTHING): Buffer {
   const header = Buffer.alloc(BLOCK_BYTES);
   const octal = (value: number, at: number, digits: number): void => {
     header.write(value.toString(8).padStart(digits, '0'), at, 'latin1');
@@ -40,7 +37,7 @@ function headerOf(name: Buffer, type: string, mode: number, bytes: number, targe
     header[124] = 0x80;
     header.writeBigUInt64BE(BigInt(bytes), 128);
   }
-  octal(TIME_SECONDS - age, 136, 11);
+  octal(TIME_SECONDS, 136, 11);
   header.write(type, 156, 'latin1');
   target.copy(header, 157, 0, NAME_BYTES);
   header.write('ustar  ', 257, 'latin1');
@@ -66,14 +63,14 @@ function longName(type: 'L' | 'K', name: Buffer): Buffer[] {
   return [headerOf(Buffer.from('././@LongLink'), type, 0o644, bytes), name, Buffer.of(0), paddingAfter(bytes)];
 }
 
-function headersOf({ kind, mode, age, ...entry }: AgedEntry, bytes: number): Buffer[] {
+function headersOf({ kind, mode, ...entry }: TreeEntry, bytes: number): Buffer[] {
   const name = Buffer.from(pathOf(kind === 'folder' ? `${entry.name}/` : entry.name));
   const target = Buffer.from(pathOf(entry.target ?? ''));
-  return [...longName('K', target), ...longName('L', name), headerOf(name, TYPES[kind], mode, bytes, target, age)];
+  return [...longName('K', target), ...longName('L', name), headerOf(name, TYPES[kind], mode, bytes, target)];
 }
 
 /** A file may have changed since it was listed. It is sent as long as it is when its first piece is read. */
-function* tarFile(entry: AgedEntry): Generator<Uint8Array> {
+function* tarFile(entry: TreeEntry): Generator<Uint8Array> {
   const file = openSync(pathOf(entry.path), constants.O_RDONLY | constants.O_NONBLOCK);
   let hasBegun = false;
 
@@ -102,7 +99,7 @@ function* tarFile(entry: AgedEntry): Generator<Uint8Array> {
 }
 
 /** The bytes of one entry; none if it is skipped. Throws MeteError INVALID_ARGUMENT. */
-export function* tarEntry(entry: AgedEntry): Generator<Uint8Array> {
+export function* tarEntry(entry: TreeEntry): Generator<Uint8Array> {
   const { content } = entry;
   if (content !== undefined) return yield* [...headersOf(entry, content.length), content, paddingAfter(content.length)];
 
@@ -111,10 +108,4 @@ export function* tarEntry(entry: AgedEntry): Generator<Uint8Array> {
   } catch (error) {
     skipOrThrow(entry, error);
   }
-}
-
-/** Throws MeteError INVALID_ARGUMENT. */
-export function* archiveOf(entries: readonly TreeEntry[], ages: readonly number[]): Generator<Uint8Array> {
-  for (const [i, entry] of entries.entries()) yield* tarEntry({ ...entry, age: ages[i] });
-  yield END_OF_ARCHIVE;
 }

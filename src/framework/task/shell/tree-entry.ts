@@ -21,6 +21,10 @@ export interface TreeEntry {
   readonly skip?: ((name: string, reason: string) => void) | undefined;
 }
 
+export function bytesOfEntries(entries: readonly Pick<TreeEntry, 'bytes'>[]): number {
+  return entries.reduce((sum, { bytes }) => sum + bytes, 0);
+}
+
 export class Unsendable extends Error {}
 
 const REASONS: Readonly<Record<string, string>> = {

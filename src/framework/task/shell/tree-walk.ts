@@ -1,4 +1,7 @@
-/** Walks through one path that the user has named, while other programs may change it. */
+/**
+ * Walks through one path that the user has named, while other programs may change it. It chooses all that is sent: the
+ * files of commands, jobs and calls, packages, and the inputs of modules.
+ */
 import {
   accessSync,
   constants,
@@ -14,9 +17,11 @@ import { isMissing } from '../../../base/errors.js';
 import { nameOf, pathOf } from '../../../base/file-names.js';
 import { orElse } from '../../../base/or-else.js';
 import {
+  IGNORE_FILE,
   type IgnoreRules,
   isIgnored,
   pathBelow,
+  ruleFilesAbove,
   rulesAbove,
   rulesBehindLink,
   rulesBelow,
@@ -30,7 +35,29 @@ export interface WalkOptions {
   readonly base: string;
   /** False: all links are followed. */
   readonly keepsLinks: boolean;
-  readonly warn: (text: string) => void;
+  /** What becomes of the entries that `.meteignore` names; default: they are left out. */
+  readonly ignored?: 'left-out' | 'marked' | 'sent';
+  /** Leaves out an entry unseen, by its name in the sandbox. */
+  readonly omits?: (name: string) => boolean;
+  readonly warn?: (text: string) => void;
+  /** Gets the error of the file system for which an entry is skipped. It may throw. */
+  readonly onUnreadable?: (path: string, error: NodeJS.ErrnoException) => void;
+  /** Gets each path on which the result depends, before it is read. It need not exist. */
+  readonly observe?: ((path: string) => void) | undefined;
+}
+
+export interface TreeNode {
+  readonly entry: TreeEntry;
+  /** See `WalkOptions.ignored`. */
+  readonly isIgnored: boolean;
+  /** Of a folder. */
+  readonly children?: () => Iterable<TreeNode>;
+}
+
+/** A node and all below it, with folders before their contents. */
+export function* nodesFrom(node: TreeNode): Generator<TreeNode> {
+  yield node;
+  for (const child of node.children?.() ?? []) yield* nodesFrom(child);
 }
 
 /** A folder that is sent: one that the user has named, or the target of a link that is followed. */
@@ -46,6 +73,9 @@ interface Place {
   readonly roots: readonly Root[];
   /** From the folders above it. */
   readonly rules: IgnoreRules;
+  readonly isIgnored: boolean;
+  /** The real paths of the folders around it, from the innermost. */
+  readonly around: readonly string[];
 }
 
 function realPathOf(path: string): string {
@@ -78,93 +108,135 @@ export class TreeWalk {
 
   /** Skips what cannot be sent within the path. Throws Error if the path itself cannot. */
   *entriesOf(path: string, name: string): Generator<TreeEntry> {
+    // The sandbox keeps its own mode.
+    for (const { entry } of nodesFrom(this.nodeOf(path, name))) if (entry.name !== '') yield entry;
+
+    for (const place of this.packages.values()) {
+      this.options.observe?.(place.path);
+      for (const { entry } of nodesFrom(this.nodeAt(place, statOf(place.path), true))) yield entry;
+    }
+  }
+
+  /** For callers that enter only some folders. Throws as `entriesOf`. */
+  nodeOf(path: string, name: string): TreeNode {
+    const { base, ignored, observe } = this.options;
+    observe?.(path);
     const found = statOf(path);
     if (name === '' && !found.isDirectory()) throw new Error('only a folder can have the name .');
 
-    const paths = found.isDirectory() ? [...new Set([path, realPathOf(path)])] : [];
-    const rules = paths.flatMap((one) => rulesAbove(one, true, this.options.base).rules);
-    yield* this.entriesAt({ path, name, roots: [], rules }, found, true);
-
-    for (const place of this.packages.values()) yield* this.entriesAt(place, statOf(place.path), true);
+    const paths = found.isDirectory() && ignored !== 'sent' ? [...new Set([path, realPathOf(path)])] : [];
+    for (const one of paths) this.observeRules(one);
+    const rules = paths.flatMap((one) => rulesAbove(one, true, base).rules);
+    return this.nodeAt({ path, name, roots: [], rules, isIgnored: false, around: [] }, found, true);
   }
 
-  private readonly skip = (name: string, reason: string): void => this.options.warn(`skipped ${name}: ${reason}`);
+  private readonly skip = (name: string, reason: string): void => this.options.warn?.(`skipped ${name}: ${reason}`);
 
-  private *entriesAt(place: Place, found: Stats, isRoot: boolean): Generator<TreeEntry> {
-    const { path, name } = place;
+  private get leavesOut(): boolean {
+    return (this.options.ignored ?? 'left-out') === 'left-out';
+  }
+
+  private observeRules(path: string): void {
+    const { observe } = this.options;
+    if (observe !== undefined) for (const file of ruleFilesAbove(path)) observe(file);
+  }
+
+  private nodeAt(place: Place, found: Stats, isRoot: boolean): TreeNode {
+    const { keepsLinks, observe } = this.options;
+    const { path, name, around } = place;
     const isNamed = place.roots.length === 0;
-    const entry = {
+    const entry: TreeEntry = {
+      kind: found.isFile() ? 'file' : 'folder',
       name,
       path,
       mode: found.mode & 0o777,
+      bytes: found.isFile() ? found.size : 0,
       mtimeMs: found.mtimeMs,
       skip: isNamed ? undefined : this.skip,
     };
 
     if (found.isFile()) {
       accessSync(pathOf(path), constants.R_OK);
-      const content = this.options.keepsLinks && !isNamed ? movedScript(path, name, place.roots[0]!.name) : null;
-      yield content === null
-        ? { ...entry, kind: 'file', bytes: found.size }
-        : { ...entry, kind: 'file', bytes: content.length, content };
-      return;
+      const content = keepsLinks && !isNamed ? movedScript(path, name, place.roots[0]!.name) : null;
+      return {
+        entry: content === null ? entry : { ...entry, bytes: content.length, content },
+        isIgnored: place.isIgnored,
+      };
     }
     if (!found.isDirectory()) throw new Unsendable('it is not a regular file');
 
-    const roots = isRoot ? [{ realPath: realPathOf(path), name }, ...place.roots] : place.roots;
+    const realPath = isRoot ? realPathOf(path) : join(around[0]!, basename(path));
+    // Where links are kept, those within a folder lead no further, so it may be entered again.
+    if ((isRoot || !keepsLinks) && around.includes(realPath))
+      throw new Unsendable('it is a link to a folder around it');
+
     const parts = readdirSync(pathOf(path), 'buffer').map(nameOf).sort();
-    const folder = { path, name, roots, rules: rulesIn(path, place.rules) };
+    if (parts.includes(IGNORE_FILE)) observe?.(join(path, IGNORE_FILE));
+    const folder = {
+      ...place,
+      roots: isRoot ? [{ realPath, name }, ...place.roots] : place.roots,
+      rules: place.rules.length === 0 ? [] : rulesIn(path, place.rules),
+      around: [realPath, ...around],
+    };
+    return { entry, isIgnored: place.isIgnored, children: () => this.nodesIn(folder, parts, isNamed) };
+  }
 
-    // The sandbox keeps its own mode.
-    if (name !== '') yield { ...entry, kind: 'folder', bytes: 0 };
-
+  private *nodesIn(folder: Place, parts: readonly string[], isNamed: boolean): Generator<TreeNode> {
+    const { omits, warn, onUnreadable } = this.options;
     let ignored = 0;
+
     for (const part of parts) {
+      const name = posix.join(folder.name, part);
+      if (omits?.(name) === true) continue;
+
       try {
-        if (!(yield* this.entriesIn(folder, part))) ignored++;
+        const node = this.nodeIn(folder, part, name);
+        if (node === null) ignored++;
+        else yield node;
       } catch (error) {
         const reason = whyUnsendable(error);
         if (reason === null) throw error;
-        if (!isIgnored(folder.rules, part, false)) this.skip(posix.join(name, part), reason);
+        if (folder.isIgnored || isIgnored(folder.rules, part, false)) continue;
+
+        const cause = error instanceof Unsendable ? error.cause : error;
+        if (cause instanceof Error) onUnreadable?.(join(folder.path, part), cause);
+        this.skip(name, reason);
       }
     }
-    if (isNamed && ignored > 0 && ignored === parts.length)
-      this.options.warn(`all files in ${name || '.'} are ignored`);
+    if (isNamed && ignored > 0 && ignored === parts.length) warn?.(`all files in ${folder.name || '.'} are ignored`);
   }
 
-  /** Returns false if this part of the folder is ignored. */
-  private *entriesIn(folder: Place, part: string): Generator<TreeEntry, boolean> {
+  /** Null if this part of the folder is left out. */
+  private nodeIn(folder: Place, part: string, name: string): TreeNode | null {
     const path = join(folder.path, part);
     const own = lstatSync(pathOf(path));
     const isLink = own.isSymbolicLink();
     const isFolder = isLink ? orElse(() => statSync(pathOf(path)).isDirectory(), false) : own.isDirectory();
-    if (isIgnored(folder.rules, part, isFolder)) return false;
+    const isExcluded = folder.isIgnored || isIgnored(folder.rules, part, isFolder);
+    if (isExcluded && this.leavesOut) return null;
 
+    this.options.observe?.(path);
     const rules = isFolder ? rulesBelow(folder.rules, part) : [];
-    const place = { path, name: posix.join(folder.name, part), roots: folder.roots, rules };
-    yield* isLink ? this.entriesOfLink(place) : this.entriesAt(place, own, false);
-    return true;
+    const place = { path, name, roots: folder.roots, rules, isIgnored: isExcluded, around: folder.around };
+    return isLink ? this.nodeOfLink(place) : this.nodeAt(place, own, false);
   }
 
-  private *entriesOfLink(place: Place): Generator<TreeEntry> {
-    const { path, name, roots } = place;
+  private nodeOfLink(place: Place): TreeNode {
+    const { path, name } = place;
     const inSandbox = this.options.keepsLinks ? this.targetInSandbox(place) : null;
     if (inSandbox !== null) {
       const target = posix.relative(posix.dirname(`/${name}`), `/${inSandbox}`) || '.';
-      yield { kind: 'link', name, path, mode: 0o777, bytes: 0, target, skip: this.skip };
-      return;
+      const entry: TreeEntry = { kind: 'link', name, path, mode: 0o777, bytes: 0, target, skip: this.skip };
+      return { entry, isIgnored: place.isIgnored };
     }
 
     const found = statOf(path);
-    const realPath = realPathOf(path);
-    if (roots.some((root) => root.realPath === realPath)) throw new Unsendable('it is a link to a folder around it');
-
-    const rules = [...place.rules, ...this.rulesOfTarget(realPath, found.isDirectory(), roots)];
-    yield* this.entriesAt({ ...place, rules }, found, true);
+    return this.nodeAt(this.behindLink(place, realPathOf(path), found.isDirectory()), found, true);
   }
 
   /** The name of a link's target in the sandbox; null if the link must be followed. */
-  private targetInSandbox({ path, name, roots }: Place): string | null {
+  private targetInSandbox(place: Place): string | null {
+    const { path, name, roots } = place;
     const target = targetOf(path);
     for (const root of roots) {
       const below = pathBelow(root.realPath, target);
@@ -175,17 +247,22 @@ export class TreeWalk {
     if (folder === null) return null;
 
     if (!this.packages.has(folder.path)) {
-      const rules = this.rulesOfTarget(folder.path, statOf(path).isDirectory(), roots);
-      this.packages.set(folder.path, { ...folder, roots, rules });
+      const inStore = { ...place, ...folder, rules: [], around: [] };
+      this.packages.set(folder.path, this.behindLink(inStore, folder.path, statOf(path).isDirectory()));
     }
     return posix.join(this.packages.get(folder.path)!.name, pathBelow(folder.path, target)!);
   }
 
-  /** Throws Unsendable if a link leads to what is ignored. */
-  private rulesOfTarget(realPath: string, isFolder: boolean, roots: readonly Root[]): IgnoreRules {
-    const sent = roots.map((root) => root.realPath);
-    const rules = rulesBehindLink(realPath, isFolder, this.options.base, sent);
-    if (rules !== null) return rules;
-    throw new Unsendable(`it is a link to ${realPath}, which is ignored`);
+  /** Adds the rules at the target of a link to its place. Throws Unsendable if they leave the target out. */
+  private behindLink(place: Place, realPath: string, isFolder: boolean): Place {
+    const { base, ignored } = this.options;
+    if (ignored === 'sent') return place;
+
+    this.observeRules(realPath);
+    const sent = place.roots.map((root) => root.realPath);
+    const rules = rulesBehindLink(realPath, isFolder, base, sent);
+    if (rules !== null) return { ...place, rules: [...place.rules, ...rules] };
+    if (this.leavesOut) throw new Unsendable(`it is a link to ${realPath}, which is ignored`);
+    return { ...place, isIgnored: true };
   }
 }

@@ -15,7 +15,7 @@ import { type Expression, expressionOf, usesThis } from './function-text.js';
 import type { Member } from './load-function.js';
 import { nameOfFunction } from './remote-function.js';
 
-export interface FunctionCode extends Pick<ModuleBundle, 'code' | 'sha256' | 'mapStack' | 'packages' | 'archive'> {
+export interface FunctionCode extends Pick<ModuleBundle, 'code' | 'sha256' | 'mapStack' | 'packages' | 'files'> {
   /** False: it is sent as text. */
   readonly isExport: boolean;
   readonly member: Member;

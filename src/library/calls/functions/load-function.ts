@@ -1,6 +1,6 @@
 /** Loads the bundle of a function in a worker thread, once. */
 import { loadCode } from '../../../framework/modules/worker/load-code.js';
-import type { ArchiveAddress, SentCode } from '../../../framework/modules/worker/sent-code.js';
+import type { SentCode } from '../../../framework/modules/worker/sent-code.js';
 import type { Failure } from '../leases/lease-wire.js';
 import type { RemoteFunction } from './remote-function.js';
 import { useSentPlaces } from './sent-places.js';
@@ -36,11 +36,11 @@ function functionIn(exported: unknown, { keys, name }: Member): RemoteFunction {
 }
 
 /** Never rejects. */
-export async function loadFunction(code: SentFunction, archives: ArchiveAddress): Promise<RemoteFunction | Failure> {
+export async function loadFunction(code: SentFunction): Promise<RemoteFunction | Failure> {
   const { sha256, bytes, member } = code;
   try {
     if (loads.size === 0) useSentPlaces();
-    if (bytes !== null && !loaded.has(sha256)) loads.set(sha256, loadCode(code, archives));
+    if (bytes !== null && !loaded.has(sha256)) loads.set(sha256, loadCode(code));
 
     const exported = await loads.get(sha256);
     loaded.add(sha256);

@@ -2,12 +2,14 @@
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { bundleWorker } from '../../../framework/modules/shell/bundle.js';
-import { archiveRoute, archivesUrlOf, type PackageArchive } from '../../../framework/modules/shell/package-archive.js';
+import { forExecutors } from '../../../framework/modules/shell/package-files.js';
+import type { ClientAddress } from '../../../framework/modules/worker/client-address.js';
 import { frameReader, type SentFrame, writeFrames } from '../../../framework/modules/worker/frames.js';
 import {
   type FileServer,
   notServed,
   type ServerPlace,
+  type SharedFiles,
   startFileServer,
 } from '../../../framework/task/shell/file-server.js';
 import type { ModuleCode, ModuleTask } from '../../../modules/module-task.js';
@@ -15,10 +17,10 @@ import { pinOptions } from '../../../platform/tls/pinned.js';
 import { pack } from '../../../protocol/codec/pack.js';
 import type { Call } from '../call.js';
 import { REAL_CLOCK } from '../clock.js';
+import type { FunctionCode } from '../functions/function-code.js';
 import type { Member, SentFunction } from '../functions/load-function.js';
 import type { Lease, LeaseLink } from './lease.js';
 import { Frame } from './lease-wire.js';
-import type { LeasePiece } from './lease-worker.js';
 import { decodeValue, encodeValue } from '../../../framework/modules/worker/values.js';
 
 /** Shorter leases have no TASK_RUNNING, which saves four messages. */
@@ -108,7 +110,7 @@ export class LeaseServer {
   /** The links whose workers have not connected, by their path, which is a secret. */
   private readonly expected = new Map<string, SocketLink>();
   /** The packages of the functions, by key. */
-  private readonly archives = new Map<string, PackageArchive>();
+  private readonly packages = new Map<string, Promise<SharedFiles>>();
 
   async start(place: ServerPlace): Promise<void> {
     const onUpgrade = (path: string): ((socket: Socket) => void) | undefined => {
@@ -116,7 +118,6 @@ export class LeaseServer {
       return link && ((socket) => link.accept(socket));
     };
     this.files = await startFileServer({ ...place, onUpgrade }, [
-      archiveRoute(this.archives),
       {
         method: 'GET',
         path: '/worker',
@@ -135,16 +136,18 @@ export class LeaseServer {
     this.job = { name: 'lease', sha256, bytes: code.length, url: this.files!.secretUrlOf('/worker') };
   }
 
-  /** Lets workers fetch these packages. */
-  offer(archive: PackageArchive | null): void {
-    if (archive !== null && !this.archives.has(archive.key)) this.archives.set(archive.key, archive);
+  /** Serves the packages of a function until the server closes. Throws MeteError INVALID_ARGUMENT. */
+  async sharePackages({ packages: { key }, files }: FunctionCode): Promise<SharedFiles['uris']> {
+    const shared = this.packages.get(key) ?? this.files!.share(forExecutors(files));
+    this.packages.set(key, shared);
+    shared.catch(() => this.packages.delete(key));
+    return (await shared).uris;
   }
 
   open(lease: Lease, memoryMb: number): void {
     const job = this.job!;
     const path = `/leases/${randomBytes(16).toString('hex')}`;
-    const archivesUrl = archivesUrlOf(this.files!);
-    const piece: LeasePiece = { url: new URL(path, job.url).href, ca: pinOptions(job.url).ca, archivesUrl };
+    const piece: ClientAddress = { url: new URL(path, job.url).href, ca: pinOptions(job.url).ca };
     const limits = { memoryMb, timeoutMs: 0 };
     // The result of a lease is small, so it is never uploaded.
     const resultUrl = piece.url;

@@ -8,17 +8,11 @@ import type { Socket } from 'node:net';
 import { type ClientAddress, connectTo } from '../../../framework/modules/worker/client-address.js';
 import { frameReader, type SentFrame, writeFrames } from '../../../framework/modules/worker/frames.js';
 import { forwardOutput } from '../../../framework/modules/worker/output.js';
-import type { ArchiveAddress } from '../../../framework/modules/worker/sent-code.js';
 import { decodeValue, encodeValue } from '../../../framework/modules/worker/values.js';
 import type { RunContext } from '../../../modules/definition.js';
 import { BATCH_MS, type Failure, Frame, RESPONSE_MS } from './lease-wire.js';
 import { loadedCodes, loadFunction, type SentFunction } from '../functions/load-function.js';
 import { type Outcome, outcomeOfCall, type RemoteContext, type RemoteFunction } from '../functions/remote-function.js';
-
-/** The piece of the module: where to connect, and where to fetch packages. */
-export interface LeasePiece extends ClientAddress {
-  readonly archivesUrl: string;
-}
 
 /** The result of the module. */
 interface Totals {
@@ -66,7 +60,6 @@ class LeaseWorker {
   constructor(
     private readonly socket: Socket,
     private readonly task: RunContext<never>,
-    private readonly archives: ArchiveAddress,
   ) {}
 
   async serve(): Promise<Totals> {
@@ -110,7 +103,7 @@ class LeaseWorker {
     if (type === Frame.CALL) this.arriving.push({ code: number, argument: body });
     else if (type === Frame.RUN) void this.runBatch(number === 1);
     else {
-      const loaded = loadFunction(decodeValue(body) as SentFunction, this.archives);
+      const loaded = loadFunction(decodeValue(body) as SentFunction);
       this.loading.push(loaded.then((found) => void this.functions.set(number, found)));
     }
   }
@@ -228,6 +221,6 @@ class LeaseWorker {
 }
 
 export default {
-  run: async (piece: LeasePiece, task: RunContext<never>): Promise<Totals> =>
-    new LeaseWorker(await connectTo(piece, RESPONSE_MS), task, { url: piece.archivesUrl, ca: piece.ca }).serve(),
+  run: async (piece: ClientAddress, task: RunContext<never>): Promise<Totals> =>
+    new LeaseWorker(await connectTo(piece, RESPONSE_MS), task).serve(),
 };

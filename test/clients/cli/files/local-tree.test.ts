@@ -5,7 +5,7 @@ import { createCipheriv } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { partsOf } from '../../../../src/clients/cli/jobs/files/content-parts.js';
+import { partsOf } from '../../../../src/framework/task/shell/content-parts.js';
 import { readTree } from '../../../../src/framework/task/shell/local-tree.js';
 import { missingPackages } from '../../../../src/framework/task/shell/node-packages.js';
 import { contentIdOf } from '../../../../src/clients/cli/jobs/files/store-client.js';
@@ -175,15 +175,15 @@ test('names that collide are errors of the flag', (t) => {
   assert.throws(() => treeOf(join(folder, 'c'), 'stdout'), { reason: /another file called stdout/ });
 });
 
-test('the digest depends on names, modes and bytes, not on the place or time', async (t) => {
+test('the digest that jobs compare depends on names, modes and bytes, not on the place or time', async (t) => {
   const [one, other] = [temporaryFolder(t), temporaryFolder(t)];
   for (const folder of [one, other]) write(folder, { a: '1' });
   fs.utimesSync(join(other, 'a'), 5, 5);
   const id = await contentIdOf(treeOf(one, '.'));
-  assert.deepEqual(await contentIdOf(treeOf(other, '.')), id);
+  assert.equal((await contentIdOf(treeOf(other, '.'))).unordered, id.unordered);
 
   fs.chmodSync(join(other, 'a'), 0o700);
-  assert.notEqual((await contentIdOf(treeOf(other, '.'))).digest, id.digest);
+  assert.notEqual((await contentIdOf(treeOf(other, '.'))).unordered, id.unordered);
 });
 
 test('an insertion changes only the parts near it, in a large file and among repetitive ones', (t) => {

@@ -17,6 +17,7 @@ import {
   bundleModule,
   type ModuleBundle,
 } from '../../../../framework/modules/shell/bundle.js';
+import { bytesOfEntries } from '../../../../framework/task/shell/tree-entry.js';
 import { readOptions } from '../../../../modules/check-module.js';
 import { checkOutputs } from '../../../../platform/storage/output-file.js';
 import { withTemporaryDirectory } from '../../../../platform/system/temporary-directory.js';
@@ -28,7 +29,6 @@ import type { CommandContext } from '../../context.js';
 import { generatedName } from '../../lookup/job-tasks.js';
 import { taskArguments, taskOfSettings } from '../command-flags.js';
 import { localFiles, packed, withFiles } from '../files/local-files.js';
-import { bytesOfEntries } from '../files/store-client.js';
 import type { JobView } from '../managed/requests.js';
 import {
   connectJobs,
@@ -221,7 +221,7 @@ export async function detachModule(given: DetachedRequest, context: CommandConte
     }
     const isBuiltIn = builtInModules().includes(request.module);
     const code = isBuiltIn ? null : await packCode(bundle, directory);
-    const packages = (bundle.archive?.files ?? []).map(({ path, name }) => packed(path, name));
+    const packages = bundle.files.map(({ path, name }) => packed(path, name));
     const taken = [...(code === null ? [] : [code.name]), ...(packages.length === 0 ? [] : ['node_modules'])];
     const inputs = request.inputs === undefined ? null : await packInputs(request.inputs, taken, context);
     const { copies, out } = request;

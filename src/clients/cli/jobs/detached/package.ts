@@ -13,7 +13,6 @@ import {
   type FileServer,
   notServed,
   placeTowards,
-  type SentFile,
   type ServerPlace,
   startFileServer,
 } from '../../../../framework/task/shell/file-server.js';
@@ -32,7 +31,11 @@ export const INPUT_LIST_FILE = '.inputs.json';
 export const INPUT_NAMES_FILE = '.input-names.json';
 
 /** A file that the driver needs. It uses an input in place if its machine has the same file at the same path. */
-export interface PackedFile extends SentFile {
+export interface PackedFile {
+  /** Its path in the sandbox. */
+  readonly name: string;
+  readonly path: string;
+  readonly isExecutable?: boolean;
   readonly bytes: number;
   readonly mtimeMs: number;
 }
@@ -88,9 +91,9 @@ export async function servePackage(options: PackageServerOptions): Promise<FileS
   const { credential = null, certificate = null, inputs = null, files = [] } = options;
   const hasCredential = credential !== null || certificate !== null;
   let isSent = false;
-  const sendInput = async (exchange: Exchange, index: string): Promise<void> => {
-    const file = /^\d+$/.test(index) ? inputs?.[Number(index)] : undefined;
-    if (file === undefined) throw notServed('input', index);
+  const sendFile = async (exchange: Exchange, among: readonly PackedFile[], index: string): Promise<void> => {
+    const file = /^\d+$/.test(index) ? among[Number(index)] : undefined;
+    if (file === undefined) throw notServed('file', index);
     await respondFile(exchange, file.path);
   };
   const sendCredential = (exchange: Exchange): void => {
@@ -108,9 +111,9 @@ export async function servePackage(options: PackageServerOptions): Promise<FileS
   const server = await startFileServer(options, [
     { method: 'GET', path: `/${PACKAGE_FILE}`, handle: sendPackage },
     { method: 'GET', path: '/credential', handle: sendCredential },
-    { method: 'GET', path: '/inputs/:id', handle: (exchange, { id = '' }) => sendInput(exchange, id) },
+    { method: 'GET', path: '/inputs/:id', handle: (exchange, { id = '' }) => sendFile(exchange, inputs ?? [], id) },
+    { method: 'GET', path: '/files/:id', handle: (exchange, { id = '' }) => sendFile(exchange, files, id) },
   ]);
-  server.share(files);
   return server;
 }
 

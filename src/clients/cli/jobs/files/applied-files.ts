@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { invalid, MeteError } from '../../../../base/errors.js';
 import { printableCell } from '../../../../base/printable.js';
 import { hidePassword } from '../../../../base/url-passwords.js';
+import type { ContentId } from '../../../../framework/task/shell/pack-content.js';
 import { changedFields } from '../../../../jobs/core/changed-fields.js';
 import { checkJob } from '../../../../jobs/core/check-job.js';
 import type { LocalFile } from '../../../../jobs/files/job-file.js';
@@ -21,7 +22,7 @@ import {
 import { modeOf } from '../../../../framework/task/shell/local-tree.js';
 import { missingPackages } from '../../../../framework/task/shell/node-packages.js';
 import type { TreeEntry } from '../../../../framework/task/shell/tree-entry.js';
-import { type ContentId, contentIdOf, type StoreClient, type StoreObstacle } from './store-client.js';
+import { contentIdOf, type StoreClient, type StoreObstacle } from './store-client.js';
 
 /** A URL that only agents can reach must not hold the command up for long. */
 const STALL_TIMEOUT_MS = 15_000;

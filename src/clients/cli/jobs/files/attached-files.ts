@@ -2,7 +2,7 @@
 import { MeteError } from '../../../../base/errors.js';
 import type { TaskTemplate } from '../../../../framework/task/core/template.js';
 import type { FileServer } from '../../../../framework/task/shell/file-server.js';
-import { areSmall, embedded, type LocalFiles, tooLarge } from './local-files.js';
+import { areSmall, embedded, type LocalFiles } from './local-files.js';
 import type { StoreClient } from './store-client.js';
 
 export interface AttachedFiles {
@@ -18,17 +18,14 @@ export interface AttachedOptions {
   readonly warn: (text: string) => void;
 }
 
-/** Null if the cluster has no store, and the files are few enough to do without. */
+/** Null if the cluster has no store. */
 async function throughMaster(local: LocalFiles, store: StoreClient): Promise<AttachedFiles | null> {
   // A framework may need no credentials where HTTP does.
   const obstacle = await store.obstacle().catch((error: unknown) => {
     if (error instanceof MeteError) return error;
     throw error;
   });
-  if (obstacle !== null) {
-    if (local.singleFiles() !== null) return null;
-    throw obstacle instanceof MeteError ? obstacle : tooLarge(local, obstacle);
-  }
+  if (obstacle !== null) return null;
 
   if (areSmall(local)) return { fields: { files: embedded(local)! }, release: () => undefined };
 
@@ -43,10 +40,16 @@ export async function attachFiles(local: LocalFiles, { store, serve, warn }: Att
     if (attached !== null) return attached;
   } catch (error) {
     // A framework may be permitted to run what the store does not take.
-    if (!(error instanceof MeteError) || local.singleFiles() === null) throw error;
+    if (!(error instanceof MeteError)) throw error;
     warn(`the agent must download the files from this machine, since the store failed: ${error.reason}`);
   }
 
   const server = await serve();
-  return { fields: { uris: server.share(local.singleFiles() ?? []).uris }, release: () => server.close() };
+  try {
+    const { uris } = await server.share(local.entries);
+    return { fields: { uris }, release: () => server.close() };
+  } catch (error) {
+    await server.close();
+    throw error;
+  }
 }

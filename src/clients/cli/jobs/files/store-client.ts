@@ -5,24 +5,19 @@ import { invalid, MeteError } from '../../../../base/errors.js';
 import { MIB, printRoundBytes } from '../../../../base/size.js';
 import { sleep } from '../../../../base/wait.js';
 import { Semaphore } from '../../../../containers/images/store/concurrency.js';
-import { printAges } from '../../../../containers/sandbox/content-times.js';
-import { digestOf } from '../../../../platform/storage/objects/object-backend.js';
 import {
-  bytesOfParts,
-  IN_USE_MS,
-  MAX_OBJECT_BYTES,
-  type Part,
-  printManifest,
-  type StoreStatus,
-} from '../../../../protocol/file-store.js';
+  type ContentId,
+  describePart,
+  type HashedPart,
+  packContent,
+} from '../../../../framework/task/shell/pack-content.js';
+import { bytesOfParts, IN_USE_MS, type StoreStatus } from '../../../../protocol/file-store.js';
 import { type MasterClient, RateLimitError, unlessNotFound } from '../../master-client.js';
-import { partsOf } from './content-parts.js';
-import type { TreeEntry } from '../../../../framework/task/shell/tree-entry.js';
+import { bytesOfEntries, type TreeEntry } from '../../../../framework/task/shell/tree-entry.js';
 
 /** For the `MasterClient` of uploads: a request carries up to 4 MiB. */
 export const UPLOAD_TIMEOUT_MS = 120_000;
 
-const PARTS_PER_QUERY = 8;
 const UPLOADS_AT_ONCE = 4;
 
 /** The attempts of a request outlast a restart or a failover of the master. */
@@ -42,15 +37,6 @@ export interface StoreObstacle {
   readonly isOfOlderPeer: boolean;
 }
 
-/** How a job names a content. */
-export interface ContentId {
-  readonly digest: string;
-  /** Of its archive. */
-  readonly bytes: number;
-  /** The digest that it would have if all its files had one time; absent if they have. */
-  readonly unordered?: string;
-}
-
 export interface StoredContent {
   readonly id: ContentId;
   /** With a ticket, for the command of a task. */
@@ -64,51 +50,9 @@ export interface StoreClientOptions {
   readonly report: (line: string) => void;
 }
 
-interface HashedPart {
-  readonly digest: string;
-  readonly content: Buffer;
-}
-
-export function bytesOfEntries(entries: readonly Pick<TreeEntry, 'bytes'>[]): number {
-  return entries.reduce((sum, { bytes }) => sum + bytes, 0);
-}
-
-async function* batchesOf(entries: readonly TreeEntry[], sent: Set<TreeEntry>): AsyncGenerator<HashedPart[]> {
-  let batch: Promise<HashedPart>[] = [];
-  for (const content of partsOf(entries, sent)) {
-    batch.push(digestOf(content).then((digest) => ({ digest, content })));
-    if (batch.length < PARTS_PER_QUERY) continue;
-
-    yield await Promise.all(batch);
-    batch = [];
-  }
-  if (batch.length > 0) yield await Promise.all(batch);
-}
-
-function describe({ digest, content }: HashedPart): Part {
-  return [digest, content.length];
-}
-
-async function manifestOf(parts: readonly Part[], ages?: string): Promise<HashedPart> {
-  const content = Buffer.from(printManifest(parts, ages));
-  if (content.length <= MAX_OBJECT_BYTES) return { digest: await digestOf(content), content };
-
-  const size = printRoundBytes(bytesOfParts(parts));
-  throw invalid('files', size, 'they are too large for one job', 'keep large data on a shared file system');
-}
-
-async function idOf(manifest: HashedPart, parts: readonly Part[]): Promise<ContentId> {
-  const { digest } = manifest;
-  const { digest: unordered } = await manifestOf(parts);
-  return { digest, bytes: bytesOfParts(parts), ...(unordered === digest ? {} : { unordered }) };
-}
-
 /** What an upload would return. */
 export async function contentIdOf(entries: readonly TreeEntry[], all = entries): Promise<ContentId> {
-  const parts: Part[] = [];
-  const sent = new Set<TreeEntry>();
-  for await (const batch of batchesOf(entries, sent)) parts.push(...batch.map(describe));
-  return idOf(await manifestOf(parts, printAges([...sent], all)), parts);
+  return (await packContent(entries, all)).id;
 }
 
 export class StoreClient {
@@ -152,12 +96,11 @@ export class StoreClient {
       throw invalid('--store-quota', printRoundBytes(quotaBytes), reason, hint);
     }
 
-    const parts: Part[] = [];
-    const sent = new Set<TreeEntry>();
+    let doneBytes = 0;
     let sentBytes = 0;
     let reportedMs = performance.now();
     let sending = Promise.resolve(0);
-    for await (const batch of batchesOf(entries, sent)) {
+    const { id, manifest, sent } = await packContent(entries, all, async (batch) => {
       // The next batch is read while this one is sent.
       sentBytes += await sending;
       sending = this.sendMissing(batch);
@@ -165,21 +108,20 @@ export class StoreClient {
 
       if (performance.now() - reportedMs >= PROGRESS_MS) {
         reportedMs = performance.now();
-        const done = printRoundBytes(Math.min(totalBytes, bytesOfParts(parts)));
+        const done = printRoundBytes(Math.min(totalBytes, doneBytes));
         this.options.report(`mete: ${sentBytes === 0 ? 'checking' : 'uploading'} files: ${done} of ${total}`);
       }
-      parts.push(...batch.map(describe));
-    }
+      doneBytes += bytesOfParts(batch.map(describePart));
+    });
     sentBytes += await sending;
 
-    const manifest = await manifestOf(parts, printAges([...sent], all));
     await this.send(manifest);
     const uri = await this.confirm(manifest.digest);
 
-    const files = counted([...sent].filter(({ kind }) => kind === 'file').length, 'file');
+    const files = counted(sent.filter(({ kind }) => kind === 'file').length, 'file');
     if (totalBytes >= REPORTED_BYTES)
       this.options.report(`mete: sent ${printRoundBytes(sentBytes)} for ${files} of ${total}`);
-    return { id: await idOf(manifest, parts), uri };
+    return { id, uri };
   }
 
   /** Keeps a content that no job names from being collected, until the result is called. */
@@ -195,11 +137,13 @@ export class StoreClient {
 
   /** Returns the bytes that it has sent. */
   private async sendMissing(batch: readonly HashedPart[]): Promise<number> {
-    const { missing } = (await this.post('/store/missing', { parts: batch.map(describe) })) as { missing: string[] };
+    const { missing } = (await this.post('/store/missing', { parts: batch.map(describePart) })) as {
+      missing: string[];
+    };
     const parts = missing.flatMap((wanted) => batch.find(({ digest }) => digest === wanted) ?? []);
 
     await Promise.all(parts.map((part) => this.send(part)));
-    return bytesOfParts(parts.map(describe));
+    return bytesOfParts(parts.map(describePart));
   }
 
   private async send({ digest, content }: HashedPart): Promise<void> {

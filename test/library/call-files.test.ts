@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { originOf } from '../../src/library/calls/exec-files.js';
+import { originOf } from '../../src/library/calls/call-files.js';
 
 test('files behind a link stand for the real folder, in which Node finds their modules', (t) => {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'mete-origin-')));

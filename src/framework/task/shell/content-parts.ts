@@ -3,9 +3,9 @@
  * their offsets, so a change alters only the parts near it (content-defined chunking with a Gear hash).
  */
 import { createHash } from 'node:crypto';
-import { MAX_OBJECT_BYTES } from '../../../../protocol/file-store.js';
-import type { TreeEntry } from '../../../../framework/task/shell/tree-entry.js';
-import { END_OF_ARCHIVE, tarEntry } from '../../../../framework/task/shell/tar-stream.js';
+import { MAX_OBJECT_BYTES } from '../../../protocol/file-store.js';
+import type { TreeEntry } from './tree-entry.js';
+import { END_OF_ARCHIVE, tarEntry } from './tar-stream.js';
 
 /** From this size on, one byte in 2 ** 19 ends a part. So parts have about 1 MiB. */
 const MIN_PART_BYTES = 2 ** 19;
