@@ -80,3 +80,9 @@ export interface ShortOutputJson {
   readonly stdout: string;
   readonly stderr: string;
 }
+
+/** In the response of `/files/archive`, the extended attribute of an entry that stands for one that is left out. */
+export const SKIPPED_ATTRIBUTE = 'user.mete.skipped';
+
+/** Its values: a link to a folder around it, one whose target is missing or outside, a pipe or socket, or a failure. */
+export type SkipCause = 'loop' | 'link' | 'special' | 'unreadable';

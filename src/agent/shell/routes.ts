@@ -22,6 +22,7 @@ import { viewContainersInUse } from './container-statistics.js';
 import type { CommandHosts } from './command-hosts.js';
 import type { AgentDriver } from './drive-agent.js';
 import { fileGuard } from './file-access.js';
+import { archiveOf } from './folder-archive.js';
 import { outputsRoute } from './outputs-route.js';
 import { MetricsExporter } from '../../platform/telemetry/typed-metrics.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
@@ -187,7 +188,7 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
     ),
     metrics('/metrics/snapshot', () => snapshotPieces([figures()]), 'application/json'),
     metrics('/metrics/prometheus', () => prometheusPieces([figures()]), PROMETHEUS_TYPE),
-    ...fileRoutes(context.files, access.audit, fileGuard(access, options)),
+    ...fileRoutes(context.files, access.audit, fileGuard(access, options), archiveOf),
     outputsRoute(context.files.roots, access, options),
     inputRoute({ state, access, take: (containerId, part) => options.hosts.input(containerId, part) }),
     { method: '*', path: '/api/v1', handle: operator },

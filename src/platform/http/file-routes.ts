@@ -1,5 +1,6 @@
 /** Mesos' endpoints for files: `/files/browse`, `/files/read`, `/files/download`, `/files/debug`. */
 import type { Exchange } from '../../base/exchange.js';
+import { respondBytes } from './byte-stream.js';
 import { respondText } from './responses.js';
 import { respondOpenFile } from './files.js';
 import { respondPieces } from './json-stream.js';
@@ -12,7 +13,7 @@ import type { FileJson } from '../../protocol/master-responses.js';
 import type { FileInfo } from '../../protocol/messages/operator-shapes.js';
 import { FileRefusal, type VirtualFiles } from './virtual-files.js';
 
-export type FileEndpoint = 'browse' | 'read' | 'download' | 'debug';
+export type FileEndpoint = 'browse' | 'read' | 'download' | 'archive' | 'debug';
 
 function pathIn(query: URLSearchParams): string {
   const path = query.get('path');
@@ -74,13 +75,14 @@ async function read(files: VirtualFiles, query: URLSearchParams): Promise<unknow
 }
 
 /** What reads the content of files. */
-const READS: ReadonlySet<FileEndpoint> = new Set(['read', 'download'] as const);
+const READS: ReadonlySet<FileEndpoint> = new Set(['read', 'download', 'archive'] as const);
 
-/** `guard` authorizes requests and sends the response to rejected ones. */
+/** `guard` authorizes requests and sends the response to rejected ones. `archiveOf` packs a directory as tar. */
 export function fileRoutes(
   files: VirtualFiles,
   audit: RequestAudit,
   guard: (exchange: Exchange, name: FileEndpoint) => boolean,
+  archiveOf?: (files: VirtualFiles, path: string) => Promise<AsyncIterable<Uint8Array>>,
 ): Route[] {
   type Respond = (exchange: Exchange, query: URLSearchParams) => Promise<void>;
   const route = (name: FileEndpoint, respond: Respond): Route => ({
@@ -101,7 +103,11 @@ export function fileRoutes(
   });
   const json = (name: FileEndpoint, view: (query: URLSearchParams) => unknown): Route =>
     route(name, async (exchange, query) => respondPieces(exchange, [JSON.stringify(await view(query))]));
+  const archive = route('archive', async (exchange, query) => {
+    await respondBytes(exchange, 'application/x-tar', await archiveOf!(files, pathIn(query)));
+  });
   return [
+    ...(archiveOf === undefined ? [] : [archive]),
     route('browse', async (exchange, query) => {
       await respondPieces(exchange, printFiles(await files.listParts(pathIn(query))));
     }),

@@ -1,4 +1,4 @@
-/** Reads files of agents and masters with requests to `/files/download`. */
+/** Reads files of agents and masters with requests to `/files/download` and `/files/archive`. */
 import { type Agent, get, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
 import { clientOptions, type TlsIdentity } from '../tls/tls.js';
 import { POSITION_HEADER, rangeHeader } from './ranges.js';
@@ -61,6 +61,11 @@ export async function readRemoteFile({ from, to, ...source }: RemoteRead): Promi
   await receive(source, '', { range: rangeHeader(from, to) }, isWanted);
 }
 
+/** Reads a directory as a tar archive. Throws as `readRemoteFile`; agents before 0.4.0 respond with 404. */
+export function readRemoteArchive(source: RemoteSource): Promise<void> {
+  return receive(source, '', {}, ({ statusCode }) => statusCode === 200, 'archive');
+}
+
 /**
  * Reads the next part of a log. Resolves to the position after it, which is the requested one at the end of the log, or
  * to null for an agent of a former release. Throws as `readRemoteFile`.
@@ -92,8 +97,9 @@ async function receive(
   query: string,
   more: OutgoingHttpHeaders,
   isWanted: (response: IncomingMessage) => boolean,
+  endpoint = 'download',
 ): Promise<void> {
-  const url = `${tls === null ? 'http' : 'https'}://${server}/files/download?path=${encodeURIComponent(path)}${query}`;
+  const url = `${tls === null ? 'http' : 'https'}://${server}/files/${endpoint}?path=${encodeURIComponent(path)}${query}`;
   const headers = { ...more, ...(authorization === undefined ? {} : { authorization }) };
   const silence = new AbortController();
   const arm = (): NodeJS.Timeout =>

@@ -65,6 +65,8 @@ export interface VirtualFiles {
   read(path: string, offset: number, length?: number): Promise<{ size: number; data: Uint8Array }>;
   /** Opens a file for download; the caller must close it. Throws FileRefusal, also for a directory. */
   open(path: string): Promise<FileHandle>;
+  /** A text that is equal for all paths that lead to the same directory. Throws FileRefusal. */
+  identify(path: string): Promise<string>;
 }
 
 /** O_NONBLOCK: opening a named pipe would block without a writer. */
@@ -172,6 +174,7 @@ export function createFiles(roots: Roots): VirtualFiles {
       return infos;
     },
     listParts,
+    identify: (path) => inDirectory(path, ({ found }) => Promise.resolve(found)),
     async read(path, offset, length) {
       if (offset < 0) throw new FileRefusal(400, `Negative offset provided: ${offset}.\n`);
       const { file, size } = await enterFile(path, 'read');

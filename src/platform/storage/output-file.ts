@@ -2,8 +2,10 @@
  * Writes result files. Before a long computation, `checkOutputs` rejects files that cannot be written or that are also
  * inputs. Files are written atomically.
  */
-import { closeSync, existsSync, openSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { errorMessage, invalid, type MeteError } from '../../base/errors.js';
+import { pathOf } from '../../base/file-names.js';
 import { replaceFile } from '../../base/replace-file.js';
 
 /** Size of a write; smaller pieces are buffered. */
@@ -47,6 +49,13 @@ export function checkOutputs(
     const reason = `the result would overwrite an input file (${input})`;
     throw invalid(field, outputs[field], reason, 'use another file');
   }
+}
+
+/** Node's recursive mkdir never returns where an existing parent answers ENOENT, as /proc does. */
+export function makeDirectories(path: string): void {
+  if (existsSync(pathOf(path))) return;
+  if (dirname(path) !== path) makeDirectories(dirname(path));
+  mkdirSync(pathOf(path));
 }
 
 /** Opens a file for writing and returns its identity. A new file is added to `made`. */

@@ -5,7 +5,13 @@ import { hostPort } from '../../../base/host-port.js';
 import type { PrincipalSecret } from '../../../platform/settings/credentials.js';
 import type { AgentReader } from '../../../framework/task/shell/agent-reader.js';
 import type { LogSource } from '../../../platform/http/log-reader.js';
-import { readRemoteFile, readRemoteLog, StatusError, type TakeData } from '../../../platform/http/read-remote-file.js';
+import {
+  readRemoteArchive,
+  readRemoteFile,
+  readRemoteLog,
+  StatusError,
+  type TakeData,
+} from '../../../platform/http/read-remote-file.js';
 import type { AgentStateJson, ShortOutputJson } from '../../../protocol/agent-responses.js';
 import type { AgentJson, FileJson } from '../../../protocol/master-responses.js';
 import { sendRequest } from '../../../platform/tls/fetch.js';
@@ -27,6 +33,8 @@ export interface AgentFiles extends LogSource {
   size(path: string): Promise<number | null>;
   /** Passes on a part of a file. Throws NOT_FOUND. */
   read(path: string, part: FilePart, onData: TakeData): Promise<void>;
+  /** Passes on a directory as a tar archive. Throws NOT_FOUND, also on an agent before 0.4.0. */
+  readArchive(path: string, onData: TakeData): Promise<void>;
 }
 
 export interface AgentOutputs {
@@ -160,6 +168,8 @@ export function filesOfAgent(
     },
     read: (path, part, onData) =>
       send((server, authorization) => readRemoteFile({ server, path, ...part, authorization, tls, pool, onData })),
+    readArchive: (path, onData) =>
+      send((server, authorization) => readRemoteArchive({ server, path, authorization, tls, pool, onData })),
     readLog: (path, request, onData) =>
       send((server, authorization) => readRemoteLog({ server, path, authorization, tls, pool }, request, onData)),
   };

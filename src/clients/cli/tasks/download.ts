@@ -1,16 +1,24 @@
 /** `mete files --download`: copies files and directories from the sandboxes of tasks to this machine. */
 import { randomUUID } from 'node:crypto';
-import { closeSync, existsSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { counted } from '../../../base/counted.js';
 import { MeteError } from '../../../base/errors.js';
 import { pathOf, quoteName, unquoteName } from '../../../base/file-names.js';
 import { printableCell } from '../../../base/printable.js';
 import { printRoundBytes } from '../../../base/size.js';
+import { makeDirectories } from '../../../platform/storage/output-file.js';
 import { REMOVAL_MARK } from '../../../protocol/file-store.js';
-import type { AgentFiles } from './agent-files.js';
+import { entriesIn, type FolderSource, type RemoteFile, remoteFile, type Skipped } from './remote-folder.js';
 
 const PROGRESS_MS = 2_000;
+
+const REASONS: Readonly<Record<Exclude<Skipped, 'link'>, string>> = {
+  loop: 'it is a link to a directory around it',
+  special: 'it is not a regular file',
+  unreadable: 'it has vanished, or its agent cannot read it',
+  ambiguous: 'its name is not UTF-8, and its agent, an older release, lists another file under it',
+};
 
 /** Counts what the downloads of one command copy, and prints their progress and what they leave out. */
 export class DownloadReport {
@@ -49,7 +57,7 @@ export class DownloadReport {
 }
 
 export interface Transfer {
-  readonly files: Pick<AgentFiles, 'list' | 'size' | 'read'>;
+  readonly files: FolderSource;
   readonly report: DownloadReport;
   /** Whether the agent has taken sent files from the sandbox. It may do so during the download. */
   readonly hasLostSentFiles?: () => Promise<boolean>;
@@ -60,26 +68,15 @@ function localName(listed: string): string {
   return ['darwin', 'win32'].includes(process.platform) ? listed : unquoteName(listed);
 }
 
-/** Node's recursive mkdir never returns where an existing parent answers ENOENT, as /proc does. */
-function makeDirectories(path: string): void {
-  if (existsSync(pathOf(path))) return;
-  if (dirname(path) !== path) makeDirectories(dirname(path));
-  mkdirSync(pathOf(path));
-}
-
-/** The bits of a mode such as `-rw-r-----`. The owner of a copy can always read and replace it. */
-function permissionsOf(mode: string): number {
-  return [...mode.slice(1, 10)].reduce((bits, letter) => 2 * bits + Number(/[a-z]/.test(letter)), 0) | 0o600;
-}
-
 /** The file gets its name when it is complete, so an interrupted download leaves no part of it under that name. */
-async function copyFile({ files, report }: Transfer, from: string, to: string, mode: string): Promise<void> {
+async function copyFile({ report }: Transfer, { mode, read }: RemoteFile, to: string): Promise<void> {
   makeDirectories(dirname(to));
   const partial = pathOf(join(dirname(to), `.mete-partial-${randomUUID()}`));
-  const file = openSync(partial, 'wx', permissionsOf(mode));
+  // The owner of a copy can always read and replace it.
+  const file = openSync(partial, 'wx', (mode & 0o777) | 0o600);
   let failure: Error | undefined;
   try {
-    await files.read(from, { from: 0 }, (bytes) => {
+    await read((bytes) => {
       try {
         writeFileSync(file, bytes);
       } catch (error) {
@@ -109,32 +106,25 @@ async function skipLink({ report, hasLostSentFiles }: Transfer, to: string): Pro
   }
 }
 
-/** `above`: the listings of the directories around it. Agents list a link as its target, which may be one of those. */
-async function copyDirectory(transfer: Transfer, from: string, to: string, above: readonly string[]): Promise<void> {
+async function copyDirectory(transfer: Transfer, from: string, to: string): Promise<void> {
   const { files, report } = transfer;
-  const entries = ((await files.list(from)) ?? []).map((entry) => ({ ...entry, path: posix.basename(entry.path) }));
-  const listing = JSON.stringify(entries);
-  if (above.includes(listing)) return report.skip(to, 'it is a link to a directory around it');
-
   makeDirectories(to);
-  const seen = new Set<string>();
-  for (const { path: name, mode } of entries) {
-    if (['', '.', '..', REMOVAL_MARK].includes(name)) continue;
 
-    const source = `${from}/${name}`;
+  for await (const entry of entriesIn(files, from)) {
+    const { name, kind } = entry;
     const target = join(to, localName(name));
-    if (seen.has(name)) {
-      report.isComplete = false;
-      report.skip(target, 'its name is not UTF-8, and its agent, an older release, lists another file under it');
-      continue;
-    }
+    if (posix.basename(name) === REMOVAL_MARK) continue;
 
-    seen.add(name);
-    if (process.platform === 'win32' && /[\\:]/.test(name)) report.skip(target, 'Windows does not allow its name');
-    else if (mode.startsWith('d')) await copyDirectory(transfer, source, target, [...above, listing]);
-    else if (mode.startsWith('-')) await copyFile(transfer, source, target, mode);
-    else if (mode.startsWith('l')) await skipLink(transfer, target);
-    else report.skip(target, 'it is not a regular file');
+    if (name.split('/').includes('..') || (process.platform === 'win32' && /[\\:]/.test(name))) {
+      report.isComplete = false;
+      report.skip(`${to}/${name}`, 'its name is not allowed here');
+    } else if (kind === 'file') await copyFile(transfer, entry, target);
+    else if (kind === 'folder') makeDirectories(target);
+    else if (kind === 'link') await skipLink(transfer, target);
+    else {
+      if (kind === 'unreadable' || kind === 'ambiguous') report.isComplete = false;
+      report.skip(target, REASONS[kind]);
+    }
   }
 }
 
@@ -148,10 +138,10 @@ export async function download(transfer: Transfer, sandbox: string, path: string
       const listed = (await files.list(posix.dirname(source)))?.find(
         (one) => posix.basename(one.path) === posix.basename(source),
       );
-      return await copyFile(transfer, source, target, listed?.mode ?? '');
+      return await copyFile(transfer, remoteFile(files, source, listed?.mode ?? ''), target);
     }
     if ((await files.list(source)) !== null) {
-      await copyDirectory(transfer, source, target, []);
+      await copyDirectory(transfer, source, target);
       if ((await files.size(posix.join(source, REMOVAL_MARK))) !== null) transfer.report.isComplete = false;
       return;
     }

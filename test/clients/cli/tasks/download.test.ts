@@ -1,10 +1,16 @@
 /** The progress and completeness of `mete files --download`. */
 import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { archiveOf } from '../../../../src/agent/shell/folder-archive.js';
+import { MeteError } from '../../../../src/base/errors.js';
 import { MIB } from '../../../../src/base/size.js';
 import { download, DownloadReport, type Transfer } from '../../../../src/clients/cli/tasks/download.js';
+import { EMPTY_HEADER, formatTarHeader } from '../../../../src/containers/archive/tar-header.js';
+import { printMode } from '../../../../src/platform/http/file-routes.js';
+import { createFiles } from '../../../../src/platform/http/virtual-files.js';
 import { temporaryFolder } from '../../../jobs/shell/store/stores.js';
 
 test('a slow download prints its progress every two seconds, also within one file', async (t) => {
@@ -49,6 +55,7 @@ test('only a folder that has lost sent files makes a download incomplete', async
     list: () => Promise.resolve([]),
     size: (path) => Promise.resolve(path === '/sandbox/src/.mete-removed' ? 0 : null),
     read: () => Promise.resolve(),
+    readArchive: async (_path, onData) => onData(Buffer.alloc(1024)),
   };
 
   for (const path of ['src', 'out']) {
@@ -56,4 +63,55 @@ test('only a folder that has lost sent files makes a download incomplete', async
     await download({ files, report }, '/sandbox', path, temporaryFolder(t));
     assert.equal(report.isComplete, path === 'out');
   }
+});
+
+/** An agent that serves a folder as `/x`. An older one has no archives. */
+function agentWith(folder: string, isOlder: boolean): Transfer['files'] {
+  const files = createFiles({ find: () => ['/x', folder], all: () => [] });
+  return {
+    list: (path) =>
+      files.list(path).then(
+        (all) => all.map((one) => ({ path: one.path, mode: printMode(one.mode!) })),
+        () => null,
+      ),
+    size: (path) =>
+      files.read(path, 0, 0).then(
+        ({ size }) => size,
+        () => null,
+      ),
+    read: async (path, _part, onData) => onData((await files.read(path, 0)).data),
+    async readArchive(path, onData) {
+      if (isOlder) throw new MeteError('NOT_FOUND', { field: 'path', value: path, reason: 'no route', hint: '' });
+      for await (const bytes of await archiveOf(files, path)) await onData(bytes);
+    },
+  };
+}
+
+for (const isOlder of [false, true]) {
+  test(`repeated names are no loop, but links to outer folders are${isOlder ? ', on an older agent' : ''}`, async (t) => {
+    const [cwd, to] = [temporaryFolder(t), temporaryFolder(t)];
+    execSync('mkdir -p 01/01/01/00 a/b; echo > 01/01/01/00/rows; ln -s .. a/b/up; ln -s / out; mkfifo pipe', { cwd });
+    const lines: string[] = [];
+    const report = new DownloadReport((line) => lines.push(line.replace(`mete: skipped ${to}/`, '')));
+
+    await download({ files: agentWith(cwd, isOlder), report }, '/x', '', to);
+    assert.equal(String(execSync('find . ! -type d', { cwd: to })), './01/01/01/00/rows\n');
+    assert.deepEqual(lines, [
+      'a/b/up: it is a link to a directory around it',
+      'out: it is a link whose target is missing, or outside the sandbox',
+      'pipe: it is not a regular file',
+    ]);
+  });
+}
+
+test('an archive that ends early is an error, and none of its names leaves the folder', async (t) => {
+  const to = temporaryFolder(t);
+  const files: Transfer['files'] = {
+    ...agentWith(to, false),
+    readArchive: async (_path, onData) => onData(formatTarHeader({ ...EMPTY_HEADER, name: '../outside' })),
+  };
+
+  const report = new DownloadReport(() => undefined);
+  await assert.rejects(download({ files, report }, '/x', '', join(to, 'in')), /truncated/);
+  assert.deepEqual(readdirSync(to), ['in']);
 });
