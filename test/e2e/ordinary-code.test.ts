@@ -216,6 +216,35 @@ test('packages with createRequire travel with what they probe for, also linked o
   ]);
 });
 
+test('dependencies of the project that are named at run time travel', async () => {
+  const names = ['dates', 'logger', 'pretty', 'unnamed', 'tool'];
+  for (const name of names) {
+    project.write({
+      [`app/node_modules/${name}/package.json`]: manifest({ name }),
+      [`app/node_modules/${name}/index.js`]: `module.exports = { name: '${name}' };`,
+    });
+  }
+  project.write({
+    'app/package.json': manifest({
+      dependencies: { dates: '1', logger: '1', unnamed: '1' },
+      devDependencies: { pretty: '1', tool: '1' },
+    }),
+    'app/node_modules/dates/de.js': "require('./index.js').locale = 'de';",
+    'app/node_modules/logger/index.js': 'module.exports = (target) => require(target).name;',
+    'app/locale.mjs':
+      "import dates from 'dates'; export const locale = (id) => import(`dates/${id}.js`).then(() => dates.locale);",
+    'app/log.mjs': "import logger from 'logger'; export const log = (target) => logger(target ?? 'pretty');",
+    'app/own.mjs': `import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
+      export const own = (name) => require(name).name;`,
+  });
+
+  const imports = ['locale', 'log', 'own'].map((name) => `import { ${name} } from './app/${name}.mjs'`).join(';');
+  const body = `for (const [call, name] of [[locale, 'de'], [log], [log, 'unnamed'], [own, 'unnamed'], [log, 'tool']]) {
+    results.push(await cluster.run(call, name).catch(({ code }) => code));
+  }`;
+  assert.deepEqual(await programResult(imports, body), ['de', 'pretty', 'unnamed', 'unnamed', 'MODULE_NOT_FOUND']);
+});
+
 test('run and map take files as they are at the call, and the exports of a module share its load', async () => {
   project.write({
     'lib/page.html': 'one',

@@ -10,7 +10,8 @@ import { findPackageFolder } from '../../../base/package-folder.js';
 import type { TreeEntry } from '../../task/shell/tree-entry.js';
 import { type InstalledPackage, NO_PACKAGES, platformName, type SentPackages } from '../worker/sent-code.js';
 import { filesOfPackage } from './package-files.js';
-import { dependenciesOf, isNative, packageOf } from './package-folders.js';
+import { dependenciesOf, isNative, type Package, packageOf } from './package-folders.js';
+import { RunTimeNames } from './run-time-names.js';
 
 /** Nesting is this deep only if versions of packages depend on each other in a cycle. */
 const MAX_NESTING = 20;
@@ -25,15 +26,11 @@ export interface Placed {
   readonly folders: ReadonlyMap<string, string>;
 }
 
-interface Package {
-  readonly name: string;
-  readonly folder: string;
-}
-
 export class BundlePackages {
   /** The folders that travel. */
   readonly travelling = new Set<string>();
   readonly adopted = new Set<string>();
+  readonly runTimeNames = new RunTimeNames();
   /** By folder of `node_modules`. */
   private readonly imports = new Map<string, Package>();
   /** By folder of a package, what its code imports, whether its manifest says so or not. */
@@ -80,6 +77,17 @@ export class BundlePackages {
 
     this.travelling.add(folder);
     for (const [inner, found] of this.dependenciesOf(folder)) this.send({ name: inner, folder: found });
+  }
+
+  /** Makes the packages travel that the code may name at run time, at places where the bundle finds them. */
+  sendNamedAtRunTime(): void {
+    for (const one of this.runTimeNames.packages()) {
+      if (this.adopted.has(one.name)) continue;
+
+      this.noteLinked(one);
+      this.send(one);
+      if (this.travelling.has(one.folder) || this.external.includes(one.name)) this.import(one);
+    }
   }
 
   /** Notes that the bundle imports a package. Returns its folder of `node_modules`; a second version gets a number. */

@@ -32,6 +32,8 @@ const CODE = /\.(?:[cm]?js|node)$/;
 
 /** A linked package counts as the user's own code, whose paths are those of this machine, unless it resolves modules. */
 function noteNeeds(packages: BundlePackages, path: string, text: string): void {
+  packages.runTimeNames.note(path, text);
+
   const owner = packages.ownerOf(path);
   if (owner === null) return;
 

@@ -105,6 +105,7 @@ export function bundleText(name: string, source: StdinOptions, external: readonl
   const packages = new BundlePackages(external);
   const linked = linkedPackageAround(source.resolveDir ?? '.', dirname(process.argv[1] ?? '.'));
   if (linked !== null) packages.noteLinked(linked);
+  if (source.sourcefile !== undefined) packages.runTimeNames.note(source.sourcefile, String(source.contents));
   return bundleSource(name, source, { keepNames: true, plugins: [], packages, hint });
 }
 
@@ -165,6 +166,7 @@ async function buildWithoutPackages(name: string, stdin: StdinOptions, bundling:
     const before = travelling.size;
     try {
       const built = await build(stdin, bundling);
+      packages.sendNamedAtRunTime();
       const hasSome = (): boolean => built.sources.some((path) => travelling.has(packages.ownerOf(path)?.folder ?? ''));
       if (travelling.size === before || !hasSome()) return built;
     } catch (error) {

@@ -4,11 +4,17 @@ import { dirname, join, resolve, sep } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
 import { MAX_VALUES, parseLimitedJson } from '../../../base/parse-limits.js';
 
+export interface Package {
+  readonly name: string;
+  readonly folder: string;
+}
+
 interface Manifest {
   readonly name?: string;
   readonly type?: string;
   readonly dependencies?: object;
   readonly optionalDependencies?: object;
+  readonly devDependencies?: object;
   readonly peerDependencies?: object;
 }
 
@@ -55,7 +61,7 @@ export function folderOf(name: string, from: string): string {
 }
 
 /** The installed package that has a file; null for the user's own files, also those of linked packages. */
-export function packageOf(path: string): { readonly name: string; readonly folder: string } | null {
+export function packageOf(path: string): Package | null {
   const [, folder, name = ''] = IN_PACKAGE.exec(path) ?? [];
   return folder === undefined ? null : { name: name.replace('\\', '/'), folder };
 }
@@ -70,10 +76,18 @@ export function linkedPackageAround(directory: string, program: string): ReturnT
   return folderOf(name, resolve(program)) === folder ? { name, folder } : null;
 }
 
+/** The nearest folder whose manifest has dependencies; null if there is none. */
+export function projectAround(directory: string): string | null {
+  const { dependencies, devDependencies, optionalDependencies } = manifestOf(directory);
+  if ((dependencies ?? devDependencies ?? optionalDependencies) !== undefined) return directory;
+  return dirname(directory) === directory ? null : projectAround(dirname(directory));
+}
+
 /** The folders of the installed dependencies of a package, by name. */
-export function dependenciesOf(folder: string): Map<string, string> {
-  const { dependencies, optionalDependencies, peerDependencies } = manifestOf(folder);
-  const names = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies });
+export function dependenciesOf(folder: string, withDevelopment = false): Map<string, string> {
+  const { dependencies, optionalDependencies, peerDependencies, devDependencies } = manifestOf(folder);
+  const development = withDevelopment ? devDependencies : {};
+  const names = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies, ...development });
   return new Map(names.map((name) => [name, folderOf(name, folder)] as const).filter(([, found]) => found !== ''));
 }
 

@@ -3,8 +3,8 @@
  * package that was left out of it, so Node resolves these as usual.
  */
 import { existsSync, lstatSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import Module, { createRequire } from 'node:module';
+import { basename, delimiter, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { orElse } from '../../../base/or-else.js';
 import { isClosed, OWN_DIRECTORY } from '../../../platform/system/closed-directory.js';
@@ -13,7 +13,7 @@ import { type InstalledPackage, PACKAGES_FOLDER, platformName, type SentCode, ty
 /** The agent's own installation of a package: where the client has it, else in NODE_PATH or beside the agent's mete. */
 function installationOf({ name, folder }: InstalledPackage): string | undefined {
   const { resolve } = createRequire(process.argv[1] ?? process.execPath);
-  const paths = resolve.paths(name) ?? [];
+  const paths = (resolve.paths(name) ?? []).filter((path) => basename(dirname(path)) !== PACKAGES_FOLDER);
   const own = name === 'mete' ? paths.map((path) => dirname(path)) : [];
   const folders = [folder, ...paths.map((path) => join(path, name)), ...own];
   return folders.find((one) => one !== '' && existsSync(join(one, 'package.json')));
@@ -40,6 +40,18 @@ function useOwn(path: string, installation: string | undefined): void {
   }
 }
 
+/**
+ * Makes each `require` of this thread look in a folder last. One that a bundled file creates for its own place would
+ * otherwise look only at paths of the client's machine. Node reads NODE_PATH once, unless it is told to do so again.
+ */
+function addFallback(modules: string): void {
+  const paths = process.env['NODE_PATH']?.split(delimiter) ?? [];
+  if (paths.includes(modules)) return;
+
+  process.env['NODE_PATH'] = [...paths, modules].join(delimiter);
+  (Module as { _initPaths?: () => void })._initPaths?.();
+}
+
 /** Returns the folder for the bundle. A package that the agent lacks is an error only when it is imported. */
 function placePackages({ imports, installed, key, platform }: SentPackages): string {
   const own = new Map<string, string | undefined>();
@@ -56,6 +68,7 @@ function placePackages({ imports, installed, key, platform }: SentPackages): str
     // A package below one that is replaced is out of reach, and its path would lead into the installation.
     if (![...own.keys()].some((outer) => path.startsWith(`${outer}/`))) useOwn(join(root, path), found);
   }
+  if (key !== '') addFallback(join(root, 'node_modules'));
 
   const folder = mkdtempSync(join(root, 'code-'));
   for (const path of paths) {
