@@ -71,6 +71,7 @@ export const SERVERS = [
   'e2e/ranges',
   'e2e/reload',
   'e2e/sent-folders',
+  'e2e/sent-trees',
   'e2e/services',
   'e2e/takeover',
   'e2e/teams',

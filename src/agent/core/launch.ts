@@ -81,7 +81,8 @@ export function launchExecutor(
   const containerId = uuidText(makeUuid(state.random)) as ContainerId;
   const directory = sandboxPath(config.workDir, agentIdOf(state), framework.id, id, containerId);
   const role = roleOf([info, ...tasks], framework.info);
-  const keepsOwnUser = !config.isRoot && framework.info.runsJobs === true;
+  // Root stands for the default user, which on an agent without privileges is its own.
+  const keepsOwnUser = !config.isRoot && (framework.info.runsJobs === true || framework.info.user === 'root');
   const usual = keepsOwnUser ? null : userOfFramework(config, framework.info, role, defaultUser, info.container);
   const user = config.switchUser ? (info.command?.user ?? usual) : null;
   const path = framework.info.checkpoint === true ? runPath(containerId) : null;

@@ -58,6 +58,17 @@ export function makeDirectories(path: string): void {
   mkdirSync(pathOf(path));
 }
 
+/** Creates the folder of an output file. Throws MeteError. */
+export function makeFolderFor(field: string, path: string | undefined): void {
+  if (path === undefined) return;
+
+  try {
+    makeDirectories(dirname(path));
+  } catch (cause) {
+    throw unwritable(field, path, cause);
+  }
+}
+
 /** Opens a file for writing and returns its identity. A new file is added to `made`. */
 function tryOpen(field: string, path: string, made: string[]): string {
   const isNew = !existsSync(path);

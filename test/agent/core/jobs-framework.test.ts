@@ -18,6 +18,7 @@ test('an agent without root runs jobs as itself: by the field, or by the name fr
   };
   assert.equal(userOf({ name: 'reworded', runsJobs: true }), null);
   assert.equal(userOf({ name: 'mete jobs' }), null);
+  assert.equal(userOf({ name: 'a command of root', user: 'root' }), null);
   assert.equal(userOf({ name: 'mete jobs (external)' }), 'master-user');
 });
 

@@ -6,6 +6,7 @@ import type { Core, LogFunction } from '../../../base/core.js';
 import { MeteError } from '../../../base/errors.js';
 import type { AnyModule, FinishInfo, InputFile, OptionValue } from '../../../modules/definition.js';
 import { asTaskProgress } from '../../../modules/module-task.js';
+import { writeOutput } from '../../../platform/storage/output-file.js';
 import type { SchedulerCall, SchedulerEvent } from '../../../protocol/messages/messages.js';
 import { unpack } from '../../../protocol/codec/pack.js';
 import { checkPrintable } from '../../../protocol/codec/sendable.js';
@@ -16,7 +17,8 @@ import type { ModuleEffect, ModuleEnd, ModuleInput } from '../core/module-events
 import { type ModuleProgress, type ModuleState, viewProgress } from '../core/module-state.js';
 import { endModule } from '../core/outcomes.js';
 import { reduceModule } from '../core/reduce-module.js';
-import { type ModuleOutcome, type ModuleStats, printResult, threwError, writeResult } from './module-outcome.js';
+import { type InputOrigin, withOriginalPaths } from './input-origin.js';
+import { fileOfResult, type ModuleOutcome, type ModuleStats, printResult, threwError } from './module-outcome.js';
 import type { ModuleServer } from './module-server.js';
 import type { MasterSource } from '../../driver/shell/master-source.js';
 import { createMerger, type Merger } from './merger.js';
@@ -29,6 +31,7 @@ export interface ModuleRun {
   readonly mapStack: StackMapper;
   readonly options: Readonly<Record<string, OptionValue>>;
   readonly inputs: readonly InputFile[];
+  readonly inputOrigin: InputOrigin | undefined;
   readonly server: ModuleServer;
   readonly masters: MasterSource;
   readonly transport: Transport;
@@ -204,7 +207,9 @@ async function makeOutcome(run: ModuleRun, state: ModuleState, merger: Merger, e
     const sum = await merger.sum;
     const result: unknown = module.finish === undefined ? sum : await module.finish(sum, info);
     if (module.format === undefined) checkPrintable(result, 'result');
-    if (run.out !== undefined) writeResult(run.out, module, result, info);
+    if (run.out !== undefined) {
+      writeOutput('out', run.out, withOriginalPaths(fileOfResult(module, result, info), run.inputOrigin));
+    }
     return { status: 'finished', stats: statsNow(), result, print: () => printed(run, result, info) };
   } catch (error) {
     const reason = `failed to produce the result: ${run.mapStack(thrownText(error))}`;
@@ -214,12 +219,12 @@ async function makeOutcome(run: ModuleRun, state: ModuleState, merger: Merger, e
 
 /** The printed result. An error in the module's `format` names its source file and line. */
 function* printed(
-  { module, mapStack }: ModuleRun,
+  { module, mapStack, inputOrigin }: ModuleRun,
   result: unknown,
   info: FinishInfo<never>,
 ): Generator<string | Uint8Array> {
   try {
-    yield* printResult(module, result, info);
+    yield* withOriginalPaths(printResult(module, result, info), inputOrigin);
   } catch (cause) {
     throw cause instanceof MeteError ? cause : threwError('format', module, mapStack(thrownText(cause)), cause);
   }

@@ -1,7 +1,9 @@
 /**
  * The driver of a detached module has copies of its inputs. The module sees the paths of the originals all the same,
- * unless it could try to open them: the driver's machine may lack those files, or have others there.
+ * unless it could try to open them: the driver's machine may lack those files, or have others there. The text
+ * of its result names the originals in any case.
  */
+import { resolve } from 'node:path';
 import type { InputFile } from '../../../modules/definition.js';
 import { pathBelow } from '../../task/shell/ignore-rules.js';
 import { bodyOf, type Bundled } from './bundle.js';
@@ -50,4 +52,19 @@ export function withOrigin(inputs: readonly InputFile[], given: InputOrigin | un
     const originalPath = given === undefined ? input.path : originalOf(input.path, given);
     return { ...input, path: needsCopies ? input.path : originalPath, originalPath };
   });
+}
+
+/** A printed result, in which the paths of the copies are those of the originals. Bytes may have any format, and stay. */
+export function* withOriginalPaths(
+  pieces: Iterable<string | Uint8Array>,
+  given: InputOrigin | undefined,
+): Generator<string | Uint8Array> {
+  // The backslashes of a path on Windows would need the quoting of the format.
+  if (given?.origin.endsWith('/') !== true) return yield* pieces;
+
+  const copies = resolve(given.copies);
+  const { origin } = given;
+  const restore = (text: string): string =>
+    text.replaceAll(`${copies}/`, () => origin).replaceAll(copies, () => resolve(origin));
+  for (const piece of pieces) yield typeof piece === 'string' ? restore(piece) : piece;
 }

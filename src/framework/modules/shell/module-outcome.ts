@@ -2,7 +2,6 @@
 import type { ErrorFacts } from '../../../base/error-facts.js';
 import type { AnyModule, FinishInfo, Printed } from '../../../modules/definition.js';
 import { invalid, MeteError } from '../../../base/errors.js';
-import { writeOutput } from '../../../platform/storage/output-file.js';
 
 export interface ModuleStats {
   readonly units: number;
@@ -91,9 +90,11 @@ function mapValue(map: ReadonlyMap<unknown, unknown>): unknown {
   return isPlain && new Set(keys.map(String)).size === map.size ? Object.fromEntries(map) : [...map];
 }
 
-/** Writes a result to a file atomically. Throws MeteError INVALID_ARGUMENT. */
-export function writeResult(path: string, module: AnyModule, result: unknown, info: FinishInfo<never>): void {
-  const printed =
-    module.file === undefined ? printResult(module, result, info) : piecesOf(module.file(result, info), 'file');
-  writeOutput('out', path, printed);
+/** The result as the file of `--out` has it. */
+export function fileOfResult(
+  module: AnyModule,
+  result: unknown,
+  info: FinishInfo<never>,
+): Iterable<string | Uint8Array> {
+  return module.file === undefined ? printResult(module, result, info) : piecesOf(module.file(result, info), 'file');
 }

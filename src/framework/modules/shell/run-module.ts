@@ -23,7 +23,7 @@ import { createMasterSource } from '../../driver/shell/master-source.js';
 import { pack } from '../../../protocol/codec/pack.js';
 import { pinOptions } from '../../../platform/tls/pinned.js';
 import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
-import { checkOutputs } from '../../../platform/storage/output-file.js';
+import { checkOutputs, makeFolderFor } from '../../../platform/storage/output-file.js';
 import { makeTemporaryDirectory } from '../../../platform/system/temporary-directory.js';
 import type { TlsIdentity } from '../../../platform/tls/tls.js';
 import { withCredential } from '../../../platform/transport/credentialed-transport.js';
@@ -104,6 +104,7 @@ const DEFAULT_FAILOVER_SECONDS = 60;
 export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome> {
   const startMs = performance.now();
   const masters = createMasterSource(given.masters, given.sessionTimeoutMs, given.tls);
+  makeFolderFor('out', given.out);
   checkOutputs({ out: given.out });
   const directory = makeTemporaryDirectory('mete-job-');
   const links = new RunnerLinks(given.onOutput ?? ((_stream, bytes) => process.stderr.write(bytes)));
@@ -159,6 +160,7 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
       mapStack: bundle.mapStack,
       options,
       inputs: shown,
+      inputOrigin: given.inputOrigin,
       server,
       masters,
       transport: transportToMaster(place.transport, masters.tls, given),

@@ -19,7 +19,7 @@ import {
 } from '../../../../framework/modules/shell/bundle.js';
 import { bytesOfEntries } from '../../../../framework/task/shell/tree-entry.js';
 import { readOptions } from '../../../../modules/check-module.js';
-import { checkOutputs } from '../../../../platform/storage/output-file.js';
+import { checkOutputs, makeFolderFor } from '../../../../platform/storage/output-file.js';
 import { withTemporaryDirectory } from '../../../../platform/system/temporary-directory.js';
 import type { AgentListJson } from '../../../../protocol/master-responses.js';
 import type { JobSpec } from '../../../../protocol/messages/job.js';
@@ -225,7 +225,10 @@ export async function detachModule(given: DetachedRequest, context: CommandConte
     const taken = [...(code === null ? [] : [code.name]), ...(packages.length === 0 ? [] : ['node_modules'])];
     const inputs = request.inputs === undefined ? null : await packInputs(request.inputs, taken, context);
     const { copies, out } = request;
-    if (returnsOut(given)) checkOutputs({ out }, [...bundle.sources, ...(inputs ?? []).map(({ path }) => path)]);
+    if (returnsOut(given)) {
+      makeFolderFor('out', out);
+      checkOutputs({ out }, [...bundle.sources, ...(inputs ?? []).map(({ path }) => path)]);
+    }
     const flags = [
       ...(copies === undefined ? [] : [`--copies=${copies}`]),
       ...(out === undefined ? [] : [`--out=${returnsOut(given) ? outInSandbox(out) : out}`]),

@@ -10,6 +10,7 @@ import { basicAuthorization } from '../../../../platform/settings/credentials.js
 import { download } from '../../../../containers/sandbox/download.js';
 import { DRIVER_FAILOVER_SECONDS } from '../../../../framework/driver/core/calls.js';
 import { builtInModules } from '../../../../framework/modules/shell/bundle.js';
+import { makeDirectories } from '../../../../platform/storage/output-file.js';
 import type { FrameworkId, TaskId } from '../../../../protocol/schema/schema.js';
 import type { CommandContext } from '../../context.js';
 import { type HttpResponse, sendRequest } from '../../../../platform/tls/fetch.js';
@@ -132,8 +133,11 @@ const OUT_FLAG = '--out=';
 
 /** An absolute path may be one of a shared file system, where the user expects the result, too. */
 function copyOut(out: string, { err }: CommandContext): void {
+  if (!isAbsolute(out)) return;
+
   try {
-    if (isAbsolute(out)) copyFileSync(outInSandbox(out), out);
+    makeDirectories(dirname(out));
+    copyFileSync(outInSandbox(out), out);
   } catch (error) {
     err(`mete: the result is only in the sandbox, as ${outInSandbox(out)}: ${errorMessage(error)}`);
   }
@@ -153,10 +157,7 @@ export async function runModuleDriver(words: readonly string[], context: Command
 
   const outAt = rest.findIndex((word) => word.startsWith(OUT_FLAG));
   const out = rest[outAt]?.slice(OUT_FLAG.length);
-  if (out !== undefined) {
-    await mkdir(dirname(outInSandbox(out)), { recursive: true });
-    rest[outAt] = OUT_FLAG + outInSandbox(out);
-  }
+  if (out !== undefined) rest[outAt] = OUT_FLAG + outInSandbox(out);
 
   const inputs = await listedInputs();
   const code = await context.run!(['run', ...leading, path, ...inputs, ...rest], { ...context, environment });
