@@ -12,11 +12,11 @@ const SLASH = Buffer.from('/');
  * What removing a tree frees. Links are not followed, and mounts do not count. A file with several hard links counts
  * only if all of them are in the tree.
  */
-export async function measureTree(root: string): Promise<DiskAmount> {
+export async function measureTree(...roots: string[]): Promise<DiskAmount> {
   const size = { bytes: 0, inodes: 0 };
   const linksByInode = new Map<number, number>();
   // Names need not be UTF-8.
-  const waiting = [Buffer.from(root)];
+  const waiting = roots.map((root) => Buffer.from(root));
   let device: number | undefined;
 
   const visit = async (path: Buffer): Promise<void> => {

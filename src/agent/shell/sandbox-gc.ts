@@ -188,7 +188,7 @@ export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
   const shortage = (): DiskAmount | null => (hasPressure ? shortageOf(space(), true, options.minFreeDiskBytes) : null);
 
   const sizeOf = async (directory: string): Promise<DiskAmount> => {
-    const size = sizes.get(directory) ?? (closed ? NOTHING : await measureTree(directory));
+    const size = sizes.get(directory) ?? (closed ? NOTHING : await measureTree(directory, logsOf(directory)));
     sizes.set(directory, size);
     return size;
   };
