@@ -1,6 +1,7 @@
 /** Random trees travel through every entry point and back, and the same work behaves alike in each form. */
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join, relative } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -36,8 +37,11 @@ async function runAs(form: Form, args: string[], folder = '.'): Promise<{ name: 
   return { name, output: await outputIn(folder, ['logs', name]) };
 }
 
-function inEachForm(check: (form: Form) => Promise<void>): Promise<unknown> {
-  return Promise.all((Object.keys(FORMS) as Form[]).map(check));
+async function inEachForm(check: (form: Form) => Promise<void>): Promise<void> {
+  const checks = (Object.keys(FORMS) as Form[]).map(check);
+  // After a failure, no job may outlast the test.
+  await Promise.allSettled(checks);
+  await Promise.all(checks);
 }
 
 const NAMES = ['01', 'stdout', 'a b', '-x', 'ü*', 'caf\udce9', 'caf\udce8', 'n'.repeat(120), 'secret'];

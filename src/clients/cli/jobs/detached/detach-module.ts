@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import type { MasterLocator } from '../../../../base/ensemble-url.js';
 import { MeteError } from '../../../../base/errors.js';
 import type { Fields } from '../../../../base/fields.js';
+import { shownAs } from '../../../../base/file-names.js';
 import { RESOURCES } from '../../../../daemon/settings/cluster-types.js';
 import { loadConfig } from '../../../../daemon/settings/config.js';
 import { RUN_SETTINGS, type RunConfiguration } from '../../../../daemon/settings/run-settings.js';
@@ -137,7 +138,9 @@ async function codeFiles({ code, packages }: Packed, { store }: JobClient): Prom
 /** Sends code and inputs. Throws MeteError. */
 async function specWithInputs(given: DetachedRequest, module: Packed, client: JobClient): Promise<JobSpec> {
   const inputs = module.inputs ?? [];
-  const list = inputs.length > MAX_INPUT_FLAGS ? [await packInputNames(inputs, module.directory)] : [];
+  // The arguments of a job are UTF-8, which names need not be.
+  const needsList = inputs.length > MAX_INPUT_FLAGS || inputs.some(({ name }) => shownAs(name) !== name);
+  const list = needsList ? [await packInputNames(inputs, module.directory)] : [];
   const flagged = list.length > 0 ? [] : inputs.map(({ name }) => name);
   const files = [...(await codeFiles(module, client)), ...list, ...inputs];
   return specOf(await fieldsOf(given, module, flagged, client), withFiles(localFiles([]), files), client);
