@@ -56,9 +56,9 @@ test('all files of src, bench, scripts and test are used', () => {
     'bench/agent/command-tasks/peers/measure.ts',
     'bench/scheduling/preemption/philly.ts',
   );
-  // It is bundled by its name, and sent to agents.
-  const runner = 'src/framework/modules/worker/module-runner.ts';
-  programs.push('bench/against/run.ts', runner, 'test/e2e/popular-packages.ts');
+  // They are bundled by their names, and sent to agents.
+  const runners = ['src/framework/modules/worker/module-runner.ts', 'src/library/calls/leases/lease-worker.ts'];
+  programs.push('bench/against/run.ts', ...runners, 'test/e2e/popular-packages.ts');
   programs.push('test/daemon/settings/write-page.ts', 'test/agent/shell/v1/executor-script.mjs');
   programs.push('test/agent/shell/agent-child.ts', 'test/faults/suite.ts', 'test/mesos-clients/real/run.ts');
   programs.push('test/mesos-clients/mesos-framework-executor.mjs', 'test/mesos-clients/seed-executor.mjs');
@@ -79,7 +79,7 @@ test('all files of src, bench, scripts and test are used', () => {
     'bench/agent/command-tasks/peers/measure.ts',
   ];
   benchEntryPoints.push('bench/figures/write.ts', 'bench/scheduling/preemption/philly.ts', 'bench/against/run.ts');
-  const shippedEntryPoints = [...entryPoints, runner, 'src/library/testing/testing.ts', ...benchEntryPoints];
+  const shippedEntryPoints = [...entryPoints, ...runners, 'src/library/testing/testing.ts', ...benchEntryPoints];
   const shippedReach = checkReach(shipped, shippedEntryPoints, importEdges);
   const helpers = testsReach.filter((violation) => /^(test|scripts)\//.test(violation.path));
   assertTidy([...shippedReach, ...helpers]);
