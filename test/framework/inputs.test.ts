@@ -181,6 +181,12 @@ test('an empty directory is valid and has no files', async () => {
   assert.deepEqual(await names(['void']), []);
 });
 
+test('hidden files and empty directories are named', async () => {
+  const warnings: string[] = [];
+  await gatherInputs([join(root, 'a'), mkdtempSync(join(root, 'none-'))], 1, (text) => warnings.push(text));
+  assert.match(warnings.join('\n'), /^skipped .*a\/\.hidden: hidden .*\n.*none-\w+ has no input files$/);
+});
+
 test('.meteignore holds inside a folder, also behind links; named files and patterns are sent', async () => {
   const project = join(root, 'project');
   for (const folder of ['.git', 'data/private', 'data/keys']) mkdirSync(join(project, folder), { recursive: true });

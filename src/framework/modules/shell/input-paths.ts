@@ -6,7 +6,8 @@ import { counted } from '../../../base/counted.js';
 import { errorMessage, invalid, MeteError } from '../../../base/errors.js';
 import { pathOf } from '../../../base/file-names.js';
 import { orElse } from '../../../base/or-else.js';
-import { rulesBehindLink } from '../../task/shell/ignore-rules.js';
+import { printableCell } from '../../../base/printable.js';
+import { IGNORE_FILE, rulesBehindLink } from '../../task/shell/ignore-rules.js';
 import { whyUnsendable } from '../../task/shell/tree-entry.js';
 import { nodesFrom, type TreeNode, TreeWalk, type WalkOptions } from '../../task/shell/tree-walk.js';
 
@@ -25,7 +26,9 @@ function walkOf(warn: Warn | undefined, more: Partial<WalkOptions>): TreeWalk {
 }
 
 function listed([first = '', ...others]: readonly string[]): string {
-  return relative('.', first) + (others.length === 0 ? '' : ` and ${counted(others.length, 'more input')}`);
+  return (
+    printableCell(relative('.', first)) + (others.length === 0 ? '' : ` and ${counted(others.length, 'more input')}`)
+  );
 }
 
 export function unreadable(path: string, hint: string, cause: unknown): MeteError {
@@ -40,7 +43,13 @@ function filesIn(directory: string, warn: Warn | undefined): string[] {
     const check = error.code === 'ENOENT' ? 'remove this link, or restore its target' : 'check its permissions';
     throw unreadable(path, `${check}; the pattern ${join(directory, '**')} skips it`, error);
   };
-  const walk = walkOf(warn, { omits: (name) => basename(name).startsWith('.'), onUnreadable });
+  const hidden: string[] = [];
+  const omits = (name: string): boolean => {
+    const isHidden = basename(name).startsWith('.');
+    if (isHidden && ![IGNORE_FILE, '.git'].includes(basename(name))) hidden.push(resolve(directory, name));
+    return isHidden;
+  };
+  const walk = walkOf(warn, { omits, onUnreadable, warn: (text) => warn?.(printableCell(text)) });
 
   const files: string[] = [];
   const ignored: string[] = [];
@@ -52,6 +61,8 @@ function filesIn(directory: string, warn: Warn | undefined): string[] {
     throw error instanceof MeteError ? error : unreadable(resolve(directory), 'check its permissions', error);
   }
 
+  if (hidden.length > 0) warn?.(`skipped ${listed(hidden)}: hidden files are inputs only if you name them`);
+  if (files.length + ignored.length === 0) warn?.(`${directory} has no input files`);
   if (ignored.length === 0) return files;
   if (files.length === 0) {
     throw invalid('input', directory, '.meteignore names all files in it', 'name the files, or a pattern for them');
