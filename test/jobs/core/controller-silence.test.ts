@@ -162,3 +162,13 @@ for (const failsOver of [false, true]) {
     assert.deepEqual([on.listed(), running(on)], [before, before]);
   });
 }
+
+test('a batch index whose machine reboots while it is unreachable runs again', () => {
+  const on = serving(1, { count: 1, restart: 'never' });
+  on.cluster.crashAgent('a1');
+  on.cluster.killExecutor([...on.cluster.executors.values()][0]!, 9);
+  on.advance(10_000);
+  on.cluster.restartAgent('a1', 'disk');
+  on.advance(10_000);
+  assert.deepEqual([on.job().state, on.launched.length], ['RUNNING', 2]);
+});

@@ -106,8 +106,13 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
   recordEnd(state, task, agent);
 }
 
-/** Notifies the framework of a task that was reported lost or unreachable. */
+/**
+ * Notifies the framework of a task that was reported lost or unreachable. The end of a job's task is left to the agent:
+ * a controller stores the first end, and only the agent's has the cause.
+ */
 export function sendReregisteredStatus(state: MasterState, task: Task, message: string, effects: MasterEffect[]): void {
+  if (task.framework.info.runsJobs === true && isTerminal(forwardedState(task))) return;
+
   const { id: taskId, framework, agentId, executorId, statuses } = task;
   const reason = 'REASON_AGENT_REREGISTERED';
   const placement = { agentId, executorId, latest: statuses.at(-1) };
