@@ -112,7 +112,7 @@ stage_servers() {
 
 # Each attempt to shrink a failure is a further play, so only a few fit into the time limit.
 stage_weeks() {
-  need bindfs
+  need bindfs faketime
   npm run --silent test:weeks -- --shrink 4
 }
 
@@ -264,7 +264,7 @@ stage_faults() {
 }
 
 stage_weeks_all_pairs() {
-  need bindfs
+  need bindfs faketime
   npm run --silent test:weeks -- --all-pairs --seed "$(new_seed)"
 }
 

@@ -1,7 +1,7 @@
 /** Checks what a settled cluster shows, and to whom. */
 import { GUEST, OPERATOR, OUTSIDER, TEAM } from './access.js';
 import type { Machine } from './cluster.js';
-import { DB, MARK, WEB } from './model.js';
+import { DB, MARK, WEB, type Run } from './model.js';
 import type { Problem } from './promises.js';
 import type { Random } from './random.js';
 import { poweredAgents } from './servers.js';
@@ -28,6 +28,22 @@ async function lookupProblem({ client, model }: World, member: string): Promise<
 
   const missing = [...model.batches.values()].find(({ name, isForgotten }) => !isForgotten && !names.has(name));
   return missing === undefined ? null : `${member} finds no record of ${missing.name}`;
+}
+
+/** The running instances of the web service that a load balancer gets from the leader. */
+export async function listedRuns({ client, model }: World): Promise<Run[]> {
+  const { instances } = await client.read(TEAM[0], `/services/${WEB}`);
+  return model
+    .running(WEB)
+    .filter((run) => instances.some((one) => one.index === run.index && one.hostname === run.host));
+}
+
+async function listingProblem(world: World): Promise<Problem> {
+  const { length } = world.model.running(WEB);
+  if (length === 0 || !world.model.services.get(WEB)?.isListed) return null;
+
+  const listed = await listedRuns(world);
+  return listed.length === length ? null : `${listed.length} of ${length} instances of ${WEB} are listed`;
 }
 
 async function checkHidden({ client, judge }: World, user: string, path: string, to?: Machine): Promise<void> {
@@ -82,6 +98,7 @@ export async function audit(world: World, random: Random): Promise<void> {
 
   await world.judge.eventually('lookup', () => lookupProblem(world, member));
   await world.judge.eventually('lookup', () => sandboxProblem(world, member, outsider, agent));
+  await world.judge.eventually('listing', () => listingProblem(world));
   await checkOutsider(world, outsider, agent);
   await checkCounters(world);
 }

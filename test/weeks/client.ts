@@ -82,8 +82,8 @@ export class Client {
   }
 
   /** What the leader says about an agent; undefined unless it is registered. */
-  async agent({ host }: Machine) {
+  async agent({ address }: Machine) {
     const { slaves } = await this.read(OPERATOR, '/slaves');
-    return slaves.find(({ hostname }) => hostname === host);
+    return slaves.find(({ pid }) => pid.endsWith(`@${address}`));
   }
 }

@@ -155,12 +155,23 @@ export class Cluster {
   }
 
   async stop(machine: Machine, name: NodeJS.Signals): Promise<void> {
+    machine.process?.kill(name);
+    await this.awaitExit(machine);
+  }
+
+  /** From now on, the exit of its server is no failure. */
+  async awaitExit(machine: Machine): Promise<void> {
     const child = machine.process;
     if (child === null) return;
 
     machine.process = null;
-    child.kill(name);
     await once(child, 'exit');
+  }
+
+  /** REQUIRES: the agent has no power. */
+  readdress(agent: Machine): void {
+    agent.host = this.options.network.newHost();
+    agent.address = `${agent.host}:5051`;
   }
 
   /** Ends an agent with its executors and tasks. All are stopped first, so that none reports the end of another. */

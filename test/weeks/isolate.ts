@@ -15,7 +15,9 @@ const INIT = ['bash', '-c', '"$@"; exit', 'init'];
 
 /** Why this machine cannot run plays; null if it can. */
 export function obstacle(): string | null {
-  const lacking = ['unshare', 'nsenter', 'setpriv', 'ip', 'bindfs', 'etcd'].filter((name) => !hasProgram(name));
+  const lacking = ['unshare', 'nsenter', 'setpriv', 'ip', 'bindfs', 'etcd', 'faketime'].filter(
+    (name) => !hasProgram(name),
+  );
   if (lacking.length > 0) return `it needs ${lacking.join(', ')}`;
   if (spawnSync('unshare', [...NAMESPACES, 'true']).status !== 0) return 'it needs root, to make namespaces';
 

@@ -3,7 +3,15 @@ import { join } from 'node:path';
 import { GUEST, OPERATOR, ROLE, TEAM } from './access.js';
 import type { Machine } from './cluster.js';
 import type { Random } from './random.js';
-import { failOver, poweredAgents, registered, restartAgent, startLeader, stopMasters } from './servers.js';
+import {
+  failOver,
+  poweredAgents,
+  registered,
+  restartAgent,
+  startLeader,
+  stopMasters,
+  upgradeAgents,
+} from './servers.js';
 import { type Action, succeed, type World } from './world.js';
 
 function stopSignal(random: Random): NodeJS.Signals {
@@ -111,15 +119,11 @@ async function upgradeMasters(world: World): Promise<void> {
 
 /** Masters first, then agents. The last agent keeps the former release during the next step. */
 const upgrade: Action = async (world, random) => {
-  async function upgradeAgents(except?: Machine): Promise<void> {
-    const outdated = poweredAgents(world).filter((one) => one !== except && one.program !== world.options.program);
-    await Promise.all(outdated.map((agent) => restartAgent(world, agent, 'SIGTERM')));
-  }
-  if (world.isUpgraded) return upgradeAgents();
+  if (world.isUpgraded) return upgradeAgents(world);
 
   await upgradeMasters(world);
-  await upgradeAgents(random.pick(world.cluster.agents));
-  return { end: () => upgradeAgents() };
+  await upgradeAgents(world, random.pick(world.cluster.agents));
+  return { end: () => upgradeAgents(world) };
 };
 
 export const OPERATOR_STEPS = {

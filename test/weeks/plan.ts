@@ -16,7 +16,8 @@ export const OPERATOR_KINDS = [
   'hang',
   'upgrade',
 ] as const;
-export const KINDS = [...SERVICE_KINDS, ...BATCH_KINDS, ...OPERATOR_KINDS];
+const MACHINE_KINDS = ['cut-agent', 'cut-most', 'cut-leader', 'clone', 'change-machine', 'wrong-clock'] as const;
+export const KINDS = [...SERVICE_KINDS, ...BATCH_KINDS, ...OPERATOR_KINDS, ...MACHINE_KINDS];
 
 export type Kind = (typeof KINDS)[number];
 

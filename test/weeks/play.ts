@@ -13,6 +13,8 @@ import { poweredAgents, registered, startLeader } from './servers.js';
 import { formerRevisions, listedServices, rollBackTo, SERVICE_STEPS } from './service-steps.js';
 import { settle, settleService } from './settle.js';
 import { type Action, type Condition, createWorld, type PlayOptions, type World } from './world.js';
+import { MACHINE_STEPS } from './machine-steps.js';
+import { NETWORK_STEPS } from './network-steps.js';
 
 export interface Outcome {
   /** The number of steps that have passed. */
@@ -22,7 +24,14 @@ export interface Outcome {
   readonly failure: { readonly promise: string; readonly message: string } | null;
 }
 
-const ACTIONS: Record<Kind, Action> = { ...SERVICE_STEPS, ...BATCH_STEPS, ...OPERATOR_STEPS, ...FAULT_STEPS };
+const ACTIONS: Record<Kind, Action> = {
+  ...SERVICE_STEPS,
+  ...BATCH_STEPS,
+  ...OPERATOR_STEPS,
+  ...FAULT_STEPS,
+  ...NETWORK_STEPS,
+  ...MACHINE_STEPS,
+};
 const WITNESS_INTERVAL_MS = 100;
 
 /** Whether the next step begins while the cluster still works on this one. */
@@ -38,7 +47,7 @@ function isHurried(world: World, step: Step, next: Step | undefined): boolean {
 /** Takes a step under the condition that the previous one has left, ends that condition, and returns the new one. */
 async function takeStep(world: World, step: Step, next: Step | undefined, previous: Condition | void) {
   const random = new Random(formatSteps([step]));
-  const settles = !(step.kind in FAULT_STEPS) && !isHurried(world, step, next);
+  const settles = !(step.kind in FAULT_STEPS || step.kind in NETWORK_STEPS) && !isHurried(world, step, next);
   const acted = ACTIONS[step.kind](world, random);
   const completed = acted.then(() => (settles ? settle(world) : undefined));
 
@@ -47,7 +56,7 @@ async function takeStep(world: World, step: Step, next: Step | undefined, previo
 
     // The operator, who also ends the fault, does one thing at a time.
     const isOfUser = step.kind in SERVICE_STEPS || step.kind in BATCH_STEPS;
-    if (!isOfUser && !fault.blocksOperators) await acted;
+    if (!isOfUser && !(step.kind in NETWORK_STEPS) && !fault.blocksOperators) await acted;
 
     await fault.end();
     world.log('the fault has ended');
@@ -62,6 +71,7 @@ async function takeStep(world: World, step: Step, next: Step | undefined, previo
     for (const agent of poweredAgents(world)) await registered(world, agent);
     if (previous) await settle(world);
     await audit(world, random);
+    world.model.disturbed.clear();
   }
   world.isSettled = settles;
   return acted;

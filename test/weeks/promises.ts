@@ -6,6 +6,8 @@ export const PROMISES = [
   'versions',
   'folders',
   'availability',
+  'listing',
+  'identity',
   'continuity',
   'progress',
   'once',

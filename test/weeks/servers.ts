@@ -35,8 +35,10 @@ export async function ensureStandby({ cluster, client, judge }: World): Promise<
 
 export async function failOver(world: World, name: NodeJS.Signals): Promise<void> {
   const { cluster, judge } = world;
-  const standby = (await ensureStandby(world))!;
+  await ensureStandby(world);
 
+  // A leader without agents may have given way to the new standby.
+  const standby = cluster.masters.find((master) => master !== cluster.leader)!;
   const stopped = cluster.stop(cluster.leader!, name);
   cluster.leader = standby;
   await judge.eventually('leader', () => leaderProblem(world, standby));
@@ -72,7 +74,9 @@ export async function restartAgent(world: World, agent: Machine, name: NodeJS.Si
   agent.program = world.cluster.program;
   world.cluster.startAgent(agent);
   await registered(world, agent);
+}
 
-  world.readWitness();
-  world.model.disturbed.delete(agent.host);
+export async function upgradeAgents(world: World, except?: Machine): Promise<void> {
+  const outdated = poweredAgents(world).filter((one) => one !== except && one.program !== world.options.program);
+  await Promise.all(outdated.map((agent) => restartAgent(world, agent, 'SIGTERM')));
 }

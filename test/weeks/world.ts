@@ -50,12 +50,13 @@ export async function createWorld(options: PlayOptions, onFailure: (error: Error
   const directory = join(logs, 'd');
   mountDisk(directory, '1g');
   process.env['TMPDIR'] = directory;
+  mountDisk('/dev/shm'); // libfaketime names its files there by process id
   const network = new Network(directory);
 
   const access = new Access(directory);
   access.write();
   const shared = await shareFolder(join(directory, 'shared'));
-  const election = has('failover') ? await startElection() : null;
+  const election = has('failover') || has('cut-leader') ? await startElection() : null;
   const program = has('upgrade') ? options.formerProgram : options.program;
   const cluster = new Cluster({ directory, logs, program, access, shared, network, election, onFailure });
 
@@ -64,14 +65,21 @@ export async function createWorld(options: PlayOptions, onFailure: (error: Error
   const witnessFile = join(directory, 'witness');
   const readTasks = openWitness(witnessFile, model, log);
   const hostsById = new Map<string, string>();
-  const masterLogs = cluster.masters.map(({ host }) => followLines(join(logs, `master-${host}.log`)));
+  const counters = new WeakMap<object, Map<string, number>>();
+  const masterLogs = new Map(cluster.masters.map((one) => [one, followLines(join(logs, `master-${one.host}.log`))]));
 
   // An agent may be unreachable too briefly for a poll to see it, so the logs are read.
+  function noteLine(master: Machine, line: string): void {
+    const id = /marking agent unreachable.*?([\da-f-]{36}-S\d+)/.exec(line)?.[1];
+    if (id !== undefined && hostsById.has(id)) model.becameUnreachable(hostsById.get(id)!);
+    if (master.process === null || !line.includes('elected as the leading master')) return;
+
+    counters.delete(master.process);
+    if (cluster.leader !== null) cluster.leader = master;
+  }
+
   function readWitness(): void {
-    for (const line of masterLogs.flatMap((read) => read())) {
-      const id = /marking agent unreachable.*?([\da-f-]{36}-S\d+)/.exec(line)?.[1];
-      if (id !== undefined && hostsById.has(id)) model.becameUnreachable(hostsById.get(id)!);
-    }
+    for (const [master, read] of masterLogs) for (const line of read()) noteLine(master, line);
     readTasks();
   }
 
@@ -107,7 +115,7 @@ export async function createWorld(options: PlayOptions, onFailure: (error: Error
     /** Agents that joined after a backup that was restored. The master knows them only once they register again. */
     forgotten: new Set<Machine>(),
     /** The last values of the counters, by process of a master. */
-    counters: new WeakMap<object, Map<string, number>>(),
+    counters,
   };
 }
 
