@@ -34,6 +34,9 @@ import { credentialsPart, type SettingsSource, watchSettings } from './reload.js
 import { openTransport } from './server-transport.js';
 import type { Daemon } from './lifecycle.js';
 
+/** A leader that has lost its agents may have lost its shared folder, too, and must still give way. */
+const RESTART_FLUSH_MS = 5000;
+
 export function coreOptions(config: MasterConfiguration): MasterOptions['core'] {
   return defined({
     offerTimeoutMs: config.offerTimeoutMs,
@@ -194,7 +197,7 @@ async function startIn(
     master = null;
     log('warn', 'restarting the master', { reason });
     try {
-      await former.close();
+      await former.close(RESTART_FLUSH_MS);
       if (config.journal !== undefined) renameSync(config.journal, `${config.journal}.1`);
       master = await start(config.port || former.masterInfo.port);
 

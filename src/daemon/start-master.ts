@@ -68,6 +68,7 @@ import { createRoutes } from '../master/shell/routes.js';
 import { watchWhitelist } from '../master/shell/whitelist.js';
 import { Handover } from '../master/shell/handover.js';
 import { watchForRestart } from './master-restarts.js';
+import { atMost } from '../base/wait.js';
 
 export interface MasterOptions {
   /** Address to listen on; port 0 picks a free port. */
@@ -147,7 +148,8 @@ export interface RunningMaster {
   readonly masterInfo: MasterInfo;
   /** Applies the revocations that `tls` has now, and new ACLs if there are any. */
   updateAccess(acls?: Acls): void;
-  close(): Promise<void>;
+  /** `flushMs` limits the wait for the history's last writes. */
+  close(flushMs?: number): Promise<void>;
 }
 
 function describeMaster(options: MasterOptions, boundPort: number): MasterInfo {
@@ -402,11 +404,13 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
   });
   const metrics = watchProcess();
   const recentUse = watchRecentUse(state, nowMs);
-  const close = async (): Promise<void> => {
+  const close = async (flushMs?: number): Promise<void> => {
     roster.stop();
     jobs?.stop();
     driver.stop();
-    await Promise.all([history?.close(), jobHistory?.close()]);
+
+    const flushed = Promise.all([history?.close(), jobHistory?.close()]);
+    await (flushMs === undefined ? flushed : atMost(flushMs, flushed));
     await registrar?.close?.();
     await leadership.close();
     await listener.close('master shutting down');
@@ -475,10 +479,10 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     restart: options.onRestart,
     log,
   });
-  const stop = async (): Promise<void> => {
+  const stop = async (flushMs?: number): Promise<void> => {
     restarts.stop();
     whitelist?.stop();
-    await close();
+    await close(flushMs);
     log('info', 'master stopped');
   };
   const updateAccess = (acls?: Acls): void => {
