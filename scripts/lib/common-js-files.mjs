@@ -20,7 +20,7 @@ export const SERVER_COMMANDS = ['up', 'master', 'agent', 'run', 'start', 'driver
 
 /** Node 20.3 cannot require this package, which is an ES module. */
 const COPIED = ['log-update'];
-const OTHER_COMMANDS = /^(?:bench|src\/clients\/cli\/(?!program|daemons|jobs|registry|operators\/agents))/;
+const OTHER_COMMANDS = /^(?:bench|src\/clients\/cli\/(?!program|daemons|jobs|registry|operators\/(?:agents|give-up)))/;
 
 /** Leaves the other commands to dist/src. @type {import('esbuild').Plugin} */
 const otherCommands = {

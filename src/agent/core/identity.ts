@@ -16,6 +16,7 @@ import { dropStreams } from './status-updates.js';
 /** A master whose token is older than all of these judges by the serial number alone. */
 export const MAX_TOKENS = 32;
 const TOKEN_LENGTH = 8;
+const MINUTE_MS = 60_000;
 
 function setLineage({ identity }: AgentState, lineage: Lineage, isAccepted: boolean, effects: Effects): void {
   identity.lineage = lineage;
@@ -35,10 +36,25 @@ export function renewToken(state: AgentState, effects: Effects): void {
 
 /** A directory that gets an id drops its earlier tokens, which it may share with another agent. */
 export function tokenAccepted(state: AgentState, isNewId: boolean, effects: Effects): void {
-  const { serial, tokens } = state.identity.lineage;
+  const { tokens, ...rest } = state.identity.lineage;
+  state.identity.countedMs = state.nowMs;
   state.identity.isRenamed = false;
   state.identity.conflict = null;
-  setLineage(state, { serial, tokens: isNewId ? tokens.slice(-1) : tokens, isCopy: false }, true, effects);
+  setLineage(state, { ...rest, tokens: isNewId ? tokens.slice(-1) : tokens, isCopy: false }, true, effects);
+}
+
+/**
+ * An agent may stay registered for months. So one with volumes also counts minutes, by which an older snapshot lags.
+ * Returns whether the count has grown.
+ */
+export function countMinute(state: AgentState, effects: Effects): boolean {
+  const { identity, nowMs, phase, hasDiskPressure, checkpointedResources } = state;
+  if (phase !== 'RUNNING' || nowMs - identity.countedMs < MINUTE_MS || hasDiskPressure === true) return false;
+  if (checkpointedResources.lots.every(({ descriptor }) => descriptor.disk?.persistence === undefined)) return false;
+
+  identity.countedMs = nowMs;
+  setLineage(state, { ...identity.lineage, minutes: (identity.lineage.minutes ?? 0) + 1 }, true, effects);
+  return true;
 }
 
 export function noteConflict(state: AgentState, message: MessageOf<'AGENT_CONFLICT'>, effects: Effects): void {

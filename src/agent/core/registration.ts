@@ -25,7 +25,7 @@ import { pauseStreams, resumeStreams } from './status-updates.js';
 import { reportOf } from './task-reports.js';
 import { makeStatus } from './task-status.js';
 import { defaultUsersOf } from './task-users.js';
-import { noteConflict, renewToken, renounceId, tokenAccepted } from './identity.js';
+import { noteConflict, renewToken, renounceId, tokenAccepted, countMinute } from './identity.js';
 
 /** The longest pause after a failed connection, unless the first backoff is longer. */
 const RECONNECT_MS = 5000;
@@ -286,7 +286,8 @@ function setPingTimer(state: AgentState, effects: Effects): void {
 
 /** Responds in every phase, so that a slow agent is not considered dead. */
 export function ping(state: AgentState, connected: boolean, effects: Effects): void {
-  sendToMaster(state, { type: 'PONG' }, effects);
+  const news = countMinute(state, effects) ? { lineage: state.identity.lineage } : {};
+  sendToMaster(state, { type: 'PONG', ...news }, effects);
   if (state.phase !== 'RUNNING') return;
   if (connected) {
     setPingTimer(state, effects);

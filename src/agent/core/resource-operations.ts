@@ -157,6 +157,6 @@ export function applyCheckpointed(resources: Resources, checkpointed: Resources)
     field: 'resources',
     value: String(consumed.minus(resources)),
     reason: `the agent has ${String(resources)}`,
-    hint: 'check the resources of the agent',
+    hint: `give it at least ${String(consumed)}, for its reservations and volumes`,
   });
 }

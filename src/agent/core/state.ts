@@ -167,6 +167,8 @@ export interface Identity {
   lineage: Lineage;
   /** A master has accepted the latest token, so the next registration needs a new one. */
   isAccepted: boolean;
+  /** When the present minute of `lineage` began. */
+  countedMs: number;
   /** The hostname has changed since the last registration. */
   isRenamed: boolean;
   /** What the master has demanded, because the id belongs to another work directory. */

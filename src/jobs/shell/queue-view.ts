@@ -24,6 +24,7 @@ import type { FoundJob } from './found-job.js';
 import { volumesOn } from '../../master/core/agents/record.js';
 import { idOf } from '../core/volumes.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
+import { claimantsOf } from '../../master/core/agents/claimants.js';
 
 /** Why the empty cluster could not run a job. */
 interface Warning {
@@ -222,6 +223,11 @@ export class QueueView {
 
   /** The readers of a job may not know of other jobs, so their volumes are only counted. */
   private awaitedAgentText(job: FoundJob['job'], index: number, agentId: AgentId): string {
+    if (claimantsOf(this.master.claimants, agentId, 'refused').length > 0) {
+      const command = `mete agent resolve ${agentId} --keep HOST`;
+      return `instance ${index} waits for its agent, which a copy of its disk claims (see mete agents, then ${command})`;
+    }
+
     const own = (job.stored.volumes ?? []).filter((volume) => volume.agentId === agentId).map(idOf);
     const others = volumesOn(this.master, agentId).filter(({ id }) => !own.includes(id)).length;
     const names = own.map((id) => `the volume ${id}`);

@@ -48,6 +48,7 @@ import { acknowledge, statusUpdate } from './tasks/status-updates.js';
 import { subscribe, updateInPlace } from './frameworks/subscribe.js';
 import { updateAgent } from './agents/update.js';
 import { refuteClaims, dropClaim } from './agents/identity.js';
+import { noteIdentity } from './agents/record.js';
 
 type Handler<Owner, Call> = (state: MasterState, owner: Owner, call: Call, effects: MasterEffect[]) => void;
 
@@ -89,8 +90,9 @@ const AGENT_CALLS: {
   OPERATION_STATUS_UPDATE: operationStatusUpdate,
   EXECUTOR_TO_FRAMEWORK: messageToFramework,
   COMPLETED_TASKS: completedTasksReported,
-  PONG: (state, agent, _call, effects) => {
+  PONG: (state, agent, { lineage }, effects) => {
     pong(agent);
+    if (lineage !== undefined) noteIdentity(state, agent, effects, lineage);
     refuteClaims(state, agent, effects);
     cancelRemoval(state, agent.id);
   },

@@ -52,6 +52,7 @@ export const lineage = object(
   {
     serial: integer('Number of the latest token.'),
     tokens: list(text('Random text.'), 'The latest tokens, the oldest first. Each registration adds one.'),
+    minutes: optional(integer('How long it has been registered with volumes; absent: 0.')),
     isCopy: flag('A master has found that another directory has its agent id.'),
   },
   'The registrations of a work directory.',
@@ -163,7 +164,7 @@ export const AGENT_CALLS = {
     agentId,
     operation: agentOperation,
   }),
-  PONG: message('PONG', 'Response to PING.', {}),
+  PONG: message('PONG', 'Response to PING.', { lineage: since(7, optional(lineage)) }),
   COMPLETED_TASKS: since(
     3,
     message('COMPLETED_TASKS', 'Response to LIST_COMPLETED_TASKS.', {

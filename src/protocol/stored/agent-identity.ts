@@ -11,7 +11,12 @@ export type AgentVolume = Type.Static<typeof agentVolume>;
 
 export const agentIdentity = object(
   {
-    token: optional(object({ serial: integer('Number.'), value: text('Text.') }, 'That of its last registration.')),
+    token: optional(
+      object(
+        { serial: integer('Number.'), value: text('Text.'), minutes: optional(integer('As in its lineage.')) },
+        'That of its last registration.',
+      ),
+    ),
     volumes: longList(agentVolume, 'Its volumes.'),
   },
   'The work directory of an agent.',

@@ -108,6 +108,20 @@ test('a copy from before the last registration is refused however often it tries
   on.expect(['snapshot']);
 });
 
+test('a snapshot from two minutes before the end of a registered agent waits for an operator', () => {
+  const on = new Machines().withDatabase();
+  on.copy('a1', 'snapshot');
+  on.advance(120_000);
+  on.powerOff('a1');
+  on.failOver();
+  on.boot('snapshot');
+  on.expect([], ['snapshot']);
+
+  on.resolve('current');
+  on.boot('a1');
+  on.expect(['a1']);
+});
+
 test('an original that appears after its clone keeps its volume, and gets its id back by one command', () => {
   const on = new Machines().withDatabase();
   on.copy('a1', 'clone');

@@ -49,7 +49,10 @@ export function addAgentVerbs(agent: Command, context: CommandContext): void {
     });
   withClientFlags(agent.command('resolve').description('decide which of the machines that claim an agent keeps its id'))
     .argument('<agent>', 'its id, also without the prefix of the master (S12), or its hostname')
-    .requiredOption('--keep <host>', 'the machine with the right data: its hostname or IP address, or HOST:PORT')
+    .requiredOption(
+      '--keep <host>',
+      'the machine with the right data: its hostname, IP address or HOST:PORT, or current for the one that has the id',
+    )
     .option(...YES)
     .option(...JSON_CHANGES)
     .action(async (text: string, flags: ResolveFlags, command: Command) => {

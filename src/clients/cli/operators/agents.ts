@@ -84,7 +84,9 @@ export async function drainAgents(texts: readonly string[], flags: DrainFlags, c
   const start = async (agent: KnownAgent, report: ReportChange): Promise<void> => {
     if (isFinal && agent.absence !== undefined) return markGone(request, agent, flags, report);
 
-    const tasks = await searchTasks(request, 'active', { slave_id: agent.id });
+    const tasks = await searchTasks(request, agent.absence === 'unreachable' ? 'unreachable' : 'active', {
+      slave_id: agent.id,
+    });
     const what = `${nameOfAgent(agent)} with ${counted(tasks.total, 'task')}`;
     const preview = await readDrain(request, agent.id);
     const change = {

@@ -113,6 +113,6 @@ export async function resolveAgent(text: string, flags: ResolveFlags, context: C
   await reportChanges(flags, context, async (report) => {
     await request('/slaves/resolve', new URLSearchParams({ slaveId: id, keep }));
     report(`agent ${id} belongs to ${printableCell(keep)}`, { action: 'resolve', kind: 'agent', id, keep });
-    report('the other machines join as new agents; the data of their volumes stays on disk');
+    report('other running machines join as new agents; their data stays on disk');
   });
 }

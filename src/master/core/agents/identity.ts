@@ -28,6 +28,8 @@ function hasToken({ serial, tokens }: Lineage, token: Token): boolean {
 
 /** After a restore, the registry's token may be older than all that the directory remembers. */
 function descendsFrom(lineage: Lineage, token: Token): boolean {
+  if ((lineage.minutes ?? 0) < (token.minutes ?? 0)) return false;
+
   return hasToken(lineage, token) || token.serial <= lineage.serial - lineage.tokens.length;
 }
 

@@ -34,13 +34,17 @@ function isStored(identity: AgentIdentity | undefined): boolean {
   return identity?.token !== undefined && identity.volumes.length > 0;
 }
 
+function tokenOf({ serial, tokens, minutes = 0 }: Lineage): AgentIdentity['token'] {
+  return { serial, value: tokens.at(-1) ?? '', minutes };
+}
+
 /**
  * Notes the volumes of an agent, and with `lineage` its new token. Nothing waits for the write: if it is lost, the
  * agent still has the token that the registry knows.
  */
 export function noteIdentity(state: MasterState, agent: Agent, effects: MasterEffect[], lineage?: Lineage): void {
   const before = state.identities.get(agent.id);
-  const token = lineage === undefined ? before?.token : { serial: lineage.serial, value: lineage.tokens.at(-1) ?? '' };
+  const token = lineage === undefined ? before?.token : tokenOf(lineage);
   const volumes = volumesIn(resourcesToMessages(agent.checkpointed));
   const identity = token === undefined ? { volumes } : { token, volumes };
   state.identities.set(agent.id, identity);

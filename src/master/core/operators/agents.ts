@@ -14,6 +14,9 @@ import { hostPort } from '../../../base/host-port.js';
 
 const UNKNOWN: CallResult = { status: 400, body: 'Unknown agent' };
 
+/** Names the machine that has an id, also if a claimant has the same hostname and address. */
+const LAST_HOLDER = 'current';
+
 type Calls = 'DRAIN_AGENT' | 'DEACTIVATE_AGENT' | 'REACTIVATE_AGENT' | 'MARK_AGENT_GONE' | 'RESOLVE_AGENT';
 
 export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<CallOf<T>> } = {
@@ -74,10 +77,11 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
       // A machine whose disk was restored from a snapshot has the IP address of the absent holder.
       const isConnected = state.agents.get(agentId)?.link != null;
       const isReplaced = !isConnected && matches.some(({ ip, port }) => keep === ip || keep === hostPort(ip, port));
-      const isHolder = namesOf(holder).includes(keep) && !isReplaced;
+      const isHolder = keep === LAST_HOLDER || (namesOf(holder).includes(keep) && !isReplaced);
       if (matches.length + Number(isHolder) !== 1) {
-        const names = [holder, ...claimants].map(({ ip, hostname, port }) => hostPort(ip || hostname, port));
-        return { status: 400, body: `'${keep}' does not name exactly one of ${names.join(', ')}` };
+        const waiting = claimants.map(({ ip, port }) => hostPort(ip, port)).join(', ');
+        const choices = `${waiting} (waiting) and '${LAST_HOLDER}' (${holder.hostname}, as it has last registered)`;
+        return { status: 400, body: `'${keep}' does not name exactly one of ${choices}` };
       }
 
       resolveConflict(state, agentId, matches[0] ?? null, effects);
