@@ -7,7 +7,7 @@ import { ensureDist } from '../../../scripts/lib/dist.mjs';
 import { ROOT } from '../../../scripts/lib/process.mjs';
 import type { MasterOptions } from '../../../src/daemon/start-master.js';
 import { FakeElection, leaderAt } from '../../platform/ha/fake-election.js';
-import { master, type TestMaster } from '../../master/shell/v1/fixtures.js';
+import { master, type TestMaster, TestAgent } from '../../master/shell/v1/fixtures.js';
 import { NO_BROWSER, openBrowser, visit, type Visitor } from './browser.js';
 
 describe('the web UI and its masters', { skip: NO_BROWSER }, () => {
@@ -40,12 +40,24 @@ describe('the web UI and its masters', { skip: NO_BROWSER }, () => {
     assert.equal(fresh.url(), `http://127.0.0.1:${port}/#/roles`);
   });
 
+  test('says that its data may be outdated while the master has lost its agents', async (t) => {
+    const { port } = await serving(t, { core: { agentReregisterTimeoutMs: 1000 } });
+    for (const hostname of ['node1', 'node2']) (await TestAgent.join(t, port, 'cpus:1', { hostname })).leave();
+
+    const { page } = await open(t, port, '#/agents');
+    await page.getByText('The master has no contact with 2 of 2 agents.').waitFor();
+    await page.getByText('All agents are unreachable.').waitFor();
+    await page.getByRole('link', { name: 'node1' }).click();
+    await page.getByRole('button', { name: 'Deactivate' }).waitFor();
+  });
+
   test('keeps the last data and shows one notice while the master is unreachable', async (t) => {
     const { port } = await serving(t, { core: { cluster: 'still' } });
     const { page } = await open(t, port, '#/agents');
     await page.getByText('No agent has registered.').waitFor();
     await page.route('**/{overview,slaves}', (route) => route.abort());
     await page.getByText('The master does not respond. This page may be outdated.').waitFor();
+    await page.getByText(/This page shows the cluster as it was .* ago/).waitFor();
     await page.getByRole('link', { name: 'still' }).waitFor();
     assert.equal(await page.getByText('No response.').count(), 0);
     await page.unroute('**/{overview,slaves}');
