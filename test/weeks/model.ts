@@ -167,7 +167,12 @@ export class Model {
     if (!this.disturbed.has(host)) return;
 
     this.promised = null;
-    for (const run of this.running(WEB)) if (run.host === host) run.wasUnreachable = true;
+    for (const run of this.runs.filter((one) => one.host === host)) {
+      const batch = this.batches.get(run.job);
+      const isOfGang = batch?.isGang === true && !batch.hasEnded;
+      if (isOfGang) run.mayRepeat = true;
+      if (isOfGang || run.job === WEB) run.wasUnreachable = true;
+    }
   }
 
   snapshot(): Snapshot {
@@ -221,7 +226,7 @@ export class Model {
     const isMisplaced = this.closed.has(host) && !hasVolumeThere && !batch?.isScheduled;
     this.judge.check('placement', !isMisplaced, `${job}.${index} starts on ${host}, which takes no new work`);
 
-    const isSecond = job !== WEB && this.running(job).some((run) => run.index === index);
+    const isSecond = job !== WEB && this.running(job).some((run) => run.index === index && !run.wasUnreachable);
     this.judge.check('once', !isSecond, `${job}.${index} runs twice at the same time`);
 
     const mayRepeat = batch?.isFiller === true || this.evicting.has(host);
