@@ -1,5 +1,4 @@
 /** `mete master`: starts a master from its configuration. */
-import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Acls } from '../authorizer/acls.js';
 import { defined } from '../base/defined.js';
@@ -33,6 +32,7 @@ import { Opened } from './opened.js';
 import { credentialsPart, type SettingsSource, watchSettings } from './reload.js';
 import { openTransport } from './server-transport.js';
 import type { Daemon } from './lifecycle.js';
+import { rotateJournal } from '../platform/runner/journal.js';
 
 /** A leader that has lost its agents may have lost its shared folder, too, and must still give way. */
 const RESTART_FLUSH_MS = 5000;
@@ -198,7 +198,7 @@ async function startIn(
     log('warn', 'restarting the master', { reason });
     try {
       await former.close(RESTART_FLUSH_MS);
-      if (config.journal !== undefined) renameSync(config.journal, `${config.journal}.1`);
+      if (config.journal !== undefined) rotateJournal(config.journal);
       master = await start(config.port || former.masterInfo.port);
 
       // A reload may have come meanwhile.

@@ -39,6 +39,7 @@ export const OF_MASTER = {
 export const OF_AGENT = {
   'only at the start': [
     'agent/shell/legacy-identity',
+    'agent/shell/lineage-file',
     'agent/shell/plug-n-play',
     'containers/devices/machine-files',
     'containers/oci/machine',

@@ -1,9 +1,8 @@
 /** Notices at the top of every page, when what it shows may no longer be true. */
 import type { JSX } from 'preact';
-import { counted } from '../../base/counted.js';
-import { timeBetween } from '../../base/duration.js';
 import type { OverviewJson } from '../../protocol/master-responses.js';
 import { link } from './route.js';
+import { duration } from './format.js';
 
 interface Props {
   readonly overview: OverviewJson;
@@ -14,10 +13,7 @@ interface Props {
 }
 
 export function StaleNotice({ overview, now, isFailing }: Props): JSX.Element | null {
-  if (isFailing)
-    return (
-      <p class="notice">This page shows the cluster as it was {timeBetween(1000 * overview.now, 1000 * now)} ago.</p>
-    );
+  if (isFailing) return <p class="notice">This page shows the cluster as it was {duration(now - overview.now)} ago.</p>;
 
   const { agents, silent_agents: late = 0 } = overview;
   const silent = late + agents.unreachable + agents.awaited;
@@ -28,7 +24,7 @@ export function StaleNotice({ overview, now, isFailing }: Props): JSX.Element | 
     <p class="notice">
       The master has no contact with{' '}
       <a href={link(['agents'])}>
-        {silent} of {counted(all, 'agent')}
+        {silent} of {all} {all === 1 ? 'agent' : 'agents'}
       </a>
       . Their tasks may still run, and what this page says about them may be outdated.
     </p>

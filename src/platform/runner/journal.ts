@@ -3,7 +3,7 @@
  * any effect is performed, so the journal explains everything that other processes have seen, even after the process
  * was killed. The sync policy decides how much a crash of the machine can lose.
  */
-import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs';
+import { closeSync, fsyncSync, openSync, writeFileSync, renameSync } from 'node:fs';
 import { errorMessage, MeteError } from '../../base/errors.js';
 import { frameOf, JOURNAL_VERSION, type JournalHeader, MAGIC, packValue } from './journal-format.js';
 import type { EventSink } from './runner.js';
@@ -102,4 +102,9 @@ function guard<T>(path: string, act: () => T): T {
       cause,
     });
   }
+}
+
+/** Keeps a closed journal as `PATH.1`, since a new one overwrites the file. Throws MeteError JOURNAL_FAILED. */
+export function rotateJournal(path: string): void {
+  guard(path, () => renameSync(path, `${path}.1`));
 }
