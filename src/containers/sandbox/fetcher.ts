@@ -160,6 +160,7 @@ async function unpackContent(
   tool: ToolOptions,
 ): Promise<void> {
   await runTool('tar', UNPACK_CONTENT, { ...tool, input: withTimes(archive, ages, newestMs) });
+  // Without a file, `extract` is meant for older agents, which take the content of a client for an archive.
   if (uri.extract === true && uri.outputFile !== undefined) await extractFile(uri, nameOf(uri, { path: '' }), tool);
 }
 
@@ -250,13 +251,8 @@ export function createFetcher(
         if (isContent(uri)) await step(uri, async () => contents.set(i, await open(uri, owner, tool.signal)));
       }
       const all = [...contents.values()];
-      const newestMs =
-        all.length === 0
-          ? startMs
-          : await awaitNewest(
-              startMs,
-              all.flatMap(({ ages }) => ages),
-            );
+      const ages = all.flatMap((content) => content.ages);
+      const newestMs = all.length === 0 ? startMs : await awaitNewest(startMs, ages);
 
       for (const [i, uri] of uris.entries()) {
         const content = contents.get(i);

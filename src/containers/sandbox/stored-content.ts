@@ -15,6 +15,7 @@ import {
   CLIENT_CONTENTS,
   type ClientUri,
   type Grant,
+  MAX_OBJECT_BYTES,
   parseManifest,
   type Part,
   TICKET_HEADER,
@@ -86,6 +87,7 @@ export interface ContentRequest {
 }
 
 const PARTS_AHEAD = 4;
+const MAX_ERROR_BYTES = 2000;
 const FIRST_RETRY_MS = 100;
 const MAX_RETRY_MS = 3_000;
 
@@ -99,8 +101,19 @@ async function requestObject(request: ContentRequest, object: string): Promise<B
 
   try {
     const response = await origin.get(object, cancel.signal);
+    const pieces: Uint8Array[] = [];
+    let bytes = 0;
+    for await (const piece of response.body) {
+      // A framework may name any server as its client.
+      bytes += piece.length;
+      if (bytes > MAX_OBJECT_BYTES) throw new Error(`the response has more than ${MAX_OBJECT_BYTES} bytes`);
+      pieces.push(piece);
+      timer.refresh();
+    }
+
+    const content = Buffer.concat(pieces);
     if (!response.ok) {
-      const text = await response.text();
+      const text = content.toString('utf8', 0, MAX_ERROR_BYTES);
       if (response.status < 400 || response.status >= 500) throw new Error(text || `status ${response.status}`);
 
       const { cause: reason = text, hint = `check the log of the ${origin.name}` } = factsOfResponse(
@@ -110,12 +123,6 @@ async function requestObject(request: ContentRequest, object: string): Promise<B
       throw new MeteError('NOT_FOUND', { field: 'files', value: digest, reason, hint });
     }
 
-    const pieces: Uint8Array[] = [];
-    for await (const piece of response.body) {
-      pieces.push(piece);
-      timer.refresh();
-    }
-    const content = Buffer.concat(pieces);
     if ((await digestOf(content)) !== object) throw new Error(`checksum mismatch of ${object}`);
     return content;
   } finally {
