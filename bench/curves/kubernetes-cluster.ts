@@ -42,6 +42,7 @@ export async function installKubernetes(prefix: string, signal: AbortSignal): Pr
   return outputOf(server, ['--version']).trim();
 }
 
+/** Its servers end with this process. */
 export class KubernetesCluster {
   private readonly children = new Map<string, ChildProcess>();
   private readonly token = randomBytes(16).toString('hex');
@@ -54,7 +55,6 @@ export class KubernetesCluster {
   constructor(
     private readonly prefix: string,
     private readonly directory: string,
-    private readonly signal: AbortSignal,
   ) {
     this.tls = certificatesIn(directory);
     const secureContext = createSecureContext({ ca: readFileSync(this.tls.ca!) });
@@ -150,9 +150,8 @@ export class KubernetesCluster {
     if (response.statusCode! >= 300) throw new Error(`${path}: ${response.statusCode} ${content}`);
   }
 
-  /** Throws if a server has exited, or the benchmark is interrupted. */
+  /** Throws if a server has exited. */
   check(): void {
-    this.signal.throwIfAborted();
     for (const [name, child] of this.children) {
       if (!isRunning(child)) throw new Error(`${name} has exited: ${lastLine(logPath(this.directory, name))}`);
     }
@@ -175,14 +174,6 @@ export class KubernetesCluster {
     }, 0);
   }
 
-  async close(): Promise<void> {
-    const running = [...this.children.values()].filter(isRunning);
-    for (const child of running) child.kill('SIGKILL');
-    await Promise.all(running.map((child) => once(child, 'exit')));
-    this.agent.destroy();
-    this.watchAgent.destroy();
-  }
-
   private write(name: string, content: string): string {
     const path = join(this.directory, name);
     writeFileSync(path, content, { mode: 0o600 });
@@ -193,6 +184,7 @@ export class KubernetesCluster {
   private async start(name: string, args: readonly string[]): Promise<void> {
     const log = openSync(logPath(this.directory, name), 'w');
     const child = spawn(join(this.prefix, 'bin', name), args, { env: { GOGC: '400' }, stdio: ['ignore', log, log] });
+    process.once('exit', () => child.kill('SIGKILL'));
     closeSync(log);
     await once(child, 'spawn');
     this.children.set(name, child);

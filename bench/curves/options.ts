@@ -1,25 +1,46 @@
-/** The command line of `mete bench curves`. */
+/** The command lines of `mete bench capacity` and `mete bench curves`. */
 import { parseArgs } from 'node:util';
 import { errorMessage, invalid } from '../../src/base/errors.js';
 import { checkOutputs } from '../../src/platform/storage/output-file.js';
 import { type Contender, CONTENDERS, type Path, PATHS, ratesFrom } from './paths.js';
 
-export const HELP = `Usage: mete bench curves [options]
+export type Command = 'capacity' | 'curves';
 
-measure latency against rate on a whole master, with both engines, beside a bare
-relay and Kubernetes. It takes half an hour, and needs a quiet machine
-
-Options:
-  --svg FILE           draw the curves
-  --json FILE          write every run
+const SHARED_HELP = `  --json FILE          write every run
   --peers              also run Kubernetes; micromamba installs it
   --path NAME,…        of ${PATHS.map(({ name }) => name).join(', ')}; default: all
   --contender NAME,…   of ${Object.keys(CONTENDERS).join(', ')}
+  --agents N           default: those of each path`;
+
+const CAPACITY_HELP = `Usage: mete bench capacity [options]
+
+measure how much work a whole master starts, and its latency at a fixed rate,
+beside a bare relay and Kubernetes. It takes minutes, and needs a quiet machine
+
+Options:
+${SHARED_HELP}
+  --in-flight N        tasks submitted and not started; default: by path
+  --rate N             per second, for the latencies; default: by path
+  --repeats N          turns of each contender; default: 3
+  --seconds N          of each turn; default: 3`;
+
+const CURVES_HELP = `Usage: mete bench curves [options]
+
+measure latency against rate on a whole master, with both engines, beside a bare
+relay and Kubernetes. It takes up to an hour, and needs a quiet machine
+
+Options:
+${SHARED_HELP}
+  --svg FILE           draw the curves
   --rate N             the first rate, per second; default: that of each path
   --steps N            rates, each twice the one before; default: 6, for jobs 7
-  --agents N           default: those of each path
   --repeats N          runs of each contender; default: 3
-  --seconds N          of each step, and of the warm-up; default: 5`;
+  --seconds N          of each step; default: 5`;
+
+export const COMMANDS = {
+  capacity: { help: CAPACITY_HELP, lacks: ['svg', 'steps'], seconds: '3', contender: 'native,relay' },
+  curves: { help: CURVES_HELP, lacks: ['in-flight'], seconds: '5', contender: 'native,typescript,relay' },
+} as const;
 
 export interface CurveOptions {
   readonly paths: readonly Path[];
@@ -38,6 +59,7 @@ const FLAGS = {
   contender: TEXT,
   rate: TEXT,
   steps: TEXT,
+  'in-flight': TEXT,
   agents: TEXT,
   repeats: TEXT,
   seconds: TEXT,
@@ -59,18 +81,25 @@ function namesOf<Name extends string>(flag: string, text: string, known: readonl
   return known.filter((name) => given.includes(name));
 }
 
-function flagsIn(args: readonly string[]): ReturnType<typeof parseArgs<{ options: typeof FLAGS }>>['values'] {
+function flagsIn(
+  args: readonly string[],
+  command: Command,
+): ReturnType<typeof parseArgs<{ options: typeof FLAGS }>>['values'] {
   try {
-    return parseArgs({ args: [...args], options: FLAGS }).values;
+    const { values } = parseArgs({ args: [...args], options: FLAGS });
+    const foreign = COMMANDS[command].lacks.find((name) => name in values);
+    if (foreign !== undefined) throw new Error(`Unknown option '--${foreign}'`);
+    return values;
   } catch (error) {
-    throw invalid('options', args.join(' '), errorMessage(error), 'see mete bench curves --help');
+    throw invalid('options', args.join(' '), errorMessage(error), `see mete bench ${command} --help`);
   }
 }
 
 /** Throws MeteError INVALID_ARGUMENT. */
-export function readCurveOptions(args: readonly string[]): CurveOptions {
-  const flags = flagsIn(args);
-  const { svg, json, agents, rate, steps, repeats = '3', seconds = '5', contender = 'native,typescript,relay' } = flags;
+export function readCurveOptions(args: readonly string[], command: Command = 'curves'): CurveOptions {
+  const flags = flagsIn(args, command);
+  const { svg, json, agents, rate, steps, repeats = '3', 'in-flight': inFlight } = flags;
+  const { seconds = COMMANDS[command].seconds, contender = COMMANDS[command].contender } = flags;
   checkOutputs({ '--svg': svg, '--json': json });
 
   const allNames = PATHS.map(({ name }) => name);
@@ -78,6 +107,8 @@ export function readCurveOptions(args: readonly string[]): CurveOptions {
   const paths = PATHS.filter(({ name }) => names.includes(name)).map((path) => ({
     ...path,
     agents: agents === undefined ? path.agents : countOf('--agents', agents),
+    inFlight: inFlight === undefined ? path.inFlight : countOf('--in-flight', inFlight),
+    openRate: rate === undefined ? path.openRate : countOf('--rate', rate),
     rates: ratesFrom(
       rate === undefined ? path.rates[0]! : countOf('--rate', rate),
       steps === undefined ? path.rates.length : countOf('--steps', steps, MAX_STEPS),

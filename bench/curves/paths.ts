@@ -1,8 +1,12 @@
-/** What the curves compare: the paths by which work reaches a master, and the contenders on each. */
+/** What the benchmarks of a whole master compare: the paths by which work reaches it, and the contenders on each. */
+import type { ScenarioParameters } from '../../src/sim/load/scenario-types.js';
+import { findScenario, type Setup } from '../../src/sim/load/scenarios.js';
+import type { Api } from '../../src/sim/load/worker-context.js';
+
 export const CONTENDERS = {
   native: { title: 'mete', color: '#0067b0' },
   typescript: { title: 'mete, TypeScript engine', color: '#d1570b' },
-  relay: { title: 'limit: bare relay', color: '#5b6675' },
+  relay: { title: 'bare relay', color: '#5b6675' },
   kubernetes: { title: 'Kubernetes', color: '#00875f' },
 } as const;
 
@@ -16,15 +20,20 @@ export interface Path {
   readonly agents: number;
   /** Per second, from `ratesFrom`. */
   readonly rates: readonly number[];
-  /** Of `mete load`. */
-  readonly flags: readonly string[];
+  /** Capacity is measured with so many tasks submitted and not started: enough to keep the servers busy. */
+  readonly inFlight: number;
+  /** Latency and CPU time are compared at this rate, which every contender holds on two cores. */
+  readonly openRate: number;
+  readonly api?: Api;
+  /** Differences from the scenario `steady` or `jobs` of `mete load`. */
+  readonly parameters?: Partial<ScenarioParameters>;
 }
 
 /** Each task has another command, and a framework launches one task on an offer. */
-const SINGLE = '--mix ci:20 --job-tasks 1 --task-length 1secs --length-spread 0.2 --task-mem 32'.split(' ');
+const SINGLE = { mix: 'ci:20', jobTasks: 1, taskLengthMs: 1000, lengthSpread: 0.2, taskMem: 32 };
 
 /** The factor between the rates of two steps. */
-export const GROWTH = 2;
+const GROWTH = 2;
 
 export function ratesFrom(first: number, steps: number): number[] {
   return Array.from({ length: steps }, (_, step) => first * GROWTH ** step);
@@ -37,7 +46,8 @@ export const PATHS: readonly Path[] = [
     work: 'tasks',
     agents: 5000,
     rates: ratesFrom(4000, 6),
-    flags: ['steady'],
+    inFlight: 4000,
+    openRate: 8000,
   },
   {
     name: 'single',
@@ -45,7 +55,9 @@ export const PATHS: readonly Path[] = [
     work: 'tasks',
     agents: 15_000,
     rates: ratesFrom(500, 6),
-    flags: ['steady', ...SINGLE],
+    inFlight: 256,
+    openRate: 500,
+    parameters: SINGLE,
   },
   {
     name: 'v1',
@@ -53,7 +65,9 @@ export const PATHS: readonly Path[] = [
     work: 'tasks',
     agents: 5000,
     rates: ratesFrom(1000, 6),
-    flags: ['steady', '--api', 'json'],
+    inFlight: 1000,
+    openRate: 1000,
+    api: 'json',
   },
   {
     name: 'jobs',
@@ -61,19 +75,17 @@ export const PATHS: readonly Path[] = [
     work: 'jobs',
     agents: 1000,
     rates: ratesFrom(40, 7),
-    flags: ['jobs'],
+    inFlight: 128,
+    openRate: 80,
   },
 ];
 
-/** One run of one contender: a step that warms up, and a step for each rate until one is not held. */
-export interface RunPlan {
-  readonly path: Path;
-  readonly contender: Contender;
-  readonly seed: number;
-  readonly stepMs: number;
+export function setupOf({ work, agents, parameters }: Path, rate: number, seed: number): Setup {
+  const scenario = work === 'jobs' ? 'jobs' : 'steady';
+  return { scenario, seed, parameters: { ...findScenario(scenario).parameters, ...parameters, agents, rate } };
 }
 
-/** The rate of the step that warms up. */
-export function warmUpRate({ rates }: Path): number {
-  return rates[0]! / GROWTH;
+/** Kubernetes runs only jobs. */
+export function contendersOn({ work }: Path, contenders: readonly Contender[]): Contender[] {
+  return contenders.filter((name) => name !== 'kubernetes' || work === 'jobs');
 }

@@ -5,8 +5,9 @@ import { markdownTable } from '../harness/markdown.js';
 import { type Estimate, estimate } from '../harness/spread.js';
 import { type Contender, CONTENDERS, type Path } from './paths.js';
 
-/** One step of a run. */
+/** What a slice of load has shown. */
 export interface Observed {
+  /** The requested rate; 0 with a fixed number of tasks in flight. */
   readonly rate: number;
   readonly verdict: Verdict;
   readonly achievedRate: number;
@@ -15,6 +16,8 @@ export interface Observed {
   readonly p99Ms: number | undefined;
   /** CPU time of the servers for a task or job. */
   readonly cpuMs: number | undefined;
+  /** The evidence for the verdict; absent in results of 0.3.0. */
+  readonly figures?: Readonly<Record<string, number>>;
 }
 
 export interface CurveRun extends Observed {
@@ -38,6 +41,13 @@ export interface CurvePoint {
   readonly isHeldOnce: boolean;
   /** In any run. */
   readonly isOverloaded: boolean;
+  /** A run has failed at this rate because of the load generator or the machine. */
+  readonly isHindered: boolean;
+}
+
+/** Whether the servers might have done more with a faster load generator, or with more cores. */
+export function isHindered({ verdict: { outcome } }: Observed): boolean {
+  return outcome === 'generator' || outcome === 'machine';
 }
 
 export function curveOf(runs: readonly CurveRun[], path: Path, contender: Contender): CurvePoint[] {
@@ -56,6 +66,7 @@ export function curveOf(runs: readonly CurveRun[], path: Path, contender: Conten
       isHeld: !isOverloaded && own.every(({ verdict }) => verdict.outcome === 'held'),
       isHeldOnce: own.some(({ verdict }) => verdict.outcome === 'held'),
       isOverloaded,
+      isHindered: own.some(isHindered),
     };
   });
 }
@@ -71,7 +82,10 @@ function cellOf(curve: readonly CurvePoint[], { rates }: Path): string {
   if (held === undefined) return 'none';
 
   const best = curve.findLast(({ isHeldOnce }) => isHeldOnce)!;
-  const rateText = ({ rate }: CurvePoint): string => `${rate === rates.at(-1) ? '≥ ' : ''}${valueText(rate, '')}/s`;
+  const rateText = ({ rate }: CurvePoint): string => {
+    const isLowerBound = rate === rates.at(-1) || curve.find((next) => next.rate > rate)?.isHindered === true;
+    return `${isLowerBound ? '≥ ' : ''}${valueText(rate, '')}/s`;
+  };
   const cell = `${rateText(held)}, ${valueText(held.p99.median, 'ms')}`;
   return best === held ? cell : `${cell} (best run: ${rateText(best)})`;
 }

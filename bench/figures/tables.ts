@@ -2,8 +2,9 @@
 import { valueText } from '../../src/charts/units.js';
 import type { LoadResult } from '../../src/sim/load/result.js';
 import overview from '../allocator/overview/scenario.js';
+import { capacityTable } from '../curves/capacity.js';
 import { CONTENDERS, type Path } from '../curves/paths.js';
-import { contendersIn, curveOf, type CurveRecord, summaryTable } from '../curves/points.js';
+import { contendersIn, curveOf, type CurveRecord } from '../curves/points.js';
 import { markdownTable } from '../harness/markdown.js';
 import { mesosFigure } from '../harness/mesos.js';
 import { shortDuration } from '../harness/numbers.js';
@@ -11,7 +12,7 @@ import type { ContenderName } from '../harness/problem.js';
 import type { BenchRecord } from '../harness/record.js';
 import { inPhase } from '../harness/report-overview.js';
 import { type Estimate, estimate, ratioText, samplesByProcess, spreadText } from '../harness/spread.js';
-import { type MeasurementName, resultsOf } from './measurements.js';
+import { FLOWS, isMeasured, type MeasurementName, MEASUREMENTS, resultsOf } from './measurements.js';
 
 const ENGINES = ['C++', 'TypeScript', 'TypeScript ÷ C++'];
 
@@ -46,7 +47,14 @@ function engineCells(runs: Runs, step: string): string[] {
 
 function machine(): string {
   const { version, node, machine: used } = resultsOf<BenchRecord>('engines')[0]!;
-  return `Measured with mete ${version} and Node ${node}, on ${used.cpus} cores of an ${used.cpu}.`;
+  const others = (Object.keys(MEASUREMENTS) as MeasurementName[]).filter(isMeasured).flatMap((name) => {
+    const result = resultsOf<BenchRecord | LoadResult>(name)[0]!;
+    const own = 'program' in result ? result.program : result.version;
+    return own === version ? [] : `\`${name}\` (${own})`;
+  });
+
+  const line = `Measured with mete ${version} and Node ${node}, on ${used.cpus} cores of an ${used.cpu}.`;
+  return others.length === 0 ? line : `${line}\nResults of other versions: ${others.join(', ')}.`;
 }
 
 function engines(): string {
@@ -65,21 +73,33 @@ function growth(): string {
   return markdownTable(['1,000,000 agents, 10,000 frameworks', ...ENGINES], [...rows, ['peak memory', ...peaks, '']]);
 }
 
-function rounds(): string {
-  const medians = (runs: Runs, step: string): string[] =>
-    (['native', 'typescript'] as const).map((engine) => shortDuration(timeOf(runs, engine, step).median));
-  const [small, smallTwin] = medians(warmRuns(), 'round with objects');
-  const [large, largeTwin] = medians(runsOf('growth'), 'later rounds');
-
-  return [
-    `**The allocator** offers 10,000 agents to 1,000 frameworks in ${small} (TypeScript twin: ${smallTwin}),`,
-    `and a million agents to 10,000 frameworks in ${large} (${largeTwin}).`,
-  ].join('\n');
+function mainSteps(): string {
+  const rows = ['sort all clients', 'round with objects'].map((step) => [step, ...engineCells(warmRuns(), step)]);
+  return markdownTable(['10,000 agents, 1,000 frameworks', ...ENGINES], rows);
 }
 
-function highestRates(): string {
-  const { runs, paths } = resultsOf<CurveRecord>('curves')[0]!;
-  return summaryTable(runs, paths);
+function unmeasured(word: string): string {
+  return `No result is stored yet; \`npm run figures -- ${word}\` measures it.`;
+}
+
+function capacity(): string {
+  if (!isMeasured('capacity')) return `${unmeasured('capacity')} These costs are from the curves:\n\n${costs()}`;
+
+  const { runs, paths } = resultsOf<CurveRecord>('capacity')[0]!;
+  return capacityTable(runs, paths);
+}
+
+function flows(): string {
+  if (!FLOWS.every(isMeasured)) return unmeasured('flow');
+
+  const titles = ["mete's", 'as in Mesos', 'as in Mesos, TypeScript engine'];
+  const rows = FLOWS.map((name, i) => {
+    const figure = (key: string): Estimate => estimate([resultsOf<LoadResult>(name).map(({ steady }) => steady[key]!)]);
+    const cpus = figure('masterCpus');
+    const times = ['startupLatencyMs.p50', 'startupLatencyMs.p99', 'allocationMs'].map(figure);
+    return [titles[i]!, `${cpus.median.toFixed(2)} ${spreadText(cpus)}`, ...times.map(timeText)];
+  });
+  return markdownTable(['flow of offers', "master's cpus", 'start p50', 'p99', 'allocation cycle, p99'], rows);
 }
 
 /** CPU time for a task falls as the rate rises, so contenders are compared at the highest rate that all have held. */
@@ -151,8 +171,9 @@ export const TABLES: Readonly<Record<string, () => string>> = {
   machine,
   engines,
   growth,
-  rounds,
-  highestRates,
+  mainSteps,
+  capacity,
+  flows,
   costs,
   bursts,
   memory,

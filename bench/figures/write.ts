@@ -1,10 +1,11 @@
 /**
- * `npm run figures [-- WORD …]`: repeats all measurements of the manual, or those with a WORD as their name or in their
- * command. It then writes the tables and charts from the stored results. `--redraw` measures nothing.
+ * `npm run figures [-- WORD …]`: repeats all measurements of the manual, or those with a WORD at the start of their name
+ * or in their command; `headline` selects those of the README.
+ * It then writes the tables and charts from the stored results. `--redraw` measures nothing.
  */
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { measure, type MeasurementName, MEASUREMENTS } from './measurements.js';
+import { HEADLINE, measure, type MeasurementName, MEASUREMENTS } from './measurements.js';
 import { generatedFiles } from './pages.js';
 
 const EXIT_USAGE = 64;
@@ -12,15 +13,15 @@ const EXIT_USAGE = 64;
 const { values, positionals: words } = parseArgs({ options: { redraw: { type: 'boolean' } }, allowPositionals: true });
 const names = Object.keys(MEASUREMENTS) as MeasurementName[];
 const matches = (name: MeasurementName, word: string): boolean =>
-  name === word || MEASUREMENTS[name].command.includes(word);
+  word === 'headline' ? HEADLINE.includes(name) : name.startsWith(word) || MEASUREMENTS[name].command.includes(word);
 
 const unknown = words.find((word) => !names.some((name) => matches(name, word)));
 if (unknown !== undefined) {
-  console.error(`no measurement matches "${unknown}"; use some of ${names.join(', ')}`);
+  console.error(`no measurement matches "${unknown}"; use some of headline, ${names.join(', ')}`);
   process.exit(EXIT_USAGE);
 }
 
 const chosen = names.filter((name) => words.length === 0 || words.some((word) => matches(name, word)));
-if (values.redraw !== true) chosen.forEach(measure);
+if (values.redraw !== true) measure(chosen);
 
 for (const [path, content] of generatedFiles()) writeFileSync(path, content);

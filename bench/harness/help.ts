@@ -13,6 +13,7 @@ engine in one table, in less than a minute
 Examples:
   mete bench                     # native against TypeScript
   mete bench --html report.html  # also from 1,000 to 1,000,000 agents
+  mete bench capacity --help     # a whole master: tasks and jobs a second
   mete bench curves --help       # a whole master: latency against rate
   mete bench decline-offers --size agents=10000 --size frameworks=1000
   mete bench --agents '20*cpus:16;mem:65536' --frameworks 50

@@ -1,15 +1,17 @@
-/** The curves of latency against rate: their summary, their options, and the relay under the real load generator. */
+/** Capacity and curves of a whole master: the order of slices, summaries, options, and the relay under the real load generator. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { alternate, capacityTable } from '../../bench/curves/capacity.js';
 import { curvesChart } from '../../bench/curves/chart.js';
-import { runUnderLoad } from '../../bench/curves/load-run.js';
+import { climb } from '../../bench/curves/curves.js';
 import { readCurveOptions } from '../../bench/curves/options.js';
 import { PATHS } from '../../bench/curves/paths.js';
 import { curveOf, summaryTable } from '../../bench/curves/points.js';
-import { readResult } from '../../src/sim/load/result.js';
+import { RemoteSubject } from '../../bench/curves/remote-subject.js';
+import { Pacer } from '../../bench/curves/slice.js';
 
 test('a point has the spread of its runs, and the table the rates of the worst and the best', () => {
   const { paths } = readCurveOptions(['--path', 'jobs', '--rate', '100', '--steps', '3']);
@@ -32,26 +34,81 @@ test('invalid options are refused before anything runs', () => {
   for (const line of ['--rate 1,000', '--steps 99', '--path none', '--repeats 0', '--path bulk --peers', '--other']) {
     assert.throws(() => readCurveOptions(line.split(' ')), { code: 'INVALID_ARGUMENT' }, line);
   }
+  for (const line of ['--svg a.svg', '--in-flight 0']) {
+    assert.throws(() => readCurveOptions(line.split(' '), 'capacity'), { code: 'INVALID_ARGUMENT' }, line);
+  }
 });
 
-for (const path of PATHS) {
-  test(`the relay ends each task exactly once: ${path.name}`, async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), 'mete-curves-test-'));
-    t.after(() => rmSync(directory, { recursive: true }));
+const JOBS = PATHS.find(({ name }) => name === 'jobs');
 
-    const plan = {
-      path: { ...path, agents: 5, rates: [200] },
-      contender: 'relay',
+test('a pause adds no tasks to those in flight, but at a rate all that were due keep their times', () => {
+  const closed = new Pacer(JOBS, { rate: 0, ms: 1, seed: 1 }, 0);
+  assert.equal(closed.take(0, 0).length, JOBS.inFlight);
+  assert.deepEqual(closed.take(10_000, JOBS.inFlight), []);
+  assert.deepEqual(
+    closed.take(20_000, JOBS.inFlight - 2).map(({ atMs }) => atMs),
+    [20_000, 20_000],
+  );
+
+  const due = new Pacer(JOBS, { rate: 100, ms: 1, seed: 1 }, 500).take(10_500, JOBS.inFlight);
+  assert.ok(due.length > 900 && due.length < 1100, `${due.length} are due`);
+  assert.equal(due[0].atMs, 500);
+});
+
+test('a step that blames the machine is repeated twice at most, and one that blames the master is not', async () => {
+  const keptOf = async (outcomes: string[]) => {
+    const kept = [];
+    const play = ({ rate }) => Promise.resolve({ rate, verdict: { outcome: outcomes.shift() } });
+    await climb({ play, keep: ({ rate, verdict }) => void kept.push(`${rate} ${verdict.outcome}`) }, [1, 2, 4], 1, 1);
+    return kept;
+  };
+
+  assert.deepEqual(await keptOf(['machine', 'generator', 'held', 'master', 'held']), ['1 held', '2 master']);
+  assert.deepEqual(await keptOf(['machine', 'machine', 'machine', 'held']), ['1 machine']);
+});
+
+test('contenders alternate, and a capacity that the generator limits is a lower bound', async () => {
+  const runs = [];
+  const player = (contender, rates, limit) => ({
+    play: ({ rate }) =>
+      Promise.resolve({ rate, achievedRate: rates.shift(), verdict: { outcome: rate > 0 ? 'held' : limit } }),
+    keep: (observed) => void runs.push({ ...observed, path: 'jobs', contender, p50Ms: 2, p99Ms: 30, cpuMs: 4 }),
+  });
+  const players = [player('native', [900, 450, 990], 'master'), player('relay', [2000, 2000, 2000], 'generator')];
+  await alternate(players, JOBS, readCurveOptions([], 'capacity'));
+
+  assert.equal(runs.map(({ contender }) => contender[0]).join(''), 'nrrnnrnr');
+  assert.deepEqual(capacityTable(runs, [JOBS]).split('\n').slice(2), [
+    '| Single stored jobs with TLS | 900/s ±30% | ≥ 2,000/s ±0% |',
+    '| … at 80/s: p50, p99, CPU time | 2 ms, 30 ms, 4 ms | 2 ms, 30 ms, 4 ms |',
+  ]);
+});
+
+function subjectOf(t, path, contender): RemoteSubject {
+  const directory = mkdtempSync(join(tmpdir(), 'mete-curves-test-'));
+  const subject = new RemoteSubject(
+    { path: { ...path, agents: 5 }, contender, directory, kubernetesPrefix: directory },
+    t.signal,
+  );
+  t.after(() => subject.close());
+  return subject;
+}
+
+// A slice fails unless each of its tasks has ended exactly once.
+for (const [path, contender] of [...PATHS.map((one) => [one, 'relay'] as const), [JOBS, 'typescript'] as const]) {
+  test(`each task ends exactly once: ${path.name}, ${contender}`, async (t) => {
+    const observed = await subjectOf(t, path, contender).play({
+      rate: contender === 'relay' ? 400 : 0,
+      ms: 1500,
       seed: 1,
-      stepMs: 1500,
-    };
-    const [step] = await runUnderLoad(plan, directory, t.signal);
-    assert.equal(step.rate, 200);
-    assert.ok(step.p99Ms > 0);
-
-    const { counts, problems, steady } = readResult(join(directory, 'result.json'));
-    if (path.work === 'tasks') assert.ok(steady['startupLatencyMs.max'] >= steady['offerLatencyMs.max']);
-    assert.ok(counts.ended >= 100);
-    assert.deepEqual(problems, []);
+    });
+    assert.ok(observed.p99Ms >= observed.p50Ms && observed.p50Ms > 0);
   });
 }
+
+test('a server that does not start fails its slice with the reason', async (t) => {
+  await assert.rejects(
+    subjectOf(t, JOBS, 'kubernetes').play({ rate: 0, ms: 1, seed: 1 }),
+    /^Error: kubernetes: .*etcd ENOENT/,
+  );
+});

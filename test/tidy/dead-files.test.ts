@@ -52,6 +52,7 @@ test('all files of src, bench, scripts and test are used', () => {
   const programs = ['bench/run.ts', 'test/vectors/run.ts', 'test/protocol/write-document.ts', 'test/e2e/large.ts'];
   programs.push(
     'bench/curves/serve-relay.ts',
+    'bench/curves/serve-subject.ts',
     'bench/master/cluster/no-op.ts',
     'bench/agent/command-tasks/peers/measure.ts',
     'bench/scheduling/preemption/philly.ts',
@@ -75,6 +76,7 @@ test('all files of src, bench, scripts and test are used', () => {
   const benchEntryPoints = [
     'bench/run.ts',
     'bench/curves/serve-relay.ts',
+    'bench/curves/serve-subject.ts',
     'bench/master/cluster/no-op.ts',
     'bench/agent/command-tasks/peers/measure.ts',
   ];

@@ -69,6 +69,13 @@ export function driveFrameworks(workload: Workload, context: WorkerContext): Dri
     const taken = source?.next();
     next = taken === undefined || taken.done === true ? null : taken.value;
   };
+  const add = (batch: TaskBatch): void => {
+    last = batch;
+    if (!driven.has(batch.framework)) return;
+
+    counts.submitted += batch.count;
+    admission.add(batch);
+  };
   const recordWaiting = (recorder: LatencyRecorder, nowMs: number): void => {
     const record = (batch: TaskBatch, count: number): void => {
       const submittedMs = clock.startMs + batch.atMs;
@@ -93,13 +100,9 @@ export function driveFrameworks(workload: Workload, context: WorkerContext): Dri
       source = workload.batches()[Symbol.iterator]();
       nextBatch();
     },
+    add,
     advance(nowMs) {
-      for (; next !== null && clock.startMs + next.atMs <= nowMs; nextBatch()) {
-        last = next;
-        if (!driven.has(next.framework)) continue;
-        counts.submitted += next.count;
-        admission.add(next);
-      }
+      for (; next !== null && clock.startMs + next.atMs <= nowMs; nextBatch()) add(next);
       for (const batch of admission.take(nowMs)) {
         const { framework, outlet } = driven.get(batch.framework)!;
         submit(framework, batch, nowMs, outlet);

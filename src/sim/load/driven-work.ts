@@ -1,4 +1,5 @@
 /** The work that one process submits: tasks of simulated frameworks, or jobs. */
+import type { TaskBatch } from '../workloads/model/workload.js';
 import type { LatencyRecorder } from './latency-recorder.js';
 
 export interface DrivenWork {
@@ -10,6 +11,8 @@ export interface DrivenWork {
   readonly starting: () => number;
   /** Starts submitting tasks at the times of the workload, relative to `startMs`. */
   readonly begin: (startMs: number) => void;
+  /** Adds a batch that is due. It is submitted by the next `advance` at the latest. REQUIRES: `begin`. */
+  readonly add: (batch: TaskBatch) => void;
   /** Submits due tasks, and kills tasks that must end. */
   readonly advance: (nowMs: number) => void;
   /** The master was killed, or is being read. Causes a new task, which is counted separately when it runs (`runningAfterKill`). */

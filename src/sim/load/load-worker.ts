@@ -4,7 +4,7 @@
  */
 import { createRandom, type Random } from '../../base/random.js';
 import { Tls, type TlsFiles } from '../../platform/tls/tls.js';
-import type { Workload } from '../workloads/model/workload.js';
+import type { TaskBatch, Workload } from '../workloads/model/workload.js';
 import { TimerWheel } from './timer-wheel.js';
 import { createDialer } from './dialer.js';
 import { type DrivenAgents, driveAgents } from './drive-agents.js';
@@ -43,6 +43,10 @@ export interface LoadWorker {
   readonly stop: (withdraw: boolean) => void;
   /** Submits one more task, which is counted when it runs (`runningAfterKill`). */
   readonly submitOne: () => void;
+  /** Submits batches beside those of the workload, for a caller that sets the pace itself. REQUIRES: `begin`. */
+  readonly submit: (batches: readonly TaskBatch[]) => void;
+  /** Tasks that are due and do not run yet. It costs far less than a sample. */
+  readonly backlog: () => number;
   readonly sample: (detail: SampleDetail) => WorkerSample;
   /** `leave`: unregister agents and frameworks first. */
   readonly close: (leave: boolean) => void;
@@ -130,6 +134,11 @@ export function createWorker(options: WorkerOptions): LoadWorker {
       work.begin(startMs);
     },
     submitOne: () => work.submitOne(nowMs()),
+    submit(batches) {
+      for (const batch of batches) work.add(batch);
+      work.advance(nowMs());
+    },
+    backlog: () => work.waiting() + work.starting(),
     stop(withdraw) {
       isChanging = false;
       // Tasks that became due since the last tick count, too.

@@ -69,7 +69,7 @@ export function createMasterMetrics({ leader, all: addresses, requestAt }: Maste
   };
 }
 
-function cpuSecsOf(metrics: Metrics): number {
+export function cpuSecsOf(metrics: Metrics): number {
   return (metrics['process/cpu_user_secs'] ?? 0) + (metrics['process/cpu_system_secs'] ?? 0);
 }
 

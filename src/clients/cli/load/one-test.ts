@@ -22,7 +22,7 @@ import { createLiveDisplay, type LiveDisplay } from '../live-display.js';
 import { download } from './download.js';
 import { rowLine, rowTable } from './output.js';
 import type { OpenWorkload } from './setup.js';
-import { certificatesIn, withoutSettings } from './surroundings.js';
+import { certificatesIn, GENERATOR_FLAGS, withoutSettings } from './surroundings.js';
 import { ignoredFlags, type LoadedMaster, openMaster, type TestProcesses } from './master-under-test.js';
 import { type MasterClient, clientAt } from '../master-client.js';
 import { type ChildDaemon, waitUntilReady, startChild, stopChild } from '../../../daemon/child-process.js';
@@ -36,12 +36,6 @@ const AGENTS_PER_PROCESS = 20_000;
 
 /** Request timeout for a master under load. */
 const REQUEST_TIMEOUT_MS = 30_000;
-
-/**
- * Each pause of a generator counts as latency. A small young generation keeps scavenges short. They use no helper
- * threads, which would wait for the core of the master. A heap that may grow fourfold makes full collections rare.
- */
-const GENERATOR_FLAGS = ['--max-semi-space-size=8', '--no-parallel-scavenge', '--heap-growing-percent=300'];
 
 /** Defaults of --drain. Accepted jobs are not withdrawn, so their whole backlog must run. */
 const DRAIN_MS = { tasks: 60_000, jobs: 600_000 };

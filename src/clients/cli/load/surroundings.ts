@@ -1,9 +1,15 @@
-/** The certificates and the environment of the processes that a load test starts. */
+/** The certificates, flags and environment of the processes that a load test starts. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createAuthority, issueCertificate } from '../../../platform/tls/certificates.js';
 import type { TlsFiles } from '../../../platform/tls/tls.js';
 import type { CommandContext } from '../context.js';
+
+/**
+ * Each pause of a generator counts as latency. A small young generation keeps scavenges short. They use no helper
+ * threads, which would wait for the core of the master. A heap that may grow fourfold makes full collections rare.
+ */
+export const GENERATOR_FLAGS = ['--max-semi-space-size=8', '--no-parallel-scavenge', '--heap-growing-percent=300'];
 
 /** Makes certificates for the master, agents and frameworks of a test. */
 export function certificatesIn(directory: string, curves?: string): TlsFiles {

@@ -80,6 +80,7 @@ export function driveJobs(workload: Workload, options: JobOptions, context: Work
 
   const source = script === null ? workload.batches()[Symbol.iterator]() : null;
   let next = source?.next();
+  const add = (batch: TaskBatch): void => void submitter.submit(jobOf(batch, stage), ledger.startMs! + batch.atMs);
   const enter = (phase: JobProgress['phase']) => (): void => void (state.phase = phase);
   return {
     agents,
@@ -107,11 +108,12 @@ export function driveJobs(workload: Workload, options: JobOptions, context: Work
       ledger.startMs = startMs;
       Promise.resolve(script?.run(stage)).then(enter(script?.hasEnd === true ? 'done' : 'running'), fail);
     },
+    add,
     advance(nowMs) {
       const { startMs } = ledger;
       if (startMs === null || state.isStopped) return;
       for (; next?.done === false && startMs + next.value.atMs <= nowMs; next = source?.next()) {
-        void submitter.submit(jobOf(next.value, stage), startMs + next.value.atMs);
+        add(next.value);
       }
     },
     submitOne() {

@@ -1,0 +1,73 @@
+/** `mete bench capacity`: how much work each contender starts at full load, and its latency and CPU time at one rate. */
+import { valueText } from '../../src/charts/units.js';
+import { isLimited } from '../../src/sim/load/verdict.js';
+import { markdownTable } from '../harness/markdown.js';
+import { estimate, spreadText } from '../harness/spread.js';
+import type { CurveOptions } from './options.js';
+import { CONTENDERS, contendersOn, type Path } from './paths.js';
+import { contendersIn, type CurveRun, isHindered } from './points.js';
+import { type Match, type Player, playUnhindered, runSession } from './session.js';
+
+/** Contenders alternate within seconds, and in both directions, so a change of the machine's speed meets all alike. */
+export async function alternate(
+  players: readonly Player[],
+  path: Path,
+  { repeats, stepMs }: CurveOptions,
+): Promise<void> {
+  for (let seed = 1; seed <= repeats; seed++) {
+    for (const player of seed % 2 === 1 ? players : [...players].reverse()) {
+      player.keep(await player.play({ rate: 0, ms: stepMs, seed }));
+    }
+  }
+
+  // A 99th percentile needs more time than a rate.
+  for (const player of players)
+    player.keep(await playUnhindered(player, { rate: path.openRate, ms: 2 * stepMs, seed: 1 }));
+}
+
+function* matches(options: CurveOptions): Generator<Match> {
+  for (const path of options.paths) {
+    const contenders = contendersOn(path, options.contenders);
+    if (contenders.length > 0) yield { path, contenders, run: (players) => alternate(players, path, options) };
+  }
+}
+
+function capacityText(own: readonly CurveRun[]): string {
+  const turns = own.filter(({ rate }) => rate === 0);
+  if (turns.length === 0) return '';
+
+  const capacity = estimate([turns.map(({ achievedRate }) => achievedRate)]);
+  const mark = 2 * turns.filter(isHindered).length >= turns.length ? '≥ ' : '';
+  return `${mark}${valueText(Number(capacity.median.toPrecision(2)), '')}/s ${spreadText(capacity)}`.trim();
+}
+
+function latencyText(own: readonly CurveRun[]): string {
+  const open = own.find(({ rate }) => rate > 0);
+  if (open === undefined) return '';
+  if (isLimited(open.verdict)) return 'not held';
+
+  const { p50Ms, p99Ms, cpuMs } = open;
+  return [p50Ms, p99Ms, cpuMs]
+    .map((ms) => (ms === undefined ? '?' : valueText(Number(ms.toPrecision(2)), 'ms')))
+    .join(', ');
+}
+
+/** In Markdown, with two rows for each path. */
+export function capacityTable(runs: readonly CurveRun[], paths: readonly Path[]): string {
+  const contenders = contendersIn(runs);
+  const rows = paths.flatMap(({ name, title, openRate }) => {
+    const columns = contenders.map((contender) =>
+      runs.filter((run) => run.path === name && run.contender === contender),
+    );
+    return [
+      [title, ...columns.map(capacityText)],
+      [`… at ${valueText(openRate, '')}/s: p50, p99, CPU time`, ...columns.map(latencyText)],
+    ];
+  });
+  return markdownTable(['capacity', ...contenders.map((name) => CONTENDERS[name].title)], rows);
+}
+
+/** Resolves to the exit code. */
+export function runCapacity(args: readonly string[]): Promise<number> {
+  return runSession({ command: 'capacity', matches, summary: capacityTable }, args);
+}
