@@ -210,6 +210,7 @@ export const TRACE_LOAD_SETTINGS = { ...MASTER_UNDER_TEST, ...PLAYED_SETTINGS, .
 export const SIMULATED_LOAD_SETTINGS = {
   ...WORK_SETTINGS,
   firstOffers: MASTER_SETTINGS.firstOffers,
+  offerBudget: MASTER_SETTINGS.offerBudget,
   wayMs: setting(duration(), 1, 'network latency of each message'),
   seed: SEED,
   ...ENGINE_SETTINGS,

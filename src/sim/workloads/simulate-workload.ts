@@ -20,6 +20,8 @@ export interface SimulateOptions {
   readonly allocator?: Partial<AllocatorOptions>;
   /** Offer timeout of the master; absent: none. */
   readonly offerTimeoutMs?: number;
+  /** As `--offer-budget` of a master; absent: its default. */
+  readonly offerBudget?: number;
   /** Measures lost work, with these settings of preemption; null: without preemption. */
   readonly preemption?: PreemptionSettings | null;
   /** Message latency in milliseconds; default 1. */
@@ -83,7 +85,7 @@ export function simulateWorkload(given: Workload, options: SimulateOptions): Sim
     world,
     seed,
     allocator: { ...allocator, ...options.allocator, engine },
-    master: { ...(offerTimeoutMs === undefined ? {} : { offerTimeoutMs }), ...(preemption ? { preemption } : {}) },
+    master: { ...defined({ offerTimeoutMs, offerBudget: options.offerBudget }), ...(preemption ? { preemption } : {}) },
     ...defined({ latencyMs, toMaster }),
     stepped(step, task, atMs, framework) {
       steppedMs = atMs;

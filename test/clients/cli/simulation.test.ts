@@ -40,6 +40,17 @@ test('runs a scenario of mete load in virtual time, with wait times of probes', 
   assert.match(out, /^The warm-up of 30 s is excluded from the results$/m);
 });
 
+test('--offer-budget limits the offers to ordinary frameworks in a simulated load test', async () => {
+  const offersWith = async (budget: string): Promise<number> => {
+    const flags = '--agents 200 --mix eager:2 --rate 1 --duration 20secs --offer-budget'.split(' ');
+    const { out } = await mete('sim', 'load', ...flags, budget);
+    return Number(/^weighted .* (\d+) +\d+$/m.exec(out)?.[1]);
+  };
+
+  assert.ok((await offersWith('10')) < (await offersWith('0')) / 2);
+  assert.match((await mete('sim', 'load', '--offer-budget', 'many')).err, /--offer-budget "many"/);
+});
+
 test('reports or rejects load test parameters that are not simulated', async () => {
   const churn = await mete('sim', 'load', 'churn', '--agents', '10', '--duration', '4secs');
   const left = 'dropped agent connections (5), removed agents (2), removed frameworks (1)';

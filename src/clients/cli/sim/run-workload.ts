@@ -130,7 +130,7 @@ export function simulateLoadScenario(
   flags: ResultFlags,
   context: CommandContext,
 ): number {
-  const { seed, firstOffers, wayMs: latencyMs } = config;
+  const { seed, firstOffers, offerBudget, wayMs: latencyMs } = config;
   const setup = setupOf(scenario, config);
   const { durationMs, warmUpMs, restartAtMs } = setup.parameters;
   const hasJobs = findScenario(scenario).jobs !== undefined;
@@ -146,6 +146,7 @@ export function simulateLoadScenario(
   return simulatePolicies(workload, flags, engineOf(config.engine, context), context, {
     seed,
     latencyMs,
+    offerBudget,
     warmUpMs,
     notes,
     ...(offerTimeoutMs === undefined ? {} : { offerTimeoutMs }),
