@@ -68,7 +68,7 @@ test('all files of src, bench, scripts and test are used', () => {
     'test/compat/record-release.ts',
     'test/protocol/mesos-api/record.mjs',
   );
-  programs.push('test/faults/soak.ts', 'test/faults/gc-on-signal.mjs', 'test/weeks/run.ts');
+  programs.push('test/faults/soak.ts', 'test/faults/gc-on-signal.mjs', 'test/weeks/run.ts', 'test/sim/flow/run.ts');
   programs.push('test/compat/allocator-snapshot.mjs', 'test/compat/held-tasks.mjs', 'test/install/matrix.ts');
   const manifest = projectFiles(/^package\.json$/)[0]?.text ?? '{}';
   const testsReach = checkReach(files, [...tests, ...programs, ...manifestEntries(manifest)], importEdges);
