@@ -121,3 +121,29 @@ test('a framework that revives gets one held agent after 10 s, and no more if it
   assert.deepEqual(sizes(), [1]);
   assert.equal(world.state.frameworks.get(holder.peer.id).counters.offersRescinded, 1);
 });
+
+test('a framework with long filters gets all agents in the first event after its REVIVE', () => {
+  const world = cluster(12);
+  const { peer, sizes } = decliner(world, 120);
+  world.play(100);
+  peer.send({ type: 'SUPPRESS' }).send({ type: 'REVIVE' });
+  world.play(1000);
+  assert.deepEqual(sizes(), [12, 12]);
+});
+
+test('an agent that a busy framework declines in one role moves on to its other roles', () => {
+  const world = cluster(1);
+  const { peer, sizes } = decliner(world, 0, { roles: ['a', 'b', 'c'], capabilities: [{ type: 'MULTI_ROLE' }] });
+  peer.send({ type: 'REVIVE' });
+  world.play(500);
+  assert.deepEqual(sizes(), [1, 1, 1]);
+});
+
+test('why says that held offers yield only to a framework that has revived', () => {
+  const world = cluster(2);
+  world.framework();
+  world.play(100);
+  decliner(world, 5);
+  world.play(25_000);
+  assert.match(why(world, 'idle'), /rescinded for it only after its REVIVE/);
+});

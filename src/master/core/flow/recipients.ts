@@ -1,6 +1,7 @@
 /** Keeps the flow's list of clients as frameworks subscribe, revive, suppress, state demand and leave. */
 import type { Framework, MasterState } from '../state.js';
 import { type Recipient, termsOf } from './records.js';
+import { leastFirstEvent } from './whole-events.js';
 import { revived, subscribedWindow } from './window.js';
 
 function takesOffers({ active, usesQueue, roles, suppressedRoles, demandRoles }: Framework, role: string): boolean {
@@ -60,6 +61,7 @@ export function noteRevive(state: MasterState, framework: Framework, roles: read
   const { recipients } = framework.conduct;
   const wereSuppressed = roles.map((role) => !recipients.has(role));
   updateRecipients(state, framework);
+  const least = leastFirstEvent(framework.conduct, termsOf(state));
   noteAsking(state, framework);
 
   roles.forEach((role, at) => {
@@ -67,6 +69,7 @@ export function noteRevive(state: MasterState, framework: Framework, roles: read
     if (recipient === undefined) return;
 
     revived(recipient.offerWindow, termsOf(state), wereSuppressed[at]!);
+    recipient.offerWindow.size = Math.max(recipient.offerWindow.size, least);
     recipient.skipped.clear();
     recipient.claim ??= { agents: 1, given: [], givenMs: -Infinity };
     if (recipient.sweep !== null) recipient.sweep.pause = null;

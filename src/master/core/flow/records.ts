@@ -10,6 +10,8 @@ export interface Conduct {
   /** Its latest launch or REVIVE. A task that an agent reports counts as a launch. */
   askedMs: number;
   declinedMs: number;
+  /** The length of the filter of its latest decline. */
+  refuseMs: number;
   /** When it last returned an offer late, unless it has been prompt since. Infinity: it has yet to respond. */
   heldMs: number;
   /** What its open offers have, by role and name, without those for stated demand. */
@@ -101,7 +103,14 @@ export interface Flow {
 }
 
 export function newConduct(): Conduct {
-  return { askedMs: -Infinity, declinedMs: -Infinity, heldMs: Infinity, offered: new Map(), recipients: new Map() };
+  return {
+    askedMs: -Infinity,
+    declinedMs: -Infinity,
+    refuseMs: 0,
+    heldMs: Infinity,
+    offered: new Map(),
+    recipients: new Map(),
+  };
 }
 
 export function newFlow(settings: MasterSettings, intervalMs: number): Flow {

@@ -1,6 +1,7 @@
 /** What the flow learns when an offer is made, used, declined or withdrawn, and when resources become free. */
 import type { Filters } from '../../../allocator/model.js';
 import { isUsable } from '../../../allocator/scheduler/pass/open-offers.js';
+import { groupBy } from '../../../base/group-by.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { Resources } from '../../../resources/resources.js';
 import type { MasterState, Offer } from '../state.js';
@@ -72,7 +73,7 @@ export function noteUsed(state: MasterState, offer: Offer, rest: Resources, filt
     requestTurn(state, recipient.offerWindow);
   }
 
-  if (filters.refuseSeconds !== 0 && !rest.isEmpty) passOn(state, framework, [agentId]);
+  if (filters.refuseSeconds !== 0 && !rest.isEmpty) passOn(state, offer, [agentId]);
 }
 
 /** Call it when offers of one framework were declined, and are recovered. */
@@ -84,6 +85,7 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
   const { conduct } = framework;
   const untilMs = state.allocator.steering.filterDeadlineMs(filters);
   conduct.declinedMs = nowMs;
+  conduct.refuseMs = untilMs - nowMs;
   if (framework.offers.size === 0 && nowMs - offers[0]!.madeMs < RESPONSE_MS) conduct.heldMs = -Infinity;
 
   for (const { role, agentId, resources, madeMs } of offers) {
@@ -103,6 +105,8 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
 
   // Stated demand skips no agent, so without a filter it would get the same agent back at once.
   const movable = untilMs === 0 ? offers.filter(({ isForDemand }) => !isForDemand) : offers;
-  const agentIds = movable.map(({ agentId }) => agentId);
-  passOn(state, framework, agentIds);
+  for (const ofRole of groupBy(movable, ({ role }) => role).values()) {
+    const agentIds = ofRole.map(({ agentId }) => agentId);
+    passOn(state, ofRole[0]!, agentIds);
+  }
 }

@@ -8,7 +8,7 @@
  */
 import type { Client } from '../../../allocator/model.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
-import type { Framework, MasterState } from '../state.js';
+import type { MasterState, Offer } from '../state.js';
 import { HOLD_MS } from './held-offers.js';
 import type { Conduct, Decline, Recipient, Round } from './records.js';
 import { LATELY_MS } from './window.js';
@@ -18,8 +18,8 @@ export function isBusy({ askedMs, declinedMs }: Conduct, nowMs: number): boolean
   return nowMs - askedMs < LATELY_MS || askedMs > declinedMs;
 }
 
-/** Requests a run for those of the agents that a framework has returned, and another one may want. */
-export function passOn(state: MasterState, { id }: Framework, agentIds: readonly AgentId[]): void {
+/** Requests a run for those of the agents that the client of an offer has returned, and another one may want. */
+export function passOn(state: MasterState, { frameworkId: id, role }: Offer, agentIds: readonly AgentId[]): void {
   const { flow, nowMs } = state;
   if (!flow.passesOn) return;
 
@@ -30,7 +30,8 @@ export function passOn(state: MasterState, { id }: Framework, agentIds: readonly
   const takers: Client[] = [];
   for (const { frameworkId, conduct, client, offerWindow, isHungry } of flow.recipients.values()) {
     const isOpen = !offerWindow.isFull || (isHungry && flow.freed.size > 0);
-    if (frameworkId !== id && isOpen && isBusy(conduct, nowMs)) takers.push(client);
+    const isOther = frameworkId !== id || client.role.name !== role;
+    if (isOther && isOpen && isBusy(conduct, nowMs)) takers.push(client);
   }
 
   for (const frameworkId of flow.stating) if (frameworkId !== id) takers.push(...steering.statingClients(frameworkId));

@@ -4,9 +4,10 @@
  * different times, so a client that uses no offers pauses until they have all ended.
  */
 import type { MasterState } from '../state.js';
-import type { Recipient, Sweep } from './records.js';
+import type { Conduct, Recipient, Sweep } from './records.js';
 import { isWithinBudget } from './timing.js';
 import type { Turn, Turns } from './turns.js';
+import type { Terms } from './window.js';
 
 const WHOLE_EVENT = 1000;
 
@@ -40,6 +41,15 @@ export function noteCut(recipient: Recipient, nowMs: number): void {
   sweep.wasCut = true;
   sweep.plannedMs = -Infinity;
   sweep.backoffMs = FIRST_BACKOFF_MS / 2;
+}
+
+/**
+ * A framework with long filters would wait as long for the parts of a cut event to come together. So the first event
+ * after its REVIVE is whole, as far as its part of the budget has paid for that since it last asked.
+ */
+export function leastFirstEvent({ refuseMs, askedMs }: Conduct, { nowMs, depth }: Terms): number {
+  if (refuseMs <= MAX_PAUSE_MS || nowMs === askedMs) return 0;
+  return Math.min(WHOLE_EVENT, Math.floor((depth * (nowMs - askedMs)) / 1000));
 }
 
 export function isPaused({ sweep }: Recipient, nowMs: number): boolean {

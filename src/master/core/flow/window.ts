@@ -11,6 +11,9 @@ export const RESPONSE_MS = 1000;
 /** A launch, a REVIVE and a held offer count for this time. */
 export const LATELY_MS = 60_000;
 
+/** A SUBSCRIBE earns the client's part of the budget of so many seconds, if there are as many agents. */
+const SUBSCRIBE_SECONDS = 10;
+
 /** The terms of all windows at one time. */
 export interface Terms {
   readonly nowMs: number;
@@ -36,10 +39,10 @@ export interface Window {
   usedMs: number;
 }
 
-/** After SUBSCRIBE: the client's part of all agents, in one event. */
+/** After SUBSCRIBE: at least the client's part of all agents, in one event. */
 export function subscribedWindow({ nowMs, agents, depth }: Terms, clients: number): Window {
   return {
-    credit: Math.max(depth, agents / clients),
+    credit: Math.max(depth, agents / clients, Math.min(agents, SUBSCRIBE_SECONDS * depth)),
     size: Infinity,
     stepMs: nowMs,
     isFull: false,

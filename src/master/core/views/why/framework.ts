@@ -24,7 +24,7 @@ import {
   shortText,
   type TextContext,
 } from './text.js';
-import { pacingOf } from './pacing.js';
+import { heldText, pacingOf } from './pacing.js';
 import { decliningText, failingText } from './past.js';
 import { planOf, untimedPlanOf } from './plan.js';
 import { shownJobOf, queueReasons } from './queue.js';
@@ -109,6 +109,13 @@ export function* explainFramework(
     reasons.push({ reason: 'declined', text: declinedText('free resources', decliners) });
   }
   if (pacing !== null) reasons.push({ reason: 'paced', text: pacing.remedy });
+  const held = heldText(
+    state,
+    framework,
+    obstacles.find(({ reason }) => reason === 'offered')?.firstMs ?? nowMs,
+    nowMs,
+  );
+  if (held !== null) reasons.push({ reason: 'held', text: held });
   if (isContended) reasons.push(...fairness(context, framework, waiting));
   reasons.push(...preemptionReasons(state, framework, waiting, nowMs, named), ...silentAgents(state));
   // The tasks of the framework are those of all jobs.

@@ -1,4 +1,5 @@
 /** Why the master limits the offers of a framework although agents are free, and what the framework can do. */
+import { HOLD_MS } from '../../flow/held-offers.js';
 import type { Recipient } from '../../flow/records.js';
 import { isPaused } from '../../flow/whole-events.js';
 import type { Framework, MasterState } from '../../state.js';
@@ -25,6 +26,22 @@ function pacingIn({ flow }: MasterState, recipient: Recipient, nowMs: number): P
 
   const cause = `its offers are paced: frameworks share ${flow.budget} unasked offers a second (--offer-budget)`;
   return { cause, remedy: `to get more at once, it can ${ASK}` };
+}
+
+/** Why offers that others have held since `sinceMs` are not rescinded for a framework; null if they still may be. */
+export function heldText(
+  { settings }: MasterState,
+  { conduct }: Framework,
+  sinceMs: number,
+  nowMs: number,
+): string | null {
+  if (settings.offerTimeoutMs !== undefined || nowMs - sinceMs < 2 * HOLD_MS) return null;
+
+  const hasNoClaim = [...conduct.recipients.values()].some(({ claim }) => claim === null);
+  const rule = hasNoClaim
+    ? 'are rescinded for it only after its REVIVE'
+    : 'are rescinded only as far as shares and quotas give them to it';
+  return `offers that others hold ${rule}; --offer-timeout of the master ends all of them`;
 }
 
 export function pacingOf(
