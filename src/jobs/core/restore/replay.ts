@@ -233,7 +233,8 @@ export function replayNote(state: ControllerState, job: Job, note: JobNote, mark
   if (job.stored.stopped === true && (note.isStopped || !isOneTime)) return;
   if (job.stored.stopped === true) resumeStopped(state, job);
 
-  for (const mark of marks) {
+  // The runs of a schedule's follower have no beginning of their own, so a mark may be that of an earlier one.
+  for (const mark of isOneTime || job.stored.spec.schedule !== undefined ? marks : []) {
     if (mark.type === 'launched') continue;
 
     const indices = mark.indices.filter(
