@@ -65,6 +65,7 @@ export interface JobRecord {
   /** Of one instance, at least. */
   readonly resources: Readonly<Record<string, number>>;
   readonly constraints: Readonly<Record<string, string>>;
+  /** That of its description, minus `nice`. */
   readonly priority: number;
   /** Only if the job has it. */
   readonly nice?: number;

@@ -57,6 +57,11 @@ export function isLost({ command, args, image, script, module }: JobSpec): boole
   return (command ?? args ?? image ?? script ?? module) === undefined;
 }
 
+/** As in Slurm, lists show the priority lowered by `nice`. Against other users only `priority` counts. */
+export function shownPriorityOf({ priority = 0, nice = 0 }: JobSpec): number {
+  return priority - nice;
+}
+
 export function restartOf({ restart, retries }: JobSpec): NonNullable<JobSpec['restart']> {
   return restart ?? (retries === undefined ? 'never' : 'on-failure');
 }

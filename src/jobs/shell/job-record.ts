@@ -9,7 +9,7 @@ import { blockedBy } from '../core/after-instances.js';
 import { blockerOf } from '../core/after.js';
 import { isRequeued, restartsOf } from '../core/ended-task.js';
 import { needsOfTask } from '../core/layout.js';
-import { beginMsOf, numberOffsetOf, numbersOf } from '../core/policies.js';
+import { beginMsOf, numberOffsetOf, numbersOf, shownPriorityOf } from '../core/policies.js';
 import { listedTaskId } from '../core/ranges.js';
 import {
   type ControllerState,
@@ -144,7 +144,7 @@ export function recordOf(found: FoundJob, summary: JobSummary, isActiveOnly = fa
     labels: spec.labels ?? {},
     resources: quantitiesToRecord(needsOf(templateOf(spec)).scalarQuantities()),
     constraints: spec.constraints ?? {},
-    priority: spec.priority ?? 0,
+    priority: shownPriorityOf(spec),
     ...(spec.nice === undefined ? {} : { nice: spec.nice }),
     count: summary.count,
     indices: spec.indices ?? null,

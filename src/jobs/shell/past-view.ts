@@ -49,7 +49,7 @@ function specOf({ name, record }: PastJob): JobSpec {
     count: indices === null ? count : undefined,
     indices: indices ?? undefined,
     gang: record.gang || undefined,
-    priority: record.priority || undefined,
+    priority: record.priority + (record.nice ?? 0) || undefined,
     nice: record.nice,
     parallelism: record.parallelism ?? undefined,
     duration: limit === null ? undefined : `${limit}secs`,

@@ -16,7 +16,7 @@ import { topLevelRole } from '../../resources/role-name.js';
 import { hasPort } from '../../resources/task-resources.js';
 import { layoutOf, needsOfTask } from '../core/layout.js';
 import { requestOf } from '../core/needs.js';
-import { countOf } from '../core/policies.js';
+import { countOf, shownPriorityOf } from '../core/policies.js';
 import { hasTask, isOver, roleOf } from '../core/state.js';
 import { awaitsAgent } from '../core/update.js';
 import { noticeOf } from '../core/view.js';
@@ -181,7 +181,7 @@ export class QueueView {
     const notice = noticeOf(found.state, job);
     const texts = [summary.message, notice, warning?.text ?? '', this.unreachableText(found)];
     const added = {
-      priority: spec.priority ?? 0,
+      priority: shownPriorityOf(spec),
       planned_start: start === undefined ? null : start.startMs / 1000,
       promised: start?.isPromised ?? false,
       warning: warning?.text ?? (notice || null),
