@@ -1,6 +1,8 @@
 /** What a restore does to the jobs of the registry that it replaces. */
 import { MeteError } from '../../../base/errors.js';
 import type { RegistryImage } from '../../../base/registry-backend.js';
+import { changedFields } from '../../../jobs/core/changed-fields.js';
+import { isBatch } from '../../../jobs/core/policies.js';
 import type { Registry } from '../../../protocol/stored/registry.js';
 import { readRegistry } from '../../../protocol/stored/registry-form.js';
 
@@ -26,6 +28,9 @@ export function jobChanges(replaced: Registry['jobs'] | null, restored: Jobs): s
     const after = restored.get(name)?.job;
     if (after === undefined) return `job ${name} is lost: the backup lacks it`;
     if (before === undefined) return `job ${name} is back: it was removed after the backup`;
+
+    // The master finds out again that a one-time job was stopped, requeued or restarted.
+    if (isBatch(after.spec) && changedFields(before.spec, after.spec).length === 0) return [];
 
     const isSame = (['createdMs', 'version', 'principal', 'stopped'] as const).every(
       (key) => before[key] === after[key],
