@@ -16,7 +16,7 @@ export function isStopPending({ nowMs }: ControllerState, instance: Instance): b
   return hasTrailers(instance) || !(instance.task.isKilling || isDelayed);
 }
 
-/** Without indices: of all instances. Those of a service start again and again, so nothing depends on one more start. */
+/** Without indices: of all instances. A service has none, since nothing depends on one more start of it. */
 export function pendingStops(state: ControllerState, job: Job, indices?: readonly number[]): Instance[] {
   return isService(job.stored.spec) ? [] : chosen(job, indices).filter((one) => isStopPending(state, one));
 }

@@ -198,7 +198,7 @@ function awaitsAgents(findings: Findings, { stored: { spec, createdMs, volumes }
   return isInGrace || (areAgentsAwaited && (mayLackVolumes || (!isSettled && createdMs <= restoredMs)));
 }
 
-/** Services need their instances at once. Other jobs wait for the grace period, so that they see most evidence together. */
+/** Services need their instances at once. Other jobs wait for the grace period, to see most evidence together. */
 function adoptAll(state: ControllerState, findings: Findings, job: Job, effects: ControllerEffects): [Job, boolean] {
   const { spec } = job.stored;
   adoptVolumes(state, findings, job);
