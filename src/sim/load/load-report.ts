@@ -195,8 +195,11 @@ function unfinishedFacts(result: LoadResult): [name: string, value: string][] {
   ];
 }
 
-/** What a bare "held" would hide. */
-function reservationText({ isCut, events = [] }: LoadResult): string {
+/** What a bare outcome would hide. */
+function reservationText({ isCut, events = [], verdict }: LoadResult): string {
+  if (verdict?.outcome === 'master' && events.length > 0) return ', which was away; this does not show its capacity';
+  if (verdict?.outcome !== 'held') return '';
+
   if (isCut) return ' until the test was interrupted';
   return events.length === 0 ? '' : ', except while the master was away';
 }
@@ -215,7 +218,7 @@ function verdictFacts(result: LoadResult): [name: string, value: string][] {
   }
   if (outcome === 'inconclusive') return [['verdict', OUTCOME_TEXTS[outcome]]];
 
-  const outcomeText = OUTCOME_TEXTS[outcome] + (outcome === 'held' ? reservationText(result) : '');
+  const outcomeText = OUTCOME_TEXTS[outcome] + reservationText(result);
   return [
     ['verdict', verdictText(verdict, outcomeText)],
     ['backlog', `from ${valueText(backlog.first, '')} to ${valueText(backlog.last, 'tasks')}`],

@@ -149,3 +149,10 @@ test('a threshold fails a lasting regression, a failed test and other work, but 
   assert.equal(gate(held(700), held(1000)), '1 FAILED: b: heldRate is 30% worse');
   assert.match(gate(held(2000), held(1000)), /^0 passed/);
 });
+
+test('a backlog during an outage is not presented as the limit of the master', () => {
+  const verdict: Verdict = { outcome: 'master', backlog: { first: 0, last: 200 } };
+  const events = [{ atMs: 15_000, text: 'connections to the master lost' }];
+  assert.match(resultText(result({ verdict, events })), /^verdict +limited by the master, which was away;/m);
+  assert.match(resultText(result({ verdict })), /^verdict +limited by the master$/m);
+});
