@@ -1,36 +1,59 @@
 /**
- * Keeps disk space for the next start of an agent. Otherwise an agent whose disk is full could not start, and so not
- * remove old sandboxes either.
+ * Keeps bytes and inodes for the next start of an agent. Otherwise an agent whose disk is full could not start, and so
+ * not remove old sandboxes either.
  */
 import { randomBytes } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { orElse } from '../../base/or-else.js';
 import { diskSpace } from '../../platform/system/disk-space.js';
 
 const RESERVE_BYTES = 1 << 24;
+const RESERVE_INODES = 32;
 
 const reserveIn = (workDir: string): string => join(workDir, 'meta', 'disk-reserve');
 
-/** Frees the reserve if the disk is full. Returns whether there was one. */
+/** A folder of empty files. */
+const inodeReserveIn = (workDir: string): string => join(workDir, 'meta', 'inode-reserve');
+
+/** Frees each reserve that the disk is short of. Returns whether there was one. */
 export function useReserve(workDir: string, spaceOf = diskSpace): boolean {
-  try {
-    if (spaceOf(workDir).freeBytes >= RESERVE_BYTES) return false;
-    rmSync(reserveIn(workDir));
-    return true;
-  } catch {
-    return false;
+  return orElse(() => {
+    const { freeBytes, totalInodes, freeInodes } = spaceOf(workDir);
+    const needed = [
+      ...(freeBytes < RESERVE_BYTES ? [reserveIn(workDir)] : []),
+      ...(totalInodes > 0 && freeInodes < RESERVE_INODES ? [inodeReserveIn(workDir)] : []),
+    ].filter((path) => existsSync(path));
+
+    for (const path of needed) rmSync(path, { recursive: true });
+    return needed.length > 0;
+  }, false);
+}
+
+/** Creates the reserves, unless they exist or little space is left. Rejects with file system errors. */
+export async function keepReserve(workDir: string): Promise<void> {
+  const { freeBytes, totalInodes, freeInodes } = diskSpace(workDir);
+  if (freeBytes < RESERVE_BYTES || (totalInodes > 0 && freeInodes < 4 * RESERVE_INODES)) return;
+
+  if (totalInodes > 0) keepInodes(inodeReserveIn(workDir));
+  if (freeBytes >= 4 * RESERVE_BYTES) await keepBytes(workDir);
+}
+
+function keepInodes(folder: string): void {
+  if (!existsSync(folder)) mkdirSync(folder);
+  for (let count = readdirSync(folder).length; count < RESERVE_INODES; count++) {
+    writeFileSync(join(folder, String(count)), '');
   }
 }
 
-/** Creates the reserve, unless it exists or little space is left. Rejects with file system errors. */
-export async function keepReserve(workDir: string): Promise<void> {
+async function keepBytes(workDir: string): Promise<void> {
   const path = reserveIn(workDir);
   const size = await stat(path).then(
     (found) => found.size,
     () => 0,
   );
-  if (size === RESERVE_BYTES || diskSpace(workDir).freeBytes < 4 * RESERVE_BYTES) return;
+  if (size === RESERVE_BYTES) return;
   try {
     // Some file systems would compress zeros.
     await writeFile(path, Buffer.alloc(RESERVE_BYTES, randomBytes(1 << 20)), { mode: 0o600 });

@@ -40,7 +40,9 @@ export const CODE_DIRECTORY = 'job-code';
 function unusable(path: string, reason: string, cause?: unknown): MeteError {
   const isFull = ['ENOSPC', 'EDQUOT'].includes((cause as NodeJS.ErrnoException | undefined)?.code ?? '');
   const other = 'use a directory writable by the agent, such as --work-dir=/var/lib/mete';
-  const hint = isFull ? 'free up disk space, for example by deleting sandboxes of ended tasks in slaves/' : other;
+  const hint = isFull
+    ? 'free up disk space, for example by deleting sandboxes of ended tasks in slaves/; df and df -i show what is lacking'
+    : other;
   return new MeteError('INVALID_ARGUMENT', { field: 'work directory', value: path, reason, hint, cause });
 }
 

@@ -31,6 +31,8 @@ const WAY_MODE = 0o755;
 const OTHERS_ENTER = 0o001;
 
 export function unusable(directory: string, cause: unknown): MeteError {
+  if (cause instanceof MeteError && cause.field === 'sandbox') return cause;
+
   return new MeteError('NOT_AVAILABLE', {
     field: 'sandbox',
     value: directory,

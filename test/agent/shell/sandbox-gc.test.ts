@@ -203,29 +203,33 @@ test('the reserve is freed when only root can still write to the disk', () => {
   assert.equal(existsSync(reserve), false);
 });
 
-test('an agent whose disk is full starts, and removes old sandboxes', { skip: cannotMount() }, async () => {
-  const cluster = await startCluster();
-  const disk = mkdtempSync(join(tmpdir(), 'mete-disk-'));
-  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=72m', 'tmpfs', disk]);
-  try {
-    // The reserve is a fifth of this disk.
-    const gc = { diskWatchIntervalMs: 20, gcDiskHeadroom: 0.3 };
-    const start = (): Promise<RunningAgent> => cluster.addAgent({ workDir: disk, gc });
-    const first = await start();
-    const reserve = join(disk, 'meta', 'disk-reserve');
-    const hasReserve = (): boolean => (statSync(reserve, { throwIfNoEntry: false })?.size ?? 0) === 16 << 20;
-    await waitFor('the reserve', hasReserve);
-    await first.close();
-    const old = join(disk, 'slaves/S/frameworks/F/executors/E/runs/R');
-    mkdirSync(old, { recursive: true });
-    assert.equal(spawnSync('cp', ['/dev/zero', join(old, 'output')]).status, 1, 'the disk is full');
-    utimesSync(old, new Date(), new Date(Date.now() - 60_000));
-    const second = await start();
-    await waitFor('the removal, and another reserve', () => !existsSync(old) && hasReserve());
-    await second.close();
-  } finally {
-    await cluster.close();
-    execFileSync('umount', [disk]);
-    rmdirSync(disk);
-  }
-});
+const FILLS = { bytes: 'cp /dev/zero output', inodes: 'touch $(seq 2000)' };
+
+for (const [what, fill] of Object.entries(FILLS)) {
+  test(`an agent without free ${what} starts, and removes old sandboxes`, { skip: cannotMount() }, async () => {
+    const cluster = await startCluster();
+    const disk = mkdtempSync(join(tmpdir(), 'mete-disk-'));
+    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=72m,nr_inodes=2000', 'tmpfs', disk]);
+    try {
+      // The reserve is a fifth of this disk.
+      const gc = { diskWatchIntervalMs: 20, gcDiskHeadroom: 0.3 };
+      const start = (): Promise<RunningAgent> => cluster.addAgent({ workDir: disk, gc });
+      const first = await start();
+      const reserve = join(disk, 'meta', 'disk-reserve');
+      const hasReserve = (): boolean => (statSync(reserve, { throwIfNoEntry: false })?.size ?? 0) === 16 << 20;
+      await waitFor('the reserve', hasReserve);
+      await first.close();
+      const old = join(disk, 'slaves/S/frameworks/F/executors/E/runs/R');
+      mkdirSync(old, { recursive: true });
+      assert.equal(spawnSync('sh', ['-c', fill], { cwd: old }).status, 1, 'the disk is full');
+      utimesSync(old, new Date(), new Date(Date.now() - 60_000));
+      const second = await start();
+      await waitFor('the removal, and another reserve', () => !existsSync(old) && hasReserve());
+      await second.close();
+    } finally {
+      await cluster.close();
+      execFileSync('umount', [disk]);
+      rmdirSync(disk);
+    }
+  });
+}

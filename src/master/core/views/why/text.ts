@@ -141,7 +141,7 @@ export function obstacleText(obstacle: Obstacle, context: TextContext): string {
     case 'inactive':
       return `${agents} ${isOne(obstacle) ? 'is' : 'are'} not whitelisted`;
     case 'disk_pressure':
-      return `${agents} ${isOne(obstacle) ? 'has' : 'have'} a nearly full disk`;
+      return `${agents} ${isOne(obstacle) ? 'has' : 'have'} a nearly full disk (bytes or inodes)`;
     case 'awaited':
       return `${agents} ${isOne(obstacle) ? 'has' : 'have'} not reregistered since the failover`;
     case 'draining':
