@@ -62,7 +62,8 @@ test('no route of a master or an agent builds a deep or crowded body', async (t)
           body,
           redirect: 'manual',
         });
-        const text = (await response.text()).slice(0, 300);
+        const text = await response.text();
+        assert.ok(response.ok || text.length < 10_000, `${method} ${route} repeats the body`);
         assert.ok(response.status < 500, `${method} ${route}: ${text}`);
         return text;
       };

@@ -29,6 +29,7 @@ import type { OperatorRequests } from './operator-requests.js';
 import { isLeading, type LeadershipStatus } from './leadership-status.js';
 
 const MAX_BODY_BYTES = 4 * 2 ** 20;
+const MAX_QUOTED_LENGTH = 2000;
 const MAX_FORM_FIELDS = 1000;
 
 export interface WriteOptions {
@@ -49,6 +50,11 @@ function reasonOf(error: unknown): string {
   return errorMessage(error);
 }
 
+/** Mesos' errors quote the whole body. */
+function excerpt(body: string): string {
+  return body.length > MAX_QUOTED_LENGTH ? `${body.slice(0, MAX_QUOTED_LENGTH)}…` : body;
+}
+
 function parseForm(body: string): URLSearchParams {
   if (body.split('&', MAX_FORM_FIELDS + 1).length <= MAX_FORM_FIELDS) return new URLSearchParams(body);
   throw tooMany({ field: 'body', value: `${body.length} characters` }, MAX_FORM_FIELDS, 'fields');
@@ -60,6 +66,7 @@ function parseJson(text: string, kind: 'object' | 'array', failed: string): unkn
   try {
     value = parseJsonBody(new TextEncoder().encode(text), { maxValues: MAX_VALUES.operatorCall });
   } catch (error) {
+    if (error instanceof MeteError && error.code === 'LIMIT_EXCEEDED') throw error;
     throw new InvalidRequest(`${failed}${reasonOf(error)}`);
   }
   const is = Array.isArray(value) ? 'array' : typeof value;
@@ -186,8 +193,8 @@ const WRITES: readonly { readonly method: string; readonly path: string; readonl
     method: 'PUT',
     path: '/weights',
     write(body) {
-      const json = parseJson(body, 'array', `Failed to parse update weights request JSON '${body}': `);
-      const failed = `Failed to convert weights JSON array to protobuf '${body}': `;
+      const json = parseJson(body, 'array', `Failed to parse update weights request JSON '${excerpt(body)}': `);
+      const failed = `Failed to convert weights JSON array to protobuf '${excerpt(body)}': `;
       const infos = convert(() => fromV1Json(weightInfos, json), failed);
       return { type: 'UPDATE_WEIGHTS', weights: infos.map(({ role = '', weight }) => ({ role, weight })) };
     },
@@ -196,8 +203,8 @@ const WRITES: readonly { readonly method: string; readonly path: string; readonl
     method: 'POST',
     path: '/quota',
     write(body, caller) {
-      const json = parseJson(body, 'object', `Failed to parse set quota request JSON '${body}': `);
-      const failed = `Failed to validate set quota request JSON '${body}': `;
+      const json = parseJson(body, 'object', `Failed to parse set quota request JSON '${excerpt(body)}': `);
+      const failed = `Failed to validate set quota request JSON '${excerpt(body)}': `;
       const request = convert(() => fromV1Json(quotaRequest, json), failed);
       const { role = '', force = false, guarantee } = request;
       return { type: 'SET_QUOTA', role, force, guarantee, ...caller };

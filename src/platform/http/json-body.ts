@@ -1,6 +1,6 @@
 /** Parses JSON bodies like Mesos: at most 200 levels deep, with the error texts of its parser. */
 import { MeteError } from '../../base/errors.js';
-import { exceededJsonLimit, MAX_VALUES, tooMany } from '../../base/parse-limits.js';
+import { exceededJsonLimit, MAX_VALUES, tooDeep, tooMany } from '../../base/parse-limits.js';
 import { utf8Body } from './body-text.js';
 
 /** Characters of the text in a syntax error. */
@@ -21,7 +21,7 @@ export function parseJsonBody(body: Uint8Array, options: ParseBodyOptions = {}):
   const { maxValues = MAX_VALUES.item, allowsSurrogates = false } = options;
   const text = bytesOf(body).toString();
   const limit = exceededJsonLimit(text, maxValues);
-  if (limit === 'depth') throw unreadable(text, 0);
+  if (limit === 'depth') throw unreadable(text, 0, undefined, ` (${tooDeep({ field: 'body' }).reason})`);
   if (limit === 'values') throw tooMany({ field: 'body', value: `${body.length} bytes` }, maxValues);
 
   let value: unknown;
@@ -69,10 +69,10 @@ function positionOf(text: string, message: string): number {
   return message.includes('end of JSON input') ? text.length : 0;
 }
 
-function unreadable(text: string, position: number, cause?: unknown): MeteError {
+function unreadable(text: string, position: number, cause?: unknown, note = ''): MeteError {
   let line = 1;
   for (let at = text.indexOf('\n'); at >= 0 && at < position; at = text.indexOf('\n', at + 1)) line++;
   const [near = ''] = text.slice(position, position + NEAR_LENGTH).split('\n', 1);
-  const reason = `Failed to parse body into JSON: syntax error at line ${line} near: ${near}`;
+  const reason = `Failed to parse body into JSON: syntax error at line ${line} near: ${near}${note}`;
   return new MeteError('INVALID_MESSAGE', { field: 'body', value: near, reason, hint: 'send JSON', cause });
 }

@@ -52,5 +52,5 @@ test('reads bodies in other encodings', () => {
   assert.throws(() => parseJsonBody(WINDOWS_1252('{"role": "ñandú"}')), { code: 'INVALID_MESSAGE', reason });
   // The nesting depth is checked after decoding.
   const deep = Buffer.from(`{"a": "\\"", "b": ${'['.repeat(300)}`, 'utf16le');
-  assert.throws(() => parseJsonBody(deep), { code: 'INVALID_MESSAGE', reason: /line 1 near: / });
+  assert.throws(() => parseJsonBody(deep), { code: 'INVALID_MESSAGE', reason: /line 1 near: .*more than 200 levels/ });
 });

@@ -56,7 +56,7 @@ test('JSON can be nested 200 levels deep', async (t) => {
   for (const depth of [201, 50_000]) {
     const { status, body } = await ask(t, port, 'POST', PATH, [JSON_LINE], nested(depth));
     assert.equal(status, 400);
-    assert.match(body, /^Failed to parse body into JSON: syntax error at line 1 near: .{100}$/);
+    assert.match(body, /^Failed to parse body into JSON: syntax error at line 1 near: .{100} \(.* 200 levels deep\)$/);
   }
 });
 
