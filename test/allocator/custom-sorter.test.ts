@@ -112,7 +112,7 @@ test('a failed key stops the allocator, or with onError yields to DRF', () => {
   const keys = [
     [({ gpus }) => gpus * 2, /sorter "mine": its key returned NaN for allocation {"cpus":0,"mem":0}, totals/],
     [() => '1', /returned "1"/],
-    [() => assert.fail('no'), /threw "no"/],
+    [() => assert.fail('no'), /failed with "no"/],
   ];
 
   for (const [key, message] of keys) {

@@ -25,7 +25,7 @@ test('a failing key ends a simulation but not a master, whose journal names the 
   const sorter = ['--role-sorter', 'bad.mjs'];
 
   const simulation = await ground.run(['sim', 'two-resources', ...sorter]);
-  assert.match(simulation.stderr, /bad\.mjs": its key threw "a key cannot be async"/);
+  assert.match(simulation.stderr, /bad\.mjs": its key failed with "a key cannot be async"/);
   assert.equal(simulation.code, 64);
 
   const listen = ['--ip', '127.0.0.1', '--port', '0'];

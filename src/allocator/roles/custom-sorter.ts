@@ -56,7 +56,7 @@ export function checkedKey(sorter: string | CustomSorter): SortKey | null {
       fault = `returned ${printValue(key)}`;
     } catch (error) {
       cause = error;
-      fault = `threw ${printValue(error instanceof Error ? error.message : error)}`;
+      fault = `failed with ${printValue(error instanceof Error ? error.message : error)}`;
     }
 
     const given = `allocation ${printValue(allocation)}, totals ${printValue(totals)} and weight ${weight}`;

@@ -38,10 +38,23 @@ function sorterType(builtIn: readonly string[]): ValueType<string> {
 
 export const SORTER_TYPES = { roleSorter: sorterType(ROLE_SORTERS), frameworkSorter: sorterType(FRAMEWORK_SORTERS) };
 
+const IMPORT_TIMEOUT_MS = 30_000;
+
+/** Without the timer, a module that awaits for ever would end the process without a word. */
+function importInTime(url: string): Promise<unknown> {
+  return new Promise((done, fail) => {
+    const timer = setTimeout(
+      () => fail(new Error(`it still waits after ${IMPORT_TIMEOUT_MS / 1000} s`)),
+      IMPORT_TIMEOUT_MS,
+    );
+    void import(url).then(done, fail).finally(() => clearTimeout(timer));
+  });
+}
+
 async function importKey(path: string, flag: string): Promise<SortKey> {
   const hint = 'give a module with: export default (allocation, totals, weight) => NUMBER';
   const url = pathToFileURL(path).href;
-  const loaded = (await import(url).catch((cause: unknown) => {
+  const loaded = (await importInTime(url).catch((cause: unknown) => {
     const isMissing = (cause as { url?: unknown } | null)?.url === url;
     throw invalid(
       flag,
