@@ -36,6 +36,6 @@ export const WITHOUT_TASK = [
   'run/docker.md',
   ...inFolder(
     'operate',
-    'acl-lists agent-recovery file-store platforms promises rate-limits scale security shared-folders webui',
+    'acl-lists agent-recovery file-store machines platforms promises rate-limits scale security shared-folders webui',
   ),
 ];
