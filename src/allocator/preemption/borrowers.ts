@@ -30,16 +30,23 @@ function isWider(next: NonNullable<Claim['borrowers']>, former: Claim['borrowers
   return next === 'any' || [...next].some((one) => !former.has(one));
 }
 
-/** `rightsOf` returns null for a shortage that may preempt nothing. */
+export interface RightsOfWork {
+  /** Null for a shortage that may preempt nothing. */
+  readonly rightsOf: (shortage: Shortage) => Rights | null;
+  /** A quick test for the claims that begin before the next check. They lend nothing until then if it holds. */
+  readonly mayGetRights: (role: string, priority: number) => boolean;
+}
+
 export function limitBorrowers(
   state: AllocatorState,
   shortages: readonly Shortage[],
-  rightsOf: (shortage: Shortage) => Rights | null,
+  { rightsOf, mayGetRights }: RightsOfWork,
 ): void {
   const { scheduler } = state;
   const { board } = scheduler;
   const withoutRights = new Set<string>();
-  scheduler.withoutRights = withoutRights;
+  scheduler.mayPreempt = (shape) =>
+    !withoutRights.has(classOf(shape)) && mayGetRights(shape.client.role.name, shape.sample.priority ?? 0);
   if (board === null || board.claims.size === 0) return;
 
   const byLane = new Map(shortages.map((shortage) => [entryOf(state, shortage.record)?.lane, shortage]));

@@ -31,7 +31,7 @@ import { entryOf } from '../scheduler/views/view.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
 import { viewWaitingClient } from '../explain/waiting-client.js';
-import { limitBorrowers, type Rights } from './borrowers.js';
+import { limitBorrowers, type RightsOfWork } from './borrowers.js';
 import { consumedByRoles, heldByRoles } from './loads.js';
 import { inOrder, type Portion } from './shortage-order.js';
 import {
@@ -115,8 +115,8 @@ export class PreemptionCalls {
     return tasks;
   }
 
-  limitBorrowers(shortages: readonly Shortage[], rightsOf: (shortage: Shortage) => Rights | null): void {
-    limitBorrowers(this.state, shortages, rightsOf);
+  limitBorrowers(shortages: readonly Shortage[], rights: RightsOfWork): void {
+    limitBorrowers(this.state, shortages, rights);
   }
 
   /** Rooms take resources before the pass. Call this first, so that the places of services have them already. */

@@ -7,7 +7,7 @@ import type { Resources } from '../../resources/resources.js';
 import type { Client } from '../model.js';
 import type { TreeNode } from '../roles/sorter-tree.js';
 import type { ClaimSnapshot } from '../snapshot/snapshot-format.js';
-import type { Board, Gpu, Lane } from './model.js';
+import type { Board, Gpu, Lane, Shape } from './model.js';
 import { QueueTable } from './requests/records.js';
 
 /** A part of a client's holding on an agent that ends at a known time. */
@@ -63,8 +63,8 @@ export class SchedulerTable {
   board: Board | null = null;
   /** What the last pass has returned as not fitting. Passes are far more frequent than checks for preemption. */
   unfit: readonly Lane[] = [];
-  /** The `classOf` of waiting work that had no right to preempt at the last check; null without preemption. */
-  withoutRights: ReadonlySet<string> | null = null;
+  /** Whether the next check could find that such work may preempt; null without preemption. */
+  mayPreempt: ((shape: Shape) => boolean) | null = null;
   /** During a master's run: the amounts of the open offers of each node of the sorters (pass/open-offers.ts). */
   openOffers: Map<TreeNode, Map<string, number>> | null = null;
   /** The claims while there is no board. */

@@ -12,7 +12,6 @@ import { poolsFor, sumOf } from '../cluster/pools.js';
 import { isShortOf, quotaRoomOf } from '../cluster/quotas.js';
 import { freeAfterLimits } from '../cluster/rows.js';
 import type { Board, Claim, ClaimPart } from '../model.js';
-import { classOf } from '../order.js';
 
 const NOBODY: ReadonlySet<string> = new Set();
 
@@ -57,7 +56,7 @@ export function updateLending({ scheduler }: AllocatorState, board: Board, claim
 
   for (const claim of claims) {
     const { shape } = claim.owner;
-    claim.borrowers ??= (scheduler.withoutRights?.has(classOf(shape)) ?? true) ? 'any' : NOBODY;
+    claim.borrowers ??= scheduler.mayPreempt?.(shape) === true ? NOBODY : 'any';
 
     const isLending = !shape.isService && claim.fromMs === Infinity && waitsForUnknownEnd(claim);
     if (isLending && !claim.isLending) for (const { row } of claim.parts) board.opened.add(row);

@@ -21,7 +21,7 @@ import type { Outlook } from './outlook.js';
 import { barredUntilMs } from './room.js';
 import { checkIntervalMs } from './settings.js';
 import { nameOfRequest } from './text.js';
-import { entitlementsOf, lowestPriorities, noteWaits, rightsOf, tasksStartingSoon } from './waits.js';
+import { entitlementsOf, lowestPriorities, mayGetRights, noteWaits, rightsOf, tasksStartingSoon } from './waits.js';
 
 /** A search with its trial takes at least as long as the examination of so many agents and tasks. */
 const WORK_PER_SEARCH = 150;
@@ -40,7 +40,10 @@ export function runStage(
   const shortages = state.allocator.isPaused ? [] : calls.shortages();
   const search = searchOf(state, own, outlook, shortages);
   noteWaits(search, shortages);
-  calls.limitBorrowers(shortages, (shortage) => rightsOf(search, shortage));
+  calls.limitBorrowers(shortages, {
+    rightsOf: (shortage) => rightsOf(search, shortage),
+    mayGetRights: (role, priority) => mayGetRights(search, role, priority),
+  });
 
   const due = dueShortages(search, shortages);
   const covered = new Map<Shortage, number>();

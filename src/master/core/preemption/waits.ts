@@ -2,6 +2,7 @@
 import type { Rights } from '../../../allocator/preemption/borrowers.js';
 import type { Shortage, WaitingRequest } from '../../../allocator/preemption/shortages.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
+import { topLevelRole } from '../../../resources/role-name.js';
 import { amountsFor } from '../../../resources/task-resources.js';
 import type { MasterState, Task } from '../state.js';
 import { MAX_PREEMPTIONS, type Search } from './candidates.js';
@@ -76,6 +77,13 @@ export function entitlementsOf(search: Search, shortage: Shortage, tasks: number
   });
 
   return [...found, ...againstOwnRole(search, shortage, request)];
+}
+
+/** Whether any entitlement could apply to such work. A task of the default priority may start at any moment. */
+export function mayGetRights(search: Search, role: string, priority: number): boolean {
+  const { state, preemption: own } = search;
+  const hasQuota = state.quotas.has(topLevelRole(role));
+  return own.settings.fairShare > 0 || hasQuota || priority > 0 || priority > search.lowestPriority(role);
 }
 
 /** What a shortage may preempt once it has waited, and its victims are old enough; null if it has no such right. */
