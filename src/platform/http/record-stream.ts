@@ -32,11 +32,11 @@ export interface RecordStream {
   writeFramed(record: Uint8Array): void;
   /**
    * Writes one record in parts, with backpressure; resolves when the last one was written or the stream has ended. Do
-   * not write anything else meanwhile.
+   * not write anything else meanwhile. `aheadBytes` may be buffered before it waits for the client.
    */
-  writeParts(parts: readonly Chunk[]): Promise<void>;
+  writeParts(parts: readonly Chunk[], aheadBytes?: number): Promise<void>;
   /** Writes many framed records with backpressure, each generated when it is sent; resolves like `writeParts`. */
-  writeMany(records: Iterable<Uint8Array>): Promise<void>;
+  writeMany(records: Iterable<Uint8Array>, aheadBytes?: number): Promise<void>;
   /** Ends the stream after the written data. */
   close(): void;
 }
@@ -69,13 +69,13 @@ export function openRecordStream(exchange: Exchange, options: RecordStreamOption
     },
     write: (record) => writeFramed(framed(record)),
     writeFramed,
-    async writeParts(parts) {
+    async writeParts(parts, aheadBytes = 0) {
       const length = parts.reduce((sum, part) => sum + part.length, 0);
       const head = Buffer.from(`${length}\n`);
       if (isOpen) out.beginChunk(head.length + length);
-      await writeAll([head, ...parts], 0);
+      await writeAll([head, ...parts], aheadBytes);
     },
-    writeMany: (records) => writeAll(records, PORTION_BYTES),
+    writeMany: (records, aheadBytes = PORTION_BYTES) => writeAll(records, aheadBytes),
     close() {
       if (!isOpen) return;
       isOpen = false;

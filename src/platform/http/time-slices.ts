@@ -6,7 +6,7 @@ export const SLICE_MS = 8;
 
 /** The range of a slice after a pause. */
 const MIN_SLICE_MS = 4;
-const MAX_SLICE_MS = 40;
+const MAX_SLICE_MS = 100;
 
 export function pause(): Promise<void> {
   return new Promise((resolve) => void setImmediate(resolve));

@@ -206,7 +206,7 @@ test('a slice grows with the other work of the process', async (t) => {
   for (const [otherMs, sliceMs] of [
     [0, 4],
     [60, 30],
-    [1000, 40],
+    [1000, 100],
   ]) {
     const next = slice.next();
     nowMs += otherMs;

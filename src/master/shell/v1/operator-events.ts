@@ -101,6 +101,7 @@ function* takeRecords(backlog: Backlog): Generator<Uint8Array> {
 
 interface Subscriber {
   readonly stream: RecordStream;
+  readonly maxBufferedBytes: number;
   readonly form: Form;
   readonly visibility: views.Visibility;
   /** Events queued until the initial state is sent; null: events are sent immediately. */
@@ -171,7 +172,8 @@ export function createSubscribers(options: SubscriberOptions): Subscribers {
           remove(subscriber);
         },
       });
-      const subscriber: Subscriber = { stream, form, visibility, backlog: { records: [], bytes: 0 }, timer: null };
+      const backlog: Backlog = { records: [], bytes: 0 };
+      const subscriber: Subscriber = { stream, maxBufferedBytes, form, visibility, backlog, timer: null };
       subscribers.add(subscriber);
       // From this response on every change is published; events after the initial state are queued behind it.
       driver.operate({ type: 'WATCH', watching: true }, () => {
@@ -179,6 +181,11 @@ export function createSubscribers(options: SubscriberOptions): Subscribers {
       });
     },
   };
+}
+
+/** Each wait for the client costs a turn of a busy master. So a stream that is far behind writes more at once. */
+function aheadBytesOf({ backlog, maxBufferedBytes }: Subscriber): number {
+  return Math.min(backlog?.bytes ?? 0, maxBufferedBytes / 2);
 }
 
 /** Sends the initial state, a heartbeat and the queued events. Later events are sent immediately. */
@@ -194,7 +201,9 @@ async function startStream(subscriber: Subscriber, state: MasterState, share: Re
   }
   stream.writeFramed(codec.heartbeat);
   // Events may have been added since the last write.
-  while (backlog.records.length > 0 && stream.isOpen) await stream.writeMany(takeRecords(backlog));
+  while (backlog.records.length > 0 && stream.isOpen) {
+    await stream.writeMany(takeRecords(backlog), aheadBytesOf(subscriber));
+  }
   subscriber.backlog = null;
   const beat = (): void => stream.writeFramed(codec.heartbeat);
   if (stream.isOpen) subscriber.timer = setInterval(beat, state.settings.heartbeatIntervalMs);
@@ -206,5 +215,5 @@ async function writeState(subscriber: Subscriber, state: MasterState, share: Res
   const parts = await CODECS[form].subscribed(state, visibility, heartbeatIntervalMs, share, () => stream.isOpen);
   if (!stream.isOpen) return;
   if (parts.length === 1) stream.write(unpark(parts[0]!));
-  else await stream.writeParts(parts);
+  else await stream.writeParts(parts, aheadBytesOf(subscriber));
 }
