@@ -345,7 +345,7 @@ test('constant offers in one role do not delay those in another one by more than
       else waiting.push(id);
     }
     const offerIds = waiting.splice(0, waiting.length - unanswered);
-    framework.send({ type: 'DECLINE', offerIds, filters: { refuseSeconds: 1000 } });
+    framework.send({ type: 'DECLINE', offerIds, filters: { refuseSeconds: 10 } });
   };
   for (let i = 0; i < 4; i++) step(0);
   framework.send({ type: 'REVIVE', roles: ['idle'] });
