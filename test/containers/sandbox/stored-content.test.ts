@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
 import { createFetchCache } from '../../../src/containers/sandbox/fetch-cache.js';
-import { openContent } from '../../../src/containers/sandbox/stored-content.js';
+import { openContent, storeOrigin } from '../../../src/containers/sandbox/stored-content.js';
 import { digestOf } from '../../../src/platform/storage/objects/object-backend.js';
 import { printManifest } from '../../../src/protocol/file-store.js';
 import { temporaryFolder } from '../../jobs/shell/store/stores.js';
@@ -37,8 +37,8 @@ async function agentWith(t: TestContext, maxCacheBytes: number, corruptions = 0)
   const source = { master: () => `127.0.0.1:${(server.address() as AddressInfo).port}`, tls: null };
   const cache = createFetchCache(temporaryFolder(t), maxCacheBytes);
   const read = async (space = 'ann'): Promise<Buffer> => {
-    const grant = { space, ticket: 'ticket' };
-    return buffer((await openContent({ source, cache, digest, grant, timeoutMs: 60_000, signal: t.signal })).archive);
+    const origin = storeOrigin(source, digest, { space, ticket: 'ticket' });
+    return buffer((await openContent({ origin, cache, digest, timeoutMs: 60_000, signal: t.signal })).archive);
   };
   return { read, requests, cache };
 }
