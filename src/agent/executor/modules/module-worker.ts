@@ -58,7 +58,7 @@ const cells = cellsOf((workerData as WorkerSetup).shared);
 cells.kernelId[0] = markThread(threadId);
 
 const channel = new MessageChannel();
-parentPort?.postMessage({ port: channel.port2 } satisfies WorkerStarted, [channel.port2]);
+parentPort?.postMessage({ metePort: channel.port2 } satisfies WorkerStarted, [channel.port2]);
 
 function post(message: WorkerMessage): void {
   channel.port1.postMessage(message);

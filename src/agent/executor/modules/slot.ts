@@ -112,11 +112,13 @@ export class Slot {
     return (this.destroyed ??= endThread(this.threadId, this.cells.kernelId[0]!, () => this.pool.destroy()));
   }
 
-  /** Other messages on `parentPort` are those of tasks, or of code that NODE_OPTIONS has loaded. */
+  /** Piscina may replace the thread, which then brings a new port. Other messages on `parentPort` are those of tasks. */
   private receive(started: Partial<WorkerStarted> | null): void {
-    if (!this.starting || !(started?.port instanceof MessagePort)) return;
+    const port = started?.metePort;
+    if (!(port instanceof MessagePort)) return;
 
-    started.port.on('message', (message: WorkerMessage) => this.reads.take(message));
+    // Like an idle thread, its port must not keep the process alive.
+    port.on('message', (message: WorkerMessage) => this.reads.take(message)).unref();
     this.starting = false;
     if (!this.dead) this.onChange(this);
   }

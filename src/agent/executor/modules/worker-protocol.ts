@@ -41,7 +41,7 @@ export function cellsOf(shared: SharedArrayBuffer): SharedCells {
 /** The first message of a worker: it has loaded its code and lowered its priority. */
 export interface WorkerStarted {
   /** Carries all further messages, since the code of users may write to `parentPort`. */
-  readonly port: MessagePort;
+  readonly metePort: MessagePort;
 }
 
 /** Messages of a worker about remote inputs. */
