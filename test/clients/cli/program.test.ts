@@ -58,7 +58,10 @@ test('refers to --help in usage errors', async () => {
     [['registry'], /^mete: a command is missing; use mete registry show, check, backup or restore$/],
     [['registry', 'shw'], /^mete: unknown command 'shw'; use mete registry show, check, backup or restore$/],
     [['maintenance', 'status'], /^mete: unknown command 'status'; use mete maintenance show, schedule, .* or stop$/],
-    [['agent', 'list'], /^mete: unknown command 'list'; use mete agent drain, mark-gone, resolve, deactivate or reactivate$/],
+    [
+      ['agent', 'list'],
+      /^mete: unknown command 'list'; use mete agent drain, mark-gone, resolve, deactivate or reactivate$/,
+    ],
     [['maintenance', 'show', 'x'], /^mete: too many arguments for 'show'/],
     [['ps'], /^mete: unknown command 'ps'; mete tasks lists tasks$/],
     [['cp', 'a', 'b'], /^mete: unknown command 'cp'; mete files TASK PATH /],
