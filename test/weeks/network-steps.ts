@@ -60,15 +60,18 @@ function freeze({ model }: World, { host, process: child }: Machine): Heal {
   return () => child!.kill('SIGCONT');
 }
 
-/** Waits for `look`. Meanwhile, load balancers must know a running instance, unless all are on the host `lost`. */
+/** Waits for `look`. Meanwhile, load balancers must keep a running instance, unless all are on the host `lost`. */
 function whileListed(world: World, promise: PromiseName, look: () => Promise<Problem>, lost?: string): Promise<void> {
   const { model, judge } = world;
-  const isServing = model.services.get(WEB)?.isListed && model.running(WEB).some(({ host }) => host !== lost);
-  const mustBeListed = world.isSettled && isServing;
+  let wasListed = false;
 
   return judge.eventually(promise, async () => {
     const problem = await look();
-    if (mustBeListed) judge.check('listing', (await listedRuns(world)).length > 0, `${WEB} runs, but is not listed`);
+    if (!model.steady.has(WEB) || !model.services.get(WEB)?.isListed) return problem;
+
+    const listed = await listedRuns(world);
+    judge.check('listing', listed.length > 0 || !wasListed, `${WEB} runs, but is no longer listed`);
+    wasListed ||= listed.some(({ host }) => host !== lost);
     return problem;
   });
 }
