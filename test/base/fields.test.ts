@@ -8,7 +8,7 @@ import { Options } from '../../src/clients/slurm/options.js';
 import { AMOUNTS } from '../../src/daemon/settings/cluster-types.js';
 import { ISOLATION } from '../../src/daemon/settings/isolators.js';
 import { validateQuota } from '../../src/master/core/validation/quota.js';
-import { viewInfo } from '../../src/master/core/views/agents.js';
+import { attributeMap } from '../../src/master/core/views/agents.js';
 import { readOptions } from '../../src/modules/check-module.js';
 import { parseResources } from '../../src/resources/parse-text.js';
 import { resourceModel } from '../../src/resources/print-model.js';
@@ -41,7 +41,7 @@ testNames('a node has none of a generic resource that it does not list', (name) 
 testNames('the resources and attributes of an agent are listed', (name) => {
   assert.deepEqual(resourceModel(parseResources(`${name}:2`)), { cpus: 0, gpus: 0, mem: 0, disk: 0, [name]: 2 });
 
-  const { attributes } = viewInfo({ hostname: 'a', attributes: [{ name, type: 'TEXT', text: 'x' }] });
+  const attributes = attributeMap({ hostname: 'a', attributes: [{ name, type: 'TEXT', text: 'x' }] });
   assert.deepEqual(attributes, { [name]: 'x' });
 });
 

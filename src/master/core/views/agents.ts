@@ -27,7 +27,7 @@ import { volumesOn } from '../agents/record.js';
 import { conflictsIn } from '../agents/claimants.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
 
-function attributeMap(info: AgentInfo): AgentJson['attributes'] {
+export function attributeMap(info: AgentInfo): AgentJson['attributes'] {
   const map: Record<string, string | number> = {};
   for (const attribute of attributesFromMessages(info.attributes)) {
     if (attribute.type === 'TEXT') setOwn(map, attribute.name, attribute.text);
