@@ -39,7 +39,7 @@ import { createPartSharer } from './equal-parts.js';
 import { evictableJobs } from './evict-ended.js';
 import type { FoundJob } from './found-job.js';
 import { InheritedTasks } from './inherited-tasks.js';
-import { JobHistory } from './job-history.js';
+import type { JobHistory } from './job-history.js';
 import { endedJobOf } from './job-record.js';
 import { caseConflict, hasAddresses, nameConflict } from './names.js';
 import type { JobPolicy, Submitter } from './policy.js';
