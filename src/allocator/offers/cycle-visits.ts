@@ -6,9 +6,12 @@ import { takeGrants } from './grants.js';
 import type { OfferColumns } from './offer-rows.js';
 import type { SteeredCycle } from './steered-cycle.js';
 
+/** The engines take no larger number, and have fewer agents. */
+const MAX_ROOM = 2 ** 24;
+
 /** Limits the further grants of a client; Infinity: no limit. */
 export function setRoom({ program }: AllocatorState, client: Client, grants: number): void {
-  const room = grants === Infinity ? -1 : grants;
+  const room = grants < MAX_ROOM ? grants : -1;
   if (client.room === room) return;
 
   client.room = room;

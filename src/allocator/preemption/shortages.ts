@@ -5,6 +5,7 @@
 import { cached } from '../../base/cached.js';
 import { groupBy } from '../../base/group-by.js';
 import { isPlanned, stateOf } from '../demand/demand.js';
+import { NodeState } from '../engine/opcodes.js';
 import type { Client, DemandState, RequestRecord } from '../model.js';
 import { claimOf } from '../scheduler/claims/claims.js';
 import { visitSlots } from '../scheduler/claims/soonest.js';
@@ -68,8 +69,9 @@ export function waitingRequestOf(state: AllocatorState, client: Client, record: 
   return Object.assign(stateOf(record), fields);
 }
 
-function isActive({ role, framework }: Client): boolean {
-  return role.frameworks.isActive(framework.id);
+/** False also for a client that was removed since the last pass. */
+function isActive({ node }: Client): boolean {
+  return node.state === NodeState.ACTIVE;
 }
 
 export function waitingStated(client: Client): RequestRecord[] {

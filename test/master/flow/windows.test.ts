@@ -147,3 +147,10 @@ test('why says that held offers yield only to a framework that has revived', () 
   world.play(25_000);
   assert.match(why(world, 'idle'), /rescinded for it only after its REVIVE/);
 });
+
+test('a budget beyond the numbers of the engine is no limit', () => {
+  const world = cluster(12, { offerBudget: 2 ** 30 });
+  const { sizes } = decliner(world, 5);
+  world.play(100);
+  assert.deepEqual(sizes(), [12]);
+});
