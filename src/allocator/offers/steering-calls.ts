@@ -125,11 +125,14 @@ export class SteeringCalls {
     return this.named;
   }
 
-  /** Those of these agents that exist. */
-  agentsNamed(ids: Iterable<string>): AgentSet {
+  /** Those of these agents that exist, and have more than leftovers. */
+  usableAmong(ids: Iterable<string>): AgentSet {
     const { agents } = this.currentState();
     this.named.clear();
-    for (const id of ids) if (agents.has(id)) this.named.add(agents.indexOf(id));
+    for (const id of ids) {
+      const index = agents.indexOf(id);
+      if (index >= 0 && isUsable(agents.availableOf(index))) this.named.add(index);
+    }
     return this.named;
   }
 

@@ -27,6 +27,8 @@ export function runFlow(state: MasterState, isBatch: boolean): OfferRows {
   const run = (): OfferRows => (isBatch ? allocator.allocateRows(nowMs) : allocator.runRows(nowMs));
   if (!state.settings.adaptiveOffers) return run();
 
+  payBudget(state, termsOf(state));
+
   const own: Steer = {
     direct: (cycle) => direct(state, cycle, isTick && cycle.isBatch),
     isShutOut(client) {
@@ -53,7 +55,6 @@ function beginTick(state: MasterState): void {
 function direct(state: MasterState, cycle: SteeredCycle, isTick: boolean): void {
   const { flow } = state;
   const terms = termsOf(state);
-  payBudget(state, terms);
 
   const isAsInMesos = isTick && isWithinBudget(state);
   const turns = new Turns(state, cycle, (recipient) => allowedFor(recipient, terms, isAsInMesos));
@@ -130,7 +131,7 @@ function offerFreed(state: MasterState, turns: Turns, terms: Terms): void {
   };
 
   turns.holdBackStocked([...flow.freed].some((agentId) => isSkipped(state, agentId)));
-  steering.withoutLeftovers(openOffers(state), () => turns.visit(steering.agentsNamed(flow.freed), limit));
+  steering.withoutLeftovers(openOffers(state), () => turns.visit(steering.usableAmong(flow.freed), limit));
   turns.holdBackStocked(false);
 
   for (const turn of turns.all) if (turn.offered > 0) turn.allowed = Math.max(turn.allowed, first);

@@ -4,6 +4,7 @@
  * different times, so a client that uses no offers pauses until they have all ended.
  */
 import type { MasterState } from '../state.js';
+import { isStocked } from './held-offers.js';
 import type { Conduct, Recipient, Sweep } from './records.js';
 import { isWithinBudget } from './timing.js';
 import type { Turn, Turns } from './turns.js';
@@ -73,7 +74,7 @@ export function planPauses(state: MasterState): void {
     const { sweep, offerWindow, client } = recipient;
     if (sweep === null || isPaused(recipient, nowMs) || sweep.refusesUntilMs <= nowMs) continue;
     if (nowMs < Math.max(sweep.plannedMs, offerWindow.usedMs) + sweep.backoffMs) continue;
-    if (sweep.wasComplete && !isWithinBudget(state)) continue;
+    if ((sweep.wasComplete && !isWithinBudget(state)) || isStocked(state, recipient)) continue;
 
     const firstEndMs = offerWindow.isFull ? nowMs : allocator.steering.firstFilterEndMs(client);
     const untilMs = sweep.refusesUntilMs + 1;
