@@ -11,7 +11,7 @@ const depthOf = (value) => (isNested(value) ? 1 + Math.max(0, ...Object.values(v
 function countOf(value) {
   if (!isNested(value)) return 0;
   const items = Object.values(value);
-  return items.reduce((sum, item) => sum + countOf(item), Math.max(1, items.length));
+  return items.reduce<number>((sum, item) => sum + countOf(item), Math.max(1, items.length));
 }
 
 const nested = (levels: number, text = ''): string => `${'['.repeat(levels)}${text}${']'.repeat(levels)}`;

@@ -84,7 +84,7 @@ async function stillRegistered({ client }: World, agents: readonly Machine[]): P
 
 async function handoverProblem(world: World, former: Machine): Promise<Problem> {
   const { leader } = world.cluster;
-  return leader === former ? `${former.host} leads without its agents` : await leaderProblem(world, leader!);
+  return leader === former ? `${former.host} leads without its agents` : leaderProblem(world, leader!);
 }
 
 const cutAgent: Action = async (world, random) => {

@@ -16,11 +16,11 @@ const MIN_SAMPLES_FOR_QUARTILES = 5;
 const MIN_RATIO = 1.1;
 
 /** The quantile (0 to 1) of sorted samples, with linear interpolation. */
-export function quantile(sorted: readonly number[], share: number): number {
-  if (sorted.length === 0) return NaN;
-  const place = share * (sorted.length - 1);
-  const low = sorted[Math.floor(place)]!;
-  const high = sorted[Math.ceil(place)]!;
+export function quantile(ordered: readonly number[], share: number): number {
+  if (ordered.length === 0) return NaN;
+  const place = share * (ordered.length - 1);
+  const low = ordered[Math.floor(place)]!;
+  const high = ordered[Math.ceil(place)]!;
   return low + (high - low) * (place - Math.floor(place));
 }
 

@@ -93,13 +93,19 @@ async function* listedEntries(
 ): AsyncGenerator<RemoteEntry> {
   const path = posix.join(root, folder);
   const entries = await listingOf(files, path);
-  if (entries === undefined) return yield { name: folder, kind: 'unreadable' };
+  if (entries === undefined) {
+    yield { name: folder, kind: 'unreadable' };
+    return;
+  }
 
   const listing = JSON.stringify(entries);
   for (const [outer, known] of above) {
     const repeated = path + path.slice(outer.length).repeat(LOOP_ROUNDS);
     const isLoop = known === listing && JSON.stringify(await listingOf(files, repeated)) === listing;
-    if (isLoop) return yield { name: folder, kind: 'loop' };
+    if (isLoop) {
+      yield { name: folder, kind: 'loop' };
+      return;
+    }
   }
   yield { name: folder, kind: 'folder' };
 

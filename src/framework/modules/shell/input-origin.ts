@@ -60,7 +60,10 @@ export function* withOriginalPaths(
   given: InputOrigin | undefined,
 ): Generator<string | Uint8Array> {
   // The backslashes of a path on Windows would need the quoting of the format.
-  if (given?.origin.endsWith('/') !== true) return yield* pieces;
+  if (given?.origin.endsWith('/') !== true) {
+    yield* pieces;
+    return;
+  }
 
   const copies = resolve(given.copies);
   const { origin } = given;
