@@ -101,7 +101,7 @@ test('a tenth of the agents is kept from a holder for a minute after another fra
 
   world.play(59_000);
   assert.equal(holder.times.length, 23);
-  assert.match(why(world, 'holder'), /a tenth of the agents is kept.*decline unused offers/);
+  assert.match(why(world, 'holder'), /some agents are kept.*decline unused offers/);
 
   world.play(3000);
   assert.equal(holder.times.length, 25);

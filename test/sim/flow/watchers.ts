@@ -1,6 +1,7 @@
 /** The parts of the laws that hold at each moment of a play. */
 import { ANSWER_MS, HOLD_MS, INTERVAL_MS, LATELY_MS, REOFFER_MS, RESCIND_CHECK_MS } from './bounds.js';
 import type { Agent, Client, Ledger, Offer, Watcher } from './ledger.js';
+import { behaviorOf } from './play.js';
 
 /** `check` begins with the number of the law. */
 export type Report = (check: string, client: Client, text: string) => void;
@@ -27,6 +28,10 @@ function agentsFor(ledger: Ledger, client: Client): Agent[] {
   const hasAnswered = client.accepts.length > 0 || client.refusals.size > 0;
   const hasOld = [...client.offers].some(({ madeMs }) => nowMs - madeMs >= INTERVAL_MS);
   const mayHold = client.longestHoldMs >= INTERVAL_MS || hasOld || (!hasAnswered && client.revives.length === 0);
+
+  // Under Mesos, a neighbour without filters would be offered its share of these agents.
+  const hasNoFilter = (other: Client) => !other.isSuppressed && behaviorOf(other.member).refuseSeconds === 0;
+  if (mayHold && agents.size > ledger.play.offerBudget && others.some(hasNoFilter)) return [];
 
   // A declined agent goes to the others before it comes back.
   const turnMs = others.some(({ isSuppressed }) => !isSuppressed) ? LATELY_MS.most : 0;

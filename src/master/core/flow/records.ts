@@ -10,8 +10,8 @@ export interface Conduct {
   /** Its latest launch or REVIVE. A task that an agent reports counts as a launch. */
   askedMs: number;
   declinedMs: number;
-  /** The length of the filter of its latest decline. */
-  refuseMs: number;
+  /** The length of the filter of its latest decline; null before the first. */
+  refuseMs: number | null;
   /** When it last returned an offer late, unless it has been prompt since. Infinity: it has yet to respond. */
   heldMs: number;
   /** What its open offers have, by role and name, without those for stated demand. */
@@ -106,7 +106,7 @@ export function newConduct(): Conduct {
   return {
     askedMs: -Infinity,
     declinedMs: -Infinity,
-    refuseMs: 0,
+    refuseMs: null,
     heldMs: Infinity,
     offered: new Map(),
     recipients: new Map(),

@@ -3,7 +3,8 @@
  * offers beyond their share. So work that arrives finds an agent without a rescind.
  */
 import type { MasterState } from '../state.js';
-import { hasUsableOffer, holdsOffers, openOffers } from './held-offers.js';
+import { hasUsableOffer, holdsOffers, isStocked, openOffers } from './held-offers.js';
+import { isWithinBudget } from './timing.js';
 import type { Turn, Turns } from './turns.js';
 
 const RESERVE = 1 / 10;
@@ -17,6 +18,33 @@ function reserveOf({ agents }: MasterState): number {
 
 /** Sets the `cap` of the clients that hold offers. */
 export function capHolders(state: MasterState, turns: Turns): void {
+  keepReserve(state, turns);
+  if (!isWithinBudget(state)) keepPacedShares(state, turns);
+}
+
+/** Under Mesos, a client without filters is offered its share in each batch. Pacing must not leave that to holders. */
+function keepPacedShares(state: MasterState, { all }: Turns): void {
+  const stocked = all.filter(({ recipient }) => isStocked(state, recipient));
+  if (stocked.length === 0) return;
+
+  const paced = all.filter(({ recipient: { conduct, offerWindow } }) => {
+    return conduct.refuseMs === 0 && conduct.heldMs === -Infinity && offerWindow.size === Infinity;
+  });
+  if (paced.length === 0) return;
+
+  const clients = stocked.map(({ recipient }) => recipient.client);
+  const others = paced.map(({ recipient }) => recipient.frameworkId);
+  const lacks = state.allocator.steering.lackingShares(clients, others, openOffers(state));
+  const together = lacks.reduce((sum, lack) => sum + lack, 0);
+
+  stocked.forEach((turn, at) => {
+    const agents = Math.floor(Math.min(lacks[at]!, together) * state.agents.size);
+    turn.cap = Math.min(turn.cap, Math.max(0, agents));
+    turn.getsSpare = false;
+  });
+}
+
+function keepReserve(state: MasterState, turns: Turns): void {
   const { flow, frameworks, allocator } = state;
   const { steering } = allocator;
   const reserve = reserveOf(state);
@@ -57,9 +85,10 @@ function capAtShares(state: MasterState, holders: readonly Turn[], free: number)
 
 /** Offers the free agents beyond the reserve to the holders that have reached their cap. */
 export function offerSpare(state: MasterState, turns: Turns): void {
-  if (!turns.all.some(({ offered, cap, allowed }) => offered >= cap && offered < allowed)) return;
+  if (!turns.all.some(({ offered, cap, allowed, getsSpare }) => getsSpare && offered >= cap && offered < allowed))
+    return;
 
   const free = state.allocator.steering.freeAgents();
   const spare = free.size - reserveOf(state);
-  if (spare > 0) turns.visit(free, ({ allowed }) => allowed, spare);
+  if (spare > 0) turns.visit(free, ({ allowed, getsSpare }) => (getsSpare ? allowed : 0), spare);
 }

@@ -1,5 +1,6 @@
 /** What the flow learns when an offer is made, used, declined or withdrawn, and when resources become free. */
 import type { Filters } from '../../../allocator/model.js';
+import { refuseMs } from '../../../allocator/offers/allocated-resources.js';
 import { isUsable } from '../../../allocator/scheduler/pass/open-offers.js';
 import { groupBy } from '../../../base/group-by.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
@@ -85,7 +86,7 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
   const { conduct } = framework;
   const untilMs = state.allocator.steering.filterDeadlineMs(filters);
   conduct.declinedMs = nowMs;
-  conduct.refuseMs = untilMs - nowMs;
+  conduct.refuseMs = refuseMs(filters);
   if (framework.offers.size === 0 && nowMs - offers[0]!.madeMs < RESPONSE_MS) conduct.heldMs = -Infinity;
 
   for (const { role, agentId, resources, madeMs } of offers) {

@@ -13,6 +13,8 @@ export interface Turn {
   allowed: number;
   /** The size that it may have because it holds offers (reserve.ts); Infinity for the others. */
   cap: number;
+  /** Whether it may exceed its cap with the agents beyond the reserve. */
+  getsSpare: boolean;
   /** Whether it stands back for now: it would keep the agents that others only skip. */
   standsBack: boolean;
   offered: number;
@@ -39,6 +41,7 @@ export class Turns {
         recipient,
         allowed: allowedFor(recipient),
         cap: Infinity,
+        getsSpare: true,
         standsBack: false,
         offered: 0,
         swept: 0,

@@ -49,7 +49,7 @@ export function noteCut(recipient: Recipient, nowMs: number): void {
  * after its REVIVE is whole, as far as its part of the budget has paid for that since it last asked.
  */
 export function leastFirstEvent({ refuseMs, askedMs }: Conduct, { nowMs, depth }: Terms): number {
-  if (refuseMs <= MAX_PAUSE_MS || nowMs === askedMs) return 0;
+  if ((refuseMs ?? 0) <= MAX_PAUSE_MS || nowMs === askedMs) return 0;
   return Math.min(WHOLE_EVENT, Math.floor((depth * (nowMs - askedMs)) / 1000));
 }
 
@@ -67,19 +67,30 @@ export function noteFilter(recipient: Recipient, madeMs: number, untilMs: number
   pause.untilMs = Math.max(pause.untilMs, untilMs + 1);
 }
 
+/** Rounds divide the agents among clients without filters. One of these in a tick gets them together, without a wait. */
+function isSplitByRounds(state: MasterState, { skipped }: Recipient): boolean {
+  return skipped.size > 0 && state.flow.rounds.size > skipped.size && isWithinBudget(state);
+}
+
 /** At a tick: plans the pauses of clients that have used no offer for a while, although they have seen all agents. */
 export function planPauses(state: MasterState): void {
   const { flow, nowMs, allocator } = state;
+  let isAnyDue = false;
   for (const recipient of flow.recipients.values()) {
     const { sweep, offerWindow, client } = recipient;
-    if (sweep === null || isPaused(recipient, nowMs) || sweep.refusesUntilMs <= nowMs) continue;
+    if (sweep === null || isPaused(recipient, nowMs)) continue;
     if (nowMs < Math.max(sweep.plannedMs, offerWindow.usedMs) + sweep.backoffMs) continue;
     if ((sweep.wasComplete && !isWithinBudget(state)) || isStocked(state, recipient)) continue;
 
-    const firstEndMs = offerWindow.isFull ? nowMs : allocator.steering.firstFilterEndMs(client);
-    const untilMs = sweep.refusesUntilMs + 1;
-    const fromMs = Math.min(untilMs, Math.max(firstEndMs, untilMs - MAX_PAUSE_MS));
-    if (sweep.wasCut || firstEndMs < sweep.refusesUntilMs) sweep.pause = { fromMs, untilMs };
+    if (sweep.refusesUntilMs > nowMs) {
+      const firstEndMs = offerWindow.isFull ? nowMs : allocator.steering.firstFilterEndMs(client);
+      const untilMs = sweep.refusesUntilMs + 1;
+      const fromMs = Math.min(untilMs, Math.max(firstEndMs, untilMs - MAX_PAUSE_MS));
+      if (sweep.wasCut || firstEndMs < sweep.refusesUntilMs) sweep.pause = { fromMs, untilMs };
+    } else if (sweep.refusesUntilMs === 0 && !isAnyDue && isSplitByRounds(state, recipient)) {
+      sweep.pause = { fromMs: nowMs, untilMs: nowMs };
+      isAnyDue = true;
+    } else continue;
 
     sweep.plannedMs = nowMs;
     sweep.backoffMs = Math.min(2 * sweep.backoffMs, MAX_BACKOFF_MS);
@@ -117,6 +128,8 @@ export function sweepCluster(state: MasterState, turns: Turns): void {
 
 function offerWhole(state: MasterState, turns: Turns, turn: Turn): void {
   const { flow, nowMs } = state;
+  if (turn.cap < flow.first) return;
+
   const { steering } = state.allocator;
   const sweep = turn.recipient.sweep!;
   const before = turn.offered;

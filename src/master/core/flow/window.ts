@@ -96,9 +96,9 @@ export function revived(offerWindow: Window, { nowMs, first, agents, depth }: Te
   offerWindow.revivedMs = nowMs;
 }
 
-/** A used offer earns another event. */
+/** A used offer earns another event, and more than it has cost. */
 export function used(offerWindow: Window, { nowMs, first, agents, depth }: Terms): void {
-  offerWindow.credit = Math.min(offerWindow.credit + Math.max(first, GROWTH), agents + depth);
+  offerWindow.credit = Math.min(offerWindow.credit + Math.max(first, 2), agents + depth);
   offerWindow.usedMs = nowMs;
 }
 

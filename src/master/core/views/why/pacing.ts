@@ -18,7 +18,7 @@ function pacingIn({ flow }: MasterState, recipient: Recipient, nowMs: number): P
   }
 
   if (recipient.pacedBy === 'reserve') {
-    const cause = 'its offers are paced: it holds offers, so up to a tenth of the agents is kept for other frameworks';
+    const cause = 'its offers are paced: it holds offers, so some agents are kept for other frameworks';
     return { cause, remedy: 'to get these agents, it can decline unused offers within a second, or state demand' };
   }
 
