@@ -10,7 +10,7 @@ import { loadConfig } from '../../../src/daemon/settings/config.js';
 import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js';
 import { projectFiles } from '../../tidy/sources.js';
 
-const PAGES = ['authorization', 'task-users', 'rate-limits', 'audit-log', 'tls', 'deploy', 'systemd'];
+const PAGES = ['teams', 'authorization', 'task-users', 'rate-limits', 'audit-log', 'tls', 'deploy', 'systemd'];
 
 /** Each example with its line. */
 function examplesOf(path: string): { readonly place: string; readonly json: string }[] {
@@ -33,7 +33,7 @@ function readsAsSettings(content: string, settings: typeof MASTER_SETTINGS | typ
 
 /** What an example is, by the text that begins it. An example of another kind needs a line here. */
 const KINDS: readonly (readonly [begin: RegExp, check: (json: string) => void])[] = [
-  [/^\{\s*"(permissive|manage_jobs)"/, (json) => void readAcls(JSON.parse(json))],
+  [/^\{\s*"(permissive|manage_jobs|operators|set_priorities|read_jobs)"/, (json) => void readAcls(JSON.parse(json))],
   [/^\{"limits"/, (json) => readsAsSettings(`{"rate_limits": ${json}}`, MASTER_SETTINGS)],
   [/^\{ "ip"/, (json) => readsAsSettings(json, MASTER_SETTINGS)],
   [/^\{ "master"/, (json) => readsAsSettings(json, AGENT_SETTINGS)],
