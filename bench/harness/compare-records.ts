@@ -37,7 +37,7 @@ function titleOf({ problem, contender, size }: RunRecord): string {
   return printableCell(`${problem}, ${contender}: ${sizeText(size)}`);
 }
 
-/** By step. A problem that tells cold from warm times is compared by the warm ones. */
+/** By step. A problem with separate cold and warm times is compared by the warm ones. */
 function estimatesOf(run: RunRecord, problem: Problem | undefined): Map<string, Estimate> {
   const { measurements } = problem?.phaseNotes === undefined ? run : inPhase(run, 'warm');
   return new Map(measurements.map((one) => [one.metric, estimate(samplesByProcess(one))]));

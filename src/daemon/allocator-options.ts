@@ -11,7 +11,7 @@ const OFFERS_PER_RUN = 2000;
 /** A key is computed for each offer. */
 const KEY_ERROR_INTERVAL_MS = 60_000;
 
-/** Loads the sorters of a master, which goes on if a key fails. Throws MeteError INVALID_ARGUMENT. */
+/** Loads the sorters of a master, which keeps running if a key fails. Throws MeteError INVALID_ARGUMENT. */
 export async function masterSorters(config: MasterConfiguration, log: LogFunction): Promise<Sorters> {
   let loggedMs = -Infinity;
   const sorters = await loadSorters(config, ({ message }) => {

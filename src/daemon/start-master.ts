@@ -138,7 +138,7 @@ export interface MasterOptions {
   readonly onDefect: (error: unknown) => void;
   /** The master lost its leadership or must exit for another reason; absent: `onDefect` is called. */
   readonly onExit?: (reason: string, code: number) => void;
-  /** The master should be closed and started again (master-restarts.ts); absent: it goes on. */
+  /** The master should be closed and started again (master-restarts.ts); absent: it keeps running. */
   readonly onRestart?: ((reason: string) => void) | undefined;
 }
 

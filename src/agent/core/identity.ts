@@ -29,7 +29,7 @@ export function renewToken(state: AgentState, effects: Effects): void {
   const { lineage, isAccepted } = state.identity;
   if (!isAccepted) return;
 
-  // The resource version is random for each process, and the serial number tells the tokens of one process apart.
+  // The resource version is random for each process, and the serial number distinguishes its tokens.
   const tokens = [...lineage.tokens, state.resourceVersion.slice(0, TOKEN_LENGTH)].slice(-MAX_TOKENS);
   setLineage(state, { ...lineage, serial: lineage.serial + 1, tokens }, false, effects);
 }

@@ -120,11 +120,11 @@ export class Standing {
     const path = pathOf(state, holder);
 
     return pathOf(state, client).some((node) => {
-      const rival = path.find((other) => other !== node && other.parent === node.parent);
-      if (rival === undefined) return false;
+      const sibling = path.find((other) => other !== node && other.parent === node.parent);
+      if (sibling === undefined) return false;
 
       const own = this.shareOf(client, node) + (isHolder ? share / weightOnPath(state, client, node) : 0);
-      const left = this.shareOf(holder, rival) - share / weightOnPath(state, holder, rival);
+      const left = this.shareOf(holder, sibling) - share / weightOnPath(state, holder, sibling);
       return own <= Math.max(0, left) + ROUNDING;
     });
   }

@@ -13,7 +13,7 @@ import { isShortOf, quotaRoomOf } from '../cluster/quotas.js';
 import { freeAfterLimits } from '../cluster/rows.js';
 import type { Board, Claim, ClaimPart } from '../model.js';
 
-const NOBODY: ReadonlySet<string> = new Set();
+const NO_BORROWERS: ReadonlySet<string> = new Set();
 
 /** Whether its tasks would not fit on the agent even after all tasks with a time limit, and with `more` amounts. */
 export function isBlocked(board: Board, { claim, row, tasks }: ClaimPart, more?: Quantities): boolean {
@@ -56,7 +56,7 @@ export function updateLending({ scheduler }: AllocatorState, board: Board, claim
 
   for (const claim of claims) {
     const { shape } = claim.owner;
-    claim.borrowers ??= scheduler.mayPreempt?.(shape) === true ? NOBODY : 'any';
+    claim.borrowers ??= scheduler.mayPreempt?.(shape) === true ? NO_BORROWERS : 'any';
 
     const isLending = !shape.isService && claim.fromMs === Infinity && waitsForUnknownEnd(claim);
     if (isLending && !claim.isLending) for (const { row } of claim.parts) board.opened.add(row);

@@ -42,7 +42,7 @@ function useOwn(path: string, installation: string | undefined): void {
 
 /**
  * Makes each `require` of this thread look in a folder last. One that a bundled file creates for its own place would
- * otherwise look only at paths of the client's machine. Node reads NODE_PATH once, unless it is told to do so again.
+ * otherwise look only at paths of the client's machine. Node reads NODE_PATH once, unless its paths are reloaded.
  */
 function addFallback(modules: string): void {
   const paths = process.env['NODE_PATH']?.split(delimiter) ?? [];

@@ -149,7 +149,7 @@ function catchUp(state: ControllerState, findings: Findings, given: Job, effects
   return [job, hasAdopted || state.driver.tasks.size > tracked];
 }
 
-/** A job is decided with what is known, and its schedule goes on. */
+/** Decides a job with the evidence so far, and resumes its schedule. */
 function endWait(state: ControllerState, findings: Findings, job: Job, effects: ControllerEffects): void {
   const { spec } = job.stored;
   const instances = [...job.instances.values()];

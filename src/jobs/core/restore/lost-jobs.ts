@@ -119,7 +119,7 @@ export function addLostJob(
   return job;
 }
 
-/** Ends the instances that would wait for ever, so that whoever awaits the job learns of it. */
+/** Ends the instances that would wait for ever, so that clients waiting for the job see its end. */
 export function failUnstartable(state: ControllerState, job: Job): void {
   const { counts, instances, stored, awaitsAgents } = job;
   if (!isLost(stored.spec) || isService(stored.spec) || awaitsAgents || counts.ready + counts.queued === 0) return;
