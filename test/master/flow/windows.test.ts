@@ -154,3 +154,12 @@ test('a budget beyond the numbers of the engine is no limit', () => {
   world.play(100);
   assert.deepEqual(sizes(), [12]);
 });
+
+test('the first event after a REVIVE stays small if a busy master makes it late', () => {
+  const world = cluster(200);
+  const { peer, sizes } = decliner(world, 5);
+  peer.send({ type: 'SUPPRESS' }).send({ type: 'REVIVE' });
+  world.nowMs += 100;
+  world.play(5);
+  assert.deepEqual(sizes(), [8]);
+});

@@ -28,7 +28,7 @@ export interface Window {
   credit: number;
   /** The largest event. It is `first` after a REVIVE, and grows to Infinity. */
   size: number;
-  /** When `size` was set, or an event has filled the window. */
+  /** When a run first had this `size`, or an event has filled the window. Infinity: no run has followed the REVIVE. */
   stepMs: number;
   /** Whether more offers may be there: the latest run has filled the window, or found it shut. */
   isFull: boolean;
@@ -68,6 +68,9 @@ export function allowance(offerWindow: Window, { nowMs, first }: Terms): number 
 export function advance(offerWindow: Window, { nowMs, first, depth }: Terms, income: number): void {
   if (offerWindow.credit < depth) offerWindow.credit = Math.min(depth, offerWindow.credit + income);
 
+  // The time that a busy master takes to get from a REVIVE to its run is no reason to grow.
+  offerWindow.stepMs = Math.min(offerWindow.stepMs, nowMs);
+
   const steps = Math.floor((nowMs - offerWindow.stepMs) / GROW_MS);
   if (offerWindow.size === Infinity || steps === 0 || nowMs < opensAtMs(offerWindow)) return;
 
@@ -89,7 +92,7 @@ export function revived(offerWindow: Window, { nowMs, first, agents, depth }: Te
   // If the events since the previous REVIVE were of no use, they do not get smaller.
   if (wasSuppressed || offerWindow.usedMs >= offerWindow.revivedMs) {
     offerWindow.size = first;
-    offerWindow.stepMs = nowMs;
+    offerWindow.stepMs = Infinity;
   }
 
   offerWindow.isFull = false;
