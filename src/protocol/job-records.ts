@@ -80,6 +80,8 @@ export interface JobRecord {
   /** Only with `tasks`: their number, and what each needs. */
   readonly tasks?: { readonly count: number; readonly resources: Readonly<Record<string, number>> };
   readonly requeue: boolean;
+  /** Only if a restore has found the job without its description, so that it cannot start again. */
+  readonly description_lost?: true;
   readonly after: NonNullable<JobSpec['after']>;
   /** Absent if it has none. */
   readonly after_instances?: readonly InstanceCondition[];

@@ -152,6 +152,7 @@ async function change(action: string, words: readonly string[], context: Command
   for (const [job, rows] of await rowsByJob(request, ids)) {
     const id = String(job.number);
     if (action === 'requeue') {
+      if (job.description_lost === true) throw refused('job', id, 'a restore has lost its script; submit it again');
       if (!job.requeue) throw refused('job', id, 'it was submitted with --no-requeue, or by srun');
       const begun = rows.filter(({ state }) => state !== 'PENDING');
       if (begun.length === 0) throw refused('job', id, 'it has not started');

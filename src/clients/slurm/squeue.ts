@@ -181,7 +181,7 @@ export const squeue: SlurmCommand = {
     // Slurm's priorities decide its order. Here shares and durations do, too, so the queue orders equal rows.
     const isDefault = !options.has('sort') && !options.has('start');
     const tierOf = ({ job }: JobRow): number => (isDefault ? job.priority + (job.nice ?? 0) : 0);
-    rows.sort((a, b) => tierOf(b) - tierOf(a) || positionOf(a) - positionOf(b));
+    rows.sort((a, b) => tierOf(b) - tierOf(a) || positionOf(a) - positionOf(b) || b.job.priority - a.job.priority);
     const keys = options.list('sort') ?? (options.has('start') ? ['S'] : ['P', 't']);
     context.write(printRows(columns, sortRows(FIELDS, rows, keys), options, context.environment['SLURM_TIME_FORMAT']));
     return 0;

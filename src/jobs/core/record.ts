@@ -87,17 +87,20 @@ function takeOperations(state: ControllerState): JobOperation[] {
   return operations;
 }
 
+function hasNewFramework({ driver, storedFramework }: ControllerState): boolean {
+  return driver.frameworkId !== null && driver.frameworkId !== storedFramework;
+}
+
 export function hasChangesToStore(state: ControllerState): boolean {
-  const { changedJobs, removedJobs, changedInstances, continuations, forgotten, driver } = state;
+  const { changedJobs, removedJobs, changedInstances, continuations, forgotten } = state;
   const changes = changedJobs.size + removedJobs.size + changedInstances.size + continuations.length + forgotten.length;
-  const isNewFramework = driver.frameworkId !== null && driver.frameworkId !== state.storedFramework;
-  return changes + state.usedNumber > 0 || isNewFramework;
+  return changes + state.usedNumber > 0 || hasNewFramework(state);
 }
 
 /** Writes the changes since the last write. What depends on them, or on earlier ones, continues when they are stored. */
 export function storeChanges(state: ControllerState, effects: ControllerEffects): void {
   if (state.forgotten.length > 0) effects.push({ type: 'ArchiveJobs', jobs: state.forgotten.splice(0) });
-  const notes = takeNotes(state);
+  const notes = takeNotes(state, hasNewFramework(state));
   if (notes.length > 0) effects.push({ type: 'NoteJobs', notes });
 
   const operations = takeOperations(state);

@@ -25,7 +25,7 @@ import { checkPermissions, joinRoles } from './permissions.js';
 import { isBatch, isLost } from './policies.js';
 import { hasChangesToStore, jobsStored, storeChanges } from './record.js';
 import { adoptFindings } from './restore/adoption.js';
-import { failUnstartable } from './restore/lost-jobs.js';
+import { failUnstartable } from './restore/unstartable.js';
 import { resumeSchedule, runIfDue } from './schedule.js';
 import { amend, type ControllerState, isOver, type Job, type LaunchedInstance } from './state.js';
 import { awaitRetry, handleStatus, retryTimerFired } from './statuses.js';

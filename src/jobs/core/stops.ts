@@ -5,7 +5,7 @@
 import { chosen } from './instance-calls.js';
 import { isService, shutdownDelayMsOf } from './policies.js';
 import { hasTrailers } from './ranges.js';
-import { type ControllerState, type Instance, isWanted, type Job } from './state.js';
+import { type ControllerState, type Instance, isRegular, isWanted, type Job, regularIndices } from './state.js';
 
 export function isStopPending({ nowMs }: ControllerState, instance: Instance): boolean {
   const { job, index, isCancelled } = instance;
@@ -19,6 +19,18 @@ export function isStopPending({ nowMs }: ControllerState, instance: Instance): b
 /** Without indices: of all instances. A service has none, since nothing depends on one more start of it. */
 export function pendingStops(state: ControllerState, job: Job, indices?: readonly number[]): Instance[] {
   return isService(job.stored.spec) ? [] : chosen(job, indices).filter((one) => isStopPending(state, one));
+}
+
+/** The stopped indices that may have begun after the backup, on an agent that has not reported since the restore. */
+export function unreportedStops(job: Job, indices: Iterable<number> = regularIndices(job)): number[] {
+  if (!job.awaitsAgents || isService(job.stored.spec)) return [];
+
+  return [...indices].filter((index) => {
+    const instance = job.instances.get(index);
+    if (instance === undefined) return isRegular(job, index) && !isWanted(job, index);
+
+    return instance.task === null && instance.ended === null && instance.isCancelled;
+  });
 }
 
 /** Whether the agent of a pending stop may acknowledge it soon. */

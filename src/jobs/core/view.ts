@@ -34,6 +34,7 @@ import {
   type Phase,
   wantedCount,
 } from './state.js';
+import { unreportedStops } from './stops.js';
 import { delayOf, lacksAgents, overdueText, placeText } from './update.js';
 import { previousOf } from './versions.js';
 import { coveredVolumeText, idOf } from './volumes.js';
@@ -124,6 +125,9 @@ function delayIn(state: ControllerState, job: Job): string {
 /** What keeps the whole job from starting instances; null if nothing does. */
 function standstillOf(state: ControllerState, job: Job): string | null {
   const { name, notBefore, timezone = 'UTC' } = job.stored.spec;
+  if (job.stored.stopped === true && unreportedStops(job).length > 0) {
+    return 'its stop is pending: it may run on an agent that has not reported since the restore';
+  }
   if (isLost(job.stored.spec)) {
     const hint = isOver(job) ? failureIn(job) : 'it starts no instance until it is submitted again';
     return `a restore has lost its description${hint === '' ? '' : `; ${hint}`}`;

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../base/backoff.js';
 import { printIndices } from '../../base/index-set.js';
 import type { JobCall } from '../core/events.js';
-import { isReachable, isStopPending, pendingStops } from '../core/stops.js';
+import { isReachable, isStopPending, pendingStops, unreportedStops } from '../core/stops.js';
 import type { FoundJob } from './found-job.js';
 
 const CONFIRM_MS = 3_000;
@@ -18,11 +18,14 @@ export function isStop({ type }: JobCall): boolean {
 /** Returns the indices whose stop is still pending, such as `3-5`. REQUIRES: the call is stored. */
 export async function confirmStop({ state, job }: FoundJob, call: JobCall): Promise<string> {
   const endMs = performance.now() + CONFIRM_MS;
-  let pending = pendingStops(state, job, call.type === 'CANCEL' ? call.indices : undefined);
+  const named = call.type === 'CANCEL' ? call.indices : undefined;
+  let pending = pendingStops(state, job, named);
 
   for (let pauses = 0; performance.now() < endMs && pending.some((one) => isReachable(state, one)); pauses++) {
     await sleep(backoffMs(pauses, FIRST_PAUSE_MS, MAX_PAUSE_MS), undefined, { ref: false });
     pending = pending.filter((one) => isStopPending(state, one));
   }
-  return printIndices(pending.map(({ index }) => index).sort((a, b) => a - b));
+
+  const indices = new Set([...pending.map(({ index }) => index), ...unreportedStops(job, named)]);
+  return printIndices([...indices].sort((a, b) => a - b));
 }

@@ -9,7 +9,7 @@ import { blockedBy } from '../core/after-instances.js';
 import { blockerOf } from '../core/after.js';
 import { isRequeued, restartsOf } from '../core/ended-task.js';
 import { needsOfTask } from '../core/layout.js';
-import { beginMsOf, numberOffsetOf, numbersOf, shownPriorityOf } from '../core/policies.js';
+import { beginMsOf, isLost, numberOffsetOf, numbersOf, shownPriorityOf } from '../core/policies.js';
 import { listedTaskId } from '../core/ranges.js';
 import {
   type ControllerState,
@@ -154,6 +154,7 @@ export function recordOf(found: FoundJob, summary: JobSummary, isActiveOnly = fa
     ...(spec.allMemory === true ? { all_memory: true } : {}),
     ...(spec.tasks === undefined ? {} : { tasks: { count: spec.tasks.count, resources: needsOfTask(spec.tasks) } }),
     requeue: spec.requeue ?? true,
+    ...(isLost(spec) ? { description_lost: true } : {}),
     after: spec.after ?? {},
     ...(spec.afterInstances === undefined ? {} : { after_instances: spec.afterInstances }),
     time_limit: secondsOf(timeLimitMsOf(spec)),

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JobCall } from '../../../src/jobs/core/events.js';
 import { runIn } from '../../../src/jobs/core/restore/job-run.js';
+import { unreportedStops } from '../../../src/jobs/core/stops.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import fc from '../../property.js';
 import { ControlledCluster, ends } from './controlled-cluster.js';
@@ -134,6 +135,43 @@ test('a lost job fails instead of waiting for ever, and its file then runs only 
   on.applyAll([ARRAY, { ...WORK, name: 'next', after: { work: 'succeeded' } }]);
   on.advance(SETTLE_MS);
   assert.deepEqual(on.launched.sort(), ['next.0', 'work.0', 'work.1', 'work.2']);
+});
+
+test('a second restore leaves the indices of a lost job the results that the first has given them', () => {
+  const on = cluster();
+  const restore = on.backUp();
+  on.apply({ ...ARRAY, labels: {} });
+  on.advance(2000);
+
+  restore();
+  on.advance(SETTLE_MS);
+  on.call({ type: 'STOP', name: 'work' });
+  on.advance(10_000);
+  assert.equal(on.job('work').failed, 1);
+
+  restore();
+  on.advance(SETTLE_MS);
+  assert.deepEqual([on.job('work').state, on.job('work').failed], ['STOPPED', 1]);
+});
+
+test('the stop of a job is pending while an agent that may run it has not reported since the restore', () => {
+  const on = cluster();
+  on.advance(2000);
+  const restore = on.backUp();
+  on.apply({ ...ARRAY, labels: {} });
+  on.advance(2000);
+
+  for (const agent of ['a1', 'a2']) on.network.cut(agent, 'master');
+  restore();
+  on.advance(15_000);
+  on.call({ type: 'STOP', name: 'work' });
+  const pending = () => unreportedStops(on.cluster.jobs!.state.jobs.get('work')!);
+  assert.deepEqual([pending(), on.infos().length], [[0, 1, 2], 2]);
+  assert.match(on.job('work').message, /its stop is pending/);
+
+  on.network.healAll();
+  on.advance(2 * SETTLE_MS);
+  assert.deepEqual([pending(), on.infos(), on.job('work').state], [[], [], 'STOPPED']);
 });
 
 for (const spec of [WORK, GANG]) {

@@ -141,8 +141,8 @@ function addIfLost(state: ControllerState, findings: Findings, name: string, eff
   }
 
   const ports = running.at(-1)?.task.extras.discovery?.ports?.flatMap((port) => port.name ?? []);
-  const { frameworkId } = attempts.at(-1) ?? {};
-  // Clients look for the output of its tasks in the framework of the job.
+  const frameworkId = attempts.at(-1)?.frameworkId ?? note?.frameworkId;
+  // Only that framework can adopt the tasks of an agent that reports late, and clients look for their output there.
   if (frameworkId !== undefined && state.driver.frameworkId === null)
     findings.frameworks.set(state.principal, frameworkId);
 

@@ -15,7 +15,6 @@ import { quantitiesToRecord } from '../../../resources/quantities.js';
 import { SPEC_HASH_LABEL } from '../changed-fields.js';
 import { checkJob, MAX_COUNT } from '../check-job.js';
 import { startAfresh } from '../instance-calls.js';
-import { describeEnd, setPhase } from '../instances.js';
 import { addJob } from '../lifecycle.js';
 import { isNumberName, skipNumbers, takeNumbers } from '../numbers.js';
 import { hasIndex, isLost, isService, numbersOf } from '../policies.js';
@@ -117,20 +116,6 @@ export function addLostJob(
   amend(state, job, {});
   matchCount(state, job);
   return job;
-}
-
-/** Ends the instances that would wait for ever, so that clients waiting for the job see its end. */
-export function failUnstartable(state: ControllerState, job: Job): void {
-  const { counts, instances, stored, awaitsAgents } = job;
-  if (!isLost(stored.spec) || isService(stored.spec) || awaitsAgents || counts.ready + counts.queued === 0) return;
-
-  for (const instance of instances.values()) {
-    if (instance.phase !== 'ready' && instance.phase !== 'queued') continue;
-
-    describeEnd(instance, 'it has no known result, and cannot start without its description');
-    setPhase(state, instance, 'failed');
-    state.changedInstances.add(instance);
-  }
 }
 
 /** Gives a lost one-time job its description back. Its results stay, and the indices without one start. */

@@ -3,17 +3,22 @@
  * was accepted, stopped before its start, or has a task that may never be reported. A restore reads the notes again.
  */
 import type { JobSpec } from '../../../protocol/messages/job.js';
-import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
+import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { JobRun } from './job-run.js';
+
+/** `unstartable`: a restore has failed them, because their description is lost. */
+export type IndexChange = 'cancelled' | 'requeued' | 'unstartable';
 
 /** `after` is the number in the id of the latest task before it, which orders marks and tasks without a clock. */
 export type Mark =
-  | { readonly type: 'cancelled' | 'requeued'; readonly indices: readonly number[]; readonly after: number }
+  | { readonly type: IndexChange; readonly indices: readonly number[]; readonly after: number }
   | { readonly type: 'launched'; readonly taskId: TaskId; readonly agentId: AgentId };
 
 export interface JobNote {
   readonly run: JobRun;
   readonly principal: string | null;
+  /** That of its tasks, which the backup lacks if it is older than the principal's first job. */
+  readonly frameworkId?: FrameworkId | undefined;
   /** What a task has apart from `run`. */
   readonly fields: Pick<JobSpec, 'role' | 'user' | 'resources' | 'labels'>;
   readonly specHash: string | null;

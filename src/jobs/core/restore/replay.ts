@@ -10,11 +10,11 @@ import { allUsed, isRecurring } from '../after.js';
 import { noteAbandonedTask } from '../ended-task.js';
 import type { ControllerEffects } from '../events.js';
 import { fitInstances } from '../gang.js';
-import { cancel, requeue, resetInstance } from '../instance-calls.js';
+import { cancel, chosen, requeue, resetInstance } from '../instance-calls.js';
 import { newTask, removeInstance, setPhase } from '../instances.js';
 import { layoutOf } from '../layout.js';
 import { stopJob } from '../lifecycle.js';
-import { isBatch, isService } from '../policies.js';
+import { isBatch, isLost, isService } from '../policies.js';
 import { announceRun } from '../runs.js';
 import { changeRun, passDueTimes, reopenRun, startRun } from '../schedule.js';
 import {
@@ -37,6 +37,7 @@ import { matchCount } from '../update.js';
 import { killStray, leaveRange } from './adopt-task.js';
 import { type Attempt, endMsOfAttempt, runOfAttempt } from './evidence.js';
 import type { JobNote, Mark } from './notes.js';
+import { failWaiting } from './unstartable.js';
 
 /** The number in the id of the present or last task of an instance; 0 if it has had none. */
 export function lastLaunchOf(instance: Instance | undefined): number {
@@ -243,7 +244,8 @@ export function replayNote(state: ControllerState, job: Job, note: JobNote, mark
     if (indices.length === 0) continue;
 
     if (mark.type === 'cancelled') cancel(state, job, indices);
-    else requeue(state, job, job.stored.spec.gang === true ? undefined : indices);
+    else if (mark.type === 'requeued') requeue(state, job, job.stored.spec.gang === true ? undefined : indices);
+    else if (isLost(job.stored.spec)) failWaiting(state, chosen(job, indices));
   }
 
   if (note.isStopped && isOneTime && lastMs <= note.after) stopAgain(state, job, note.changedMs);

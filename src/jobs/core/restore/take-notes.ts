@@ -4,7 +4,7 @@ import { workHashOf } from '../changed-fields.js';
 import { isBatch } from '../policies.js';
 import { type ControllerState, type Instance, type Job, lastRunOf } from '../state.js';
 import { runOf } from './job-run.js';
-import type { JobNote, Mark } from './notes.js';
+import type { IndexChange, JobNote, Mark } from './notes.js';
 
 /** No task so far has a higher number in its id. A new leader knows only the numbers of the tasks that still run. */
 function latestLaunch({ lastNumber, nowMs }: ControllerState): number {
@@ -17,11 +17,7 @@ export function addMark({ marks }: ControllerState, job: Job, mark: Mark): void 
   else others.push(mark);
 }
 
-export function markInstances(
-  state: ControllerState,
-  type: 'cancelled' | 'requeued',
-  instances: readonly Instance[],
-): void {
+export function markInstances(state: ControllerState, type: IndexChange, instances: readonly Instance[]): void {
   if (instances.length === 0) return;
 
   state.lastNumber = latestLaunch(state);
@@ -35,6 +31,7 @@ function noteOf(state: ControllerState, job: Job): JobNote {
   return {
     run: runOf(job.stored),
     principal,
+    frameworkId: state.driver.frameworkId ?? undefined,
     fields: defined({ role, user, resources, labels }),
     specHash: workHashOf(spec),
     changedMs,
@@ -45,8 +42,10 @@ function noteOf(state: ControllerState, job: Job): JobNote {
 }
 
 /** Call it before the changes are taken for a write. */
-export function takeNotes(state: ControllerState): JobNote[] {
-  const { changedJobs, marks } = state;
+export function takeNotes(state: ControllerState, isNewFramework: boolean): JobNote[] {
+  const { marks, jobs } = state;
+  // The first jobs of a principal were noted before its framework had an id.
+  const changedJobs = isNewFramework ? new Set(jobs.values()) : state.changedJobs;
   if (changedJobs.size + marks.size === 0) return [];
 
   const hasRun = (job: Job): boolean => isBatch(job.stored.spec) || lastRunOf(job) !== undefined;

@@ -4,7 +4,7 @@ import { isLost } from '../policies.js';
 import type { ControllerState, Job } from '../state.js';
 import { idOf } from '../volumes.js';
 import type { Attempt } from './evidence.js';
-import { foundTasks, foundVolumes } from './findings.js';
+import { type FoundTask, foundTasks, foundVolumes } from './findings.js';
 
 const NAMED_IDS = 3;
 
@@ -19,12 +19,15 @@ function listOf(ids: readonly string[]): string {
 /** Names the tasks and volumes that have the name of a job, but that it has not taken back; empty if there are none. */
 export function unadoptedText(state: ControllerState, job: Job): string {
   const { findings } = state;
-  if (findings === null || findings.isInGrace || isLost(job.stored.spec)) return '';
+  if (findings === null || findings.isInGrace) return '';
 
   const { spec, volumes: own = [] } = job.stored;
   const ownIds = new Set(own.map(idOf));
-  const tasks = foundTasks(findings, spec.name).filter((one) => mayAdopt(state, one) && !isTerminal(one.task.state));
-  const volumes = foundVolumes(findings, spec.name).filter((one) => mayAdopt(state, one) && !ownIds.has(one.id));
+  const isLeft = ({ task }: FoundTask): boolean => !isTerminal(task.state) && !findings.decided.has(task.id);
+  const tasks = foundTasks(findings, spec.name).filter((one) => mayAdopt(state, one) && isLeft(one));
+  // A lost job takes its volumes when it is described again.
+  const found = isLost(spec) ? [] : foundVolumes(findings, spec.name);
+  const volumes = found.filter((one) => mayAdopt(state, one) && !ownIds.has(one.id));
 
   const parts: string[] = [];
   if (tasks.length > 0) parts.push(`the tasks ${listOf(tasks.map(({ task }) => task.id))} (see mete tasks)`);
