@@ -70,7 +70,7 @@ export async function createWorld(options: PlayOptions, onFailure: (error: Error
 
   // An agent may be unreachable too briefly for a poll to see it, so the logs are read.
   function noteLine(master: Machine, line: string): void {
-    const id = /marking agent unreachable.*?([\da-f-]{36}-S\d+)/.exec(line)?.[1];
+    const id = line.includes('marking agent unreachable') ? JSON.parse(line).agent : undefined;
     if (id !== undefined && hostsById.has(id)) model.becameUnreachable(hostsById.get(id)!);
     if (master.process === null || !line.includes('elected as the leading master')) return;
 
