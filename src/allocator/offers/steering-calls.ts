@@ -20,7 +20,7 @@ import { lackingShares, withoutLeftovers } from './fair-shares.js';
 import { reclaim, type Reclaimed, type Reviver } from './reclaim.js';
 import { ReservedAgents } from './reserved-agents.js';
 import type { Steer } from './steered-cycle.js';
-import { wishesOf } from './wishes.js';
+import { isUnmet, wishesOf } from './wishes.js';
 
 /** The generation of the filters of `skip`. No other filter has it, and they end before a batch at the same time. */
 const SKIP_GENERATION = 0;
@@ -60,13 +60,13 @@ export class SteeringCalls {
     return frameworkOf(this.currentState(), frameworkId).clients.get(role)!;
   }
 
-  /** The active clients of a framework that have stated demand or a queue. */
-  statingClients(frameworkId: string): Client[] {
+  /** Adds the active clients of a framework that have a queue or unmet demand. It runs for each used offer. */
+  addWaitingClients(frameworkId: string, clients: Client[]): void {
     const state = this.currentState();
-    return [...frameworkOf(state, frameworkId).clients.values()].filter((client) => {
-      const isStating = client.demand !== null || state.scheduler.queues.byClient.has(client);
-      return isStating && client.role.frameworks.isActive(frameworkId);
-    });
+    for (const client of frameworkOf(state, frameworkId).clients.values()) {
+      const mayWait = client.demand?.some(isUnmet) === true || state.scheduler.queues.byClient.has(client);
+      if (mayWait && client.role.frameworks.isActive(frameworkId)) clients.push(client);
+    }
   }
 
   /** Lifts the limit of a client, and its skipping of these agents, if it still exists. */

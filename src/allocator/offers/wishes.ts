@@ -33,6 +33,10 @@ export class Wish {
   }
 }
 
+export function isUnmet({ wanted }: RequestRecord): boolean {
+  return wanted > 0;
+}
+
 export function wishesOf(state: AllocatorState, clients: readonly Client[]): Wish[] {
   const wishes: Wish[] = [];
   for (const client of clients) {
@@ -44,7 +48,7 @@ export function wishesOf(state: AllocatorState, clients: readonly Client[]): Wis
 
 /** Null if the client states no demand. A queue may have a hundred thousand requests, so equal ones count once. */
 function waitingRequests({ scheduler }: AllocatorState, client: Client): RequestRecord[] | null {
-  if (!scheduler.queues.byClient.has(client)) return client.demand?.filter(({ wanted }) => wanted > 0) ?? null;
+  if (!scheduler.queues.byClient.has(client)) return client.demand?.filter(isUnmet) ?? null;
 
   const requests: RequestRecord[] = [];
   for (const queue of scheduler.board?.queuesOf.get(client.role) ?? []) {

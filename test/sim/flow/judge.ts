@@ -51,9 +51,7 @@ export function breachesOf(play: Play, log?: (atMs: number, line: string) => voi
   perform(play, ledger);
 
   const outcomes = outcomesBeside(ledger, 0);
-  // The law of large numbers leaves little to luck in a large cluster.
-  const references = play.agents > 1000 ? 2 : REFERENCES;
-  for (let variant = 1; variant < references && outcomes.size > 0; variant++) {
+  for (let variant = 1; variant < REFERENCES && outcomes.size > 0; variant++) {
     const again = outcomesBeside(ledger, variant);
     for (const key of outcomes.keys()) if (!again.has(key)) outcomes.delete(key);
   }

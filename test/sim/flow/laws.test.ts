@@ -21,6 +21,15 @@ test(`the laws of the flow of offers hold in ${RUNS} random plays`, () => {
   }
 });
 
+const RARE_PLAYS = {
+  'a rescind frees what is kept for a guarantee, and an idle framework must not get that': 3518,
+  'a framework needs all parts of an agent that another one holds': 3553,
+};
+
+for (const [name, seed] of Object.entries(RARE_PLAYS)) {
+  test(`the laws of the flow of offers hold: ${name}`, () => assert.deepEqual(breachesOf(randomPlay(seed)), []));
+}
+
 test("the checker finds that Mesos' flow starves a framework", () => {
   const checksOf = (name: string) => breachesOf(underMesos(KNOWN_PLAYS[name])).map(({ check }) => check);
   assert.deepEqual(checksOf('demand-behind-a-holder'), ['4-starved-by-holding']);

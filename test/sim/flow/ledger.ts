@@ -167,16 +167,31 @@ export class Ledger {
     return cpus;
   }
 
-  /** The weighted dominant share, in cpus, by which DRF compares a client with a rival. Offers count, as in Mesos. */
+  /** The cpus that the limit of its role leaves a client, beside tasks and offers. */
+  cpusBelowLimit({ member: { role } }: Client): number {
+    const own = this.clients.filter(({ member }) => member.role === role);
+    return own.reduce(
+      (left, { used, offered }) => left - used.cpus - offered.cpus,
+      this.play.roles[role]?.limit ?? Infinity,
+    );
+  }
+
+  /**
+   * The weighted dominant share, in cpus, by which DRF compares a client with a rival. Offers count as far as tasks
+   * could use them.
+   */
   share(client: Client, rival: Client, change: Amount = { cpus: 0, mem: 0 }): number {
     const { role } = client.member;
     const own = role === rival.member.role ? [client] : this.clients.filter(({ member }) => member.role === role);
     const sum = { ...change };
+    const open = { cpus: 0, mem: 0 };
     for (const { used, offered } of own) {
       add(sum, used);
-      add(sum, offered);
+      add(open, offered);
     }
-    return Math.max(sum.cpus, sum.mem / MEM_PER_CPU) / (this.play.roles[role]?.weight ?? 1);
+
+    const usable = Math.min(open.cpus, open.mem / MEM_PER_CPU);
+    return (Math.max(sum.cpus, sum.mem / MEM_PER_CPU) + usable) / (this.play.roles[role]?.weight ?? 1);
   }
 
   private register(link: number, { resources }): void {

@@ -32,7 +32,8 @@ const workGetsDone: Check = (ledger, report, mesos) => {
     const wants = (other: Client) => other.revives.length + other.launches.length > 0;
     const isHeldByOthers = clients.some((other) => other !== client && isHolder(other) && wants(other));
     const hasNeverAsked = !client.statesDemand && client.revives.length === 0;
-    const isNothingFree = [...ledger.agents.values()].every((agent) => ledger.freeCpus(agent) < client.member.cpus);
+    const mostFree = Math.max(...[...ledger.agents.values()].map((agent) => ledger.freeCpus(agent)));
+    const isNothingFree = Math.min(mostFree, ledger.cpusBelowLimit(client)) < client.member.cpus;
     if (isHeldByOthers && hasNeverAsked && isNothingFree) continue;
 
     // Law 4 keeps the last tenth from a gatherer until a minute after the others were active.
@@ -72,7 +73,8 @@ const eventsGrow: Check = (ledger, report, mesos) => {
     const halves = [fromMs, fromMs + halfMs].map((atMs) =>
       Math.max(0, ...sizesIn(mesos().clients[i], atMs, atMs + halfMs)),
     );
-    const expected = Math.min(...halves);
+    const refused = [...client.refusals.values()].filter(({ atMs, untilMs }) => atMs < fromMs && untilMs > play.endMs);
+    const expected = Math.min(...halves, ledger.agents.size - refused.length);
     if (largest < expected)
       report('2-split-events', client, `sees ${largest} agents together after ${fromMs}; under Mesos ${expected}`);
   }

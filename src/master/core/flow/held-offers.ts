@@ -93,10 +93,13 @@ export function reclaimOffers(state: MasterState, rescind: (offer: Offer) => voi
 
     for (const agentId of given) flow.freed.add(agentId);
 
-    // The need of a reviver is unknown, so it gets twice as many agents each time, up to an event.
     const reviver = flow.recipients.get(client);
-    if (reviver === undefined) continue;
+    if (reviver === undefined) {
+      flow.reclaimedMs = nowMs;
+      continue;
+    }
 
+    // The need of a reviver is unknown, so it gets twice as many agents each time, up to an event.
     reviver.claim = { agents: Math.min(2 * given.length, flow.first), given, givenMs: nowMs };
     reviver.offerWindow.credit = Math.max(reviver.offerWindow.credit, flow.first);
     if (reviver.sweep !== null) reviver.sweep.pause = null;

@@ -93,6 +93,8 @@ export interface Flow {
   readonly rounds: Map<AgentId, Round>;
   /** The keys of the work that waited at the latest check of held offers. */
   waiting: ReadonlySet<string>;
+  /** When held offers were last rescinded for a job or stated demand. In that run it leaves nothing to idle clients. */
+  reclaimedMs: number;
   /** The latest tick: the first batch that is an interval after the previous tick. */
   tickMs: number;
   /** Until when the budget is paid out to windows, and is spent on whole events. */
@@ -128,6 +130,7 @@ export function newFlow(settings: MasterSettings, intervalMs: number): Flow {
     declines: [],
     rounds: new Map(),
     waiting: new Set(),
+    reclaimedMs: -Infinity,
     tickMs: startMs,
     paidMs: startMs,
     spentMs: startMs,

@@ -77,6 +77,11 @@ export function noteUsed(state: MasterState, offer: Offer, rest: Resources, filt
   if (filters.refuseSeconds !== 0 && !rest.isEmpty) passOn(state, offer, [agentId]);
 }
 
+/** A client that has declined the rest of such an agent may have use for all of it. */
+function isPartHeld({ agents }: MasterState, agentId: AgentId): boolean {
+  return [...(agents.get(agentId)?.offers ?? [])].some(({ resources }) => resources.scalarQuantities().has('cpus'));
+}
+
 /** Call it when offers of one framework were declined, and are recovered. */
 export function noteDeclined(state: MasterState, offers: readonly Offer[], filters: Filters): void {
   if (offers.length === 0) return;
@@ -97,7 +102,7 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
     if (recipient === undefined) continue;
 
     if (isFreed) recipient.isHungry = false;
-    if (recipient.claim?.given.includes(agentId) === true) recipient.claim = null;
+    if (recipient.claim?.given.includes(agentId) === true && !isPartHeld(state, agentId)) recipient.claim = null;
     if (flow.first !== Infinity && isUsable(resources)) noteFilter(recipient, madeMs, untilMs);
 
     const { revivedMs } = recipient.offerWindow;

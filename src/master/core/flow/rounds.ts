@@ -34,7 +34,7 @@ export function passOn(state: MasterState, { frameworkId: id, role }: Offer, age
     if (isOther && isOpen && isBusy(conduct, nowMs)) takers.push(client);
   }
 
-  for (const frameworkId of flow.stating) if (frameworkId !== id) takers.push(...steering.statingClients(frameworkId));
+  for (const frameworkId of flow.stating) if (frameworkId !== id) steering.addWaitingClients(frameworkId, takers);
   if (takers.length > 0) steering.passOn(agentIds, takers);
 }
 

@@ -33,7 +33,10 @@ export function runFlow(state: MasterState, isBatch: boolean): OfferRows {
     direct: (cycle) => direct(state, cycle, isTick && cycle.isBatch),
     isShutOut(client) {
       const recipient = flow.recipients.get(client);
-      return recipient !== undefined && (recipient.pacedBy === 'reserve' || !mayBorrow(recipient, termsOf(state)));
+      if (recipient === undefined) return false;
+
+      const isPassedOver = flow.reclaimedMs === nowMs && recipient.claim === null;
+      return isPassedOver || recipient.pacedBy === 'reserve' || !mayBorrow(recipient, termsOf(state));
     },
   };
   return allocator.steering.steer(openOffers(state), own, run);
