@@ -1,5 +1,7 @@
 /** Thousands of filters that end in every way: each is in effect until its end, and counted as long. */
 import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Chain, FilterPool } from '../../src/allocator/filters/filter-pool.js';
 import { uniform } from '../../src/base/mix32.js';
 import { Cluster, onEngines } from './fixtures.js';
 
@@ -12,7 +14,7 @@ interface Filter {
   readonly endMs: number;
 }
 
-onEngines('filters stay in effect while others end', (engine) => {
+function playFilters(engine, longestSeconds: number): void {
   const c = new Cluster(engine, { seed: 3 });
   let filters: Filter[] = [];
   let offered = 0;
@@ -26,7 +28,7 @@ onEngines('filters stay in effect while others end', (engine) => {
     c.out.forEach(({ frameworkId: framework, agentId: agent, role, resources }, i) => {
       const refused = filters.some((filter) => filter.framework === framework && filter.agent === agent);
       assert.ok(!refused, `${framework} is offered ${agent} in round ${round}`);
-      const refuseSeconds = 1.5 + Math.floor(uniform(round, i) ** 4 * 60);
+      const refuseSeconds = 1.5 + Math.floor(uniform(round, i) ** 4 * longestSeconds);
       c.allocator.recoverResources(framework, agent, role, resources, { refuseSeconds });
       filters.push({ framework, agent, endMs: nowMs + refuseSeconds * 1000 });
     });
@@ -45,4 +47,27 @@ onEngines('filters stay in effect while others end', (engine) => {
     assert.equal(c.metric('offer_filters/roles/r/active'), filters.length, `round ${round}`);
   }
   assert.ok(offered > 2000, `${offered} offers`);
+}
+
+onEngines('filters stay in effect while others end', (engine) => playFilters(engine, 60));
+onEngines('short filters stay in effect while the rows of older ones are reused', (engine) => playFilters(engine, 2));
+
+test('filters that end in their order need no restart of the pool, until its row numbers run out', () => {
+  const pool = new FilterPool();
+  const firstRow = 2 ** 30 - 8192;
+  Object.assign(pool, { firstRow, oldestRow: firstRow, nextRow: firstRow });
+
+  const live: number[] = [];
+  while (!pool.needsRestart(1)) {
+    pool.reserve(1);
+    live.unshift(pool.add(7, 0, 0, live[0] ?? -1, -1, -1));
+    if (live.length > 1500) pool.end(live.pop()!);
+    pool.trim();
+    if (live[0]! % 499 === 0) assert.deepEqual([...pool.chain(Chain.CLIENT, live[0]!)], live);
+  }
+  assert.equal(live[0], 2 ** 30);
+  assert.deepEqual([...pool.chain(Chain.CLIENT, firstRow)], []);
+
+  const old = pool.restart();
+  assert.deepEqual([pool.nextRow, old.oldestRow, old.refusalOf(old.oldestRow)], [0, live.at(-1), 7]);
 });

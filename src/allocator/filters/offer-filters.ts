@@ -10,7 +10,7 @@ import type { AgentRecord } from '../agents/agent-record.js';
 import { type Bucket, Deadlines } from './deadlines.js';
 import type { Client } from '../model.js';
 import type { Encoding } from '../program/encoding.js';
-import { Chain, type ChainName, FilterPool } from './filter-pool.js';
+import { Chain, type ChainName, EndedFilters, FilterPool } from './filter-pool.js';
 import type { EngineProgram } from '../program/program.js';
 import { RefusalColumns } from './refusal-columns.js';
 import { Ids } from '../roles/sorter-tree.js';
@@ -36,6 +36,7 @@ export interface FilterRecord {
 
 export class OfferFilters {
   private readonly pool = new FilterPool();
+  private readonly ended = new EndedFilters();
   private readonly deadlines = new Deadlines();
   private readonly refusals = new RefusalColumns();
   private readonly refusalIds = new Ids();
@@ -66,7 +67,7 @@ export class OfferFilters {
       if (pool.clientOf(row) !== client.index) continue;
       if (this.deadlines.bucket(pool.bucketOf(row)).deadlineMs >= deadlineMs) return;
 
-      this.end(row, false);
+      this.end(row);
       break;
     }
     this.add(client, agent, resources, deadlineMs, generation);
@@ -132,7 +133,8 @@ export class OfferFilters {
   /** If these rows do not fit, drops the ended rows of the pool if they are the majority, and enlarges it. */
   private makeRoom(rows: number): void {
     const { pool } = this;
-    if (pool.room < rows && pool.live * 2 <= pool.size) this.dropEnded();
+    pool.trim();
+    if (pool.needsRestart(rows)) this.dropEnded();
     pool.reserve(rows);
   }
 
@@ -149,7 +151,7 @@ export class OfferFilters {
     }
     deadlines.unlink();
     const old = pool.restart();
-    for (let row = 0; row < old.size; row++) {
+    for (let row = old.oldestRow; row < old.nextRow; row++) {
       if (old.isLive(row)) this.link(old.refusalOf(row), old.clientOf(row), deadlines.bucket(old.bucketOf(row)));
     }
   }
@@ -159,17 +161,21 @@ export class OfferFilters {
     this.program.addRefusal(refusal, this.refusals.agent(refusal), plain, programLots);
   }
 
-  /** Ends one filter; `bucketGone`: its bucket has been removed already. */
-  private end(row: number, bucketGone: boolean): void {
-    const { pool, refusals } = this;
+  /** Ends one filter before its deadline. */
+  private end(row: number): void {
+    const { pool, deadlines } = this;
     const refusal = pool.refusalOf(row);
     const client = pool.clientOf(row);
     pool.end(row);
-    if (!bucketGone && --this.deadlines.bucket(pool.bucketOf(row)).live === 0) this.deadlines.noteEmptied();
-    this.agents.clients.filters[client]!--;
-    refusals.filters[refusal]!--;
+    if (--deadlines.bucket(pool.bucketOf(row)).live === 0) deadlines.noteEmptied();
     this.program.setRefused(refusal, client, false);
-    if (refusals.filters[refusal] === 0) this.dropRefusal(refusal);
+    this.release(refusal, client);
+  }
+
+  /** REQUIRES: the engine was told that the filter has ended. */
+  private release(refusal: number, client: number): void {
+    this.agents.clients.filters[client]!--;
+    if (--this.refusals.filters[refusal]! === 0) this.dropRefusal(refusal);
   }
 
   private dropRefusal(refusal: number): void {
@@ -183,26 +189,35 @@ export class OfferFilters {
     for (;;) {
       const bucket = this.deadlines.popDue(dueMs, generation);
       if (bucket === null) return;
-      this.endAll(Chain.BUCKET, bucket.first, true);
+
+      for (let row = bucket.first; row >= this.pool.firstRow;) {
+        row = this.pool.endInBucket(row, this.ended);
+        this.releaseAll(this.ended);
+      }
     }
   }
 
+  private releaseAll({ count, refusals, clients }: EndedFilters): void {
+    this.program.clearRefused(refusals, clients, count);
+    for (let at = 0; at < count; at++) this.release(refusals[at]!, clients[at]!);
+  }
+
   /** Ends the filters of a chain that begins with `first`. */
-  private endAll(chain: ChainName, first: number, bucketGone: boolean): void {
+  private endAll(chain: ChainName, first: number): void {
     const { pool } = this;
-    for (let row = first; row >= 0; row = pool.next(row, chain)) if (pool.isLive(row)) this.end(row, bucketGone);
+    for (let row = first; row >= pool.firstRow; row = pool.next(row, chain)) if (pool.isLive(row)) this.end(row);
   }
 
   dropClient({ index }: Client): void {
     const { firstFilter } = this.agents.clients;
     const first = firstFilter[index]!;
     firstFilter[index] = -1;
-    this.endAll(Chain.CLIENT, first, false);
+    this.endAll(Chain.CLIENT, first);
   }
 
   dropAgent({ index }: AgentRef): void {
     const { refusals } = this;
-    for (const refusal of refusals.listOf(index)) this.endAll(Chain.REFUSAL, refusals.firstFilter[refusal]!, false);
+    for (const refusal of refusals.listOf(index)) this.endAll(Chain.REFUSAL, refusals.firstFilter[refusal]!);
   }
 
   /** Ends the filters of a generation on an agent: those of one client, or of all. */
@@ -211,7 +226,7 @@ export class OfferFilters {
     for (const refusal of refusals.listOf(index)) {
       for (const row of pool.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) {
         const isOwn = client === undefined || pool.clientOf(row) === client.index;
-        if (isOwn && deadlines.bucket(pool.bucketOf(row)).generation === generation) this.end(row, false);
+        if (isOwn && deadlines.bucket(pool.bucketOf(row)).generation === generation) this.end(row);
       }
     }
   }

@@ -354,6 +354,21 @@ export class EngineProgram {
     ops[this.at++] = refused ? 1 : 0;
   }
 
+  /** As `setRefused` with false, for each row. */
+  clearRefused(refusals: Int32Array, clients: Int32Array, count: number): void {
+    if (this.at >= 4 * AGENTS_AT_ONCE) this.flush();
+
+    const ops = this.begin(4 * count);
+    let { at } = this;
+    for (let row = 0; row < count; row++, at += 4) {
+      ops[at] = Op.SET_REFUSED;
+      ops[at + 1] = refusals[row]!;
+      ops[at + 2] = clients[row]!;
+      ops[at + 3] = 0;
+    }
+    this.at = at;
+  }
+
   /** Alternatives of (kind, amount) pairs. */
   setMinimum(minimum: number, alternatives: readonly (readonly (readonly [number, number])[])[]): void {
     const operands = [minimum, alternatives.length];
