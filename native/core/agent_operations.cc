@@ -2,6 +2,7 @@
  * Operations on agents, their available resources, refusals and exclusions (see opcodes.h). Twin of
  * src/allocator/engine/agent-operations.ts.
  */
+#include "core/inlining.h"
 #include "core/operands.h"
 
 namespace mete {
@@ -79,12 +80,23 @@ void removeRefusal(Operands& p) {
   p.tables.refusals.remove(refusal);
 }
 
-void setRefused(Operands& p) {
+void setOneRefused(Operands& p) {
+  constexpr size_t NUMBERS = 4;
+  constexpr size_t LATER = 16 * NUMBERS;
+  p.tables.refusals.prefetchClient(p.idAhead(LATER), p.idAhead(LATER + 1));
+
   const int refusal = p.refusal();
   const int client = p.client();
   const bool refused = p.smallInteger(0, 2) == 1;
   p.tables.refusals.setRefused(refusal, client, refused);
   if (!refused) p.tables.agents.openAgent(p.tables.refusals.agent(refusal));
+}
+
+/** The filters of a whole run expire together. */
+METE_FLATTEN void setRefused(Operands& p) {
+  do {
+    setOneRefused(p);
+  } while (p.takeOpcode(Op::SET_REFUSED));
 }
 
 /** Reads the number of a row of exclusions; the next free number adds a row. */

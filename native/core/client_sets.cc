@@ -80,6 +80,8 @@ void ClientSets::remove(int set, int client) {
 
 /** False if the client was added only once. */
 bool ClientSets::removeRepetition(int set, int client) {
+  if (repetitions_.empty()) return false;
+
   const auto ofSet = repetitions_.find(set);
   if (ofSet == repetitions_.end()) return false;
   const auto count = ofSet->second.find(client);
