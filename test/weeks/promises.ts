@@ -32,6 +32,7 @@ export type Allowance =
   | 'an instance on an unreachable agent was replaced'
   | 'a drain ended a service that a restore had lost'
   | 'an agent that a restore had lost was unknown'
+  | 'a lost job could not start an index'
   | 'output was lost with a disk';
 
 /** One play runs in a process. */

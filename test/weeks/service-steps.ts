@@ -133,8 +133,26 @@ const restart: Action = async (world, random) => {
   await succeed(world, user, ['restart', ...listed.map(([name]) => name)]);
 };
 
+/** A service whose description a restore has lost can still be ended. Returns whether there was one. */
+async function endLost(world: World, user: string, command: 'stop' | 'delete'): Promise<boolean> {
+  const { model, client, judge } = world;
+  const service = model.services.get(WEB);
+  if (service?.isListed !== false || !world.isUpgraded) return false;
+  if (model.running(WEB).length === 0 && (await client.job(WEB)) === null) return false;
+
+  service.isStopped = true;
+  if (command === 'delete') model.services.delete(WEB);
+  model.allowOutage(WEB);
+  await succeed(world, user, [command, WEB]);
+
+  await judge.eventually('progress', () => (model.running(WEB).length === 0 ? null : `the lost ${WEB} runs on`));
+  return true;
+}
+
 const stop: Action = async (world, random) => {
   const user = random.pick(TEAM);
+  if (await endLost(world, user, 'stop')) return;
+
   const [target] = await targets(world, random, 'stop');
   if (target === undefined) return;
 
@@ -152,6 +170,7 @@ const remove: Action = async (world, random) => {
   const ended = [...model.batches.values()].filter((one) => one.hasEnded && !one.isDeleted && !one.isForgotten);
   for (const batch of ended) batch.isDeleted = true;
   if (ended.length > 0) await succeed(world, user, ['delete', ...ended.map(({ name }) => name)]);
+  if (await endLost(world, user, 'delete')) return;
 
   const [name] = (await targets(world, random, 'delete'))[0] ?? [];
   if (name === undefined) return;
