@@ -110,8 +110,11 @@ function waitReasonOf({ state, job }: FoundJob, { warning = null }: JobSummary):
   if (isOver(job) || (!job.isHeld && blocked + ready + queued + delayed === 0)) return null;
   if (job.refusal !== '') return 'permission';
   if (spec.hold === true) return 'release';
-  if (job.isHeld) return blockerOf(state, job) === null ? 'jobs' : 'failed-jobs';
-  if (ready + queued + delayed === 0) return blockedBy(state, job)?.blocker === null ? 'jobs' : 'failed-jobs';
+
+  // After a restore, an agent that has yet to report may prove that the condition was met.
+  const ifUnmet = job.awaitsAgents ? 'jobs' : 'failed-jobs';
+  if (job.isHeld) return blockerOf(state, job) === null ? 'jobs' : ifUnmet;
+  if (ready + queued + delayed === 0) return blockedBy(state, job)?.blocker === null ? 'jobs' : ifUnmet;
   if (job.isEarly) return 'time';
   if (ready > 0) return warning === null ? 'resources' : 'larger-agents';
   return delayed > 0 || spec.gang === true ? 'backoff' : 'parallelism';

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { JobCall } from '../../../src/jobs/core/events.js';
 import { runIn } from '../../../src/jobs/core/restore/job-run.js';
 import { unreportedStops } from '../../../src/jobs/core/stops.js';
+import { recordOf } from '../../../src/jobs/shell/job-record.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import fc from '../../property.js';
 import { ControlledCluster, ends } from './controlled-cluster.js';
@@ -172,6 +173,25 @@ test('the stop of a job is pending while an agent that may run it has not report
   on.network.healAll();
   on.advance(2 * SETTLE_MS);
   assert.deepEqual([pending(), on.infos(), on.job('work').state], [[], [], 'STOPPED']);
+});
+
+test('a condition does not count as failed while an agent has not reported since the restore', () => {
+  const on = cluster();
+  on.applyAll([WORK, { ...WORK, name: 'next', after: { work: 'failed' } }]);
+  on.advance(10_000);
+
+  const reason = () => {
+    const { state } = on.cluster.jobs!;
+    return recordOf({ state, job: state.jobs.get('next')! }, on.job('next')).waits_for;
+  };
+  on.network.cut('a1', 'master');
+  on.backUp()();
+  on.advance(15_000);
+  assert.equal(reason(), 'jobs');
+
+  on.network.healAll();
+  on.advance(SETTLE_MS);
+  assert.equal(reason(), 'failed-jobs');
 });
 
 for (const spec of [WORK, GANG]) {
