@@ -3,13 +3,15 @@
  * not remove old sandboxes either.
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { rm, stat, writeFile } from 'node:fs/promises';
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { orElse } from '../../base/or-else.js';
 import { diskSpace } from '../../platform/system/disk-space.js';
 
 const RESERVE_BYTES = 1 << 24;
+/** For a new work directory, and for a disk without room for more. */
+const LEAST_BYTES = 1 << 20;
 const RESERVE_INODES = 32;
 
 const reserveIn = (workDir: string): string => join(workDir, 'meta', 'disk-reserve');
@@ -17,12 +19,14 @@ const reserveIn = (workDir: string): string => join(workDir, 'meta', 'disk-reser
 /** A folder of empty files. */
 const inodeReserveIn = (workDir: string): string => join(workDir, 'meta', 'inode-reserve');
 
+const reservedBytes = (workDir: string): number => statSync(reserveIn(workDir), { throwIfNoEntry: false })?.size ?? 0;
+
 /** Frees each reserve that the disk is short of. Returns whether there was one. */
 export function useReserve(workDir: string, spaceOf = diskSpace): boolean {
   return orElse(() => {
     const { freeBytes, totalInodes, freeInodes } = spaceOf(workDir);
     const needed = [
-      ...(freeBytes < RESERVE_BYTES ? [reserveIn(workDir)] : []),
+      ...(freeBytes < Math.max(LEAST_BYTES, reservedBytes(workDir)) ? [reserveIn(workDir)] : []),
       ...(totalInodes > 0 && freeInodes < RESERVE_INODES ? [inodeReserveIn(workDir)] : []),
     ].filter((path) => existsSync(path));
 
@@ -31,13 +35,20 @@ export function useReserve(workDir: string, spaceOf = diskSpace): boolean {
   }, false);
 }
 
-/** Creates the reserves, unless they exist or little space is left. Rejects with file system errors. */
-export async function keepReserve(workDir: string): Promise<void> {
+/** Creates small reserves, unless they exist. Returns false if there is no room. Throws file system errors. */
+export function keepLeastReserve(workDir: string): boolean {
   const { freeBytes, totalInodes, freeInodes } = diskSpace(workDir);
-  if (freeBytes < RESERVE_BYTES || (totalInodes > 0 && freeInodes < 4 * RESERVE_INODES)) return;
+  if (freeBytes < 8 * LEAST_BYTES || (totalInodes > 0 && freeInodes < 4 * RESERVE_INODES)) return false;
 
   if (totalInodes > 0) keepInodes(inodeReserveIn(workDir));
-  if (freeBytes >= 4 * RESERVE_BYTES) await keepBytes(workDir);
+  if (reservedBytes(workDir) < LEAST_BYTES)
+    writeFileSync(reserveIn(workDir), randomBytes(LEAST_BYTES), { mode: 0o600 });
+  return true;
+}
+
+/** Creates the whole reserves if there is room for them. Rejects with file system errors. */
+export async function keepReserve(workDir: string): Promise<void> {
+  if (keepLeastReserve(workDir) && diskSpace(workDir).freeBytes >= 4 * RESERVE_BYTES) await keepBytes(workDir);
 }
 
 function keepInodes(folder: string): void {
@@ -49,11 +60,8 @@ function keepInodes(folder: string): void {
 
 async function keepBytes(workDir: string): Promise<void> {
   const path = reserveIn(workDir);
-  const size = await stat(path).then(
-    (found) => found.size,
-    () => 0,
-  );
-  if (size === RESERVE_BYTES) return;
+  if (reservedBytes(workDir) === RESERVE_BYTES) return;
+
   try {
     // Some file systems would compress zeros.
     await writeFile(path, Buffer.alloc(RESERVE_BYTES, randomBytes(1 << 20)), { mode: 0o600 });

@@ -9,7 +9,7 @@ import { replaceFile } from '../../base/replace-file.js';
 import { shellQuote } from '../../base/shell-quote.js';
 import { DEFAULT_PATH } from '../../containers/launch/command.js';
 import type { User } from '../../containers/launch/users.js';
-import { useReserve } from './disk-reserve.js';
+import { keepLeastReserve, useReserve } from './disk-reserve.js';
 import { plugNPlayOptions } from './plug-n-play.js';
 
 /** The command line of this program without the subcommand. */
@@ -115,6 +115,8 @@ export function prepareWorkDir(given: string, { execPath, args }: Program): Work
     makeDirectory(binDirectory, 0o755);
     makeDirectory(metaDirectory, 0o700);
     makeDirectory(codeDirectory, 0o755);
+    // The first task may fill the disk.
+    if (!wasFull) keepLeastReserve(path);
     writeLauncher(binDirectory, program);
     const fetchDirectory = join(path, 'fetch');
     return { path, binDirectory, program, codeDirectory, metaDirectory, fetchDirectory, wasFull };

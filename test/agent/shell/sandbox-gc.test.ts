@@ -233,3 +233,24 @@ for (const [what, fill] of Object.entries(FILLS)) {
     }
   });
 }
+
+test('a new agent starts again after its small disk was filled at once', { skip: cannotMount() }, async () => {
+  const cluster = await startCluster();
+  const disk = mkdtempSync(join(tmpdir(), 'mete-disk-'));
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=16m', 'tmpfs', disk]);
+  try {
+    await (await cluster.addAgent({ workDir: disk })).close();
+    const old = join(disk, 'slaves/S/frameworks/F/executors/E/runs/R');
+    mkdirSync(old, { recursive: true });
+    assert.equal(spawnSync('sh', ['-c', FILLS.bytes], { cwd: old }).status, 1, 'the disk is full');
+    utimesSync(old, new Date(), new Date(Date.now() - 60_000));
+
+    const second = await cluster.addAgent({ workDir: disk });
+    await waitFor('the removal', () => !existsSync(old));
+    await second.close();
+  } finally {
+    await cluster.close();
+    execFileSync('umount', [disk]);
+    rmdirSync(disk);
+  }
+});
