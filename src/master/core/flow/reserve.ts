@@ -63,14 +63,18 @@ function keepReserve(state: MasterState, turns: Turns): void {
   else capAtShares(state, holders, free);
 }
 
-/** The holders get what they lack of their shares together, those that lack most first. */
+/**
+ * The holders get what they lack of their shares, those that lack most first. If they lack nothing together, because
+ * some have too much, half of the reserve stays free.
+ */
 function capAtShares(state: MasterState, holders: readonly Turn[], free: number): void {
   const { flow, agents, allocator } = state;
   const clients = holders.map(({ recipient }) => recipient.client);
   const lacks = allocator.steering.lackingShares(clients, flow.askers, openOffers(state));
   const inOrder = holders.map((turn, at) => ({ turn, lack: lacks[at]! * agents.size })).sort((a, b) => b.lack - a.lack);
 
-  let together = Math.ceil(inOrder.reduce((sum, { lack }) => sum + lack, 0));
+  const lacking = Math.ceil(inOrder.reduce((sum, { lack }) => sum + lack, 0));
+  let together = Math.max(lacking, free - Math.ceil(reserveOf(state) / 2));
   let left = free;
   for (const { turn, lack } of inOrder) {
     const { recipient } = turn;
