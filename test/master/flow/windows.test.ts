@@ -163,3 +163,34 @@ test('the first event after a REVIVE stays small if a busy master makes it late'
   world.play(5);
   assert.deepEqual(sizes(), [8]);
 });
+
+test('a holder below its share gets half of the reserve beside one that holds all the rest', () => {
+  const world = cluster(300);
+  world.framework().send({ type: 'REVIVE' }).send({ type: 'SUPPRESS' });
+  const pool = world.responder(world.framework({ name: 'pool' }));
+  world.play(4000);
+  const gatherer = world.responder(world.framework({ name: 'gatherer' }));
+
+  world.play(4000);
+  assert.equal(pool.times.length, 270);
+
+  // Half of the reserve of 30, and the few that a holder without offers gets in any case.
+  assert.equal(gatherer.times.length, 15 + 2);
+});
+
+test('why begins with the pacing while a response is on its way, and names the filters of the master', () => {
+  const world = cluster(200, { offerBudget: 100 });
+  decliner(world, 0, { name: 'other' });
+  const slow = world.responder(world.framework({ name: 'idle' }), 5);
+  const { peer } = slow;
+  slow.respond = (offers) => decline(peer, offers, 0);
+  world.play(5000);
+
+  const { offers, conduct } = world.state.frameworks.get(peer.id);
+  const isAtEvent = () => offers.size > 0 && offers.size < 50 && conduct.recipients.get('*').skipped.size > 0;
+  for (let ms = 0; ms < 20_000 && !isAtEvent(); ms++) world.play(1);
+  assert.ok(isAtEvent());
+
+  assert.match(JSON.parse(why(world, 'idle')).summary, /its offers are paced/);
+  assert.match(why(world, 'idle'), /the master filters agents that it has declined/);
+});

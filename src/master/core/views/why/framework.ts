@@ -24,7 +24,7 @@ import {
   shortText,
   type TextContext,
 } from './text.js';
-import { heldText, pacingOf } from './pacing.js';
+import { heldText, pacingOf, skipReasons } from './pacing.js';
 import { decliningText, failingText } from './past.js';
 import { planOf, untimedPlanOf } from './plan.js';
 import { shownJobOf, queueReasons } from './queue.js';
@@ -109,6 +109,7 @@ export function* explainFramework(
     reasons.push({ reason: 'declined', text: declinedText('free resources', decliners) });
   }
   if (pacing !== null) reasons.push({ reason: 'paced', text: pacing.remedy });
+  reasons.push(...skipReasons(framework));
   const held = heldText(
     state,
     framework,
@@ -201,7 +202,10 @@ function summaryOf(
   texts: TextContext,
 ): string {
   const { nowMs } = texts;
-  const top = mainObstacle(obstacles);
+  // A paced framework nearly always has a few new offers.
+  const isOnItsWay = ({ reason, firstMs }: Obstacle): boolean =>
+    reason === 'unanswered' && nowMs - (firstMs ?? 0) < JUST_NOW_MS;
+  const top = mainObstacle(texts.pacing === undefined ? obstacles : obstacles.filter((one) => !isOnItsWay(one)));
   if (top?.reason === 'unanswered' && !texts.isJob) return obstacleText(top, texts).replace(/^it /, '');
   const why = top === undefined ? 'no agent is registered' : obstacleText(top, texts);
   if (need !== null) return need.endsWith(':') ? `${need} ${why}` : need;

@@ -1,4 +1,5 @@
 /** Why the master limits the offers of a framework although agents are free, and what the framework can do. */
+import type { ReasonJson } from '../../../../protocol/master-responses.js';
 import { HOLD_MS } from '../../flow/held-offers.js';
 import type { Recipient } from '../../flow/records.js';
 import { isPaused } from '../../flow/whole-events.js';
@@ -42,6 +43,15 @@ export function heldText(
     ? 'are rescinded for it only after its REVIVE'
     : 'are rescinded only as far as shares and quotas give them to it';
   return `offers that others hold ${rule}; --offer-timeout of the master ends all of them`;
+}
+
+/** Explains the filters that a framework has not set itself. */
+export function skipReasons({ conduct }: Framework): ReasonJson[] {
+  if (conduct.refuseMs !== 0 || [...conduct.recipients.values()].every(({ skipped }) => skipped.size === 0)) return [];
+
+  return [
+    { reason: 'paced', text: 'the master filters agents that it has declined, until others have had their turn' },
+  ];
 }
 
 export function pacingOf(
