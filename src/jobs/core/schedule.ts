@@ -35,8 +35,19 @@ export function reschedule(state: ControllerState, job: Job, effects: Controller
   awaitRun(state, job, effects);
 }
 
+/** A clock that was behind has reset the schedule. When it is right again, the recorded runs must not be caught up. */
+function passRecordedRuns(state: ControllerState, job: Job): void {
+  const { dueMs = Infinity, runs = [] } = job.stored;
+  const passed = runs
+    .flatMap(({ scheduledMs }) => scheduledMs ?? [])
+    .filter((ms) => ms >= dueMs && ms <= timeOfDayMs(state));
+  if (passed.length > 0) passDueTimes(state, job, Math.max(...passed));
+}
+
 /** Sets the timer of the next run for a new leader, or after the clock was set. */
 export function resumeSchedule(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  passRecordedRuns(state, job);
+
   const { spec, dueMs = 0 } = job.stored;
   const limitMs = timeOfDayMs(state) + CORRECTION_MS;
   if (dueMs <= limitMs || dueMs <= (timesOf(state, spec, limitMs)?.next().value ?? Infinity)) {
@@ -115,7 +126,7 @@ export function reopenRun(state: ControllerState, job: Job): void {
   changeRun(state, job, ({ endedMs: _ended, message: _failure, ...run }) => ({ ...run, state: 'RUNNING' }));
 }
 
-/** After a restore: a former leader has run the schedule until this time. */
+/** A former leader has run the schedule until this time. */
 export function passDueTimes(state: ControllerState, job: Job, untilMs: number): void {
   const { spec, dueMs = 0 } = job.stored;
   if (spec.schedule !== undefined && dueMs <= untilMs)

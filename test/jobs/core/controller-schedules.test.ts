@@ -86,6 +86,19 @@ test('a schedule follows the time of day when that is set, and repeats no run', 
   assert.deepEqual(runsOf(on).slice(3), ['22:17 RUNNING']);
 });
 
+test('a clock that is a day behind for a moment neither repeats the last run nor reports missed ones', () => {
+  const on = new ControlledCluster(1);
+  on.apply(BACKUP);
+  until(on, '22:14:10');
+
+  for (const offsetMs of [-24 * 60 * MINUTE_MS, 0]) {
+    on.cluster.jobs!.push({ type: 'ClockSet', at: on.world.nowMs, offsetMs });
+    on.advance(5000);
+  }
+  until(on, '22:15:10');
+  assert.deepEqual(runsOf(on), ['22:14 SUCCEEDED', '22:15 SUCCEEDED']);
+});
+
 test('restart runs a job with a schedule now, retry repeats a run, and stop suspends the schedule', () => {
   const on = new ControlledCluster(1);
   on.apply({ ...BACKUP, labels: ends('fail', 1000) });
