@@ -24,6 +24,7 @@ test(`the laws of the flow of offers hold in ${RUNS} random plays`, () => {
 const RARE_PLAYS = {
   'a rescind frees what is kept for a guarantee, and an idle framework must not get that': 3518,
   'a framework needs all parts of an agent that another one holds': 3553,
+  'a framework that has spent its credit on leftovers still gets freed agents': 5792,
 };
 
 for (const [name, seed] of Object.entries(RARE_PLAYS)) {

@@ -101,7 +101,7 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
     const recipient = conduct.recipients.get(role);
     if (recipient === undefined) continue;
 
-    if (isFreed) recipient.isHungry = false;
+    if (isFreed && isUsable(resources)) recipient.isHungry = false;
     if (recipient.claim?.given.includes(agentId) === true && !isPartHeld(state, agentId)) recipient.claim = null;
     if (flow.first !== Infinity && isUsable(resources)) noteFilter(recipient, madeMs, untilMs);
 

@@ -9,7 +9,7 @@ import { continueRounds, endRounds, isSkipped } from './rounds.js';
 import { incomePerMs, isWithinBudget, planNextRun } from './timing.js';
 import { type Turn, Turns, usualLimit } from './turns.js';
 import { endPauses, isPaused, noteCut, planPauses, sweepCluster } from './whole-events.js';
-import { advance, allowance, charge, LATELY_MS, RESPONSE_MS, type Terms } from './window.js';
+import { advance, allowance, charge, LATELY_MS, type Terms } from './window.js';
 
 /** Whether a run now is a tick. `isBatch`: it is a batch even if the allocator's own is not due. */
 export function isTickDue({ flow, nowMs, allocator }: MasterState, isBatch: boolean): boolean {
@@ -112,7 +112,7 @@ function mayBorrow(recipient: Recipient, { nowMs, first, depth }: Terms): boolea
   if (isPaused(recipient, nowMs)) return false;
 
   const { credit, usedMs } = recipient.offerWindow;
-  return credit + depth >= first || (recipient.isHungry && nowMs - usedMs < RESPONSE_MS);
+  return credit + depth >= first || (recipient.isHungry && nowMs - usedMs < LATELY_MS);
 }
 
 /**
