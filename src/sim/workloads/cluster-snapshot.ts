@@ -123,7 +123,7 @@ interface PlacedTask {
   readonly leftMs: number;
 }
 
-/** Places a running task on its agent, with a new id: simulated agents need one that is unique in the cluster. */
+/** Places a running task on its agent, with a new id that is unique in the cluster. */
 function placeTask(
   framework: SimulatedFramework,
   agent: SimulatedAgent | undefined,

@@ -6,6 +6,7 @@ import type { AgentId, FrameworkId, TaskId } from '../../../src/protocol/schema/
 import {
   agentReceives,
   createSimulatedAgent,
+  onTaskTimer,
   registration,
   retryUpdates,
   UPDATE_RETRY_MS,
@@ -71,4 +72,29 @@ test('a task that was lost on its way to the agent is reported as dropped until 
   framework.acknowledge(received[0]!);
   deliver();
   assert.deepEqual([world.state.agents.get(agent.id!)!.tasks.size, agent.tasks.size], [0, 0]);
+});
+
+test('tasks of two frameworks may have the same id', () => {
+  const agent = createSimulatedAgent({ ordinal: 1, resources: [] });
+  const agentId = 'A' as AgentId;
+  const updates = [];
+  const timers = [];
+  const outlet = { send: ({ update }) => void updates.push(update), setTimer: (_, key) => void timers.push(key) };
+  const receive = (message) => agentReceives(agent, 0, message, outlet);
+  const acknowledge = () =>
+    updates.splice(0).map(({ frameworkId, status: { taskId, uuid, state } }) => {
+      receive({ type: 'STATUS_UPDATE_ACKNOWLEDGEMENT', frameworkId, agentId, taskId, uuid });
+      return `${frameworkId} ${taskId} ${state}`;
+    });
+
+  receive({ type: 'AGENT_REGISTERED', agentId, ...MASTER });
+  const task = { name: 't', taskId: 't', agentId, resources: [], command: { value: 'sleep 1' } };
+  for (const id of ['F', 'G']) receive({ type: 'RUN_TASK', frameworkInfo: { id, user: '', name: id }, task });
+  assert.deepEqual(acknowledge(), ['F t TASK_RUNNING', 'G t TASK_RUNNING']);
+
+  receive({ type: 'KILL_TASK', frameworkId: 'F', taskId: 't' });
+  assert.deepEqual(acknowledge(), ['F t TASK_KILLED']);
+
+  for (const key of timers) onTaskTimer(agent, 1000, key, outlet);
+  assert.deepEqual([acknowledge(), agent.tasks.size], [['G t TASK_FINISHED'], 0]);
 });

@@ -177,7 +177,6 @@ function launch(
     framework.offers.delete(id);
     let task: LaunchedTask | undefined;
     for (const { batch, resources } of taken[i]!) {
-      // Simulated agents identify tasks by id alone, so ids must be unique in the cluster.
       const taskId = `${prefix}.${++framework.taskNumber}` as TaskId;
       if (framework.sharesRecords !== true || task?.batch !== batch) {
         task = { batch, agentId, launchedMs: atMs, runningMs: null, gang, started: undefined };

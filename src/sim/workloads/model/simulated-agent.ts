@@ -21,8 +21,8 @@ export interface AgentOutlet {
   send(message: AgentCall): void;
   /** Sends a status update, in order with other messages; absent: `send` gets its message. */
   sendStatus?(row: StatusRow): void;
-  /** Requests a call of `onTaskTimer` with this task at this time. */
-  setTimer(atMs: number, taskId: TaskId): void;
+  /** Requests a call of `onTaskTimer` with the key of a task at this time. */
+  setTimer(atMs: number, key: TaskId): void;
 }
 
 /** A status update, of which `statusMessage` makes the message. Its uuid consists of `ordinal` and `serial`. */
@@ -75,7 +75,10 @@ export interface SimulatedAgent {
   id: AgentId | null;
   /** Registered on the current connection. */
   isRegistered: boolean;
+  /** By the key of `keyOf`. */
   readonly tasks: Map<TaskId, SimulatedTask>;
+  /** Whether tasks of two frameworks have had the same id. */
+  hasNamesakes: boolean;
   uuids: number;
 }
 
@@ -110,8 +113,19 @@ export function createSimulatedAgent(options: SimulatedAgentOptions): SimulatedA
     id: null,
     isRegistered: false,
     tasks: new Map(),
+    hasNamesakes: false,
     uuids: 0,
   };
+}
+
+/** Ids are unique only within a framework. A task has its id as its key, unless that of another framework has it. */
+function keyOf(agent: SimulatedAgent, frameworkId: FrameworkId, taskId: TaskId): TaskId {
+  const owner = agent.tasks.get(taskId)?.frameworkInfo.id;
+  if (owner === frameworkId || (owner === undefined && !agent.hasNamesakes)) return taskId;
+
+  agent.hasNamesakes = true;
+  const longKey = `${frameworkId}/${taskId}` as TaskId;
+  return owner !== undefined || agent.tasks.has(longKey) ? longKey : taskId;
 }
 
 /** The number of the simulated agent with this hostname; 0 for a real agent. */
@@ -205,7 +219,8 @@ function registered(
   if (message.type === 'AGENT_REGISTERED') return;
   for (const { frameworkId, tasks } of message.reconciliations ?? []) {
     for (const { taskId } of tasks) {
-      if (!agent.tasks.has(taskId)) dropUnknownTask(agent, atMs, frameworkId, taskId, outlet);
+      if (!agent.tasks.has(keyOf(agent, frameworkId, taskId)))
+        dropUnknownTask(agent, atMs, frameworkId, taskId, outlet);
     }
   }
 }
@@ -233,27 +248,28 @@ function runTasks(
   const isSentOnce = lengthMs !== null && hasUnacknowledgedStarts(frameworkInfo);
   for (let i = -1; i < (more?.taskIds.length ?? 0); i++) {
     const id = i < 0 ? info.taskId : more!.taskIds[i]!;
-    if (agent.tasks.has(id)) continue;
+    const key = keyOf(agent, frameworkInfo.id!, id);
+    if (agent.tasks.has(key)) continue;
     const name = i < 0 ? info.name : (more!.names?.[i] ?? info.name);
     const task: SimulatedTask = { id, name, info, frameworkInfo, state: 'TASK_STAGING', first: null };
-    agent.tasks.set(id, task);
+    agent.tasks.set(key, task);
     if (isSentOnce) {
       task.state = 'TASK_RUNNING';
       send(agent, task, { state: task.state, serial: 0, atMs }, outlet);
     } else advance(agent, atMs, task, lengthMs === null ? 'TASK_FAILED' : 'TASK_RUNNING', outlet);
     if (lengthMs === 0) advance(agent, atMs, task, 'TASK_FINISHED', outlet);
-    else if (lengthMs !== null && lengthMs !== Infinity) outlet.setTimer(atMs + lengthMs, id);
+    else if (lengthMs !== null && lengthMs !== Infinity) outlet.setTimer(atMs + lengthMs, key);
   }
 }
 
 /** A timer of `setTimer` has fired. */
-export function onTaskTimer(agent: SimulatedAgent, atMs: number, taskId: TaskId, outlet: AgentOutlet): void {
-  const task = agent.tasks.get(taskId);
+export function onTaskTimer(agent: SimulatedAgent, atMs: number, key: TaskId, outlet: AgentOutlet): void {
+  const task = agent.tasks.get(key);
   if (task !== undefined && !isTerminal(task.state)) advance(agent, atMs, task, 'TASK_FINISHED', outlet);
 }
 
 function killTask(agent: SimulatedAgent, atMs: number, message: MessageOf<'KILL_TASK'>, outlet: AgentOutlet): void {
-  const task = agent.tasks.get(message.taskId);
+  const task = agent.tasks.get(keyOf(agent, message.frameworkId, message.taskId));
   if (task === undefined) dropUnknownTask(agent, atMs, message.frameworkId, message.taskId, outlet);
   else if (!isTerminal(task.state)) advance(agent, atMs, task, 'TASK_KILLED', outlet);
 }
@@ -318,24 +334,25 @@ function dropUnknownTask(
   const info = { name: '', taskId, agentId: agent.id! };
   const frameworkInfo = { id: frameworkId, user: '', name: '' };
   const task: SimulatedTask = { id: taskId, name: '', info, frameworkInfo, state: 'TASK_STAGING', first: null };
-  agent.tasks.set(taskId, task);
+  agent.tasks.set(keyOf(agent, frameworkId, taskId), task);
   advance(agent, atMs, task, 'TASK_DROPPED', outlet);
 }
 
 function acknowledged(
   agent: SimulatedAgent,
   atMs: number,
-  { taskId, uuid, more }: WithColumns<MessageOf<'STATUS_UPDATE_ACKNOWLEDGEMENT'>>,
+  { frameworkId, taskId, uuid, more }: WithColumns<MessageOf<'STATUS_UPDATE_ACKNOWLEDGEMENT'>>,
   outlet: AgentOutlet,
 ): void {
   for (let i = -1; i < (more?.taskIds.length ?? 0); i++) {
-    const task = agent.tasks.get(i < 0 ? taskId : more!.taskIds[i]!);
+    const key = keyOf(agent, frameworkId, i < 0 ? taskId : more!.taskIds[i]!);
+    const task = agent.tasks.get(key);
     if (task === undefined || task.first === null) continue;
     const { serial, next } = task.first;
     if (!isUuid(i < 0 ? uuid : more!.uuids!, Math.max(0, i) * UUID_BYTES, agent.ordinal, serial)) continue;
     task.first = next;
     if (next !== null) sendFirst(agent, task, atMs, outlet);
-    else if (isTerminal(task.state)) agent.tasks.delete(task.id);
+    else if (isTerminal(task.state)) agent.tasks.delete(key);
   }
 }
 
