@@ -1,6 +1,6 @@
 /** The commands behind the figures of the manual, and the files with their raw results. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const FOLDER = 'docs/figures';
@@ -46,10 +46,6 @@ export function measure(names: readonly MeasurementName[]): void {
     console.error(`mete ${command}`);
     execFileSync(process.execPath, ['dist/bin/mete.js', ...command.split(' '), '--json', file], { stdio: 'inherit' });
   }
-}
-
-export function isMeasured(name: MeasurementName): boolean {
-  return filesOf(name).every((file) => existsSync(file));
 }
 
 /** The stored result of each run. */

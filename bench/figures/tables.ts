@@ -12,7 +12,7 @@ import type { ContenderName } from '../harness/problem.js';
 import type { BenchRecord } from '../harness/record.js';
 import { inPhase } from '../harness/report-overview.js';
 import { type Estimate, estimate, ratioText, samplesByProcess, spreadText } from '../harness/spread.js';
-import { FLOWS, isMeasured, type MeasurementName, MEASUREMENTS, resultsOf } from './measurements.js';
+import { FLOWS, type MeasurementName, MEASUREMENTS, resultsOf } from './measurements.js';
 
 const ENGINES = ['C++', 'TypeScript', 'TypeScript ÷ C++'];
 
@@ -47,7 +47,7 @@ function engineCells(runs: Runs, step: string): string[] {
 
 function machine(): string {
   const { version, node, machine: used } = resultsOf<BenchRecord>('engines')[0]!;
-  const others = (Object.keys(MEASUREMENTS) as MeasurementName[]).filter(isMeasured).flatMap((name) => {
+  const others = (Object.keys(MEASUREMENTS) as MeasurementName[]).flatMap((name) => {
     const result = resultsOf<BenchRecord | LoadResult>(name)[0]!;
     const own = 'program' in result ? result.program : result.version;
     return own === version ? [] : `\`${name}\` (${own})`;
@@ -78,20 +78,12 @@ function mainSteps(): string {
   return markdownTable(['10,000 agents, 1,000 frameworks', ...ENGINES], rows);
 }
 
-function unmeasured(word: string): string {
-  return `No result is stored yet; \`npm run figures -- ${word}\` measures it.`;
-}
-
 function capacity(): string {
-  if (!isMeasured('capacity')) return `${unmeasured('capacity')} These costs are from the curves:\n\n${costs()}`;
-
   const { runs, paths } = resultsOf<CurveRecord>('capacity')[0]!;
   return capacityTable(runs, paths);
 }
 
 function flows(): string {
-  if (!FLOWS.every(isMeasured)) return unmeasured('flow');
-
   const titles = ["mete's", 'as in Mesos', 'as in Mesos, TypeScript engine'];
   const rows = FLOWS.map((name, i) => {
     const figure = (key: string): Estimate => estimate([resultsOf<LoadResult>(name).map(({ steady }) => steady[key]!)]);
