@@ -6,6 +6,7 @@ import { chmodSync, chownSync, mkdirSync, rmSync, statSync, writeFileSync } from
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { MeteError } from '../../base/errors.js';
 import { replaceFile } from '../../base/replace-file.js';
+import { orElse } from '../../base/or-else.js';
 import { shellQuote } from '../../base/shell-quote.js';
 import { DEFAULT_PATH } from '../../containers/launch/command.js';
 import type { User } from '../../containers/launch/users.js';
@@ -115,8 +116,8 @@ export function prepareWorkDir(given: string, { execPath, args }: Program): Work
     makeDirectory(binDirectory, 0o755);
     makeDirectory(metaDirectory, 0o700);
     makeDirectory(codeDirectory, 0o755);
-    // The first task may fill the disk.
-    if (!wasFull) keepLeastReserve(path);
+    // The first task may fill the disk. After a failure, the periodic check tries again and reports it.
+    if (!wasFull) orElse(() => keepLeastReserve(path), false);
     writeLauncher(binDirectory, program);
     const fetchDirectory = join(path, 'fetch');
     return { path, binDirectory, program, codeDirectory, metaDirectory, fetchDirectory, wasFull };
