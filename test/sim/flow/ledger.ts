@@ -177,8 +177,8 @@ export class Ledger {
   }
 
   /**
-   * The weighted dominant share, in cpus, by which DRF compares a client with a rival. Offers count as far as tasks
-   * could use them.
+   * The weighted dominant share, in cpus, by which DRF compares two clients. It includes only the part of
+   * outstanding offers that tasks could use.
    */
   share(client: Client, rival: Client, change: Amount = { cpus: 0, mem: 0 }): number {
     const { role } = client.member;

@@ -26,7 +26,7 @@ export interface Recipient {
   readonly client: Client;
   readonly offerWindow: Window;
   readonly sinceMs: number;
-  /** Whether it has used an offer, and declined no freed agent since. */
+  /** Whether it has used an offer, and declined no usable freed agent since. */
   isHungry: boolean;
   /** What has limited its offers in the latest run: the budget, or the reserve for others. */
   pacedBy: 'budget' | 'reserve' | null;
