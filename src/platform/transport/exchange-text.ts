@@ -47,9 +47,14 @@ export function checkHeaders(headers: Readonly<Record<string, string>>): void {
   }
 }
 
+/** How long the body of a request can be, by its headers. */
+export function maxBodyBytesOf({ headers }: { readonly headers: Readonly<Record<string, unknown>> }): number {
+  return headers['transfer-encoding'] === undefined ? Number(headers['content-length'] ?? 0) : Infinity;
+}
+
 /** Whether the request has a small body, by its headers. */
-export function isSmall({ headers }: ExchangeRequest): boolean {
-  return headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= SMALL_BYTES;
+export function isSmall(request: ExchangeRequest): boolean {
+  return maxBodyBytesOf(request) <= SMALL_BYTES;
 }
 
 /** The status for a request that exceeds the limits; null if it is valid. */

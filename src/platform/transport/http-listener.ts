@@ -14,7 +14,7 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import { errorHeader } from '../../protocol/error-header.js';
 import { PROTOCOL_VERSION } from '../../protocol/versions.js';
 import { Connections } from './connections.js';
-import { answerRaw, NO_PAGES, refusalOf, remoteOf } from './exchange-text.js';
+import { answerRaw, maxBodyBytesOf, NO_PAGES, refusalOf, remoteOf } from './exchange-text.js';
 import { LinkEnd } from './link-end.js';
 import type { LinkTimeouts } from './link-timeouts.js';
 import { listenError } from './listen-error.js';
@@ -51,6 +51,12 @@ const MAX_HEADERS = 100;
 /** Response to clients beyond the limit. */
 const FULL = 'Too many connected clients; retry later, or raise --max-connections';
 
+/**
+ * A request with a body is an ordinary one, whatever upgrade it offers: Node 26 would consume the body, so that
+ * `ignoreUpgrade` could not put it back. Versions without this option leave the body on the socket.
+ */
+const UPGRADES = { shouldUpgradeCallback: (message: IncomingMessage): boolean => maxBodyBytesOf(message) === 0 };
+
 export interface HttpListener {
   readonly port: number;
   /** Closes the HTTP connections; the caller closes the WebSocket connections. */
@@ -80,6 +86,7 @@ export async function openHttpListener(given: HttpListenerOptions): Promise<Http
     serve(options, sockets, security, client, message, response);
   });
   const server = createServer({
+    ...UPGRADES,
     IncomingMessage: RequestMessage,
     headersTimeout: limits.handshakeTimeoutMs,
     requestTimeout: 0,

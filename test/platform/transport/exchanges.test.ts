@@ -97,9 +97,16 @@ for (const transport of REAL) {
     });
     const socket = await rawSocket(t, listener.port);
     const offer = 'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAEAAEAA\r\n';
-    for (let i = 0; i < 3; i++) {
-      const request = `POST /${i} HTTP/1.1\r\nHost: x\r\n${offer}Content-Length: 5\r\n\r\nhello`;
-      const answer = await talk(socket, request, (text) => text.endsWith(`/${i} 5`));
+    const bodies = [
+      [5, 'Content-Length: 5\r\n\r\nhello'],
+      [0, '\r\n'],
+      [5, 'Transfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\n\r\n'],
+      [300_000, `Content-Length: 300000\r\n\r\n${'x'.repeat(300_000)}`],
+      [0, 'Content-Length: 0\r\n\r\n'],
+    ];
+    for (const [i, [bytes, body]] of bodies.entries()) {
+      const request = `POST /${i} HTTP/1.1\r\nHost: x\r\n${offer}${body}`;
+      const answer = await talk(socket, request, (text) => text.endsWith(`/${i} ${bytes}`));
       assert.match(answer, /^HTTP\/1\.1 200 OK\r\n/);
     }
   });
