@@ -64,6 +64,7 @@ test(
     await restore();
     assert.match(await states(), /^1\|again\|FAILED /);
     await reach(`${known} 6_7|running|RUNNING 7|waiting|FAILED`);
+    assert.match(await shell('! scontrol requeue 6 2>&1'), /a restore has lost its script; submit it again/);
 
     await shell('scontrol release 2; scancel 6');
     await reach(`${known} 6_7|running|CANCELLED 7|waiting|FAILED`);
