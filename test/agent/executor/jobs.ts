@@ -21,7 +21,6 @@ const kinds = {
   exit: () => process.exit(3),
   loop: () => { for (;;); },
   wait: () => new Promise((resolve) => setTimeout(resolve, 1e9)),
-  pause: () => new Promise((resolve) => setTimeout(resolve, 20)),
   cooperate: (piece, context) => { while (!context.cancelled); return 'stopped'; },
   progress: (piece, context) => { for (let i = 0; ; i++) { context.progress(i); if (context.cancelled) return i; } },
   map: () => { const map = new Map(); for (let i = 0; ; i++) map.set('key' + i, i); },
@@ -39,7 +38,11 @@ const kinds = {
   nil: () => { throw null; },
   wicked: () => { throw { get message() { throw 1; }, toString() { throw 2; } }; },
   later: () => { setTimeout(() => { throw new Error('too late'); }, 5); return new Promise(() => {}); },
-  afterwards: () => { setTimeout(() => { throw new Error('afterwards'); }, 5); return 'done'; },
+  afterwards: () => {
+    process.once('next-task', () => setTimeout(() => { throw new Error('afterwards'); }));
+    return 'done';
+  },
+  next: () => process.emit('next-task') && new Promise(() => {}),
   rejected: () => Promise.reject(new Error('rejected')),
   large: (piece) => 'x'.repeat(piece.length),
   read: (piece, context) => {

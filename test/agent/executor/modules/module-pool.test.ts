@@ -170,9 +170,9 @@ test('a running module is cancelled, then killed; a queued one is killed at once
 test('an error after the end of its task kills the thread and the next task on it', async () => {
   const first = start({ kind: 'afterwards' }, { cpus: 0.1 });
   assert.equal(partOf(await first.ended), 'done');
-  let report: TaskReport;
-  do report = await start({ kind: 'pause' }, { cpus: 0.1 }).ended;
-  while (report.state === 'TASK_FINISHED');
+
+  const report = await start({ kind: 'next' }, { cpus: 0.1 }).ended;
+  assert.equal(report.state, 'TASK_FAILED');
   assert.match(report.message!, /afterwards/);
   assert.equal((await start({ kind: 'noop' }).ended).state, 'TASK_FINISHED');
 });
