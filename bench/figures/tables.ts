@@ -3,8 +3,7 @@ import { valueText } from '../../src/charts/units.js';
 import type { LoadResult } from '../../src/sim/load/result.js';
 import overview from '../allocator/overview/scenario.js';
 import { capacityTable } from '../curves/capacity.js';
-import { CONTENDERS, type Path } from '../curves/paths.js';
-import { contendersIn, curveOf, type CurveRecord } from '../curves/points.js';
+import type { CurveRecord } from '../curves/points.js';
 import { markdownTable } from '../harness/markdown.js';
 import { mesosFigure } from '../harness/mesos.js';
 import { shortDuration } from '../harness/numbers.js';
@@ -94,29 +93,6 @@ function flows(): string {
   return markdownTable(['flow of offers', "master's cpus", 'start p50', 'p99', 'allocation cycle, p99'], rows);
 }
 
-/** CPU time for a task falls as the rate rises, so contenders are compared at the highest rate that all have held. */
-function costs(): string {
-  const { runs, paths } = resultsOf<CurveRecord>('curves')[0]!;
-  const contenders = contendersIn(runs);
-
-  const rowOf = (path: Path): string[] => {
-    const curves = contenders.map((name) => curveOf(runs, path, name)).filter((curve) => curve.length > 0);
-    const isHeld = (rate: number): boolean =>
-      curves.every((curve) => curve.some((point) => point.rate === rate && point.isHeld));
-    const rate = path.rates.findLast(isHeld) ?? path.rates[0]!;
-
-    const cells = contenders.map((name) => {
-      const own = runs.filter((run) => run.path === path.name && run.contender === name && run.rate === rate);
-      const samples = own.flatMap(({ cpuMs }) => cpuMs ?? []);
-      return samples.length === 0 ? '' : timeText(estimate([samples]));
-    });
-    return [`${path.title}, ${valueText(rate, '')}/s`, ...cells];
-  };
-
-  const titles = contenders.map((name) => CONTENDERS[name].title);
-  return markdownTable(['CPU time for a task or job', ...titles], paths.map(rowOf));
-}
-
 function bursts(): string {
   const cellsOf = (name: MeasurementName): string[] => {
     const results = resultsOf<LoadResult>(name);
@@ -166,7 +142,6 @@ export const TABLES: Readonly<Record<string, () => string>> = {
   mainSteps,
   capacity,
   flows,
-  costs,
   bursts,
   memory,
   workers,
