@@ -21,7 +21,7 @@ export const MEASUREMENTS = {
   flow: { command: ORDINARY, runs: 3 },
   'flow-mesos': { command: MESOS_FLOW, runs: 3 },
   'flow-mesos-typescript': { command: `${MESOS_FLOW} --engine typescript`, runs: 3 },
-  curves: { command: 'bench curves --peers', runs: 1 },
+  curves: { command: 'bench curves --peers --repeats 1', runs: 1 },
   'job-array': { command: 'load job-array --agents 5000', runs: 3 },
   'job-backlog': { command: 'load job-backlog --agents 5000 --allow-overload', runs: 3 },
   workers: { command: 'bench workers', runs: 1 },
