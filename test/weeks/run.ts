@@ -13,7 +13,7 @@ import { PROMISES } from './promises.js';
 import { shrink } from './shrink.js';
 
 /** 0.3.0 */
-const FORMER_RELEASE = 'd5a9dc66';
+const FORMER_RELEASE = '3f7dd5c2';
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
