@@ -63,7 +63,7 @@ stage_setup() {
   # Containers; images that are built, pushed and pulled.
   need docker.io runc busybox-static containernetworking-plugins umoci skopeo docker-registry apache2-utils
   # Examples: a load balancer in front of services, the queues of BullMQ.
-  need nginx-light redis-server
+  need nginx-light redis-server libnss-systemd
 
   # It runs `npm ci` first, unless node_modules is up to date.
   npm run --silent build -- --required

@@ -2,14 +2,25 @@
 import { userInfo } from 'node:os';
 import { orElse } from './or-else.js';
 
-/** The name of the account; null if the uid has none, as with `--task-users` and in many containers. */
+/** The login name of a uid of `--task-users`. */
+export function taskLoginOf(uid: number): string {
+  return `mete-task-${uid}`;
+}
+
+export function isTaskLogin(name: string): boolean {
+  return /^mete-task-\d+$/.test(name);
+}
+
+/** The name of the account; null if the uid has none, as in many containers. */
 export function accountName(): string | null {
   return orElse(() => userInfo().username, null);
 }
 
-/** A task without an account has the user that replaces root, so its own tasks get that user, too. */
+/** A task of a task user, or without an account, has the user that replaces root, so its own tasks get that user, too. */
 export function ownUser(): string {
-  return accountName() ?? (process.env['MESOS_SANDBOX'] === undefined ? 'nobody' : 'root');
+  const name = accountName();
+  if (name !== null && isTaskLogin(name)) return 'root';
+  return name ?? (process.env['MESOS_SANDBOX'] === undefined ? 'nobody' : 'root');
 }
 
 /** The user of a framework. If none is named, the master may replace the login by the principal's task user. */

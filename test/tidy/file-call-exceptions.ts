@@ -100,6 +100,7 @@ export const OF_AGENT = {
     'agent/shell/sandbox-gc',
     'agent/shell/sandbox-owners',
     'agent/shell/sandbox-roots',
+    'agent/shell/task-accounts',
     'agent/shell/task-users',
     'agent/shell/v1/container-output',
     'agent/shell/v1/standalone-containers',

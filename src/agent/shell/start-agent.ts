@@ -170,7 +170,7 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
     await listener.close('the agent failed to start');
     throw error;
   });
-  const removeUsers = openTaskUsers(workDir.metaDirectory, options.taskUids);
+  const removeUsers = openTaskUsers(workDir, options.taskUids, log);
   let exit!: (exit: Exit) => void;
   const exited = new Promise<Exit>((resolve) => (exit = resolve));
   // An agent with an id has registered before, and has stored the ACLs if there are any.

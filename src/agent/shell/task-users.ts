@@ -5,10 +5,14 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { LogFunction } from '../../base/core.js';
 import { MeteError } from '../../base/errors.js';
+import { taskLoginOf } from '../../base/own-user.js';
 import { replaceFile } from '../../base/replace-file.js';
 import { addUsers, type User } from '../../containers/launch/users.js';
 import { TASK_USER } from '../core/task-users.js';
+import { TaskAccounts } from './task-accounts.js';
+import type { WorkDir } from './work-dir.js';
 
 export interface UidRange {
   readonly first: number;
@@ -51,7 +55,7 @@ export class TaskUsers {
   readonly find = (name: string): User | null => {
     if (!name.startsWith(`${TASK_USER}/`)) return null;
     const uid = this.uids.get(name) ?? this.assign(name);
-    return { name, uid, gid: uid, groups: [uid], home: '/' };
+    return { name, login: taskLoginOf(uid), uid, gid: uid, groups: [uid], home: '/' };
   };
 
   private assign(name: string): number {
@@ -78,8 +82,15 @@ export class TaskUsers {
 }
 
 /** Makes the users known to this process until the returned function is called. Throws MeteError. */
-export function openTaskUsers(directory: string, range: UidRange | undefined): () => void {
-  const path = join(directory, 'task-users.json');
+export function openTaskUsers(workDir: WorkDir, range: UidRange | undefined, log: LogFunction): () => void {
+  const path = join(workDir.metaDirectory, 'task-users.json');
   if (range === undefined && !existsSync(path)) return () => undefined;
-  return addUsers(new TaskUsers(path, range ?? null).find);
+
+  const users = new TaskUsers(path, range ?? null);
+  const accounts = new TaskAccounts(join(workDir.path, 'homes'), log);
+  return addUsers((name) => {
+    const user = users.find(name);
+    if (user !== null) accounts.publish(user.uid);
+    return user;
+  });
 }

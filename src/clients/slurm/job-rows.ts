@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { ownValue } from '../../base/fields.js';
 import { parseIndices, printIndices } from '../../base/index-set.js';
-import { ownUser } from '../../base/own-user.js';
+import { accountName, ownUser } from '../../base/own-user.js';
 import type { EndCause, InstanceRecord, JobRecord, WaitReason } from '../../protocol/job-records.js';
 import { type Environment, jobUser } from './environment.js';
 import { refused } from './errors.js';
@@ -275,7 +275,8 @@ export function readStates(words: readonly string[]): State[] {
 export function usersOf(options: Options, environment: Environment, isOwn = false): string[] | undefined {
   const own = [...new Set([ownUser(), jobUser(environment)])];
   if (options.has('me') || (isOwn && !options.has('user'))) return own;
-  return options.list('user')?.flatMap((user) => ([ownUser(), String(process.getuid?.())].includes(user) ? own : user));
+  const aliases = [ownUser(), accountName(), String(process.getuid?.())];
+  return options.list('user')?.flatMap((user) => (aliases.includes(user) ? own : user));
 }
 
 /** The filters `--partition`, `--qos` and `--nodelist`, which the master does not have. */

@@ -45,8 +45,8 @@ function hasUsableHome({ home, uid, gid, groups }: User): boolean {
  */
 export function loginVariables(user: User | null, sandbox: string): Record<string, string> {
   const account = user ?? (own ??= ownAccount());
-  const { name, home } = account;
-  const variables: Record<string, string> = name === '' ? {} : { USER: name, LOGNAME: name };
+  const { name, login = name, home } = account;
+  const variables: Record<string, string> = login === '' ? {} : { USER: login, LOGNAME: login };
   variables['HOME'] = hasUsableHome(account) ? home : sandbox;
 
   for (const inherited of INHERITED) {

@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { invalid, type MeteError } from '../../base/errors.js';
-import { accountName } from '../../base/own-user.js';
+import { accountName, isTaskLogin } from '../../base/own-user.js';
 import { readOrEmpty } from '../../platform/system/files.js';
 
 /** A user with uid, primary gid, all gids, and home directory. */
@@ -14,6 +14,8 @@ export interface User {
   readonly gid: number;
   readonly groups: readonly number[];
   readonly home: string;
+  /** Only for task users: the name that programs see. It grants nothing; ACLs apply to `name`. */
+  readonly login?: string;
 }
 
 function unknownUser(name: string): MeteError {
@@ -93,6 +95,8 @@ export function findUser(name: string): User {
     const found = find(name);
     if (found !== null) return found;
   }
+  // A login would select the task user of another principal, past the ACLs.
+  if (isTaskLogin(name)) throw invalid('user', name, 'the agent chooses the task user', 'omit the user');
   if (!isUserName(name)) throw unknownUser(name);
   const account = fromPasswd(name) ?? fromDirectoryService(name);
   return { ...account, groups: groupsOf(name) };

@@ -2,10 +2,14 @@
  * Looks up the user of an image in the image's own /etc/passwd and /etc/group. Images are not trusted: their links lead
  * only to files of the image.
  */
+import { join } from 'node:path';
 import { invalid, type MeteError } from '../../base/errors.js';
+import { replaceFile } from '../../base/replace-file.js';
 import { readUntrusted } from '../../platform/system/files.js';
+import { ACCOUNT_FILES, withAccount } from '../account-files.js';
 import { ImageFiles } from '../images/layers/image-files.js';
 import type { User } from '../launch/users.js';
+import type { Mount } from './spec.js';
 
 export interface ContainerUser {
   readonly uid: number;
@@ -73,4 +77,17 @@ export function hasHomeIn(layers: readonly string[], uid: number): boolean {
   const files = new ImageFiles(layers);
   const home = entriesOf(read(files, 'etc/passwd')).find(([, , id]) => idOf(id) === uid)?.[5] ?? '/';
   return home !== '/' && home.startsWith('/') && files.find(home.slice(1)).found?.stats.isDirectory() === true;
+}
+
+/** For a task user: writes copies of the image's account files with its entry to the bundle, and returns their mounts. */
+export function accountMounts(user: User | null, layers: readonly string[], bundle: string, home: string): Mount[] {
+  if (user?.login === undefined) return [];
+
+  const files = new ImageFiles(layers);
+  return ACCOUNT_FILES.map((name) => {
+    const source = join(bundle, name);
+    const text = withAccount(name, read(files, `etc/${name}`), user, home);
+    replaceFile(source, text, { survives: 'process-crash', mode: 0o644 });
+    return { destination: `/etc/${name}`, source, options: ['bind', 'ro'] };
+  });
 }

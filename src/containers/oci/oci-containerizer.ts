@@ -24,7 +24,7 @@ import { type CdiDevice, describeDevice } from './cdi.js';
 import { variablesFor, withDevices } from './cdi-edits.js';
 import { imageEnvironment } from './image-command.js';
 import { healthCheckOf } from './image-health-check.js';
-import { type ContainerUser, containerUserOf, findImageUser, hasHomeIn } from './image-user.js';
+import { accountMounts, type ContainerUser, containerUserOf, findImageUser, hasHomeIn } from './image-user.js';
 import { readMachineFacts } from './machine.js';
 import type { ImageVolume } from './overlay.js';
 import { rlimitsOf } from './rlimits.js';
@@ -200,7 +200,7 @@ export class OciContainers {
       shmMb: sharedMemoryMb(request.resources),
       machine: this.machine,
       network: withOwnFiles(network, oci.bundle),
-      mounts,
+      mounts: [...accountMounts(request.user, prepared.layers, oci.bundle, sandboxDirectory), ...mounts],
       workingDirectory: prepared.config.workingDir || sandboxDirectory,
       cgroupsPath,
     });
