@@ -105,6 +105,13 @@ napi_value readNode(const Call& call, Slot& slot) {
   return copyAll(call, out, slot.engine->readNode(node));
 }
 
+/** readQuota(role, out: Float64Array) */
+napi_value readQuota(const Call& call, Slot& slot) {
+  const double role = call.number(0, "role");
+  const Buffer<double> out = call.doubles(1);
+  return copyAll(call, out, slot.engine->readQuota(role));
+}
+
 /** counters() */
 napi_value counters(const Call& call, Slot& slot) {
   const EngineCounters work = slot.engine->counters();
@@ -173,6 +180,7 @@ constexpr Entry METHODS[] = {
     {"sort", guarded<sort>},
     {"shuffle", guarded<shuffle>},
     {"readNode", guarded<readNode>},
+    {"readQuota", guarded<readQuota>},
     {"counters", guarded<counters>},
     {"close", close},
 };

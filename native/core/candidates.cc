@@ -82,7 +82,7 @@ void Candidates::countFresh() {
 bool Candidates::isWanting(int client) const {
   const Client& c = tables_.roles.clients[client];
   if (!c.known || c.node < 0 || tables_.forest.state(c.node) != NodeState::ACTIVE) return false;
-  return c.room != 0 && tables_.demands.isWaiting(client);
+  return tables_.roles.hasRoom(client) && tables_.demands.isWaiting(client);
 }
 
 size_t Candidates::closedAtMost() const {

@@ -105,6 +105,15 @@ void setRoom(Operands& p) {
   p.tables.roles.setRoom(client, room);
 }
 
+void setOverdraft(Operands& p) {
+  const int client = p.client();
+  p.tables.roles.clients[client].overdraft = p.count();
+}
+
+void allowOverdraft(Operands& p) {
+  p.tables.roles.allowsOverdraft = true;
+}
+
 void setMostGrants(Operands& p) {
   p.cycle.mostGrants = static_cast<size_t>(p.count());
 }
@@ -200,6 +209,8 @@ constexpr Operation CLIENT_OPERATIONS[] = {
     {Op::SET_CLIENT, setClient},
     {Op::REMOVE_CLIENT, removeClient},
     {Op::SET_ROOM, setRoom},
+    {Op::SET_OVERDRAFT, setOverdraft},
+    {Op::ALLOW_OVERDRAFT, allowOverdraft},
     {Op::SET_DEMAND, setDemand},
     {Op::SET_MOST_GRANTS, setMostGrants},
     {Op::SET_MINIMUM, setMinimum},

@@ -35,6 +35,7 @@ void Cycle::start(double run, bool allAgents) {
   AgentTable& agents = tables_.agents;
   counters_.cycles++;
   tables_.grants.clear();
+  if (tables_.roles.allowsOverdraft) openCandidates(allAgents);
   reopen();
   candidates_.beginCycle(allAgents);
 
@@ -48,6 +49,17 @@ void Cycle::start(double run, bool allAgents) {
   for (const int32_t agent : reopened_) agents.openAgent(agent);
   reopened_.clear();
   agents.named.clear();
+  tables_.roles.allowsOverdraft = false;
+}
+
+/** A closed agent has nothing for the clients with room, but may have something for those with an overdraft. */
+void Cycle::openCandidates(bool allAgents) {
+  AgentTable& agents = tables_.agents;
+  if (allAgents) {
+    agents.openAll();
+  } else {
+    agents.named.forEach([&agents](int agent) { agents.openAgent(agent); });
+  }
 }
 
 /** Opens agents, or makes clients fresh, for the changes since the last cycle. */
@@ -121,7 +133,7 @@ METE_NOINLINE int Cycle::countWanting() {
       const int client = roles.clientAt(node);
       if (client < 0 || !demands.isWaiting(client)) continue;
       if (demands.count > 0) visit_.waitingOf[r]++;
-      if (roles.clients[client].room != 0) wanting++;
+      if (roles.hasRoom(client)) wanting++;
       if (!demands.states(client)) visit_.isAllStated = false;
       if (visit_.isAllStated) demands.keepLeast(client, visit_.leastNeeded, isFirst);
       isFirst = false;

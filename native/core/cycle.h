@@ -34,6 +34,7 @@ class Cycle {
 
  private:
   int countWanting();
+  void openCandidates(bool allAgents);
   void reopen();
   void refreshRelaxed();
   void runStages(double run);

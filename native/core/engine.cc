@@ -86,6 +86,15 @@ std::span<const double> Engine::readNode(double node) {
   return state_;
 }
 
+std::span<const double> Engine::readQuota(double role) {
+  const RoleTable& roles = tables_.roles;
+  if (!isIntegerWithin(role, 0, roles.capacity()) || !roles.roleExists(static_cast<int>(role))) {
+    throw EngineError("role " + jsNumber(role) + " does not exist");
+  }
+  tables_.ledger.read(roles.roles[static_cast<size_t>(role)].topRole, state_);
+  return state_;
+}
+
 EngineCounters Engine::counters() const {
   EngineCounters counters = work_;
   counters.sorts = tables_.forest.sorts();

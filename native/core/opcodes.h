@@ -48,8 +48,10 @@ struct Op {
     NAME_AGENTS = 36,
     EXCLUDE_ALL = 37,
     SET_MAX_HASHED = 38,
+    SET_OVERDRAFT = 39,
+    ALLOW_OVERDRAFT = 40,
     /** One more than the last code. */
-    END = 39,
+    END = 41,
   };
 };
 

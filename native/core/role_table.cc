@@ -123,6 +123,7 @@ void RoleTable::setRoom(int client, int room) {
 
 void RoleTable::removeClient(int client) {
   setRoom(client, -1);
+  clients[client].overdraft = 0;
   bindClient(client, -1);
   clients[client].known = false;
 }

@@ -41,6 +41,8 @@ struct Client {
   int32_t constraint = -1;
   /** Remaining grants of the client; -1: unlimited. */
   int32_t room = -1;
+  /** Grants that the client may get without room, in cycles that allow it. */
+  int32_t overdraft = 0;
   uint8_t lacks = 0;
   uint8_t can = 0;
   bool known = false;
@@ -73,6 +75,8 @@ class RoleTable {
   std::vector<Client> clients;
   /** Number of clients with a limit on grants. */
   int boundedCount = 0;
+  /** Whether the next or the current cycle uses overdrafts. */
+  bool allowsOverdraft = false;
   std::vector<Minimum> minimums;
 
   /** Capacity for roles; their ids are below it. */
@@ -120,6 +124,21 @@ class RoleTable {
   void setClient(int client, int node, int role, int lacks, int can, int minimum, int constraint);
   void setRoom(int client, int room);
   void removeClient(int client);
+
+  /** Whether the client's room, or its overdraft, allows a grant in this cycle. */
+  bool hasRoom(int client) const {
+    return clients[client].room != 0 || (allowsOverdraft && clients[client].overdraft > 0);
+  }
+
+  /** Counts a grant. REQUIRES: `hasRoom`. */
+  void useRoom(int client) {
+    Client& c = clients[client];
+    if (c.room > 0) {
+      c.room--;
+    } else if (c.room == 0) {
+      c.overdraft--;
+    }
+  }
 
   /** Whether resources reserved to `reserved` may go to `role`: to itself or to a descendant of it. */
   bool mayUse(int role, int reserved) const {

@@ -253,7 +253,7 @@ bool Visit::isEligible(int client) {
   counters_.clientChecks++;
   if ((tables_.agents.agents[agent_].bars & tables_.roles.clients[client].lacks) != 0 || isExcluded(client))
     return false;
-  return !hasNoRoom(client) && tables_.demands.isWaiting(client);
+  return tables_.roles.hasRoom(client) && tables_.demands.isWaiting(client);
 }
 
 /** Shapes the offer for a client; false if it gets none. REQUIRES: `beginRole`. */
@@ -287,26 +287,21 @@ METE_NOINLINE bool Visit::isRefused(int client) const {
   return false;
 }
 
-/** Whether the client has used up its grants for now. */
-bool Visit::hasNoRoom(int client) const {
-  return tables_.roles.clients[client].room == 0;
-}
-
 bool Visit::isExcluded(int client) const {
   return isExcludedBy(tables_.excluded, tables_.roles.clients[client].constraint, agent_);
 }
 
 /** Counts a grant in the client's window and demand; returns whether it can get no more. */
 bool Visit::usesUp(int client) {
-  Client& c = tables_.roles.clients[client];
-  if (c.room > 0) c.room--;
+  const Client& c = tables_.roles.clients[client];
+  tables_.roles.useRoom(client);
   if (tables_.demands.states(client)) {
     const std::span<TaskRequest> requests = tables_.demands.of(client);
     for (size_t r = 0; r < requests.size(); r++) requests[r].wanted -= taskCut_.tasks[r];
   }
 
   const bool isWaiting = tables_.demands.isWaiting(client);
-  if (isWaiting && c.room != 0) return false;
+  if (isWaiting && tables_.roles.hasRoom(client)) return false;
 
   if (tables_.demands.isFresh(client)) newWaiting--;
   if (!isWaiting) waitingOf[c.role]--;

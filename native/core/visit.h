@@ -111,7 +111,6 @@ class Visit {
   bool shapeFor(int role, int client);
   bool fitsDemand(int client);
   bool isRefused(int client) const;
-  bool hasNoRoom(int client) const;
   bool isExcluded(int client) const;
   bool usesUp(int client);
   void grant(int client);

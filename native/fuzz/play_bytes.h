@@ -65,6 +65,7 @@ class BytePlayer {
     engine_.shuffle(node, byte());
     engine_.readNode(node);
     engine_.counters();
+    engine_.readQuota(node);
   }
 
   void write(double number) { program_.push_back(number); }
@@ -193,7 +194,10 @@ class BytePlayer {
         write(below(4));
         write(byte() * 0x01010101U);
         break;
+      case Op::ALLOW_OVERDRAFT:
+        break;
       case Op::SET_ROOM:
+      case Op::SET_OVERDRAFT:
       case Op::COPY_NODE:
         writeNumbers(2, 0);
         break;

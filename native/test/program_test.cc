@@ -83,6 +83,7 @@ class Replay {
     if (kind == "cycle") return showGrants(engine_->cycle(n[0], n[1] == 1), kinds_);
     if (kind == "sort") return join("sorted", engine_->sort(n[0]));
     if (kind == "shuffle") return join("shuffled", engine_->shuffle(n[0], n[1]));
+    if (kind == "quota") return join("left", engine_->readQuota(n[0]));
     if (kind == "read") return join("state", engine_->readNode(n[0]));
     if (kind == "counters") {
       const EngineCounters work = engine_->counters();

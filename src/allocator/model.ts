@@ -256,6 +256,8 @@ export interface Client extends WindowedClient {
   priority: number;
   /** The number of different priorities in the role that are higher, as the engine knows it. */
   rank: number;
+  /** Grants that it may get without room, in cycles that allow overdrafts. */
+  overdraft: number;
 }
 
 /** A role that has clients: its leaf in the role sorter and its own framework sorter. */

@@ -108,7 +108,7 @@ export class Candidates {
     const { demands, forest, roles } = this.tables;
     const node = roles.clientNode[client]!;
     if (!roles.clientExists(client) || node < 0 || forest.state[node] !== NodeState.ACTIVE) return false;
-    return roles.clientRoom[client] !== 0 && demands.isWaiting(client);
+    return roles.hasRoom(client) && demands.isWaiting(client);
   }
 
   private closedAtMost(): number {

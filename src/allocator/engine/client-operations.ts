@@ -90,6 +90,15 @@ function setRoom(p: Operands): void {
   p.tables.roles.setRoom(client, room);
 }
 
+function setOverdraft(p: Operands): void {
+  const client = p.client();
+  p.tables.roles.clientOverdraft[client] = p.count();
+}
+
+function allowOverdraft(p: Operands): void {
+  p.tables.roles.allowsOverdraft = true;
+}
+
 function setMostGrants(p: Operands): void {
   p.cycle.mostGrants = p.count();
 }
@@ -163,6 +172,8 @@ export const CLIENT_OPERATIONS: Handlers = [
   [Op.SET_CLIENT, setClient],
   [Op.REMOVE_CLIENT, removeClient],
   [Op.SET_ROOM, setRoom],
+  [Op.SET_OVERDRAFT, setOverdraft],
+  [Op.ALLOW_OVERDRAFT, allowOverdraft],
   [Op.SET_DEMAND, setDemand],
   [Op.SET_MOST_GRANTS, setMostGrants],
   [Op.SET_MINIMUM, setMinimum],

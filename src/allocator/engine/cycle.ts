@@ -47,9 +47,10 @@ export class Cycle {
 
   /** Runs the cycle numbered `run`; the grants are in the grant list afterwards. */
   start(run: number, allAgents: boolean): void {
-    const { agents, demands, grants } = this.tables;
+    const { agents, demands, grants, roles } = this.tables;
     this.counters.cycles++;
     grants.clear();
+    if (roles.allowsOverdraft) this.openCandidates(allAgents);
     this.reopen();
     this.candidates.beginCycle(allAgents);
 
@@ -62,6 +63,14 @@ export class Cycle {
     }
     while (this.reopened.length > 0) agents.openAgent(this.reopened.pop()!);
     agents.named.clear();
+    roles.allowsOverdraft = false;
+  }
+
+  /** A closed agent has nothing for the clients with room, but may have something for those with an overdraft. */
+  private openCandidates(allAgents: boolean): void {
+    const { agents } = this.tables;
+    if (allAgents) agents.openAll();
+    else for (const agent of agents.named.members()) agents.openAgent(agent);
   }
 
   /** Opens agents, or makes clients fresh, for the changes since the last cycle. */
@@ -138,7 +147,7 @@ export class Cycle {
         const client = roles.clientAt(children[i]!);
         if (client < 0 || !demands.isWaiting(client)) continue;
         if (demands.count > 0) waitingOf[role]!++;
-        if (roles.clientRoom[client] !== 0) wanting++;
+        if (roles.hasRoom(client)) wanting++;
         if (!demands.states(client)) visit.isAllStated = false;
         if (visit.isAllStated) demands.keepLeast(client, visit.leastNeeded, isFirst);
         isFirst = false;

@@ -104,6 +104,6 @@ export class ExplainingVisit extends Visit {
     if ((agents.bars[this.agent]! & roles.clientLacks[client]!) !== 0) return 'capabilities';
     if (this.isExcluded(client)) return 'constraints';
     if (!this.tables.demands.isWaiting(client)) return 'met';
-    return this.hasNoRoom(client) ? 'later' : null;
+    return roles.hasRoom(client) ? null : 'later';
   }
 }

@@ -94,6 +94,10 @@ export const Op = {
   EXCLUDE_ALL: 37,
   /** agents (-1, as in a new engine: any number): with more, cycles with a limit on grants use the permuted order. */
   SET_MAX_HASHED: 38,
+  /** client, grants: how many it may get without room, in cycles that allow it. A new client has 0. */
+  SET_OVERDRAFT: 39,
+  /** In the next cycle, a client without room gets grants from its overdraft. All candidates of that cycle are open. */
+  ALLOW_OVERDRAFT: 40,
 } as const;
 
 /** States of a sorter node. */

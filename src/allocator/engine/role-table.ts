@@ -44,6 +44,10 @@ export class RoleTable {
   clientConstraint = new Int32Array(0);
   /** Remaining grants of the client; -1: unlimited. */
   clientRoom = new Int32Array(0);
+  /** Grants that the client may get without room, in cycles that allow it. */
+  clientOverdraft = new Int32Array(0);
+  /** Whether the next or the current cycle uses overdrafts. */
+  allowsOverdraft = false;
   /** Number of clients with a limit on grants. */
   boundedCount = 0;
   private clientOfNode = new Int32Array(0);
@@ -209,6 +213,7 @@ export class RoleTable {
       this.clientConstraint = grown(Int32Array, this.clientConstraint, size);
       this.clientRoom = grown(Int32Array, this.clientRoom, size);
       this.clientRoom.fill(-1, old);
+      this.clientOverdraft = grown(Int32Array, this.clientOverdraft, size);
     }
     this.clientKnown[client] = 1;
     this.bindClient(client, node);
@@ -224,8 +229,20 @@ export class RoleTable {
     this.clientRoom[client] = room;
   }
 
+  /** Whether the client's room, or its overdraft, allows a grant in this cycle. */
+  hasRoom(client: number): boolean {
+    return this.clientRoom[client] !== 0 || (this.allowsOverdraft && this.clientOverdraft[client]! > 0);
+  }
+
+  /** Counts a grant. REQUIRES: `hasRoom`. */
+  useRoom(client: number): void {
+    if (this.clientRoom[client]! > 0) this.clientRoom[client]!--;
+    else if (this.clientRoom[client] === 0) this.clientOverdraft[client]!--;
+  }
+
   removeClient(client: number): void {
     this.setRoom(client, -1);
+    this.clientOverdraft[client] = 0;
     this.bindClient(client, -1);
     this.clientKnown[client] = 0;
   }

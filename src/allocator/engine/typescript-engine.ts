@@ -123,6 +123,14 @@ export class TypeScriptEngine implements AllocationEngine {
     for (let k = 0; k < this.kinds; k++) out[2 + k] = forest.allocation[node * this.kinds + k]!;
   }
 
+  readQuota(role: number, out: Float64Array): void {
+    this.mustBeOpen();
+    const { ledger, roles } = this.tables;
+    if (!Number.isInteger(role) || !roles.roleExists(role)) throw new RangeError(`role ${role} does not exist`);
+    this.mustFit(2 * this.kinds, out.length);
+    ledger.read(roles.topRole[role]!, out);
+  }
+
   counters(): EngineCounters {
     this.mustBeOpen();
     return { ...this.work, sorts: this.tables.forest.sorts };

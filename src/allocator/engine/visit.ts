@@ -309,7 +309,7 @@ export class Visit {
     const { agents, roles, demands } = this.tables;
     this.counters.clientChecks++;
     if ((agents.bars[this.agent]! & roles.clientLacks[client]!) !== 0 || this.isExcluded(client)) return false;
-    return !this.hasNoRoom(client) && demands.isWaiting(client);
+    return roles.hasRoom(client) && demands.isWaiting(client);
   }
 
   /** Shapes the offer for a client; false if it gets none. REQUIRES: `beginRole`. */
@@ -346,11 +346,6 @@ export class Visit {
     return false;
   }
 
-  /** Whether the client has used up its grants for now. */
-  protected hasNoRoom(client: number): boolean {
-    return this.tables.roles.clientRoom[client] === 0;
-  }
-
   protected isExcluded(client: number): boolean {
     const constraint = this.tables.roles.clientConstraint[client]!;
     if (constraint < 0) return false;
@@ -360,12 +355,12 @@ export class Visit {
   /** Counts a grant in the client's window and demand; returns whether it can get no more. */
   private usesUp(client: number): boolean {
     const { roles, demands } = this.tables;
-    if (roles.clientRoom[client]! > 0) roles.clientRoom[client]!--;
+    roles.useRoom(client);
     const requests = demands.of(client);
     for (let r = 0; r < requests.length; r++) requests[r]!.wanted -= this.taskCut.tasks[r]!;
 
     const isWaiting = demands.isWaiting(client);
-    if (isWaiting && roles.clientRoom[client] !== 0) return false;
+    if (isWaiting && roles.hasRoom(client)) return false;
 
     if (demands.fresh.has(client)) this.newWaiting--;
     if (!isWaiting) this.waitingOf[roles.clientRole[client]!]!--;

@@ -73,6 +73,7 @@ export interface NativeFunctions {
   readonly sort: (root: number, out: Int32Array) => number;
   readonly shuffle: (root: number, salt: number, out: Int32Array) => number;
   readonly readNode: (node: number, out: Float64Array) => number;
+  readonly readQuota: (role: number, out: Float64Array) => number;
   readonly counters: () => { cycles: number; visits: number; clientChecks: number; grants: number; sorts: number };
   readonly close: () => void;
 }

@@ -59,6 +59,10 @@ export class NativeEngine implements AllocationEngine {
     this.native.readNode(node, out);
   }
 
+  readQuota(role: number, out: Float64Array): void {
+    this.native.readQuota(role, out);
+  }
+
   counters(): EngineCounters {
     return this.native.counters();
   }

@@ -231,6 +231,16 @@ export class EngineProgram {
     this.write(Op.SET_ROOM, client, room);
   }
 
+  /** Grants that a client may get without room, in cycles that allow it. */
+  setOverdraft(client: number, grants: number): void {
+    this.write(Op.SET_OVERDRAFT, client, grants);
+  }
+
+  /** Lets the next cycle use overdrafts. */
+  allowOverdraft(): void {
+    this.write(Op.ALLOW_OVERDRAFT);
+  }
+
   /** What a client waits for; null: it states nothing. */
   setDemand(client: number, requests: readonly ProgramRequest[] | null): void {
     const operands = [client, requests?.length ?? -1];

@@ -172,6 +172,7 @@ function resend(state: AllocatorState): void {
     for (const client of role.clients) {
       sendClient(state, client);
       if (client.rank > 0) sendRank(state, client);
+      if (client.overdraft > 0) program.setOverdraft(client.index, client.overdraft);
     }
   }
   for (const agent of state.agents.values()) {

@@ -25,6 +25,7 @@ export function trackClient(state: AllocatorState, framework: FrameworkRecord, r
     node: role.frameworks.add(framework.id),
     windowSize: 0,
     room: -1,
+    overdraft: 0,
     demand: null,
     gang: null,
     priority: 0,

@@ -13,6 +13,7 @@ export type Step =
   | { readonly kind: 'cycle'; readonly run: number; readonly all: boolean }
   | { readonly kind: 'sort'; readonly root: number }
   | { readonly kind: 'shuffle'; readonly root: number; readonly salt: number }
+  | { readonly kind: 'quota'; readonly role: number }
   | { readonly kind: 'read'; readonly node: number };
 
 /** The exact text of a number, also of -0. */
@@ -53,6 +54,11 @@ export function play(engine: AllocationEngine, step: Step): string {
         return `sorted ${out.subarray(0, engine.sort(step.root, out)).join(' ')}`;
       case 'shuffle':
         return `shuffled ${out.subarray(0, engine.shuffle(step.root, step.salt, out)).join(' ')}`;
+      case 'quota': {
+        const left = new Float64Array(2 * engine.kinds);
+        engine.readQuota(step.role, left);
+        return `left ${Array.from(left, exact).join(' ')}`;
+      }
       case 'read': {
         const state = new Float64Array(2 + engine.kinds);
         engine.readNode(step.node, state);

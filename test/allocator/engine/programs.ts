@@ -44,6 +44,9 @@ export function stepsOf(kinds: number, decisions: readonly number[]): Step[] {
     for (let i = choices.below(6); i >= 0; i--) writeOperation(world, calm);
     steps.push({ kind: 'apply', program: world.takeProgram() });
     if (choices.chance(70)) steps.push({ kind: 'cycle', run: ++run, all: choices.chance(70) });
+    if (world.roles.size > 0 && choices.chance(20)) {
+      steps.push({ kind: 'quota', role: choices.one([...world.roles.keys()]) });
+    }
     if (choices.chance(10)) steps.push({ kind: 'sort', root: 0 });
     if (choices.chance(10)) steps.push({ kind: 'shuffle', root: 0, salt: choices.below(1 << 30) });
   }

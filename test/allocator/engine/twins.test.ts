@@ -75,6 +75,7 @@ function aftermath(run: number): Step[] {
     { kind: 'cycle', run: run + 1, all: false },
     ...nodes.flatMap((node): Step[] => [
       { kind: 'read', node },
+      { kind: 'quota', role: node },
       { kind: 'sort', root: node },
       { kind: 'shuffle', root: node, salt: 7 },
     ]),

@@ -32,6 +32,8 @@ function wordsOf(step: Step): (string | number)[] {
       return ['sort', step.root];
     case 'shuffle':
       return ['shuffle', step.root, step.salt];
+    case 'quota':
+      return ['quota', step.role];
     case 'read':
       return ['read', step.node];
   }

@@ -30,7 +30,17 @@ function call(callee: unknown, ...args: readonly unknown[]): unknown {
   return (callee as (...rest: readonly unknown[]) => unknown)(...args);
 }
 
-const METHODS = ['apply', 'cycle', 'fetch', 'amountCount', 'sort', 'shuffle', 'readNode', 'counters'] as const;
+const METHODS = [
+  'apply',
+  'cycle',
+  'fetch',
+  'amountCount',
+  'sort',
+  'shuffle',
+  'readNode',
+  'readQuota',
+  'counters',
+] as const;
 
 /** Values of all types; each is invalid for at least one parameter. */
 function oddities(): unknown[] {
