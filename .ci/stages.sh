@@ -154,7 +154,7 @@ stage_slurm_clients() {
   npm run --silent test:clients -- --of slurm
 }
 
-# Other package managers, test runners and versions of Node; git URLs.
+# Every command and benchmark problem; other package managers, test runners and versions of Node; git URLs.
 stage_package_all() {
   npm run --silent test:install -- --all
 }

@@ -52,9 +52,7 @@ export async function ensurePackageParts() {
   // Loaded here because they import esbuild, which may not be installed when this file is loaded.
   const { copyEtcd3 } = await import('./copied-packages.mjs');
   const { buildLmdbFiles } = await import('./lmdb-files.mjs');
-  const { joinModules } = await import('./join-modules.mjs');
   const types = existsSync(join(dist, 'types.d.cts')) ? null : writeTypes();
-  await joinModules();
   writeFileSync(join(dist, `${NOVEL}.br`), brotliCompressSync(readFileSync(join(ROOT, 'data', NOVEL))));
   await buildLmdbFiles(join(dist, 'lmdb'));
   await copyEtcd3(join(dist, 'etcd3'));

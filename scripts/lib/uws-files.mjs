@@ -2,7 +2,7 @@
  * dist/uws/: the binaries of uWebSockets.js for Linux on x64 and the supported versions of Node, see docs/adr/0007.
  * Elsewhere `ws` is used. Its license is in LICENSES.txt.
  */
-import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { licencesOf } from './licences.mjs';
 import { ROOT } from './process.mjs';
@@ -13,7 +13,9 @@ const BINARY = /^uws_linux_x64_(115|127)\.node$/;
 
 /** Copies the files to a compiled tree. @param {string} tree */
 export function copyUwsFiles(tree) {
-  const from = join(ROOT, PACKAGE, 'dist/bin');
+  // A user may have replaced uws-pack by the original, which has its binaries at the top.
+  const repacked = join(ROOT, PACKAGE, 'dist/bin');
+  const from = existsSync(repacked) ? repacked : join(ROOT, PACKAGE);
   const to = join(tree, 'uws');
   mkdirSync(to, { recursive: true });
   for (const name of readdirSync(from)) {

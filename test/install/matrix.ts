@@ -6,9 +6,16 @@ import { test, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { buildSync } from 'esbuild';
+import { PROBLEMS } from '../../bench/problems.js';
 import { COPYING_MODULES } from '../../scripts/lib/copied-packages.mjs';
+import { ensureDist } from '../../scripts/lib/dist.mjs';
 import { ROOT } from '../../scripts/lib/process.mjs';
+import { filesBelow } from '../../scripts/lib/stamp.mjs';
+import { runEveryCommand, runProblem } from './every-command.js';
+import { InstalledProgram } from './installed-program.js';
 import { assertLoadsInstalled } from './loaded-packages.js';
+import { MAIN_USES } from './main-uses.js';
+import { originalUwsArguments } from './original-uws.js';
 import { PROGRAMS, SEEN } from './programs.js';
 import { Project, tool } from './project.js';
 import { TOOL_CHECKS } from './tools.js';
@@ -17,20 +24,20 @@ import { TYPE_CHECKS } from './types.js';
 const PACKAGE = process.env['METE_INSTALL_PACKAGE'] ?? '';
 /** Absent: the quick cases. */
 const ONLY = process.env['METE_INSTALL_ONLY'];
-const MAX_MB = 60;
+const MAX_MB = 65;
 const NODE = process.execPath;
 /** Makes a current Node load modules as those before 20.19 and 22.12 do. */
 const AS_OLD_NODE = ['--no-experimental-require-module'].filter(() => 'require_module' in process.features);
 
-function quick(name: string, run: (t: TestContext) => void): void {
+function quick(name: string, run: (t: TestContext) => unknown): void {
   if (!name.includes(ONLY ?? '')) return;
   void test(name, async (t) => {
     await delay(50); // cases block the event loop, so the reporter gets time to print the previous one
-    run(t);
+    await run(t);
   });
 }
 
-function slow(name: string, run: (t: TestContext) => void): void {
+function slow(name: string, run: (t: TestContext) => unknown): void {
   if (ONLY !== undefined) quick(name, run);
 }
 
@@ -67,6 +74,27 @@ quick(`npm, install scripts off: at most ${MAX_MB} MB, and the command line has 
   assert.match(project.run(['node_modules/.bin/mete', '--help']).stdout, /^Usage: mete/i);
   if (parseInt(process.versions.node) <= 22) assert.match(version, /the copy of uWebSockets\.js in mete/);
 });
+
+quick('the package has the modules that the tests run', async (t) => {
+  const folder = join(installed(t).folder, 'node_modules/mete');
+  await ensureDist();
+
+  const modules = filesBelow('dist').filter((path) => /\.c?js$/.test(path));
+  assert.ok(modules.includes('dist/src/base/errors.js'));
+  for (const path of modules) assert.ok(readFileSync(join(folder, path)).equals(readFileSync(join(ROOT, path))), path);
+});
+
+for (const [name, use] of Object.entries(MAIN_USES)) {
+  quick(`main use: ${name}`, async (t) => use(await InstalledProgram.open(installed(t), t)));
+}
+
+slow('every command', async (t) => runEveryCommand(await InstalledProgram.open(installed(t), t)));
+
+for (const problem of PROBLEMS) {
+  slow(`every problem: ${problem.name}`, async (t) =>
+    runProblem(await InstalledProgram.open(installed(t), t), problem),
+  );
+}
 
 quick('the copies of packages load', (t) => {
   const project = installed(t);
@@ -213,6 +241,33 @@ for (const version of ['20.3.0', '20.18.3', '22.11.0', '24.21.0', '26.15.1']) {
 const GIT = `git+${pathToFileURL(ROOT).href}`;
 
 slow('git URL with npm', (t) => assertTours(install(t, ['npm', 'install', GIT]), [NODE]));
+
+/** npm 12 does not run on Node 20. */
+const npm12 = (): string[] => [
+  tool(`node-${process.platform}-${process.arch}@24.21.0`, 'bin/node'),
+  tool('npm@12.2.3', 'bin/npm-cli.js'),
+];
+
+slow('git URL with npm 12, as documented', async (t) => {
+  const page = readFileSync(join(ROOT, 'docs/node/install.md'), 'utf8');
+  const words = /npm (install [^`]*) git\+https/.exec(page)![1]!.split(' ');
+  const project = install(t, [...npm12(), ...words, GIT]);
+
+  for (const [name, use] of Object.entries(MAIN_USES)) {
+    await t.test(name, async (inner) => use(await InstalledProgram.open(project, inner)));
+  }
+});
+
+slow('a clone builds with the original uWebSockets.js, and uses it', () => {
+  const clone = new Project();
+  rmSync(join(clone.folder, 'package.json'));
+  clone.run(['git', 'clone', ROOT, '.']);
+
+  clone.run([...npm12(), ...originalUwsArguments(), '--ignore-scripts']);
+  clone.run([...npm12(), 'ci', '--ignore-scripts']);
+  clone.run([NODE, 'scripts/build.mjs', 'dist']);
+  assert.match(clone.run([NODE, 'dist/bin/mete.js', 'version', '--verbose']).stdout, /uWebSockets\.js 20\.52\.0 in /);
+});
 
 slow('git URL with pnpm', (t) => {
   const files = { 'pnpm-workspace.yaml': 'dangerouslyAllowAllBuilds: true\n' };

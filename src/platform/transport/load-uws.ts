@@ -25,7 +25,8 @@ export function installHint(node = parseInt(process.versions.node)): string {
   const release = RELEASES.find(({ nodes }) => nodes.includes(node));
   if (release === undefined) return `look for a release for Node ${node} at https://github.com/uNetworking/${NAME}`;
 
-  return `to install the original for Node ${node}${release.needs}: npm install uNetworking/${NAME}#${release.tag}`;
+  const command = `npm install --allow-git=root uNetworking/${NAME}#${release.tag}`;
+  return `to install the original for Node ${node}${release.needs}: ${command}`;
 }
 
 const firstLine = (error: unknown): string => String((error as Error).message).split('\n', 1)[0]!;
