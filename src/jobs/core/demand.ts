@@ -25,7 +25,7 @@ import {
   roleOf,
 } from './state.js';
 import { agentsKeptByVolumes } from './volumes.js';
-import { agentOfRequest } from '../../protocol/messages/request-id.js';
+import { agentOfRequest } from '../../base/request-id.js';
 
 /** The number of requests in one call. */
 const REQUESTS_PER_CALL = 1000;
@@ -79,7 +79,7 @@ function isProtected({ preemptible, minRuntime }: JobSpec, next: Instance | unde
 /** Instances that are bound to an agent wait for that one. The others need disk for their volume, too. */
 function tasksIn(spec: JobSpec, id: string): DemandRequestMessage {
   const request = requestOf(spec);
-  const agentId = agentOfRequest(id);
+  const agentId = agentOfRequest(id) as AgentId | null;
   if (agentId !== null) return { ...request, agentId };
   if (spec.volume === undefined) return request;
   const disk = (request.resources['disk'] ?? 0) + volumeMbOf(spec.volume.size);

@@ -28,7 +28,7 @@ import {
 } from './state.js';
 import { type MadeTask, siblingTaskOf, sizeOf, taskOf, templateOf } from './task.js';
 import { roomForVolumes, shareWithVolume, withVolume } from './volumes.js';
-import { jobOfRequest } from '../../protocol/messages/request-id.js';
+import { jobOfRequest } from '../../base/request-id.js';
 
 /** Bounds of one ACCEPT: its tasks, and the characters of their descriptions. The rest is offered again. */
 const TASKS_PER_OFFER = 500;

@@ -22,7 +22,7 @@ import type { Continuation } from './continuation.js';
 import type { Numbering } from './numbers.js';
 import type { FailingAgents, Placement } from './placement.js';
 import { countOf, hasIndex, indicesOf, isLost } from './policies.js';
-import { printRequestId } from '../../protocol/messages/request-id.js';
+import { printRequestId } from '../../base/request-id.js';
 import type { Findings } from './restore/findings.js';
 import type { Mark } from './restore/notes.js';
 

@@ -25,7 +25,7 @@ import { shareOfUser } from '../pass/shares.js';
 import type { QueuedRecord } from '../requests/records.js';
 import { entryOf, startsBefore } from './view.js';
 import { isFeasible } from './what-if.js';
-import { jobOfRequest } from '../../../protocol/messages/request-id.js';
+import { jobOfRequest } from '../../../base/request-id.js';
 
 /** Another request, and whose it is. */
 export interface RequestName {

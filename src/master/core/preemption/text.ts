@@ -2,7 +2,7 @@
 import type { WaitingRequest } from '../../../allocator/preemption/shortages.js';
 import { workNameOf } from '../../../protocol/messages/command-framework.js';
 import type { DemandRequestMessage } from '../../../protocol/messages/demand.js';
-import { jobOfRequest } from '../../../protocol/messages/request-id.js';
+import { jobOfRequest } from '../../../base/request-id.js';
 import type { Framework, Task } from '../state.js';
 import { cutName, nameOf } from '../views/why/text.js';
 import type { Cause, PreemptionState } from './model.js';

@@ -9,7 +9,7 @@ import { releaseRooms } from '../../../master/core/preemption/room.js';
 import type { Agent, Framework, MasterState, Offer } from '../../../master/core/state.js';
 import type { Resource } from '../../../protocol/messages/common.js';
 import type { OperationMessage } from '../../../protocol/messages/offer.js';
-import { jobOfRequest } from '../../../protocol/messages/request-id.js';
+import { jobOfRequest } from '../../../base/request-id.js';
 import type { OfferId } from '../../../protocol/schema/schema.js';
 import { Resources } from '../../../resources/resources.js';
 import { isVolume } from './needs.js';

@@ -7,7 +7,7 @@ import { topLevelRole } from '../../../../resources/role-name.js';
 import type { Framework, MasterState } from '../../state.js';
 import type { Visibility } from '../visibility.js';
 import { cutName, nameOf } from './text.js';
-import { jobOfRequest } from '../../../../protocol/messages/request-id.js';
+import { jobOfRequest } from '../../../../base/request-id.js';
 import { requestOfTask } from '../../../../allocator/scheduler/requests/records.js';
 import { isLive } from '../../preemption/task-facts.js';
 

@@ -1,8 +1,7 @@
 /** The ids of the requests in which the instances of a job wait. Only this file knows their form. */
-import type { AgentId } from '../schema/schema.js';
 
 /** Instances wait apart from the others of their job if they must run `on` an agent, or should `not`. */
-export function printRequestId(job: string, relation: 'on' | 'not', agentId: AgentId): string {
+export function printRequestId(job: string, relation: 'on' | 'not', agentId: string): string {
   return `${job}/${relation}/${agentId}`;
 }
 
@@ -13,7 +12,7 @@ export function jobOfRequest(id: string): string {
 }
 
 /** The agent on which the instances of a request must run; null if there is none. */
-export function agentOfRequest(id: string): AgentId | null {
+export function agentOfRequest(id: string): string | null {
   const prefix = `${jobOfRequest(id)}/on/`;
-  return id.startsWith(prefix) ? (id.slice(prefix.length) as AgentId) : null;
+  return id.startsWith(prefix) ? id.slice(prefix.length) : null;
 }
