@@ -173,7 +173,8 @@ test('logs of the Parallel Workloads Archive: unknown fields, comments, jobs lar
     [0, 600, 'group1/user3', 1, 4, 1],
     [60, 120.5, 'group1/user4', 1, 1, 2],
     // 33 processors need three agents with 16 cpus; the job has no run time, so the requested one is used.
-    [80, 3600, tasks[2]![2], 3, 11, 11],
+    // It has no user either, so a hash of its number chooses the framework.
+    [80, 3600, 'jobs-8', 3, 11, 11],
     [90, 100, 'user5', 1, 2, 1],
   ]);
   assert.deepEqual(
