@@ -4,7 +4,7 @@ import { SchedulerDriver } from 'mete';
 import { testCluster } from 'mete/testing';
 import { KeepsOne } from './keeps-one.js';
 
-const cluster = await testCluster({ agents: 2, task: () => ({ end: 'stay' }) });
+const cluster = await testCluster({ agents: 2, flow: 'master', task: () => ({ end: 'stay' }) });
 const scheduler = new KeepsOne();
 const driver = new SchedulerDriver(scheduler, {
   masters: cluster.masters,

@@ -3,10 +3,8 @@ import { customSorterNames } from '../allocator/roles/custom-sorter.js';
 import type { AllocatorOptions } from '../allocator/state.js';
 import type { LogFunction } from '../base/core.js';
 import type { MasterConfiguration } from './settings/master-settings.js';
+import { flowOptions, OFFERS_PER_RUN } from './settings/offer-flow.js';
 import { ENGINE_NOTE, loadSorters, type Sorters } from './settings/sorters.js';
-
-/** A master needs about 20 ms for this many offers, from the allocator to the sockets. */
-const OFFERS_PER_RUN = 2000;
 
 /** A key is computed for each offer. */
 const KEY_ERROR_INTERVAL_MS = 60_000;
@@ -29,7 +27,7 @@ export function allocatorOptions(config: MasterConfiguration, sorters: Sorters =
   const { offerConstraintsRe2MaxProgramSize } = config;
   return {
     allocationIntervalMs: config.allocationIntervalMs,
-    ...(config.firstOffers === 0 ? {} : { firstOffers: config.firstOffers }),
+    ...flowOptions(config).allocator,
     offersPerRun: OFFERS_PER_RUN,
     minAllocatable: config.minAllocatableResources,
     fairSharingExcludedResourceNames: config.fairSharingExcludedResourceNames,

@@ -7,6 +7,7 @@ import { packageFolder, packageVersion } from '../base/package-folder.js';
 import type { Host } from './host.js';
 import { configTexts } from './settings/config.js';
 import { MASTER_SETTINGS, type MasterConfiguration } from './settings/master-settings.js';
+import { flowOptions } from './settings/offer-flow.js';
 import { preemptionOf } from './settings/preemption-settings.js';
 import { loopbackWarning, masterExposure } from './settings/warnings.js';
 import type { ChosenEngine } from '../allocator/native/create-engine.js';
@@ -40,8 +41,7 @@ const RESTART_FLUSH_MS = 5000;
 export function coreOptions(config: MasterConfiguration): MasterOptions['core'] {
   return defined({
     offerTimeoutMs: config.offerTimeoutMs,
-    reofferIntervalMs: config.reofferIntervalMs,
-    offerBudget: config.offerBudget,
+    ...flowOptions(config).master,
     preemption: preemptionOf(config),
     roles: config.roles,
     weights: config.weights,

@@ -70,3 +70,23 @@ test('a lost agent loses its tasks', async () => {
   });
   assert.match(seen.at(-1)!, /t1 TASK_LOST$/);
 });
+
+test('the option flow decides how many agents the first event after a REVIVE has', async () => {
+  async function firstEvent(options: TestClusterOptions): Promise<number> {
+    const cluster = await testCluster({ agents: 20, ...options });
+    const sizes: number[] = [];
+    const scheduler: Scheduler = { resourceOffers: (_, offers) => void sizes.push(offers.length) };
+    const driver = new SchedulerDriver(scheduler, { masters: cluster.masters, frameworkInfo, suppressedRoles: ['r'] });
+    await driver.start();
+    await cluster.until(() => driver.frameworkId !== null);
+
+    driver.reviveOffers();
+    await cluster.until(() => sizes.length > 0);
+    return sizes[0];
+  }
+
+  assert.equal(await firstEvent({ flow: 'master' }), 8);
+  assert.equal(await firstEvent({ flow: 'mesos' }), 20);
+  assert.equal(await firstEvent({}), 20);
+  await assert.rejects(testCluster({ flow: 'real' as never }), /flow "real".*use master or mesos/);
+});

@@ -167,3 +167,9 @@ test('settings of the master that affect offers are adopted', async () => {
     7,
   );
 });
+
+test("a master with --offer-flow mesos is simulated with Mesos' flow", async () => {
+  const flags = { offerFlow: 'mesos', reofferInterval: '5ms', firstOffers: '8' };
+  const { master, allocator } = await importSettings(Object.entries(flags).map(([name, value]) => ({ name, value })));
+  assert.deepEqual([master, allocator.firstOffers], [{ adaptiveOffers: false }, undefined]);
+});

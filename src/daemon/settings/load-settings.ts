@@ -209,6 +209,7 @@ export const TRACE_LOAD_SETTINGS = { ...MASTER_UNDER_TEST, ...PLAYED_SETTINGS, .
 /** A load test in virtual time, without turnover of agents and frameworks and without dropped connections. */
 export const SIMULATED_LOAD_SETTINGS = {
   ...WORK_SETTINGS,
+  offerFlow: MASTER_SETTINGS.offerFlow,
   firstOffers: MASTER_SETTINGS.firstOffers,
   offerBudget: MASTER_SETTINGS.offerBudget,
   wayMs: setting(duration(), 1, 'network latency of each message'),

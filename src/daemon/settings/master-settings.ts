@@ -15,6 +15,7 @@ import {
   portSetting,
 } from './common-settings.js';
 import { DOMAIN, ENSEMBLE, QUANTITY_SETS, WEIGHTS } from './cluster-types.js';
+import { FLOW_DEFAULTS, OFFER_FLOWS } from './offer-flow.js';
 import { PREEMPTION_SETTINGS } from './preemption-settings.js';
 import { PRICES } from '../../platform/settings/prices.js';
 import {
@@ -45,15 +46,21 @@ const POSITIVE_TIME = duration({ min: 1 });
 
 const ALLOCATION = {
   allocationIntervalMs: setting(POSITIVE_TIME, SECOND, 'interval between allocation cycles', 'allocation_interval'),
+  offerFlow: setting(
+    oneOf(OFFER_FLOWS),
+    FLOW_DEFAULTS.offerFlow,
+    'with mesos, each allocation cycle offers all free agents, and a framework keeps an offer until it responds; ' +
+      '--reoffer-interval, --first-offers and --offer-budget are then ignored',
+  ),
   reofferIntervalMs: setting(
     duration(),
-    5,
+    FLOW_DEFAULTS.reofferIntervalMs,
     'minimum time between an allocation and the next offer of freed resources; with 1secs they wait for the next ' +
       'allocation cycle, as in Mesos',
   ),
   firstOffers: setting(
     integer({ min: 0, max: MAX_FIRST_OFFERS }),
-    8,
+    FLOW_DEFAULTS.firstOffers,
     'agents in the first offers after a framework revives offers; the rest follow after its response; 0: all at once, ' +
       'and no --offer-budget',
   ),

@@ -6,11 +6,14 @@
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import { MAX_TIMER_MS } from '../../base/duration.js';
 import { invalid, MeteError } from '../../base/errors.js';
+import type { EngineFactory } from '../../allocator/engine/engine.js';
 import { chooseEngine } from '../../allocator/native/create-engine.js';
+import { flowOptions, OFFERS_PER_RUN } from '../../daemon/settings/offer-flow.js';
 import type { SchedulerEffect, SchedulerInput } from '../../framework/driver/core/events.js';
 import { reduceScheduler } from '../../framework/driver/core/reduce-scheduler.js';
 import type { SchedulerState } from '../../framework/driver/core/scheduler-state.js';
 import type { Drive, SchedulerCore, VirtualMasters } from '../../framework/driver/shell/virtual-masters.js';
+import type { MasterConfig } from '../../master/core/config.js';
 import type { SchedulerCall } from '../../protocol/messages/messages.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import { Cluster as SimulatedCluster } from '../../sim/cluster/cluster.js';
@@ -43,6 +46,11 @@ export interface TestClusterOptions {
   /** Resources of each agent; default `cpus:4;mem:4096`. */
   readonly resources?: string;
   readonly task?: (task: TaskInfo) => TestTask;
+  /**
+   * `master`: offers come as from a master with default flags. `mesos`: as with `--offer-flow mesos`. Absent: all free
+   * agents are offered at once, and freed resources with the next allocation cycle.
+   */
+  readonly flow?: 'master' | 'mesos';
 }
 
 export interface Later {
@@ -61,6 +69,14 @@ interface Awaiting {
 const LATENCY_MS = 1;
 const PARTITION_TIMEOUT_MS = 5000;
 const DEFAULT_LIMIT = '1h';
+
+function masterOptionsOf({ flow }: TestClusterOptions, engine: EngineFactory): Partial<MasterConfig> {
+  if (flow === undefined) return {};
+  if (!['master', 'mesos'].includes(flow)) throw invalid('flow', flow, 'there is no such flow', 'use master or mesos');
+
+  const { master, allocator } = flowOptions(flow === 'mesos' ? { offerFlow: flow } : {});
+  return { ...master, allocator: { ...allocator, offersPerRun: OFFERS_PER_RUN, engine } };
+}
 
 export class TestCluster {
   /** The option `masters` of a `SchedulerDriver`. */
@@ -85,8 +101,9 @@ export class TestCluster {
   private readonly timed = new Set<string>();
 
   constructor(private readonly options: TestClusterOptions) {
-    checkNames(options, ['agents', 'resources', 'task']);
+    checkNames(options, ['agents', 'resources', 'task', 'flow']);
     const { agents = 1, resources = 'cpus:4;mem:4096' } = options;
+    const engine = chooseEngine('typescript').factory;
     this.network = new Network({
       world: this.world,
       delayMs: (from, to) => (from === to ? 0 : LATENCY_MS),
@@ -96,8 +113,9 @@ export class TestCluster {
     this.cluster = new SimulatedCluster({
       world: this.world,
       network: this.network,
-      engine: chooseEngine('typescript').factory,
+      engine,
       seed: 1,
+      master: masterOptionsOf(options, engine),
       storeMs: () => LATENCY_MS,
       executorFate: () => ({ startMs: 10, bootMs: 20, outcome: 'runs' }),
       defect: (_name, error) => void (this.defect ??= error),

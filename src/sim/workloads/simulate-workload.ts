@@ -8,7 +8,7 @@ import { countAgents } from './model/amounts.js';
 import type { Workload } from './model/workload.js';
 import { type LostWork, LostWorkMeasure } from './lost-work.js';
 import { Measure, type Measured } from './measure.js';
-import { type OfferCounts, Simulation } from './simulation.js';
+import { type OfferCounts, Simulation, type SimulationOptions } from './simulation.js';
 import { POLICIES, type Policy, type PolicyName } from './policies.js';
 import { createWorld } from '../cluster/world.js';
 
@@ -20,8 +20,8 @@ export interface SimulateOptions {
   readonly allocator?: Partial<AllocatorOptions>;
   /** Offer timeout of the master; absent: none. */
   readonly offerTimeoutMs?: number;
-  /** As `--offer-budget` of a master; absent: its default. */
-  readonly offerBudget?: number;
+  /** Further options of the master, such as its flow of offers. */
+  readonly master?: SimulationOptions['master'];
   /** Measures lost work, with these settings of preemption; null: without preemption. */
   readonly preemption?: PreemptionSettings | null;
   /** Message latency in milliseconds; default 1. */
@@ -85,7 +85,7 @@ export function simulateWorkload(given: Workload, options: SimulateOptions): Sim
     world,
     seed,
     allocator: { ...allocator, ...options.allocator, engine },
-    master: { ...defined({ offerTimeoutMs, offerBudget: options.offerBudget }), ...(preemption ? { preemption } : {}) },
+    master: { ...options.master, ...defined({ offerTimeoutMs }), ...(preemption ? { preemption } : {}) },
     ...defined({ latencyMs, toMaster }),
     stepped(step, task, atMs, framework) {
       steppedMs = atMs;

@@ -66,9 +66,11 @@ export interface OfferCounts {
 
 const STUCK_MS = 600_000;
 
-/** Reoffer interval as in `mete master`. Nothing fails here, so timers for failures are rare and completed tasks are not kept. */
+/** As in `mete master`. Mesos' flow has no reoffer interval. */
+const REOFFER = { reofferIntervalMs: 5 };
+
+/** Nothing fails here, so timers for failures are rare and completed tasks are not kept. */
 const MASTER = {
-  reofferIntervalMs: 5,
   agentPingTimeoutMs: 900_000,
   heartbeatIntervalMs: 86_400_000,
   registryGcIntervalMs: 86_400_000,
@@ -94,7 +96,8 @@ export class Simulation {
   constructor(private readonly options: SimulationOptions) {
     const { workload, seed, allocator, world = createWorld(), latencyMs = 1, observe } = options;
     const weights = Object.entries(workload.weights ?? {}).map(([role, weight]) => ({ role, weight }));
-    const config = { ...MASTER, weights, ...options.master, allocator: { seed, ...allocator } };
+    const reoffer = options.master?.adaptiveOffers === false ? {} : REOFFER;
+    const config = { ...MASTER, ...reoffer, weights, ...options.master, allocator: { seed, ...allocator } };
     this.world = world;
     this.changedMs = world.nowMs;
     const quietUntilMs = options.runsIdleTime === true ? undefined : (): number => this.quietUntilMs();

@@ -40,6 +40,28 @@ test('runs a scenario of mete load in virtual time, with wait times of probes', 
   assert.match(out, /^The warm-up of 30 s is excluded from the results$/m);
 });
 
+test('with --offer-flow mesos, a simulated master offers each agent once a second, whatever the budget', async () => {
+  const flags = '--agents 100 --mix eager:2 --rate 0.001 --warm-up 0secs --duration 20secs --offer-budget 10'.split(
+    ' ',
+  );
+  const { out } = await mete('sim', 'load', ...flags, '--offer-flow', 'mesos');
+  const offers = Number(/^weighted .* (\d+) +\d+$/m.exec(out)?.[1]);
+
+  assert.ok(offers >= 2000 && offers <= 2100, out);
+  assert.match((await mete('sim', 'load', '--offer-flow', 'omega')).err, /--offer-flow "omega".*mete.*mesos/s);
+});
+
+test('--offer-flow changes the result of a simulated workload, and its default is mete', async () => {
+  const resultWith = async (...flags: string[]) => {
+    const { out } = await mete('sim', 'synthetic', ...'--tasks 40 --agents 2 --task-length 5secs'.split(' '), ...flags);
+    return out.match(/^weighted .*$/gm).join();
+  };
+
+  const byDefault = await resultWith();
+  assert.equal(await resultWith('--offer-flow', 'mete'), byDefault);
+  assert.notEqual(await resultWith('--offer-flow', 'mesos'), byDefault);
+});
+
 test('--offer-budget limits the offers to ordinary frameworks in a simulated load test', async () => {
   const offersWith = async (budget: string): Promise<number> => {
     const flags = '--agents 200 --mix eager:2 --rate 1 --duration 20secs --offer-budget'.split(' ');

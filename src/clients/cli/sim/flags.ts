@@ -1,5 +1,6 @@
 /** Flags shared by all workload simulations, and how they change a workload. */
 import { invalid } from '../../../base/errors.js';
+import type { OfferFlow } from '../../../daemon/settings/offer-flow.js';
 import type { Sorters } from '../../../daemon/settings/sorters.js';
 import { validateQuota } from '../../../master/core/validation/index.js';
 import { isSelfOrAncestor } from '../../../resources/role-name.js';
@@ -30,6 +31,7 @@ export interface SimulationFlags extends ResultFlags {
   /** If set, the command reports how accurate the forecasts of `mete why` are, made at this interval. */
   readonly forecasts?: number;
   readonly usageHalfLife?: number;
+  readonly offerFlow?: OfferFlow;
   readonly seed: number;
   readonly engine?: string;
   readonly config?: string;
@@ -69,6 +71,9 @@ export function notesOnIdleFlags(flags: SimulationFlags): string[] {
   }
   if (flags.weight !== undefined && policies.every((policy) => policy === 'drf')) {
     notes.push('--weight has no effect with --policy drf');
+  }
+  if (flags.offerFlow !== undefined && flags.forecasts !== undefined) {
+    notes.push('--offer-flow has no effect with --forecasts');
   }
   return notes;
 }

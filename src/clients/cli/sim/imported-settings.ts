@@ -4,6 +4,7 @@ import type { AllocatorOptions } from '../../../allocator/state.js';
 import { invalid } from '../../../base/errors.js';
 import { loadConfig } from '../../../daemon/settings/config.js';
 import { MASTER_SETTINGS } from '../../../daemon/settings/master-settings.js';
+import { type FlowOptions, flowOptions } from '../../../daemon/settings/offer-flow.js';
 import { isSorterModule, loadSorters, SORTER_FLAGS, type SorterTexts } from '../../../daemon/settings/sorters.js';
 import { publicName } from '../../../platform/settings/setting.js';
 import { allocatorOptions } from '../../../daemon/allocator-options.js';
@@ -14,6 +15,7 @@ const IMPORTED = [
   'frameworkSorter',
   'usageHalfLifeMs',
   'allocationIntervalMs',
+  'offerFlow',
   'reofferIntervalMs',
   'firstOffers',
   'offerBudget',
@@ -28,11 +30,7 @@ export interface ImportedSettings {
   /** Values by the name of the master's flag. */
   readonly settings: Readonly<Record<string, string>>;
   readonly allocator: Omit<AllocatorOptions, 'engine'>;
-  readonly master: {
-    readonly reofferIntervalMs: number;
-    readonly offerBudget: number;
-    readonly offerTimeoutMs?: number;
-  };
+  readonly master: FlowOptions['master'] & { readonly offerTimeoutMs?: number };
 }
 
 /** Throws MeteError INVALID_ARGUMENT for a value that this version does not support. */
@@ -65,9 +63,12 @@ export async function importSettings(
   const config = loadConfig(MASTER_SETTINGS, settings, {}, undefined);
   // Mesos has no such flag: it offers freed resources in the next allocation cycle.
   const isMesos = flags.length > 0 && !values.has(publicName('reofferIntervalMs', MASTER_SETTINGS.reofferIntervalMs));
-  const { allocationIntervalMs, offerBudget, offerTimeoutMs } = config;
+  const { allocationIntervalMs, offerTimeoutMs } = config;
   const reofferIntervalMs = isMesos ? allocationIntervalMs : config.reofferIntervalMs;
-  const master = { reofferIntervalMs, offerBudget, ...(offerTimeoutMs === undefined ? {} : { offerTimeoutMs }) };
+  const master = {
+    ...flowOptions({ ...config, reofferIntervalMs }).master,
+    ...(offerTimeoutMs === undefined ? {} : { offerTimeoutMs }),
+  };
   return { settings, allocator: allocatorOptions(config, await loadSorters(config)), master };
 }
 

@@ -42,6 +42,7 @@ const UNUSED = [
   'until',
   'forecasts',
   'usageHalfLife',
+  'offerFlow',
   'roleSorter',
   'frameworkSorter',
 ] as const;

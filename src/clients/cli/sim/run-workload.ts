@@ -4,6 +4,7 @@ import { defined } from '../../../base/defined.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import type { SimulatedLoadConfiguration } from '../../../daemon/settings/load-settings.js';
 import type { ChosenEngine } from '../../../allocator/native/create-engine.js';
+import { flowOptions } from '../../../daemon/settings/offer-flow.js';
 import { ENGINE_NOTE } from '../../../daemon/settings/sorters.js';
 import type { Turnover } from '../../../sim/load/scenario-types.js';
 import { findScenario, workloadOf } from '../../../sim/load/scenarios.js';
@@ -130,7 +131,7 @@ export function simulateLoadScenario(
   flags: ResultFlags,
   context: CommandContext,
 ): number {
-  const { seed, firstOffers, offerBudget, wayMs: latencyMs } = config;
+  const { seed, wayMs: latencyMs } = config;
   const setup = setupOf(scenario, config);
   const { durationMs, warmUpMs, restartAtMs } = setup.parameters;
   const hasJobs = findScenario(scenario).jobs !== undefined;
@@ -146,11 +147,10 @@ export function simulateLoadScenario(
   return simulatePolicies(workload, flags, engineOf(config.engine, context), context, {
     seed,
     latencyMs,
-    offerBudget,
     warmUpMs,
     notes,
     ...(offerTimeoutMs === undefined ? {} : { offerTimeoutMs }),
-    ...(firstOffers === 0 ? {} : { allocator: { firstOffers } }),
+    ...flowOptions(config),
   });
 }
 
@@ -164,6 +164,7 @@ function simulate(workload: Workload, flags: SimulationFlags & PlanFlags, contex
   return simulatePolicies(workload, flags, engine, context, {
     seed,
     notes,
+    master: flowOptions(defined({ offerFlow: flags.offerFlow })).master,
     ...(untilMs === undefined ? {} : { untilMs }),
     ...(usageHalfLifeMs === undefined ? {} : { allocator: { usageHalfLifeMs } }),
   });

@@ -4,8 +4,9 @@ import { MIN_HALF_LIFE_MS, MAX_HALF_LIFE_MS } from '../../../allocator/state.js'
 import type { Fields } from '../../../base/fields.js';
 import { ENGINE_SETTINGS } from '../../../daemon/settings/common-settings.js';
 import { SIMULATED_LOAD_SETTINGS, TRAIT_SETTINGS } from '../../../daemon/settings/load-settings.js';
+import { OFFER_FLOWS } from '../../../daemon/settings/offer-flow.js';
 import { loadSorters, sorterCombinations } from '../../../daemon/settings/sorters.js';
-import { duration, integer, number, TEXT } from '../../../platform/settings/value-types.js';
+import { duration, integer, number, oneOf, TEXT } from '../../../platform/settings/value-types.js';
 import { collect, configOf, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
 import { type AddFlag, flagsOf, withTraceFiles } from '../trace-flags.js';
@@ -50,6 +51,7 @@ function simulationCommand(sim: Command, flag: AddFlag, name: string, about: str
   flag(command, 'racks', COUNT, 'number of racks that the agents are spread over (default: 10)');
   flag(command, 'until', TIME, 'stop the simulation after this virtual time');
   flag(command, 'usage-half-life', HALF_LIFE, 'with --policy usage: half-life of past use (default: 1days)');
+  flag(command, 'offer-flow', oneOf(OFFER_FLOWS), 'flow of offers, as in mete master (default: mete)');
   flag(command, 'forecasts', TIME, 'check forecasts of mete why against the simulation, one at each interval');
   flag(command, 'seed', SEED, 'random seed', 1);
   flag(command, 'order', TEXT, 'with --policy plan: fair, short-first, fifo; comma-separated (default: all)');
