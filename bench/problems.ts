@@ -41,6 +41,7 @@ import workers from './modules/workers/scenario.js';
 import codec from './network/codec/scenario.js';
 import security from './network/security/scenario.js';
 import transport from './network/transport/scenario.js';
+import offerFlow from './scheduling/offer-flow/scenario.js';
 import placeRequests from './scheduling/place-requests/scenario.js';
 import plan from './scheduling/plan/scenario.js';
 import preemption from './scheduling/preemption/scenario.js';
@@ -67,6 +68,7 @@ export const PROBLEMS: readonly Problem[] = [
   idleCycle,
   oneDirtyAgent,
   statedDemand,
+  offerFlow,
   placeRequests,
   preemption,
   plan,

@@ -28,12 +28,16 @@ export type ImageContender = 'image-store' | 'umoci';
 /** What runs containers. */
 export type ContainerContender = 'agent' | 'runc';
 
+/** How frameworks get offers. */
+export type FlowContender = 'mete-flow' | 'mesos-flow' | 'demand';
+
 /** All contenders. */
 export type ContenderName =
   | EngineContender
   | TransportContender
   | JobContender
   | PoolContender
+  | FlowContender
   | RegistryContender
   | ImageContender
   | ContainerContender;
