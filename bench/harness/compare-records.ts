@@ -1,24 +1,27 @@
-/** `mete bench compare A.json B.json`: two records of `--json` side by side, and a gate for CI. */
+/** `mete bench compare A B`: records of `--json` side by side, and a gate for CI. */
 import { isDeepStrictEqual, parseArgs } from 'node:util';
+import { counted } from '../../src/base/counted.js';
 import { errorMessage, invalid } from '../../src/base/errors.js';
 import { printableCell } from '../../src/base/printable.js';
+import { readSide } from '../../src/clients/cli/compared-runs.js';
 import { plainBlocks } from '../../src/clients/cli/help/format.js';
 import { readThreshold, reportGate, THRESHOLD_HELP } from '../../src/clients/cli/regression-gate.js';
 import { ExitCode, printError } from '../../src/clients/cli/report-error.js';
 import { formatTable, wrapWords } from '../../src/clients/cli/table.js';
 import { readStoredJsonFile } from '../../src/platform/settings/text-file.js';
-import type { Change } from '../../src/sim/report/regression.js';
+import type { Change, Side } from '../../src/sim/report/regression.js';
 import OWN_CLUSTER from '../allocator/own-cluster/scenario.js';
 import { digits, shortDuration } from './numbers.js';
 import { type Problem, sizeText } from './problem.js';
 import { type BenchRecord, recordFaults, type RunRecord } from './record.js';
 import { inPhase } from './report-overview.js';
 import { type Estimate, estimate, ratioText, samplesByProcess, SPREAD_LEGEND, spreadText } from './spread.js';
+import { BUSY_WARNING } from './watched-runner.js';
 
-const USAGE = 'mete bench compare A.json B.json [--threshold PERCENT]';
+const USAGE = 'mete bench compare A B [--threshold PERCENT]';
 const HELP = [
   `Usage: ${USAGE}`,
-  'compare two files of mete bench --json; A is the baseline',
+  'compare results of mete bench --json; A is the baseline. Each is a file, or a\ndirectory with several runs of one version',
   ...plainBlocks({ Options: [['--threshold PERCENT', THRESHOLD_HELP]] }),
 ].join('\n\n');
 
@@ -37,14 +40,35 @@ function titleOf({ problem, contender, size }: RunRecord): string {
   return printableCell(`${problem}, ${contender}: ${sizeText(size)}`);
 }
 
-/** By step. A problem with separate cold and warm times is compared by the warm ones. */
-function estimatesOf(run: RunRecord, problem: Problem | undefined): Map<string, Estimate> {
-  const { measurements } = problem?.phaseNotes === undefined ? run : inPhase(run, 'warm');
-  return new Map(measurements.map((one) => [one.metric, estimate(samplesByProcess(one))]));
+/** The same case and contender in a record. */
+function counterpart(run: RunRecord, { runs }: BenchRecord): RunRecord | undefined {
+  const matches = runs.filter((one) => titleOf(one) === titleOf(run));
+  return matches.find((one) => one.case === run.case) ?? matches[0];
 }
 
-function tableOf(changes: readonly Change[], problem: Problem | undefined): string {
-  const rows = changes.map(({ name, before, after }) => {
+/** Of a step, in each run that has it. A problem with separate cold and warm times is compared by the warm ones. */
+function estimatesOf(runs: readonly RunRecord[], step: string, problem: Problem | undefined): Estimate[] {
+  return runs
+    .flatMap((run) => (problem?.phaseNotes === undefined ? run : inPhase(run, 'warm')).measurements)
+    .filter(({ metric }) => metric === step)
+    .map((one) => estimate(samplesByProcess(one)));
+}
+
+interface Step {
+  readonly name: string;
+  readonly before: readonly Estimate[];
+  readonly after: readonly Estimate[];
+}
+
+const mediansOf = (runs: readonly Estimate[]): number[] => runs.map(({ median }) => median);
+
+/** Several runs are shown with the spread between them. */
+const summaryOf = (runs: readonly Estimate[]): Estimate => (runs.length === 1 ? runs[0]! : estimate([mediansOf(runs)]));
+
+function tableOf(steps: readonly Step[], problem: Problem | undefined): string {
+  const rows = steps.map(({ name, ...runs }) => {
+    const before = summaryOf(runs.before);
+    const after = summaryOf(runs.after);
     const shown = ({ median }: Estimate): string =>
       problem?.metrics[name]?.unit === 'MB' ? `${digits(median)} MB` : shortDuration(median);
     return [
@@ -68,47 +92,80 @@ function failuresOf(name: string, { failures, verdicts }: BenchRecord): string[]
   ];
 }
 
+/** The versions, machines and warnings of a side. */
+function conditionsOf(label: string, { runs }: Side<BenchRecord>): Set<string> {
+  const records = runs.map(({ result }) => result);
+  const warnings = records.flatMap((record) => record.runs).flatMap((run) => run.warnings);
+  const heading = ({ version, node, machine }: BenchRecord): string =>
+    `${label}: ${counted(runs.length, 'run')}, mete ${version}, Node ${node}, ${machine.cpu} x ${machine.cpus}`;
+
+  return new Set([...records.map(heading), ...warnings.map((warning) => `   warning: ${warning}`)]);
+}
+
+function wasMostlyBusy(runs: readonly RunRecord[]): boolean {
+  return runs.filter(({ warnings }) => warnings.includes(BUSY_WARNING)).length > runs.length / 2;
+}
+
+/** Each case and contender of a side, from the first record that has it. */
+function distinctRuns(side: Side<BenchRecord>): RunRecord[] {
+  const records = side.runs.map(({ result }) => result);
+  return records.flatMap(({ runs }, at) =>
+    runs.filter((run) => records.slice(0, at).every((earlier) => counterpart(run, earlier) === undefined)),
+  );
+}
+
 /** Prints the comparison, and returns the exit code. */
 export function compareRecords(
-  a: BenchRecord,
-  b: BenchRecord,
+  a: Side<BenchRecord>,
+  b: Side<BenchRecord>,
   threshold: number | null,
   problems: readonly Problem[],
   out: Print,
 ): number {
   const changes: Change[] = [];
-  const faults = [...failuresOf('A', a), ...failuresOf('B', b)];
-  if (!isDeepStrictEqual(describedCluster(a), describedCluster(b))) faults.push('A and B describe different clusters');
+  const faults: string[] = [];
 
-  for (const [name, { version, node, machine, runs }] of Object.entries({ A: a, B: b })) {
-    out(printableCell(`${name}: mete ${version}, Node ${node}, ${machine.cpu} x ${machine.cpus}`));
-    for (const warning of new Set(runs.flatMap(({ warnings }) => warnings)))
-      out(printableCell(`   warning: ${warning}`));
+  const first = a.runs[0]!;
+  for (const { file, result } of [...a.runs, ...b.runs]) {
+    faults.push(...failuresOf(file, result));
+    if (!isDeepStrictEqual(describedCluster(first.result), describedCluster(result)))
+      faults.push(`${first.file} and ${file} describe different clusters`);
   }
 
-  for (const run of a.runs) {
+  for (const line of [...conditionsOf('A', a), ...conditionsOf('B', b)]) out(printableCell(line));
+
+  for (const run of distinctRuns(a)) {
     const title = titleOf(run);
-    const matches = b.runs.filter((one) => titleOf(one) === title);
-    const other = matches.find((one) => one.case === run.case) ?? matches[0];
-    if (other === undefined) {
+    const earlier = a.runs.flatMap(({ result }) => counterpart(run, result) ?? []);
+    const later = b.runs.flatMap(({ result }) => counterpart(run, result) ?? []);
+    if (later.length === 0) {
       faults.push(`B lacks ${title}`);
       continue;
     }
 
     const problem = [...problems, OWN_CLUSTER].find(({ name }) => name === run.problem);
-    const later = estimatesOf(other, problem);
-    const steps: Change[] = [];
-    for (const [name, before] of estimatesOf(run, problem)) {
-      const after = later.get(name);
-      if (after === undefined) faults.push(`B lacks ${title}: ${name}`);
-      else steps.push({ name, better: 'less', before, after });
+    const steps: Step[] = [];
+    for (const { metric: name } of run.measurements) {
+      const after = estimatesOf(later, name, problem);
+      if (after.length === 0) faults.push(`B lacks ${title}: ${name}`);
+      else steps.push({ name, before: estimatesOf(earlier, name, problem), after });
     }
     out(`\n${wrapWords(title, 80, '  ')}\n${tableOf(steps, problem)}`);
-    changes.push(...steps.map((step) => ({ ...step, name: `${title}: ${step.name}` })));
+
+    const wasBusier = wasMostlyBusy(later) && !wasMostlyBusy(earlier);
+    for (const { name, before, after } of steps) {
+      changes.push({
+        name: `${title}: ${name}`,
+        better: 'less',
+        before: mediansOf(before),
+        after: mediansOf(after),
+        wasBusier,
+      });
+    }
   }
   out(['', ...SPREAD_LEGEND].join('\n'));
 
-  if (threshold !== null) return reportGate({ changes, faults }, threshold, out);
+  if (threshold !== null) return reportGate({ changes, faults, doubts: [] }, threshold, out);
   for (const fault of faults) out(printableCell(`warning: ${fault}`));
   return ExitCode.OK;
 }
@@ -138,7 +195,8 @@ export function runCompare(args: string[], problems: readonly Problem[]): number
     if (positionals.length !== 2) throw invalid('files', positionals, 'two are needed', `write ${USAGE}`);
 
     const threshold = values.threshold === undefined ? null : readThreshold(values.threshold);
-    return compareRecords(readRecord(positionals[0]!), readRecord(positionals[1]!), threshold, problems, console.log);
+    const [a, b] = positionals.map((path) => readSide(path, readRecord));
+    return compareRecords(a!, b!, threshold, problems, console.log);
   } catch (error) {
     return printError(error, console.error);
   }

@@ -17,7 +17,7 @@ Examples:
   mete bench curves --help       # a whole master: latency against rate
   mete bench decline-offers --size agents=10000 --size frameworks=1000
   mete bench --agents '20*cpus:16;mem:65536' --frameworks 50
-  mete bench compare a.json b.json --threshold 20%  # a gate for CI`;
+  mete bench compare before/ after/ --threshold 20%  # a gate for CI`;
 
 const COMMON = {
   'What runs': [

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareRecords } from '../../bench/harness/compare-records.js';
+import { BUSY_WARNING } from '../../bench/harness/watched-runner.js';
 import { readThreshold } from '../../src/clients/cli/regression-gate.js';
+import { sideOf } from '../sim/report/sides.js';
 import { recordOf, runOf, toy } from './fixtures.js';
 
 const timed = (...samples: number[]) => recordOf([runOf('native', 'small', samples)]);
@@ -10,18 +12,24 @@ const timed = (...samples: number[]) => recordOf([runOf('native', 'small', sampl
 /** The exit code and the last line. */
 function gate(later, threshold: number | null = 0.2, baseline = timed(9, 10, 11)): string {
   const lines: string[] = [];
-  const code = compareRecords(baseline, later, threshold, [toy], (line) => lines.push(line));
+  const code = compareRecords(sideOf('A', baseline), sideOf('B', later), threshold, [toy], (line) => lines.push(line));
   return `${code} ${lines.at(-1)}`;
 }
 
-test('a step fails if it is slower by more than both the threshold and the noise', () => {
-  assert.equal(gate(timed(14, 15, 16)), '1 FAILED: toy, native: 2 things: count is 50% worse');
-  assert.match(gate(timed(14, 15, 16), 0.6), /^0 passed/);
-  assert.match(gate(timed(14, 15, 16), null), /^0/);
-  assert.match(gate(timed(10, 15, 20)), /^0 passed/);
+test('the noise is that between records, not that within one', () => {
+  const baseline = [timed(9.5), timed(10), timed(10.5)];
+  const slower = [timed(14.25), timed(15), timed(15.75)];
+  assert.equal(gate(slower, 0.2, baseline), '1 FAILED: toy, native: 2 things: count is 50% worse');
+  assert.match(gate(slower, 0.6, baseline), /^0 passed/);
+  assert.match(gate(slower, null, baseline), /^0/);
+
+  assert.match(gate(timed(14, 15, 16)), /^75 inconclusive: repeat/);
   assert.match(gate(timed(1, 2, 3)), /^0 passed/);
-  assert.match(gate(timed(15)), /^0 passed/);
-  assert.match(gate(timed(25)), /^1 FAILED/);
+  assert.match(gate(timed(30)), /^1 FAILED/);
+});
+
+test('a slower run on a busier machine decides nothing', () => {
+  assert.match(gate(recordOf([{ ...runOf('native', 'small', [30]), warnings: [BUSY_WARNING] }])), /^75/);
 });
 
 test('a failed or missing run does not pass', () => {

@@ -1,6 +1,6 @@
 /** A small benchmark and a small load test, as users run them, and the gates on their results. */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { availableEngines } from '../allocator/engines.js';
@@ -8,12 +8,14 @@ import { type Ground, openGround } from './ground.js';
 
 const resultIn = ({ directory }: Ground) => JSON.parse(readFileSync(join(directory, 'a.json'), 'utf8'));
 
-/** The result passes against itself, and fails with these fields. */
+/** The result passes against a directory with copies of it, and fails with these fields. */
 async function checkGate(ground: Ground, command: string, failure: object): Promise<void> {
   writeFileSync(join(ground.directory, 'b.json'), JSON.stringify({ ...resultIn(ground), ...failure }));
+  for (const copy of ['runs/1.json', 'runs/2.json'])
+    cpSync(join(ground.directory, 'a.json'), join(ground.directory, copy));
   const compare = [command, 'compare', '--threshold', '10%', 'a.json'];
 
-  assert.match(await ground.succeed([...compare, 'a.json']), /^passed: no regression above 10%/m);
+  assert.match(await ground.succeed([...compare, 'runs']), /^passed: no regression above 10%/m);
   assert.equal((await ground.run([...compare, 'b.json'])).code, 1);
 }
 

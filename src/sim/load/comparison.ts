@@ -1,4 +1,6 @@
 /** Compares load test results: first failures and different settings, then the figures. */
+import { estimate } from '../report/estimate.js';
+import type { Side } from '../report/regression.js';
 import type { ComparedRow, LineChart, Part, Report } from '../report/report.js';
 import { valueText } from '../../charts/units.js';
 import { FIGURE_NAMES } from './figures.js';
@@ -30,17 +32,25 @@ function settingsOf(result: LoadResult): Readonly<Record<string, string>> {
   };
 }
 
-/** Settings in which the tests differ, with one value per test. */
-export function differences(results: readonly LoadResult[]): string[][] {
-  const settings = results.map(settingsOf);
-  const names = new Set(settings.flatMap((one) => Object.keys(one)));
-  const rows = [...names].map((name) => [name, ...settings.map((one) => one[name] ?? '–')]);
-  return rows.filter(([, ...values]) => new Set(values).size > 1);
+export function titleOf({ name, runs }: Side<LoadResult>): string {
+  return runs.length === 1 ? name : `${name} (median of ${runs.length})`;
+}
+
+/** Settings in which the tests differ, with the values of each side. */
+export function differences(sides: readonly Side<LoadResult>[]): string[][] {
+  const settings = sides.map(({ runs }) => runs.map(({ result }) => settingsOf(result)));
+  const names = new Set(settings.flat().flatMap((one) => Object.keys(one)));
+
+  return [...names].flatMap((name) => {
+    const values = settings.map((side) => [...new Set(side.map((one) => one[name] ?? '–'))]);
+    return new Set(values.flat()).size > 1 ? [[name, ...values.map((side) => side.join(', '))]] : [];
+  });
 }
 
 /** Failures, and results that must not be taken at face value; one per line. */
-export function faults(names: readonly string[], results: readonly LoadResult[]): string[] {
-  return results.flatMap((result, i) => {
+export function faults(sides: readonly Side<LoadResult>[]): string[] {
+  const runs = sides.flatMap((side) => side.runs);
+  return runs.flatMap(({ file, result }) => {
     const { verdict, unfinishedTasks = 0 } = result;
     const doubts = [
       faultOf(result),
@@ -48,7 +58,7 @@ export function faults(names: readonly string[], results: readonly LoadResult[])
       verdict?.outcome === 'inconclusive' ? 'The test has not enough data for a verdict.' : null,
       unfinishedTasks > 0 ? `${unfinishedTasks} tasks did not end, so the latencies are lower bounds.` : null,
     ];
-    return doubts.flatMap((text) => (text === null ? [] : [`${names[i]}: ${text}`]));
+    return doubts.flatMap((text) => (text === null ? [] : [`${file}: ${text}`]));
   });
 }
 
@@ -79,9 +89,24 @@ export function comparedRows(results: readonly LoadResult[]): ComparedRow[] {
   return rows.filter(({ values }) => values.some((value) => value !== null && value !== 0));
 }
 
-export function comparisonReport(names: readonly string[], results: readonly LoadResult[]): Report {
+/** As `comparedRows`, with the median of each side's runs. */
+export function medianRows(sides: readonly Side<LoadResult>[]): ComparedRow[] {
+  const all = sides.flatMap(({ runs }) => runs);
+
+  return comparedRows(all.map(({ result }) => result)).map((row) => {
+    const values = sides.map(({ runs }) => {
+      const samples = runs.flatMap((run) => row.values[all.indexOf(run)] ?? []);
+      return samples.length === 0 ? null : estimate([samples]).median;
+    });
+    return { ...row, values };
+  });
+}
+
+export function comparisonReport(sides: readonly Side<LoadResult>[]): Report {
+  const names = sides.map(titleOf);
+  const runs = sides.flatMap((side) => side.runs);
   const chart = (name: string, title: string): LineChart => {
-    const series = results.map((result, i) => ({ name: names[i]!, points: pointsOf(result, [name]) }));
+    const series = runs.map(({ file, result }) => ({ name: file, points: pointsOf(result, [name]) }));
     return { kind: 'lines', title, unit: FIGURE_NAMES.get(name)!.unit, series };
   };
   const charts = [
@@ -90,15 +115,15 @@ export function comparisonReport(names: readonly string[], results: readonly Loa
     chart('taskLatencyMs.p99', 'Task latency, p99'),
     chart('masterCpus', 'CPUs used by the master'),
   ];
-  const settings = differences(results);
+  const settings = differences(sides);
   const columns = ['', ...names].map((title) => ({ title, text: true }));
   const parts: Part[] = [
-    ...faults(names, results).map((text): Part => ({ kind: 'text', tone: 'bad', text })),
+    ...faults(sides).map((text): Part => ({ kind: 'text', tone: 'bad', text })),
     settings.length === 0
       ? { kind: 'text', text: 'The settings are the same.' }
       : { kind: 'table', columns, rows: settings },
   ];
-  const comparison: Part = { kind: 'comparison', runs: names, rows: comparedRows(results) };
+  const comparison: Part = { kind: 'comparison', runs: names, rows: medianRows(sides) };
   return {
     title: 'Load tests compared',
     sections: [

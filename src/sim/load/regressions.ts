@@ -1,77 +1,148 @@
-/** The figures by which `mete load compare --threshold` judges tests against the first. */
-import { type Estimate, estimate } from '../report/estimate.js';
-import type { Change, Comparison } from '../report/regression.js';
+/** What `mete load compare --threshold` judges: equal workloads, held rates, and the main figures of each run. */
+import { basename } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { estimate } from '../report/estimate.js';
+import type { Change, Comparison, Side } from '../report/regression.js';
+import { trimmedCount } from '../report/t-test.js';
 import { comparedRows } from './comparison.js';
 import { FIGURE_NAMES } from './figures.js';
 import { faultOf } from './load-report.js';
 import { heldRate } from './ramp.js';
 import type { LoadResult } from './result.js';
-import { OUTCOME_TEXTS } from './verdict.js';
+import { hasSteadyRate } from './scenarios.js';
+import { isLimited, OUTCOME_TEXTS } from './verdict.js';
+
+type Tests = Side<LoadResult>;
 
 /** Of the figures of each second. The others repeat these, describe the generator, or are single extremes. */
 const STEADY_FIGURES = ['endsPerSecond', 'masterTaskMs', 'taskLatencyMs.p50', 'taskLatencyMs.p99'];
 
+/** The machine was busier if other programs used this share of its CPUs more. */
+const BUSIER_SHARE = 0.25;
+
 /** Tests that differ in these have done different work. Settings of the master may differ. */
-function workOf({ setup, search, objective }: LoadResult): Record<string, unknown> {
-  const { agents, rate } = setup.parameters;
+function workOf({
+  setup,
+  api,
+  awaitsResponses = false,
+  search,
+  objective,
+  counts,
+}: LoadResult): Record<string, unknown> {
+  const { scenario, trace, parameters } = setup;
   const until = search?.limit ?? objective?.text;
-  return { scenario: setup.scenario, agents, until, rate: until === undefined ? rate : undefined };
+  const work = { scenario, ...parameters, masterFlag: undefined, api, awaitsResponses, until };
+
+  // A search chooses these for each of its runs.
+  if (search !== undefined) return { ...work, rate: undefined, durationMs: undefined };
+  if (trace === undefined) return work;
+
+  // Two checkouts have the same trace in different directories.
+  const files = trace.files.map((file) => basename(file));
+  return { ...work, ...trace, files, tasks: parameters.durationMs === 0 ? counts.submitted : undefined };
 }
 
-/** The range is that between the quartiles of the seconds, so one pause is no regression, even if it raises a p99. */
-function estimateOf({ rows }: LoadResult, name: string, value: number): Estimate {
-  const seconds = rows.flatMap(({ phase, figures }) => (phase === 'steady' ? (figures[name] ?? []) : []));
-  // A held rate is no single sample: all seconds of its run confirm it.
-  if (name === 'heldRate') return { median: value, low: value, high: value, count: Infinity };
-  if (seconds.length === 0) return estimate([[value]]);
+/** The runs of a side may have several seeds, if each side has the same ones. */
+function otherWork(sides: readonly Tests[]): string[] {
+  const baseline = sides[0]!;
+  const first = baseline.runs[0]!;
+  const expected = workOf(first.result);
+  const seedsOf = ({ runs }: Tests): Set<number> => new Set(runs.map(({ result }) => result.setup.seed));
 
-  const { low, high, count } = estimate([seconds]);
-  return { median: value, low: Math.min(low, value), high: Math.max(high, value), count };
-}
-
-function compareWith(baseline: LoadResult, result: LoadResult, file: string): Comparison {
-  const work = workOf(result);
-  const others = Object.entries(workOf(baseline)).flatMap(([name, value]) => (work[name] === value ? [] : [name]));
-  if (others.length > 0)
-    return { changes: [], faults: [`${file} differs from the first test in ${others.join(', ')}`] };
-
-  const changes: Change[] = [];
   const faults: string[] = [];
-  const outcome = result.verdict?.outcome ?? 'held';
-  if (baseline.verdict?.outcome === 'held' && outcome !== 'held') {
-    faults.push(`${file}: the first test held its rate, but this one: ${OUTCOME_TEXTS[outcome]}`);
+  for (const side of sides) {
+    if (!isDeepStrictEqual(seedsOf(side), seedsOf(baseline)))
+      faults.push(`${side.name} differs from ${baseline.name} in seed`);
+
+    for (const { file, result } of side.runs) {
+      const work = workOf(result);
+      const names = Object.keys({ ...expected, ...work }).filter(
+        (name) => !isDeepStrictEqual(work[name], expected[name]),
+      );
+      if (names.length > 0) faults.push(`${file} differs from ${first.file} in ${names.join(', ')}`);
+    }
   }
+  return faults;
+}
+
+function looksForRate({ search, objective }: LoadResult): boolean {
+  return search !== undefined || objective !== undefined;
+}
+
+interface Miss {
+  readonly text: string;
+  /** False if the load generator, the machine or a lack of data is the cause. */
+  readonly isCertain: boolean;
+}
+
+/** Null if the test has held its rate, or need not: tasks that are meant to queue must only do as in the baseline. */
+function missOf(file: string, result: LoadResult, hasBaselineHeld: boolean): Miss | null {
+  if (looksForRate(result)) return heldRate(result) === null ? { text: `${file} held no rate`, isCertain: true } : null;
+
+  const { verdict, setup } = result;
+  if (verdict === undefined || verdict.outcome === 'held') return null;
+  if (!hasBaselineHeld && !(isLimited(verdict) && hasSteadyRate(setup))) return null;
+
+  const { outcome } = verdict;
+  const text = `${file} did not hold its rate: ${OUTCOME_TEXTS[outcome]}`;
+  return { text, isCertain: outcome === 'master' || outcome === 'cluster' };
+}
+
+/** Misses in most runs are a fault. As with figures, the worst fifth of the runs decides nothing. */
+function missedRates(baseline: Tests, { runs }: Tests): Pick<Comparison, 'faults' | 'doubts'> {
+  const hasBaselineHeld = baseline.runs.every(({ result }) => result.verdict?.outcome === 'held');
+  const misses = runs.flatMap(({ file, result }) => missOf(file, result, hasBaselineHeld) ?? []);
+  const texts = misses.map(({ text }) => text);
+
+  if (misses.filter(({ isCertain }) => isCertain).length > runs.length / 2) return { faults: texts, doubts: [] };
+  return { faults: [], doubts: misses.length > trimmedCount(runs.length) ? texts : [] };
+}
+
+/** The share of the machine's CPUs that other programs used, in the median of the runs. */
+function otherLoad({ runs }: Tests): number {
+  const shares = runs.map(({ result: { steady, machine } }) => {
+    const { machineUse = 0, masterCpus = 0, generatorCpus = 0 } = steady;
+    return Math.max(0, machineUse - (masterCpus + generatorCpus) / machine.cpus);
+  });
+  return estimate([shares]).median;
+}
+
+function compareWith(baseline: Tests, side: Tests): Comparison {
+  const results = [...baseline.runs, ...side.runs].map(({ result }) => result);
+  const wasBusier = otherLoad(side) - otherLoad(baseline) >= BUSIER_SHARE;
 
   // Two searches end at different rates, so their other figures cannot be compared.
   const isJudged = (name: string): boolean =>
-    heldRate(baseline) === null ? STEADY_FIGURES.includes(name) || !FIGURE_NAMES.has(name) : name === 'heldRate';
+    looksForRate(results[0]!) ? name === 'heldRate' : STEADY_FIGURES.includes(name) || !FIGURE_NAMES.has(name);
 
-  for (const { name, unit, better, values } of comparedRows([baseline, result])) {
-    const [before = null, after = null] = values;
+  const changes: Change[] = [];
+  const missing: string[] = [];
+  for (const { name, unit, better, values } of comparedRows(results)) {
+    const before = values.slice(0, baseline.runs.length).filter((value) => value !== null);
+    const after = values.slice(baseline.runs.length).filter((value) => value !== null);
     // Memory per agent and per task depend on when the master has collected garbage.
-    if (better === undefined || before === null || unit === 'bytes' || !isJudged(name)) continue;
+    if (better === undefined || before.length === 0 || unit === 'bytes' || !isJudged(name)) continue;
 
-    if (after === null) faults.push(`${file} has no ${name}`);
-    else
-      changes.push({
-        name: `${file}: ${name}`,
-        better,
-        before: estimateOf(baseline, name, before),
-        after: estimateOf(result, name, after),
-      });
+    if (after.length === 0) missing.push(`${side.name} has no ${name}`);
+    else changes.push({ name: `${side.name}: ${name}`, better, before, after, wasBusier });
   }
-  return { changes, faults };
+
+  const { faults, doubts } = missedRates(baseline, side);
+  return { changes, faults: [...missing, ...faults], doubts };
 }
 
-export function compareWithFirst(files: readonly string[], results: readonly LoadResult[]): Comparison {
-  const failed = results.flatMap((result, at) => {
+export function compareWithFirst(sides: readonly Tests[]): Comparison {
+  const runs = sides.flatMap((side) => side.runs);
+  const failed = runs.flatMap(({ file, result }) => {
     const fault = faultOf(result);
-    return fault === null ? [] : [`${files[at]}: ${fault}`];
+    return fault === null ? [] : [`${file}: ${fault}`];
   });
-  const parts = results.slice(1).map((result, at) => compareWith(results[0]!, result, files[at + 1]!));
 
+  const different = otherWork(sides);
+  const parts = different.length > 0 ? [] : sides.slice(1).map((side) => compareWith(sides[0]!, side));
   return {
     changes: parts.flatMap(({ changes }) => changes),
-    faults: [...failed, ...parts.flatMap(({ faults }) => faults)],
+    faults: [...failed, ...different, ...parts.flatMap(({ faults }) => faults)],
+    doubts: parts.flatMap(({ doubts }) => doubts),
   };
 }

@@ -235,6 +235,12 @@ export function loadKindOf(setup: Setup): LoadKind {
   return jobCaseOf(setup)?.kind ?? (rate === 0 && fill > 1 ? 'backlog' : 'rate');
 }
 
+/** Whether tasks arrive at `--rate` for the whole test. Other tests are meant to queue tasks, or to stop the master. */
+export function hasSteadyRate(setup: Setup): boolean {
+  const { rate, tasks, restartAtMs } = setup.parameters;
+  return loadKindOf(setup) === 'rate' && rate > 0 && tasks === 0 && restartAtMs === 0;
+}
+
 /** Whether the tasks come from `mix`, and not from a trace, a named workload or a script. */
 function isMixed(setup: Setup): boolean {
   return setup.parameters.mix !== '' && (jobCaseOf(setup)?.script ?? null) === null;

@@ -1,34 +1,73 @@
-/** Whether a figure has become worse, for `--threshold` of `mete bench compare` and `mete load compare`. */
-import { type Estimate, isWithinNoise, MIN_SAMPLES } from './estimate.js';
+/**
+ * Whether a figure has become worse, for `--threshold` of `mete bench compare` and `mete load compare`. Each run is one
+ * sample: its seconds, repetitions and processes meet the same state of the machine, so they understate the noise.
+ */
+import { differenceOf } from './t-test.js';
 
-/** A figure in the baseline, and in a later measurement. */
+/** One side of a comparison: the runs of one version. */
+export interface Side<Result> {
+  readonly name: string;
+  readonly runs: readonly { readonly file: string; readonly result: Result }[];
+}
+
+/** A figure in each run of the baseline, and in each later run. */
 export interface Change {
   readonly name: string;
   readonly better: 'more' | 'less';
-  readonly before: Estimate;
-  readonly after: Estimate;
+  readonly before: readonly number[];
+  readonly after: readonly number[];
+  /** Other programs loaded the machine clearly more in the later runs, which may explain a worse figure. */
+  readonly wasBusier: boolean;
 }
 
 export interface Comparison {
   readonly changes: readonly Change[];
   /** Failed runs, and whatever else keeps the two from being compared. */
   readonly faults: readonly string[];
+  /** Why the comparison cannot pass, although nothing has failed. */
+  readonly doubts: readonly string[];
 }
 
-/** Single samples of equal code differ by this factor on a shared machine. */
-const UNKNOWN_NOISE_RATIO = 2;
-
-/** By how much it is worse, as a share of the baseline; negative if it is better. */
-export function worsening({ better, before, after }: Change): number {
-  if (after.median === before.median) return 0;
-
-  const growth = after.median / before.median - 1;
-  return better === 'less' ? growth : -growth;
+export interface Judgement {
+  readonly outcome: 'passed' | 'failed' | 'inconclusive';
+  /** By how much the figure is worse, as a share of the baseline; negative if it is better. */
+  readonly worsening: number;
 }
 
-export function isBeyondNoise({ before, after }: Change): boolean {
-  if (isWithinNoise(before, after)) return false;
-  if (Math.min(before.count, after.count) >= MIN_SAMPLES) return true;
+/** Noise does not explain such a factor between all runs of two sides, however few they are. */
+const GROSS_FACTOR = { usual: 3, busier: 10 };
 
-  return Math.max(after.median / before.median, before.median / after.median) >= UNKNOWN_NOISE_RATIO;
+/** A pass rules out this factor on top of the threshold. Ruling out the threshold itself takes many times the runs. */
+const PASS_MARGIN = 1.25;
+
+const CONFIDENCE = 0.95;
+
+/** The accepted chance that noise fails any figure of equal code. It is low because users compare again after each run. */
+const FALSE_ALARMS = 0.005;
+
+/** Stands for 0, which has no logarithm, and absorbs rounding errors at the bounds. */
+const TINY = 1e-12;
+
+/** `figures` is the number of all judged figures: the more there are, the likelier one is extreme by chance. */
+export function judgeChange(change: Change, threshold: number, figures: number): Judgement {
+  // Noise is proportional to a figure, so the test is on logarithms. A higher cost is always worse.
+  const sign = change.better === 'less' ? 1 : -1;
+  const cost = (value: number): number => sign * Math.log(Math.max(value, TINY));
+  const before = change.before.map(cost);
+  const after = change.after.map(cost);
+  const allowed = cost(1 + sign * threshold) + TINY;
+
+  const { mean, confidenceAbove } = differenceOf(before, after);
+  const worsening = sign * Math.expm1(sign * mean);
+
+  if (mean <= allowed) {
+    const isEveryRunWithin = Math.max(...after) - Math.min(...before) <= allowed;
+    const isBounded = confidenceAbove(allowed + Math.log(PASS_MARGIN)) <= 1 - CONFIDENCE;
+    return { outcome: isEveryRunWithin || isBounded ? 'passed' : 'inconclusive', worsening };
+  }
+
+  const gross = Math.log(change.wasBusier ? GROSS_FACTOR.busier : GROSS_FACTOR.usual) - TINY;
+  const isGross = Math.min(...after) - Math.max(...before) >= Math.max(gross, allowed);
+  const isSignificant = confidenceAbove(allowed) >= CONFIDENCE && confidenceAbove(0) >= 1 - FALSE_ALARMS / figures;
+  return { outcome: isGross || (isSignificant && !change.wasBusier) ? 'failed' : 'inconclusive', worsening };
 }

@@ -9,6 +9,9 @@ import { compareWithFirst } from '../../../src/sim/load/regressions.js';
 import { type LoadResult, resultOf, type Step } from '../../../src/sim/load/result.js';
 import { findScenario } from '../../../src/sim/load/scenarios.js';
 import type { Outcome, Verdict } from '../../../src/sim/load/verdict.js';
+import { sideOf } from '../report/sides.js';
+
+const sidesOf = (...sides) => sides.map((results, at) => sideOf('abc'[at], results));
 
 const CALM: Row = { masterCpus: 0.4, generatorCpus: 0.2, clusterUse: 0.3, machineUse: 0.5, 'offerLatencyMs.p99': 5 };
 
@@ -76,10 +79,7 @@ test('the summary and the comparison name the verdict, and mark lower bounds', (
   assert.match(text, /^verdict +limited by the load generator\nbacklog +from 10 to 900 tasks$/m);
   assert.match(text, /^task latency p50, p99 +at least 2 s, 5 s$/m);
   assert.match(resultText(result({ steady })), /^task latency p50, p99 +2 s, 5 s$/m);
-  assert.match(
-    comparisonText(['a', 'b'], [result(), overloaded]),
-    /^b: The test was limited by.*\nb: 7 tasks did not end/,
-  );
+  assert.match(comparisonText(sidesOf(result(), overloaded)), /^b: The test was limited by.*\nb: 7 tasks did not end/);
 });
 
 test('an objective that is never reached, or at once, has no sustained rate before it', () => {
@@ -96,7 +96,7 @@ test('failures and different settings are reported before the figures of load te
     problems: ['5 tasks are still waiting for an offer'],
     setup: { ...setup, parameters: { ...setup.parameters, agents: 7 } },
   });
-  const lines = comparisonText(['a', 'b', 'c'], [result(), other, result({ isCut: true })]).split('\n');
+  const lines = comparisonText(sidesOf(result(), other, result({ isCut: true }))).split('\n');
   assert.deepEqual(lines.slice(0, 3), [
     'b: The check at the end failed: 5 tasks are still waiting for an offer.',
     'c: The test was interrupted.',
@@ -111,7 +111,7 @@ test('failures and different settings are reported before the figures of load te
 });
 
 test('sustained rates are compared', () => {
-  const text = comparisonText(['a', 'b'], [ramp(true, step(1000, {}), step(2000, {})), ramp(false, step(1500, {}))]);
+  const text = comparisonText(sidesOf(ramp(true, step(1000, {}), step(2000, {})), ramp(false, step(1500, {}))));
   assert.match(text, /^heldRate +1,000 tasks\/s +1,500 tasks\/s \(1\.50×\)$/m);
   assert.doesNotMatch(text, /^setting /m);
 });
@@ -128,26 +128,65 @@ test('the summary says what ran, and claims nothing that was not observed', () =
   assert.doesNotMatch(resultText(result({ unfinishedTasks: 7 })), /unfinished/);
 });
 
-test('a threshold fails a lasting regression, a failed test and other work, but not one pause', () => {
-  const withP99 = (...seconds: number[]): LoadResult => {
-    const rows = seconds.map((ms) => ({ phase: 'steady', figures: { 'taskLatencyMs.p99': ms } }));
-    return result({ rows, steady: { 'taskLatencyMs.p99': Math.max(...seconds) }, verdict: verdictOf('held') });
-  };
-  const usual = withP99(9, 10, 8, 9, 10);
-  const gate = (later: LoadResult, baseline = usual): string => {
-    const lines: string[] = [];
-    const code = reportGate(compareWithFirst(['a', 'b'], [baseline, later]), 0.2, (line) => lines.push(line));
-    return `${code} ${lines.at(-1)}`;
-  };
-  const held = (rate: number): LoadResult => ramp(false, step(rate, {}));
+const withP99 = (ms: number, more = {}) =>
+  result({ steady: { 'taskLatencyMs.p99': ms, ...more }, verdict: verdictOf('held') });
+const usual = withP99(10);
+const withSetup = (more) => ({ ...usual, setup: { ...usual.setup, ...more } });
+const withParameters = (more) => withSetup({ parameters: { ...usual.setup.parameters, ...more } });
 
-  assert.match(gate(withP99(9, 500, 8, 9, 10)), /^0 passed/);
-  assert.equal(gate(withP99(14, 15, 13, 14, 15)), '1 FAILED: b: taskLatencyMs.p99 is 50% worse');
+/** The exit code and the last line. */
+function gate(later, baseline = usual): string {
+  const lines: string[] = [];
+  const code = reportGate(compareWithFirst(sidesOf(baseline, later)), 0.2, (line) => lines.push(line));
+  return `${code} ${lines.at(-1)}`;
+}
+
+test('a threshold judges the figures of whole runs, so calm seconds do not excuse pauses', () => {
+  const rows = [9, 2000, 8, 9, 10].map((ms) => ({ phase: 'steady', figures: { 'taskLatencyMs.p99': ms } }));
+  assert.match(gate({ ...withP99(200), rows }), /^1 FAILED: b: taskLatencyMs.p99/);
+  assert.match(gate(withP99(15)), /^75 inconclusive/);
+  assert.match(gate(withP99(40, { machineUse: 1 })), /^75/);
+  assert.match(gate(withP99(40, { machineUse: 0.5, masterCpus: 1 })), /^1/);
   assert.match(gate({ ...usual, isCut: true }), /^1 .*interrupted/);
-  assert.match(gate({ ...usual, verdict: verdictOf('master') }), /^1 .*limited by the master/);
-  assert.match(gate({ ...usual, setup: { ...usual.setup, scenario: 'churn' } }), /^1 .*in scenario/);
+
+  const runs = (factor: number) => [9.5, 10, 10.5].map((ms) => withP99(factor * ms));
+  assert.equal(gate(runs(1.5), runs(1)), '1 FAILED: b: taskLatencyMs.p99 is 50% worse');
+  assert.match(comparisonText(sidesOf(runs(1), runs(1.5))), /b \(median of 3\)\n[^]*p99 +10 ms +15 ms/);
+
+  const held = (rate: number) => [0.99, 1, 1.01].map((noise) => ramp(false, step(noise * rate, {})));
   assert.equal(gate(held(700), held(1000)), '1 FAILED: b: heldRate is 30% worse');
   assert.match(gate(held(2000), held(1000)), /^0 passed/);
+});
+
+test('tests of different workloads do not pass, but the master may differ', () => {
+  for (const name of [...Object.keys(usual.setup.parameters), 'taskLengthMs']) {
+    assert.equal(gate(withParameters({ [name]: 7 })), `1 FAILED: b differs from a in ${name}`);
+  }
+  assert.match(gate(withSetup({ scenario: 'churn' })), /^1 .*in scenario/);
+  assert.match(gate(withSetup({ seed: 2 })), /^1 .*in seed/);
+  assert.match(gate(usual, [usual, { ...usual, api: 'json' }]), /^1 .*in api/);
+
+  const traced = (file: string) => withSetup({ trace: { files: [file], frameworks: 1, speedUp: 1 } });
+  assert.match(gate(traced('june.csv'), traced('may.csv')), /^1 .*in files/);
+  assert.match(gate(traced('new/may.csv'), traced('old/may.csv')), /^0/);
+
+  const groups = () => withParameters({ agents: ['2*cpus:1'] });
+  assert.match(gate(groups(), groups()), /^0/);
+  assert.match(gate([usual, withSetup({ seed: 2 })], [withSetup({ seed: 2 }), usual]), /^0/);
+  assert.match(gate(withParameters({ masterFlag: ['role-sorter=hdrf'] })), /^0/);
+});
+
+test('a missed rate does not pass, even if the baseline has missed it, too', () => {
+  const missed = { ...usual, verdict: verdictOf('master') };
+  assert.match(gate(missed), /^1 .*limited by the master/);
+  assert.match(gate(missed, missed), /^1 .*limited by the master/);
+  assert.match(gate(ramp(true, step(10, {})), ramp(true, step(10, {}))), /^1 .*held no rate/);
+  assert.match(gate({ ...usual, verdict: verdictOf('machine') }), /^75/);
+  assert.match(gate([missed, usual, usual]), /^75/);
+  assert.match(gate([missed, usual, usual, usual, usual]), /^0/);
+
+  const queued = { ...withParameters({ rate: 0, fill: 2 }), verdict: verdictOf('cluster') };
+  assert.match(gate(queued, queued), /^0/);
 });
 
 test('a backlog during an outage is not presented as the limit of the master', () => {

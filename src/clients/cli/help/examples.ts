@@ -147,7 +147,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'load trace': [["mete load trace jobs.csv --agents '20*cpus:16;mem:65536'"]],
   'load compare': [
     ['mete load compare a.json b.json --html both.html'],
-    ['mete load compare a.json b.json --threshold 20%', 'a gate for CI'],
+    ['mete load compare before/ after/ --threshold 20%', 'a gate for CI'],
   ],
   sim: [
     ['mete sim', '100 runs with random faults'],

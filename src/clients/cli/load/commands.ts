@@ -56,7 +56,7 @@ export function addLoadCommands(program: Command, context: CommandContext, done:
   load
     .command('compare')
     .description('compare results; values are also printed as ratios to the first')
-    .argument('<results...>', 'result files written with --json')
+    .argument('<results...>', 'files written with --json, or directories with several runs of one version')
     .option('--html <path>', 'write a report with charts to this file')
     .option('--threshold <percent>', THRESHOLD_HELP, readThreshold)
     .action(async (paths: string[], flags: { readonly html?: string; readonly threshold?: number }) => {

@@ -8,10 +8,11 @@ import { parseObjective } from '../../../sim/load/objective.js';
 import { heldRate, lacksSamples } from '../../../sim/load/ramp.js';
 import { compareWithFirst } from '../../../sim/load/regressions.js';
 import { type LoadResult, readResult, type Search, type Trial } from '../../../sim/load/result.js';
-import { loadKindOf, longestTaskMs, type Setup } from '../../../sim/load/scenarios.js';
+import { hasSteadyRate, longestTaskMs } from '../../../sim/load/scenarios.js';
 import { DEFAULT_LIMIT, searchRate } from '../../../sim/load/search.js';
 import { isLimited, OUTCOME_TEXTS } from '../../../sim/load/verdict.js';
 import { reportPage } from '../../../sim/report/page.js';
+import { readSide } from '../compared-runs.js';
 import { type CommandContext, ExitCode } from '../context.js';
 import { reportGate } from '../regression-gate.js';
 import { watchSignals } from './interrupts.js';
@@ -51,12 +52,6 @@ export async function runTest(given: Omit<TestPlan, 'opened'>, context: CommandC
     interrupts.close();
     opened.close();
   }
-}
-
-/** Whether tasks arrive at `--rate` for the whole test. Other tests are meant to queue tasks, or to stop the master. */
-function hasSteadyRate(setup: Setup): boolean {
-  const { rate, tasks, restartAtMs } = setup.parameters;
-  return loadKindOf(setup) === 'rate' && rate > 0 && tasks === 0 && restartAtMs === 0;
 }
 
 /** Finds the highest rate of a scenario, and returns the exit code. Each run starts its own master. */
@@ -129,11 +124,14 @@ export function compareLoads(
 ): number {
   if (threshold !== undefined && paths.length < 2)
     throw invalid('results', paths[0], '--threshold needs two', 'give the baseline first, then the new result');
-  checkOutputs({ '--html': html }, paths);
-  const results = paths.map(readResult);
-  out(comparisonText(paths, results));
-  if (html !== undefined) writeOutput('--html', html, [reportPage(comparisonReport(paths, results))]);
-  return threshold === undefined ? ExitCode.OK : reportGate(compareWithFirst(paths, results), threshold, out);
+
+  const sides = paths.map((path) => readSide(path, readResult));
+  const files = sides.flatMap(({ runs }) => runs.map(({ file }) => file));
+  checkOutputs({ '--html': html }, files);
+
+  out(comparisonText(sides));
+  if (html !== undefined) writeOutput('--html', html, [reportPage(comparisonReport(sides))]);
+  return threshold === undefined ? ExitCode.OK : reportGate(compareWithFirst(sides), threshold, out);
 }
 
 function save(result: LoadResult, { json, html }: TestConfiguration): void {

@@ -1,5 +1,5 @@
 /** Output of `mete load`: live table, log lines without a terminal, results, comparison, list of scenarios. */
-import { comparedRows, differences, faults } from '../../../sim/load/comparison.js';
+import { differences, faults, medianRows, titleOf } from '../../../sim/load/comparison.js';
 import { FIGURE_NAMES, type Row } from '../../../sim/load/figures.js';
 import { LATENCY_NAMES } from '../../../sim/load/histograms.js';
 import { factsOf } from '../../../sim/load/load-report.js';
@@ -9,6 +9,7 @@ import { readTable } from '../../../sim/load/read-figures.js';
 import type { LoadResult, Trial } from '../../../sim/load/result.js';
 import { SCENARIOS } from '../../../sim/load/scenarios.js';
 import type { TimedRow } from '../../../sim/load/watch.js';
+import type { Side } from '../../../sim/report/regression.js';
 import { timesText, valueText } from '../../../charts/units.js';
 import { formatTable } from '../table.js';
 import { hasParameter } from './setup.js';
@@ -85,8 +86,9 @@ export function trialLine(trial: Trial): string {
 }
 
 /** Problems, different settings, and measurements of several results. */
-export function comparisonText(names: readonly string[], results: readonly LoadResult[]): string {
-  const rows = comparedRows(results).map(({ name, unit, values }) => {
+export function comparisonText(sides: readonly Side<LoadResult>[]): string {
+  const names = sides.map(titleOf);
+  const rows = medianRows(sides).map(({ name, unit, values }) => {
     const [first] = values;
     return [
       name,
@@ -96,9 +98,9 @@ export function comparisonText(names: readonly string[], results: readonly LoadR
       }),
     ];
   });
-  const settings = differences(results);
+  const settings = differences(sides);
   const parts = [
-    faults(names, results).join('\n'),
+    faults(sides).join('\n'),
     settings.length === 0 ? '' : formatTable(['setting', ...names], settings),
     formatTable(['figure', ...names], rows),
   ];
