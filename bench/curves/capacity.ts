@@ -1,4 +1,5 @@
 /** `mete bench capacity`: how much work each contender starts at full load, and its latency and CPU time at one rate. */
+import { counted } from '../../src/base/counted.js';
 import { valueText } from '../../src/charts/units.js';
 import { isLimited } from '../../src/sim/load/verdict.js';
 import { markdownTable } from '../harness/markdown.js';
@@ -6,7 +7,13 @@ import { estimate, spreadText } from '../harness/spread.js';
 import type { CurveOptions } from './options.js';
 import { CONTENDERS, contendersOn, type Path } from './paths.js';
 import { contendersIn, type CurveRun, isHindered } from './points.js';
-import { type Match, type Player, playUnhindered, runSession } from './session.js';
+import { type Match, type Player, playUnhindered, runSession, WARM_UP_STEPS } from './session.js';
+
+/** A 99th percentile needs more time than a rate. */
+const LATENCY_STEPS = 2;
+
+/** Estimates of the time that is not measured: servers and agents start, and each slice fills and drains the cluster. */
+const OVERHEAD_MS = { contender: 5000, slice: 3000 };
 
 /** Contenders alternate within seconds, and in both directions, so a change of the machine's speed meets all alike. */
 export async function alternate(
@@ -20,9 +27,8 @@ export async function alternate(
     }
   }
 
-  // A 99th percentile needs more time than a rate.
   for (const player of players)
-    player.keep(await playUnhindered(player, { rate: path.openRate, ms: 2 * stepMs, seed: 1 }));
+    player.keep(await playUnhindered(player, { rate: path.openRate, ms: LATENCY_STEPS * stepMs, seed: 1 }));
 }
 
 function* matches(options: CurveOptions): Generator<Match> {
@@ -30,6 +36,20 @@ function* matches(options: CurveOptions): Generator<Match> {
     const contenders = contendersOn(path, options.contenders);
     if (contenders.length > 0) yield { path, contenders, run: (players) => alternate(players, path, options) };
   }
+}
+
+export function durationText(options: CurveOptions): string {
+  const { repeats, stepMs } = options;
+
+  let totalMs = 0;
+  for (const { path, contenders } of matches(options)) {
+    const steps = WARM_UP_STEPS[path.work] + repeats + LATENCY_STEPS;
+    const slices = repeats + 2;
+    totalMs += contenders.length * (OVERHEAD_MS.contender + steps * stepMs + slices * OVERHEAD_MS.slice);
+  }
+
+  const more = options.contenders.includes('kubernetes') ? ', plus the setup of Kubernetes' : '';
+  return `This takes about ${counted(Math.ceil(totalMs / 60_000), 'minute')} on a quiet machine${more}.`;
 }
 
 function capacityText(own: readonly CurveRun[]): string {
@@ -69,5 +89,5 @@ export function capacityTable(runs: readonly CurveRun[], paths: readonly Path[])
 
 /** Resolves to the exit code. */
 export function runCapacity(args: readonly string[]): Promise<number> {
-  return runSession({ command: 'capacity', matches, summary: capacityTable }, args);
+  return runSession({ command: 'capacity', announce: durationText, matches, summary: capacityTable }, args);
 }

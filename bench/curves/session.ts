@@ -36,12 +36,14 @@ export interface Match {
 
 export interface Method {
   readonly command: Command;
+  /** The first line of the output. */
+  readonly announce?: (options: CurveOptions) => string;
   readonly matches: (options: CurveOptions) => Iterable<Match>;
   readonly summary: (runs: readonly CurveRun[], paths: readonly Path[]) => string;
 }
 
 /** The warm-up at full load, in steps. V8 compiles a master's code for jobs during the first few thousand of them. */
-const WARM_UP_STEPS = { tasks: 1.5, jobs: 4 };
+export const WARM_UP_STEPS = { tasks: 1.5, jobs: 4 };
 
 const MAX_ATTEMPTS = 3;
 
@@ -165,6 +167,8 @@ export async function runSession(method: Method, args: readonly string[]): Promi
   const interrupts = watchSignals();
   try {
     const options = readCurveOptions(args, method.command);
+    if (method.announce !== undefined) console.error(method.announce(options));
+
     const session = new Session(options, directory, interrupts.start);
     await session.runAll(method);
 

@@ -4,7 +4,7 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { alternate, capacityTable } from '../../bench/curves/capacity.js';
+import { alternate, capacityTable, durationText } from '../../bench/curves/capacity.js';
 import { curvesChart } from '../../bench/curves/chart.js';
 import { climb } from '../../bench/curves/curves.js';
 import { readCurveOptions } from '../../bench/curves/options.js';
@@ -65,6 +65,13 @@ test('a step that blames the machine is repeated twice at most, and one that bla
 
   assert.deepEqual(await keptOf(['machine', 'generator', 'held', 'master', 'held']), ['1 held', '2 master']);
   assert.deepEqual(await keptOf(['machine', 'machine', 'machine', 'held']), ['1 machine']);
+});
+
+test('the announced duration follows the options', () => {
+  const announced = (...args: string[]) => durationText(readCurveOptions(args, 'capacity'));
+  assert.match(announced(), /about 6 minutes/);
+  assert.match(announced('--path', 'bulk', '--contender', 'native'), /about 1 minute /);
+  assert.match(announced('--seconds', '60', '--peers'), /about 69 minutes.*Kubernetes/);
 });
 
 test('contenders alternate, and a capacity that the generator limits is a lower bound', async () => {
