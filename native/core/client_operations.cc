@@ -98,6 +98,10 @@ void setDemand(Operands& p) {
   }
 }
 
+void markGang(Operands& p) {
+  p.tables.demands.markGang(p.client());
+}
+
 void setRoom(Operands& p) {
   const int client = p.client();
   const int room = p.idOrNone();
@@ -212,6 +216,7 @@ constexpr Operation CLIENT_OPERATIONS[] = {
     {Op::SET_OVERDRAFT, setOverdraft},
     {Op::ALLOW_OVERDRAFT, allowOverdraft},
     {Op::SET_DEMAND, setDemand},
+    {Op::MARK_GANG, markGang},
     {Op::SET_MOST_GRANTS, setMostGrants},
     {Op::SET_MINIMUM, setMinimum},
     {Op::HOLD, hold},

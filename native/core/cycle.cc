@@ -122,6 +122,7 @@ METE_NOINLINE int Cycle::countWanting() {
   int wanting = 0;
   bool isFirst = true;
   visit_.isAllStated = demands.count > 0 && options_.incremental;
+  visit_.contention.waiting.clear();
   visit_.waitingOf.assign(demands.count > 0 ? roles.roles.size() : 0, 0);
   for (size_t r = 0; r < roles.roles.size(); r++) {
     const Role& role = roles.roles[r];
@@ -134,6 +135,7 @@ METE_NOINLINE int Cycle::countWanting() {
       if (client < 0 || !demands.isWaiting(client)) continue;
       if (demands.count > 0) visit_.waitingOf[r]++;
       if (roles.hasRoom(client)) wanting++;
+      if (demands.isDivisible(client)) visit_.contention.waiting.push_back(client);
       if (!demands.states(client)) visit_.isAllStated = false;
       if (visit_.isAllStated) demands.keepLeast(client, visit_.leastNeeded, isFirst);
       isFirst = false;

@@ -9,8 +9,11 @@ namespace mete {
 
 namespace {
 
-/** Lots that are not interchangeable with plain amounts, or cannot be divided. */
-constexpr int NOT_FOR_TASKS = LotFlag::REVOCABLE | LotFlag::SHARED | LotFlag::INDIVISIBLE | LotFlag::SPECIAL;
+/**
+ * A step of a division takes one task, and one more for each so many that still fit. That bounds the work for tiny
+ * tasks; the last steps, which decide the shares, are single tasks.
+ */
+constexpr double SINGLE_STEPS = 4096;
 
 }  // namespace
 
@@ -18,6 +21,7 @@ void DemandTable::set(int client, std::vector<TaskRequest> requests) {
   if (!states(client)) count++;
   if (static_cast<size_t>(client) >= rows_.size()) rows_.resize(client + 1);
   rows_[client].isStated = true;
+  rows_[client].isGang = false;
   rows_[client].requests = std::move(requests);
   addFresh(client);
 }
@@ -46,6 +50,19 @@ void DemandTable::keepLeast(int client, std::vector<double>& least, bool isFirst
   }
 }
 
+void DemandTable::keepLargest(int client, std::vector<double>& largest) const {
+  for (const TaskRequest& request : rows_[client].requests) {
+    if (request.wanted <= 0) continue;
+    for (const TaskEntry& entry : request.entries) largest[entry.kind] = std::max(largest[entry.kind], entry.amount);
+  }
+}
+
+double DemandTable::wantedBy(int client) const {
+  double tasks = 0;
+  for (const TaskRequest& request : rows_[client].requests) tasks += request.wanted;
+  return tasks;
+}
+
 bool DemandTable::isWaiting(int client) const {
   if (!states(client)) return true;
   const std::vector<TaskRequest>& requests = rows_[client].requests;
@@ -68,19 +85,21 @@ TaskCut::TaskCut(int kinds, const Exclusions& excluded)
     : kinds_(kinds), excluded_(excluded), left_(kinds, 0.0), needed_(kinds, 0.0) {}
 
 bool TaskCut::cut(int agent, const std::vector<EngineLot>& agentLots, std::vector<double>& plain,
-                  std::vector<double>& lots, std::span<const TaskRequest> requests) {
+                  std::vector<double>& lots, std::span<const TaskRequest> requests, CutMode mode) {
   std::copy_n(plain.begin(), kinds_, left_.begin());
   std::fill(needed_.begin(), needed_.end(), 0.0);
   for (size_t l = 0; l < agentLots.size(); l++) {
     if ((agentLots[l].flags & NOT_FOR_TASKS) != 0) lots[l] = 0;
     left_[agentLots[l].kind] += lots[l];
   }
-  if (!count(agent, requests)) return false;
+  if (!count(agent, requests, mode)) return false;
   for (size_t l = 0; l < agentLots.size(); l++) {
     double& needed = needed_[agentLots[l].kind];
+    // Ranges and sets are offered whole. A step counts their items, since the unused ones return for other clients.
+    const bool isCounted = mode == CutMode::STEP || (agentLots[l].flags & LotFlag::NON_SCALAR) == 0;
     if (needed <= 0) {
       lots[l] = 0;
-    } else if ((agentLots[l].flags & LotFlag::NON_SCALAR) == 0 && lots[l] > needed) {
+    } else if (isCounted && lots[l] > needed) {
       lots[l] = needed;
     }
     needed -= lots[l];
@@ -96,18 +115,20 @@ bool TaskCut::cut(int agent, const std::vector<EngineLot>& agentLots, std::vecto
 }
 
 /** Counts the tasks that fit, request by request, and what they need. */
-bool TaskCut::count(int agent, std::span<const TaskRequest> requests) {
+bool TaskCut::count(int agent, std::span<const TaskRequest> requests, CutMode mode) {
   bool any = false;
   tasks.clear();
   for (const TaskRequest& request : requests) {
     const bool isExcluded = isExcludedBy(excluded_, request.constraint, agent);
-    double fitting = request.entries.empty() || isExcluded ? 0 : request.wanted;
+    double fitting = mode == CutMode::PORTION ? request.portion : request.wanted - request.portion;
+    if (request.entries.empty() || isExcluded || (mode == CutMode::STEP && any)) fitting = 0;
     for (const TaskEntry& entry : request.entries) {
       if (!(fitting > 0)) break;
       const double most = std::floor(left_[entry.kind] / entry.amount);
       if (most < fitting) fitting = most;
     }
     if (!(fitting > 0)) fitting = 0;
+    if (mode == CutMode::STEP) fitting = std::ceil(fitting / SINGLE_STEPS);
     tasks.push_back(fitting);
     if (fitting == 0) continue;
     any = true;

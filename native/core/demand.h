@@ -26,7 +26,15 @@ struct TaskRequest {
   /** Tasks still to be offered. */
   double wanted;
   std::vector<TaskEntry> entries;
+  /** While an agent is divided: the tasks that the request gets there. Otherwise 0. */
+  double portion = 0;
 };
+
+/** The tasks to which an offer is cut: all that fit, the next step of a division, or the portions that it has found. */
+enum class CutMode { ALL, STEP, PORTION };
+
+/** Lots that are not interchangeable with plain amounts, or cannot be divided. */
+inline constexpr int NOT_FOR_TASKS = LotFlag::REVOCABLE | LotFlag::SHARED | LotFlag::INDIVISIBLE | LotFlag::SPECIAL;
 
 /** For each constraint, the agents that it excludes. */
 using Exclusions = std::vector<AgentSet>;
@@ -82,6 +90,20 @@ class DemandTable {
   /** Reduces `least` to what the wanted tasks of the client need at least; `isFirst`: starts it. */
   void keepLeast(int client, std::vector<double>& least, bool isFirst) const;
 
+  /** Raises `largest` to what any wanted task of the client needs. REQUIRES: the client states a demand. */
+  void keepLargest(int client, std::vector<double>& largest) const;
+
+  /** Marks the current demand of the client as a gang. */
+  void markGang(int client) {
+    if (states(client)) rows_[client].isGang = true;
+  }
+
+  /** Whether the client's demand can be served task by task. */
+  bool isDivisible(int client) const { return states(client) && !rows_[client].isGang; }
+
+  /** The wanted tasks of all requests of the client. REQUIRES: the client states a demand. */
+  double wantedBy(int client) const;
+
   /** The client states nothing. */
   void drop(int client);
 
@@ -98,6 +120,8 @@ class DemandTable {
   struct Row {
     bool isStated = false;
     bool isFresh = false;
+    /** A part of a gang's tasks is of no use, so its demand is not divided. */
+    bool isGang = false;
     std::vector<TaskRequest> requests;
   };
 
@@ -117,10 +141,10 @@ class TaskCut {
    * fits.
    */
   bool cut(int agent, const std::vector<EngineLot>& agentLots, std::vector<double>& plain, std::vector<double>& lots,
-           std::span<const TaskRequest> requests);
+           std::span<const TaskRequest> requests, CutMode mode);
 
  private:
-  bool count(int agent, std::span<const TaskRequest> requests);
+  bool count(int agent, std::span<const TaskRequest> requests, CutMode mode);
 
   const int kinds_;
   const Exclusions& excluded_;

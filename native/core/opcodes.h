@@ -50,8 +50,9 @@ struct Op {
     SET_MAX_HASHED = 38,
     SET_OVERDRAFT = 39,
     ALLOW_OVERDRAFT = 40,
+    MARK_GANG = 41,
     /** One more than the last code. */
-    END = 41,
+    END = 42,
   };
 };
 

@@ -17,13 +17,15 @@ namespace mete {
 class QuotaLedger {
  public:
   QuotaLedger(const RoleTable& roles, const AgentTable& agents)
-      : roles_(roles),
+      : required(roles.kinds, 0.0),
+        roles_(roles),
         agents_(agents),
-        required_(roles.kinds, 0.0),
         surplusAtEnd_(roles.kinds, 0.0),
         isSpent_(roles.kinds, 0),
         isHeld_(roles.kinds, 0) {}
 
+  /** Sum of unmet guarantees. */
+  std::vector<double> required;
   /** Whether anything is required; if not, headroom has no effect. */
   bool requiredAny = false;
   /** Number of times that headroom has reduced an offer since all agents were last opened. */
@@ -31,18 +33,18 @@ class QuotaLedger {
 
   void begin() {
     std::fill(isSpent_.begin(), isSpent_.end(), uint8_t{0});
-    requiredAny = roles_.requiredHeadroom(required_);
+    requiredAny = roles_.requiredHeadroom(required);
   }
 
   /** The free resources of a kind that no guarantee needs. */
   double surplus(int kind) const {
-    const double surplus = agents_.headroom[kind] - required_[kind];
+    const double surplus = agents_.headroom[kind] - required[kind];
     return surplus > 0 ? surplus : 0;
   }
 
   /** Writes what limits, then what the guarantees of others, leave to a top-level role now. Needs no `begin`. */
   void read(int top, std::vector<double>& out) const {
-    const size_t kinds = required_.size();
+    const size_t kinds = required.size();
     out.resize(2 * kinds);
     roles_.requiredHeadroom(out);
 
@@ -68,11 +70,11 @@ class QuotaLedger {
   }
 
   /** Records progress on a guarantee. */
-  void meet(int kind, double amount) { required_[kind] -= amount; }
+  void meet(int kind, double amount) { required[kind] -= amount; }
 
   void recount() {
     requiredAny = false;
-    for (const double amount : required_) {
+    for (const double amount : required) {
       if (amount > 0) requiredAny = true;
     }
   }
@@ -113,8 +115,6 @@ class QuotaLedger {
  private:
   const RoleTable& roles_;
   const AgentTable& agents_;
-  /** Sum of unmet guarantees. */
-  std::vector<double> required_;
   std::vector<double> surplusAtEnd_;
   bool requiredAtEnd_ = false;
   /**

@@ -18,17 +18,20 @@ constexpr double FEW_FRESH = 1.0 / 4;
 
 Visit::Visit(EngineTables& tables, const EngineOptions& options, EngineCounters& counters)
     : leastNeeded(options.kinds, 0.0),
+      contention(tables, *this),
       tables_(tables),
       options_(options),
       counters_(counters),
       offering_(tables.roles, tables.agents, tables.ledger),
-      taskCut_(options.kinds, tables.excluded) {}
+      taskCut_(options.kinds, tables.excluded),
+      division_(tables) {}
 
 bool Visit::beginStage(double run, int stage, uint32_t salt) {
   run_ = run;
   stage_ = stage;
   salt_ = salt;
   hasGranted_ = false;
+  contention.beginStage(stage);
   return stage == 2 || findUnmetNodes();
 }
 
@@ -67,16 +70,58 @@ METE_FLATTEN void Visit::visit(int agent, bool isClosed) {
 
   const uint64_t heldBack = ledger.heldBack;
   if (!isInVain(isClosed)) {
+    if (contention.waiting.size() > 1 && contention.mustDivide(agent)) divide();
+
     isAnyRoleWalked_ = false;
     hasGranted_ = false;
-    if (options_.randomRoles) {
-      shuffleRoles();
-    } else {
-      walkRoles(0);
-    }
+    walk();
+    if (cutMode_ == CutMode::PORTION) division_.end();
+    cutMode_ = CutMode::ALL;
     if (mayBeSpent && !isAnyRoleWalked_) ledger.noteSpent(agent);
   }
   if (stage_ == 1 && ledger.heldBack != heldBack) tables_.agents.heldInStage1.add(agent);
+}
+
+void Visit::walk() {
+  if (options_.randomRoles) {
+    shuffleRoles();
+  } else {
+    walkRoles(0);
+  }
+}
+
+/** The dry run of a division: each walk books a step for the first client that can use one, and ends there. */
+METE_NOINLINE void Visit::divide() {
+  const uint32_t salt = salt_;
+  division_.begin(agent_);
+  cutMode_ = CutMode::STEP;
+  for (uint32_t step = 0; step == division_.steps && hasAnythingWanted(); step++) {
+    // Random sorters draw a new order for each step.
+    salt_ = salt + step;
+    walk();
+    anythingLeft_ = true;
+  }
+
+  salt_ = salt;
+  cutMode_ = division_.steps > 0 ? CutMode::PORTION : CutMode::ALL;
+  if (division_.steps > 0) division_.rollBack();
+}
+
+/** Books the client's next step of a division, and ends the walk; false if none fits. REQUIRES: `beginRole`. */
+METE_NOINLINE bool Visit::takesStep(int role, int client) {
+  if (client < 0 || division_.isDropped(client) || !tables_.demands.isDivisible(client)) return false;
+
+  // The minimum and the filters concern the whole offer, which is at least as large as its first step.
+  const bool fits = division_.hasPortion(client) ? shape(role, client, stage_) && fitsDemand(client)
+                                                 : isEligible(client) && shapeFor(role, client, stage_);
+  if (!fits) {
+    division_.drop(client);
+    return false;
+  }
+
+  division_.book(client, offering_, taskCut_.tasks, run_);
+  anythingLeft_ = false;
+  return true;
 }
 
 /** Whether a walk over all roles is known to grant nothing. */
@@ -92,14 +137,13 @@ bool Visit::isInVain(bool isClosed) {
 }
 
 METE_NOINLINE bool Visit::wouldFreshTake() {
-  return std::ranges::any_of(tables_.demands.fresh, [this](int32_t client) { return wouldTake(client); });
+  return std::ranges::any_of(tables_.demands.fresh, [this](int32_t client) { return wouldTake(client, stage_); });
 }
 
-/** Whether the client would get a grant if it were the first. */
-bool Visit::wouldTake(int client) {
+bool Visit::wouldTake(int client, int stage) {
   const int role = tables_.roles.clients[client].role;
-  if (stage_ == 1 && !tables_.roles.isUnmet(role)) return false;
-  return isEligible(client) && offering_.beginRole(agent_, role, run_) && shapeFor(role, client);
+  if (stage == 1 && !tables_.roles.isUnmet(role)) return false;
+  return isEligible(client) && offering_.beginRole(agent_, role, run_) && shapeFor(role, client, stage);
 }
 
 METE_NOINLINE void Visit::shuffleRoles() {
@@ -135,6 +179,8 @@ void Visit::visitRole(int role) {
   const bool isUniform = tables_.agents.agents[agent_].uniform;
   if (stage_ == 1) {
     if (r.hasGuarantees && roles.isUnmet(role)) walkClients(role);
+  } else if (cutMode_ == CutMode::STEP) {
+    walkClients(role);
   } else if (isUniform && !tables_.ledger.requiredAny && !roles.roles[r.topRole].hasLimits) {
     walkClientsForWhole(role);
   } else if (!offering_.isPointless(agent_, role)) {
@@ -243,7 +289,8 @@ METE_NOINLINE METE_FLATTEN void Visit::walkClients(int role) {
 
 /** Makes an offer to the client; false when nothing is left for the role. */
 bool Visit::offerTo(int role, int client) {
-  if (client < 0 || !isEligible(client) || !shapeFor(role, client)) return true;
+  if (cutMode_ == CutMode::STEP) return !takesStep(role, client);
+  if (client < 0 || !isEligible(client) || !shapeFor(role, client, stage_)) return true;
   grant(client);
   return (stage_ == 2 || tables_.roles.isUnmet(role)) && offering_.beginRole(agent_, role, run_);
 }
@@ -257,11 +304,16 @@ bool Visit::isEligible(int client) {
 }
 
 /** Shapes the offer for a client; false if it gets none. REQUIRES: `beginRole`. */
-bool Visit::shapeFor(int role, int client) {
-  const Client& c = tables_.roles.clients[client];
-  const bool any = stage_ == 1 ? offering_.shapeGuarantee(agent_, role, c.can) : offering_.shape(agent_, role, c.can);
-  if (!any || !offering_.reachesMinimum(agent_, c.minimum)) return false;
+bool Visit::shapeFor(int role, int client, int stage) {
+  const int minimum = tables_.roles.clients[client].minimum;
+  if (!shape(role, client, stage) || !offering_.reachesMinimum(agent_, minimum)) return false;
   return fitsDemand(client) && !isRefused(client);
+}
+
+/** Shapes all that quota and the client's capabilities allow; false if that is nothing. REQUIRES: `beginRole`. */
+bool Visit::shape(int role, int client, int stage) {
+  const int can = tables_.roles.clients[client].can;
+  return stage == 1 ? offering_.shapeGuarantee(agent_, role, can) : offering_.shape(agent_, role, can);
 }
 
 /** Cuts the shaped offer to the client's demand, if it states one; false if nothing is left. */
@@ -270,7 +322,8 @@ METE_NOINLINE bool Visit::fitsDemand(int client) {
   taskCut_.tasks.clear();
   if (!demands.states(client)) return true;
   const Lots& lots = tables_.agents.lots(agent_);
-  if (!taskCut_.cut(agent_, lots, offering_.plain, offering_.lots, demands.of(client))) return false;
+  const CutMode mode = demands.isDivisible(client) ? cutMode_ : CutMode::ALL;
+  if (!taskCut_.cut(agent_, lots, offering_.plain, offering_.lots, demands.of(client), mode)) return false;
   // Even without a grant now: once some tasks are met elsewhere, the client may take others here.
   if (demands.isMixed(client)) tables_.agents.agents[agent_].grantedRun = run_;
   return offering_.trimGuarantee(agent_);

@@ -3,7 +3,7 @@
  * src/allocator/engine/visit.ts.
  *
  * Both iterations use the order at their start: grants only mark sorter nodes stale, and the next iteration refreshes
- * the order.
+ * the order. If clients with stated demand compete for the agent, a dry run first divides it among them task by task.
  */
 #pragma once
 
@@ -11,7 +11,9 @@
 #include <vector>
 
 #include "core/agent_table.h"
+#include "core/contention.h"
 #include "core/demand.h"
+#include "core/division.h"
 #include "core/grants.h"
 #include "core/offering.h"
 #include "core/quota_ledger.h"
@@ -80,6 +82,7 @@ class Visit {
   /** Whether all waiting clients state their demand; then each of their tasks needs at least `leastNeeded`. */
   bool isAllStated = false;
   std::vector<double> leastNeeded;
+  Contention contention;
 
   /** False if the stage has no role to serve. */
   bool beginStage(double run, int stage, uint32_t salt);
@@ -87,11 +90,16 @@ class Visit {
   /** Visits one agent that exists; grants go to the grant list. `isClosed`: only fresh clients can get something. */
   void visit(int agent, bool isClosed);
 
+  /** Whether the client would get a grant on the visited agent if it were the first in this stage. */
+  bool wouldTake(int client, int stage);
+
  private:
   bool findUnmetNodes();
   bool isInVain(bool isClosed);
   bool wouldFreshTake();
-  bool wouldTake(int client);
+  void walk();
+  void divide();
+  bool takesStep(int role, int client);
   bool isMet(int role) const { return static_cast<size_t>(role) < waitingOf.size() && waitingOf[role] == 0; }
   bool hasAnythingWanted() const;
   void shuffleRoles();
@@ -108,7 +116,8 @@ class Visit {
   void walkClients(int role);
   bool offerTo(int role, int client);
   bool isEligible(int client);
-  bool shapeFor(int role, int client);
+  bool shapeFor(int role, int client, int stage);
+  bool shape(int role, int client, int stage);
   bool fitsDemand(int client);
   bool isRefused(int client) const;
   bool isExcluded(int client) const;
@@ -143,6 +152,8 @@ class Visit {
   std::vector<int64_t> minimumVerdicts_;
   Offering offering_;
   TaskCut taskCut_;
+  CutMode cutMode_ = CutMode::ALL;
+  Division division_;
   Shuffles shuffles_;
 };
 

@@ -2,7 +2,7 @@
  * One allocation cycle over the candidate agents.
  *
  * Stage 1 allocates to roles with unmet guarantees, stage 2 the rest to all roles. Roles are sorted once per agent, and
- * frameworks once per role; grants only affect later orders.
+ * frameworks once per role; grants only affect later orders. A contended agent is first divided in a dry run.
  */
 import { drawSalt, nameSalt, stageSalt } from '../../src/base/mix32.js';
 import { Resources } from '../../src/resources/resources.js';
@@ -11,6 +11,7 @@ import type { OracleAgent } from './agent.js';
 import { shuffledAgents } from './agent-order.js';
 import { limitsMinus, minus, NOTHING, plus, type Amounts } from './amounts.js';
 import { cutToLimits, cutToQuantities } from './chop.js';
+import { type Client, Contention } from './contention.js';
 import { cutToDemand, firstUnmet, openTasks } from './demand.js';
 import type { OracleFramework } from './framework.js';
 import { collecting, gangOf, refresh } from './gangs.js';
@@ -25,7 +26,7 @@ class Cycle {
   readonly offers: Offer[] = [];
   grants = 0;
   /** Quota consumption of top-level roles, including their subroles. */
-  readonly consumed = new Map<string, Amounts>();
+  consumed = new Map<string, Amounts>();
   /** The sum of unmet guarantees. */
   requiredHeadroom: Amounts = NOTHING;
   availableHeadroom: Amounts;
@@ -33,6 +34,8 @@ class Cycle {
   private readonly priorities = new Map<string, number>();
   /** Shared resources offered in this cycle, by agent: each is offered once. */
   readonly sharedOffered = new Map<string, Resources>();
+  /** The active clients that state a demand, unless it is a gang that collects. */
+  readonly divisible: Client[] = [];
 
   constructor(readonly state: OracleState) {
     for (const role of state.roleTree.roles().filter((name) => topLevelRole(name) === name)) {
@@ -45,6 +48,18 @@ class Cycle {
     for (const { id, demands } of state.frameworks.values()) {
       for (const [role, demand] of demands) this.priorities.set(`${role} ${id}`, firstUnmet(demand)?.priority ?? 0);
     }
+    for (const framework of state.frameworks.values()) {
+      for (const role of framework.demands.keys()) {
+        const isGang = collecting(state, framework, role) !== null;
+        if (framework.wantsOffersIn(role) && !isGang) this.divisible.push({ framework, role });
+      }
+    }
+  }
+
+  /** The tasks of each request that may be offered now, on the agent if there is one. */
+  openTasks({ framework, role }: Client, agent: OracleAgent | null): number[] {
+    const gang = collecting(this.state, framework, role);
+    return openTasks(framework.demands.get(role)!, agent, gang, this.priorityOf(role, framework.id));
   }
 
   priorityOf(role: string, frameworkId: string): number {
@@ -74,7 +89,13 @@ class Cycle {
     return this.consumed.get(role) ?? NOTHING;
   }
 
-  consume(topRole: string, amounts: Amounts): void {
+  consume(role: string, { toOffer, progress }: Choice): void {
+    const topRole = topLevelRole(role);
+    const amounts = chargeable(toOffer).scalarQuantities();
+    if (progress.size > 0) this.state.note('guarantee served');
+    if (progress.size > 0 && minus(amounts, progress).size > 0) this.state.note('more than the guarantee in stage 1');
+
+    this.requiredHeadroom = minus(this.requiredHeadroom, progress);
     if (this.consumed.has(topRole)) this.consumed.set(topRole, plus(this.consumedBy(topRole), amounts));
     this.availableHeadroom = minus(this.availableHeadroom, amounts);
   }
@@ -144,14 +165,6 @@ class Cycle {
   }
 }
 
-/** Whether the framework states a demand in the role, but no task may be offered now. */
-function isMet(cycle: Cycle, framework: OracleFramework, role: string): boolean {
-  const demand = framework.demands.get(role);
-  if (demand === undefined) return false;
-  const priority = cycle.priorityOf(role, framework.id);
-  return openTasks(demand, null, collecting(cycle.state, framework, role), priority).every((open) => open === 0);
-}
-
 function notDivided(resources: Resources): boolean {
   return resources.lots.some(({ descriptor }) => !descriptor.divisible);
 }
@@ -176,31 +189,117 @@ export function allocationCycle(state: OracleState): { readonly offers: Offer[];
   const cycle = new Cycle(state);
   for (const stage of [1, 2]) {
     const salt = stageSalt(state.settings.seed, state.runs, stage);
+    const contention = new Contention(cycle, stage);
     for (const agent of agentsToVisit(state, salt)) {
       if (cycle.grants >= state.settings.offersPerRun) break;
-      for (const role of state.roleSorter.sort(drawSalt(salt, agent.ordinal, 0))) {
-        if (stage === 1 && !wantsGuarantees(cycle, role)) continue;
-        if (agent.available.isEmpty) break;
-        if (!agent.total.contains(agent.held.nonShared())) state.note('more held than there is');
-        const frameworks = cycle.frameworksOf(role, drawSalt(salt, agent.ordinal, nameSalt(role)));
-        for (const frameworkId of frameworks) {
-          const framework = state.frameworks.get(frameworkId)!;
-          if (!state.windows.hasRoom(framework, role)) {
-            state.note('client without room passed over');
-            continue;
-          }
-          if (isMet(cycle, framework, role)) {
-            state.note('client with met demand passed over');
-            continue;
-          }
-          if (stage === 1) offerForGuarantees(cycle, framework, role, agent);
-          else offerTheRest(cycle, framework, role, agent);
-        }
+
+      const wouldTake = (client: Client, at: number): boolean => choose(cycle, client, agent, at) !== null;
+      const portions = contention.mustDivide(agent, wouldTake) ? divide(cycle, agent, stage, salt) : null;
+      for (const client of clientsInOrder(cycle, agent, stage, salt)) {
+        const choice = choose(cycle, client, agent, stage, portions?.get(client));
+        if (choice === null) continue;
+
+        cycle.grant(client.framework, client.role, agent, choice);
+        cycle.consume(client.role, choice);
       }
     }
   }
   if (cycle.isLowerOpen) state.gangs.isMore = true;
   return { offers: cycle.offers, isCutShort: cycle.grants >= state.settings.offersPerRun };
+}
+
+/** The clients that wait. The frameworks of a role are sorted when the iteration reaches it. */
+function* clientsInOrder(cycle: Cycle, agent: OracleAgent, stage: number, salt: number): Generator<Client> {
+  const { state } = cycle;
+  for (const role of state.roleSorter.sort(drawSalt(salt, agent.ordinal, 0))) {
+    if (stage === 1 && !wantsGuarantees(cycle, role)) continue;
+    if (agent.available.isEmpty) break;
+    if (!agent.total.contains(agent.held.nonShared())) state.note('more held than there is');
+
+    for (const frameworkId of cycle.frameworksOf(role, drawSalt(salt, agent.ordinal, nameSalt(role)))) {
+      const framework = state.frameworks.get(frameworkId)!;
+      const client = cycle.divisible.find((one) => one.framework === framework && one.role === role) ?? {
+        framework,
+        role,
+      };
+      const isMet = framework.demands.has(role) && cycle.openTasks(client, null).every((open) => open === 0);
+
+      if (!state.windows.hasRoom(framework, role)) state.note('client without room passed over');
+      else if (isMet) state.note('client with met demand passed over');
+      else yield client;
+    }
+  }
+}
+
+/**
+ * Hands out the agent task by task, and takes all back. Returns the tasks that each request has got; null if none has
+ * got any.
+ */
+function divide(cycle: Cycle, agent: OracleAgent, stage: number, salt: number): Map<Client, number[]> | null {
+  const { state, consumed, requiredHeadroom, availableHeadroom } = cycle;
+  const atStart = agent.available;
+  const portions = new Map(cycle.divisible.map((client) => [client, cycle.openTasks(client, agent).fill(0)]));
+  const remaining = new Set(cycle.divisible);
+  const steps: (Client & { readonly used: Resources })[] = [];
+
+  const takeStep = (): boolean => {
+    for (const client of clientsInOrder(cycle, agent, stage, (salt + steps.length) | 0)) {
+      const portion = portions.get(client)!;
+      const step = remaining.has(client) ? nextStep(cycle, client, agent, stage, { portion, atStart }) : null;
+      if (step === null) {
+        remaining.delete(client);
+        continue;
+      }
+
+      step.tasks.forEach((count, i) => (portion[i]! += count));
+      state.give(agent, client.framework.id, client.role, step.toOffer);
+      cycle.consume(client.role, step);
+      steps.push({ ...client, used: step.toOffer });
+      return true;
+    }
+    return false;
+  };
+
+  cycle.consumed = new Map(consumed);
+  while (takeStep()) state.note('task of a divided agent');
+
+  Object.assign(cycle, { consumed, requiredHeadroom, availableHeadroom });
+  for (const { framework, role, used } of steps) {
+    state.takeBack(agent, framework.id, role, used);
+    const leaves = [state.roleSorter.leaf(role), state.frameworkSorter(role).leaf(framework.id)];
+    for (const node of leaves.flatMap((leaf) => leaf.upwards)) node.grants--;
+  }
+  return steps.length > 0 ? portions : null;
+}
+
+/** A task of the client's first request that fits; one for each 4,096 if more fit. */
+function nextStep(
+  cycle: Cycle,
+  client: Client,
+  agent: OracleAgent,
+  stage: number,
+  { portion, atStart }: { readonly portion: readonly number[]; readonly atStart: Resources },
+): Choice | null {
+  const { framework, role } = client;
+  const demand = framework.demands.get(role)!;
+  const isFirst = portion.every((count) => count === 0);
+  const shaped = shape(cycle, client, agent, stage);
+  if (isFirst && !mayGet(cycle, client, agent, shaped.all)) return null;
+
+  const open = cycle.openTasks(client, agent).map((count, i) => count - portion[i]!);
+  const fitting = cutToDemand(demand, open, agent, shaped.all).tasks;
+  const first = fitting.findIndex((count) => count > 0);
+  if (first < 0) return null;
+
+  const tasks = fitting.map((count, i) => (i === first ? Math.ceil(count / 4096) : 0));
+  const { part } = cutToDemand(demand, tasks, agent, shaped.all, true);
+
+  // The offer would have the agent's ranges and sets whole.
+  const offered = part.lots.map((lot) =>
+    lot.descriptor.type === 'SCALAR' ? lot : atStart.lots.find((one) => one.descriptor.key === lot.descriptor.key)!,
+  );
+  if (isFirst && isFiltered(framework, role, agent, Resources.of(offered))) return null;
+  return withProgress(shaped, part, tasks);
 }
 
 /** Offerable candidates in the order of the stage. */
@@ -227,25 +326,18 @@ function wantsGuarantees(cycle: Cycle, role: string): boolean {
   return unmetGuarantees(cycle, role).size > 0;
 }
 
-/**
- * The common first step of both stages: the resources that the framework may be offered in the role; empty if there are
- * none.
- */
-function offerable(cycle: Cycle, framework: OracleFramework, role: string, agent: OracleAgent): Resources {
-  const { state } = cycle;
-  const nothingBut = (situation: Situation): Resources => {
+/** Whether the client may use the agent, and these resources of it reach its minimum. */
+function mayGet({ state }: Cycle, { framework, role }: Client, agent: OracleAgent, resources: Resources): boolean {
+  const no = (situation: Situation): boolean => {
     state.note(situation);
-    return Resources.EMPTY;
+    return false;
   };
-  if (framework.excludes(role, agent)) return nothingBut('constraint excludes agent');
-  const available = cycle.availableTo(role, agent);
-  if (!isAllocatable(state.settings, available, role, framework)) {
-    return nothingBut(framework.minimumFor(role) === undefined ? 'too little' : 'too little for the framework alone');
+  if (framework.excludes(role, agent)) return no('constraint excludes agent');
+  if (!isAllocatable(state.settings, resources, role, framework)) {
+    return no(framework.minimumFor(role) === undefined ? 'too little' : 'too little for the framework alone');
   }
-  if (!canReceiveAgent(state.settings, framework, agent)) return nothingBut('gpus or region bar framework');
-  const readable = strip(available, framework);
-  if (!readable.equals(available)) state.note('lots left out that cannot be read');
-  return readable;
+  if (!canReceiveAgent(state.settings, framework, agent)) return no('gpus or region bar framework');
+  return lacksCapability(framework, role, agent) ? no('agent lacks a capability') : true;
 }
 
 /** What is offered of the resources: all, or what the stated demand needs. */
@@ -253,46 +345,37 @@ interface Choice {
   readonly toOffer: Resources;
   /** The number of tasks for each request; empty without demand. */
   readonly tasks: readonly number[];
+  /** The part that meets a guarantee in stage 1. */
+  readonly progress: Amounts;
 }
 
-/** Null if nothing may be offered. */
-function choose(
-  cycle: Cycle,
-  framework: OracleFramework,
-  role: string,
-  agent: OracleAgent,
-  resources: Resources,
-): Choice | null {
+/** Null if nothing may be offered. `portion` limits the tasks of each request on a divided agent. */
+function choose(cycle: Cycle, client: Client, agent: OracleAgent, stage: number, portion?: number[]): Choice | null {
   const { state } = cycle;
-  if (!isAllocatable(state.settings, resources, role, framework)) return null;
-  if (lacksCapability(framework, role, agent)) {
-    state.note('agent lacks a capability');
-    return null;
-  }
-  const choice = chooseTasks(cycle, framework, role, agent, resources);
-  if (choice === null || !isFiltered(framework, role, agent, choice.toOffer)) return choice;
-  state.note('stopped by a filter');
-  return null;
-}
+  const { framework, role } = client;
+  const shaped = shape(cycle, client, agent, stage);
+  if (!mayGet(cycle, client, agent, shaped.all)) return null;
 
-function chooseTasks(
-  cycle: Cycle,
-  framework: OracleFramework,
-  role: string,
-  agent: OracleAgent,
-  resources: Resources,
-): Choice | null {
-  const { state } = cycle;
   const demand = framework.demands.get(role);
-  if (demand === undefined) return { toOffer: resources, tasks: [] };
-  const open = openTasks(demand, agent, collecting(state, framework, role), cycle.priorityOf(role, framework.id));
-  const { tasks, part } = cutToDemand(demand, open, agent, resources);
+  const { tasks, part } =
+    demand === undefined
+      ? { tasks: [], part: shaped.all }
+      : cutToDemand(demand, portion ?? cycle.openTasks(client, agent), agent, shaped.all);
   if (part.isEmpty) {
     state.note('too little for a demand');
     return null;
   }
-  if (!part.equals(resources)) state.note('offer cut to a demand');
-  return { toOffer: part, tasks };
+  if (!part.equals(shaped.all)) state.note('offer cut to a demand');
+
+  if (!isFiltered(framework, role, agent, part)) return withProgress(shaped, part, tasks);
+  state.note('stopped by a filter');
+  return null;
+}
+
+/** Null in stage 1 if the offer has nothing for the guarantee. */
+function withProgress({ guaranteed }: Shaped, toOffer: Resources, tasks: readonly number[]): Choice | null {
+  const progress = cutToQuantities(chargeable(toOffer), guaranteed).scalarQuantities();
+  return guaranteed.size > 0 && progress.size === 0 ? null : { toOffer, tasks, progress };
 }
 
 /** Scalars under quota. Everything else is offered whole. */
@@ -303,42 +386,30 @@ function chargeable(resources: Resources): Resources {
     .nonRevocable();
 }
 
-/** Stage 1: only if the agent has resources for an unmet guarantee of the role, a top-level role. */
-function offerForGuarantees(cycle: Cycle, framework: OracleFramework, role: string, agent: OracleAgent): void {
-  const unmet = unmetGuarantees(cycle, role);
-  const available = offerable(cycle, framework, role, agent);
-  const scalars = chargeable(available);
-  const guaranteed = cutToQuantities(scalars, unmet);
-  if (guaranteed.isEmpty) return;
-
-  const limits = cycle.state.roleTree.quota(role).limits;
-  const limitsLeft = limitsMinus(limitsMinus(limits, cycle.consumedBy(role)), guaranteed.scalarQuantities());
-  const additional = cycle.cutToSurplus(cycle.cutToLimits(scalars.minus(guaranteed), role, limitsLeft));
-  const all = available.minus(scalars).plus(guaranteed).plus(additional);
-  const choice = choose(cycle, framework, role, agent, all);
-  if (choice === null) return;
-  const offeredScalars = chargeable(choice.toOffer);
-  const progress = cutToQuantities(offeredScalars, guaranteed.scalarQuantities());
-  if (progress.isEmpty) return;
-
-  cycle.state.note('guarantee served');
-  if (!guaranteed.equals(scalars)) cycle.state.note('guarantee cut');
-  if (!additional.isEmpty) cycle.state.note('more than the guarantee in stage 1');
-  cycle.grant(framework, role, agent, choice);
-  cycle.consume(role, offeredScalars.scalarQuantities());
-  cycle.requiredHeadroom = minus(cycle.requiredHeadroom, progress.scalarQuantities());
+/** All that quota allows a client on an agent, and the part of it that would meet a guarantee. */
+interface Shaped {
+  readonly all: Resources;
+  readonly guaranteed: Amounts;
 }
 
-/** Stage 2: everything, but scalars under quota only within limits and headroom. */
-function offerTheRest(cycle: Cycle, framework: OracleFramework, role: string, agent: OracleAgent): void {
-  const topRole = topLevelRole(role);
-  const available = offerable(cycle, framework, role, agent);
-  const scalars = chargeable(available);
-  const limitsLeft = limitsMinus(cycle.state.roleTree.quota(topRole).limits, cycle.consumedBy(topRole));
-  const additional = cycle.cutToSurplus(cycle.cutToLimits(scalars, role, limitsLeft));
-  const choice = choose(cycle, framework, role, agent, available.minus(scalars).plus(additional));
-  if (choice === null) return;
+/**
+ * Everything, but scalars under quota only within limits and headroom. Stage 1 adds what meets an unmet guarantee of the
+ * role, a top-level role, and offers nothing without that.
+ */
+function shape(cycle: Cycle, { framework, role }: Client, agent: OracleAgent, stage: number): Shaped {
+  const { state } = cycle;
+  const available = cycle.availableTo(role, agent);
+  const readable = strip(available, framework);
+  if (!readable.equals(available)) state.note('lots left out that cannot be read');
 
-  cycle.grant(framework, role, agent, choice);
-  cycle.consume(topRole, chargeable(choice.toOffer).scalarQuantities());
+  const scalars = chargeable(readable);
+  const forGuarantee = cutToQuantities(scalars, stage === 1 ? unmetGuarantees(cycle, role) : NOTHING);
+  const guaranteed = forGuarantee.scalarQuantities();
+  if (stage === 1 && forGuarantee.isEmpty) return { all: Resources.EMPTY, guaranteed };
+
+  const top = topLevelRole(role);
+  const limitsLeft = limitsMinus(limitsMinus(state.roleTree.quota(top).limits, cycle.consumedBy(top)), guaranteed);
+  const additional = cycle.cutToSurplus(cycle.cutToLimits(scalars.minus(forGuarantee), role, limitsLeft));
+  if (stage === 1 && !forGuarantee.equals(scalars)) state.note('guarantee cut');
+  return { all: readable.minus(scalars).plus(forGuarantee).plus(additional), guaranteed };
 }

@@ -111,12 +111,24 @@ function take(
   return { tasks, needed };
 }
 
-/** The part of an offer that the open tasks need. Ranges and sets are not divided. */
+/** The first items of ranges or of a set. */
+function firstItems({ descriptor, amountMilli, ranges, items }: Lot, count: number): Lot {
+  const taken: number[] = [];
+  for (let i = 0, missing = count; i < ranges.length && missing > 0; i += 2) {
+    const length = Math.min(missing, ranges[i + 1]! - ranges[i]! + 1);
+    taken.push(ranges[i]!, ranges[i]! + length - 1);
+    missing -= length;
+  }
+  return makeLot(descriptor, amountMilli, taken, items.slice(0, count), 1);
+}
+
+/** The part of an offer that the open tasks need. Ranges and sets are whole, unless `dividesItems`. */
 export function cutToDemand(
   demand: OracleDemand,
   open: readonly number[],
   agent: Agent,
   resources: Resources,
+  dividesItems = false,
 ): { readonly tasks: number[]; readonly part: Resources } {
   const { tasks, needed } = take(demand, agent, resources, (_, place) => open[place]!);
   const usable = resources.lots.filter(isForTasks);
@@ -127,7 +139,8 @@ export function cutToDemand(
     const missing = needed.get(name) ?? 0;
     if (missing <= 0) continue;
     const amountMilli = Math.min(missing, lot.amountMilli);
-    part.push(type === 'SCALAR' ? makeLot(lot.descriptor, amountMilli, [], [], 1) : lot);
+    if (type === 'SCALAR') part.push(makeLot(lot.descriptor, amountMilli, [], [], 1));
+    else part.push(dividesItems ? firstItems(lot, missing / 1000) : lot);
     needed.set(name, missing - (type === 'SCALAR' ? amountMilli : countMilli(lot)));
   }
   return { tasks, part: Resources.of(part) };

@@ -220,13 +220,17 @@ export abstract class OracleSorter {
   /** The largest fraction of any resource allocated to the node and its descendants. */
   protected dominantShareOf(node: SorterNode): number {
     const { totals } = this;
-    let share = 0;
     if (totals.size === 0) this.note('cluster without anything');
     for (const name of node.quantities.keys()) if (!totals.has(name)) this.note('held of a kind without total');
     if (node.kind === 'inner' && this.weightOf(node) !== 1) this.note('weight of an inner node counts');
-    for (const [name, totalMilli] of totals) {
+    return this.largestFraction(node.quantities);
+  }
+
+  largestFraction(amounts: Amounts): number {
+    let share = 0;
+    for (const [name, totalMilli] of this.totals) {
       if (!this.isFair(name)) continue;
-      share = Math.max(share, (node.quantities.get(name) ?? 0) / totalMilli);
+      share = Math.max(share, (amounts.get(name) ?? 0) / totalMilli);
     }
     return share;
   }

@@ -47,6 +47,7 @@ export const SITUATIONS = [
   'too little for a demand',
   'client with met demand passed over',
   'tasks wanted again',
+  'task of a divided agent',
   'gang fits now',
   'gang offered',
   'gang gathers',

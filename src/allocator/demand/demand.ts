@@ -38,6 +38,7 @@ function sendRequests(state: AllocatorState, client: Client): void {
     return encoded;
   });
   program.setDemand(client.index, requests ?? null);
+  if (client.gang?.collects === true) program.markGang(client.index);
 }
 
 /**

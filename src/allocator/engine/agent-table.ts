@@ -43,7 +43,7 @@ export function isQuotaLot(lot: EngineLot): boolean {
   return (lot.flags & OUTSIDE_QUOTA) === 0;
 }
 
-function copyOfLot({ descriptor, kind, flags, role, amount, value, offeredRun }: EngineLot): EngineLot {
+export function copyOfLot({ descriptor, kind, flags, role, amount, value, offeredRun }: EngineLot): EngineLot {
   return { descriptor, kind, flags, role, amount, value, offeredRun };
 }
 

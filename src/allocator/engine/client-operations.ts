@@ -77,10 +77,14 @@ function setDemand(p: Operands): void {
     const wanted = p.count();
     const entries: { kind: number; amount: number }[] = [];
     for (let e = p.count(); e > 0; e--) entries.push({ kind: p.integer(0, p.kinds), amount: p.positive() });
-    requests.push({ constraint, wanted, entries });
+    requests.push({ constraint, wanted, entries, portion: 0 });
   }
   p.tables.demands.set(client, count < 0 ? undefined : requests);
   if (count < 0) p.cycle.relaxed = true;
+}
+
+function markGang(p: Operands): void {
+  p.tables.demands.markGang(p.client());
 }
 
 function setRoom(p: Operands): void {
@@ -175,6 +179,7 @@ export const CLIENT_OPERATIONS: Handlers = [
   [Op.SET_OVERDRAFT, setOverdraft],
   [Op.ALLOW_OVERDRAFT, allowOverdraft],
   [Op.SET_DEMAND, setDemand],
+  [Op.MARK_GANG, markGang],
   [Op.SET_MOST_GRANTS, setMostGrants],
   [Op.SET_MINIMUM, setMinimum],
   [Op.HOLD, hold],

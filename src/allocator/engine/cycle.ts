@@ -135,6 +135,7 @@ export class Cycle {
     let isFirst = true;
     visit.isAllStated = demands.count > 0 && this.options.incremental;
     waitingOf.length = 0;
+    visit.contention.waiting.length = 0;
     for (let role = 0; role < roles.capacity; role++) {
       if (demands.count > 0) waitingOf.push(0);
       const root = roles.frameworkRoot[role]!;
@@ -148,6 +149,7 @@ export class Cycle {
         if (client < 0 || !demands.isWaiting(client)) continue;
         if (demands.count > 0) waitingOf[role]!++;
         if (roles.hasRoom(client)) wanting++;
+        if (demands.isDivisible(client)) visit.contention.waiting.push(client);
         if (!demands.states(client)) visit.isAllStated = false;
         if (visit.isAllStated) demands.keepLeast(client, visit.leastNeeded, isFirst);
         isFirst = false;

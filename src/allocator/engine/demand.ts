@@ -14,10 +14,21 @@ export interface EngineRequest {
   readonly entries: readonly { readonly kind: number; readonly amount: number }[];
   /** Tasks still to be offered. */
   wanted: number;
+  /** While an agent is divided: the tasks that the request gets there. Otherwise 0. */
+  portion: number;
 }
 
+/** The tasks to which an offer is cut: all that fit, the next step of a division, or the portions that it has found. */
+export type CutMode = 'all' | 'step' | 'portion';
+
+/**
+ * A step of a division takes one task, and one more for each so many that still fit. That bounds the work for tiny
+ * tasks; the last steps, which decide the shares, are single tasks.
+ */
+const SINGLE_STEPS = 4096;
+
 /** Lots that are not interchangeable with plain amounts, or cannot be divided. */
-const NOT_FOR_TASKS = LotFlag.REVOCABLE | LotFlag.SHARED | LotFlag.INDIVISIBLE | LotFlag.SPECIAL;
+export const NOT_FOR_TASKS = LotFlag.REVOCABLE | LotFlag.SHARED | LotFlag.INDIVISIBLE | LotFlag.SPECIAL;
 
 const NO_REQUESTS: readonly EngineRequest[] = [];
 
@@ -30,6 +41,8 @@ export class DemandTable {
    * role consumes less of its quota. They remain fresh until a complete cycle over all agents.
    */
   readonly fresh = new Set<number>();
+  /** Clients whose demand is a gang. A part of its tasks is of no use, so it is not divided. */
+  private readonly gangs = new Set<number>();
 
   states(client: number): boolean {
     return this.requests[client] !== undefined;
@@ -45,8 +58,26 @@ export class DemandTable {
     if (requests !== undefined) this.count++;
     while (this.requests.length < client) this.requests.push(undefined);
     this.requests[client] = requests;
+    this.gangs.delete(client);
     if (requests === undefined) this.fresh.delete(client);
     else this.fresh.add(client);
+  }
+
+  /** Marks the current demand of the client as a gang. */
+  markGang(client: number): void {
+    if (this.states(client)) this.gangs.add(client);
+  }
+
+  /** Whether the client's demand can be served task by task. */
+  isDivisible(client: number): boolean {
+    return this.states(client) && !this.gangs.has(client);
+  }
+
+  /** The wanted tasks of all requests of the client. */
+  wantedBy(client: number): number {
+    let tasks = 0;
+    for (const { wanted } of this.of(client)) tasks += wanted;
+    return tasks;
   }
 
   /** Whether the client waits for anything; true if it states nothing. */
@@ -76,6 +107,14 @@ export class DemandTable {
         if (isStart || needed < least[k]!) least[k] = needed;
       }
       isStart = false;
+    }
+  }
+
+  /** Raises `largest` to what any wanted task of the client needs. */
+  keepLargest(client: number, largest: Float64Array): void {
+    for (const { wanted, entries } of this.of(client)) {
+      if (wanted <= 0) continue;
+      for (const { kind, amount } of entries) if (amount > largest[kind]!) largest[kind] = amount;
     }
   }
 
@@ -113,6 +152,7 @@ export class TaskCut {
     plain: Float64Array,
     lots: Float64Array,
     requests: readonly EngineRequest[],
+    mode: CutMode,
   ): boolean {
     const { left, needed } = this;
     for (let k = 0; k < this.kinds; k++) {
@@ -124,11 +164,13 @@ export class TaskCut {
       if ((lot.flags & NOT_FOR_TASKS) !== 0) lots[l] = 0;
       left[lot.kind]! += lots[l]!;
     }
-    if (!this.countTasks(agent, requests)) return false;
+    if (!this.countTasks(agent, requests, mode)) return false;
     for (let l = 0; l < agentLots.length; l++) {
       const { kind, flags } = agentLots[l]!;
+      // Ranges and sets are offered whole. A step counts their items, since the unused ones return for other clients.
+      const isCounted = mode === 'step' || (flags & LotFlag.NON_SCALAR) === 0;
       if (needed[kind]! <= 0) lots[l] = 0;
-      else if ((flags & LotFlag.NON_SCALAR) === 0 && lots[l]! > needed[kind]!) lots[l] = needed[kind]!;
+      else if (isCounted && lots[l]! > needed[kind]!) lots[l] = needed[kind]!;
       needed[kind]! -= lots[l]!;
     }
     for (let k = 0; k < this.kinds; k++) {
@@ -139,19 +181,21 @@ export class TaskCut {
   }
 
   /** Counts the tasks that fit, request by request, and what they need. */
-  private countTasks(agent: number, requests: readonly EngineRequest[]): boolean {
+  private countTasks(agent: number, requests: readonly EngineRequest[], mode: CutMode): boolean {
     const { left, needed } = this;
     let any = false;
     this.count = 0;
     if (requests.length > this.tasks.length) this.tasks = new Float64Array(2 * requests.length);
-    for (const { constraint, entries, wanted } of requests) {
-      let fitting = entries.length === 0 || this.isExcluded(constraint, agent) ? 0 : wanted;
+    for (const { constraint, entries, wanted, portion } of requests) {
+      let fitting = mode === 'portion' ? portion : wanted - portion;
+      if (entries.length === 0 || this.isExcluded(constraint, agent) || (mode === 'step' && any)) fitting = 0;
       for (const { kind, amount } of entries) {
         if (!(fitting > 0)) break;
         const most = Math.floor(left[kind]! / amount);
         if (most < fitting) fitting = most;
       }
       if (!(fitting > 0)) fitting = 0;
+      if (mode === 'step') fitting = Math.ceil(fitting / SINGLE_STEPS);
       this.tasks[this.count++] = fitting;
       if (fitting === 0) continue;
       any = true;

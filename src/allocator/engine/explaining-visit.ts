@@ -12,7 +12,7 @@ import { type EngineTables, Visit } from './visit.js';
  * - `nothing`: quota, guarantees of others, reservations or its capabilities leave no resources for it.
  * - `minimum`: its share is below the minimum of an offer.
  * - `later`: it revived offers and its offer window is used up; more follow (`firstOffers`).
- * - `demand`: none of the tasks that it waits for fits.
+ * - `demand`: none of the tasks that it waits for fits, or clients with smaller shares get the resources.
  * - `met`: it waits for no more tasks.
  * - `refused`: it declined these resources on this agent, and the filter has not expired.
  */
@@ -44,7 +44,7 @@ export class ExplainingVisit extends Visit {
   protected override visitRole(role: number): void {
     const before = this.verdicts.length;
     super.visitRole(role);
-    if (role < 0 || this.stage === 1 || this.verdicts.length > before) return;
+    if (role < 0 || this.cutMode === 'step' || this.stage === 1 || this.verdicts.length > before) return;
     // No client was evaluated: there are no resources for this role.
     const { forest, roles } = this.tables;
     const root = roles.frameworkRoot[role]!;
@@ -78,17 +78,13 @@ export class ExplainingVisit extends Visit {
     const { grants, roles } = this.tables;
     const before = grants.count;
     const goesOn = super.offerTo(role, client);
-    if (client < 0) return goesOn;
+    if (client < 0 || this.cutMode === 'step') return goesOn;
     if (grants.count > before) {
       this.note(client, 'offered');
       return goesOn;
     }
     const { agent, offering } = this;
-    const can = roles.clientCan[client]!;
-    const shape = (): boolean => {
-      return this.stage === 1 ? offering.shapeGuarantee(agent, role, can) : offering.shape(agent, role, can);
-    };
-    const reason = this.whyBarred(client) ?? (shape() ? null : 'nothing');
+    const reason = this.whyBarred(client) ?? (this.shape(role, client, this.stage) ? null : 'nothing');
     const reaches = reason === null && offering.reachesMinimum(agent, roles.clientMinimum[client]!);
     this.note(client, reason ?? (reaches ? this.whyNoTasks(client) : 'minimum'));
     return goesOn;
@@ -96,7 +92,13 @@ export class ExplainingVisit extends Visit {
 
   /** Why the shaped offer is not made, although it reaches the minimum. */
   private whyNoTasks(client: number): Reason {
-    return this.fitsDemand(client) ? 'refused' : 'demand';
+    if (this.cutMode === 'all') return this.fitsDemand(client) ? 'refused' : 'demand';
+
+    // A filter that covers one task keeps a client out of a division.
+    this.cutMode = 'step';
+    const isDeclined = this.fitsDemand(client) && this.isRefused(client);
+    this.cutMode = 'portion';
+    return isDeclined ? 'refused' : 'demand';
   }
 
   private whyBarred(client: number): Reason | null {

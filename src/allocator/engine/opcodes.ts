@@ -98,6 +98,8 @@ export const Op = {
   SET_OVERDRAFT: 39,
   /** In the next cycle, a client without room gets grants from its overdraft. All candidates of that cycle are open. */
   ALLOW_OVERDRAFT: 40,
+  /** client: its demand is a gang until the next SET_DEMAND, so it takes all that fits on a contended agent. */
+  MARK_GANG: 41,
 } as const;
 
 /** States of a sorter node. */

@@ -3,12 +3,14 @@
  * native/core/visit.
  *
  * Both iterations use the order at their start: grants only mark sorter nodes stale, and the next iteration refreshes
- * the order.
+ * the order. If clients with stated demand compete for the agent, a dry run first divides it among them task by task.
  */
 import { drawSalt } from '../../base/mix32.js';
 import type { AgentSet } from './agent-set.js';
 import type { AgentTable } from './agent-table.js';
-import { type DemandTable, TaskCut } from './demand.js';
+import { Contention } from './contention.js';
+import { type CutMode, type DemandTable, TaskCut } from './demand.js';
+import { Division } from './division.js';
 import type { EngineCounters, EngineOptions } from './engine.js';
 import type { GrantList } from './grants.js';
 import { Offering } from './offering.js';
@@ -75,6 +77,9 @@ export class Visit {
   private hasGranted = false;
   private readonly shuffles = new Shuffles();
   protected readonly taskCut: TaskCut;
+  protected cutMode: CutMode = 'all';
+  readonly contention: Contention;
+  private readonly division: Division;
 
   constructor(
     protected readonly tables: EngineTables,
@@ -84,6 +89,8 @@ export class Visit {
     this.leastNeeded = new Float64Array(options.kinds);
     this.offering = new Offering(tables);
     this.taskCut = new TaskCut(tables.roles.kinds, tables.excluded);
+    this.contention = new Contention(tables, this);
+    this.division = new Division(tables);
   }
 
   /** False if the stage has no role to serve. */
@@ -92,6 +99,7 @@ export class Visit {
     this.stage = stage;
     this.salt = salt;
     this.hasGranted = false;
+    this.contention.beginStage(stage);
     return stage === 2 || this.findUnmetNodes();
   }
 
@@ -133,13 +141,57 @@ export class Visit {
 
     const { heldBack } = ledger;
     if (!this.isInVain(isClosed)) {
+      if (this.contention.waiting.length > 1 && this.contention.mustDivide(agent)) this.divide();
+
       this.isAnyRoleWalked = false;
       this.hasGranted = false;
-      if (this.options.randomRoles) this.shuffleRoles();
-      else this.walkRoles(0);
+      this.walk();
+      if (this.cutMode === 'portion') this.division.end();
+      this.cutMode = 'all';
       if (mayBeSpent && !this.isAnyRoleWalked) ledger.noteSpent(agent);
     }
     if (this.stage === 1 && ledger.heldBack !== heldBack) agents.heldInStage1.add(agent);
+  }
+
+  private walk(): void {
+    if (this.options.randomRoles) this.shuffleRoles();
+    else this.walkRoles(0);
+  }
+
+  /** The dry run of a division: each walk books a step for the first client that can use one, and ends there. */
+  private divide(): void {
+    const { division, salt } = this;
+    division.begin(this.agent);
+    this.cutMode = 'step';
+    for (let step = 0; step === division.steps && this.hasAnythingWanted(); step++) {
+      // Random sorters draw a new order for each step.
+      this.salt = (salt + step) | 0;
+      this.walk();
+      this.anythingLeft = true;
+    }
+
+    this.salt = salt;
+    this.cutMode = division.steps > 0 ? 'portion' : 'all';
+    if (division.steps > 0) division.rollBack();
+  }
+
+  /** Books the client's next step of a division, and ends the walk; false if none fits. REQUIRES: `beginRole`. */
+  private takesStep(role: number, client: number): boolean {
+    const { division } = this;
+    if (client < 0 || division.isDropped(client) || !this.tables.demands.isDivisible(client)) return false;
+
+    // The minimum and the filters concern the whole offer, which is at least as large as its first step.
+    const fits = division.hasPortion(client)
+      ? this.shape(role, client, this.stage) && this.fitsDemand(client)
+      : this.isEligible(client) && this.shapeFor(role, client, this.stage);
+    if (!fits) {
+      division.drop(client);
+      return false;
+    }
+
+    division.book(client, this.offering, this.taskCut.tasks, this.run);
+    this.anythingLeft = false;
+    return true;
   }
 
   /** Whether a walk over all roles is known to grant nothing. */
@@ -152,17 +204,19 @@ export class Visit {
     if (isGoverned && this.offering.isWithheld(agent, this.isAllStated ? this.leastNeeded : null)) return true;
     if (!isClosed || demands.fresh.size > FEW_FRESH * roles.clientCapacity) return false;
 
-    for (const client of demands.fresh) if (this.wouldTake(client)) return false;
+    for (const client of demands.fresh) if (this.wouldTake(client, this.stage)) return false;
     return true;
   }
 
-  /** Whether the client would get a grant if it were the first. */
-  private wouldTake(client: number): boolean {
+  /** Whether the client would get a grant on the visited agent if it were the first in this stage. */
+  wouldTake(client: number, stage: number): boolean {
     const { roles } = this.tables;
     const role = roles.clientRole[client]!;
-    if (this.stage === 1 && !roles.isUnmet(role)) return false;
+    if (stage === 1 && !roles.isUnmet(role)) return false;
     return (
-      this.isEligible(client) && this.offering.beginRole(this.agent, role, this.run) && this.shapeFor(role, client)
+      this.isEligible(client) &&
+      this.offering.beginRole(this.agent, role, this.run) &&
+      this.shapeFor(role, client, stage)
     );
   }
 
@@ -191,6 +245,8 @@ export class Visit {
     const { roles, agents, ledger } = this.tables;
     if (this.stage === 1) {
       if (roles.hasGuarantees[role] === 1 && roles.isUnmet(role)) this.walkClients(role);
+    } else if (this.cutMode === 'step') {
+      this.walkClients(role);
     } else if (agents.uniform[this.agent] === 1 && !ledger.requiredAny && roles.hasLimits[roles.topRole[role]!] === 0) {
       this.walkClientsForWhole(role);
     } else if (!this.offering.isPointless(this.agent, role)) {
@@ -299,7 +355,8 @@ export class Visit {
 
   /** Makes an offer to the client; false when nothing is left for the role. */
   protected offerTo(role: number, client: number): boolean {
-    if (client < 0 || !this.isEligible(client) || !this.shapeFor(role, client)) return true;
+    if (this.cutMode === 'step') return !this.takesStep(role, client);
+    if (client < 0 || !this.isEligible(client) || !this.shapeFor(role, client, this.stage)) return true;
     this.grant(client);
     return (this.stage === 2 || this.tables.roles.isUnmet(role)) && this.offering.beginRole(this.agent, role, this.run);
   }
@@ -313,13 +370,17 @@ export class Visit {
   }
 
   /** Shapes the offer for a client; false if it gets none. REQUIRES: `beginRole`. */
-  private shapeFor(role: number, client: number): boolean {
-    const { roles } = this.tables;
-    const { agent, offering } = this;
-    const can = roles.clientCan[client]!;
-    const any = this.stage === 1 ? offering.shapeGuarantee(agent, role, can) : offering.shape(agent, role, can);
-    if (!any || !offering.reachesMinimum(agent, roles.clientMinimum[client]!)) return false;
+  private shapeFor(role: number, client: number, stage: number): boolean {
+    const minimum = this.tables.roles.clientMinimum[client]!;
+    if (!this.shape(role, client, stage) || !this.offering.reachesMinimum(this.agent, minimum)) return false;
     return this.fitsDemand(client) && !this.isRefused(client);
+  }
+
+  /** Shapes all that quota and the client's capabilities allow; false if that is nothing. REQUIRES: `beginRole`. */
+  protected shape(role: number, client: number, stage: number): boolean {
+    const { agent, offering } = this;
+    const can = this.tables.roles.clientCan[client]!;
+    return stage === 1 ? offering.shapeGuarantee(agent, role, can) : offering.shape(agent, role, can);
   }
 
   /** Cuts the shaped offer to the client's demand, if it states one; false if nothing is left. */
@@ -329,7 +390,8 @@ export class Visit {
     if (!demands.states(client)) return true;
     const { agent, offering } = this;
     const requests = demands.of(client);
-    if (!this.taskCut.cut(agent, agents.lots[agent]!, offering.plain, offering.lots, requests)) return false;
+    const mode = demands.isDivisible(client) ? this.cutMode : 'all';
+    if (!this.taskCut.cut(agent, agents.lots[agent]!, offering.plain, offering.lots, requests, mode)) return false;
     // Even without a grant now: once some tasks are met elsewhere, the client may take others here.
     if (demands.isMixed(client)) agents.grantedRun[agent] = this.run;
     return offering.trimGuarantee(agent);

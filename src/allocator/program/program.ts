@@ -251,6 +251,11 @@ export class EngineProgram {
     this.write(Op.SET_DEMAND, ...operands);
   }
 
+  /** Marks the demand that was last set for the client as a gang. */
+  markGang(client: number): void {
+    this.write(Op.MARK_GANG, client);
+  }
+
   /** Grants after which a cycle ends; 0: unlimited. */
   setMostGrants(grants: number): void {
     this.write(Op.SET_MOST_GRANTS, grants);

@@ -17,8 +17,8 @@ import { type Follower, followJournal } from './older/follower.js';
 /** The first version of journals that were written with today's scheduler and order of agents. */
 const RULES_SINCE_VERSION = 6;
 
-/** The same for today's flow of offers. */
-const FLOW_SINCE_VERSION = 7;
+/** The same for today's flow of offers, and the division of agents among stated demands. */
+const FLOW_SINCE_VERSION = 8;
 
 /** The state of a master as plain values: the whole allocator, other objects by id. */
 export function snapshotMaster(state: MasterState): unknown {

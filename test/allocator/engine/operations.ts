@@ -182,6 +182,7 @@ const CALM: Table = [
   [4, onClient((world, client) => world.write(Op.SET_OVERDRAFT, client.id, world.choices.below(3)))],
   [6, (world) => world.write(Op.ALLOW_OVERDRAFT)],
   [7, onClient(setDemand)],
+  [1, onClient((world, client) => world.write(Op.MARK_GANG, client.id))],
   [2, (world) => world.write(Op.SET_MOST_GRANTS, world.choices.below(8))],
   [2, (world) => world.write(Op.SET_MAX_HASHED, world.choices.below(4) - 1)],
   [2, (world) => world.write(Op.NAME_AGENTS, 0, world.choices.below(2 ** 32))],

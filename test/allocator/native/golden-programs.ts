@@ -261,6 +261,32 @@ function demand(): string {
   return script.text();
 }
 
+function competingDemand(): string {
+  const script = new Script('Competing demand: an agent is divided task by task, unless that changes no share.', DRF);
+  const want = (client: number, tasks: number, cpus: number, mem: number): void => {
+    script.apply(Op.SET_DEMAND, client, 1, -1, tasks, 2, 0, cpus, 1, mem);
+  };
+  script.apply(...TWO_ROLES, Op.SET_TOTALS, 9000, 18000, Op.SET_AGENT, 0, 1, 1, 0, Op.SET_AVAILABLE, 0, 9000, 18000, 0);
+  want(0, 100, 1000, 4000);
+  want(1, 100, 3000, 1000);
+  script.grants(1, [0, 0, 0, 3000, 12000, 3], [1, 0, 0, 6000, 2000, 2]);
+
+  script.apply(Op.SET_AVAILABLE, 0, 9000, 18000, 0, Op.MARK_GANG, 0);
+  script.grants(2, [0, 0, 0, 4000, 16000, 4], [1, 0, 0, 3000, 1000, 1]);
+
+  // Equal tasks that all fit, that exceed the cluster, and that exceed what a guarantee leaves.
+  for (const [at, tasks] of [20, 100, 100].entries()) {
+    for (let agent = 0; agent < 9; agent++) {
+      script.apply(Op.SET_AGENT, agent, agent + 1, 1, 0, Op.SET_AVAILABLE, agent, 9000, 18000, 0);
+    }
+    if (at === 2) script.apply(Op.SET_QUOTA, 1, 90000, 0, Infinity, Infinity);
+    want(0, tasks, 1000, 100);
+    want(1, tasks, 1000, 100);
+    script.step({ kind: 'cycle', run: 3 + at, all: true });
+  }
+  return script.text();
+}
+
 /** A random program, recorded step by step. */
 function randomWorld(seed: number, options: EngineOptions): string {
   const script = new Script('A random world.', options);
@@ -303,6 +329,7 @@ export function programFiles(): Map<string, string> {
     ['quota', quota()],
     ['lots', lots()],
     ['demand', demand()],
+    ['competing-demand', competingDemand()],
     ['many-siblings', manySiblings()],
   ]);
   for (let seed = 1; seed <= 8; seed++) {

@@ -1,0 +1,80 @@
+/** Books the steps of a dry run, and rolls them back. */
+#include "core/division.h"
+
+#include <algorithm>
+#include <span>
+
+#include "core/inlining.h"
+#include "core/visit.h"
+
+namespace mete {
+
+void Division::begin(int agent) {
+  agent_ = agent;
+  steps = 0;
+  serial_++;
+  droppedIn_.resize(tables_.roles.clients.size(), 0);
+}
+
+void Division::book(int client, Offering& offering, const std::vector<double>& tasks, double run) {
+  if (steps == 0) save();
+  if (!hasPortion(client)) addBooking(client);
+  Booking& booking = bookings_[bookingOf_[client]];
+
+  offering.settle(agent_, topRoleOf(client), run, false);
+  tables_.ledger.recount();
+  addToSorters(client, offering.allocated, 1);
+
+  const std::span<TaskRequest> requests = tables_.demands.of(client);
+  for (size_t r = 0; r < requests.size(); r++) requests[r].portion += tasks[r];
+  for (int k = 0; k < tables_.roles.kinds; k++) booking.refund[k] -= offering.allocated[k];
+  booking.steps++;
+  steps++;
+}
+
+void Division::rollBack() {
+  RoleTable& roles = tables_.roles;
+  tables_.agents.setAvailable(agent_, plain_.data(), lots_);
+  tables_.ledger.required = required_;
+  tables_.ledger.recount();
+
+  // Backwards, because the earliest booking of a top-level role has its original consumption.
+  for (auto booking = bookings_.rbegin(); booking != bookings_.rend(); ++booking) {
+    std::ranges::copy(booking->consumed, roles.consumed.data() + roles.index(topRoleOf(booking->client)));
+    addToSorters(booking->client, booking->refund, -booking->steps);
+  }
+}
+
+METE_NOINLINE void Division::end() {
+  for (const Booking& booking : bookings_) {
+    for (TaskRequest& request : tables_.demands.of(booking.client)) request.portion = 0;
+  }
+  bookings_.clear();
+  bookingOf_.clear();
+}
+
+void Division::save() {
+  const AgentTable& agents = tables_.agents;
+  plain_.assign(agents.plain(agent_), agents.plain(agent_) + agents.kinds);
+  lots_ = agents.lots(agent_);
+  required_ = tables_.ledger.required;
+}
+
+void Division::addBooking(int client) {
+  const RoleTable& roles = tables_.roles;
+  const double* consumed = roles.consumed.data() + roles.index(topRoleOf(client));
+  bookingOf_[client] = bookings_.size();
+  bookings_.push_back({client, {consumed, consumed + roles.kinds}, std::vector<double>(roles.kinds, 0.0), 0});
+}
+
+int Division::topRoleOf(int client) const {
+  return tables_.roles.roles[tables_.roles.clients[client].role].topRole;
+}
+
+void Division::addToSorters(int client, const std::vector<double>& amounts, double grants) {
+  const Client& c = tables_.roles.clients[client];
+  tables_.forest.allocate(c.node, amounts.data(), grants);
+  tables_.forest.allocate(tables_.roles.roles[c.role].roleNode, amounts.data(), grants);
+}
+
+}  // namespace mete

@@ -1,0 +1,76 @@
+/**
+ * The division of one agent among competing clients. Twin of src/allocator/engine/division.ts.
+ *
+ * A dry run books one task after the other in the real tables, so that sorters, quota and reservations apply to each.
+ * It is then rolled back. What remains is the `portion` of each request, which the visit grants in one piece.
+ */
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <unordered_map>
+#include <vector>
+
+#include "core/agent_table.h"
+#include "core/offering.h"
+
+namespace mete {
+
+struct EngineTables;
+
+class Division {
+ public:
+  explicit Division(EngineTables& tables) : tables_(tables) {}
+
+  /** The number of steps that the dry run has booked. */
+  uint32_t steps = 0;
+
+  void begin(int agent);
+
+  bool hasPortion(int client) const { return bookingOf_.contains(client); }
+
+  /** The client gets no further task on this agent. */
+  void drop(int client) { droppedIn_[client] = serial_; }
+
+  bool isDropped(int client) const { return droppedIn_[client] == serial_; }
+
+  /** Books the shaped offer, which has `tasks` for each request of the client. */
+  void book(int client, Offering& offering, const std::vector<double>& tasks, double run);
+
+  /** Restores the tables, except for the portions. REQUIRES: a step was booked. */
+  void rollBack();
+
+  /** Clears the portions after the visit. */
+  void end();
+
+ private:
+  /** What the dry run has booked for a client. */
+  struct Booking {
+    int client;
+    /** The quota consumption of its top-level role before its first step. */
+    std::vector<double> consumed;
+    /** What the rollback adds to its sorter nodes. */
+    std::vector<double> refund;
+    double steps;
+  };
+
+  void save();
+  void addBooking(int client);
+  int topRoleOf(int client) const;
+  void addToSorters(int client, const std::vector<double>& amounts, double grants);
+
+  EngineTables& tables_;
+  int agent_ = 0;
+  /** Numbers the divisions, so that `droppedIn_` needs no clearing. */
+  uint64_t serial_ = 0;
+  std::vector<uint64_t> droppedIn_;
+  /** In the order of their first steps. */
+  std::vector<Booking> bookings_;
+  std::unordered_map<int, size_t> bookingOf_;
+  /** The agent's resources and the required headroom before the first step. */
+  std::vector<double> plain_;
+  Lots lots_;
+  std::vector<double> required_;
+};
+
+}  // namespace mete

@@ -1,0 +1,124 @@
+/**
+ * The division of one agent among competing clients. Twin of native/core/division.
+ *
+ * A dry run books one task after the other in the real tables, so that sorters, quota and reservations apply to each.
+ * It is then rolled back. What remains is the `portion` of each request, which the visit grants in one piece.
+ */
+import { copyOfLot, type EngineLot } from './agent-table.js';
+import type { Offering } from './offering.js';
+import type { EngineTables } from './visit.js';
+
+/** What the dry run has booked for a client. */
+interface Booking {
+  readonly client: number;
+  /** The quota consumption of its top-level role before its first step. */
+  readonly consumed: Float64Array;
+  /** What the rollback adds to its sorter nodes. */
+  readonly refund: Float64Array;
+  steps: number;
+}
+
+export class Division {
+  /** The number of steps that the dry run has booked. */
+  steps = 0;
+  private agent = 0;
+  /** Numbers the divisions, so that `droppedIn` needs no clearing. */
+  private serial = 0;
+  private readonly droppedIn: number[] = [];
+  /** By client, in the order of their first steps. */
+  private readonly bookings = new Map<number, Booking>();
+  /** The agent's resources and the required headroom before the first step. */
+  private readonly plain: Float64Array;
+  private lots: EngineLot[] = [];
+  private readonly required: Float64Array;
+
+  constructor(private readonly tables: EngineTables) {
+    this.plain = new Float64Array(tables.roles.kinds);
+    this.required = new Float64Array(tables.roles.kinds);
+  }
+
+  begin(agent: number): void {
+    this.agent = agent;
+    this.steps = 0;
+    this.serial++;
+    while (this.droppedIn.length < this.tables.roles.clientCapacity) this.droppedIn.push(0);
+  }
+
+  hasPortion(client: number): boolean {
+    return this.bookings.has(client);
+  }
+
+  /** The client gets no further task on this agent. */
+  drop(client: number): void {
+    this.droppedIn[client] = this.serial;
+  }
+
+  isDropped(client: number): boolean {
+    return this.droppedIn[client] === this.serial;
+  }
+
+  /** Books the shaped offer, which has `tasks` for each request of the client. */
+  book(client: number, offering: Offering, tasks: Float64Array, run: number): void {
+    const { demands, ledger, roles } = this.tables;
+    if (this.steps === 0) this.save();
+    const booking = this.bookings.get(client) ?? this.addBooking(client);
+
+    offering.settle(this.agent, this.topRoleOf(client), run, false);
+    ledger.recount();
+    this.addToSorters(client, offering.allocated, 1);
+
+    const requests = demands.of(client);
+    for (let r = 0; r < requests.length; r++) requests[r]!.portion += tasks[r]!;
+    for (let k = 0; k < roles.kinds; k++) booking.refund[k]! -= offering.allocated[k]!;
+    booking.steps++;
+    this.steps++;
+  }
+
+  /** Restores the tables, except for the portions. REQUIRES: a step was booked. */
+  rollBack(): void {
+    const { agents, ledger, roles } = this.tables;
+    agents.setAvailable(this.agent, this.plain, 0, this.lots);
+    ledger.required.set(this.required);
+    ledger.recount();
+
+    // Backwards, because the earliest booking of a top-level role has its original consumption.
+    for (const { client, consumed, refund, steps } of [...this.bookings.values()].reverse()) {
+      roles.consumed.set(consumed, this.topRoleOf(client) * roles.kinds);
+      this.addToSorters(client, refund, -steps);
+    }
+  }
+
+  /** Clears the portions after the visit. */
+  end(): void {
+    for (const client of this.bookings.keys()) {
+      for (const request of this.tables.demands.of(client)) request.portion = 0;
+    }
+    this.bookings.clear();
+  }
+
+  private save(): void {
+    const { agents, ledger } = this.tables;
+    for (let k = 0; k < agents.kinds; k++) this.plain[k] = agents.plain[this.agent * agents.kinds + k]!;
+    this.lots = agents.lots[this.agent]!.map(copyOfLot);
+    this.required.set(ledger.required);
+  }
+
+  private addBooking(client: number): Booking {
+    const { consumed, kinds } = this.tables.roles;
+    const at = this.topRoleOf(client) * kinds;
+    const booking = { client, consumed: consumed.slice(at, at + kinds), refund: new Float64Array(kinds), steps: 0 };
+    this.bookings.set(client, booking);
+    return booking;
+  }
+
+  private topRoleOf(client: number): number {
+    const { roles } = this.tables;
+    return roles.topRole[roles.clientRole[client]!]!;
+  }
+
+  private addToSorters(client: number, amounts: Float64Array, grants: number): void {
+    const { forest, roles } = this.tables;
+    forest.allocate(roles.clientNode[client]!, amounts, 0, grants);
+    forest.allocate(roles.roleNode[roles.clientRole[client]!]!, amounts, 0, grants);
+  }
+}

@@ -1,0 +1,223 @@
+/** Frameworks that state their demand and compete for too few resources get what DRF gives them task by task. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { EngineFactory } from '../../src/allocator/engine/engine.js';
+import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
+import type { DemandRequest, Offer } from '../../src/allocator/model.js';
+import { limitsFromRecord } from '../../src/resources/limits.js';
+import { quantitiesFromRecord } from '../../src/resources/quantities.js';
+import { OracleAllocator } from '../oracle/allocator.js';
+import { ENGINES } from './engines.js';
+import { type Numbers, res } from './fixtures.js';
+import { Decisions } from './model/decisions.js';
+import { offeredText } from './model/state-text.js';
+import type { Subject } from './model/subject.js';
+
+interface Competitor extends Partial<DemandRequest> {
+  readonly role: string;
+  readonly task: Numbers;
+}
+
+/** The first example of the DRF paper. */
+const A = { role: 'a', task: { cpus: 1, mem: 4096 } };
+const B = { role: 'b', task: { cpus: 3, mem: 1024 } };
+const SMALL = 'cpus:9;mem:18432';
+const LARGE = 'cpus:90;mem:184320';
+
+function times<T>(length: number, make: (i: number) => T): T[] {
+  return Array.from({ length }, (_, i) => make(i));
+}
+
+function populate(allocator: Subject, agents: readonly string[], competitors: readonly Competitor[]): void {
+  agents.forEach((total, i) => allocator.addAgent({ id: `a${i}`, total: res(total) }));
+  competitors.forEach(({ role, task, ...more }, i) => {
+    const request = { resources: quantitiesFromRecord(task), count: 100_000, ...more };
+    allocator.addFramework({ id: `f${i}`, roles: [role], demand: { [role]: [request] } });
+  });
+}
+
+function setQuota(allocator: Subject, role: string, guarantees: Numbers, limits: Numbers): void {
+  allocator.updateQuota(role, { guarantees: quantitiesFromRecord(guarantees), limits: limitsFromRecord(limits) });
+}
+
+class Cluster {
+  readonly allocator: HierarchicalAllocator;
+  readonly offers: Offer[] = [];
+
+  constructor(
+    engine: EngineFactory,
+    agents: readonly string[],
+    private readonly competitors: readonly Competitor[],
+  ) {
+    this.allocator = new HierarchicalAllocator({ engine });
+    populate(this.allocator, agents, competitors);
+  }
+
+  /** Runs a cycle, and returns the tasks that each competitor has been offered so far. */
+  tasks(): number[] {
+    this.offers.push(...this.allocator.allocate(0).offers);
+    return this.competitors.map(({ task }, i) => {
+      const own = this.offers.filter(({ frameworkId }) => frameworkId === `f${i}`);
+      return Math.round(own.reduce((cpus, { resources }) => cpus + resources.get('cpus') / 1000, 0) / task['cpus']!);
+    });
+  }
+}
+
+/** The algorithm of the paper on equal agents, one after the other. It shares no code with the allocator. */
+function textbookDrf(agents: number, size: Numbers, users: readonly Competitor[], weights: number[]): number[] {
+  const names = Object.keys(size);
+  const tasks = users.map(() => 0);
+  const share = (i: number): number =>
+    Math.max(...names.map((name) => (tasks[i]! * users[i]!.task[name]!) / (agents * size[name]!))) / weights[i]!;
+
+  for (let agent = 0; agent < agents; agent++) {
+    const free = { ...size };
+    const fits = (i: number): boolean =>
+      tasks[i]! < users[i]!.count! && names.every((name) => users[i]!.task[name]! <= free[name]!);
+
+    for (;;) {
+      const [next] = [...users.keys()].filter(fits).sort((i, j) => share(i) - share(j) || tasks[i]! - tasks[j]!);
+      if (next === undefined) break;
+
+      tasks[next]!++;
+      for (const name of names) free[name]! -= users[next]!.task[name]!;
+    }
+  }
+  return tasks;
+}
+
+for (const { name, factory } of ENGINES) {
+  const cluster = (agents: string[], ...competitors: Competitor[]): Cluster =>
+    new Cluster(factory, agents, competitors);
+  const inRoleA = { ...B, role: 'a' };
+
+  test(`the example of the DRF paper gives 3 and 2 tasks at any size (${name})`, () => {
+    assert.deepEqual(cluster([SMALL], A, B).tasks(), [3, 2]);
+    assert.deepEqual(cluster([LARGE], A, B).tasks(), [30, 20]);
+    assert.deepEqual(cluster([LARGE], A, inRoleA).tasks(), [30, 20]);
+    assert.deepEqual(cluster(Array<string>(10).fill(SMALL), A, B).tasks(), [30, 20]);
+    assert.deepEqual(cluster(['cpus:90000;mem:184320000'], A, B).tasks(), [30_000, 20_000]);
+  });
+
+  test(`frameworks share a limit, a reservation and the only suitable agent (${name})`, () => {
+    const few = { ...A, count: 10 };
+    const limited = cluster([LARGE], few, few);
+    setQuota(limited.allocator, 'a', {}, { cpus: 10 });
+    assert.deepEqual(limited.tasks(), [5, 5]);
+
+    assert.deepEqual(cluster(['cpus(a):90;mem(a):184320'], A, inRoleA).tasks(), [30, 20]);
+
+    const pinned = { ...few, agentId: 'a0' };
+    assert.deepEqual(cluster([SMALL, LARGE], pinned, pinned).tasks(), [2, 2]);
+  });
+
+  test(`a guarantee comes first, and brings no tasks beyond it (${name})`, () => {
+    const withGuarantee = (cpus: number): number[] => {
+      const one = cluster([LARGE], A, B);
+      setQuota(one.allocator, 'a', { cpus }, {});
+      return one.tasks();
+    };
+    assert.deepEqual(withGuarantee(5), [30, 20]);
+    assert.deepEqual(withGuarantee(39), [39, 17]);
+  });
+
+  test(`a gang and a higher priority are served whole (${name})`, () => {
+    assert.deepEqual(cluster([LARGE], { ...A, gang: true, count: 45 }, B, B).tasks(), [45, 0, 0]);
+    assert.deepEqual(cluster([LARGE], A, { ...inRoleA, priority: 1 }).tasks(), [0, 30]);
+  });
+
+  test(`tasks with ports get their share once the unused ports return (${name})`, () => {
+    const withPorts = [A, B].map(({ role, task }) => ({ role, task: { ...task, ports: 1 } }));
+    const one = cluster([`${LARGE};ports:[1-100]`], ...withPorts);
+    assert.deepEqual(one.tasks(), [30, 0]);
+
+    one.allocator.recoverResources('f0', 'a0', 'a', res('ports:[31-100]'), { refuseSeconds: 5 });
+    assert.deepEqual(one.tasks(), [30, 20]);
+  });
+
+  test(`a declined part goes to the other framework (${name})`, () => {
+    const one = cluster([LARGE], A, B);
+    one.tasks();
+    one.allocator.recoverResources('f0', 'a0', 'a', one.offers.shift()!.resources, { refuseSeconds: 5 });
+    assert.deepEqual(one.tasks(), [0, 30]);
+  });
+
+  test(`agents stay whole while that changes no share (${name})`, () => {
+    const agents = times(200, () => 'cpus:10;mem:40960');
+    const impossible = { role: 'c', task: { cpus: 11 } };
+    const ample = cluster(agents, { ...A, count: 100 }, { role: 'b', task: { cpus: 2 }, count: 100 }, impossible);
+    assert.deepEqual(ample.tasks(), [100, 100, 0]);
+    assert.equal(ample.offers.length, 30);
+
+    const backlog = cluster(agents, A, A, A);
+    assert.deepEqual(backlog.tasks().sort(), [666, 667, 667]);
+    assert.ok(backlog.offers.length < 210, `${backlog.offers.length} offers`);
+  });
+
+  test(`random demands get the tasks of the paper's algorithm, within one (${name})`, () => {
+    for (let seed = 1; seed <= 300; seed++) {
+      const decide = new Decisions(seed);
+      const size = { cpus: 8 + decide.below(60), mem: 1024 * (8 + decide.below(60)) };
+      const agents = times(decide.pick([1, 2, 7, 40]), () => `cpus:${size.cpus};mem:${size.mem}`);
+      const shapes = times(decide.pick([1, 3]), () => ({ cpus: 1 + decide.below(3), mem: 512 << decide.below(4) }));
+      const users = times(2 + decide.below(4), (i) => {
+        return { role: `r${i}`, task: decide.pick(shapes), count: decide.pick([3, 40, 5000]) };
+      });
+      // Slightly different weights avoid ties, which the paper leaves open.
+      const weights = users.map((_, i) => decide.pick([1, 1, 3]) + Math.sqrt(i) / 1000);
+
+      const one = cluster(agents, ...users);
+      one.allocator.updateWeights(users.map(({ role }, i) => ({ role, weight: weights[i]! })));
+      const tasks = one.tasks();
+      const expected = textbookDrf(agents.length, size, users, weights);
+      const isClose = tasks.every((count, i) => Math.abs(count - expected[i]!) <= 1);
+      assert.ok(isClose, `seed ${seed}: ${tasks.join()} instead of ${expected.join()}`);
+    }
+  });
+}
+
+/** The offers of three cycles on a random cluster with competing demands; some offers are declined. */
+function randomOffers(seed: number, allocator: Subject): string[] {
+  const decide = new Decisions(seed);
+  const totals = ['cpus:4;mem:512', 'cpus:6;mem:256;ports:[1-3,7-8]', 'cpus:3;cpus(a):2;mem:512'];
+  const shapes: Numbers[] = [{ cpus: 1, mem: 32 }, { cpus: 1, ports: 2 }, { cpus: 0.5, mem: 128 }, { cpus: 2 }];
+  const usedShapes = shapes.slice(0, decide.pick([1, 4]));
+  const agents = times(1 + decide.below(12), () => decide.pick(totals));
+  const competitors = times(2 + decide.below(3), () => ({
+    role: decide.pick(['a', 'a', 'b', 'b', 'c', 'a/x']),
+    task: decide.pick(usedShapes),
+    count: decide.pick([2, 5, 50]),
+    ...decide.partly({ gang: true, agentId: 'a0', priority: 1 }, 0.07),
+  }));
+
+  populate(allocator, agents, competitors);
+  allocator.updateWeights([{ role: 'b', weight: decide.pick([1, 2]) }]);
+  if (decide.chance(0.2)) allocator.addFramework({ id: 'plain', roles: ['b'] });
+  if (decide.chance(0.3)) setQuota(allocator, 'a', { cpus: 1 + decide.below(20) }, {});
+  if (decide.chance(0.3)) setQuota(allocator, 'b', {}, { cpus: 1 + decide.below(20) });
+
+  return [1000, 2000, 3000].flatMap((atMs) => {
+    const allocation = allocator.run(atMs);
+    for (const { frameworkId, agentId, role, resources } of allocation.offers.filter(() => decide.chance(0.5))) {
+      allocator.recoverResources(frameworkId, agentId, role, resources, { refuseSeconds: decide.pick([0, 5]) });
+    }
+    return offeredText(allocation);
+  });
+}
+
+test('engines and oracle divide agents alike', () => {
+  for (let seed = 1; seed <= 200; seed++) {
+    const decide = new Decisions(-seed);
+    const options = {
+      seed,
+      roleSorter: decide.pick(['drf', 'drf', 'hdrf', 'usage', 'random'] as const),
+      ...decide.partly({ frameworkSorter: 'random' as const, maxHashedAgents: 1, offersPerRun: 5 }, 0.2),
+    };
+    const expected = randomOffers(seed, new OracleAllocator(options));
+
+    for (const { name, factory } of ENGINES) {
+      const offers = randomOffers(seed, new HierarchicalAllocator({ ...options, engine: factory }));
+      assert.deepEqual(offers, expected, `seed ${seed} (${name})`);
+    }
+  }
+});
