@@ -1,12 +1,12 @@
 /** The command lines of `mete bench capacity` and `mete bench curves`. */
 import { parseArgs } from 'node:util';
 import { errorMessage, invalid } from '../../src/base/errors.js';
-import { checkOutputs } from '../../src/platform/storage/output-file.js';
+import { checkResultFiles } from '../../src/clients/cli/result-files.js';
 import { type Contender, CONTENDERS, type Path, PATHS, ratesFrom } from './paths.js';
 
 export type Command = 'capacity' | 'curves';
 
-const SHARED_HELP = `  --json FILE          write every run
+const SHARED_HELP = `  --json FILE          write every run; -: to standard output
   --peers              also run Kubernetes; micromamba installs it
   --path NAME,…        of ${PATHS.map(({ name }) => name).join(', ')}; default: all
   --contender NAME,…   of ${Object.keys(CONTENDERS).join(', ')}
@@ -100,7 +100,7 @@ export function readCurveOptions(args: readonly string[], command: Command = 'cu
   const flags = flagsIn(args, command);
   const { svg, json, agents, rate, steps, repeats = '3', 'in-flight': inFlight } = flags;
   const { seconds = COMMANDS[command].seconds, contender = COMMANDS[command].contender } = flags;
-  checkOutputs({ '--svg': svg, '--json': json });
+  checkResultFiles({ svg, json });
 
   const allNames = PATHS.map(({ name }) => name);
   const names = flags.path === undefined ? allNames : namesOf('--path', flags.path, allNames);

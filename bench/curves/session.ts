@@ -6,7 +6,7 @@ import { valueText } from '../../src/charts/units.js';
 import { ExitCode } from '../../src/clients/cli/context.js';
 import { watchSignals } from '../../src/clients/cli/load/interrupts.js';
 import { printError } from '../../src/clients/cli/report-error.js';
-import { writeOutput } from '../../src/platform/storage/output-file.js';
+import { ONLY_FILES, usesStandardOutput, writeResult } from '../../src/clients/cli/result-files.js';
 import { makeTemporaryDirectory } from '../../src/platform/system/temporary-directory.js';
 import { verdictText } from '../../src/sim/load/verdict.js';
 import { missingReason } from '../harness/contenders.js';
@@ -86,7 +86,7 @@ class Session {
       } catch (error) {
         if (this.signal.aborted) {
           this.notes.add(`interrupted after ${i} of ${matches.length} runs`);
-          if (i > 0) this.save();
+          if (i > 0) this.save(process.stdout);
           return;
         }
 
@@ -94,7 +94,7 @@ class Session {
         this.notes.add(`FAILED ${name}: ${errorMessage(error)}`);
         this.hasFailed = true;
       }
-      this.save();
+      this.save(i === matches.length - 1 ? process.stdout : ONLY_FILES);
     }
   }
 
@@ -141,7 +141,7 @@ class Session {
   }
 
   /** After each run, so that an interrupt loses nothing. */
-  private save(): void {
+  private save(output: typeof ONLY_FILES): void {
     const { runs, notes, kubernetesVersion } = this;
     const { svg, json, paths, stepMs } = this.options;
     const conditions = {
@@ -151,8 +151,8 @@ class Session {
       machine: describeMachine(),
     };
     const record = { ...conditions, kubernetesVersion, stepMs, paths, runs, notes: [...notes] };
-    if (json !== undefined) writeOutput('--json', json, [`${JSON.stringify(record, null, 1)}\n`]);
-    if (svg !== undefined) writeOutput('--svg', svg, [curvesChart(runs, paths)]);
+    if (json !== undefined) writeResult('--json', json, [`${JSON.stringify(record, null, 1)}\n`], output);
+    if (svg !== undefined) writeResult('--svg', svg, [curvesChart(runs, paths)], output);
   }
 }
 
@@ -172,7 +172,8 @@ export async function runSession(method: Method, args: readonly string[]): Promi
     const session = new Session(options, directory, interrupts.start);
     await session.runAll(method);
 
-    if (session.runs.length > 0) console.log(method.summary(session.runs, options.paths));
+    const show = usesStandardOutput(options) ? console.error : console.log;
+    if (session.runs.length > 0) show(method.summary(session.runs, options.paths));
     for (const note of session.notes) console.error(note);
     if (interrupts.isStopped()) return ExitCode.CANCELLED;
     return session.hasFailed || session.runs.length === 0 ? ExitCode.FAILED : ExitCode.OK;

@@ -28,7 +28,7 @@ const COMMON = {
   ],
   Results: [
     ['--html FILE', 'write a report with charts, as one file'],
-    ['--json FILE', 'write all measurements'],
+    ['--json FILE', 'write all measurements; -: to standard output'],
   ],
 } as const;
 

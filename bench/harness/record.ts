@@ -3,6 +3,7 @@
  * Fields may be added, but never change their meaning.
  */
 import type { EngineCounters } from '../../src/allocator/engine/engine.js';
+import type { SorterIdentity } from '../../src/allocator/roles/custom-sorter.js';
 import type { EngineName } from './contenders.js';
 import type { Calibration, Machine } from './machine.js';
 import type { Measurement, Outcome } from './measure-case.js';
@@ -53,6 +54,8 @@ export interface BenchRecord {
   readonly scale: Scale;
   /** The cluster that the user has described; absent for the built-in problems. */
   readonly cluster?: unknown;
+  /** The modules among the sorters of its cases; absent: none. */
+  readonly sorters?: readonly SorterIdentity[];
   readonly machine: Machine;
   readonly calibration: { readonly before: Calibration; readonly after: Calibration };
   readonly runs: readonly RunRecord[];
@@ -143,6 +146,7 @@ const RECORD: Readonly<Record<string, Check>> = {
   at: (value) => text(value) && !Number.isNaN(Date.parse(value as string)),
   scale: oneOf('tiny', 'quick', 'default'),
   cluster: orAbsent(isObject),
+  sorters: orAbsent(listOf(fields({ name: text, sha256: text }))),
   machine: fields({ cpu: text, cpus: number, memoryMb: number, system: text }),
   calibration: fields({ before: CALIBRATION, after: CALIBRATION }),
   runs: listOf(fields(RUN)),

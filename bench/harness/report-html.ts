@@ -1,4 +1,5 @@
 /** The benchmark report as one HTML file, with a chart and a table of ratios per case. */
+import { sorterText } from '../../src/allocator/roles/custom-sorter.js';
 import { reportPage } from '../../src/sim/report/page.js';
 import type { Bar, BarChart, BarGroup, Cell, Part, Section, Table } from '../../src/sim/report/report.js';
 import { CONTENDERS } from './contenders.js';
@@ -233,6 +234,7 @@ export function reportHtml(record: BenchRecord, problems: readonly Problem[]): s
       ['Node', record.node],
       ['at', record.at],
       record.cluster === undefined ? ['sizes', record.scale] : ['cluster', JSON.stringify(record.cluster)],
+      ...(record.sorters ?? []).map((sorter): [string, string] => ['sorter', sorterText(sorter)]),
       ['machine', `${machine.cpu} × ${machine.cpus}, ${digits(machine.memoryMb)} MB`],
       ['system', machine.system],
     ],

@@ -126,7 +126,7 @@ async function startIn(
   if (exposure !== null) logger.log('warn', exposure);
   const log: Logger['log'] = (level, text, fields) => logger.log(level, text, fields);
   const warn = (text: string): void => log('warn', text);
-  const sorters = await masterSorters(config, log);
+  const { sorters, sorterStatus } = await masterSorters(config, log);
   const tls = tlsOfServer(config, environment, warn, 'master');
   const reloadFailures = new Map<string, boolean>();
   const transport = await openTransport(config.transport, tls, warn);
@@ -149,6 +149,7 @@ async function startIn(
     limits: { maxConnections: clientLimit(config.maxConnections, warn) },
     engine: engine.factory,
     allocator: allocatorOptions(config, sorters),
+    sorterStatus,
     version: packageVersion(),
     workDir: config.workDir,
     journal: config.journal,

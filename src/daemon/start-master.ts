@@ -69,6 +69,7 @@ import { watchWhitelist } from '../master/shell/whitelist.js';
 import { Handover } from '../master/shell/handover.js';
 import { watchForRestart } from './master-restarts.js';
 import { atMost } from '../base/wait.js';
+import type { SortersJson } from '../protocol/master-responses.js';
 
 export interface MasterOptions {
   /** Address to listen on; port 0 picks a free port. */
@@ -87,6 +88,8 @@ export interface MasterOptions {
   readonly limits?: Partial<TransportLimits>;
   readonly engine: EngineFactory;
   readonly allocator: Omit<AllocatorOptions, 'engine'>;
+  /** For `/sorters`; absent: there is no such route. */
+  readonly sorterStatus?: (() => SortersJson) | undefined;
   readonly core: Omit<MasterConfig, 'masterInfo' | 'allocator' | 'startMs' | 'awaitsRegistry'>;
   /** Version of mete; `MESOS_VERSION` is the compatible version of Mesos. */
   readonly version: string;
@@ -451,6 +454,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
   const served = { state, driver, history, metrics, printMetrics, recentUse, version, log, level, onFault, nowMs };
   handlers.routes = createRoutes({
     transportName: options.transport.name,
+    sorterStatus: options.sorterStatus,
     ...served,
     ...routeOptions(options),
     leadershipStatus,

@@ -486,3 +486,20 @@ export interface MasterJson {
   /** When it was last in the election. */
   readonly seen_time: number;
 }
+
+export interface SorterJson {
+  /** Of a built-in sorter, or the path of a module. */
+  readonly name: string;
+  /** Of the code of a module. */
+  readonly sha256?: string;
+  /** How often its key has failed, so that DRF decided. */
+  readonly failures: number;
+  /** The last failure. */
+  readonly error?: string;
+}
+
+/** `GET /sorters` */
+export interface SortersJson {
+  readonly roles: SorterJson;
+  readonly frameworks: SorterJson;
+}

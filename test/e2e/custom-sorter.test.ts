@@ -1,5 +1,6 @@
 /** A sorter in a module, with the commands of docs/tools/sorters.md. */
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -47,6 +48,9 @@ test('a failing key ends a simulation but not a master, whose journal names the 
   ]);
   assert.equal(await ground.succeed(['run', '--master', address, '--count', '2', '--', 'echo', 'a']), 'a\na\n');
 
+  const compared = await ground.run(['sim', '--from', address, '--role-sorter', 'hdrf']);
+  assert.match(compared.stderr, /the master has the sorter .*bad\.mjs \(sha256 \w{12}\), and this is not its code/);
+
   master.child.kill();
   const { code, stderr } = await master.ended;
   assert.equal(code, 0);
@@ -55,8 +59,31 @@ test('a failing key ends a simulation but not a master, whose journal names the 
     (await ground.run(['replay', 'journal'])).stderr,
     /the master had the sorter \/.*bad\.mjs; add --role-sorter/,
   );
-  assert.match(
-    await ground.succeed(['replay', 'journal', ...sorter]),
-    /with the typescript engine, replayed with typescript/,
-  );
+
+  const same = await ground.run(['replay', 'journal', ...sorter]);
+  assert.equal(same.code, 0);
+  assert.match(same.stdout, /with the typescript engine, replayed with typescript/);
+  assert.match(same.stderr, /the role sorter failed, so DRF decided/);
+  assert.doesNotMatch(same.stderr, /differs/);
+
+  writeFileSync(join(ground.directory, 'bad.mjs'), 'export default () => 1;');
+  const edited = await ground.run(['replay', 'journal', ...sorter, '--export', 'scenario.txt']);
+  assert.match(edited.stderr, /the role sorter differs from that of journal/);
+  assert.match(edited.stdout, /not exported: the role sorter .*bad\.mjs/);
+});
+
+test('a load test fails with the error of its sorter, and its result names the code', async (t) => {
+  const ground = await openGround();
+  t.after(() => ground.close());
+  const path = join(ground.directory, 'gpus.ts');
+  writeFileSync(path, 'export default (used: { gpus: number }) => used.gpus / 2;');
+
+  const load = 'load --agents 4 --mix batch:2 --job-tasks 5 --task-length 50ms --rate 50 --duration 2secs --json -';
+  const { code, stdout, stderr } = await ground.run([...load.split(' '), '--master-flag', `role-sorter=${path}`]);
+  assert.equal(code, 1, stderr);
+  assert.match(stderr, /the role sorter .*gpus\.ts failed, so the master used DRF: its key returned NaN/);
+
+  const { sorters, problems } = JSON.parse(stdout);
+  assert.equal(sorters.roleSorter.sha256, createHash('sha256').update(readFileSync(path)).digest('hex'));
+  assert.match(problems[0], /returned NaN/);
 });

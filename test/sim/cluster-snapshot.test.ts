@@ -155,17 +155,14 @@ test('roles are sorted as set in the master, unless another policy is given', ()
   assert.ok(gpusOfTraining({ policy: 'hdrf' }, drf) > 4);
 });
 
-test('settings of the master that affect offers are adopted', async () => {
+test('settings of the master that affect offers are adopted', () => {
   const flags = { role_sorter: 'hdrf', framework_sorter: 'drf', allocation_interval: '2secs', port: '5050' };
   const settings = Object.entries(flags).map(([name, value]) => ({ name, value }));
-  const mesos = await importSettings(settings);
-  assert.deepEqual([mesos.allocator.roleSorter, mesos.allocator.allocationIntervalMs], ['hdrf', 2000]);
+  const mesos = importSettings(settings);
+  assert.deepEqual([mesos.sorters.roleSorter.name, mesos.allocator.allocationIntervalMs], ['hdrf', 2000]);
   assert.equal(mesos.master.reofferIntervalMs, 2000, 'Mesos offers released resources in the next batch');
   assert.equal(describeImportedSettings(mesos), 'role_sorter=hdrf, framework_sorter=drf, allocation_interval=2secs');
-  assert.equal(
-    (await importSettings([...settings, { name: 'reofferInterval', value: '7ms' }])).master.reofferIntervalMs,
-    7,
-  );
+  assert.equal(importSettings([...settings, { name: 'reofferInterval', value: '7ms' }]).master.reofferIntervalMs, 7);
 });
 
 test("a master with --offer-flow mesos is simulated with Mesos' flow", async () => {

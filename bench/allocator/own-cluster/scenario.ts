@@ -2,10 +2,11 @@
 import { HierarchicalAllocator } from '../../../src/allocator/hierarchical-allocator.js';
 import type { OfferRows } from '../../../src/allocator/model.js';
 import type { AllocatorOptions } from '../../../src/allocator/state.js';
-import { loadSorters, type SorterTexts } from '../../../src/daemon/settings/sorters.js';
+import { loadSorters, type Sorters, type SorterTexts } from '../../../src/daemon/settings/sorters.js';
 import { limitsFromRecord } from '../../../src/resources/limits.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
 import { quantitiesFromRecord } from '../../../src/resources/quantities.js';
+import { IDLE_SORTER_WARNINGS, idleSortersAmong } from '../../../src/sim/workloads/idle-sorters.js';
 import { amountsOf } from '../../../src/sim/workloads/model/amounts.js';
 import { reportRows } from '../../harness/batches.js';
 import { agentId, createEach, frameworkId, INTERVAL_MS, MULTI_ROLE } from '../../harness/cluster.js';
@@ -66,6 +67,15 @@ function releaseAll(allocator: HierarchicalAllocator): void {
   allocator.counters();
 }
 
+function sorterWarnings(allocator: HierarchicalAllocator, sorters: Sorters): string[] {
+  if (Object.keys(sorters).length === 0) return [];
+
+  const clients = allocator.list().frameworks.flatMap((id) => allocator.framework(id).roles.map((role) => ({ role })));
+  return idleSortersAmong(clients)
+    .filter((option) => sorters[option] !== undefined)
+    .map((option) => IDLE_SORTER_WARNINGS[option]);
+}
+
 function on(contender: ContenderName): Benchmark<ClusterCounts> {
   return async (run, size, input) => {
     const sorters = await loadSorters(size as SorterTexts);
@@ -95,6 +105,7 @@ function on(contender: ContenderName): Benchmark<ClusterCounts> {
     run.once('round', rounds, ROUNDS);
     reportRows(run, 'rounds', rows);
     run.reportCounters(allocator.counters());
+    for (const text of sorterWarnings(allocator, sorters)) if (!run.warnings.includes(text)) run.warnings.push(text);
     allocator.close();
   };
 }

@@ -8,6 +8,8 @@ import { weightedShare } from '../engine/share-order.js';
 export interface CustomSorter {
   /** For errors, snapshots and journals, such as the path of its module. */
   readonly name: string;
+  /** Of its code, so that results and journals show when that has changed. */
+  readonly sha256?: string;
   readonly key: SortKey;
   /**
    * Called when `key` throws or returns no number; the key of DRF is then used. Without it the allocator throws the
@@ -24,16 +26,32 @@ export function isCustomSorter(value: unknown): value is CustomSorter {
   return isObject(value) && typeof value['name'] === 'string' && typeof value['key'] === 'function';
 }
 
-/** What snapshots and journals store of custom sorters. */
-export type SorterNames = Partial<Record<SorterOption, { readonly name: string }>>;
+/** A built-in sorter has only a name. */
+export type SorterIdentity = Pick<CustomSorter, 'name' | 'sha256'>;
 
-export function customSorterNames(
-  options: Partial<Record<SorterOption, string | { readonly name: string }>>,
-): SorterNames {
+export function sorterIdentity(sorter: string | SorterIdentity = 'drf'): SorterIdentity {
+  if (typeof sorter === 'string') return { name: sorter };
+
+  const { name, sha256 } = sorter;
+  return sha256 === undefined ? { name } : { name, sha256 };
+}
+
+const SHOWN_HASH_DIGITS = 12;
+
+export function sorterText({ name, sha256 }: SorterIdentity): string {
+  return sha256 === undefined ? name : `${name} (sha256 ${sha256.slice(0, SHOWN_HASH_DIGITS)})`;
+}
+
+export const SORTER_TITLES = { roleSorter: 'role sorter', frameworkSorter: 'framework sorter' } as const;
+
+/** What snapshots and journals store of custom sorters. */
+export type SorterNames = Partial<Record<SorterOption, SorterIdentity>>;
+
+export function customSorterNames(options: Partial<Record<SorterOption, string | SorterIdentity>>): SorterNames {
   const names: SorterNames = {};
   for (const option of SORTER_OPTIONS) {
     const sorter = options[option];
-    if (typeof sorter === 'object') names[option] = { name: sorter.name };
+    if (typeof sorter === 'object') names[option] = sorterIdentity(sorter);
   }
   return names;
 }

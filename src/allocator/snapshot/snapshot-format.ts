@@ -171,8 +171,8 @@ export interface AllocatorSnapshot {
   /** Absent if all runs use the hashed order of agents, as in 0.2 and earlier. */
   permutesAgents?: boolean;
   /** Absent for built-in sorters. */
-  roleSorter?: { readonly name: string };
-  frameworkSorter?: { readonly name: string };
+  roleSorter?: { readonly name: string; readonly sha256?: string };
+  frameworkSorter?: { readonly name: string; readonly sha256?: string };
   whitelist: string[] | null;
   weights: { role: string; weight: number }[];
   quotas: { role: string; guarantees: Amounts; limits: Amounts }[];

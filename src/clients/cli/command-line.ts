@@ -16,8 +16,8 @@ function withInner(command: Command): Command[] {
 }
 
 /** Commander takes a value with brackets in its form, as `<[role:]first-last>`, for both required and optional. */
-function isBoolean({ optional, required }: Option): boolean {
-  return optional && !required;
+function isBoolean({ optional, required, flags }: Option): boolean {
+  return optional && !required && !flags.endsWith('[file]');
 }
 
 /** Boolean flags take the next argument only if it is true or false: in `run --local pi`, `pi` is the module. */

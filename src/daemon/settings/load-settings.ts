@@ -169,7 +169,7 @@ const MEASUREMENT = {
   allowOverload: setting(FLAG, false, 'exit with 0 even if the rate was not held'),
   processes: optional(integer({ min: 1, max: 64 }), 'load generator processes; default: one per 20,000 agents'),
   seed: SEED,
-  json: optional(PATH, 'write the result to this file, for mete load compare'),
+  json: optional(PATH, 'write the result to this file (-: standard output), for mete load compare'),
   html: optional(PATH, 'write a report with charts to this file'),
   ...ENGINE_SETTINGS,
   ...TRANSPORT_SETTINGS,

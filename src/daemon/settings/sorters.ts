@@ -1,11 +1,8 @@
-/** The settings that choose sorters: the name of a built-in one, or the path of a module, which is loaded here. */
-import { resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import type { SortKey } from '../../allocator/engine/engine.js';
-import type { CustomSorter } from '../../allocator/roles/custom-sorter.js';
+/** The settings that choose sorters: the name of a built-in one, or the path of a module. */
+import type { CustomSorter, SorterOption } from '../../allocator/roles/custom-sorter.js';
 import { type AllocatorOptions, FRAMEWORK_SORTERS, ROLE_SORTERS } from '../../allocator/state.js';
 import { defined } from '../../base/defined.js';
-import { errorMessage, invalid } from '../../base/errors.js';
+import { invalid, type MeteError } from '../../base/errors.js';
 import type { ValueType } from '../../platform/settings/setting.js';
 
 export type Sorters = Pick<AllocatorOptions, 'roleSorter' | 'frameworkSorter'>;
@@ -38,56 +35,20 @@ function sorterType(builtIn: readonly string[]): ValueType<string> {
 
 export const SORTER_TYPES = { roleSorter: sorterType(ROLE_SORTERS), frameworkSorter: sorterType(FRAMEWORK_SORTERS) };
 
-const IMPORT_TIMEOUT_MS = 30_000;
-
-/** Without the timer, a module that awaits for ever would end the process without a word. */
-function importInTime(url: string): Promise<unknown> {
-  return new Promise((done, fail) => {
-    const timer = setTimeout(
-      () => fail(new Error(`it still waits after ${IMPORT_TIMEOUT_MS / 1000} s`)),
-      IMPORT_TIMEOUT_MS,
-    );
-    void import(url).then(done, fail).finally(() => clearTimeout(timer));
-  });
-}
-
-async function importKey(path: string, flag: string): Promise<SortKey> {
-  const hint = 'give a module with: export default (allocation, totals, weight) => NUMBER';
-  const url = pathToFileURL(path).href;
-  const loaded = (await importInTime(url).catch((cause: unknown) => {
-    const isMissing = (cause as { url?: unknown } | null)?.url === url;
-    throw invalid(
-      flag,
-      path,
-      isMissing ? 'there is no such file' : `it does not load: ${errorMessage(cause)}`,
-      hint,
-      cause,
-    );
-  })) as { readonly default?: unknown };
-
-  if (typeof loaded.default !== 'function') throw invalid(flag, path, 'its default export is not a function', hint);
-  const key = loaded.default as SortKey;
-
-  return (allocation, totals, weight) => {
-    const result: unknown = key(allocation, totals, weight);
-    if (!(result instanceof Promise)) return result as number;
-
-    // Its rejection would end the process.
-    result.catch(() => undefined);
-    throw new TypeError('a key cannot be async');
-  };
-}
-
 /** Imports the modules among them. Throws MeteError INVALID_ARGUMENT. */
-export async function loadSorters(texts: SorterTexts, onError?: CustomSorter['onError']): Promise<Sorters> {
+export async function loadSorters(
+  texts: SorterTexts,
+  onError?: (error: MeteError, option: SorterOption) => void,
+): Promise<Sorters> {
   const load = async (option: keyof Sorters): Promise<string | CustomSorter | undefined> => {
     if (texts[option] === undefined) return undefined;
 
     const text = SORTER_TYPES[option].read(texts[option], SORTER_FLAGS[option]);
     if (!isSorterModule(text)) return text;
 
-    const name = resolve(text);
-    return { name, key: await importKey(name, SORTER_FLAGS[option]), ...defined({ onError }) };
+    const { loadSorterModule } = await import('./sorter-module.js');
+    const sorter = await loadSorterModule(text, SORTER_FLAGS[option]);
+    return onError === undefined ? sorter : { ...sorter, onError: (error) => onError(error, option) };
   };
 
   return defined({ roleSorter: await load('roleSorter'), frameworkSorter: await load('frameworkSorter') }) as Sorters;

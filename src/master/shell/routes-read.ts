@@ -11,7 +11,7 @@ import { respondText } from '../../platform/http/responses.js';
 import { respondPieces } from '../../platform/http/json-stream.js';
 import { numify } from '../../platform/http/query-number.js';
 import type { Route } from '../../platform/http/router.js';
-import type { MasterListJson } from '../../protocol/master-responses.js';
+import type { MasterListJson, SortersJson } from '../../protocol/master-responses.js';
 import { MESOS_VERSION } from '../../protocol/mesos-version.js';
 import {
   clusterStatus,
@@ -53,6 +53,8 @@ export interface ReadOptions {
   readonly printMetrics?: (() => Promise<string>) | undefined;
   readonly nowMs: () => number;
   readonly version: string;
+  /** For `/sorters`; absent: there is no such route. */
+  readonly sorterStatus?: (() => SortersJson) | undefined;
   readonly transportName?: string | undefined;
   readonly recentUse: Pick<RecentUse, 'view'>;
   /** The position in a journal that is replayed; absent: a running master. */
@@ -188,6 +190,8 @@ export function readRoutes(options: ReadOptions): Route[] {
     },
   });
   const large = (path: string, view: View): Route => json(path, view, { isShared: true });
+  const { sorterStatus } = options;
+  const ofSettings = { anyMaster: true, permission: ['VIEW_FLAGS'] } as const;
   const { authorizer } = access;
   const visibilityFor = (principal: string | null): views.Visibility => views.visibilityOf(authorizer, principal);
   const idIn = (query: URLSearchParams, name: string): string | undefined => query.get(name) ?? undefined;
@@ -240,7 +244,8 @@ export function readRoutes(options: ReadOptions): Route[] {
     ),
     json('/why', (query, principal) => why(query, visibilityFor(principal))),
     large('/offers', (_query, principal) => views.printOffers(state, visibilityFor(principal))),
-    json('/flags', () => whole({ flags: state.settings.flags }), { anyMaster: true, permission: ['VIEW_FLAGS'] }),
+    json('/flags', () => whole({ flags: state.settings.flags }), ofSettings),
+    ...(sorterStatus === undefined ? [] : [json('/sorters', () => whole(sorterStatus()), ofSettings)]),
     json('/weights', (_query, principal) => [printV1Json(weightInfos, weightsOf(context, principal))], READ_WRITE),
     json('/quota', (_query, principal) => [printV1Json(quotaStatus, quotaStatusOf(context, principal))], READ_WRITE),
     json(

@@ -38,12 +38,15 @@ import { operatorHandler } from './v1/operator.js';
 import { createSubscribers } from './v1/operator-events.js';
 import type { ReadContext } from './v1/operator-reads.js';
 import { schedulerHandler } from './v1/scheduler.js';
+import type { SortersJson } from '../../protocol/master-responses.js';
 
 export interface RouteOptions {
   readonly state: MasterState;
   readonly driver: MasterDriver;
   readonly nowMs: () => number;
   readonly version: string;
+  /** For `/sorters`; absent: there is no such route. */
+  readonly sorterStatus?: (() => SortersJson) | undefined;
   readonly transportName?: string;
   readonly metrics: ProcessMetrics;
   /** The text of `/metrics`; absent: there is no such route. */
@@ -129,6 +132,7 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
       quickMetrics,
       nowMs,
       version,
+      sorterStatus: options.sorterStatus,
       transportName: options.transportName,
       roster: options.roster,
       recentUse: options.recentUse,

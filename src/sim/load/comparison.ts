@@ -7,6 +7,7 @@ import { FIGURE_NAMES } from './figures.js';
 import { apiText, faultOf, machineText, masterText, pointsOf } from './load-report.js';
 import { JOB_FIGURES, type JobFigure } from './jobs/job-figures.js';
 import type { LostWork } from './lost-work.js';
+import { sorterFacts } from './master-sorters.js';
 import { heldRate } from './ramp.js';
 import { comparedReads } from './read-figures.js';
 import type { LoadResult } from './result.js';
@@ -25,6 +26,7 @@ function settingsOf(result: LoadResult): Readonly<Record<string, string>> {
     processes: String(processes),
     master: masterText(master),
     engine: master.engine,
+    ...Object.fromEntries(sorterFacts(result.sorters)),
     transport: master.transport ?? '–',
     'session timeout': master.elected === undefined ? '–' : valueText(master.elected.sessionTimeoutMs, 'ms'),
     machine: machineText(result),

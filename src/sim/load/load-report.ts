@@ -7,6 +7,7 @@ import { countAgents } from '../workloads/model/amounts.js';
 import { type Figure, FIGURE_NAMES } from './figures.js';
 import { LATENCIES, type Latency, LATENCY_NAMES } from './histograms.js';
 import { jobFacts } from './jobs/job-figures.js';
+import { sorterFacts } from './master-sorters.js';
 import { agentGroupsOf } from './mixed-workload.js';
 import { rampFacts, rampSections } from './ramp.js';
 import { readSections } from './read-figures.js';
@@ -158,6 +159,7 @@ export function factsOf(result: LoadResult): [name: string, value: string][] {
     ...preemptionFacts(result),
     ...settingFacts(result),
     ...loadFacts(result),
+    ...sorterFacts(result.sorters),
     ['master', `${masterText(master)}, ${master.engine} engine, ${master.transport ?? 'unknown'} transport`],
     ['generator', `${counted(processes, 'process', 'processes')}, API ${apiText(result)}`],
     ['machine', `${machineText(result)}, load before ${machine.load.toFixed(1)}`],

@@ -5,6 +5,7 @@ import type { Row } from './figures.js';
 import type { PackedLatencies } from './histograms.js';
 import type { JobFigures } from './jobs/job-figures.js';
 import type { LostWork } from './lost-work.js';
+import type { ReportedSorters } from './master-sorters.js';
 import type { Counts } from './measures.js';
 import type { ReadFigures } from './read-figures.js';
 import type { Api } from './worker-context.js';
@@ -74,6 +75,8 @@ export interface Measured {
   readonly memory: { readonly bytesPerAgent: number | null; readonly bytesPerTask: number | null };
   /** Absent if the master does not preempt. */
   readonly lostWork?: LostWork;
+  /** With their failures during the test. Absent if the master does not report them. */
+  readonly sorters?: ReportedSorters;
   readonly counts: Counts;
   /** The test was interrupted. */
   readonly isCut: boolean;

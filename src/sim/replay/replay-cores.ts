@@ -2,6 +2,7 @@
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import { type CustomSorter, SORTER_OPTIONS, type SorterOption } from '../../allocator/roles/custom-sorter.js';
 import type { AllocatorOptions } from '../../allocator/state.js';
+import { defined } from '../../base/defined.js';
 import { invalid } from '../../base/errors.js';
 import type { MasterConfig } from '../../master/core/config.js';
 import type { MasterEffect, MasterEvent } from '../../master/core/events.js';
@@ -47,7 +48,7 @@ export interface MasterTarget extends ReplayTarget<MasterState, MasterEvent, Mas
   readonly follower: Follower | null;
 }
 
-/** An engine, with the code of the custom sorters, of which a journal has only the names. */
+/** An engine, with the code of the custom sorters, of which a journal has only names and hashes. */
 export type ReplayEngine = EngineFactory & { readonly sorters?: Pick<AllocatorOptions, SorterOption> };
 
 /** A journal is data, so the modules that it names are not imported. Throws MeteError unless the caller has done that. */
@@ -61,7 +62,8 @@ function sortersFor({ allocator }: MasterConfig, { sorters = {} }: ReplayEngine)
     if (typeof recorded !== 'object') {
       if (given !== undefined) throw invalid(flag, undefined, 'the master had a built-in sorter', 'remove the flag');
     } else if (typeof given === 'object') {
-      found[option] = { ...given, name: recorded.name };
+      // The digests of a replay depend on what a sorter decides, not on its path or its comments.
+      found[option] = { ...recorded, key: given.key, ...defined({ onError: given.onError }) };
     } else {
       throw invalid(
         flag,

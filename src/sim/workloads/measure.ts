@@ -3,7 +3,6 @@
  * stranded resources.
  */
 import { dominantShare } from '../../allocator/engine/share-order.js';
-import { ownValue } from '../../base/fields.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { resourcesToMessages } from '../../resources/message-form.js';
 import { amountsOfMessages, KINDS } from './model/amounts.js';
@@ -19,12 +18,12 @@ import type { TaskBatch, Workload } from './model/workload.js';
 import {
   type Amounts,
   createUsageLedger,
-  fairness,
   recordTask,
   strandedShares,
   type UsageLedger,
   waitingNeeds,
 } from './usage-ledger.js';
+import { Fairness } from './fairness.js';
 import { type JobResults, JobTimes } from './job-times.js';
 import type { Simulation } from './simulation.js';
 
@@ -89,6 +88,7 @@ function createGroup(name: string, held: Amounts): Group {
 
 export class Measure {
   private readonly ledger: UsageLedger;
+  private readonly fairness: Fairness;
   private readonly whole: Group;
   private readonly probes: Group | null;
   private readonly jobs: JobTimes;
@@ -114,13 +114,15 @@ export class Measure {
 
   /** The first `warmUpMs` are excluded from the results; they only have samples for charts. */
   constructor(
-    private readonly workload: Workload,
+    workload: Workload,
     private readonly startMs: number,
     private readonly warmUpMs: number,
+    isHdrf = false,
   ) {
     const ledger = createUsageLedger(workload);
     const roles = new Map([...ledger.byRole].map(([name, held]) => [name, createGroup(name, held)]));
     this.ledger = ledger;
+    this.fairness = new Fairness(ledger, workload.weights, isHdrf);
     this.whole = createGroup('', ledger.used);
     this.probes = workload.frameworks.some(({ isProbe }) => isProbe === true) ? createGroup('', ledger.used) : null;
     this.jobs = new JobTimes(ledger.total);
@@ -150,20 +152,13 @@ export class Measure {
 
   /** Takes a sample; call it periodically. */
   moment(simulation: Simulation): void {
-    const { ledger, roles, startMs, workload } = this;
+    const { ledger, roles, startMs } = this;
     const { nowMs } = simulation.world;
     if (nowMs === this.atMs) return;
     const sinceMs = Math.max(0, nowMs - Math.max(this.atMs, startMs + this.warmUpMs));
     this.atMs = nowMs;
-    const wanting = new Set<string>();
-    for (const { plan, backlog } of simulation.frameworks) if (backlog.count > 0) wanting.add(plan.role);
-    const contenders: number[] = [];
-    const shares = roles.map((role) => {
-      const share = dominantShare(role.held, ledger.total);
-      if (wanting.has(role.name)) contenders.push(share / (ownValue(workload.weights, role.name) ?? 1));
-      return share;
-    });
-    const fair = fairness(contenders);
+    const shares = roles.map(({ held }) => dominantShare(held, ledger.total));
+    const fair = this.fairness.index(simulation.frameworks);
     if (fair !== null) {
       this.fairMs += fair * sinceMs;
       this.contendedMs += sinceMs;

@@ -14,7 +14,7 @@ import { parseAttributes } from '../../resources/attributes.js';
 import { type Quantities, quantitiesFromRecord } from '../../resources/quantities.js';
 import { Resources } from '../../resources/resources.js';
 import { amountsOf, KINDS } from './model/amounts.js';
-import type { TaskBatch, Workload } from './model/workload.js';
+import type { OnTasks, TaskBatch, Workload } from './model/workload.js';
 import { addJobs, type JobResult, jobResult, NO_JOBS } from './job-times.js';
 import { type SimulateOptions, simulateWorkload } from './simulate-workload.js';
 
@@ -40,7 +40,7 @@ export function combined(outcomes: readonly PlanOutcome[]): PlanOutcome {
 export function simulateWithMaster(
   workload: Workload,
   order: PlanOrder,
-  options: Pick<SimulateOptions, 'engine' | 'seed' | 'onProgress'>,
+  options: Pick<SimulateOptions, 'engine' | 'seed' | 'onProgress' | 'onTasks'>,
 ): PlanOutcome {
   const settings = { ...options, policy: 'durations', allocator: { planOrder: order } } as const;
   const { jobs, used, makespanMs } = simulateWorkload(workload, settings);
@@ -114,8 +114,9 @@ export function simulatePlan(
   workload: Workload,
   order: PlanOrder,
   onProgress?: (elapsedMs: number) => void,
+  onTasks?: OnTasks,
 ): PlanOutcome {
-  return new PlanSimulation(workload, order).run(onProgress);
+  return new PlanSimulation(workload, order, onTasks).run(onProgress);
 }
 
 function scalarsOf(
@@ -138,6 +139,7 @@ class PlanSimulation {
   constructor(
     private readonly workload: Workload,
     private readonly order: PlanOrder,
+    private readonly onTasks: OnTasks | undefined,
   ) {
     const allocator = new HierarchicalAllocator({ engine: createEngineFactory('typescript'), planOrder: order });
     this.allocator = allocator;
@@ -176,6 +178,7 @@ class PlanSimulation {
       onProgress?.(nextMs - firstMs);
     }
     this.allocator.close();
+    for (const { batch, waiting } of this.jobs.values()) this.onTasks?.(batch, waiting, null, null);
 
     const periodMs = Math.max(0, this.nowMs - firstMs);
     const utilisation = this.work === 0 ? 0 : this.work / (this.cpus * periodMs);
@@ -220,6 +223,7 @@ class PlanSimulation {
       const tasks = offer.resources.get(name) / amount;
 
       this.running.push({ endMs: this.nowMs + lengthMs, job, offer, tasks });
+      this.onTasks?.(job.batch, tasks, this.nowMs, this.nowMs + lengthMs);
       this.work += offer.resources.amount('cpus') * lengthMs;
       job.waiting -= tasks;
       job.running += tasks;

@@ -1,11 +1,17 @@
 /** Simulates a workload with a policy, until all tasks have ended or for a given time, and returns the result. */
-import { basename } from 'node:path';
 import type { EngineFactory } from '../../allocator/engine/engine.js';
+import {
+  SORTER_OPTIONS,
+  sorterIdentity,
+  type SorterIdentity,
+  type SorterOption,
+} from '../../allocator/roles/custom-sorter.js';
 import type { AllocatorOptions } from '../../allocator/state.js';
 import { defined } from '../../base/defined.js';
 import type { PreemptionSettings } from '../../master/core/preemption/settings.js';
 import { countAgents } from './model/amounts.js';
-import type { Workload } from './model/workload.js';
+import type { OnTasks, Workload } from './model/workload.js';
+import { idleSortersAmong } from './idle-sorters.js';
 import { type LostWork, LostWorkMeasure } from './lost-work.js';
 import { Measure, type Measured } from './measure.js';
 import { type OfferCounts, Simulation, type SimulationOptions } from './simulation.js';
@@ -16,6 +22,8 @@ export interface SimulateOptions {
   readonly engine: EngineFactory;
   readonly seed: number;
   readonly policy: PolicyName;
+  /** Names the run in tables; default: the policy. */
+  readonly label?: string;
   /** Allocator options that override those of the policy. */
   readonly allocator?: Partial<AllocatorOptions>;
   /** Offer timeout of the master; absent: none. */
@@ -30,6 +38,8 @@ export interface SimulateOptions {
   readonly untilMs?: number;
   /** Duration of the warm-up, which is excluded from the results; absent: none. */
   readonly warmUpMs?: number;
+  /** A task that was preempted has the times of its last run. */
+  readonly onTasks?: OnTasks | undefined;
   /** Progress callback: elapsed virtual time, number of finished tasks. */
   readonly onProgress?: (elapsedMs: number, ended: number) => void;
 }
@@ -37,9 +47,14 @@ export interface SimulateOptions {
 export interface SimulationResult extends Measured {
   readonly workload: string;
   readonly policy: PolicyName;
+  readonly label: string;
   /** The names of sorters that replace those of the policy. */
   readonly roleSorter?: string;
   readonly frameworkSorter?: string;
+  /** The sorters that decided, also those of the policy. */
+  readonly sorters: Readonly<Record<SorterOption, SorterIdentity>>;
+  /** The replacing sorters that never had anything to order. */
+  readonly idleSorters: readonly SorterOption[];
   readonly seed: number;
   /** Duration of the excluded warm-up. */
   readonly warmUpMs: number;
@@ -65,31 +80,44 @@ function nameOf(sorter: AllocatorOptions['roleSorter']): string | undefined {
   return typeof sorter === 'object' ? sorter.name : sorter;
 }
 
-/** Names a run in tables. Beside sorters, the default policy is left out. */
-export function runName({ policy, roleSorter, frameworkSorter }: SimulationResult): string {
-  const sorters = [roleSorter, frameworkSorter].flatMap((name) => (name === undefined ? [] : [basename(name)]));
-  return (policy === 'weighted' && sorters.length > 0 ? sorters : [policy, ...sorters]).join('/');
+function reportOpenTasks({ frameworks, world }: Simulation, onTasks: OnTasks): void {
+  for (const { tasks, backlog } of frameworks) {
+    for (const { batch, launchedMs } of tasks.values()) onTasks(batch, 1, launchedMs - world.startMs, null);
+    for (const { batch, left } of backlog.waiting) onTasks(batch, left, null, null);
+  }
 }
 
 export function simulateWorkload(given: Workload, options: SimulateOptions): SimulationResult {
   const { engine, seed, policy, untilMs, warmUpMs = 0, offerTimeoutMs, latencyMs, preemption, onProgress } = options;
   const { allocator, workload: adapt, toMaster }: Policy = POLICIES[policy];
   const workload = adapt(given);
+  const settings = { ...allocator, ...options.allocator, engine };
+  const alwaysIdle = idleSortersAmong(workload.frameworks);
+  let idleSorters = SORTER_OPTIONS.filter((option) => options.allocator?.[option] !== undefined);
   const world = createWorld();
-  const measure = new Measure(workload, world.startMs, warmUpMs);
+  const measure = new Measure(workload, world.startMs, warmUpMs, settings.roleSorter === 'hdrf');
   const lostWork = preemption === undefined ? null : new LostWorkMeasure(world.startMs, warmUpMs);
   let steppedMs = world.startMs;
   let ended = 0;
-  const simulation = new Simulation({
+  const simulation: Simulation = new Simulation({
     workload,
     world,
     seed,
-    allocator: { ...allocator, ...options.allocator, engine },
+    allocator: settings,
     master: { ...options.master, ...defined({ offerTimeoutMs }), ...(preemption ? { preemption } : {}) },
     ...defined({ latencyMs, toMaster }),
+    offered() {
+      if (idleSorters.every((option) => alwaysIdle.includes(option))) return;
+
+      const rivals = simulation.frameworks.filter(({ backlog, isSuppressed }) => backlog.count > 0 || !isSuppressed);
+      idleSorters = idleSortersAmong(rivals.map(({ plan }) => plan)).filter((option) => idleSorters.includes(option));
+    },
     stepped(step, task, atMs, framework) {
       steppedMs = atMs;
-      if (step === 'ended') ended++;
+      if (step === 'ended') {
+        ended++;
+        options.onTasks?.(task.batch, 1, task.launchedMs - world.startMs, atMs - world.startMs);
+      }
       measure.stepped(step, task, atMs, framework);
       lostWork?.stepped(step, task, atMs);
     },
@@ -110,13 +138,21 @@ export function simulateWorkload(given: Workload, options: SimulateOptions): Sim
     if (!goesOn || world.nowMs >= endMs || simulation.isStuck) break;
     if (samples % SAMPLES === 0) sampleMs *= 2;
   }
+  if (options.onTasks !== undefined) reportOpenTasks(simulation, options.onTasks);
+
   return {
     workload: workload.name,
     policy,
+    label: options.label ?? policy,
     ...defined({
       roleSorter: nameOf(options.allocator?.roleSorter),
       frameworkSorter: nameOf(options.allocator?.frameworkSorter),
     }),
+    sorters: {
+      roleSorter: sorterIdentity(settings.roleSorter),
+      frameworkSorter: sorterIdentity(settings.frameworkSorter),
+    },
+    idleSorters,
     seed,
     warmUpMs,
     submitted: simulation.submittedTasks,

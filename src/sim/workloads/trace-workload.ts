@@ -4,11 +4,13 @@
  * own role.
  */
 import { counted } from '../../base/counted.js';
+import { defined } from '../../base/defined.js';
 import { invalid, type MeteError } from '../../base/errors.js';
 import { nameSalt } from '../../base/mix32.js';
 import { roleRefusal } from '../../resources/role-name.js';
 import { amountsOf } from './model/amounts.js';
 import { gangRoomOf } from './model/job-traits.js';
+import { adaptValues } from './model/trace-changes.js';
 import { formatOf, TRACE_FORMATS, type TraceFormat, type TraceFormatName } from './model/trace-formats.js';
 import { copyText, type TraceLine } from './model/trace-line.js';
 import type { TraceTasks } from './model/trace-reader.js';
@@ -36,6 +38,8 @@ export interface TraceOptions extends Notation {
   readonly limit?: number;
   /** Divides submission times by this factor; run times do not change. */
   readonly speedUp?: number;
+  /** Gives the workload `jobNames`, which need memory for each job. */
+  readonly keepsJobNames?: boolean;
   /** Progress callback: share of the files read (0 to 1), number of tasks found. */
   readonly onProgress?: (share: number, tasks: number) => void;
 }
@@ -48,6 +52,8 @@ export interface Trace {
   readonly leftOut: ReadonlyMap<string, number>;
   /** What was read, and what was skipped. */
   readonly summary: string;
+  /** One for each kind of value that was changed. */
+  readonly warnings: readonly string[];
   /** Removes temporary files. */
   close(): void;
 }
@@ -57,9 +63,6 @@ const DEFAULT_USERS = 10;
 
 /** In a full cluster most offers are useless to most frameworks, so filters are long. */
 const BEHAVIOR = { ...DEFAULT_BEHAVIOR, refuseSeconds: 60 };
-
-/** Minimum resources of a task: some traces have zeros. */
-const MIN_NEED = { cpus: 0.01, mem: 1 };
 
 const TOO_LARGE = 'larger than any agent';
 
@@ -79,6 +82,8 @@ export async function openTrace(options: TraceOptions): Promise<Trace> {
     tasks: 0,
     leftOut: new Map(),
     notes: new Map(),
+    changes: new Map(),
+    jobNames: options.keepsJobNames === true ? [] : undefined,
     gangs: 0,
     splitGangs: 0,
     unknownColumns: new Set(),
@@ -96,7 +101,13 @@ export async function openTrace(options: TraceOptions): Promise<Trace> {
   const behavior = found.gangs === 0 || hasLooseGangs === true ? BEHAVIOR : { ...BEHAVIOR, statesDemand: true };
   const plans = users.names.map((user, i) => ({ name: user, role: users.roles[i]!, behavior }));
   const batches = (): Iterable<TaskBatch> => batchesOf(spool, speedUp);
-  const workload = { name: files[0]!.replace(/^.*[\\/]/, ''), agents, frameworks: plans, batches };
+  const workload = {
+    name: files[0]!.replace(/^.*[\\/]/, ''),
+    agents,
+    frameworks: plans,
+    batches,
+    ...defined({ jobNames: found.jobNames }),
+  };
   const { tasks, leftOut } = found;
   return {
     workload,
@@ -104,6 +115,7 @@ export async function openTrace(options: TraceOptions): Promise<Trace> {
     tasks,
     leftOut,
     summary: summaryOf(name, found),
+    warnings: [...found.changes].map(([what, count]) => `${what} in ${counted(count, 'record')} of the trace`),
     close: () => {
       spool.close();
     },
@@ -133,6 +145,9 @@ interface Found {
   readonly leftOut: Map<string, number>;
   /** Counts of other things that were left out or replaced. */
   readonly notes: Map<string, number>;
+  /** Counts of values that were changed. */
+  readonly changes: Map<string, number>;
+  readonly jobNames: string[] | undefined;
   isLimited: boolean;
   /** The times of a file could all be serial dates. */
   mayBeSerial?: boolean;
@@ -163,6 +178,8 @@ async function readAll(
     found.leftOut.set(reason, (found.leftOut.get(reason) ?? 0) + count);
   };
   const note = (what: string): void => void found.notes.set(what, (found.notes.get(what) ?? 0) + 1);
+  const change = (what: string): void => void found.changes.set(what, (found.changes.get(what) ?? 0) + 1);
+  const numberOfJob = found.jobNames === undefined ? nameSalt : numbering(found.jobNames);
   const roomOf = gangRoomOf(options.agents);
   const gangOf = (given: TraceTasks, count: number, need: Need): number => {
     if (given.isGang !== true || count === 1) return 0;
@@ -172,8 +189,7 @@ async function readAll(
     return fits ? gang : 0;
   };
   const addTasks = (given: TraceTasks): void => {
-    const cpus = Math.max(MIN_NEED.cpus, Math.round(given.cpus * 1000) / 1000);
-    const mem = Math.max(MIN_NEED.mem, Math.round(given.mem));
+    const { cpus, mem, statedMs, changes } = adaptValues(given);
     const count = Math.min(given.count, limit - found.tasks);
     const { gpus = 0 } = given;
     const fits = agents.some((has) => {
@@ -181,13 +197,14 @@ async function readAll(
     });
     if (!fits) skip(TOO_LARGE, given.count);
     else if (count > 0) {
-      const { submitMs, lengthMs, user, statedMs = lengthMs, priority = 0 } = given;
+      const { submitMs, lengthMs, user, priority = 0 } = given;
+      changes.forEach(change);
       // Unicode normalization: some systems write ö as one character, others as two.
       const job = given.job.normalize();
       const framework = users.numberOf(user?.normalize() ?? null, job);
       if (user !== null && !users.has(user.normalize())) note('rows of users beyond --frameworks given to other users');
       const gang = gangOf(given, count, { cpus, mem, gpus });
-      spool.add([submitMs, lengthMs, framework, nameSalt(job), count, cpus, mem, gpus, statedMs, gang, priority]);
+      spool.add([submitMs, lengthMs, framework, numberOfJob(job), count, cpus, mem, gpus, statedMs, gang, priority]);
       found.tasks += count;
     }
   };
@@ -197,7 +214,7 @@ async function readAll(
     return own;
   };
   try {
-    const reader = format.reader({ machine, addTasks, skip, note, createOrderedRows });
+    const reader = format.reader({ machine, addTasks, skip, note, change, createOrderedRows });
     const known = (): number => found.tasks + reader.waiting;
     let style: TraceLine['head']['numbers'] | undefined;
     const take = (line: TraceLine): boolean => {
@@ -227,6 +244,19 @@ async function readAll(
   } finally {
     for (const own of others) own.close();
   }
+}
+
+/** Returns a function that gives the position of a name in `names`, to which it adds new ones. */
+function numbering(names: string[]): (name: string) => number {
+  const numbers = new Map<string, number>();
+  return (name) => {
+    if (!numbers.has(name)) {
+      const copy = copyText(name);
+      numbers.set(copy, names.length);
+      names.push(copy);
+    }
+    return numbers.get(name)!;
+  };
 }
 
 function emptyTraceError(files: readonly string[], format: string, leftOut: ReadonlyMap<string, number>): MeteError {

@@ -1,6 +1,6 @@
 /**
  * Tracks resource usage during a workload: cpus, mem and gpus by framework, role, agent and in total, updated from task
- * steps. Computes dominant shares, fairness, and stranded resources (free, but too small for any waiting task).
+ * steps. Computes stranded resources (free, but too small for any waiting task).
  */
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { amountsOfAgents, KINDS } from './model/amounts.js';
@@ -53,18 +53,6 @@ function add(amounts: Amounts, { cpus, mem, gpus = 0 }: Need, sign: number): voi
   amounts[0] = Math.round((amounts[0]! + sign * cpus) * 1000) / 1000;
   amounts[1] = Math.round((amounts[1]! + sign * mem) * 1000) / 1000;
   amounts[2] = Math.round((amounts[2]! + sign * gpus) * 1000) / 1000;
-}
-
-/** Jain's fairness index: 1 if all shares are equal, 1/n if one has everything. Null for fewer than two. */
-export function fairness(shares: readonly number[]): number | null {
-  if (shares.length < 2) return null;
-  let sum = 0;
-  let squares = 0;
-  for (const share of shares) {
-    sum += share;
-    squares += share * share;
-  }
-  return squares === 0 ? 1 : (sum * sum) / (shares.length * squares);
 }
 
 /** Maximum number of different needs considered, so that the cost does not depend on the backlog. */

@@ -3,6 +3,7 @@
  * is simulated, once unchanged and once with the changes.
  */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
+import type { SorterOption } from '../../allocator/roles/custom-sorter.js';
 import type { AllocatorOptions } from '../../allocator/state.js';
 import { ownValue } from '../../base/fields.js';
 import type { QuotaConfig } from '../../master/core/events.js';
@@ -40,6 +41,8 @@ export interface Changes {
   readonly quotas: readonly QuotaConfig[];
   /** Another sharing policy; absent: that of the master. */
   readonly policy?: PolicyName | undefined;
+  /** In place of those of the master and of the policy. */
+  readonly sorters?: Pick<AllocatorOptions, SorterOption>;
   /** The tasks that it kills are appended to `preempted`. */
   readonly preemption?: { readonly settings: PreemptionSettings; readonly preempted: Preempted[] } | undefined;
 }
@@ -137,7 +140,7 @@ export function forecast(snapshot: ClusterSnapshot, changes: Changes, options: F
     quotas: changes.quotas,
     seed,
     master: preemption === undefined ? master : { ...master, preemption: preemption.settings },
-    allocator: { ...allocatorUnder(policy, options.allocator), engine },
+    allocator: { ...allocatorUnder(policy, options.allocator), ...changes.sorters, engine },
     toMaster(given) {
       const message = policy?.toMaster?.(given) ?? given;
       if (preemption === undefined) return message;

@@ -15,6 +15,7 @@ import { reportPage } from '../../../sim/report/page.js';
 import { readSide } from '../compared-runs.js';
 import { type CommandContext, ExitCode } from '../context.js';
 import { reportGate } from '../regression-gate.js';
+import { checkResultFiles, contextBeside, ONLY_FILES, writeResult } from '../result-files.js';
 import { watchSignals } from './interrupts.js';
 import { runOneTest, type TestEnd, type TestPlan } from './one-test.js';
 import { comparisonText, resultText, trialLine } from './output.js';
@@ -41,9 +42,10 @@ export function load(
 /** Runs a scenario or plays trace files, and returns the exit code. */
 export async function runTest(given: Omit<TestPlan, 'opened'>, context: CommandContext): Promise<number> {
   const { setup, config } = given;
-  checkOutputs({ '--json': config.json, '--html': config.html }, setup.trace?.files);
+  checkResultFiles(config, setup.trace?.files);
   const opened = await openWorkload(setup);
-  if (opened.note !== undefined) context.out(opened.note);
+  if (opened.note !== undefined) contextBeside(config, context).out(opened.note);
+  for (const text of opened.warnings ?? []) context.err(`mete: warning: ${text}`);
 
   const interrupts = watchSignals();
   try {
@@ -69,7 +71,7 @@ export async function findHighestRate(
       'use a scenario such as steady or jobs, with a --rate above 0 and without --tasks, --growth and --restart-at';
     throw invalid('scenario', name, 'its tasks do not arrive at one rate', hint);
   }
-  checkOutputs({ '--json': config.json, '--html': config.html });
+  checkResultFiles(config);
 
   const interrupts = watchSignals();
   const ends: TestEnd[] = [];
@@ -94,7 +96,7 @@ export async function findHighestRate(
   const onTrial = (trial: Trial, last: LoadResult, search: Search): void => {
     latest = { ...last, search };
     // A search takes minutes, so its files are up to date after each run.
-    save(latest, config);
+    save(latest, config, ONLY_FILES);
     context.err(trialLine(trial));
   };
 
@@ -134,16 +136,18 @@ export function compareLoads(
   return threshold === undefined ? ExitCode.OK : reportGate(compareWithFirst(sides), threshold, out);
 }
 
-function save(result: LoadResult, { json, html }: TestConfiguration): void {
-  if (json !== undefined) writeOutput('--json', json, [`${JSON.stringify(result)}\n`]);
-  if (html !== undefined) writeOutput('--html', html, [reportPage(loadReport(result))]);
+function save(result: LoadResult, { json, html }: TestConfiguration, output: Pick<CommandContext, 'write'>): void {
+  if (json !== undefined) writeResult('--json', json, [`${JSON.stringify(result)}\n`], output);
+  if (html !== undefined) writeResult('--html', html, [reportPage(loadReport(result))], output);
 }
 
 /** Writes and prints a result, and returns the exit code. Throws the error that has ended the test early. */
-function report({ result, failure }: TestEnd, config: TestConfiguration, { out, err }: CommandContext): number {
+function report({ result, failure }: TestEnd, config: TestConfiguration, context: CommandContext): number {
+  const { out, err } = contextBeside(config, context);
+
   // The files come first, because the terminal may be gone.
   try {
-    save(result, config);
+    save(result, config, context);
   } finally {
     out(resultText(result));
   }

@@ -10,6 +10,7 @@ import { credentialOfClient, type PrincipalSecret } from '../../../platform/sett
 import type { TestConfiguration } from '../../../daemon/settings/load-settings.js';
 import { tlsFilesOf, warnIfUnverified } from '../../../daemon/settings/tls-settings.js';
 import { checkUnused, countIdleFrameworks, createMasterMetrics, setQuotas } from '../../../sim/load/master-metrics.js';
+import { readSorters, SorterWatch } from '../../../sim/load/master-sorters.js';
 import type { Objective } from '../../../sim/load/objective.js';
 import { openRemoteWorker, type RemoteWorker } from '../../../sim/load/worker-channel.js';
 import { type LoadResult, type Measured, resultOf } from '../../../sim/load/result.js';
@@ -17,6 +18,7 @@ import { runLoad } from '../../../sim/load/run-load.js';
 import { checkTasksFit, jobCaseOf, type Setup } from '../../../sim/load/scenarios.js';
 import { checkOpenFiles, type LoadSizes, sourceAddresses } from '../../../sim/load/system-limits.js';
 import { Tls, type TlsFiles } from '../../../platform/tls/tls.js';
+import { IDLE_SORTER_WARNINGS, idleSortersAmong } from '../../../sim/workloads/idle-sorters.js';
 import { countAgents, quotasOfWorkload } from '../../../sim/workloads/model/amounts.js';
 import { createLiveDisplay, type LiveDisplay } from '../live-display.js';
 import { download } from './download.js';
@@ -102,6 +104,7 @@ export async function runOneTest<T>(
     const test = { ...plan, sizes, master, processes, live, ...access };
     const measured = await measure(test, interrupts, (error) => (failure = { error }));
     live.close();
+    if ((plan.trial ?? 0) === 0) for (const text of sorterWarnings(plan, measured, parts)) warn(`warning: ${text}`);
 
     const result = resultOf(measured, {
       program: packageVersion(),
@@ -209,6 +212,8 @@ async function measure(test: Test, interrupts: Interrupts, onFailure: (error: un
     const metrics = await figures.readAll();
     checkUnused(metrics, master.address(), test.masterSource, await countIdleFrameworks(request, metrics));
   }
+  const reported = await readSorters(request);
+  const sorters = reported === null ? null : new SorterWatch(request, reported);
   await setQuotas(request, quotasOfWorkload(workload));
   const workers = await openParts(test);
   const countActiveJobs = async (): Promise<number> => {
@@ -219,7 +224,7 @@ async function measure(test: Test, interrupts: Interrupts, onFailure: (error: un
   setMaxListeners(Infinity, reading.signal);
 
   interrupts.begin();
-  return runLoad({
+  const measured = await runLoad({
     setup,
     workload,
     allTasks,
@@ -239,12 +244,32 @@ async function measure(test: Test, interrupts: Interrupts, onFailure: (error: un
     workers,
     readMaster: figures.read,
     readAll: figures.readAll,
-    onRow: (row) => live.show(live.redraws ? rowTable(row) : [rowLine(row)]),
+    onRow(row) {
+      void sorters?.update();
+      live.show(live.redraws ? rowTable(row) : [rowLine(row)]);
+    },
     isStopped() {
       master.check();
       return interrupts.isStopped();
     },
   }).finally(() => reading.abort());
+  if (sorters === null) return measured;
+
+  if (!measured.isCut && measured.failure === undefined) await sorters.update();
+  return { ...measured, sorters: sorters.sorters, problems: [...sorters.problems(), ...measured.problems] };
+}
+
+function sorterWarnings({ opened, config }: TestPlan, { sorters }: Measured, { engine }: MasterParts): string[] {
+  if (sorters === undefined) {
+    // Custom sorters run only in this engine.
+    return engine === 'typescript' ? ['the master does not show its sorters; its log says whether one has failed'] : [];
+  }
+  if (config.sharedMaster) return [];
+
+  // The roles of jobs are not part of the workload.
+  const { frameworks } = opened.workload;
+  const idle = idleSortersAmong(frameworks).filter((option) => frameworks.length > 0 || option !== 'roleSorter');
+  return idle.filter((option) => sorters[option].name !== 'drf').map((option) => IDLE_SORTER_WARNINGS[option]);
 }
 
 function openParts({ setup, config, sizes, master, processes, live, ...more }: Test): Promise<RemoteWorker[]> {

@@ -68,6 +68,7 @@ export interface OpenWorkload {
   readonly tasks: number | undefined;
   /** What was read, and what was skipped. */
   readonly note?: string;
+  readonly warnings?: readonly string[];
   /** Removes temporary files. */
   close(): void;
 }
@@ -81,6 +82,6 @@ export async function openWorkload(setup: Setup): Promise<OpenWorkload> {
   }
   const files = source.files.map((file) => resolve(file));
   const trace = await openTraceWithProgress({ ...source, files, agents: agentGroupsOf(parameters) });
-  const { workload, tasks, summary: note } = trace;
-  return { workload: played(workload, parameters), tasks, note, close: () => trace.close() };
+  const { workload, tasks, summary: note, warnings } = trace;
+  return { workload: played(workload, parameters), tasks, note, warnings, close: () => trace.close() };
 }

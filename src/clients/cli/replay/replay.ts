@@ -2,7 +2,7 @@
 import type { EngineFactory } from '../../../allocator/engine/engine.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { packageVersion } from '../../../base/package-folder.js';
-import { isSorterModule, loadSorters, type Sorters } from '../../../daemon/settings/sorters.js';
+import { isSorterModule, type Sorters } from '../../../daemon/settings/sorters.js';
 import { duration } from '../../../platform/settings/value-types.js';
 import { readTextFile } from '../../../platform/settings/text-file.js';
 import { chooseEngine } from '../../../allocator/native/create-engine.js';
@@ -18,6 +18,7 @@ import { createReplayStepper, type ReplayStepper } from '../../../sim/replay/rep
 import { masterTarget, type ReplayEngine } from '../../../sim/replay/replay-cores.js';
 import { engineOfFlags } from '../engine-flags.js';
 import { openJournalWithProgress, openReplayWithProgress } from './journal-progress.js';
+import { loadReplaySorters, sortersLeftOut, warnAboutChangedSorters } from './journal-sorters.js';
 import { warnAboutDifferences, warnAboutOtherRules } from './older-journal.js';
 import { keysOf } from './keys.js';
 import { serve } from '../../../daemon/lifecycle.js';
@@ -85,8 +86,8 @@ export async function replayJournal(path: string, flags: ReplayFlags, context: C
   }
   checkOutputs({ '--export': flags.export, '--digests': flags.digests }, [path]);
 
-  // The master has logged the failures of keys, and gone on.
-  const sorters = await loadSorters(flags, () => undefined);
+  const sorters = await loadReplaySorters(flags, context);
+  warnAboutChangedSorters(path, sorters, context);
   return run(path, { ...flags, sorters }, context);
 }
 
@@ -229,6 +230,7 @@ function diffAgainst(path: string, flags: ReplayFlags, context: CommandContext):
   const tracks: JournalReplay[] = [openReplayWithProgress(path, factory)];
   try {
     if (isJournal(other)) {
+      warnAboutChangedSorters(other, flags.sorters ?? {}, context);
       tracks.push(openReplay(other, factory));
       return printComparison(compareJournals(tracks[0]!, tracks[1]!), [path, other], context);
     }
@@ -305,7 +307,7 @@ function writeScenario(path: string, file: string, engine: EngineFactory, contex
   writeOutput('--export', file, [text]);
   context.out(`exported the scenario to ${file}; run it with mete sim scenario ${file}`);
   warnAboutDifferences(follower, context);
-  return skipped;
+  return new Map([...sortersLeftOut(path).map((what) => [what, 1] as const), ...skipped]);
 }
 
 /** Exports the tasks and prints the command to simulate them on the same agents. */

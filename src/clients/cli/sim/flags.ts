@@ -19,6 +19,7 @@ export interface ResultFlags {
   /** Each combination of these two lists, loaded. */
   readonly sorters?: readonly Sorters[] | undefined;
   readonly json?: string | undefined;
+  readonly csv?: string | undefined;
   readonly html?: string | undefined;
 }
 

@@ -3,11 +3,11 @@ import { invalid } from '../../../base/errors.js';
 import { valueText } from '../../../charts/units.js';
 import { flagOf } from '../../../platform/settings/setting.js';
 import { type CheckedForecast, checkForecasts } from '../../../sim/workloads/forecast-check.js';
-import { writeOutput } from '../../../platform/storage/output-file.js';
 import type { Workload } from '../../../sim/workloads/model/workload.js';
 import { type CommandContext, ExitCode } from '../context.js';
 import { engineOfFlags } from '../engine-flags.js';
 import { createSyncLiveDisplay } from '../live-display.js';
+import { checkResultFiles, writeResult } from '../result-files.js';
 import { formatTable } from '../table.js';
 import type { SimulationFlags } from './flags.js';
 import { preemptionOfFlags } from './preemption-flags.js';
@@ -28,10 +28,11 @@ export function measureForecasts(
   context: CommandContext,
 ): number {
   const reason = 'it cannot be combined with --forecasts';
-  for (const other of ['policy', 'compare', 'html', 'roleSorter', 'frameworkSorter'] as const) {
+  for (const other of ['policy', 'compare', 'csv', 'html', 'roleSorter', 'frameworkSorter'] as const) {
     if (flags[other] !== undefined) throw invalid(flagOf(other), flags[other], reason, 'leave it out');
   }
   if (preemptionOfFlags(flags) !== undefined) throw invalid('--preemption', true, reason, 'leave it out');
+  checkResultFiles(flags);
   const { factory } = engineOfFlags({ ...flags }, context);
   const live = createSyncLiveDisplay();
   const results = Object.entries(SOURCES).map(([needs, statesDemand]) => {
@@ -48,7 +49,8 @@ export function measureForecasts(
       results.map(({ needs, forecasts }) => [needs, ...figuresOf(forecasts)]),
     ),
   );
-  if (flags.json !== undefined) writeOutput('--json', flags.json, [`${JSON.stringify({ results }, null, 2)}\n`]);
+  if (flags.json !== undefined)
+    writeResult('--json', flags.json, [`${JSON.stringify({ results }, null, 2)}\n`], context);
   return ExitCode.OK;
 }
 

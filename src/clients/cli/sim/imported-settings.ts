@@ -1,11 +1,9 @@
 /** Imports the allocation settings of a running master into a simulation, from its flags. */
-import { SORTER_OPTIONS } from '../../../allocator/roles/custom-sorter.js';
+import type { SorterIdentity, SorterOption } from '../../../allocator/roles/custom-sorter.js';
 import type { AllocatorOptions } from '../../../allocator/state.js';
-import { invalid } from '../../../base/errors.js';
 import { loadConfig } from '../../../daemon/settings/config.js';
 import { MASTER_SETTINGS } from '../../../daemon/settings/master-settings.js';
 import { type FlowOptions, flowOptions } from '../../../daemon/settings/offer-flow.js';
-import { isSorterModule, loadSorters, SORTER_FLAGS, type SorterTexts } from '../../../daemon/settings/sorters.js';
 import { publicName } from '../../../platform/settings/setting.js';
 import { allocatorOptions } from '../../../daemon/allocator-options.js';
 
@@ -29,35 +27,22 @@ const IMPORTED = [
 export interface ImportedSettings {
   /** Values by the name of the master's flag. */
   readonly settings: Readonly<Record<string, string>>;
+  readonly sorters: Readonly<Record<SorterOption, SorterIdentity>>;
+  /** Without the sorters. */
   readonly allocator: Omit<AllocatorOptions, 'engine'>;
   readonly master: FlowOptions['master'] & { readonly offerTimeoutMs?: number };
 }
 
 /** Throws MeteError INVALID_ARGUMENT for a value that this version does not support. */
-export async function importSettings(
+export function importSettings(
   flags: readonly { readonly name: string; readonly value?: string | undefined }[],
-  given: SorterTexts = {},
-): Promise<ImportedSettings> {
+): ImportedSettings {
   const values = new Map(flags.map(({ name, value = '' }) => [name, value]));
   const settings: Record<string, string> = {};
   for (const name of IMPORTED) {
     const known = publicName(name, MASTER_SETTINGS[name]);
     const value = values.get(known) ?? '';
     if (value !== '') settings[known] = value;
-  }
-  for (const option of SORTER_OPTIONS) {
-    const flag = SORTER_FLAGS[option];
-    const known = publicName(option, MASTER_SETTINGS[option]);
-    if (given[option] !== undefined) settings[known] = given[option];
-    else if (isSorterModule(settings[known])) {
-      // A response must not choose code that runs here.
-      throw invalid(
-        flag,
-        undefined,
-        `the master has the sorter ${settings[known]}`,
-        `add ${flag} with a copy of that module`,
-      );
-    }
   }
 
   const config = loadConfig(MASTER_SETTINGS, settings, {}, undefined);
@@ -69,7 +54,8 @@ export async function importSettings(
     ...flowOptions({ ...config, reofferIntervalMs }).master,
     ...(offerTimeoutMs === undefined ? {} : { offerTimeoutMs }),
   };
-  return { settings, allocator: allocatorOptions(config, await loadSorters(config)), master };
+  const sorters = { roleSorter: { name: config.roleSorter }, frameworkSorter: { name: config.frameworkSorter } };
+  return { settings, sorters, allocator: allocatorOptions(config), master };
 }
 
 /** The sorters, and settings that differ from their defaults. */

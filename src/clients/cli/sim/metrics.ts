@@ -1,6 +1,7 @@
 /** Metrics of simulation results, shown on the terminal and in reports. */
+import { sorterText } from '../../../allocator/roles/custom-sorter.js';
 import type { ByKind } from '../../../sim/workloads/measure.js';
-import { runName, type SimulationResult } from '../../../sim/workloads/simulate-workload.js';
+import type { SimulationResult } from '../../../sim/workloads/simulate-workload.js';
 import { valueText } from '../../../charts/units.js';
 
 export interface Metric {
@@ -69,7 +70,7 @@ export function notesOn(results: readonly SimulationResult[]): string[] {
     if (probeWaitingMs === null || probeWaitingMs.count === 0) continue;
     const { count, p50, p90, p99, max } = probeWaitingMs;
     const waits = [p50, p90, p99, max].map(spanText).join(', ');
-    notes.push(`Wait times of ${count} probe tasks: ${waits} (p50, p90, p99, max; ${runName(result)})`);
+    notes.push(`Wait times of ${count} probe tasks: ${waits} (p50, p90, p99, max; ${result.label})`);
   }
   const { warmUpMs, makespanMs } = results[0]!;
   if (warmUpMs > 0) {
@@ -77,7 +78,9 @@ export function notesOn(results: readonly SimulationResult[]): string[] {
     const ended = 'is longer than the simulation, so there are no results: reduce --warm-up';
     notes.push(`The warm-up of ${spanText(warmUpMs)} ${isOver ? 'is excluded from the results' : ended}`);
   }
-  const left = results.filter((result) => result.open > 0).map((result) => `${result.open} (${runName(result)})`);
+  const left = results.filter((result) => result.open > 0).map((result) => `${result.open} (${result.label})`);
   if (left.length > 0) notes.push(`Unfinished tasks at the end of the simulation: ${left.join(', ')}`);
-  return notes;
+
+  const modules = results.flatMap(({ sorters }) => Object.values(sorters)).filter(({ sha256 }) => sha256 !== undefined);
+  return [...notes, ...new Set(modules.map((sorter) => `Sorter: ${sorterText(sorter)}`))];
 }

@@ -2,7 +2,7 @@
 import { counted } from '../../../base/counted.js';
 import type { GroupResult } from '../../../sim/workloads/measure.js';
 import { countAgents } from '../../../sim/workloads/model/amounts.js';
-import { runName, type SimulationResult } from '../../../sim/workloads/simulate-workload.js';
+import type { SimulationResult } from '../../../sim/workloads/simulate-workload.js';
 import type { Workload } from '../../../sim/workloads/model/workload.js';
 import { jobMetricsOf, type Metric, metricsOf, spanText } from './metrics.js';
 import { formatTable } from '../table.js';
@@ -46,7 +46,7 @@ function overview(results: readonly SimulationResult[], metrics: readonly Metric
       const value = valueOf(result);
       return value === null ? '–' : FORMATTERS[unit](value);
     });
-    return [runName(result), ...cells];
+    return [result.label, ...cells];
   });
   return formatTable(['policy', ...metrics.map(({ title }) => title)], rows);
 }
@@ -69,7 +69,7 @@ function sharesTable(results: readonly SimulationResult[]): string {
   const spread = ({ shares }: { shares: number[] }): number => Math.max(...shares) - Math.min(...shares);
   const shown = rows.sort((a, b) => spread(b) - spread(a)).slice(0, ROLES_SHOWN);
   const table = formatTable(
-    ['mean share of', ...results.map(runName)],
+    ['mean share of', ...results.map(({ label }) => label)],
     shown.map(({ name, shares }) => [name, ...shares.map(percent)]),
   );
   return rows.length > shown.length ? `${table}\n${moreRoles(rows.length - shown.length)}` : table;

@@ -11,14 +11,15 @@ import {
   simulatePlan,
   simulateWithMaster,
 } from '../../../sim/workloads/plan-simulation.js';
-import { checkOutputs, writeOutput } from '../../../platform/storage/output-file.js';
 import type { Workload } from '../../../sim/workloads/model/workload.js';
 import { type CommandContext, ExitCode } from '../context.js';
 import { engineOfFlags } from '../engine-flags.js';
 import { createSyncLiveDisplay } from '../live-display.js';
+import { checkResultFiles, writeResult } from '../result-files.js';
 import { formatTable } from '../table.js';
 import type { SimulationFlags } from './flags.js';
 import { preemptionOfFlags } from './preemption-flags.js';
+import { TaskRows } from './task-rows.js';
 
 /** The flags that only --policy plan uses. */
 export interface PlanFlags {
@@ -95,7 +96,7 @@ export function simulatePlans(workload: Workload, flags: SimulationFlags & PlanF
   if (workload.limits !== undefined && flags.withMaster !== true) {
     throw invalid('--policy', 'plan', `it ignores the quota limits of ${workload.name}`, 'add --with-master');
   }
-  checkOutputs({ '--json': flags.json });
+  checkResultFiles(flags);
   const master = flags.withMaster === true ? { engine: engineOfFlags({ ...flags }, context).factory, seed } : null;
   const orders = ordersOf(flags.order);
   const samples = samplesOf(flags);
@@ -103,6 +104,7 @@ export function simulatePlans(workload: Workload, flags: SimulationFlags & PlanF
   const parts = samples?.map((from) => sampled(whole, from, sampleSize)) ?? [whole];
   const empty = parts.findIndex((part) => part.batches()[Symbol.iterator]().next().done === true);
   if (empty >= 0) throw invalid('--samples', samples?.[empty], 'the trace has no job there', 'give smaller numbers');
+  const tasks = new TaskRows(workload, flags.csv);
   const live = createSyncLiveDisplay();
   const results = orders.map((order) => {
     return combined(
@@ -112,9 +114,10 @@ export function simulatePlans(workload: Workload, flags: SimulationFlags & PlanF
             `${order}: simulation ${i + 1} of ${parts.length}, ${valueText(elapsedMs, 'ms')} of virtual time`,
           ]);
         };
+        const onTasks = tasks.of(samples === null ? order : `${order}/${samples[i]}`);
         return master === null
-          ? simulatePlan(part, order, onProgress)
-          : simulateWithMaster(part, order, { ...master, onProgress });
+          ? simulatePlan(part, order, onProgress, onTasks)
+          : simulateWithMaster(part, order, { ...master, onProgress, onTasks });
       }),
     );
   });
@@ -127,6 +130,8 @@ export function simulatePlans(workload: Workload, flags: SimulationFlags & PlanF
   context.out(`\n${formatTable(head, rows)}`);
   const { neverStarted } = results[0]!;
   if (neverStarted > 0) context.out(`\nJobs that need more than the cluster has, and never start: ${neverStarted}`);
-  if (flags.json !== undefined) writeOutput('--json', flags.json, [`${JSON.stringify({ results }, null, 2)}\n`]);
+  if (flags.json !== undefined)
+    writeResult('--json', flags.json, [`${JSON.stringify({ results }, null, 2)}\n`], context);
+  tasks.write(context);
   return ExitCode.OK;
 }

@@ -2,7 +2,7 @@
 import { workText } from '../../../master/core/preemption/text.js';
 import type { LostWork } from '../../../sim/workloads/lost-work.js';
 import type { Preempted } from '../../../sim/workloads/preemption-preview.js';
-import { runName, type SimulationResult } from '../../../sim/workloads/simulate-workload.js';
+import type { SimulationResult } from '../../../sim/workloads/simulate-workload.js';
 import { formatTable, printableCell } from '../table.js';
 import { spanText } from './metrics.js';
 
@@ -29,7 +29,7 @@ export function comparePreemption(runs: readonly [on: SimulationResult, off: Sim
     });
   });
   return formatTable(
-    [runName(runs[0]), '--preemption', '--no-preemption'],
+    [runs[0].label, '--preemption', '--no-preemption'],
     [
       row('tasks preempted', ({ tasks }) => String(tasks)),
       row('work lost', lostText),

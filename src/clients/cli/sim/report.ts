@@ -1,7 +1,7 @@
 /** The HTML report of simulations: a comparison of policies, then charts over time for each. */
 import type { Cell, LineChart, Part, Report, Section, Table } from '../../../sim/report/report.js';
 import type { GroupResult, Moment } from '../../../sim/workloads/measure.js';
-import { runName, type SimulationResult } from '../../../sim/workloads/simulate-workload.js';
+import type { SimulationResult } from '../../../sim/workloads/simulate-workload.js';
 import type { Workload } from '../../../sim/workloads/model/workload.js';
 import { jobMetricsOf, type Metric, metricsOf } from './metrics.js';
 
@@ -50,14 +50,14 @@ function overviewOf(results: readonly SimulationResult[], notes: readonly string
       { title: 'policy', text: true },
       ...metrics.map((metric) => ({ title: metric.title, unit: unitOf(metric) })),
     ],
-    rows: results.map((result) => [runName(result), ...metrics.map(({ valueOf }) => valueOf(result))]),
+    rows: results.map((result) => [result.label, ...metrics.map(({ valueOf }) => valueOf(result))]),
   };
   const allNotes = notes.map((text): Part => ({ kind: 'text', text }));
   const rows = metrics.map((metric) => {
     const { title, name = title, better, valueOf } = metric;
     return { name, unit: unitOf(metric), better, values: results.map(valueOf) };
   });
-  const runs = results.map(runName);
+  const runs = results.map(({ label }) => label);
   const compared: Part[] = results.length > 1 ? [{ kind: 'comparison', title: 'Ratio to the first', runs, rows }] : [];
   return { title: 'Overview', parts: [table, ...allNotes, ...compared] };
 }
@@ -68,7 +68,7 @@ function sectionOf(result: SimulationResult): Section {
   const charts = [sharesChart(moments, roles), ...clusterCharts(result)];
   const parts: Part[] = charts.map((chart) => ({ ...chart, marks }));
   parts.push(groupTable('Roles', roles), groupTable('Frameworks', frameworks));
-  return { title: `Policy ${runName(result)}`, parts };
+  return { title: `Policy ${result.label}`, parts };
 }
 
 function sharesChart(moments: readonly Moment[], roles: readonly GroupResult[]): LineChart {
@@ -99,7 +99,7 @@ function clusterCharts({ moments, used }: SimulationResult): LineChart[] {
     byKind('Stranded: free, but too small for any waiting task', (moment, kind) => moment.stranded[kind]),
     {
       kind: 'lines',
-      title: "Fairness among frameworks with waiting tasks (Jain's index)",
+      title: "Fairness among sibling roles with waiting tasks (Jain's index)",
       unit: '',
       series: [{ name: 'fairness', points: fairness }],
     },

@@ -1,5 +1,5 @@
 /** `mete sim workload`, `load`, `synthetic` and `trace`: run simulations, print results, write files. */
-import { isCustomSorter } from '../../../allocator/roles/custom-sorter.js';
+import { isCustomSorter, SORTER_OPTIONS } from '../../../allocator/roles/custom-sorter.js';
 import { defined } from '../../../base/defined.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import type { SimulatedLoadConfiguration } from '../../../daemon/settings/load-settings.js';
@@ -19,7 +19,7 @@ import { openTraceWithProgress } from '../trace-progress.js';
 import { inRacks } from '../../../sim/workloads/model/agent-groups.js';
 import { type JobTraits, withJobTraits } from '../../../sim/workloads/model/job-traits.js';
 import { PRESETS } from '../../../sim/workloads/model/presets.js';
-import { checkOutputs, writeOutput } from '../../../platform/storage/output-file.js';
+import { IDLE_SORTER_WARNINGS } from '../../../sim/workloads/idle-sorters.js';
 import { syntheticWorkload } from '../../../sim/workloads/model/synthetic.js';
 import { withBehavior, type Workload } from '../../../sim/workloads/model/workload.js';
 import { engineOf, engineOfFlags } from '../engine-flags.js';
@@ -43,8 +43,11 @@ import { isPlanned, type PlanFlags, simulatePlans } from './plans.js';
 import { preemptionOfFlags } from './preemption-flags.js';
 import { comparePreemption } from './preemption.js';
 import { reportOf } from './report.js';
+import { runLabel } from './run-labels.js';
+import { TaskRows } from './task-rows.js';
 import { printResults } from './output.js';
 import { type CommandContext, ExitCode } from '../context.js';
+import { checkResultFiles, writeResult } from '../result-files.js';
 import { formatTable } from '../table.js';
 
 export interface SyntheticFlags extends SimulationFlags, JobTraits {
@@ -91,18 +94,20 @@ export function simulateSynthetic(flags: SyntheticFlags, context: CommandContext
 
 export async function simulateTrace(files: string[], flags: TraceFlags, context: CommandContext): Promise<number> {
   const { format, decimal, dates, frameworks, limit, speedUp } = flags;
-  checkOutputs({ '--json': flags.json, '--html': flags.html }, files);
+  checkResultFiles(flags, files);
   const trace = await openTraceWithProgress({
     files,
     decimal,
     dates,
     frameworks,
     speedUp,
+    keepsJobNames: flags.csv !== undefined,
     agents: inRacks(agentGroups(flags.agents ?? [TRACE_AGENTS]), flags.racks),
     ...defined({ format, limit }),
   });
   try {
     context.out(trace.summary);
+    for (const text of trace.warnings) context.err(`mete: warning: ${text}`);
     return simulate(withShares(trace.workload, flags), flags, context);
   } finally {
     trace.close();
@@ -182,39 +187,56 @@ function simulatePolicies(
   context: CommandContext,
   { notes = [], ...options }: RunOptions,
 ): number {
-  checkOutputs({ '--json': flags.json, '--html': flags.html });
+  checkResultFiles(flags);
   const { sorters = [{}] } = flags;
   const isCustom = sorters.some((one) => Object.values(one).some(isCustomSorter));
   const name = isCustom ? 'typescript' : engine.name;
   if (isCustom) context.err(`mete: ${ENGINE_NOTE}`);
 
   const runs = policiesOf(flags).flatMap((policy) =>
-    sorters.map((one) => ({ policy, allocator: { ...options.allocator, ...one } })),
+    sorters.map((one) => ({
+      policy,
+      label: runLabel(policy, one, sorters),
+      allocator: { ...options.allocator, ...one },
+    })),
   );
+  const tasks = new TaskRows(workload, flags.csv);
   const live = createSyncLiveDisplay();
   const preemption = preemptionOfFlags(flags);
   // Only frameworks that state their demand can preempt.
   const played = preemption === undefined ? workload : withBehavior(workload, { statesDemand: true });
   const run = (more: Partial<SimulateOptions>): SimulationResult[] =>
-    runs.map(({ policy, allocator }) => {
-      const common = { ...options, ...more, engine: engine.factory, policy, allocator };
+    runs.map(({ policy, label, allocator }) => {
+      const onTasks = tasks.of(more.preemption === null ? `${label}/no-preemption` : label);
+      const common = { ...options, ...more, engine: engine.factory, policy, label, allocator, onTasks };
       const onProgress = (elapsedMs: number, ended: number): void => {
-        live.show([`${policy}: ${valueText(elapsedMs, 'ms')} of virtual time, ${ended} tasks done`]);
+        live.show([`${label}: ${valueText(elapsedMs, 'ms')} of virtual time, ${ended} tasks done`]);
       };
       return simulateWorkload(played, { ...common, onProgress });
     });
   const results = run(preemption === undefined ? {} : { preemption });
   const noPreemption = preemption === undefined ? undefined : run({ preemption: null });
   live.close();
+
+  const idle = SORTER_OPTIONS.filter((option) => results.every(({ idleSorters }) => idleSorters.includes(option)));
+  const warnings = idle.map((option) => IDLE_SORTER_WARNINGS[option]);
   const allNotes = [...notes, ...notesOn(results)];
   context.out(printResults(workload, results, allNotes));
   noPreemption?.forEach((other, i) => context.out(`\n${comparePreemption([results[i]!, other])}`));
+  for (const text of warnings) context.err(`mete: warning: ${text}`);
+
+  tasks.write(context);
   if (flags.json !== undefined) {
-    writeOutput('--json', flags.json, [`${JSON.stringify({ engine: name, results, noPreemption }, null, 2)}\n`]);
+    writeResult(
+      '--json',
+      flags.json,
+      [`${JSON.stringify({ engine: name, results, noPreemption }, null, 2)}\n`],
+      context,
+    );
   }
   if (flags.html !== undefined) {
-    const facts = { engine: name, seed: options.seed, notes: allNotes };
-    writeOutput('--html', flags.html, [reportPage(reportOf(workload, results, facts))]);
+    const facts = { engine: name, seed: options.seed, notes: [...warnings, ...allNotes] };
+    writeResult('--html', flags.html, [reportPage(reportOf(workload, results, facts))], context);
   }
   return ExitCode.OK;
 }

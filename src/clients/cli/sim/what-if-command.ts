@@ -29,12 +29,15 @@ export function addWhatIfCommand(sim: Command, context: CommandContext, done: (c
     )
     .option('--weight <role=n>', 'change the weight of a role; repeatable', collect)
     .option('--quota <role=resources>', "change the quota guarantee of a role, as 'ads=cpus:100'; repeatable", collect)
-    .option('--role-sorter <sorter>', "in place of the master's sorter for roles; needed if that is a module")
+    .option(
+      '--role-sorter <sorter>',
+      'change the sorter for roles; if the master has a module, give a copy first: COPY[,OTHER]',
+    )
     .option('--framework-sorter <sorter>', 'the same for frameworks')
     .option('--policy <name>', 'change the allocation policy (default: that of the master)')
     .addOption(after)
     .option('--seed <n>', 'random seed', (text) => SEED.read(text, '--seed'), 1)
-    .option('--json', 'print the result as JSON');
+    .option('--json [file]', 'print the result as JSON, or write it to this file');
   withPreemptionFlags(whatIfCommand, 'show which tasks preemption would kill for the stated demand');
   withAccessFlags(whatIfCommand).action(async (flags: WhatIfFlags) => {
     const { whatIf } = await import('./what-if.js');

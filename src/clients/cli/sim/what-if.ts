@@ -1,14 +1,23 @@
 /** `mete sim what-if`: reads the state of a running master and simulates the cluster with and without changes. */
+import {
+  SORTER_OPTIONS,
+  SORTER_TITLES,
+  sorterIdentity,
+  type SorterIdentity,
+  sorterText,
+} from '../../../allocator/roles/custom-sorter.js';
 import { counted } from '../../../base/counted.js';
 import { invalid, MeteError } from '../../../base/errors.js';
-import type { SorterTexts } from '../../../daemon/settings/sorters.js';
+import type { Sorters } from '../../../daemon/settings/sorters.js';
 import type { QuotaConfig } from '../../../master/core/events.js';
 import type { DemandJson, FrameworkFields } from '../../../protocol/master-responses.js';
 import { OPERATOR_RESPONSES, type OperatorCallType } from '../../../protocol/messages/operator.js';
 import { fromV1Json } from '../../../protocol/v1/read.js';
 import { valueText } from '../../../charts/units.js';
+import { readSorters } from '../../../sim/load/master-sorters.js';
 import type { ClusterSnapshot } from '../../../sim/workloads/cluster-snapshot.js';
-import type { PolicyName } from '../../../sim/workloads/policies.js';
+import { IDLE_SORTER_WARNINGS, idleSortersAmong } from '../../../sim/workloads/idle-sorters.js';
+import { POLICIES } from '../../../sim/workloads/policies.js';
 import type { Preempted } from '../../../sim/workloads/preemption-preview.js';
 import {
   type Changes,
@@ -24,12 +33,14 @@ import { engineOfFlags } from '../engine-flags.js';
 import { createSyncLiveDisplay } from '../live-display.js';
 import type { MasterClient } from '../master-client.js';
 import { operatorCall } from '../operator-call.js';
+import { checkResultFiles, ONLY_FILES, STANDARD_OUTPUT, writeResult } from '../result-files.js';
 import { agentGroups, checkWeights, policyNamed, quotasOf, notesOnQuotas, weightsOf } from './flags.js';
 import { ExitCode, type CommandContext } from '../context.js';
 import { type TerminalSize, wrapWords } from '../table.js';
 import { type ImportedSettings, importSettings, describeImportedSettings } from './imported-settings.js';
 import { preemptionOfFlags } from './preemption-flags.js';
 import { describePreempted } from './preemption.js';
+import { whatIfSorters } from './what-if-sorters.js';
 import { whatIfTable } from './what-if-table.js';
 
 export interface WhatIfFlags extends Omit<ClientFlags, 'master' | 'context'> {
@@ -43,7 +54,7 @@ export interface WhatIfFlags extends Omit<ClientFlags, 'master' | 'context'> {
   readonly frameworkSorter?: string;
   readonly after: number;
   readonly seed: number;
-  readonly json?: boolean;
+  readonly json?: true | string;
   readonly engine?: string;
   readonly config?: string;
 }
@@ -61,7 +72,7 @@ async function readDemand(request: MasterClient): Promise<Map<string, readonly D
   return new Map(frameworks.flatMap(({ id, demand }) => (demand === undefined ? [] : [[id, demand] as const])));
 }
 
-async function readMaster(request: MasterClient, withDemand: boolean, sorters: SorterTexts): Promise<Read> {
+async function readMaster(request: MasterClient, withDemand: boolean): Promise<Read> {
   const read = (type: OperatorCallType): Promise<unknown> => operatorCall(request, type);
   const flagsIfAllowed = read('GET_FLAGS').catch((error: unknown) => {
     if (error instanceof MeteError && error.code === 'FORBIDDEN') return { flags: [] };
@@ -75,7 +86,7 @@ async function readMaster(request: MasterClient, withDemand: boolean, sorters: S
     snapshot: { state: fromV1Json(OPERATOR_RESPONSES.GET_STATE.body, state), atMs: Date.now(), ...demand },
     weights: Object.fromEntries(weightInfos.map(({ role = '*', weight }) => [role, weight])),
     quotas: fromV1Json(OPERATOR_RESPONSES.GET_QUOTA.body, quota).status.configs,
-    own: await importSettings(fromV1Json(OPERATOR_RESPONSES.GET_FLAGS.body, flags).flags, sorters),
+    own: importSettings(fromV1Json(OPERATOR_RESPONSES.GET_FLAGS.body, flags).flags),
   };
 }
 
@@ -102,16 +113,25 @@ function changesOf(flags: WhatIfFlags): Changes {
 
 export async function whatIf(flags: WhatIfFlags, context: CommandContext): Promise<number> {
   const wanted = changesOf(flags);
+  const file = flags.json === true ? STANDARD_OUTPUT : flags.json;
+  checkResultFiles({ json: file });
   const access = { ...flags, ...(flags.from === undefined ? {} : { master: flags.from }) };
   const preemption = preemptionOfFlags(flags);
   const client = clientOf(access, context, '--from');
-  const { snapshot, weights, quotas, own } = await readMaster(client, preemption !== undefined, flags);
+  const { snapshot, weights, quotas, own } = await readMaster(client, preemption !== undefined);
+  const sorters = await whatIfSorters((await readSorters(client)) ?? own.sorters, flags);
+  const allocator = { ...own.allocator, ...sorters.baseline };
   const roles = [...rolesIn(snapshot), ...wanted.frameworks.map(({ role }) => role)];
   checkWeights(wanted.weights, roles);
+
+  const idle = idleSortersAmong(roles.map((role) => ({ role }))).filter((option) => option in sorters.changed);
+  const warnings = [...sorters.warnings, ...idle.map((option) => IDLE_SORTER_WARNINGS[option])];
+  for (const text of warnings) context.err(`mete: warning: ${text}`);
+
   const { factory: engine } = engineOfFlags({ ...flags }, context);
   const live = createSyncLiveDisplay();
   const outlook = (which: string, changes: Changes): Forecast[] => {
-    const options = { engine, seed: flags.seed, afterMs: flags.after, allocator: own.allocator, master: own.master };
+    const options = { engine, seed: flags.seed, afterMs: flags.after, allocator, master: own.master };
     const whole = valueText(flags.after, 'ms');
     const onProgress = (elapsedMs: number): void => {
       live.show([`${which}: ${valueText(elapsedMs, 'ms')} of ${whole} of virtual time`]);
@@ -119,11 +139,18 @@ export async function whatIf(flags: WhatIfFlags, context: CommandContext): Promi
     return forecast(snapshot, changes, { ...options, onProgress });
   };
   const before = outlook('unchanged', { agents: [], frameworks: [], weights, quotas });
-  const lists = [wanted.agents, wanted.frameworks, wanted.quotas, Object.keys(wanted.weights)];
+  const lists = [
+    wanted.agents,
+    wanted.frameworks,
+    wanted.quotas,
+    Object.keys(wanted.weights),
+    Object.keys(sorters.changed),
+  ];
   const isChanged = (wanted.policy ?? preemption) !== undefined || lists.some(({ length }) => length > 0);
   const preempted: Preempted[] = [];
   const changed = {
     ...wanted,
+    sorters: sorters.changed,
     preemption: preemption && { settings: preemption, preempted },
     weights: { ...weights, ...wanted.weights },
     quotas: replaceGuarantees(quotas, wanted.quotas),
@@ -136,12 +163,28 @@ export async function whatIf(flags: WhatIfFlags, context: CommandContext): Promi
     roles,
   );
   const { terminal } = context;
-  const texts = [describeTaken(own, taken, wanted.policy), ...notes];
+  const texts = [describeTaken(own, taken, changed), ...notes];
   if (preemption !== undefined) texts.unshift(describePreempted(preempted));
   const printed = [whatIfTable(before, after, flags.after, terminal), ...texts.map((text) => wrapped(text, terminal))];
-  const result = { takenOver: taken, asItIs: before, changed: after, preempted: preemption && preempted };
-  context.out(flags.json === true ? json(result) : printed.join('\n\n'));
+  const ofPolicy = wanted.policy === undefined ? {} : POLICIES[wanted.policy].allocator;
+  const used = {
+    asItIs: identitiesOf(sorters.baseline),
+    changed: after && identitiesOf({ ...sorters.baseline, ...ofPolicy, ...sorters.changed }),
+  };
+  const result = {
+    takenOver: taken,
+    sorters: used,
+    asItIs: before,
+    changed: after,
+    preempted: preemption && preempted,
+  };
+  context.out(file === STANDARD_OUTPUT ? json(result) : printed.join('\n\n'));
+  if (file !== undefined) writeResult('--json', file, [json(result), '\n'], ONLY_FILES);
   return ExitCode.OK;
+}
+
+function identitiesOf(sorters: Sorters): Record<string, SorterIdentity> {
+  return Object.fromEntries(SORTER_OPTIONS.map((option) => [option, sorterIdentity(sorters[option])]));
 }
 
 function wrapped(text: string, { isTerminal, columns }: TerminalSize): string {
@@ -165,13 +208,18 @@ function awayOf({ state: { getAgents, getFrameworks } }: ClusterSnapshot): Away 
   return { agentsNotOffered: count(getAgents.agents), frameworksAway: count(getFrameworks.frameworks) };
 }
 
-function describeTaken(own: ImportedSettings, away: Away, policy: PolicyName | undefined): string {
+function describeTaken(own: ImportedSettings, away: Away, { policy, sorters = {} }: Changes): string {
   const settings = describeImportedSettings(own);
   const { agentsNotOffered, frameworksAway } = away;
   const parts = [settings === '' ? 'no settings, because access to its flags is denied' : settings];
   if (agentsNotOffered > 0) parts.push(counted(agentsNotOffered, 'inactive agent'));
   if (frameworksAway > 0) parts.push(counted(frameworksAway, 'inactive framework'));
-  const instead = policy === undefined ? '' : `\nChanged: policy ${policy}`;
+
+  const changes = policy === undefined ? [] : [`policy ${policy}`];
+  for (const option of SORTER_OPTIONS) {
+    if (option in sorters) changes.push(`${SORTER_TITLES[option]} ${sorterText(sorterIdentity(sorters[option]))}`);
+  }
+  const instead = changes.length === 0 ? '' : `\nChanged: ${changes.join(', ')}`;
   return `Imported from the master: ${parts.join('; ')}${instead}`;
 }
 

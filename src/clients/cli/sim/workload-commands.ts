@@ -9,6 +9,7 @@ import { loadSorters, sorterCombinations } from '../../../daemon/settings/sorter
 import { duration, integer, number, oneOf, TEXT } from '../../../platform/settings/value-types.js';
 import { collect, configOf, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
+import { contextBeside } from '../result-files.js';
 import { type AddFlag, flagsOf, withTraceFiles } from '../trace-flags.js';
 import type { SimulationFlags, ResultFlags } from './flags.js';
 import { withoutPreemptionFlags, withPreemptionFlags } from './preemption-flags.js';
@@ -38,7 +39,8 @@ function withResults(command: Command): Command {
     .option('--framework-sorter <sorters>', 'the same for the frameworks of a role: drf, random, or modules')
     .hook('preAction', loadSorterFlags)
     .option('--compare', 'simulate all policies')
-    .option('--json <file>', 'write the results to this file, as JSON')
+    .option('--json <file>', 'write the results to this file, as JSON; -: standard output')
+    .option('--csv <file>', 'write one row for each task, with its job, role, resources and times')
     .option('--html <file>', 'write a report with charts to this file');
 }
 
@@ -68,7 +70,7 @@ export function addWorkloadCommands(sim: Command, context: CommandContext, done:
     .argument('[name]')
     .action(async (name: string | undefined, flags: SimulationFlags) => {
       const { simulatePreset } = await import('./run-workload.js');
-      done(simulatePreset(name, flags, context));
+      done(simulatePreset(name, flags, contextBeside(flags, context)));
     });
   withResults(withSettings(sim.command('load'), SIMULATED_LOAD_SETTINGS))
     .description('run a scenario of mete load in virtual time, without failover and dropped connections')
@@ -78,6 +80,7 @@ export function addWorkloadCommands(sim: Command, context: CommandContext, done:
         policy,
         compare,
         json,
+        csv,
         html,
         sorters,
         roleSorter: _roles,
@@ -86,7 +89,14 @@ export function addWorkloadCommands(sim: Command, context: CommandContext, done:
       } = given;
       const { simulateLoadScenario } = await import('./run-workload.js');
       const config = configOf(SIMULATED_LOAD_SETTINGS, withoutPreemptionFlags(flags), context);
-      done(simulateLoadScenario(scenario, config, { ...flags, policy, compare, json, html, sorters }, context));
+      done(
+        simulateLoadScenario(
+          scenario,
+          config,
+          { ...flags, policy, compare, json, csv, html, sorters },
+          contextBeside(given, context),
+        ),
+      );
     });
   const synthetic = simulationCommand(
     sim,
@@ -104,13 +114,13 @@ export function addWorkloadCommands(sim: Command, context: CommandContext, done:
   for (const [name, kind] of Object.entries(TRAIT_SETTINGS)) flag<unknown>(synthetic, name, kind, kind.doc);
   synthetic.action(async (flags: SyntheticFlags) => {
     const { simulateSynthetic } = await import('./run-workload.js');
-    done(simulateSynthetic(flags, context));
+    done(simulateSynthetic(flags, contextBeside(flags, context)));
   });
   const trace = simulationCommand(sim, flag, 'trace', 'simulate the jobs of a trace file');
   flag(trace, 'samples', TEXT, 'with --policy plan: parts to simulate, by the number of jobs before them, as 0,5000');
   flag(trace, 'sample-size', COUNT, 'number of jobs in each part (default: 1024)');
   withTraceFiles(trace, context).action(async (files: string[], flags: TraceFlags) => {
     const { simulateTrace } = await import('./run-workload.js');
-    done(await simulateTrace(files, flags, context));
+    done(await simulateTrace(files, flags, contextBeside(flags, context)));
   });
 }

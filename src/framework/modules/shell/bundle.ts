@@ -71,6 +71,12 @@ export function entryPath(module: string): string {
 
 /** Bundles a module, writes the bundle into `directory` and loads it. Throws MeteError INVALID_ARGUMENT. */
 export async function bundleModule(module: string, directory: string): Promise<ModuleBundle> {
+  const { file, bundle } = await writeBundle(module, directory);
+  return { ...bundle, module: await load(file, module, bundle.mapStack) };
+}
+
+/** Writes the bundle of a module into `directory`, where Node can import it. Throws MeteError INVALID_ARGUMENT. */
+export async function writeBundle(module: string, directory: string): Promise<{ file: string; bundle: Bundled }> {
   const path = entryPath(module);
   // The definition is the default export or the module itself. Executors always find it in the default export.
   const contents = `import * as module from ${JSON.stringify(path)}; export default module['default'] ?? module;`;
@@ -85,7 +91,7 @@ export async function bundleModule(module: string, directory: string): Promise<M
   }
   const file = join(directory, `${bundle.sha256}.mjs`);
   await writeFile(file, bundle.code);
-  return { ...bundle, module: await load(file, module, bundle.mapStack) };
+  return { file, bundle };
 }
 
 function checkSize(module: string, code: Uint8Array): void {

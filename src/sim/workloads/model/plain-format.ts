@@ -57,7 +57,7 @@ export function plainLine(line: TraceLine, context: TraceContext): void {
   addTasks({
     submitMs,
     lengthMs,
-    statedMs: Math.max(lengthMs, durationIn(line, 'time_limit') ?? 0),
+    statedMs: durationIn(line, 'time_limit') || lengthMs,
     user: line.head.positions['user'] === undefined ? null : textIn(line, 'user'),
     job: line.head.positions['task'] === undefined ? String(line.number) : textIn(line, 'task'),
     count: checkWhole(line, 'count', numberIn(line, 'count', 1), 1),
@@ -85,7 +85,7 @@ function needIn(line: TraceLine, { note }: TraceContext): Pick<TraceTasks, 'cpus
   if (listed.mem !== undefined) return { cpus, gpus, mem: megabytesIn(line, 'resources', size, listed.mem) };
 
   note('rows without memory given 1 MB');
-  return { cpus, gpus, mem: 0 };
+  return { cpus, gpus, mem: 1 };
 }
 
 /** A separator within a name or a number would move the following values into wrong columns. A short line is cut off. */

@@ -49,7 +49,10 @@ function lengthIn(line: TraceLine, column: string, rawUnitMs: number): number | 
 }
 
 /** A job is a gang of equal tasks: one for each node, or more if the machines are smaller. Null: it has no cpus. */
-function sizeIn(line: TraceLine, machineCpus: number): Pick<TraceTasks, 'count' | 'cpus' | 'mem' | 'gpus'> | null {
+function sizeIn(
+  line: TraceLine,
+  { machine, change }: TraceContext,
+): Pick<TraceTasks, 'count' | 'cpus' | 'mem' | 'gpus'> | null {
   const list = hasValue(line, 'alloctres') ? 'alloctres' : 'reqtres';
   const tres = resourcesIn(line, list);
   const first = (...columns: string[]): number | undefined => {
@@ -66,8 +69,9 @@ function sizeIn(line: TraceLine, machineCpus: number): Pick<TraceTasks, 'count' 
   // Up to Slurm 20.02, gpus have columns of their own. The request is for each node.
   const allGpus = tres.gpus ?? (gpusIn(line, 'allocgres') || nodes * gpusIn(line, 'reqgres'));
 
-  const count = Math.max(nodes, Math.ceil(cpus / Math.max(1, machineCpus)));
+  const count = Math.max(nodes, Math.ceil(cpus / Math.max(1, machine.cpus)));
   const gpus = Math.ceil(allGpus / count);
+  if (gpus * count !== allGpus) change('gpus rounded up to the same number on each node');
   return { count, cpus: Math.floor((1000 * cpus) / count) / 1000, mem: mem / count, ...(gpus === 0 ? {} : { gpus }) };
 }
 
@@ -98,7 +102,8 @@ function aligned(line: TraceLine): TraceLine {
   return line;
 }
 
-export function sacctReader({ addTasks, skip, note, machine }: TraceContext): TraceReader {
+export function sacctReader(context: TraceContext): TraceReader {
+  const { addTasks, skip, note } = context;
   const line = (given: TraceLine): void => {
     const row = aligned(given);
     const job = textIn(row, 'jobid') || textIn(row, 'jobidraw');
@@ -116,9 +121,9 @@ export function sacctReader({ addTasks, skip, note, machine }: TraceContext): Tr
     if (lengthMs === null || lengthMs < 0) return skip('without a run time');
     const submitMs = timeIn(row, 'submit') ?? startMs;
     if (submitMs === null) return skip('without a time of submission or start');
-    const size = sizeIn(row, machine.cpus);
+    const size = sizeIn(row, context);
     if (size === null) return skip('without cpus');
-    const statedMs = Math.max(lengthMs, lengthIn(row, 'timelimit', 60_000) ?? 0);
+    const statedMs = lengthIn(row, 'timelimit', 60_000) || lengthMs;
     const user = [textIn(row, 'account'), textIn(row, 'user')].filter((name) => name !== '').join('/');
     addTasks({ submitMs, lengthMs, statedMs, isGang: true, user: user === '' ? null : user, job, ...size });
   };

@@ -91,7 +91,7 @@ function addJob(line: TraceLine, runTime: number | null, { addTasks, skip, note,
   const common = {
     submitMs: numberIn(line, 'submit') * 1000,
     lengthMs: seconds * 1000,
-    statedMs: Math.max(seconds, knownIn(line, 'requested_time') ?? 0) * 1000,
+    statedMs: (knownIn(line, 'requested_time') || seconds) * 1000,
     isGang: true,
     user: userOf(line),
     job: textIn(line, 'job'),

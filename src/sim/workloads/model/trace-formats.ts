@@ -113,17 +113,20 @@ interface AlibabaColumns {
 
 /** Alibaba uses 100 for one cpu. */
 function alibabaLine({ cpus, mem, wholeMem, count }: AlibabaColumns) {
-  return (line: TraceLine, { addTasks, skip, machine }: TraceContext): void => {
+  return (line: TraceLine, { addTasks, skip, change, machine }: TraceContext): void => {
     const startMs = timeIn(line, 'start_time');
     const endMs = timeIn(line, 'end_time');
     if (textIn(line, 'status') === 'Waiting') return skip('that never ran');
     if (endMs < startMs || endMs === 0) return skip('without an end');
+
+    const instances = count === undefined ? 1 : numberIn(line, count, 1);
+    if (instances < 1) change('instances raised to 1');
     addTasks({
       submitMs: startMs,
       lengthMs: endMs - startMs,
       user: null,
       job: textIn(line, 'job_name'),
-      count: count === undefined ? 1 : Math.max(1, numberIn(line, count, 1)),
+      count: Math.max(1, instances),
       cpus: numberIn(line, cpus, 100) / 100,
       mem: (shareIn(line, mem) / wholeMem) * machine.mem,
     });

@@ -5,7 +5,7 @@ import type { TraceLine } from './trace-line.js';
 export interface TraceTasks {
   readonly submitMs: number;
   readonly lengthMs: number;
-  /** The longest run time that the user stated; absent: unknown. */
+  /** The longest run time that the user stated; absent: unknown. It may be below `lengthMs`. */
   readonly statedMs?: number;
   /** The tasks are one parallel job. */
   readonly isGang?: boolean;
@@ -37,6 +37,8 @@ export interface TraceContext {
   readonly skip: (reason: string, count?: number) => void;
   /** Counts something other than a task that is left out or replaced, such as `job steps ignored`. */
   readonly note: (what: string) => void;
+  /** Counts a value of the trace that is changed, such as `gpus rounded up`; the user gets a warning. */
+  readonly change: (what: string) => void;
   /** For unordered lines. */
   readonly createOrderedRows: (width: number) => OrderedRows;
 }

@@ -101,6 +101,9 @@ export interface TaskBatch {
   readonly lostMs?: number;
 }
 
+/** Gets each task of a simulation once. Null: it had not started, or not ended, at the end of the simulation. */
+export type OnTasks = (batch: TaskBatch, count: number, startMs: number | null, endMs: number | null) => void;
+
 /** A single task needs no gang. */
 export function isGang(batch: TaskBatch): boolean {
   return batch.isGang === true && batch.count > 1;
@@ -120,6 +123,8 @@ export interface Workload {
   readonly quotas?: Readonly<Record<string, string>>;
   /** Quota limits of roles, in the same form. */
   readonly limits?: Readonly<Record<string, string>>;
+  /** The names of jobs by their numbers; absent: they have only numbers. */
+  readonly jobNames?: readonly string[];
   /** All submissions in order of time; every call starts from the beginning. Iterate lazily: there may be very many. */
   readonly batches: () => Iterable<TaskBatch>;
 }
