@@ -10,6 +10,7 @@ import { malformed, refused, SlurmError } from './errors.js';
 import { expandHosts } from './hostlist.js';
 import { PROCESSOR_OPTIONS } from './job-options.js';
 import { allPartitions, type Amounts, DEFAULT_PARTITION, featuresOf, type Node, partitionsOf } from './nodes.js';
+import { plainNumerals } from './numerals.js';
 import { MEMORY_OPTIONS, Options } from './options.js';
 import { countOf, printSize, sizeOf } from './values.js';
 
@@ -117,7 +118,7 @@ export function gresOf(options: Options): { amounts: Record<string, number>; mod
   const text = options.get('gres') ?? '';
   const amounts = new Map<string, number>();
   let model: string | undefined;
-  for (const item of /^(?:none)?$/i.test(text) ? [] : text.split(',')) {
+  for (const item of /^(?:none)?$/i.test(text) ? [] : plainNumerals(text).split(',')) {
     const [, name, type, count = '1'] = /^(?:gres[:/])?([\w.-]+)(?::(?!\d+$)([^:]+))?(?::(\d{1,9}))?$/.exec(item) ?? [];
     const resource = name === 'gpu' ? 'gpus' : name;
     if (resource === undefined || amounts.has(resource) || (type !== undefined && name !== 'gpu')) {
@@ -129,11 +130,13 @@ export function gresOf(options: Options): { amounts: Record<string, number>; mod
   return { amounts: Object.fromEntries(amounts), model };
 }
 
-/** `--nodes MIN[-MAX]`. */
+/** `--nodes MIN[-MAX]`. A `k` means 1,024, and a range from 0 or without a minimum begins at 1. */
 export function nodeRangeOf(options: Options): readonly [min: number, max: number] | undefined {
   const text = options.get('nodes');
   if (text === undefined) return undefined;
-  const [, min, max = min] = /^(\d{1,6})(?:-(\d{1,6}))?$/.exec(text) ?? [];
+
+  const range = text.replace(/^0?-/, '1-').replace(/\b(\d+)k\b/gi, (_, digits: string) => `${Number(digits) * 1024}`);
+  const [, min, max = min] = /^(\d{1,6})(?:-(\d{1,6}))?$/.exec(range) ?? [];
   if (!(Number(min) > 0 && Number(min) <= Number(max))) throw malformed('--nodes', text, 'write 2 or 2-4');
   return [Number(min), Number(max)];
 }

@@ -3,6 +3,7 @@ import { closestName } from '../../base/closest-name.js';
 import { printValue } from '../../base/errors.js';
 import { refused, SlurmError } from './errors.js';
 import type { GivenOption, Option, OptionTable, VariableSpec, VariableSpecs } from './option-table.js';
+import { plainValue } from './numerals.js';
 
 /** Each of these replaces the others. */
 export const MEMORY_OPTIONS = ['mem', 'mem-per-cpu', 'mem-per-gpu'];
@@ -50,7 +51,8 @@ function findOption(table: OptionTable, spelling: string): Option {
   throw new SlurmError(`option ${shown} is unknown; ${hint}`, true);
 }
 
-function meaningOf({ name, read }: Option, value: string): readonly GivenOption[] {
+function meaningOf({ name, read, value: kind }: Option, text: string): readonly GivenOption[] {
+  const value = plainValue(kind, text);
   return read?.(value) ?? [[name, value]];
 }
 

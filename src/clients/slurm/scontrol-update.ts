@@ -1,18 +1,14 @@
 /** Translates the words of `scontrol update` into the fields of a job that can change in place. */
+import { MAX_PRIORITY } from '../../allocator/demand/demand-checks.js';
 import type { JobRecord } from '../../protocol/job-records.js';
 import type { JobChanges } from '../../protocol/live-fields.js';
 import { refused } from './errors.js';
 import { isArray } from './job-rows.js';
 import { readMoment } from './moments.js';
 import { durationOf, niceOf } from './submit.js';
-import { readTimeLimit } from './values.js';
+import { readInteger, readTimeLimit } from './values.js';
 
 type ReadField = (text: string, job: JobRecord) => JobChanges;
-
-function wholeNumberOf(field: string, text: string): number {
-  if (/^\d{1,9}$/.test(text)) return Number(text);
-  throw refused(field, text, 'write a whole number');
-}
 
 /** Reads `TIME`, `+TIME` and `-TIME`. */
 function timeLimit(text: string, { time_limit: seconds }: JobRecord): JobChanges {
@@ -28,13 +24,13 @@ function timeLimit(text: string, { time_limit: seconds }: JobRecord): JobChanges
 
 /** In Slurm, the priority 0 holds a job, and any other releases it. */
 function priority(text: string): JobChanges {
-  const number = wholeNumberOf('Priority', text);
+  const number = readInteger('Priority', text, 0, MAX_PRIORITY);
   return number === 0 ? { hold: true } : { priority: number, hold: null };
 }
 
 function throttle(text: string, job: JobRecord): JobChanges {
   if (!isArray(job)) throw refused('ArrayTaskThrottle', text, `job ${job.number} is not an array`);
-  return { parallelism: Math.min(wholeNumberOf('ArrayTaskThrottle', text), job.count) || null };
+  return { parallelism: Math.min(readInteger('ArrayTaskThrottle', text, 0), job.count) || null };
 }
 
 function startTime(text: string): JobChanges {
@@ -43,8 +39,9 @@ function startTime(text: string): JobChanges {
 
 /** Has the effect of `--requeue` or `--no-requeue`. */
 function requeue(text: string): JobChanges {
-  if (text !== '0' && text !== '1') throw refused('Requeue', text, 'write 0 or 1');
-  return text === '1' ? { requeue: null, unreachable: 'replace' } : { requeue: false, unreachable: null };
+  return readInteger('Requeue', text, 0, 1) === 1
+    ? { requeue: null, unreachable: 'replace' }
+    : { requeue: false, unreachable: null };
 }
 
 const FIELDS: Readonly<Record<string, ReadField>> = {

@@ -1,7 +1,6 @@
 /** srun: starts tasks on the nodes of the job that it runs in. Outside of a job it first submits one for them. */
 import { basename } from 'node:path';
 import { Readable } from 'node:stream';
-import { ownValue } from '../../base/fields.js';
 import { printCounts } from '../../base/run-lengths.js';
 import { localAddressTowards } from '../../framework/driver/shell/addresses.js';
 import type { JobRecord } from '../../protocol/job-records.js';
@@ -10,13 +9,13 @@ import type { CommandContext } from '../cli/context.js';
 import { cancellable } from '../cli/interrupts.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { findContainer } from '../cli/tasks/exec.js';
-import { gresOf } from './allocation.js';
 import { attempts, awaitJob, connect } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import type { Environment } from './environment.js';
 import { refused, SlurmError } from './errors.js';
 import { rowsOf } from './job-rows.js';
 import { Options } from './options.js';
+import { checkGres, ownJobVariables } from './own-job.js';
 import { RemoteLink, type RemoteNode } from './remote-link.js';
 import { checkStep, MPI_TYPES, SRUN_OPTIONS, SRUN_VARIABLES } from './srun-options.js';
 import { layoutOf, type Part, StepMarks, takeAny } from './step-layout.js';
@@ -112,23 +111,14 @@ function sizesOf({ instances, resources: requested }: JobRecord): Environment {
   return { SLURM_JOB_CPUS_PER_NODE: listOf('cpus'), METE_HOST_GPUS: listOf('gpus') };
 }
 
-/** Refuses a step with more of a generic resource than its job has. The job's variables describe only its GPUs. */
-async function checkGres(options: Options, context: CommandContext): Promise<void> {
-  const wanted = Object.entries(gresOf(options).amounts).filter(([name]) => name !== 'gpus');
-  if (wanted.length === 0) return;
-
-  const number = Number(context.environment['SLURM_JOB_ID']);
-  const resources = await awaitJob(connect(context, Infinity), number, (job) => job.resources);
-  for (const [name, amount] of wanted) {
-    const held = ownValue(resources, name) ?? 0;
-    if (amount > held) throw refused('--gres', options.get('gres')!, `the job has ${name}:${held} on a node`);
-  }
-}
-
-async function runInJob(options: Options, command: readonly string[], context: CommandContext): Promise<number> {
+async function runInJob(
+  options: Options,
+  command: readonly string[],
+  job: Environment,
+  context: CommandContext,
+): Promise<number> {
   await checkGres(options, context);
 
-  const job = context.environment;
   const { METE_HOSTS: all, METE_HOST: host = '', METE_INDEX: index, MESOS_SANDBOX: sandbox = '' } = job;
   const hosts = (all ?? host).split(',');
   const place = layoutOf(options, hosts, job);
@@ -158,7 +148,7 @@ async function runInJob(options: Options, command: readonly string[], context: C
     }
 
     const { nodes, address } = await reach(remote, context);
-    nodes.set(localNode, new StepNode(host, localLink(job)));
+    nodes.set(localNode, new StepNode(host, localLink(context.environment)));
     const step = { options, command, id: marks.nextStep(), limit, isInJob: true, hosts, parts, job };
     return await runStep({ ...step, nodes, localNode, address }, context).finally(() => closeAll(nodes));
   } finally {
@@ -212,13 +202,15 @@ export const srun: SlurmCommand = {
   async run({ options, operands }, context) {
     if (options.get('mpi') === 'list') return void context.out(['MPI plugin types are...', ...MPI_TYPES].join('\n\t'));
     if (operands.length === 0) throw new SlurmError('a command is missing');
-    checkStep({ options, operands }, context.environment);
     const { SLURM_JOB_ID: id, MESOS_SANDBOX: sandbox } = context.environment;
     const isInJob = id !== undefined && sandbox !== undefined;
+    const job = isInJob ? await ownJobVariables(options, context) : context.environment;
+    checkStep({ options, operands }, job);
+
     const named = options.get('jobid');
     if (named !== undefined && !(isInJob && named === id)) {
       throw refused('--jobid', named, 'only the job that srun runs in is supported; enter another one with mete exec');
     }
-    return (isInJob ? runInJob : runAsJob)(options, operands, context);
+    return isInJob ? runInJob(options, operands, job, context) : runAsJob(options, operands, context);
   },
 };

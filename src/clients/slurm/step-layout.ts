@@ -27,6 +27,9 @@ export interface Part {
   readonly gpus: readonly (readonly number[] | null)[];
 }
 
+/** The most that Slurm can be configured for. */
+const MAX_TASKS_PER_NODE = 65_533;
+
 const GPU_OPTIONS = ['gres', 'gpus', 'gpus-per-node', 'gpus-per-task', 'ntasks-per-gpu'];
 /** Without one of these, a step takes all cpus that the job has on its nodes. */
 const EXACT_OPTIONS = ['exact', 'exclusive', 'cpus-per-task', 'cpus-per-gpu', ...GPU_OPTIONS];
@@ -90,7 +93,7 @@ export function layoutOf(options: Options, hosts: readonly string[], job: Enviro
   const foreign = wanted.find((host) => !hosts.includes(host));
   if (foreign !== undefined) throw refused('--nodelist', foreign, `the job has only ${hosts.join(',')}`);
   const allowed = [...hosts.keys()]
-    .slice(Number(options.get('relative') ?? 0))
+    .slice(countOf(options, 'relative', 0))
     .filter((node) => !excluded.includes(hosts[node]!));
   const [given, most] = nodeRangeOf(options) ?? [1, Infinity];
   const least = Math.min(given, countOf(options, 'ntasks') ?? given);
@@ -117,7 +120,7 @@ export function layoutOf(options: Options, hosts: readonly string[], job: Enviro
 
   const needsOf = (of: Options, here: number): Record<string, number> =>
     sizeFor(new Options([...of.given, ['ntasks', String(here * nodes)]]), nodes).resources;
-  const counts = firstPositions(Math.max(perNode ?? tasks, Math.ceil(tasks / nodes)));
+  const counts = firstPositions(Math.min(MAX_TASKS_PER_NODE, Math.max(perNode ?? tasks, Math.ceil(tasks / nodes))));
   const roomOn = (of: Options, node: number): number => {
     const { cpus, gpus } = sizeOn(node);
     return insertionPoint(counts, (at) => {

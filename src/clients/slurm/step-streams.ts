@@ -1,6 +1,6 @@
 /** Where the input of a step's tasks comes from, and where their output goes. All of it passes through srun. */
 import { appendFileSync, createReadStream, fstatSync, mkdirSync, openSync, statSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import { PassThrough, type Readable } from 'node:stream';
 import { LineMerger, type LineSource } from '../../platform/system/line-merger.js';
 import type { CommandContext } from '../cli/context.js';
@@ -18,11 +18,12 @@ export type TaskOutputs = Readonly<Record<OutputStream, LineSource>>;
 export type TaskInput = PassThrough | 'own' | 'none';
 
 /** The file that `--input`, `--output` or `--error` names for a task. */
-function pathOf({ options, id, hosts, job }: Step, task: Task, pattern: string): string {
+function pathOf({ options, command, id, hosts, job }: Step, task: Task, pattern: string): string {
   const [j, A = j, a = NO_INDEX] = ['JOB_ID', 'ARRAY_JOB_ID', 'ARRAY_TASK_ID'].map((name) =>
     job[`SLURM_${name}`] === undefined ? undefined : Number(job[`SLURM_${name}`]),
   );
-  const names = { N: hosts[task.part.node], x: job['SLURM_JOB_NAME'], u: job['SLURM_JOB_USER'], '%': '%' };
+  const x = job['SLURM_JOB_NAME'] ?? basename(command[0]!);
+  const names = { N: hosts[task.part.node], x, u: job['SLURM_JOB_USER'], '%': '%' };
   const r = Number(job['SLURM_RESTART_COUNT'] ?? 0);
   const values = { j, A, a, b: a % 10, r, J: `${j}.${id}`, s: id, t: task.rank, n: task.at, ...names };
   // As in sbatch, a backslash turns all patterns off.

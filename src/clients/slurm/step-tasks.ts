@@ -44,6 +44,9 @@ export function tasksOf({ options, parts }: Step): Task[] {
   return tasks.map((task, rank) => ({ ...task, rank }));
 }
 
+/** Tasks have these variables of their job, even if the caller of srun has removed them. */
+const OF_JOB = ['SLURM_JOB_NODELIST', 'SLURM_NODELIST', 'SLURM_JOB_USER'];
+
 export function variablesOf(step: Step, tasks: readonly Task[], task: Task): Record<string, string> {
   const { options, id, hosts, parts, isInJob, address } = step;
   const { size } = task.part;
@@ -51,6 +54,8 @@ export function variablesOf(step: Step, tasks: readonly Task[], task: Task): Rec
   const counts = printCounts(parts.map((part) => part.tasks));
   const sizes = { SLURM_NTASKS: tasks.length, SLURM_NPROCS: tasks.length, SLURM_NNODES: parts.length };
   return asText({
+    ...(isInJob === true ? Object.fromEntries(OF_JOB.map((name) => [name, step.job[name]])) : {}),
+    SLURM_JOBID: step.job['SLURM_JOB_ID'],
     [STEP_VARIABLE]: id,
     SLURM_STEP_ID: id,
     SLURM_STEPID: id,

@@ -94,7 +94,7 @@ class RunningStep {
     const { options, parts, localNode } = step;
     this.tasks = tasksOf(step);
     this.limits = parts.every(({ node }) => node === localNode) ? '' : limitsOfCaller();
-    this.waitSeconds = options.get('wait') === '0' ? undefined : countOf(options, 'wait');
+    this.waitSeconds = countOf(options, 'wait', 0) || undefined;
 
     // A single task is rank 0 of 1 anyway, and its subprocesses may close the descriptor of PMI.
     const mpi = options.get('mpi') ?? (this.tasks.length > 1 ? 'pmi2' : 'none');

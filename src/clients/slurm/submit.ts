@@ -4,6 +4,7 @@ import { MAX_DURATION_MS } from '../../allocator/demand/demand-checks.js';
 import { defined } from '../../base/defined.js';
 import { MeteError } from '../../base/errors.js';
 import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
+import { MAX_NICE } from '../../protocol/job-limits.js';
 import type { JobSummary } from '../../protocol/job-responses.js';
 import { refusesEnvPattern, refusesNice, withShortage } from '../../protocol/legacy-text.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
@@ -16,8 +17,9 @@ import { malformed, refused, SlurmError } from './errors.js';
 import { PROCESSOR_OPTIONS } from './job-options.js';
 import { readMoment } from './moments.js';
 import { readNodes } from './nodes.js';
+import { plainNumerals } from './numerals.js';
 import { MEMORY_OPTIONS, Options } from './options.js';
-import { countOf, DAY, readSignal, readTimeLimit, sizeOf } from './values.js';
+import { countOf, DAY, readInteger, readSignal, readTimeLimit, sizeOf } from './values.js';
 
 /** The master names it by its number. */
 export type NewJob = Omit<JobSpec, 'name'>;
@@ -43,7 +45,7 @@ const LABELLED = [
 
 /** Reads `--array 1-9:2%3`. */
 function arrayOf(text: string): { indices: number[]; fields: Pick<JobSpec, 'indices' | 'parallelism'> } {
-  const [, listed = '', limit = '0'] = /^\[?([^%\]]*)\]?(?:%(\d{1,9}))?$/.exec(text) ?? [];
+  const [, listed = '', limit = '0'] = /^\[?([^%\]]*)\]?(?:%(\d{1,10}))?$/.exec(plainNumerals(text)) ?? [];
   const indices = parseIndices(listed);
   if (indices === null) throw refused('--array', text, INDICES_HINT);
   const isLimited = Number(limit) > 0 && Number(limit) < indices.length;
@@ -53,13 +55,12 @@ function arrayOf(text: string): { indices: number[]; fields: Pick<JobSpec, 'indi
 /** Reads `--signal [B:]SIGNAL[@SECONDS]`. */
 function warningOf(text: string): NonNullable<JobSpec['warning']> {
   const [, flags = '', signal = '', seconds = DEFAULT_WARNING_SECONDS] =
-    /^(?:([BR]{1,2}):)?(\w+)(?:@(\d{1,5}))?$/i.exec(text) ?? ['', '', text];
+    /^(?:([BR]{1,2}):)?(\w+)(?:@(\d{1,5}))?$/i.exec(plainNumerals(text)) ?? ['', '', text];
   return { signal: readSignal(signal), before: `${seconds}secs`, target: /b/i.test(flags) ? 'command' : 'steps' };
 }
 
 export function niceOf(nice: string, option = '--nice'): number {
-  if (!/^-?\d{1,9}$/.test(nice || DEFAULT_NICE)) throw malformed(option, nice, 'write a whole number');
-  return Number(nice || DEFAULT_NICE);
+  return readInteger(option, nice || DEFAULT_NICE, -MAX_NICE, MAX_NICE, malformed);
 }
 
 /** A time limit as the duration of a job; null: there is none. */

@@ -2,16 +2,32 @@
 import { constants } from 'node:os';
 import { SIGNALS, type TaskSignal } from '../../protocol/messages/task-signals.js';
 import { malformed, refused } from './errors.js';
+import { plainNumerals } from './numerals.js';
 import type { Options } from './options.js';
 
 export const DAY = 86_400;
 
-/** A positive number; undefined if the option was not given. */
-export function countOf(options: Options, name: string): number | undefined {
+/** The largest `int` of C. */
+const MAX_INT = 2 ** 31 - 1;
+
+/** `errorOf` decides the exit status, which differs among Slurm's options. */
+export function readInteger(
+  flag: string,
+  text: string,
+  least: number,
+  most: number = MAX_INT,
+  errorOf: typeof refused = refused,
+): number {
+  // Adding 0 turns -0 into 0.
+  const number = /^\s*[+-]?\d+$/.test(text) ? Number(text) + 0 : NaN;
+  if (number >= least && number <= most) return number;
+  throw errorOf(flag, text, `write a whole number from ${least} to ${most}`);
+}
+
+/** Undefined if the option was not given. */
+export function countOf(options: Options, name: string, least = 1): number | undefined {
   const text = options.get(name);
-  if (text === undefined) return undefined;
-  if (!/^\d{1,9}$/.test(text) || Number(text) === 0) throw refused(`--${name}`, text, 'it is not a positive number');
-  return Number(text);
+  return text === undefined ? undefined : readInteger(`--${name}`, text, least);
 }
 
 /** In MB. */
@@ -54,7 +70,9 @@ export function printSpan(span: number | null, isShort = false): string {
 
 export function readSignal(text: string): TaskSignal['signal'] {
   const wanted = text.toUpperCase().replace(/^SIG/, '');
-  const found = SIGNALS.find((name) => name === wanted || String(constants.signals[`SIG${name}`]) === text);
+  const found = SIGNALS.find(
+    (name) => name === wanted || String(constants.signals[`SIG${name}`]) === plainNumerals(text),
+  );
   if (found === undefined) throw malformed('--signal', text, `use ${SIGNALS.join(', ')}, or their numbers`);
   return found;
 }

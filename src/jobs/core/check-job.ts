@@ -1,5 +1,4 @@
 /** Validates the description of a job. The errors name the field, and the similar one for a misspelled field. */
-import { MAX_PRIORITY } from '../../allocator/demand/demand-checks.js';
 import { checkZoneName, parseCron } from '../../base/cron.js';
 import { type ErrorDetail, MeteError } from '../../base/errors.js';
 import { utf8Length } from '../../base/utf8.js';
@@ -12,7 +11,7 @@ import {
   shapeFault,
   taskFault,
 } from '../../framework/task/core/check-task.js';
-import { MAX_GANG_COUNT } from '../../protocol/job-limits.js';
+import { MAX_GANG_COUNT, MAX_NICE } from '../../protocol/job-limits.js';
 import { type JobSpec, jobSpec } from '../../protocol/messages/job.js';
 import { compileChecks } from '../../protocol/schema/check-compiler.js';
 import { nodeOf } from '../../protocol/schema/shape.js';
@@ -95,7 +94,7 @@ function checkDurations({ startingDeadline, shutdownDelay, update }: JobSpec): E
 
 function checkNumbers({ retries, parallelism, maxPerAgent, update, nice }: JobSpec): ErrorDetail | null {
   return rangeFault([
-    ['nice', nice, -MAX_PRIORITY, MAX_PRIORITY],
+    ['nice', nice, -MAX_NICE, MAX_NICE],
     ['parallelism', parallelism, 1, MAX_COUNT],
     ['maxPerAgent', maxPerAgent, 1, MAX_COUNT],
     ['retries', retries, 0, MAX_COUNT],

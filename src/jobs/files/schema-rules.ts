@@ -7,7 +7,7 @@ import { durationPattern } from '../../base/duration.js';
 import { MAX_HEALTH_FAILURES, MAX_PORTS, NAME } from '../../framework/task/core/check-task.js';
 import { SHELL_NAME } from '../../framework/task/core/prelude.js';
 import { DIGEST } from '../../protocol/file-store.js';
-import { MAX_GANG_COUNT } from '../../protocol/job-limits.js';
+import { MAX_GANG_COUNT, MAX_NICE } from '../../protocol/job-limits.js';
 import { SECRET_NAME } from '../../protocol/messages/hidden-secrets.js';
 import { MAX_COUNT, MAX_VOLUMES } from '../core/check-job.js';
 
@@ -88,7 +88,7 @@ const VALUES = fields({
   parallelism: range(1, MAX_COUNT),
   maxPerAgent: range(1, MAX_COUNT),
   retries: range(0, MAX_COUNT),
-  nice: range(-MAX_PRIORITY, MAX_PRIORITY),
+  nice: range(-MAX_NICE, MAX_NICE),
   priority: range(-MAX_PRIORITY, MAX_PRIORITY),
   resources: RESOURCES,
   tasks: fields({

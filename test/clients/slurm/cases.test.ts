@@ -93,6 +93,8 @@ $ inside 'srun -n1 printenv SLURM_STEP_GPUS; srun -n2 --gpus-per-task=1 printenv
 0,1,2,3 0,1 0,1
 $ inside 'SLURM_STEP_GPUS=7 srun -n1 --gres=none printenv SLURM_STEP_GPUS 2> /dev/null || echo unset'
 unset
+$ inside 'unset SLURM_GPUS_ON_NODE SLURM_JOB_CPUS_PER_NODE; srun -n1 -c2 --gpus=+2 printenv CUDA_VISIBLE_DEVICES'
+0,1
 $ sbatch -QW -p gpu,nosuch --wrap true 2>&1
 sbatch: warning: partition "nosuch" has no suitable node`;
 

@@ -39,7 +39,7 @@ $ squeue -h -r -j $J -S i -o '%K %T %y' | tail -n 2; scontrol show job \${J}_1 |
 Requeue=0
 $ scontrol update job $J ArrayTaskThrottle=0; await \${J}_2 %T RUNNING
 $ for word in Requeue=2 NumCPUs=2; do scontrol update JobId=$J $word 2>&1 | cut -d, -f1; done; scancel $J
-scontrol: error: Requeue "2": write 0 or 1
+scontrol: error: Requeue "2": write a whole number from 0 to 1
 scontrol: error: update "NumCPUs=2": only TimeLimit`,
 
   'a script has the variables of newer versions of Slurm': `$ inside() { sbatch -QW -o out $1 --wrap "$2"; cat out; }

@@ -85,7 +85,7 @@ const VALUES: Record<string, readonly unknown[]> = {
   role: ['db', '*'],
   user: ['ann'],
   priority: [-5, 2e9],
-  nice: [-5, 2e9],
+  nice: [-5, 2e9, 3e9],
   displayName: [...TEXTS, 'a\nb'],
   near: TEXTS,
   indices: ['1,3,10-20:2', 7, 'a', true],

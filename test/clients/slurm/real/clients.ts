@@ -55,7 +55,12 @@ function pythonExample(file: string, printed: string): Checks {
 }
 
 function smallProgram(name: string, printed: string): Checks {
-  return { 'runs jobs': async (place) => assert.equal(await place.succeed(`python others.py ${name}`), printed) };
+  return {
+    async 'runs jobs'(place) {
+      assert.equal(await place.succeed(`python others.py ${name}`), printed);
+      await place.checkSize();
+    },
+  };
 }
 
 const SNAKEMAKE_FLAGS = '--executor slurm --jobs 50 --slurm-init-seconds-before-status-checks 2';
@@ -140,8 +145,10 @@ const PREEMPTED = client(
 // With its defaults, the launcher names output directories that do not exist at the submission.
 const HYDRA = client("Hydra's submitit launcher", VERSIONS['hydra-submitit-launcher'], {
   async 'runs a sweep as an array'(place) {
-    const line = 'python sweep.py --multirun hydra/launcher=submitit_slurm +n=1,2,3 >&2; cat *.result';
+    const size = 'hydra.launcher.{cpus_per_task=2,mem_gb=1,timeout_min=10}';
+    const line = `python sweep.py --multirun hydra/launcher=submitit_slurm ${size} +n=1,2,3 >&2; cat *.result`;
     assert.equal(await place.succeed(line), '0 1\n1 4\n2 9');
+    await place.checkSize();
   },
 });
 

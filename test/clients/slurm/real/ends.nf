@@ -1,6 +1,7 @@
 process job {
     tag "$kind"
     time { kind == 'timeout' ? '1m' : '10m' }
+    cpus 2
     memory '300 MB'
     errorStrategy 'ignore'
     input: val kind

@@ -28,7 +28,7 @@ def with_submitit():
     jobs = {}
     for kind in KINDS:
         executor = submitit.AutoExecutor("logs", slurm_max_num_timeout=0)
-        executor.update_parameters(timeout_min=minutes(kind), slurm_signal_delay_s=20, mem_gb=0.3)
+        executor.update_parameters(timeout_min=minutes(kind), slurm_signal_delay_s=20, mem_gb=0.3, cpus_per_task=2)
         jobs[kind] = executor.submit(subprocess.check_call, [JOB, kind])
     await_go()
     jobs["cancel"].cancel()
@@ -47,7 +47,7 @@ def with_dask():
         start = [f"{JOB} fail || exit"] if kind == "fail" else [f"echo $SLURM_JOB_ID > {kind}.id"]
         options = {"host": "127.0.0.1", "dashboard_address": None}
         walltime = f"00:{minutes(kind):02}:00"
-        return SLURMCluster(n_workers=1, cores=1, memory="500MB", walltime=walltime, nanny=False,
+        return SLURMCluster(n_workers=1, cores=2, processes=1, memory="500MB", walltime=walltime, nanny=False,
                             job_script_prologue=start, scheduler_options=options)
 
     clients = {kind: Client(cluster_for(kind), set_as_default=False) for kind in KINDS}
@@ -71,7 +71,8 @@ def with_parsl():
     for kind in KINDS:
         # SrunLauncher does not pass on the exit status.
         launcher = {} if kind == "fail" else {"launcher": SrunLauncher()}
-        provider = SlurmProvider(walltime=f"00:{minutes(kind):02}:00", exclusive=False, cmd_timeout=60, **launcher)
+        provider = SlurmProvider(walltime=f"00:{minutes(kind):02}:00", exclusive=False, cores_per_node=2, mem_per_node=1,
+                                 cmd_timeout=60, **launcher)
         provider.script_dir = os.getcwd()
         if kind == "fail":
             provider.worker_init = f"{JOB} fail || exit"

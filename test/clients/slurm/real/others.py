@@ -32,12 +32,16 @@ def with_preemption():
 
 
 def with_psij():
-    from psij import Job, JobExecutor, JobSpec
+    from datetime import timedelta
+
+    from psij import Job, JobAttributes, JobExecutor, JobSpec, ResourceSpecV1
     from psij.executors.batch.slurm import SlurmExecutorConfig
 
     config = SlurmExecutorConfig(queue_polling_interval=1, initial_queue_polling_delay=1)
     executor = JobExecutor.get_instance("slurm", config=config)
-    jobs = [Job(JobSpec(executable=program)) for program in ("/bin/true", "/bin/false")]
+    resources = ResourceSpecV1(process_count=1, cpu_cores_per_process=2, memory=500 * 2**20)
+    size = {"resources": resources, "attributes": JobAttributes(duration=timedelta(minutes=10)), "launcher": "srun"}
+    jobs = [Job(JobSpec(executable=program, **size)) for program in ("/bin/true", "/bin/false")]
     for job in jobs:
         executor.submit(job)
     return " ".join(str(job.wait().state) for job in jobs)
@@ -46,7 +50,8 @@ def with_psij():
 def with_executorlib():
     from executorlib import SlurmClusterExecutor
 
-    with SlurmClusterExecutor(cache_directory="cache") as executor:
+    size = {"threads_per_core": 2, "memory_max": 1, "run_time_max": 600}
+    with SlurmClusterExecutor(cache_directory="cache", resource_dict=size) as executor:
         return executor.submit(sum, [executor.submit(pow, 2, 10).result(), 1]).result()
 
 
@@ -60,9 +65,10 @@ def with_toil():
 
     options = Job.Runner.getDefaultOptions("store")
     options.batchSystem = "slurm"
+    options.slurm_time = 10
     options.disableCaching = True
     with Toil(options) as toil:
-        return toil.start(Job.wrapFn(job_id, memory="500M", cores=1, disk="1M"))
+        return toil.start(Job.wrapFn(job_id, memory="500M", cores=2, disk="1M"))
 
 
 def with_qtoolkit():

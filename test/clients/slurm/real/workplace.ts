@@ -89,6 +89,12 @@ export class Workplace {
     return ended.stdout.trimEnd();
   }
 
+  /** Checks that the client has asked for several cpus, memory and a time limit. The default memory would be 4000M. */
+  async checkSize(): Promise<void> {
+    const sizes = await this.succeed('sacct -XnP -o AllocCPUS,ReqMem,Timelimit');
+    assert.match(sizes, /^2\|(?!4000M)\d+[MG]\w?\|[\d:]+$/m);
+  }
+
   /** Runs the example of docs/run/slurm.md whose first line is `# NAME`, after it has saved it under that name. */
   runExample(name: string, line: string): Promise<string> {
     const blocks = readFileSync(PAGE, 'utf8').split(/^```\w*\n/m);
@@ -114,6 +120,7 @@ export class Workplace {
     if (cancels) await this.succeed('scancel $(cat cancel.id)');
     const ended = await client;
     await waitFor('all jobs to end', async () => (await this.succeed('squeue --noheader')) === '');
+    await this.checkSize();
     const query = `for id in $(cat ${files.join(' ')}); do sacct -XnP -o State -j $id; done | xargs`;
     return { ended, states: await this.succeed(query) };
   }
