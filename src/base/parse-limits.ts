@@ -22,6 +22,12 @@ export const MAX_VALUES = {
 } as const;
 
 /**
+ * V8 makes a hidden class or a table entry for each key that has not yet followed the same keys in an object. That costs
+ * many times as much as a value. Objects with the same fields, such as jobs, share their keys.
+ */
+export const MAX_KEYS = 200_000;
+
+/**
  * For data that mete has written, and that grows with a cluster, such as a backup. Only a text that consists mostly of
  * empty or nested brackets has more than one value in two characters.
  */
@@ -37,6 +43,7 @@ export interface InputName {
 
 const QUOTE = 0x22;
 const COMMA = 0x2c;
+const COLON = 0x3a;
 const OPEN_LIST = 0x5b;
 const BACKSLASH = 0x5c;
 const CLOSE_LIST = 0x5d;
@@ -64,8 +71,41 @@ function endOfString(text: string, start: number): number {
   return text.length;
 }
 
+const FNV_OFFSET = 0x811c9dc5 | 0;
+const FNV_PRIME = 0x01000193;
+
+/** Counts keys as `MAX_KEYS` does, by a hash of each key and those before it in its object. */
+function hasMoreKeys(text: string, maxKeys: number): boolean {
+  const seen = new Set<number>();
+  const outer: number[] = [];
+  let hash = FNV_OFFSET;
+  let start = 0;
+  let end = 0;
+
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code === QUOTE) {
+      start = at;
+      at = end = endOfString(text, at + 1);
+    } else if (code === COLON) {
+      for (; start < end; start++) hash = Math.imul(hash ^ text.charCodeAt(start), FNV_PRIME);
+      if (seen.add(hash).size > maxKeys) return true;
+    } else if (code === OPEN_OBJECT) {
+      outer.push(hash);
+      hash = FNV_OFFSET;
+    } else if (code === CLOSE_OBJECT) {
+      hash = outer.pop() ?? FNV_OFFSET;
+    }
+  }
+  return false;
+}
+
 /** The first limit that a text exceeds. Its syntax is not checked. */
-export function exceededJsonLimit(text: string, maxValues: number): 'depth' | 'values' | null {
+export function exceededJsonLimit(
+  text: string,
+  maxValues: number,
+  maxKeys: number = MAX_KEYS,
+): 'depth' | 'values' | 'keys' | null {
   let depth = 0;
   let values = 0;
 
@@ -81,7 +121,7 @@ export function exceededJsonLimit(text: string, maxValues: number): 'depth' | 'v
     }
     if (values > maxValues) return 'values';
   }
-  return null;
+  return values > maxKeys && hasMoreKeys(text, maxKeys) ? 'keys' : null;
 }
 
 export function tooDeep({ field, value }: InputName): MeteError {
@@ -94,13 +134,18 @@ export function tooMany({ field, value }: InputName, limit: number, what = 'valu
   return new MeteError('LIMIT_EXCEEDED', { field, value, reason, hint: 'split it, or make it smaller' });
 }
 
-/** Throws MeteError: INVALID_ARGUMENT for the depth, LIMIT_EXCEEDED for the values. Neither quotes the text. */
-export function checkJsonLimits(text: string, maxValues: number, input: InputName): void {
-  const limit = exceededJsonLimit(text, maxValues);
+export function tooManyKeys(input: InputName): MeteError {
+  return tooMany(input, MAX_KEYS, 'different keys');
+}
+
+/** Throws MeteError: INVALID_ARGUMENT for the depth, LIMIT_EXCEEDED for values and keys. Neither quotes the text. */
+export function checkJsonLimits(text: string, maxValues: number, input: InputName, maxKeys?: number): void {
+  const limit = exceededJsonLimit(text, maxValues, maxKeys);
   if (limit === null) return;
 
   const name = { value: `${text.length} characters`, ...input };
-  throw limit === 'depth' ? tooDeep(name) : tooMany(name, maxValues);
+  if (limit === 'depth') throw tooDeep(name);
+  throw limit === 'keys' ? tooManyKeys(name) : tooMany(name, maxValues);
 }
 
 /** Throws the errors of `checkJsonLimits`, and the SyntaxError of `JSON.parse`. */

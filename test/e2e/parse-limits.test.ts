@@ -82,6 +82,9 @@ test('no route of a master or an agent builds a deep or crowded body', async (t)
   };
   assert.match(await apply(deep(15 * MIB)), /^400 .*nested more than 200 levels/);
   assert.match(await apply(flat(15 * MIB)), /^413 .*more than 1000000 values/);
+  const keys = Array.from({ length: 450_000 }, (_, at) => `"k${at}":0`);
+  for (const between of [',', '},{'])
+    assert.match(await apply(`[{${keys.join(between)}}]`), /^413 .*200000 different keys/);
   assert.match(await apply(`[{"name":"b","command":"true","resources":"${flat(15 * MIB)}"}]`), /^400 /);
 });
 
@@ -107,5 +110,17 @@ test('commands refuse deep and crowded files', async (t) => {
       assert.match(stderr, /input\.(json|yaml)": it (is nested|has) more than \d+/, `${command}: ${stderr}`);
       assert.equal(code, 64, command);
     }
+  }
+});
+
+test('YAML with a fault in each entry is refused at the first one', async (t) => {
+  const ground = await openGround();
+  t.after(() => ground.close());
+
+  for (const text of ['- "\\q"\n'.repeat(280_000), '- !odd a\n'.repeat(280_000), `- "${'\\q'.repeat(MIB)}"`]) {
+    writeFileSync(join(ground.directory, 'input.yaml'), text);
+    const { code, stderr } = await ground.run(['apply', '--master', '127.0.0.1:1', 'input.yaml'], SMALL_HEAP);
+    assert.match(stderr, /input\.yaml:1:\d": it is not YAML/);
+    assert.equal(code, 64);
   }
 });

@@ -196,7 +196,7 @@ test('counts values like the decoder', () => {
   };
   fc.assert(fc.property(fc.jsonValue(), (value) => assert.equal(countFrame(maps.pack(value)).values, count(value))));
   const extension = [0xd7, 1, ...new Uint8Array(8), 0xc7, 2, 1, 9, 9, 0xca, 0, 0, 0, 0, 0xcb, ...new Uint8Array(8)];
-  assert.deepEqual(countFrame(new Uint8Array(extension)), { values: 4, definitions: 0 });
+  assert.deepEqual(countFrame(new Uint8Array(extension)), { values: 4, definitions: 0, keys: 0 });
 });
 
 test('rejects an unknown opcode', () => {

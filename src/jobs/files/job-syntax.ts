@@ -11,6 +11,7 @@ import {
   type Pair,
   type Scalar,
   visit,
+  YAMLParseError,
 } from 'yaml';
 import { MeteError } from '../../base/errors.js';
 import { isObject } from '../../base/fields.js';
@@ -57,6 +58,19 @@ function syntaxError(source: Source, offset: number | undefined, reason: string,
   return new MeteError('INVALID_ARGUMENT', { field: 'file', value, reason: printableCell(reason), hint });
 }
 
+function yamlDocumentsOf(source: Source): Document.Parsed[] {
+  try {
+    return parseYamlDocuments(
+      source.text,
+      { field: 'file', value: source.path },
+      { schema: 'core', rejectsWarnings: true },
+    );
+  } catch (error) {
+    if (!(error instanceof YAMLParseError)) throw error;
+    throw syntaxError(source, error.pos[0], `it is not YAML: ${error.message}`, QUOTE);
+  }
+}
+
 function innerShape(shape: Shape | undefined, key: string): Shape | undefined {
   if (shape?.kind === 'map') return shape.value;
   return shape?.kind === 'object' ? shape.fields.find(({ name }) => name === key)?.node : undefined;
@@ -82,12 +96,9 @@ class YamlReader {
 
   /** The jobs of all documents; one job alone is not in a list. */
   read(job: Shape | undefined): unknown {
-    const documents = parseYamlDocuments(
-      this.source.text,
-      { field: 'file', value: this.source.path },
-      { schema: 'core' },
-    );
-    const tops = documents.map((document) => this.checked(document)).filter((top) => top !== null);
+    const tops = yamlDocumentsOf(this.source)
+      .map((document) => this.checked(document))
+      .filter((top) => top !== null);
     const [first] = tops;
     if (first === undefined) throw syntaxError(this.source, undefined, 'it is empty', 'describe a job in it');
     if (tops.length === 1 && !isSeq(first)) return this.valueOf(first, job, 0);
@@ -117,8 +128,6 @@ class YamlReader {
 
   /** The content of a document; null if it has none. */
   private checked(document: Document.Parsed): YamlNode | null {
-    const [error] = [...document.errors, ...document.warnings];
-    if (error !== undefined) throw syntaxError(this.source, error.pos[0], `it is not YAML: ${error.message}`, QUOTE);
     const anchors = new Map<string, YamlNode>();
     visit(document, {
       Node: (_key, node) => {

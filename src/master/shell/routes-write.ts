@@ -147,7 +147,7 @@ const WRITES: readonly { readonly method: string; readonly path: string; readonl
     method: 'POST',
     path: '/slaves/resolve',
     write(body) {
-      const form = new URLSearchParams(body);
+      const form = parseForm(body);
       return { type: 'RESOLVE_AGENT', agentId: agentIn(form), keep: field(form, 'keep') };
     },
   },

@@ -1,6 +1,6 @@
 /** Parses JSON bodies like Mesos: at most 200 levels deep, with the error texts of its parser. */
 import { MeteError } from '../../base/errors.js';
-import { exceededJsonLimit, MAX_VALUES, tooDeep, tooMany } from '../../base/parse-limits.js';
+import { exceededJsonLimit, MAX_VALUES, tooDeep, tooMany, tooManyKeys } from '../../base/parse-limits.js';
 import { utf8Body } from './body-text.js';
 
 /** Characters of the text in a syntax error. */
@@ -23,6 +23,7 @@ export function parseJsonBody(body: Uint8Array, options: ParseBodyOptions = {}):
   const limit = exceededJsonLimit(text, maxValues);
   if (limit === 'depth') throw unreadable(text, 0, undefined, ` (${tooDeep({ field: 'body' }).reason})`);
   if (limit === 'values') throw tooMany({ field: 'body', value: `${body.length} bytes` }, maxValues);
+  if (limit === 'keys') throw tooManyKeys({ field: 'body', value: `${body.length} bytes` });
 
   let value: unknown;
   try {

@@ -73,6 +73,6 @@ export function readJsonFile(path: string, source: string, hint = 'give the path
 /** As `readJsonFile`, for a file that mete has written, and that may have any size. */
 export function readStoredJsonFile(path: string, source: string, hint: string): unknown {
   const text = readTextFile(path, source, hint);
-  checkJsonLimits(text, maxStoredValues(text), { field: source, value: path });
+  checkJsonLimits(text, maxStoredValues(text), { field: source, value: path }, Infinity);
   return parseChecked(text, source, path, hint);
 }

@@ -11,6 +11,7 @@
 import { Unpackr } from 'msgpackr';
 import { MeteError } from '../../base/errors.js';
 import type { Fields } from '../../base/fields.js';
+import { MAX_KEYS, tooManyKeys } from '../../base/parse-limits.js';
 import {
   addColumns,
   appendRows,
@@ -369,7 +370,8 @@ function invalidFrame(bytes: Uint8Array, reason: string, cause?: unknown): MeteE
 }
 
 function checkCounts(bytes: Uint8Array): void {
-  const { values, definitions } = countFrame(bytes);
+  const { values, definitions, keys } = countFrame(bytes);
+  if (keys > MAX_KEYS) throw tooManyKeys({ field: 'frame', value: `${bytes.length} bytes` });
   if (values <= FRAME_LIMITS.values && definitions <= FRAME_LIMITS.definitions) return;
   const [limit, what] =
     values > FRAME_LIMITS.values

@@ -5,6 +5,7 @@
  */
 const DEFINITION_HEAD = 0xd4;
 const DEFINITION_TYPE = 0x72;
+const MAP_32 = 0xdf;
 
 export interface FrameCounts {
   /** Number of values; records, lists and maps count as one plus their content. */
@@ -22,15 +23,17 @@ export function mayExceed(bytes: Uint8Array, limits: FrameCounts): boolean {
   return false;
 }
 
-/** Returns the exact counts. */
-export function countFrame(bytes: Uint8Array): FrameCounts {
+/** Returns the exact counts. `keys`: of the largest map whose length has 32 bits. */
+export function countFrame(bytes: Uint8Array): FrameCounts & { readonly keys: number } {
+  let keys = 0;
   let values = 0;
   let definitions = 0;
   for (let at = 0; at < bytes.length; values++) {
     if (bytes[at] === DEFINITION_HEAD && bytes[at + 1] === DEFINITION_TYPE) definitions++;
+    else if (bytes[at] === MAP_32) keys = Math.max(keys, readLength(bytes, at + 1, 4));
     at += lengthOf(bytes, at);
   }
-  return { values, definitions };
+  return { values, definitions, keys };
 }
 
 /** Distance from one header to the next; the content of a list or map follows its header. */

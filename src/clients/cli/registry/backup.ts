@@ -88,7 +88,7 @@ export function readBackup(path: string): Registry {
 }
 
 function parse(path: string, text: string): Readonly<Record<string, unknown>> {
-  checkJsonLimits(text, maxStoredValues(text), { field: 'backup', value: path });
+  checkJsonLimits(text, maxStoredValues(text), { field: 'backup', value: path }, Infinity);
 
   try {
     const value: unknown = JSON.parse(text);
