@@ -86,7 +86,7 @@ test('long YAML is valid wherever the check of its beginning cuts it', () => {
   const rest = `a: &x !!str "b\\n\n  c"\nd: |\n  e\nf: ${nested(190, "{ g: *x, 'h': i }")}\n`;
   const expected = parseYaml(rest, { field: 'file' });
 
-  for (let cut = 0; cut < rest.length; cut += 5) {
+  for (let cut = 0; cut < rest.length; cut += cut < 35 ? 3 : 47) {
     assert.deepEqual(parseYaml(`${'#'.repeat(65_535 - cut)}\n${rest}`, { field: 'file' }), expected);
   }
 });

@@ -12,7 +12,7 @@ function jainsIndex(shares: readonly number[]): number {
   return squares === 0 ? 1 : (sum * sum) / (shares.length * squares);
 }
 
-/** A role with those below it; or only the role's own frameworks, which compete with its children. */
+/** A role with those below it; or only the role's own frameworks, which compete with its children at weight 1. */
 interface Branch {
   readonly weight: number;
   readonly roles: readonly string[];
@@ -21,11 +21,9 @@ interface Branch {
 export class Fairness {
   private readonly siblings: (readonly Branch[])[] = [];
 
-  /** `isHdrf`: among its children, a role's own frameworks have the weight 1, not that of the role. */
   constructor(
     private readonly ledger: Pick<UsageLedger, 'total' | 'byRole'>,
     private readonly weights: Readonly<Record<string, number>> | undefined,
-    private readonly isHdrf: boolean,
   ) {
     this.addChildren('', [...ledger.byRole.keys()], 1);
   }
@@ -49,7 +47,7 @@ export class Fairness {
   private addChildren(parent: string, below: readonly string[], depth: number): void {
     const branches: Branch[] = [];
     for (const [path, roles] of groupBy(below, (role) => role.split('/', depth).join('/'))) {
-      const weight = path === parent && this.isHdrf ? 1 : (ownValue(this.weights, path) ?? 1);
+      const weight = path === parent ? 1 : (ownValue(this.weights, path) ?? 1);
       branches.push({ weight, roles });
       if (roles.length > 1) this.addChildren(path, roles, depth + 1);
     }

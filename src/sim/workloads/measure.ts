@@ -117,12 +117,11 @@ export class Measure {
     workload: Workload,
     private readonly startMs: number,
     private readonly warmUpMs: number,
-    isHdrf = false,
   ) {
     const ledger = createUsageLedger(workload);
     const roles = new Map([...ledger.byRole].map(([name, held]) => [name, createGroup(name, held)]));
     this.ledger = ledger;
-    this.fairness = new Fairness(ledger, workload.weights, isHdrf);
+    this.fairness = new Fairness(ledger, workload.weights);
     this.whole = createGroup('', ledger.used);
     this.probes = workload.frameworks.some(({ isProbe }) => isProbe === true) ? createGroup('', ledger.used) : null;
     this.jobs = new JobTimes(ledger.total);

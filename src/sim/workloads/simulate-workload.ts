@@ -95,7 +95,7 @@ export function simulateWorkload(given: Workload, options: SimulateOptions): Sim
   const alwaysIdle = idleSortersAmong(workload.frameworks);
   let idleSorters = SORTER_OPTIONS.filter((option) => options.allocator?.[option] !== undefined);
   const world = createWorld();
-  const measure = new Measure(workload, world.startMs, warmUpMs, settings.roleSorter === 'hdrf');
+  const measure = new Measure(workload, world.startMs, warmUpMs);
   const lostWork = preemption === undefined ? null : new LostWorkMeasure(world.startMs, warmUpMs);
   let steppedMs = world.startMs;
   let ended = 0;

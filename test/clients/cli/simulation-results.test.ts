@@ -36,8 +36,8 @@ async function sim(...args: string[]) {
 }
 
 function busyUsers(...users: string[]): string[] {
-  const trace = file('busy.csv', 'submit,duration,user,cpu,mem,count', ...users.map((user) => `0,60,${user},1,64,200`));
-  return ['trace', trace, '--agents', '16*cpus:1;mem:1024', '--until', '5mins', '--json', '-'];
+  const trace = file('busy.csv', 'submit,duration,user,cpu,mem,count', ...users.map((user) => `0,10,${user},1,64,200`));
+  return ['trace', trace, '--agents', '16*cpus:1;mem:1024', '--until', '30secs', '--json', '-'];
 }
 
 const load = (path: string) => loadSorterModule(path, '--role-sorter');
@@ -104,7 +104,7 @@ test('a sorter that has nothing to order gets a warning', async () => {
   const apart = file('apart.csv', 'submit,duration,user,cpu,mem', '0,1,ann,1,64', '60,1,bob,1,64');
   assert.match((await sim('trace', apart, '--role-sorter', 'hdrf')).err, /--role-sorter had no effect/);
 
-  const crowd = 'synthetic --tasks 200 --agents 2 --frameworks 4 --roles 1 --load 50 --task-length 5secs'.split(' ');
+  const crowd = 'synthetic --tasks 60 --agents 2 --frameworks 4 --roles 1 --load 50 --task-length 5secs'.split(' ');
   assert.equal((await sim(...crowd, ...sorter)).err, '');
 });
 

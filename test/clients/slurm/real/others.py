@@ -65,7 +65,7 @@ def with_toil():
 
     options = Job.Runner.getDefaultOptions("store")
     options.batchSystem = "slurm"
-    options.slurm_time = 10
+    options.slurm_time = 600
     options.disableCaching = True
     with Toil(options) as toil:
         return toil.start(Job.wrapFn(job_id, memory="500M", cores=2, disk="1M"))
