@@ -104,7 +104,7 @@ test('a sorter that has nothing to order gets a warning', async () => {
   const apart = file('apart.csv', 'submit,duration,user,cpu,mem', '0,1,ann,1,64', '60,1,bob,1,64');
   assert.match((await sim('trace', apart, '--role-sorter', 'hdrf')).err, /--role-sorter had no effect/);
 
-  const crowd = 'synthetic --tasks 60 --agents 2 --frameworks 4 --roles 1 --load 50 --task-length 5secs'.split(' ');
+  const crowd = 'synthetic --tasks 200 --agents 2 --frameworks 4 --roles 1 --load 50 --task-length 5secs'.split(' ');
   assert.equal((await sim(...crowd, ...sorter)).err, '');
 });
 
