@@ -6,7 +6,7 @@ import { stackText } from '../base/errors.js';
 import { packageFolder, packageVersion } from '../base/package-folder.js';
 import type { Host } from './host.js';
 import { configTexts } from './settings/config.js';
-import { MASTER_SETTINGS, type MasterConfiguration } from './settings/master-settings.js';
+import { historyDirOf, MASTER_SETTINGS, type MasterConfiguration } from './settings/master-settings.js';
 import { flowOptions } from './settings/offer-flow.js';
 import { preemptionOf } from './settings/preemption-settings.js';
 import { loopbackWarning, masterExposure } from './settings/warnings.js';
@@ -71,8 +71,8 @@ export function coreOptions(config: MasterConfiguration): MasterOptions['core'] 
 }
 
 function historyOf(config: MasterConfiguration): MasterOptions['history'] {
-  const { workDir, historyDir: directory = workDir === undefined ? undefined : join(workDir, 'history') } = config;
-  if (!config.history || directory === undefined) return undefined;
+  const directory = historyDirOf(config);
+  if (directory === undefined) return undefined;
   return {
     directory,
     maxBytes: config.historyMaxSizeBytes,

@@ -82,6 +82,8 @@ export interface JobRecord {
   readonly requeue: boolean;
   /** Only if a restore has found the job without its description, so that it cannot start again. */
   readonly description_lost?: true;
+  /** Only if a restore has lost all about the job but its number. It may have been an array. */
+  readonly vanished?: true;
   readonly after: NonNullable<JobSpec['after']>;
   /** Absent if it has none. */
   readonly after_instances?: readonly InstanceCondition[];
@@ -114,6 +116,8 @@ export interface JobRecord {
 export interface JobRecordsJson {
   /** By ascending number. */
   readonly jobs: readonly JobRecord[];
+  /** Only after a restore: jobs with these numbers may have vanished. A request by `number` lists them as failed. */
+  readonly skipped?: { readonly first: number; readonly last: number };
 }
 
 /** Whose job it is. Agents replace root by a user of the principal, so root says nothing about who submitted a job. */

@@ -18,6 +18,11 @@ export const LIVE_FIELDS: ReadonlySet<string> = new Set<keyof JobSpec>([
   'stopIfUnmet',
 ]);
 
+/** The fields of `POST /jobs/NAME/adjust`. */
+export const ADJUSTABLE_FIELDS = ['duration', ...LIVE_FIELDS].filter(
+  (field) => field !== 'count' && field !== 'notify',
+);
+
 /** New values by field; null restores the default. */
 export type JobChanges = { readonly [Field in keyof JobSpec]?: JobSpec[Field] | null };
 

@@ -312,6 +312,7 @@ class Play {
     if (jobs?.alive !== true || !cluster.masters.isOneLeading) return ['no leader'];
     const left = invariants.undelivered().map((id) => `notification ${id} is not delivered`);
     for (const agentId of cluster.master.state.draining.keys()) left.push(`${agentId} is not drained`);
+    if (jobs.state.findings !== null) left.push('an intact registry counts as rolled back');
     const running = invariants.running();
     for (const [name, job] of jobs.state.jobs) {
       const own = [...running].filter(([task]) => task.startsWith(`${name}.`));

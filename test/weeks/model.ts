@@ -88,6 +88,8 @@ export class Model {
   readonly releases: Release[] = [];
   readonly services = new Map<string, Service>();
   readonly batches = new Map<string, Batch>();
+  /** A restore has loaded an earlier description of the service with a volume, which must not take effect. */
+  isDatabaseOutdated = false;
   /** By index of the service with a volume. */
   readonly volumes = new Map<number, { host: string; rows: string }>();
   /** Services of which no instance may end. */
@@ -181,7 +183,7 @@ export class Model {
 
   /** Jobs return to their descriptions in the backup. Volumes, running instances and results stay. */
   restore(snapshot: Snapshot, isUpgraded = true): void {
-    for (const name of SERVICES) this.restoreService(name, structuredClone(snapshot.services.get(name)));
+    for (const name of SERVICES) this.restoreService(name, structuredClone(snapshot.services.get(name)), isUpgraded);
 
     for (const batch of this.batches.values()) {
       const saved = snapshot.batches.get(batch.name);
@@ -202,7 +204,7 @@ export class Model {
     }
   }
 
-  private restoreService(name: string, saved: Service | undefined): void {
+  private restoreService(name: string, saved: Service | undefined, isUpgraded: boolean): void {
     const present = this.services.get(name);
     if (saved?.isListed !== true) {
       if (present !== undefined) present.isListed = false;
@@ -210,6 +212,12 @@ export class Model {
     }
 
     const isSame = saved.release.id === present?.release.id && saved.owner === present.owner;
+    if (name === DB && isUpgraded && present !== undefined && (!isSame || saved.count < present.count)) {
+      Object.assign(present, { revisions: saved.revisions, isListed: true });
+      this.isDatabaseOutdated = true;
+      return;
+    }
+
     if (!isSame || saved.count < present.count) this.steady.delete(name);
     if (saved.count < 2) this.available.delete(name);
     if (present?.isStopped === false) saved.isStopped = false;

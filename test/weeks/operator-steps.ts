@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { GUEST, OPERATOR, ROLE, TEAM } from './access.js';
 import type { Machine } from './cluster.js';
 import type { Random } from './random.js';
+import { describeDatabase } from './service-steps.js';
 import {
   failOver,
   poweredAgents,
@@ -68,6 +69,7 @@ const restore: Action = async (world, random) => {
 
   await startLeader(world);
   await correctAgents(world);
+  await describeDatabase(world);
 };
 
 const restartMaster: Action = async (world, random) => {

@@ -38,9 +38,14 @@ async function targets(world: World, random: Random, command: string, ...args: s
   return listed;
 }
 
-async function applyServices(world: World, owner: string, releaseOf: (name: string) => Release): Promise<void> {
+async function applyServices(
+  world: World,
+  owner: string,
+  releaseOf: (name: string) => Release,
+  names: readonly string[] = SERVICES,
+): Promise<void> {
   const { model } = world;
-  const jobs = SERVICES.map((name) => {
+  const jobs = names.map((name) => {
     const before = model.services.get(name);
     const release = releaseOf(name);
     const count = before?.count ?? 2;
@@ -59,6 +64,16 @@ async function applyServices(world: World, owner: string, releaseOf: (name: stri
     rmSync(clash, { recursive: true });
   }
   await succeed(world, owner, applying(world, jobs));
+}
+
+/** After a restore, the owner of the database applies its latest file, as the job's message asks. */
+export async function describeDatabase(world: World): Promise<void> {
+  const { model } = world;
+  if (!model.isDatabaseOutdated) return;
+
+  const { owner, release } = model.services.get(DB)!;
+  model.isDatabaseOutdated = false;
+  await applyServices(world, owner, () => release, [DB]);
 }
 
 /** A new release. Sometimes it crashes, and the master must roll it back. */

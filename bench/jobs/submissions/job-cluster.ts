@@ -10,6 +10,7 @@ import type { JobNote } from '../../../src/jobs/core/restore/notes.js';
 import { JOBS_REMOTE } from '../../../src/protocol/job-identity.js';
 import { reduceController } from '../../../src/jobs/core/reduce.js';
 import { createFindings } from '../../../src/jobs/core/restore/findings.js';
+import { RollbackWatch } from '../../../src/jobs/core/restore/rollback.js';
 import type { ControllerState } from '../../../src/jobs/core/state.js';
 import { nameSalt } from '../../../src/base/mix32.js';
 import type { MasterState } from '../../../src/master/core/state.js';
@@ -68,17 +69,33 @@ function startJobController(
 ): ControllerProcess {
   const { network, jobAnswered: answered, webhook = () => ({ outcome: 'delivered' }) } = options;
   const common = processOptions(options, `${name}/jobs`, name);
-  const { jobs } = restoreRegistry(registrar.snapshot);
+  const registry = restoreRegistry(registrar.snapshot);
+  const { jobs } = registry;
   const { nowMs } = common.world;
   const seed = nameSalt(`${common.name} ${nowMs}`);
-  const findings = createFindings(jobs);
-  if (findings?.isSettled === false) for (const note of options.notes ?? []) addNote(findings, note);
-  const listAgents = watchAgents(masterState, findings);
+  let findings = createFindings(jobs);
+  let isUnsettled = false;
+  const beginCatchUp = (): void => {
+    isUnsettled = true;
+    for (const note of options.notes ?? []) addNote(findings!, note);
+  };
+  if (findings?.isSettled === false) beginCatchUp();
+
+  const rollback: RollbackWatch = new RollbackWatch(masterState, registry, findings, {
+    find: (job) => process.state.jobs.get(job),
+    lastNumber: () => process.state.numbering.last,
+  });
+  const listAgents = watchAgents(masterState, () => findings);
   const reportAgents = (isForced: boolean): void => {
+    if (rollback.check() !== findings) {
+      findings = rollback.check();
+      registrar.store([{ type: 'SET_JOB_RESTORE', restore: { atMs: findings!.restoredMs } }], () => undefined);
+      beginCatchUp();
+    }
+
     const list = listAgents(isForced, common.world.nowMs);
     if (list !== null) process.push({ type: 'AgentsChanged', at: process.now(), list });
   };
-  let isUnsettled = findings?.isSettled === false;
   const poll = (): void => {
     if (!process.alive) return;
     if (isUnsettled && findings!.isSettled) {
@@ -104,6 +121,7 @@ function startJobController(
       nowMs,
       registry: jobs,
       findings,
+      rollback,
     }),
     perform: (effect, self) => {
       if (effect.type === 'AnswerJobCall') answered(effect);

@@ -9,6 +9,7 @@ import { defaultUser } from '../cli/default-user.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { refused, SlurmError, UNKNOWN_JOB } from './errors.js';
 import type { Options } from './options.js';
+import { readReceipts } from './receipts.js';
 
 export const CLUSTER_NAME = 'mete';
 /** Longer than a failover or a restart of the master. */
@@ -72,8 +73,29 @@ export interface JobQuery {
   readonly active?: true | undefined;
 }
 
-/** By ascending number. An empty list as a filter selects nothing. */
-export async function readJobs(request: MasterClient, { number, ...filters }: JobQuery): Promise<JobRecord[]> {
+/** The jobs with these names that this account has submitted, and of which a restore has left only the numbers. */
+async function vanishedJobs(
+  request: MasterClient,
+  { jobs, skipped }: JobRecordsJson,
+  { name, since, until, active }: JobQuery,
+  environment: CommandContext['environment'],
+): Promise<JobRecord[]> {
+  if (skipped === undefined || name === undefined || active === true) return [];
+
+  const receipts = readReceipts(environment, name);
+  for (const job of jobs) receipts.delete(job.number);
+
+  const number = [...receipts.keys()].filter((one) => one >= skipped.first && one <= skipped.last);
+  const vanished = (await readJobs(request, { number, since, until })).filter((job) => job.vanished === true);
+  return vanished.map((job) => ({ ...job, display_name: receipts.get(job.number)! }));
+}
+
+/** By ascending number. An empty list as a filter selects nothing. With `environment`, names find vanished jobs. */
+export async function readJobs(
+  request: MasterClient,
+  { number, ...filters }: JobQuery,
+  environment: CommandContext['environment'] = {},
+): Promise<JobRecord[]> {
   const query = new URLSearchParams();
   for (const [name, given] of Object.entries(filters)) {
     const values = [given ?? []].flat();
@@ -84,7 +106,8 @@ export async function readJobs(request: MasterClient, { number, ...filters }: Jo
   for (let at = 0; at < (number?.length ?? 1); at += NUMBERS_PER_REQUEST) {
     if (number !== undefined) query.set('number', number.slice(at, at + NUMBERS_PER_REQUEST).join(','));
     const response = (await request(`/history/jobs?${query.toString()}`)) as JobRecordsJson;
-    for (const job of response.jobs) jobs.set(`${job.number} ${job.name}`, job);
+    const vanished = number === undefined ? await vanishedJobs(request, response, filters, environment) : [];
+    for (const job of [...response.jobs, ...vanished]) jobs.set(`${job.number} ${job.name}`, job);
   }
   return [...jobs.values()].sort((a, b) => a.number - b.number);
 }

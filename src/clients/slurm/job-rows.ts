@@ -153,7 +153,8 @@ function rowOf(job: JobRecord, index: string | null, instances: readonly Instanc
   const started = state === 'PENDING' ? null : (run?.started ?? ended ?? Date.now() / 1000);
   const hasNotStarted = state === 'FAILED' && run?.cause === 'setup';
   const signal = state === 'FAILED' ? (hasNotStarted ? LAUNCH_FAILURE : (run?.signal ?? 0)) : 0;
-  const failure = signal === 0 ? 'NonZeroExitCode' : 'JobLaunchFailure';
+  const ofExit = signal === 0 ? 'NonZeroExitCode' : 'JobLaunchFailure';
+  const failure = job.description_lost === true && run?.task_id === null ? 'LostInRestore' : ofExit;
   const isUnmet = state === 'CANCELLED' && (first ?? job).unmet === true;
   const ofEnd = isUnmet ? NEVER_SATISFIED : (END_REASONS[state] ?? 'None');
   const other = instances.some((one) => one.state === 'UNREACHABLE') ? 'NodeDown' : ofEnd;
@@ -219,12 +220,20 @@ export function readJobIds(texts: readonly string[]): JobId[] {
   });
 }
 
+/** The indices of a vanished array are unknown, so each one that an id names has failed. */
+function vanishedMembers(job: JobRecord, ids: readonly JobId[]): JobRow[] {
+  const named = ids.flatMap(({ number, indices }) => (number === job.number ? [...(indices ?? [])] : []));
+  return [...new Set(named)].map((index) => rowOf(job, String(index), job.instances));
+}
+
 /** The rows of the jobs and members that the ids name; without ids all. */
 export function rowsWithIds(jobs: readonly JobRecord[], ids: readonly JobId[] | undefined, isEach = false): JobRow[] {
   const whole = new Set(ids?.filter(({ indices }) => indices === null).map(({ number }) => number));
   const members = new Set(ids?.flatMap(({ number, indices }) => [...(indices ?? [])].map((one) => `${number}_${one}`)));
   return jobs.flatMap((job) => {
     if (ids === undefined || whole.has(job.number)) return rowsOf(job, isEach);
+    if (job.vanished === true) return vanishedMembers(job, ids);
+
     const isSelected: MemberFilter = (index, own) => whole.has(own ?? -1) || members.has(`${job.number}_${index}`);
     return isArray(job) ? rowsOf(job, isEach, isSelected) : [];
   });

@@ -220,14 +220,15 @@ export const sacct: SlurmCommand = {
     const states = options.has('state') ? readStates(options.list('state') ?? []) : undefined;
     const { since, until } = periodOf(options, Date.now() / 1000);
     const isOfAll = options.has('allusers') || ids !== undefined || ownUser() === 'root';
-    const jobs = await readJobs(connect(context), {
+    const query = {
       number: ids?.map(({ number }) => number),
       name: options.list('name'),
       user: usersOf(options, await withJobUser(connect(context), context.environment), !isOfAll),
       role: options.list('accounts'),
       since,
       until: until === Infinity ? undefined : until,
-    });
+    };
+    const jobs = await readJobs(connect(context), query, context.environment);
     const rows = rowsWithIds(jobs, ids, options.has('array'))
       .filter(rowFilterOf(options))
       .filter(

@@ -15,6 +15,7 @@ import { rowsOf } from './job-rows.js';
 import { loginEnvironment } from './login-environment.js';
 import type { OptionTable } from './option-table.js';
 import { MEMORY_OPTIONS, Options, parseOptions } from './options.js';
+import { keepReceipt } from './receipts.js';
 import { SBATCH_OPTIONS, SBATCH_VARIABLES } from './sbatch-options.js';
 import { jobOf, type NewJob, submit } from './submit.js';
 import { MAX_PATTERN_WIDTH } from './values.js';
@@ -148,6 +149,7 @@ export const sbatch: SlurmCommand = {
     }
 
     const { number, warning } = await submit(request, job, options);
+    if (job.displayName !== undefined) keepReceipt(context.environment, number, job.displayName);
     if (options.has('parsable')) context.out(String(number));
     else if (!options.has('quiet')) context.out(`Submitted batch job ${number}`);
     // Some clients read the id from the first line of both streams.

@@ -168,7 +168,7 @@ export const squeue: SlurmCommand = {
     const period = ids !== undefined ? {} : hasEnded ? { since } : { active: true as const };
     const number = ids?.map((id) => id.number);
     const request = connect(context);
-    const jobs = await readJobs(request, { number, ...filters, ...period });
+    const jobs = await readJobs(request, { number, ...filters, ...period }, context.environment);
     const rows = rowsWithIds(jobs, ids, options.has('array'))
       .filter(rowFilterOf(options))
       .filter(({ state, ended }) => states.includes(state) && (ids !== undefined || (ended ?? since) >= since));

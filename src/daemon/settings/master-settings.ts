@@ -1,4 +1,5 @@
 /** Settings of `mete master`. Limits of ping settings are Mesos'. */
+import { join } from 'node:path';
 import { PLAN_ORDERS } from '../../allocator/scheduler/model.js';
 import { MIB } from '../../base/size.js';
 import { DEFAULT_JOB_BUDGET } from '../../jobs/shell/budget.js';
@@ -307,3 +308,13 @@ export const MASTER_SETTINGS = {
 };
 
 export type MasterConfiguration = Config<typeof MASTER_SETTINGS>;
+
+/** Undefined if a master with these settings keeps no history. */
+export function historyDirOf({
+  history,
+  historyDir,
+  workDir,
+}: Pick<MasterConfiguration, 'history' | 'historyDir' | 'workDir'>): string | undefined {
+  if (!history) return undefined;
+  return historyDir ?? (workDir === undefined ? undefined : join(workDir, 'history'));
+}

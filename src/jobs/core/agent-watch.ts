@@ -60,15 +60,21 @@ function factsOf(
  */
 export function watchAgents(
   master: MasterState,
-  findings: Findings | null = null,
+  findingsOf: () => Findings | null = () => null,
 ): (isForced?: boolean, nowMs?: number) => AgentList | null {
   const seen = new Map<AgentId, Seen>();
   const outage = new OutageWatch(master);
   let sizes = '';
-  if (findings?.isSettled === false) master.reports.ofJobs = [];
+  let findings = findingsOf();
+  if (findings?.isSettled === false) master.reports.ofJobs ??= [];
 
   return (isForced = false, nowMs = master.nowMs) => {
     if (!master.isRecovered) return null;
+
+    // New findings need the tasks and volumes of all agents.
+    if (findings !== findingsOf()) seen.clear();
+    findings = findingsOf();
+
     const { agents, recoveredAgents, goneAgents, draining } = master;
     const before = sizes;
     sizes = `${agents.size} ${recoveredAgents.size} ${goneAgents.size} ${[...goneAgents.keys()].at(-1)}`;

@@ -21,7 +21,7 @@ import {
 } from './events.js';
 import { createJob, recreateJob, startIfDue, stopJob } from './lifecycle.js';
 import { nextName } from './numbers.js';
-import { hasIndex, isBatch, isLost, isService } from './policies.js';
+import { hasIndex, isBatch, isLost, isOutdated, isService } from './policies.js';
 import { describeAgain } from './restore/lost-jobs.js';
 import { announceRun } from './runs.js';
 import { reschedule, runIfDue } from './schedule.js';
@@ -283,6 +283,8 @@ function passPastResults(
 export function adjust(state: ControllerState, job: Job, spec: JobSpec, effects: ControllerEffects): void {
   const { spec: running, pending } = job.stored;
   const wasIdle = isIdle(job);
+  // The time of a hold does not count towards the deadline of an update.
+  if (isOutdated(running)) job.progressMs = state.nowMs;
   if (pending === undefined) changeSpec(state, job, spec);
   else changeSpec(state, job, spec.count === pending.count ? running : { ...running, count: spec.count ?? 1 }, spec);
   startIfDue(state, job, effects);

@@ -16,7 +16,9 @@ import {
 } from './events.js';
 import { cancel, requeue, sendSignal, startAfresh } from './instance-calls.js';
 import { recreateJob, removeJob, stopJob } from './lifecycle.js';
-import { countOf, isBatch, isLost, isService } from './policies.js';
+import { countOf, isBatch, isLost, isOutdated, isService } from './policies.js';
+import { noteSoon } from './restore/take-notes.js';
+import { outdatedText } from './restore/unadopted.js';
 import { reopenRun, runIfDue, startRun } from './schedule.js';
 import {
   amend,
@@ -127,11 +129,12 @@ function setFields(state: ControllerState, job: Job, changes: JobChanges, effect
 
 function setHold(state: ControllerState, job: Job, isOn: boolean, effects: ControllerEffects): Refusal | null {
   const { hold = false, ...spec } = job.stored.spec;
-  if (isService(spec)) {
+  if (isService(spec) && !hold) {
     return badRequest(`job ${spec.name} is a service; mete stop and mete restart pause and resume it`);
   }
-  if (isOver(job)) return badRequest(`job ${spec.name} has ended`);
+  if (isOver(job) && !isService(spec)) return badRequest(`job ${spec.name} has ended`);
   if (hold !== isOn) adjust(state, job, isOn ? { ...spec, hold: true } : spec, effects);
+  if (spec.schedule !== undefined) noteSoon(state, job);
   return null;
 }
 
@@ -182,6 +185,7 @@ function revert(
  */
 function restart(state: ControllerState, job: Job, effects: ControllerEffects): Refusal | null {
   const { spec, pending, revision, stopped } = job.stored;
+  if (isOutdated(spec)) return conflict(`job ${spec.name}: ${outdatedText(spec.name)}`);
   if (stopped === true && !isIdle(job)) return conflict(`job ${spec.name} is stopping; restart it when it has ended`);
   if (stopped !== true && isBetweenRuns(job)) startRun(state, job, null);
   else if (stopped !== true && isService(spec) && !job.isHeld) {

@@ -38,6 +38,7 @@ export interface ControllerOptions {
   /** Absent: in no role. */
   readonly mayManage?: ControllerState['mayManage'];
   readonly findings?: ControllerState['findings'];
+  readonly rollback?: ControllerState['rollback'];
   /** Absent: it is the only controller. */
   readonly numbering?: Numbering;
   /** The address in `ConnectMaster`, and for the drivers of modules. */
@@ -83,6 +84,7 @@ export function createController(options: ControllerOptions): ControllerState {
     refusalOf: options.refusalOf ?? (() => ''),
     mayManage: options.mayManage ?? (() => false),
     findings: options.findings ?? null,
+    rollback: options.rollback ?? null,
     principal,
     driver: schedulerFor(options, null, []),
     nowMs,
@@ -115,7 +117,7 @@ export function createController(options: ControllerOptions): ControllerState {
     touched: new Set(),
     ending: new Set(),
     changedServices: new Set(),
-    lastNumber: registry.restore?.atMs ?? 0,
+    lastNumber: options.findings?.restoredMs ?? 0,
     amended: new Set(),
     isFlushDue: false,
     changedJobs: new Set(),

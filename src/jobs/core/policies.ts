@@ -52,6 +52,11 @@ export function isBatch(spec: JobSpec): boolean {
   return !isService(spec) && spec.schedule === undefined;
 }
 
+/** Only a restore holds a service: a later version has used its volumes (restore/later-versions.ts). */
+export function isOutdated(spec: JobSpec): boolean {
+  return spec.hold === true && isService(spec);
+}
+
 /** A description without a program stands for one that a restore has lost (restore/lost-jobs.ts). */
 export function isLost({ command, args, image, script, module }: JobSpec): boolean {
   return (command ?? args ?? image ?? script ?? module) === undefined;

@@ -25,11 +25,12 @@ import { checkPermissions, joinRoles } from './permissions.js';
 import { isBatch, isLost } from './policies.js';
 import { hasChangesToStore, jobsStored, storeChanges } from './record.js';
 import { adoptFindings } from './restore/adoption.js';
+import { followRollback } from './restore/rollback.js';
 import { failUnstartable } from './restore/unstartable.js';
 import { resumeSchedule, runIfDue } from './schedule.js';
 import { amend, type ControllerState, isOver, type Job, type LaunchedInstance } from './state.js';
 import { awaitRetry, handleStatus, retryTimerFired } from './statuses.js';
-import { announceLimit, sendLimit } from './time-limits.js';
+import { announceLimit, sendLimit, withholdStaleLimit } from './time-limits.js';
 import { type OwnTimer, TIMERS } from './timers.js';
 import { continueUpdates, continueUpdateSoon } from './update.js';
 import { volumeCovered } from './volumes.js';
@@ -40,6 +41,7 @@ const REJECTED_MS = 5_000;
 
 /** A message with columns has the effects of its rows. They are made only now, so that waiting statuses stay small. */
 export function reduceController(state: ControllerState, event: ControllerEvent, effects: ControllerEffect[]): void {
+  followRollback(state, effects);
   if (event.type !== 'MessageReceived') return reduceOne(state, event, effects);
 
   const { type, at, link } = event;
@@ -132,6 +134,7 @@ function resume(state: ControllerState, job: Job, effects: ControllerEffects): v
   // The job has changed since its submission, and nothing records in which fields.
   const { spec, createdMs, changedMs } = job.stored;
   if (changedMs > createdMs && isBatch(spec) && !isLost(spec)) announceLimit(state, job, effects);
+  withholdStaleLimit(state, job);
 }
 
 function inherited(state: ControllerState, names: readonly string[], effects: ControllerEffects): void {

@@ -188,7 +188,9 @@ export interface ControllerState {
   /** Whether its principal may take over the jobs of others in a role. */
   readonly mayManage: (role: string) => boolean;
   /** Null if the registry was never restored. */
-  readonly findings: Findings | null;
+  findings: Findings | null;
+  /** Returns other findings once agents prove a rollback (restore/rollback.ts). Null for a new registry. */
+  readonly rollback: { check(): Findings | null } | null;
   /** The principal of the jobs; null without authentication. */
   readonly principal: string | null;
   driver: SchedulerState;

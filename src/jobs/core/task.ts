@@ -14,7 +14,7 @@ import { SPEC_HASH_LABEL, workHashOf } from './changed-fields.js';
 import { restartsOf } from './ended-task.js';
 import { isBound, isService, numberOffsetOf, portsOf, volumeNameOf } from './policies.js';
 import { SERVICE_LABEL } from '../../protocol/messages/service-label.js';
-import { runLabelOf } from './restore/job-run.js';
+import { stampLabelsOf } from './restore/task-stamp.js';
 import { type Instance, lastRunOf, type LaunchedInstance, wantedCount } from './state.js';
 
 /** The driver of a module leaves the work to its tasks. */
@@ -145,8 +145,8 @@ export function taskOf(
     env: Object.assign(environmentOf(instance, share, master, hostname), env),
   });
 
-  // The first label with a key counts, so one of the user cannot replace this one.
-  if (!isService(spec)) task.labels = [runLabelOf(instance.job.stored), ...(task.labels ?? [])];
+  // The first label with a key counts, so one of the user cannot replace these.
+  task.labels = [...stampLabelsOf(instance.job.stored), ...(task.labels ?? [])];
   if (share.ports.length > 0) task.discovery = discoveryOf(spec, share.ports);
 
   const { container } = task;

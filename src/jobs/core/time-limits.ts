@@ -47,3 +47,8 @@ export function sendLimit(state: ControllerState, job: Job, effects: ControllerE
   if (job.withFormerLimit === undefined || job.withFormerLimit.size === 0) return;
   effects.push({ type: 'SetTimer', timer: timerOf('limit', spec.name), atMs: state.nowMs + REPEAT_MS });
 }
+
+/** After a restore, executors may have a later limit than their job, and a shorter one would end their tasks. */
+export function withholdStaleLimit({ findings }: ControllerState, job: Job): void {
+  if (findings !== null && job.stored.changedMs <= findings.restoredMs) job.withFormerLimit?.clear();
+}

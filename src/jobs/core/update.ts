@@ -12,7 +12,7 @@ import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
 import { addInstance, describeEnd, removeInstance, setPhase } from './instances.js';
 import { notify, notifyFailing } from './notify.js';
-import { isBatch, isService, maxSurgeOf, maxUnavailableOf, progressDeadlineOf } from './policies.js';
+import { isBatch, isOutdated, isService, maxSurgeOf, maxUnavailableOf, progressDeadlineOf } from './policies.js';
 import {
   amend,
   type ControllerState,
@@ -186,7 +186,7 @@ function isIrreplaceable(state: ControllerState, instance: Instance): boolean {
 
 /** The next step of an update. */
 function continueUpdate(state: ControllerState, job: Job, effects: ControllerEffects): void {
-  if (!state.updating.has(job) || job.awaitsAgents) return;
+  if (!state.updating.has(job) || job.awaitsAgents || isOutdated(job.stored.spec)) return;
   const { spec, stopped, onTrial } = job.stored;
   const count = wantedCount(job);
   if ([...job.instances.values()].some(({ task }) => task?.isSurplus)) endUnwanted(state, job);

@@ -3,10 +3,12 @@
  * is identified by its revision.
  */
 import { defined } from '../../base/defined.js';
+import { withChanges } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { StoredVersion } from '../../protocol/stored/jobs.js';
 import { addFollower, inputsFor, removeFollower } from './after.js';
-import { isService } from './policies.js';
+import { runsSpec } from './changed-fields.js';
+import { isOutdated, isService } from './policies.js';
 import { amend, type ControllerState, type Job } from './state.js';
 
 const MAX_VERSIONS = 10;
@@ -62,6 +64,24 @@ export function restoredSpec(
   return count === undefined ? rest : { ...rest, count };
 }
 
+/**
+ * After a service that a restore has held got a description: no former version is a fallback, since each is older than
+ * the data. Adopted instances that run the description are not replaced.
+ */
+function leaveOutdated(state: ControllerState, job: Job): void {
+  const { spec, revision } = job.stored;
+  job.versions = job.versions.map((one) => ({ ...one, spec: withChanges(one.spec, { hold: null }), healthy: false }));
+  amend(state, job, { onTrial: undefined });
+
+  for (const { task } of state.findings?.tasks.get(spec.name)?.values() ?? []) {
+    const instance = state.byTask.get(task.id);
+    if (instance === undefined || runsSpec(spec, task.extras.labels) !== true) continue;
+
+    instance.revision = revision;
+    state.changedInstances.add(instance);
+  }
+}
+
 /** Makes a description the current one. `restored`: the former version that it comes from. */
 export function nextVersion(state: ControllerState, job: Job, spec: JobSpec, restored?: StoredVersion): void {
   const { spec: before, revision, wasHealthy = false, credential, deployedBy } = job.stored;
@@ -83,4 +103,5 @@ export function nextVersion(state: ControllerState, job: Job, spec: JobSpec, res
   // The revocation of a certificate also covers the former versions that were submitted with it.
   if (restored?.credential !== undefined) amend(state, job, { credential: restored.credential });
   job.crash = null;
+  if (isOutdated(before)) leaveOutdated(state, job);
 }

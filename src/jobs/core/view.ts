@@ -21,9 +21,9 @@ import { changedFields } from './changed-fields.js';
 import { restartsOf } from './ended-task.js';
 import { misplacedText } from './misplaced.js';
 import { FAILING_MS } from './notify.js';
-import { isLost, isService } from './policies.js';
+import { isLost, isOutdated, isService } from './policies.js';
 import { listedTaskId, rangeObstacleOf } from './ranges.js';
-import { unadoptedText } from './restore/unadopted.js';
+import { outdatedText, unadoptedText } from './restore/unadopted.js';
 import {
   type ControllerState,
   type Instance,
@@ -132,6 +132,7 @@ function standstillOf(state: ControllerState, job: Job): string | null {
     const hint = isOver(job) ? failureIn(job) : 'it starts no instance until it is submitted again';
     return `a restore has lost its description${hint === '' ? '' : `; ${hint}`}`;
   }
+  if (isOutdated(job.stored.spec)) return outdatedText(name);
   if (job.refusal !== '' && !isOver(job)) return `it cannot start instances: ${job.refusal}`;
   if (state.rejection !== '') return `the master rejects the framework: ${state.rejection}`;
   if (state.timeZones(timezone) === null) return `this master does not know the time zone ${timezone}`;

@@ -22,12 +22,13 @@ import type { Numbering } from '../core/numbers.js';
 import { isLost, isService } from '../core/policies.js';
 import { needsFramework, reduceController } from '../core/reduce.js';
 import { createFindings, type Findings, foundNames } from '../core/restore/findings.js';
+import { RollbackWatch } from '../core/restore/rollback.js';
 import type { ControllerState, Job } from '../core/state.js';
 import { handOver, inheritedTasks, planTakeover } from '../core/takeover.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
 import { JOBS_REMOTE } from '../../protocol/job-identity.js';
-import type { JobOperation, StoredJob } from '../../protocol/stored/jobs.js';
+import type { JobOperation, StoredJob, StoredRestore } from '../../protocol/stored/jobs.js';
 import type { Clock } from '../../platform/runner/clock.js';
 import { createRunner, type EffectBatch, type Runner } from '../../platform/runner/runner.js';
 import { timeZones } from '../../platform/runner/time-zones.js';
@@ -78,6 +79,8 @@ export interface JobControllers {
   recover(registrar: MasterRegistrar): void;
   /** For some seconds after a restore, jobs are as old as the backup. This resolves then; it is null at other times. */
   readonly catchingUp: Promise<void> | null;
+  /** The last restore, as the registry has it. */
+  readonly restore: StoredRestore | undefined;
   find(name: string): FoundJob | undefined;
   /** The job whose first number this is. */
   findByNumber(number: number): FoundJob | undefined;
@@ -145,6 +148,7 @@ class Controllers implements JobControllers {
   private cancelSettling: (() => void) | null = null;
   private listAgents: (isForced: boolean, nowMs: number) => AgentList | null = () => null;
   private findings: Findings | null = null;
+  private rollback: RollbackWatch | null = null;
 
   constructor(private readonly options: JobControllersOptions) {}
 
@@ -156,20 +160,49 @@ class Controllers implements JobControllers {
     return this.options.history?.archive;
   }
 
+  get restore(): StoredRestore | undefined {
+    return this.registrar?.registry.jobs.restore;
+  }
+
   recover(registrar: MasterRegistrar): void {
     this.registrar = registrar;
     this.findings = createFindings(registrar.registry.jobs);
-    this.listAgents = watchAgents(this.options.state, this.findings);
+    this.listAgents = watchAgents(this.options.state, () => this.findings);
+    this.rollback = this.watchRollback(registrar);
     this.numbering.last = registrar.registry.jobs.lastNumber;
     if (this.hasStopped) return;
     this.archive?.index();
     for (const { job } of registrar.registry.jobs.jobs.values()) this.controllerOf(job.principal ?? null);
     for (const { job } of this.list()) this.noteInherited(job);
-    if (this.findings?.isSettled === false) {
-      void this.readHistory(this.findings);
-      this.catchingUp = this.awaitCatchUp(this.findings);
-    }
+    if (this.findings?.isSettled === false) this.beginCatchUp(this.findings);
     this.checkAgents();
+  }
+
+  /** A new registry, such as one in memory, is no earlier state of the cluster. */
+  private watchRollback({ registry, previousLeader }: MasterRegistrar): RollbackWatch | null {
+    if (previousLeader === undefined) return null;
+
+    return new RollbackWatch(this.options.state, registry, this.findings, {
+      find: (name) => this.find(name)?.job,
+      lastNumber: () => this.numbering.last,
+    });
+  }
+
+  private checkRollback(): void {
+    const { log, mayAct } = this.options;
+    const findings = this.rollback?.check() ?? null;
+    if (findings === null || findings === this.findings || !mayAct()) return;
+
+    log('warn', 'the registry was rolled back: agents have newer tasks or volumes; adopting them as after a restore');
+    this.findings = findings;
+    this.cancelSettling?.();
+    this.store([{ type: 'SET_JOB_RESTORE', restore: { atMs: findings.restoredMs } }], () => undefined);
+    this.beginCatchUp(findings);
+  }
+
+  private beginCatchUp(findings: Findings): void {
+    void this.readHistory(findings);
+    this.catchingUp ??= this.awaitCatchUp();
   }
 
   private async readHistory(findings: Findings): Promise<void> {
@@ -185,10 +218,10 @@ class Controllers implements JobControllers {
     if (!this.hasStopped) this.reportAgents(true);
   }
 
-  private async awaitCatchUp(findings: Findings): Promise<void> {
+  private async awaitCatchUp(): Promise<void> {
     const { clock } = this.options;
     const isBehind = (): boolean =>
-      findings.isInGrace || [...this.controllers.keys()].some((one) => !findings.caughtUp.has(one));
+      this.findings!.isInGrace || [...this.controllers.keys()].some((one) => !this.findings!.caughtUp.has(one));
     while (isBehind() && !this.hasStopped) {
       await new Promise<void>((resolve) => clock.wakeAt(clock.nowMs() + CATCH_UP_CHECK_MS, resolve));
     }
@@ -421,8 +454,8 @@ class Controllers implements JobControllers {
       policy.refusal({ principal, credential: job.credential }, job.spec)?.message ?? '';
     const mayManage = (role: string): boolean =>
       this.options.state.authorizer?.approves(principal, 'MANAGE_JOBS', role) ?? false;
-    const { numbering, findings } = this;
-    const identity = { principal, user: policy.user, refusalOf, mayManage, numbering, findings };
+    const { numbering, findings, rollback } = this;
+    const identity = { principal, user: policy.user, refusalOf, mayManage, numbering, findings, rollback };
     const controller: Controller = createRunner<ControllerState, ControllerEvent, ControllerEffect, SchedulerCall>({
       core: { reduce: reduceController },
       state: createController({ ...identity, master, timeZones, seed, nowMs: clock.nowMs(), registry: jobs }),
@@ -466,7 +499,8 @@ class Controllers implements JobControllers {
   }
 
   /** The tasks from before a restore need a controller for their statuses and results. */
-  private serveFindings({ principals, isSettled, restoredMs }: Findings, wasSettled: boolean): void {
+  private serveFindings(findings: Findings, wasSettled: boolean): void {
+    const { principals, isSettled, restoredMs } = findings;
     for (const principal of principals) adoptFramework(this.controllerOf(principal).state);
     if (isSettled === wasSettled) return;
 
@@ -475,7 +509,7 @@ class Controllers implements JobControllers {
     this.cancelSettling = clock.wakeAt(clock.nowMs() + AGENT_POLL_MS, () => {
       if (!mayAct()) return;
 
-      const restore = { atMs: restoredMs, settled: true };
+      const restore = { atMs: restoredMs, settled: true, skipped: { ...findings.skipped } };
       this.store([{ type: 'SET_JOB_RESTORE', restore }], () => undefined);
       for (const job of this.missingNames(() => true)) {
         log('warn', 'agents have tasks or volumes of a job that the backup lacks; apply it again', { job });
@@ -492,6 +526,8 @@ class Controllers implements JobControllers {
 
   /** Also tears down the frameworks of jobs that no controller will subscribe with, as after the loss of a registry. */
   private reportAgents(isForced: boolean): void {
+    this.checkRollback();
+
     const { state: master, driver, log } = this.options;
     const { findings } = this;
     const wasSettled = findings?.isSettled ?? true;

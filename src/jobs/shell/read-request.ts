@@ -6,7 +6,7 @@ import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
 import { MAX_VALUES } from '../../base/parse-limits.js';
 import { msOf } from '../../framework/task/core/template.js';
 import { integer, oneOf } from '../../platform/settings/value-types.js';
-import { type JobChanges, LIVE_FIELDS } from '../../protocol/live-fields.js';
+import { type JobChanges, ADJUSTABLE_FIELDS } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { SIGNAL_TARGETS, SIGNALS, type TaskSignal } from '../../protocol/messages/task-signals.js';
 import { checkJob } from '../core/check-job.js';
@@ -39,15 +39,13 @@ function durationIn({ duration }: Body): string | null {
 }
 
 /** The count has its own route, and a webhook needs the checks of a submission. */
-const ADJUSTABLE = ['duration', ...LIVE_FIELDS].filter((field) => field !== 'count' && field !== 'notify');
-
 /** The session checks the values, together with the other fields of the job. */
 function changesIn(body: Body): JobChanges {
-  const hint = `send one of ${ADJUSTABLE.join(', ')}, or use mete apply`;
+  const hint = `send one of ${ADJUSTABLE_FIELDS.join(', ')}, or use mete apply`;
   const fields = Object.keys(body);
   if (fields.length === 0) throw invalid('body', body, 'it names no field', hint);
 
-  const fixed = fields.find((field) => !ADJUSTABLE.includes(field));
+  const fixed = fields.find((field) => !ADJUSTABLE_FIELDS.includes(field));
   if (fixed !== undefined) throw invalid(fixed, body[fixed], 'this route cannot change it', hint);
   return 'duration' in body ? { ...body, duration: durationIn(body) } : body;
 }

@@ -5,7 +5,7 @@ import { respondPieces } from '../../platform/http/json-stream.js';
 import { gather } from '../../platform/http/time-slices.js';
 import { summarizeJob } from '../core/view.js';
 import { keyOf, type ListedJob } from './archive.js';
-import { filterIn, type JobFilter } from './job-filter.js';
+import { filterIn, type JobFilter, matches } from './job-filter.js';
 import { recordOf } from './job-record.js';
 import type { QueueView } from './queue-view.js';
 import type { JobSession } from './session.js';
@@ -36,10 +36,15 @@ export async function listRecords(exchange: Exchange, session: JobSession, queue
   const missing = filter.numbers.filter((number) => !numbers.has(number));
   const isComplete = filter.isActiveOnly || (filter.numbers.length > 0 && missing.length === 0);
   const archived = isComplete ? [] : await session.archived({ ...filter, numbers: missing });
-  const byKey = new Map([...archived, ...present].map((job) => [keyOf(job.facts), job]));
+  const vanished = (isComplete ? [] : await session.vanished(missing))
+    .filter(({ facts }) => matches({ ...filter, names: [], users: [], roles: [] }, facts))
+    .map(({ facts, record }) => ({ facts, json: JSON.stringify(record) }));
+  const byKey = new Map([...vanished, ...archived, ...present].map((job) => [keyOf(job.facts), job]));
   const jobs = [...byKey.values()].sort((a, b) => a.facts.first - b.facts.first);
   await respondPieces(
     exchange,
-    printWithLists(() => '{}', { jobs: printItems(jobs, ({ json }) => json) }),
+    printWithLists(() => JSON.stringify({ skipped: session.skippedNumbers }), {
+      jobs: printItems(jobs, ({ json }) => json),
+    }),
   );
 }

@@ -5,12 +5,14 @@
 import { aclDenial, type Rejection } from '../../base/error-facts.js';
 import { checkJob } from '../core/check-job.js';
 import { type Change, isSubmission, type JobCall, namesOf, specsOf } from '../core/events.js';
+import { isNumberName } from '../core/numbers.js';
 import { countOf } from '../core/policies.js';
 import { roleOf } from '../core/state.js';
 import { previousOf } from '../core/versions.js';
 import { viewJob } from '../core/view.js';
 import { mayViewPart } from '../../authorizer/viewing.js';
 import type { Authorizer } from '../../platform/http/access.js';
+import type { JobRecordsJson } from '../../protocol/job-records.js';
 import type { AppliedJob, JobView } from '../../protocol/job-responses.js';
 import { withChanges } from '../../protocol/live-fields.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
@@ -18,6 +20,7 @@ import type { ListedJob } from './archive.js';
 import type { KeyQuery } from './archive-keys.js';
 import type { FoundJob } from './found-job.js';
 import type { JobControllers } from './job-controllers.js';
+import { findVanishedJobs } from './vanished-jobs.js';
 import type { JobCallback } from './waiting-calls.js';
 import { type JobFacts, type JobFilter, matches } from './job-filter.js';
 import { factsOf } from './job-record.js';
@@ -85,7 +88,18 @@ export class JobSession {
     if (this.missingNames().includes(key)) return undefined;
 
     const found = await findPastJobs(this.jobs, { by, keys: [key], accepts: (facts) => this.mayView(facts) });
-    return found.get(key);
+    if (found.has(key) || by !== 'id' || !isNumberName(key)) return found.get(key);
+
+    return (await this.vanished([Number(key)]))[0];
+  }
+
+  /** Nothing is known of these jobs, so each client may view them. */
+  vanished(numbers: readonly number[]): Promise<PastJob[]> {
+    return findVanishedJobs(this.jobs, numbers);
+  }
+
+  get skippedNumbers(): JobRecordsJson['skipped'] {
+    return this.jobs.restore?.skipped;
   }
 
   /** The same among the client's own jobs, by these names or numbers. */

@@ -220,6 +220,15 @@ export const jobRestore = object(
   {
     atMs: since(6, timeMs('When the backup was restored.', 'at')),
     settled: optional(flag('The agents have had their time to reregister.')),
+    skipped: since(
+      8,
+      optional(
+        object(
+          { first: integer('Lowest.'), last: integer('Highest.') },
+          'Numbers that jobs may have got after the backup.',
+        ),
+      ),
+    ),
   },
   'The last restore. Agents may have earlier tasks and volumes that the registry lacks.',
 );

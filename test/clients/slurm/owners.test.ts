@@ -73,6 +73,21 @@ test(
   },
 );
 
+test('a job that a restore has lost with the history has failed, by number and by name', { skip }, async (context) => {
+  const { cluster, shell } = await open(context, () => []);
+  await shell('sbatch -H -J flow --wrap true');
+  const restore = await backUp(cluster);
+  await shell('sbatch -H -J flow --wrap true; sbatch -H -J other -a 1-2 --wrap true');
+
+  await restore();
+  const sacct = (filter: string) => shell(`sacct -XnP -o JobID,State ${filter} | xargs`);
+  await waitFor('the failure', async () => (await sacct('-j 2')) === '2|FAILED');
+  assert.equal(await sacct('--name flow'), '1|PENDING 2|FAILED');
+  assert.equal(await sacct('-j 3_2,999999999'), '3_2|FAILED');
+  assert.match(await shell('scontrol show job 2'), /JobState=FAILED Reason=LostInRestore/);
+  assert.match((await cluster.ask<{ message: string }>('/jobs/2')).message, /a restore has lost this job/);
+});
+
 test(
   'the filters of scancel select the jobs of a colleague only by name, or for an operator',
   { skip },

@@ -115,13 +115,14 @@ export class ControlledCluster {
     this.cluster.masters.start('master');
   }
 
-  /** Returns a function that restores the backup. */
-  backUp(): () => void {
+  /** Returns a function that restores the backup. The snapshot of a disk returns without a sign of that. */
+  backUp(kind: 'backup' | 'snapshot' = 'backup'): () => void {
     const { masters } = this.cluster;
     const backup = masters.disk.load();
     return () => {
       masters.crash('master');
-      masters.disk.write(masters.disk.number, restoreRegistry({ ...backup, jobRestore: { atMs: this.world.nowMs } }));
+      const mark = kind === 'backup' ? { jobRestore: { atMs: this.world.nowMs } } : {};
+      masters.disk.write(masters.disk.number, restoreRegistry({ ...backup, ...mark }));
       masters.start('master');
     };
   }

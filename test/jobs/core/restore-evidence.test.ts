@@ -40,6 +40,11 @@ const plays = fc.record({
       { type: 'REQUEUE', name: 'work' },
       { type: 'REQUEUE', name: 'work', indices: [1] },
       { type: 'RETRY', name: 'work' },
+      { type: 'HOLD', name: 'work' },
+      { type: 'HOLD', name: 'next' },
+      { type: 'RELEASE', name: 'work' },
+      { type: 'ADJUST', name: 'work', changes: { duration: '2hrs', nice: 3 } },
+      { type: 'ADJUST', name: 'work', changes: { duration: null } },
       { type: 'RESTART', name: 'work' },
     ),
     { minLength: 1, maxLength: 7 },
@@ -67,7 +72,8 @@ function outcomeOf({ spec, steps, backupAt, afterOnce }: Play, fault: 'failover'
   on.advance(SETTLE_MS);
 
   const results = ['work', 'next'].map((name) => `${on.job(name).state} ${on.job(name).succeeded}`);
-  return { results, launched: on.launched.sort().join(), running: on.infos().length };
+  const specs = ['work', 'next'].map((name) => on.view(name).spec);
+  return { results, specs, launched: on.launched.sort().join(), running: on.infos().length };
 }
 
 test('whatever users did since the backup, a restore leads to the same runs and results as a failover', () => {
@@ -254,3 +260,18 @@ test('a malformed label names no run', () => {
   );
   fc.assert(property);
 });
+
+for (const runMs of [0, 130_000]) {
+  test(`a schedule that was held ${runMs === 0 ? 'before' : 'after'} its first run stays held`, () => {
+    const on = cluster();
+    on.apply({ ...WORK, schedule: '* * * * *' });
+    const restore = on.backUp();
+    on.advance(runMs);
+    on.call({ type: 'HOLD', name: 'work' });
+    const launched = on.launched.length;
+
+    restore();
+    on.advance(200_000);
+    assert.equal(on.launched.length, launched);
+  });
+}

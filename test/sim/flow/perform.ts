@@ -45,7 +45,7 @@ function workloadOf({ agents, agentCpus, taskMem, reservedFor, roles, members }:
 function startJobs({ world, master }: Simulation, { role, cpus, work }: Member, { seed, taskMem }: Play): void {
   const registry = emptyRegistry().jobs;
   const findings = createFindings(registry);
-  const listAgents = watchAgents(master.state, findings);
+  const listAgents = watchAgents(master.state, () => findings);
   const push = (event) => void runner.push({ ...event, at: world.nowMs });
   const send = master.connect(JOBS_REMOTE, (messages) => {
     for (const message of messages) push({ type: 'MessageReceived', link: 1, message });

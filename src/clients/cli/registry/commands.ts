@@ -13,12 +13,13 @@ import type { RegistryBackend, RegistryImage } from '../../../base/registry-back
 import { withTimeout } from '../../../base/wait.js';
 import { ENSEMBLE } from '../../../daemon/settings/cluster-types.js';
 import { type Config, loadConfig } from '../../../daemon/settings/config.js';
-import { MASTER_SETTINGS } from '../../../daemon/settings/master-settings.js';
+import { historyDirOf, MASTER_SETTINGS } from '../../../daemon/settings/master-settings.js';
 import { TLS_SETTINGS, tlsOfClient } from '../../../daemon/settings/tls-settings.js';
 import { openRegistryAt } from '../../../platform/ha/open-registry.js';
 import { readRegistry, RegistryForm, type StoredRegistry } from '../../../protocol/stored/registry-form.js';
 import { lmdbPlaces, openLmdbBackend, readLmdbRegistry } from '../../../platform/storage/lmdb-backend.js';
 import { printRoundBytes } from '../../../base/size.js';
+import { lostHistoryWarning } from './lost-history.js';
 import { markBackup } from './mark-backup.js';
 import { referencesOf } from '../../../jobs/shell/store/references.js';
 import type { ObjectBackend } from '../../../platform/storage/objects/object-backend.js';
@@ -36,6 +37,7 @@ interface Flags extends Pick<ShowFlags, 'json' | 'tlsCa' | 'tlsCert' | 'tlsKey' 
   readonly workDir?: string;
   readonly zk?: string;
   readonly store?: string;
+  readonly historyDir?: string;
   readonly force?: boolean;
 }
 
@@ -227,6 +229,14 @@ async function backup(file: string, flags: Flags, { out, err, environment }: Com
   }
 }
 
+function historyOf(flags: Flags, environment: CommandContext['environment']): string | undefined {
+  if (flags.config !== undefined)
+    return historyDirOf(loadConfig(MASTER_SETTINGS, { ...flags }, environment, flags.config));
+
+  const { workDir = environment['METE_WORK_DIR'], historyDir = environment['METE_HISTORY_DIR'] } = flags;
+  return historyDirOf({ history: true, workDir, historyDir });
+}
+
 async function restore(file: string, flags: Flags, { out, err, environment }: CommandContext): Promise<void> {
   const registry = readBackup(file);
   const location = locationOf(flags, environment);
@@ -239,6 +249,9 @@ async function restore(file: string, flags: Flags, { out, err, environment }: Co
   const copied = store && (await visitFiles(references, saved, store));
 
   for (const warning of dropEvictions(registry)) err(`mete: warning: ${warning}`);
+
+  const lostHistory = lostHistoryWarning(historyOf(flags, environment));
+  if (lostHistory !== null) err(`mete: warning: ${lostHistory}`);
 
   const backend = await location.open();
   try {
@@ -312,6 +325,7 @@ export function addRegistryCommands(program: Command, context: CommandContext): 
     .action((file: string, flags: Flags) => backup(file, flags, context));
   command('restore <file>', 'restore the registry and the files of its jobs from a backup')
     .option(...STORE_FLAG)
+    .option('--history-dir <path>', 'history of the masters, to warn if it is lost (default: in --work-dir)')
     .option('--force', 'replace an existing registry')
     .action((file: string, flags: Flags) => restore(file, flags, context));
 }

@@ -8,6 +8,7 @@
  * 4. A job that may have tasks or volumes on an agent that is still awaited starts and replaces no instance.
  * 5. What has run under a name that no job has becomes a job without a program (lost-jobs.ts).
  * 6. What a job of its name does not take stays as it is, and the job names it.
+ * 7. No instance returns to an earlier version than has used its volume (later-versions.ts).
  *
  * Progress: when the agents have reported or are overdue, each instance runs, has ended, may start, or is held.
  */
@@ -19,7 +20,7 @@ import type { ControllerEffects } from '../events.js';
 import { setPhase, updateRequest } from '../instances.js';
 import { dropJob, stopJob } from '../lifecycle.js';
 import { isNumberName, skipNumbers } from '../numbers.js';
-import { isLost, isService } from '../policies.js';
+import { isLost, isOutdated, isService } from '../policies.js';
 import { hasTrailers } from '../ranges.js';
 import { resumeSchedule } from '../schedule.js';
 import { amend, type ControllerState, hasTasks, isOver, isRegular, type Job, roleOf } from '../state.js';
@@ -31,8 +32,10 @@ import { addLostJobs, attemptsOf, attemptsOfRun, beginLatestRun, predecessorsFir
 import { type Attempt, attemptsIn, isSince } from './evidence.js';
 import { type Findings, type FoundTask, foundTasks, foundVolumes } from './findings.js';
 import { runBeginMs } from './job-run.js';
+import { keepLaterVersion } from './later-versions.js';
 import { isOfService, widenLost } from './lost-jobs.js';
 import { inferStop, isStoppedSince, lastLaunchOf, prepareLaunch, replayAttempts, replayNote } from './replay.js';
+import { replaySettings } from './settings.js';
 import { holdUnknown, needsRelease } from './unknown-ends.js';
 import { mayAdopt } from './unadopted.js';
 
@@ -82,14 +85,15 @@ function adoptTasks(state: ControllerState, findings: Findings, job: Job, effect
     const verdict = state.byTask.has(task.id) ? null : verdictOn(state, job, found);
     if (verdict === 'leave') continue;
 
-    // The job that replaces a lost one adopts the task again.
-    if (!isLost(spec) || verdict === 'reject') findings.tasks.get(spec.name)!.delete(task.id);
+    // The job that replaces a lost one adopts the task again, and a held service compares it with its next version.
+    const isNeededLater = isLost(spec) || isOutdated(spec);
+    if (!isNeededLater || verdict === 'reject') findings.tasks.get(spec.name)!.delete(task.id);
     findings.decided.add(task.id);
     if (verdict === 'reject') findings.rejected.add(task);
     if (verdict !== 'adopt') continue;
 
     const isCurrent = !isService(spec) || isLost(spec) || runsSpec(spec, task.extras.labels) === true;
-    const isReturned = !isCurrent && job.stored.changedMs <= findings.restoredMs;
+    const isReturned = !isCurrent && !isOutdated(spec) && job.stored.changedMs <= findings.restoredMs;
     if (isReturned) amend(state, job, { message: RETURNED, changeFailed: undefined });
 
     prepareLaunch(state, job, attemptsIn(task).at(-1)!);
@@ -133,7 +137,10 @@ function catchUp(state: ControllerState, findings: Findings, given: Job, effects
   const hasAdopted = adoptTasks(state, findings, job, effects);
 
   const isNoted = note?.run.beginMs === runBeginMs(job.stored) && note.changedMs >= changedMs;
-  if (isNoted && !evidence.isReplayed) replayNote(state, job, note, marks);
+  if (isNoted && !evidence.isReplayed) {
+    replaySettings(state, job, note, effects);
+    replayNote(state, job, note, marks);
+  }
   evidence.isReplayed ||= isNoted;
   evidence.isTaken = true;
 
@@ -209,6 +216,7 @@ function adoptAll(state: ControllerState, findings: Findings, job: Job, effects:
     job,
     foundTasks(findings, spec.name).flatMap(({ task }) => attemptsIn(task)),
   );
+  keepLaterVersion(state, findings, job, effects);
   return [job, adoptTasks(state, findings, job, effects)];
 }
 
@@ -217,7 +225,10 @@ export function adoptAllFindings(state: ControllerState, effects: ControllerEffe
   const { findings, principal } = state;
   if (findings === null) return;
 
+  const isSkipping = findings.lastNumber > state.numbering.last || findings.skipped.last === 0;
   skipNumbers(state, findings.lastNumber);
+  if (isSkipping) findings.skipped.last = state.numbering.last;
+
   if (!findings.isInGrace) {
     addLostJobs(state, findings, effects);
     findings.caughtUp.add(principal);

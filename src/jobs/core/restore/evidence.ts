@@ -11,6 +11,7 @@ import type { Quantities } from '../../../resources/quantities.js';
 import { SPEC_HASH_LABEL } from '../changed-fields.js';
 import { type JobRun, type Labels, runIn } from './job-run.js';
 import type { JobNote, Mark } from './notes.js';
+import { stampIn } from './task-stamp.js';
 
 /** An index has begun with this task. */
 export interface Attempt {
@@ -80,7 +81,7 @@ function certaintyOf({ end }: Attempt): number {
 
 export function addAttempt(all: AllEvidence, name: string, attempt: Attempt): void {
   const { attempts } = evidenceFor(all, name);
-  noteOwner(all, attempt.principal, runOfAttempt(attempt)?.number ?? 0);
+  noteOwner(all, attempt.principal, stampIn(attempt.labels ?? [])?.number ?? 0);
 
   const known = attempts.get(attempt.id);
   if (known === undefined) return void attempts.set(attempt.id, attempt);

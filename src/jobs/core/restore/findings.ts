@@ -10,7 +10,7 @@ import { isTerminal, type TaskStatus } from '../../../protocol/messages/task.js'
 import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { JobRegistry } from '../../../protocol/stored/jobs.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
-import { isLost } from '../policies.js';
+import { isLost, numbersOf } from '../policies.js';
 import { addAttempt, type AllEvidence, attemptsIn } from './evidence.js';
 
 /**
@@ -43,6 +43,8 @@ export interface Findings extends AllEvidence {
   readonly restoredMs: number;
   /** The backup was made at this time or later. */
   readonly backupMs: number;
+  /** The numbers that jobs may have got between backup and restore. */
+  readonly skipped: { readonly first: number; last: number };
   /** The driver of the controllers is still reading the history. */
   isHistoryAwaited: boolean;
   /** The principals whose jobs have taken the evidence of the grace period. */
@@ -77,10 +79,13 @@ export function createFindings({ restore, jobs, lastNumber }: JobRegistry): Find
   );
   const backupMs = changes.reduce((latest, changedMs) => Math.max(latest, changedMs), 0);
   const ageSeconds = backupMs === 0 ? 0 : (atMs - backupMs) / 1000;
+  const saved = [...jobs.values()].filter(({ job }) => job.createdMs <= atMs && !isLost(job.spec));
+  const first = saved.reduce((next, { job }) => Math.max(next, (job.number ?? 0) + numbersOf(job.spec)), 1);
 
   return {
     restoredMs: atMs,
     backupMs,
+    skipped: { first, last: 0 },
     isHistoryAwaited: false,
     caughtUp: new Set(),
     evidence: new Map(),

@@ -2,6 +2,7 @@
  * What the history notes of one-time jobs and schedules. Ended tasks say most of what has happened, but not that a job
  * was accepted, stopped before its start, or has a task that may never be reported. A restore reads the notes again.
  */
+import type { JobChanges } from '../../../protocol/live-fields.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { JobRun } from './job-run.js';
@@ -21,6 +22,8 @@ export interface JobNote {
   readonly frameworkId?: FrameworkId | undefined;
   /** What a task has apart from `run`. */
   readonly fields: Pick<JobSpec, 'role' | 'user' | 'resources' | 'labels'>;
+  /** The adjustable fields that the job has, such as `hold`. Absent from masters before 0.5.0. */
+  readonly settings?: JobChanges;
   readonly specHash: string | null;
   readonly changedMs: number;
   readonly isStopped: boolean;

@@ -98,7 +98,8 @@ function noteJobStarted(state: ControllerState, job: Job, attempt: Attempt): voi
   const launchMs = launchMsIn(attempt.id);
   const { spec, stopped, changedMs } = job.stored;
   if (stopped === true) resumeStopped(state, job);
-  if (spec.hold === true && launchMs > changedMs) amend(state, job, { spec: withChanges(spec, { hold: null }) });
+  const wasReleased = spec.hold === true && !isService(spec) && launchMs > changedMs;
+  if (wasReleased) amend(state, job, { spec: withChanges(spec, { hold: null }) });
   if (isBetweenRuns(job)) resumeRun(state, job, attempt);
   passDueTimes(state, job, launchMs);
   if (!job.isHeld) return;

@@ -1,5 +1,6 @@
 /** Collects the notes for the history (notes.ts) with each write of the registry. */
 import { defined } from '../../../base/defined.js';
+import { ADJUSTABLE_FIELDS, type JobChanges } from '../../../protocol/live-fields.js';
 import { workHashOf } from '../changed-fields.js';
 import { isBatch } from '../policies.js';
 import { type ControllerState, type Instance, type Job, lastRunOf } from '../state.js';
@@ -17,11 +18,22 @@ export function addMark({ marks }: ControllerState, job: Job, mark: Mark): void 
   else others.push(mark);
 }
 
+/** A schedule that has never run is noted only on request. */
+export function noteSoon({ marks }: ControllerState, job: Job): void {
+  if (!marks.has(job)) marks.set(job, []);
+}
+
 export function markInstances(state: ControllerState, type: IndexChange, instances: readonly Instance[]): void {
   if (instances.length === 0) return;
 
   state.lastNumber = latestLaunch(state);
   addMark(state, instances[0]!.job, { type, indices: instances.map(({ index }) => index), after: state.lastNumber });
+}
+
+function settingsOf(spec: Readonly<Record<string, unknown>>): JobChanges {
+  const settings: Record<string, unknown> = {};
+  for (const field of ADJUSTABLE_FIELDS) if (spec[field] !== undefined) settings[field] = spec[field];
+  return settings;
 }
 
 function noteOf(state: ControllerState, job: Job): JobNote {
@@ -33,6 +45,7 @@ function noteOf(state: ControllerState, job: Job): JobNote {
     principal,
     frameworkId: state.driver.frameworkId ?? undefined,
     fields: defined({ role, user, resources, labels }),
+    settings: settingsOf(spec),
     specHash: workHashOf(spec),
     changedMs,
     isStopped: stopped,
@@ -48,8 +61,8 @@ export function takeNotes(state: ControllerState, isNewFramework: boolean): JobN
   const changedJobs = isNewFramework ? new Set(jobs.values()) : state.changedJobs;
   if (changedJobs.size + marks.size === 0) return [];
 
-  const hasRun = (job: Job): boolean => isBatch(job.stored.spec) || lastRunOf(job) !== undefined;
-  const notes = [...new Set([...changedJobs, ...marks.keys()])].filter(hasRun).map((job) => noteOf(state, job));
+  const isNoted = (job: Job): boolean => isBatch(job.stored.spec) || lastRunOf(job) !== undefined || marks.has(job);
+  const notes = [...new Set([...changedJobs, ...marks.keys()])].filter(isNoted).map((job) => noteOf(state, job));
   marks.clear();
   return notes;
 }

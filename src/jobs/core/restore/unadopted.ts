@@ -34,3 +34,10 @@ export function unadoptedText(state: ControllerState, job: Job): string {
   if (volumes.length > 0) parts.push(`the volumes ${listOf(volumes.map(({ id }) => id))} (see mete volume show)`);
   return parts.length === 0 ? '' : `from before the restore, it has not taken back ${parts.join(' and ')}`;
 }
+
+export function outdatedText(name: string): string {
+  return (
+    'it starts no instance, because a later version than the restored one has used its volumes; ' +
+    `apply the later file, or downgrade it with mete release ${name}`
+  );
+}

@@ -1,0 +1,193 @@
+/**
+ * Detects that the registry was rolled back without `mete registry restore`, as with the snapshot of a disk. From then
+ * on, the master behaves as after a restore.
+ *
+ * A launch is stored before it is sent. So these things on an agent prove that the registry has lost writes:
+ *
+ * 1. A task with a job number that the registry has not given, or with a later version of a job.
+ * 2. A task of the stored version of a job that is later than the stored task of its index.
+ * 3. A volume of a job that the registry lists neither for a job nor for an agent.
+ *
+ * Nothing waits for a proof. The tasks of jobs that were stopped or deleted are none, since the registry has known them.
+ */
+import type { Agent, MasterState, Task } from '../../../master/core/state.js';
+import { launchMsIn } from '../../../protocol/legacy-text.js';
+import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
+import type { JobRegistry } from '../../../protocol/stored/jobs.js';
+import type { Registry } from '../../../protocol/stored/registry.js';
+import type { ControllerEffects } from '../events.js';
+import { isBatch, isService } from '../policies.js';
+import { type ControllerState, isRegular, type Job } from '../state.js';
+import { withholdStaleLimit } from '../time-limits.js';
+import { idOf } from '../volumes.js';
+import { createFindings, type Findings, ownerIn, predatesRestore } from './findings.js';
+import { runBeginMs, runIn } from './job-run.js';
+import { lastLaunchOf } from './replay.js';
+import { type Stamp, stampIn, stampOf } from './task-stamp.js';
+
+/** The jobs of all controllers, as they are now. */
+export interface PresentJobs {
+  readonly find: (name: string) => Job | undefined;
+  readonly lastNumber: () => number;
+}
+
+function isLaterStamp(stamp: Stamp, known: Stamp | undefined, lastNumber: number): boolean {
+  if (stamp.number > lastNumber) return true;
+  if (stamp.number === 0 || stamp.number !== known?.number) return false;
+  return stamp.version > known.version || stamp.revision > known.revision;
+}
+
+/** Whether the instance of an index remembers its last task for as long as the job is unchanged. */
+function keepsInstance(job: Job, index: number): boolean {
+  const { spec, stopped } = job.stored;
+  if (stopped === true || !isRegular(job, index) || spec.everyAgent === true || spec.tasks !== undefined) return false;
+  return isService(spec) || (isBatch(spec) && (spec.after === undefined || spec.afterOnce === true));
+}
+
+function isLaterLaunch(job: Job, index: number, { id, extras: { labels = [] } }: Task): boolean {
+  if (job.stored.spec.schedule !== undefined) return (runIn(labels)?.beginMs ?? 0) > runBeginMs(job.stored);
+
+  return keepsInstance(job, index) && launchMsIn(id) > lastLaunchOf(job.instances.get(index));
+}
+
+function completedTasksOf({ frameworks, completedFrameworks, reports }: MasterState): Task[] {
+  const ofJobs = [...frameworks.values(), ...completedFrameworks.values()].filter(({ info }) => info.runsJobs === true);
+  const received = [...reports.received.values()].filter(({ framework }) => framework.info.runsJobs === true);
+  return [
+    ...ofJobs.flatMap(({ completedTasks }) => completedTasks.toArray()),
+    ...received.flatMap(({ tasks }) => tasks),
+  ];
+}
+
+export class RollbackWatch {
+  private readonly jobs: JobRegistry;
+  /** What the registry had when this leader loaded it. */
+  private readonly lastNumber: number;
+  private readonly restoredMs: number;
+  private readonly stamps = new Map<string, Stamp>();
+  private readonly volumes = new Set<string>();
+  private readonly examined = new Set<AgentId>();
+  /** Their jobs were deleted, so they end also after a rollback. */
+  private readonly orphans: TaskId[] = [];
+  private admissions = 0;
+  /** Otherwise the findings take the completed tasks that agents report. */
+  private takesReports: boolean;
+
+  constructor(
+    private readonly master: MasterState,
+    { jobs, identities }: Registry,
+    private findings: Findings | null,
+    private readonly present: PresentJobs,
+  ) {
+    this.jobs = jobs;
+    this.lastNumber = jobs.lastNumber;
+    this.restoredMs = findings?.isSettled === false ? Infinity : (findings?.restoredMs ?? 0);
+    for (const { volumes } of identities.values()) for (const { id } of volumes) this.volumes.add(id);
+    for (const [name, { job }] of jobs.jobs) {
+      this.stamps.set(name, stampOf(job));
+      for (const volume of job.volumes ?? []) this.volumes.add(idOf(volume));
+    }
+
+    this.takesReports = findings?.isSettled !== false;
+    master.reports.ofJobs = [];
+  }
+
+  /** Returns the findings that apply from now on. Call it before acting on anything that an agent has reported. */
+  check(): Findings | null {
+    const { counters, reports, agents } = this.master;
+    const admissions = counters.plain.slave_registrations + counters.plain.slave_reregistrations;
+    if (this.admissions !== admissions) {
+      this.admissions = admissions;
+      for (const agent of agents.values()) if (!this.examined.has(agent.id)) this.examine(agent);
+    }
+
+    if (this.takesReports && reports.ofJobs!.length > 0) {
+      const newer = reports.ofJobs!.splice(0).filter((task) => this.isNewerResult(task));
+      this.prove(newer.map(({ id }) => id));
+    }
+    return this.findings;
+  }
+
+  /** When it is first seen, an agent has nothing from this leader. A new agent may have the volumes of a gone one. */
+  private examine(agent: Agent): void {
+    this.examined.add(agent.id);
+    if (agent.reregisteredMs === null) return;
+
+    // The registry does not list the volumes of agents before 0.4.0.
+    const volumes = agent.hasTokens ? (this.master.identities.get(agent.id)?.volumes ?? []) : [];
+    const newVolumes = volumes.map(({ id }) => id).filter((id) => this.isUnexplained(id) && !this.volumes.has(id));
+    const tasks = [...agent.tasks].filter(
+      ({ id, framework }) => framework.info.runsJobs === true && ownerIn(id) !== null,
+    );
+    const newTasks = tasks.filter((task) => this.isUnexplained(task.id) && this.isNewer(task));
+
+    if (newVolumes.length === 0) for (const task of tasks) if (this.isOrphan(task)) this.orphans.push(task.id);
+    this.prove([...newVolumes, ...newTasks.map(({ id }) => id)]);
+  }
+
+  /** Whether this is the id of a job's task or volume that no known restore accounts for. */
+  private isUnexplained(id: string): boolean {
+    return ownerIn(id) !== null && (this.findings === null || !predatesRestore(this.findings, id));
+  }
+
+  private isNewer(task: Task): boolean {
+    const { name, index } = ownerIn(task.id)!;
+    const stamp = stampIn(task.extras.labels);
+    const loaded = this.stamps.get(name);
+    if (stamp !== null && isLaterStamp(stamp, loaded, this.lastNumber)) return true;
+
+    const job = this.present.find(name);
+    if (job === undefined) return false;
+    if (stamp === null) return launchMsIn(task.id) > job.stored.changedMs && isLaterLaunch(job, index, task);
+
+    const { number, version, revision } = stampOf(job.stored);
+    const isCurrent = stamp.number === number && (stamp.version === version || stamp.revision === revision);
+    return isCurrent && isLaterLaunch(job, index, task);
+  }
+
+  /** This leader may have launched a completed task, and one of a former cluster has another framework. */
+  private isNewerResult({ id, framework, extras }: Task): boolean {
+    const stamp = stampIn(extras.labels);
+    const isOwn = this.jobs.frameworks.get(framework.info.principal ?? '') === framework.id;
+    if (stamp === null || !isOwn || !this.isUnexplained(id)) return false;
+
+    const job = this.present.find(ownerIn(id)!.name);
+    return isLaterStamp(stamp, job && stampOf(job.stored), this.present.lastNumber());
+  }
+
+  /** A restore skips the numbers of lost jobs, so the number of an earlier task does not show that its job was known. */
+  private isOrphan({ id, extras }: Task): boolean {
+    const number = stampIn(extras.labels)?.number ?? Infinity;
+    const wasKnown = number <= this.lastNumber && launchMsIn(id) > this.restoredMs;
+    return wasKnown && this.present.find(ownerIn(id)!.name) === undefined;
+  }
+
+  /** Begins a restore if there are tasks or volumes with these ids. */
+  private prove(ids: readonly string[]): void {
+    const { master } = this;
+    if (ids.length > 0) {
+      // The clock may have been rolled back, too.
+      const atMs = ids.reduce((latest, id) => Math.max(latest, launchMsIn(id)), Math.floor(master.electedMs ?? 0));
+      this.findings = createFindings({ ...this.jobs, lastNumber: this.present.lastNumber(), restore: { atMs } });
+      this.takesReports = false;
+      master.reports.ofJobs = completedTasksOf(master).filter(({ id }) => launchMsIn(id) <= atMs);
+    }
+
+    for (const id of this.orphans) this.findings?.decided.add(id);
+  }
+}
+
+/** Lets the jobs of a controller wait for the evidence, once a rollback is proved. */
+export function followRollback(state: ControllerState, effects: ControllerEffects): void {
+  const findings = state.rollback?.check() ?? null;
+  if (findings === null || findings === state.findings) return;
+
+  state.findings = findings;
+  state.lastNumber = Math.max(state.lastNumber, findings.restoredMs);
+  for (const job of state.jobs.values()) {
+    job.awaitsAgents = true;
+    state.changedDemand.add(job);
+    withholdStaleLimit(state, job);
+  }
+  effects.push({ type: 'ListAgents' });
+}
