@@ -67,6 +67,7 @@ export const SERVERS = [
   'e2e/failover',
   'e2e/ordinary-code',
   'e2e/file-store',
+  'e2e/full-agent-disk',
   'e2e/parse-limits',
   'e2e/ranges',
   'e2e/reload',

@@ -204,8 +204,7 @@ const FAULTS: readonly Fault[] = [
       fillDisk(filler);
       await pause(PAST_SESSION_MS);
       if (existsSync(filler)) rmSync(filler);
-      // Processes that need no disk space may continue; others must exit with the reason.
-      if (!agent.isRunning) assert.match(agent.words(), /ENOSPC|no space|full/i);
+      assert.ok(agent.isRunning, agent.words());
     },
   },
   {

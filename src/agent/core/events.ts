@@ -32,6 +32,8 @@ export interface DiskPressure {
 }
 
 type OwnEvent =
+  /** A full disk keeps records from being stored, or no longer does. */
+  | { readonly type: 'CheckpointStalled'; readonly isStalled: boolean }
   /** The address of the leading master, or null. */
   | { readonly type: 'MasterDetected'; readonly master: string | null }
   /** A connection to a master was opened. `master` is its address, compared to the leading one if given. */

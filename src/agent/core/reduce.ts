@@ -3,7 +3,7 @@ import type { LinkId } from '../../base/core.js';
 import type { AgentEvent as AgentMessage, ExecutorCall } from '../../protocol/messages/messages.js';
 import { listCompletedTasks } from './completed-tasks.js';
 import { devicesChecked, settleDevices, standaloneHolds } from './devices.js';
-import { diskPressureChanged } from './disk-pressure.js';
+import { checkpointStalled, diskPressureChanged } from './disk-pressure.js';
 import { drain } from './drain.js';
 import type { AgentEvent, Effects } from './events.js';
 import {
@@ -89,6 +89,8 @@ function handle(state: AgentState, event: AgentEvent, effects: Effects): void {
       return executorExited(state, event, effects);
     case 'ExecutorLimited':
       return executorLimited(state, event, effects);
+    case 'CheckpointStalled':
+      return checkpointStalled(state, event.isStalled, effects);
     case 'DiskPressureChanged':
       return diskPressureChanged(state, event, effects);
     case 'DevicesChecked':

@@ -124,6 +124,8 @@ function taskRefusal(state: AgentState, launch: Launch): Refusal | null {
   if (state.drainConfig !== null) {
     return ['REASON_AGENT_DRAINING', 'Task was received while agent was already draining'];
   }
+  if (state.isCheckpointStalled === true) return ['REASON_INVALID_OFFERS', 'The disk of the agent is full'];
+
   const { tasks, executorInfo, resourceVersion } = launch;
   for (const id of [executorInfo.executorId, ...tasks.map(({ taskId }) => taskId)]) {
     const badId = validateId(id);

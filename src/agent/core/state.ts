@@ -224,8 +224,11 @@ export interface AgentState {
   readonly recoveryErrors: number;
   /** The current drain; null if not draining. */
   drainConfig: DrainConfig | null;
-  /** Whether the disk is nearly full; absent: it never was. */
+  /** Whether one of the next two holds; absent: none ever did. */
   hasDiskPressure?: boolean;
+  isDiskNearlyFull?: boolean;
+  /** Records wait for space on the disk, or in a quota. */
+  isCheckpointStalled?: boolean;
   exitReason: string;
   /** The agent id will not be reused. */
   leavesCluster: boolean;

@@ -4,12 +4,13 @@
  * agent process (storage/run-log.ts); processes in files that a reboot clears (runtime-dir.ts).
  */
 import { join } from 'node:path';
-import { formOf, RUN_LOG_FORM } from '../../protocol/stored/checkpoint.js';
+import { RUN_LOG_FORM } from '../../protocol/stored/checkpoint.js';
 import { type AgentStore, type CheckpointWrite, openAgentStore } from '../../platform/storage/agent-store.js';
 import { RunLog } from '../../platform/storage/run-log.js';
 import { KEYS } from '../core/checkpoint.js';
+import { CheckpointWriter, isOfRuns, withRoom, type WriterOptions } from './checkpoint-writer.js';
 import { ProcessRecordFiles } from './runtime-dir.js';
-import { readLineage, writeLineage } from './lineage-file.js';
+import { readLineage } from './lineage-file.js';
 
 /** File name of the log. */
 export const RUN_LOG_FILE = 'runs.log';
@@ -19,25 +20,20 @@ export interface CheckpointFiles extends Omit<AgentStore, 'commit' | 'form'> {
   readonly cutOff: readonly string[];
   /**
    * Writes records. Returns null if they are written, or a promise that rejects with MeteError CHECKPOINT_FAILED; can
-   * also throw it.
+   * also throw it. If the cause is a full disk, the next commit repeats the writes.
    */
   commit(writes: readonly CheckpointWrite[]): Promise<void> | null;
+  /** The writes that a full disk has left over. */
+  unstored(): readonly CheckpointWrite[];
 }
 
-export interface CheckpointOptions {
-  readonly directory: string;
+export interface CheckpointOptions extends WriterOptions {
   /** Directory of process records; see runtime-dir.ts. */
   readonly runtimeDir: string;
   /** The boot id of the machine. */
   readonly bootId: string;
   /** Reports a process record that could not be written. */
   readonly onRecordFailure: (error: Error) => void;
-  /** Called before each step of a commit, for crash tests. */
-  readonly onStep?: ((step: string) => void) | undefined;
-}
-
-function isOfRuns(key: string): boolean {
-  return key.startsWith(KEYS.runs) || key.startsWith(KEYS.frameworks);
 }
 
 /** Moves run records from the store, where earlier versions kept them, to the log. Repeated if interrupted. */
@@ -53,27 +49,27 @@ async function moveRuns(store: AgentStore, log: RunLog, { onStep }: CheckpointOp
  * Reads the log. After a reboot, records from the first corrupted one on are ignored, and the log is rewritten before
  * the new boot id is recorded.
  */
-async function readRuns(store: AgentStore, log: RunLog, bootId: string) {
+async function readRuns(store: AgentStore, log: RunLog, places: CheckpointOptions) {
   const boot = store.entries.find(([key]) => key === KEYS.boot)?.[1];
-  const upToDamage = boot?.type === 'BOOT' && boot.bootId !== bootId;
+  const upToDamage = boot?.type === 'BOOT' && boot.bootId !== places.bootId;
   const { entries, damage } = log.read({ upToDamage });
-  if (upToDamage && damage.length > 0) await log.commit([]);
+  if (upToDamage && damage.length > 0) await withRoom(places, () => log.commit([]));
   return upToDamage ? { entries, damage: [], cutOff: damage } : { entries, damage, cutOff: [] };
 }
 
 /** Opens all parts of the checkpoint. Throws MeteError CHECKPOINT_CORRUPT, CHECKPOINT_TOO_NEW, CHECKPOINT_FAILED. */
 export async function openCheckpointFiles(places: CheckpointOptions): Promise<CheckpointFiles> {
-  const { directory, runtimeDir, bootId, onRecordFailure, onStep } = places;
+  const { directory, runtimeDir, onRecordFailure, onStep, makeRoom } = places;
   const store = await openAgentStore(directory);
-  const log = new RunLog(join(directory, RUN_LOG_FILE), onStep);
+  const log = new RunLog(join(directory, RUN_LOG_FILE), onStep, makeRoom);
   const close = async (): Promise<void> => {
     await log.close();
     await store.close();
   };
   try {
     if (store.form < RUN_LOG_FORM) await moveRuns(store, log, places);
-    let form = Math.max(store.form, RUN_LOG_FORM);
-    const runs = await readRuns(store, log, bootId);
+    const writer = new CheckpointWriter(store, log, places);
+    const runs = await readRuns(store, log, places);
     const notes = new ProcessRecordFiles(runtimeDir, onRecordFailure);
     const lineage = readLineage(directory);
     const entries = [...store.entries.filter(([key]) => !isOfRuns(key)), ...runs.entries, ...lineage.entries];
@@ -82,20 +78,11 @@ export async function openCheckpointFiles(places: CheckpointOptions): Promise<Ch
       unreadable: [...store.unreadable, ...runs.damage, ...lineage.damage],
       cutOff: runs.cutOff,
       entries: [...entries, ...notes.read(entries)],
-      commit: (all) => {
-        for (const { record } of all) if (record?.type === 'LINEAGE') writeLineage(directory, record);
-
-        const writes = all.filter(({ key }) => key !== KEYS.lineage);
+      commit: (writes) => {
         for (const write of writes) notes.follow(write);
-        const ofRuns = writes.filter(({ key, record }) => isOfRuns(key) && record?.type !== 'PROCESS');
-        const lasting = writes.filter(({ key }) => !isOfRuns(key));
-        const needed = Math.max(form, ...writes.map(({ record }) => (record === null ? form : formOf(record))));
-        if (needed > form) lasting.unshift({ key: KEYS.form, record: { type: 'FORM', form: (form = needed) } });
-        if (lasting.length === 0) return ofRuns.length === 0 ? null : log.commit(ofRuns);
-        onStep?.('commit');
-        const stored = store.commit(lasting);
-        return ofRuns.length === 0 ? stored : stored.then(() => log.commit(ofRuns) ?? undefined);
+        return writer.commit(writes);
       },
+      unstored: () => writer.unstored(),
       close,
     };
   } catch (error) {

@@ -1,10 +1,10 @@
 /**
- * Keeps bytes and inodes for the next start of an agent. Otherwise an agent whose disk is full could not start, and so
- * not remove old sandboxes either.
+ * Keeps bytes and inodes with which an agent starts and writes its checkpoint on a full disk. The bytes are freed in small
+ * parts, since the process that has filled the disk takes whatever the agent does not use at once.
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { rm, writeFile } from 'node:fs/promises';
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { orElse } from '../../base/or-else.js';
 import { diskSpace } from '../../platform/system/disk-space.js';
@@ -13,6 +13,8 @@ const RESERVE_BYTES = 1 << 24;
 /** For a new work directory, and for a disk without room for more. */
 const LEAST_BYTES = 1 << 20;
 const RESERVE_INODES = 32;
+const START_BYTES = 1 << 17;
+const BLOCK_BYTES = 4096;
 
 const reserveIn = (workDir: string): string => join(workDir, 'meta', 'disk-reserve');
 
@@ -21,17 +23,27 @@ const inodeReserveIn = (workDir: string): string => join(workDir, 'meta', 'inode
 
 const reservedBytes = (workDir: string): number => statSync(reserveIn(workDir), { throwIfNoEntry: false })?.size ?? 0;
 
-/** Frees each reserve that the disk is short of. Returns whether there was one. */
+/** Frees so many bytes of the reserve, in whole blocks. Returns false if none were left. */
+export function freeReserved(workDir: string, bytes: number): boolean {
+  return orElse(() => {
+    const reserved = reservedBytes(workDir);
+    const kept = BLOCK_BYTES * Math.floor((reserved - bytes) / BLOCK_BYTES);
+    if (kept > 0) truncateSync(reserveIn(workDir), kept);
+    else rmSync(reserveIn(workDir), { force: true });
+    return reserved > 0;
+  }, false);
+}
+
+/** Frees what a start needs, if the disk lacks it. Returns whether it does. */
 export function useReserve(workDir: string, spaceOf = diskSpace): boolean {
   return orElse(() => {
-    const { freeBytes, totalInodes, freeInodes } = spaceOf(workDir);
-    const needed = [
-      ...(freeBytes < Math.max(LEAST_BYTES, reservedBytes(workDir)) ? [reserveIn(workDir)] : []),
-      ...(totalInodes > 0 && freeInodes < RESERVE_INODES ? [inodeReserveIn(workDir)] : []),
-    ].filter((path) => existsSync(path));
+    const { totalBytes, freeBytes, totalInodes, freeInodes } = spaceOf(workDir);
+    const lacksBytes = totalBytes !== 0 && freeBytes < START_BYTES;
+    const lacksInodes = totalInodes > 0 && freeInodes < RESERVE_INODES;
 
-    for (const path of needed) rmSync(path, { recursive: true });
-    return needed.length > 0;
+    if (lacksBytes) freeReserved(workDir, START_BYTES);
+    if (lacksInodes) rmSync(inodeReserveIn(workDir), { recursive: true, force: true });
+    return lacksBytes || lacksInodes;
   }, false);
 }
 
@@ -59,14 +71,9 @@ function keepInodes(folder: string): void {
 }
 
 async function keepBytes(workDir: string): Promise<void> {
-  const path = reserveIn(workDir);
-  if (reservedBytes(workDir) === RESERVE_BYTES) return;
+  const missing = RESERVE_BYTES - reservedBytes(workDir);
+  if (missing <= 0) return;
 
-  try {
-    // Some file systems would compress zeros.
-    await writeFile(path, Buffer.alloc(RESERVE_BYTES, randomBytes(1 << 20)), { mode: 0o600 });
-  } catch (error) {
-    await rm(path, { force: true });
-    throw error;
-  }
+  // Some file systems would compress zeros.
+  await appendFile(reserveIn(workDir), Buffer.alloc(missing, randomBytes(1 << 20)), { mode: 0o600 });
 }

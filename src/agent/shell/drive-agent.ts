@@ -9,20 +9,14 @@ import type { LinkId, LogFunction } from '../../base/core.js';
 import { upgradeMessage } from '../../protocol/legacy-text.js';
 import { AGENT_EVENTS } from '../../protocol/messages/agent.js';
 import { EXECUTOR_CALLS } from '../../protocol/messages/executor.js';
-import type {
-  AgentCall,
-  AgentEvent as AgentMessage,
-  ExecutorCall,
-  ExecutorEvent,
-  MessageType,
-} from '../../protocol/messages/messages.js';
+import type { AgentEvent as AgentMessage, ExecutorCall, MessageType } from '../../protocol/messages/messages.js';
 import { hideSecrets } from '../../protocol/messages/hidden-secrets.js';
 import { shortenMessage } from '../../protocol/messages/long-messages.js';
 import { repairMessage } from '../../protocol/schema/repair.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
 import type { Clock } from '../../platform/runner/clock.js';
 import { CoreLinks, type LinkEvent, type MessageLink } from '../../platform/runner/core-links.js';
-import { createRunner, type EffectBatch, type PushResult } from '../../platform/runner/runner.js';
+import { createRunner, type PushResult } from '../../platform/runner/runner.js';
 import { LINK_PATH } from '../../platform/transport/transport.js';
 import type { Cgroups } from '../../containers/cgroups/cgroups.js';
 import type { SentFolders } from '../../containers/folders/sent-folders.js';
@@ -44,7 +38,8 @@ import { Executors, type Leftovers } from './executors.js';
 import type { HostedExecutorsOptions } from './hosted-executors.js';
 import { createIsolation, createResizer, type Isolation } from './isolation.js';
 import type { AgentAccess } from './operator-access.js';
-import { createOutputGate, type OutputGate } from './write-ahead.js';
+import type { Out, Turn } from './held-effects.js';
+import { OutputGate } from './write-ahead.js';
 import { dropOverflow } from './slow-executors.js';
 import { watchPorts } from './ports-watch.js';
 import { noteOwner } from './sandbox-owners.js';
@@ -102,9 +97,6 @@ export interface AgentDriver {
  * (`unregister`).
  */
 export type StopMode = 'leave' | 'end' | 'unregister';
-
-type Out = AgentCall | ExecutorEvent;
-type Turn = EffectBatch<AgentEffect, Out>;
 
 const TAKES: ReadonlySet<MessageType> = new Set([
   ...Object.keys(AGENT_EVENTS),
@@ -168,10 +160,11 @@ function createTurnGate(
   { store, onStep, onStoreFailure, onDefect }: AgentDriverOptions,
   send: (link: LinkId, messages: readonly Out[]) => void,
   performOne: (effect: Turn['rest'][number]) => void,
-): OutputGate<Turn> {
-  return createOutputGate<Turn>({
-    writesOf: ({ rest }) => rest.filter((effect) => effect.type === 'Checkpoint'),
-    commit: (writes) => store.commit(writes),
+  onStall: (isStalled: boolean) => void,
+): OutputGate {
+  return new OutputGate({
+    store,
+    onStall,
     perform: ({ sends, rest }) => {
       for (const effect of rest) if (precedesSends(effect)) performOne(effect);
       for (const { link, messages } of sends) {
@@ -329,7 +322,8 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
   const audit = createLaunchAudit(options.access?.audit ?? NO_AUDIT, state);
   const send = (link: LinkId, out: readonly Out[]): void =>
     links.send(link, secrets.deliver(link, dropOverflow(out, link, links.waitingBytesOf(link), options)).map(withKey));
-  const gate = createTurnGate(options, audit.watched(send), perform);
+  const onStall = (isStalled: boolean): void => core.push({ type: 'CheckpointStalled', at: core.now(), isStalled });
+  const gate = createTurnGate(options, audit.watched(send), perform, onStall);
   const runner = createRunner<AgentState, AgentEvent, AgentEffect, Out>({
     core: { reduce: reduceAgent },
     state,

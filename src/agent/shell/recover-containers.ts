@@ -13,6 +13,7 @@ import { type Containerizer, setupOf } from '../../containers/containerizer.js';
 import { isAlive } from '../../containers/processes/process-watch.js';
 import type { AgentInfo } from '../../protocol/messages/framework.js';
 import type { CheckpointWrite } from '../../platform/storage/agent-store.js';
+import { isDiskFull } from '../../platform/system/disk-space.js';
 import { KEYS, processKey } from '../core/checkpoint.js';
 import type { ReconfigurationPolicy } from '../core/config.js';
 import { reconfigurationRefusal } from '../core/reconfiguration.js';
@@ -104,7 +105,10 @@ async function noteBoot(store: CheckpointFiles, recovered: RecoveredAgent, bootI
   const boot: CheckpointWrite = { key: KEYS.boot, record: { type: 'BOOT', bootId } };
   const executors = recovered.frameworks.flatMap((framework) => framework.executors);
   const forget = executors.map(({ containerId }) => ({ key: processKey(containerId), record: null }));
-  await store.commit([boot, ...forget]);
+  // On a full disk, the agent starts and removes old sandboxes. It stores the record before it registers.
+  await store.commit([boot, ...forget])?.catch((error: unknown) => {
+    if (!isDiskFull(error)) throw error;
+  });
   const frameworks = recovered.frameworks.map((framework) => ({
     ...framework,
     executors: framework.executors.map((executor) => ({ ...executor, forked: null })),

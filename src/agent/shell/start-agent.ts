@@ -23,6 +23,7 @@ import { type MasterWatch, watchAddress } from '../../platform/ha/master-watch.j
 import type { AgentConfig } from '../core/config.js';
 import { graceMsOf } from '../core/shutdown.js';
 import { type AgentState, waitingContainers } from '../core/state.js';
+import { freeReserved } from './disk-reserve.js';
 import { watchDisk } from './disk-watch.js';
 import { type AgentDriver, driveAgent, type Exit, type StopMode } from './drive-agent.js';
 import { describeAgent, listensEverywhere } from './agent-info.js';
@@ -124,7 +125,8 @@ export async function startAgent(options: AgentOptions): Promise<RunningAgent> {
     const damage = (error: string): void => log('error', 'skipping a corrupted part of the checkpoint', { error });
     const onRecordFailure = (error: Error): void => log('warn', 'failed to record a process', { error: error.message });
     const cgroups = await openAgentCgroups(options, runtimeDir);
-    const kept = { strict, bootId, runtimeDir, damage, onRecordFailure, onStep };
+    const makeRoom = (bytes: number): boolean => freeReserved(workDir.path, bytes);
+    const kept = { strict, bootId, runtimeDir, damage, onRecordFailure, onStep, makeRoom };
     const former = await openFormerRun(workDir.metaDirectory, kept);
     const hosts = await openHosts(workDir, bootId, options);
     try {
@@ -302,8 +304,8 @@ async function clearUp(
 }
 
 /**
- * A checkpoint failure stops the agent, since effects must not precede their records. Its executors wait for its
- * restart.
+ * A checkpoint failure other than a full disk stops the agent, since effects must not precede their records. Its
+ * executors wait for its restart.
  */
 function endWithoutStore(state: AgentState, error: unknown): Exit {
   return { reason: stackText(error), code: FAILED, forGood: false, keep: waitingContainers(state) };

@@ -10,6 +10,8 @@ import { orElse } from '../../base/or-else.js';
 import { shellQuote } from '../../base/shell-quote.js';
 import { DEFAULT_PATH } from '../../containers/launch/command.js';
 import type { User } from '../../containers/launch/users.js';
+import { isDiskFull } from '../../platform/system/disk-space.js';
+import { readOrEmpty } from '../../platform/system/files.js';
 import { keepLeastReserve, useReserve } from './disk-reserve.js';
 import { plugNPlayOptions } from './plug-n-play.js';
 
@@ -31,7 +33,7 @@ export interface WorkDir {
   readonly metaDirectory: string;
   /** Used by the fetcher only. */
   readonly fetchDirectory: string;
-  /** The disk was full, and only its reserve allows the agent to start. */
+  /** The disk was full at the start. */
   readonly wasFull: boolean;
 }
 
@@ -39,9 +41,8 @@ export interface WorkDir {
 export const CODE_DIRECTORY = 'job-code';
 
 function unusable(path: string, reason: string, cause?: unknown): MeteError {
-  const isFull = ['ENOSPC', 'EDQUOT'].includes((cause as NodeJS.ErrnoException | undefined)?.code ?? '');
   const other = 'use a directory writable by the agent, such as --work-dir=/var/lib/mete';
-  const hint = isFull
+  const hint = isDiskFull(cause)
     ? 'free up disk space, for example by deleting sandboxes of ended tasks in slaves/; df and df -i show what is lacking'
     : other;
   return new MeteError('INVALID_ARGUMENT', { field: 'work directory', value: path, reason, hint, cause });
@@ -72,7 +73,20 @@ function movable(args: readonly string[]): string[] {
 /** Writes the script `mete`, which starts exactly this version. */
 function writeLauncher(directory: string, program: readonly string[]): void {
   const script = `#!/bin/sh\nexec ${program.map(shellQuote).join(' ')} "$@"\n`;
-  replaceFile(join(directory, 'mete'), script, { survives: 'process-crash', mode: 0o755 });
+  const path = join(directory, 'mete');
+  if (readOrEmpty(path, 'utf8') !== script) replaceFile(path, script, { survives: 'process-crash', mode: 0o755 });
+  else chmodSync(path, 0o755);
+}
+
+/** Throws file system errors, except those of a full disk. */
+function checkWritable(directory: string): void {
+  const probe = join(directory, `.probe-${process.pid}`);
+  try {
+    writeFileSync(probe, '');
+    rmSync(probe);
+  } catch (error) {
+    if (!isDiskFull(error)) throw error;
+  }
 }
 
 /** PATH for executors: the directory of this program comes first. One with a colon in its name cannot be in it. */
@@ -110,9 +124,7 @@ export function prepareWorkDir(given: string, { execPath, args }: Program): Work
     makeOpenDirectory(path);
     if (!statSync(path).isDirectory()) throw unusable(path, 'it is not a directory');
     const wasFull = useReserve(path);
-    const probe = join(path, `.probe-${process.pid}`);
-    writeFileSync(probe, '');
-    rmSync(probe);
+    checkWritable(path);
     makeDirectory(binDirectory, 0o755);
     makeDirectory(metaDirectory, 0o700);
     makeDirectory(codeDirectory, 0o755);

@@ -2,85 +2,114 @@
  * Performs the effects of a turn only after its checkpoint records are written. Turns that arrive during a commit are
  * batched into the next one: the slower the disk, the larger the commits. The order is preserved: a turn without
  * records waits for earlier turns.
+ *
+ * A full disk stalls the checkpoint. Commits are then retried, and only some effects wait (held-effects.ts).
  */
-import type { CheckpointWrite } from '../../platform/storage/agent-store.js';
+import { isDiskFull } from '../../platform/system/disk-space.js';
+import type { CheckpointFiles } from './checkpoint-files.js';
+import { HeldEffects, type Turn } from './held-effects.js';
 
-export interface GateOptions<Turn> {
-  readonly writesOf: (turn: Turn) => readonly CheckpointWrite[];
-  /** Returns null if the records are already written. */
-  readonly commit: (writes: readonly CheckpointWrite[]) => Promise<void> | null;
+const RETRY_MS = 1000;
+
+export interface GateOptions {
+  readonly store: Pick<CheckpointFiles, 'commit' | 'unstored'>;
   readonly perform: (turn: Turn) => void;
-  /** A commit failed. No further effects are performed. */
+  readonly onStall: (isStalled: boolean) => void;
+  /** A commit failed for another reason than a full disk. No further effects are performed. */
   readonly onFailure: (error: unknown) => void;
   /** `perform` threw. No further effects are performed. */
   readonly onDefect: (error: unknown) => void;
 }
 
-export interface OutputGate<Turn> {
-  pass(turn: Turn): void;
-  /** Discards waiting turns. */
-  close(): void;
-}
-
-export function createOutputGate<Turn>(options: GateOptions<Turn>): OutputGate<Turn> {
-  let waiting: Turn[] = [];
-  let closed = false;
+export class OutputGate {
+  private readonly waiting: Turn[] = [];
+  private stall: { readonly held: HeldEffects; readonly retries: NodeJS.Timeout } | null = null;
+  private isClosed = false;
   /** A turn is being processed; new ones are queued. */
-  let busy = false;
+  private isBusy = false;
 
-  const performAll = (turns: readonly Turn[]): void => {
-    for (const turn of turns) {
-      if (closed) return;
-      try {
-        options.perform(turn);
-      } catch (error) {
-        closed = true;
-        options.onDefect(error);
-      }
-    }
-  };
+  constructor(private readonly options: GateOptions) {}
 
-  const fail = (error: unknown): void => {
-    closed = true;
-    options.onFailure(error);
-  };
+  pass(turn: Turn): void {
+    if (this.isClosed) return;
+
+    this.waiting.push(turn);
+    if (!this.isBusy) this.work();
+  }
+
+  /** Discards waiting turns. */
+  close(): void {
+    this.isClosed = true;
+    this.waiting.length = 0;
+    clearInterval(this.stall?.retries);
+  }
 
   /** Processes turns until none is left or a commit is asynchronous. */
-  const work = (): void => {
-    busy = true;
-    while (waiting.length > 0 && !closed) {
-      const turns = waiting;
-      waiting = [];
-      let stored: Promise<void> | null = null;
-      try {
-        const writes = turns.flatMap(options.writesOf);
-        if (writes.length > 0) stored = options.commit(writes);
-      } catch (error) {
-        fail(error);
-        return;
-      }
-      if (stored !== null) {
-        const goOn = (): void => {
-          performAll(turns);
-          work();
-        };
-        stored.then(goOn, fail);
-        return;
-      }
-      performAll(turns);
+  private work(): void {
+    this.isBusy = true;
+    while (this.waiting.length > 0) {
+      const committing = this.commit(this.waiting.splice(0));
+      if (committing !== null) return void committing.then(() => this.work());
     }
-    busy = false;
-  };
+    this.isBusy = false;
+  }
 
-  return {
-    pass(turn) {
-      if (closed) return;
-      waiting.push(turn);
-      if (!busy) work();
-    },
-    close() {
-      closed = true;
-      waiting = [];
-    },
-  };
+  /** Never throws or rejects. */
+  private commit(turns: readonly Turn[]): Promise<void> | null {
+    const writes = turns.flatMap(({ rest }) => rest.filter((effect) => effect.type === 'Checkpoint'));
+    try {
+      const storing = this.options.store.commit(writes);
+      if (storing !== null)
+        return storing.then(
+          () => this.stored(turns),
+          (error: unknown) => this.failed(turns, error),
+        );
+
+      this.stored(turns);
+    } catch (error) {
+      this.failed(turns, error);
+    }
+    return null;
+  }
+
+  private stored(turns: readonly Turn[]): void {
+    const { stall } = this;
+    if (stall !== null) {
+      this.stall = null;
+      clearInterval(stall.retries);
+      this.options.onStall(false);
+      this.performAll(stall.held.turns);
+    }
+    this.performAll(turns);
+  }
+
+  private failed(turns: readonly Turn[], error: unknown): void {
+    const { store, onStall, onFailure } = this.options;
+    if (this.isClosed || !isDiskFull(error)) {
+      this.close();
+      return onFailure(error);
+    }
+
+    if (this.stall === null) {
+      const retries = setInterval(() => this.pass({ sends: [], rest: [] }), RETRY_MS).unref();
+      this.stall = { held: new HeldEffects(), retries };
+      onStall(true);
+    }
+
+    const { held } = this.stall;
+    const unstored = store.unstored();
+    this.performAll(turns.map((turn) => held.sift(turn, unstored)));
+  }
+
+  private performAll(turns: readonly Turn[]): void {
+    for (const turn of turns) {
+      if (this.isClosed) return;
+      try {
+        this.options.perform(turn);
+      } catch (error) {
+        this.close();
+        this.options.onDefect(error);
+      }
+    }
+  }
 }

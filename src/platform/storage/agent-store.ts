@@ -6,16 +6,20 @@
  * If the file is unusable, the agent does not start with an empty one: it fails, and names the file and the reason.
  */
 import { Buffer } from 'node:buffer';
-import { accessSync, constants, existsSync, renameSync, rmSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { accessSync, constants, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { constants as system } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from '../../base/crc32.js';
 import { type ErrorCode, MeteError } from '../../base/errors.js';
+import { MIB } from '../../base/size.js';
 import {
   CHECKPOINT_FORM,
   type CheckpointRecord,
   decodeCheckpoint,
   encodeCheckpoint,
 } from '../../protocol/stored/checkpoint.js';
+import { diskSpace } from '../system/disk-space.js';
 import { openExclusively } from './lmdb-exclusive.js';
 import { type LmdbContents, readLmdb } from './lmdb-pages.js';
 import { loadLmdb } from './lmdb-package.js';
@@ -30,6 +34,8 @@ const FORM_KEY = 'form';
  */
 const FIRST_FORM = 1;
 const CHECKSUM_BYTES = 4;
+/** For the pages that a commit copies, apart from its values. */
+const COMMIT_BYTES = 48 << 10;
 /** Sorts after every character of a key. */
 const LAST = '\u{10ffff}';
 
@@ -169,10 +175,16 @@ export async function openAgentStore(directory: string): Promise<AgentStore> {
   if (!existsSync(path)) await create(path);
   const content = readAll(path);
   const database = openDatabase(path);
+  let hasFailed = false;
   return {
     path,
     ...content,
-    commit: (writes) => commit(path, database, writes),
+    async commit(writes) {
+      const isRetry = hasFailed;
+      hasFailed = true;
+      await commit(path, database, writes, isRetry);
+      hasFailed = false;
+    },
     close: () => database.close(),
   };
 }
@@ -191,25 +203,56 @@ function coalesce(database: Database, writes: readonly CheckpointWrite[]): Map<s
   return changes;
 }
 
-async function commit(path: string, database: Database, writes: readonly CheckpointWrite[]): Promise<void> {
+/**
+ * A failed write may corrupt the memory of lmdb, whose buffer for the error's text is too small. So where space may be
+ * lacking, another file is written first. Throws file system errors.
+ */
+function requireSpace(path: string, values: Iterable<Buffer | null>, isRetry: boolean): void {
+  const bytes = [...values].reduce((sum, value) => sum + 2 * (value?.length ?? 0), COMMIT_BYTES);
+  if (!isRetry && diskSpace(path).freeBytes >= bytes) return;
+
+  const probe = `${path}-probe`;
   try {
-    const changes = coalesce(database, writes);
-    await database.batch(() => {
-      for (const [key, value] of changes) void (value === null ? database.remove(key) : database.put(key, value));
-    });
-  } catch (cause) {
-    const hint = 'check the disk for free space and errors, then restart the agent';
-    throw refusal('CHECKPOINT_FAILED', path, `cannot write the file: ${await reasonOf(cause)}`, hint, cause);
+    writeFileSync(probe, randomBytes(bytes));
+  } finally {
+    rmSync(probe, { force: true });
   }
 }
 
-/** The reason of a failed commit. lmdb has it in a promise that rejects. */
-async function reasonOf(error: unknown): Promise<string> {
-  const { message, commitError } = error as Error & { commitError?: Promise<unknown> };
+async function commit(
+  path: string,
+  database: Database,
+  writes: readonly CheckpointWrite[],
+  isRetry = false,
+): Promise<void> {
+  try {
+    const changes = coalesce(database, writes);
+    requireSpace(path, changes.values(), isRetry);
+    await database.batch(() => {
+      for (const [key, value] of changes) void (value === null ? database.remove(key) : database.put(key, value));
+    });
+  } catch (error) {
+    const cause = withDiskCode(await causeOf(error), path);
+    const hint = 'check the disk for free space and errors, then restart the agent';
+    throw refusal('CHECKPOINT_FAILED', path, `cannot write the file: ${cause.message}`, hint, cause);
+  }
+}
+
+/** The codes of lmdb are numbers, and it reports a partial write as EIO. */
+function withDiskCode(error: Error & { readonly code?: unknown }, path: string): Error {
+  const { ENOSPC, EDQUOT, EIO } = system.errno;
+  const { code, message } = error;
+  const isFull = code === ENOSPC || code === EDQUOT || (code === EIO && diskSpace(path).freeBytes < MIB);
+  return isFull ? Object.assign(new Error(message), { code: 'ENOSPC' }) : error;
+}
+
+/** The cause of a failed commit. lmdb has it in a promise that rejects. */
+async function causeOf(error: unknown): Promise<Error> {
+  const { commitError } = error as Error & { commitError?: Promise<unknown> };
   try {
     await commitError;
-    return message;
+    return error as Error;
   } catch (cause) {
-    return (cause as Error).message;
+    return cause as Error;
   }
 }

@@ -8,10 +8,11 @@
  * machines). There the owner renews its pid file, and a process that finds the pid file of another machine waits for
  * the lease to expire before it takes over.
  */
-import { closeSync, fstatSync, openSync, rmSync, statfsSync, utimesSync, writeFileSync } from 'node:fs';
+import { closeSync, fstatSync, linkSync, openSync, rmSync, statfsSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { orElse } from '../../base/or-else.js';
+import { isDiskFull } from '../system/disk-space.js';
 import { readIfPresent } from '../system/files.js';
 import { type FileLock, lockFile } from './file-lock.js';
 import { removeStalePidFile, type LockOwner, lockOwnerOf, pidFileText, tryLink } from './pid-file.js';
@@ -65,7 +66,12 @@ export async function lockProcess(options: ProcessLockOptions): Promise<ProcessL
     if (locked === 'held') throw inUse(nameOf(lockOwnerOf(readIfPresent(path) ?? '')));
     if (locked !== 'taken') warn(`no kernel lock on the work directory: ${locked.unavailable}`);
     const { leaseMs = LEASE_MS } = options;
-    await createPidFile({ path, inUse, warn, isShared, leaseMs });
+    await createPidFile({ path, inUse, warn, isShared, leaseMs }).catch((error: unknown) => {
+      if (!isDiskFull(error) || locked !== 'taken' || isShared) throw error;
+
+      // The kernel lock suffices. A renewal creates the pid file when there is space.
+      rmSync(path, { force: true });
+    });
     return new ProcessLock({ path, inUse, isShared, leaseMs }, file);
   } catch (error) {
     closeSync(file);
@@ -99,11 +105,31 @@ function nameOf(owner: LockOwner): string {
 
 type Settled = Required<Pick<ProcessLockOptions, 'path' | 'inUse' | 'isShared' | 'leaseMs'>>;
 
-async function createPidFile(options: Settled & { readonly warn: (text: string) => void }): Promise<void> {
-  const { path, inUse } = options;
+/** Writes the pid file under another name, so that it is never seen incomplete. Returns that name. */
+function writeBeside(path: string): string {
   // Process ids are not unique between containers.
   const fresh = `${path}.${process.pid}-${Math.random().toString(36).slice(2)}`;
-  writeFileSync(fresh, pidFileText(), { mode: 0o644 });
+  try {
+    writeFileSync(fresh, pidFileText(), { mode: 0o644 });
+    return fresh;
+  } catch (error) {
+    rmSync(fresh, { force: true });
+    throw error;
+  }
+}
+
+function recreatePidFile(path: string): void {
+  const fresh = writeBeside(path);
+  try {
+    linkSync(fresh, path);
+  } finally {
+    rmSync(fresh, { force: true });
+  }
+}
+
+async function createPidFile(options: Settled & { readonly warn: (text: string) => void }): Promise<void> {
+  const { path, inUse } = options;
+  const fresh = writeBeside(path);
   try {
     for (let attempt = 1; !tryLink(fresh, path); attempt++) {
       const mark = readIfPresent(path);
@@ -192,7 +218,7 @@ export class ProcessLock {
         this.lose(this.loss);
       } else {
         // Recreates a pid file that was removed manually.
-        if (mark === null) writeFileSync(path, this.own, { flag: 'wx', mode: 0o644 });
+        if (mark === null) recreatePidFile(path);
         else if (isShared) utimesSync(path, new Date(), new Date());
         this.renewedMs = performance.now();
       }

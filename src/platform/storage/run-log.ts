@@ -10,14 +10,17 @@
  * entries: length of the value (`REMOVED`: no value), length of the key, the key, the value, which is a record of
  * protocol/stored/checkpoint.ts. An incomplete batch at the end was being written when the agent crashed: no action
  * depended on it, and it is ignored.
+ *
+ * On a full disk a commit fails, but the log stays usable: compaction is put off, and an incomplete batch is completed first.
  */
 import { Buffer } from 'node:buffer';
 import { readFileSync, readSync, writeSync } from 'node:fs';
-import { type FileHandle, open, rename } from 'node:fs/promises';
+import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { crc32 } from '../../base/crc32.js';
 import { MeteError } from '../../base/errors.js';
 import { type CheckpointRecord, decodeCheckpoint, encodeCheckpoint } from '../../protocol/stored/checkpoint.js';
+import { isDiskFull } from '../system/disk-space.js';
 import { type CheckpointWrite, refusal } from './agent-store.js';
 import { flushData, flushDirectory } from './flush-file.js';
 import { LiveRecords } from './live-records.js';
@@ -54,12 +57,14 @@ interface Content {
   readonly bytes: Buffer;
   /** Skipped parts and the reasons. */
   readonly damage: string[];
+  /** The end of the last complete batch. */
+  end: number;
 }
 
 /** `upToDamage`: also skips everything after the first corruption, so that the result is a consistent earlier state. */
 function replay(path: string, upToDamage: boolean): Content {
   const bytes = readIfThere(path);
-  const content: Content = { live: new LiveRecords(), bytes: bytes ?? MAGIC, damage: [] };
+  const content: Content = { live: new LiveRecords(), bytes: bytes ?? MAGIC, damage: [], end: MAGIC.length };
   if (bytes === null) content.damage.push(`${path}: file missing`);
   else if (bytes.subarray(0, MAGIC.length).equals(MAGIC)) replayBatches(path, content, upToDamage);
   else if (bytes.toString('latin1', 0, NAME.length) === NAME) {
@@ -68,7 +73,8 @@ function replay(path: string, upToDamage: boolean): Content {
   return content;
 }
 
-function replayBatches(path: string, { live, bytes, damage }: Content, upToDamage: boolean): void {
+function replayBatches(path: string, content: Content, upToDamage: boolean): void {
+  const { live, bytes, damage } = content;
   for (let at = MAGIC.length; at + HEAD_BYTES <= bytes.length;) {
     const start = at + HEAD_BYTES;
     if (crc32(bytes.subarray(at, at + 8)) !== bytes.readUInt32LE(at + 8)) {
@@ -83,6 +89,7 @@ function replayBatches(path: string, { live, bytes, damage }: Content, upToDamag
       if (upToDamage) return;
     }
     at = end;
+    content.end = end;
   }
 }
 
@@ -158,6 +165,7 @@ export class RunLog {
   private readonly batches = new Batches();
   /** Content of the file, until the first commit rewrites it. */
   private found: Content | null = null;
+  private isCutAtDamage = false;
   private file: FileHandle | null = null;
   /** Live records in `file`. */
   private live = new LiveRecords();
@@ -168,11 +176,14 @@ export class RunLog {
   private flushing: Promise<void> | null = null;
   private compaction: Promise<void> | null = null;
   private failure: unknown = null;
+  /** The rest of a batch for which the disk had no space. */
+  private unwritten: Buffer | null = null;
 
-  /** `onStep` is called before each step of a commit; tests stop there. */
+  /** `onStep` is called before each step of a commit; tests stop there. `makeRoom` frees space on a full disk, if it can. */
   constructor(
     private readonly path: string,
     private readonly onStep?: (step: string) => void,
+    private readonly makeRoom: (bytes: number) => boolean = () => false,
   ) {}
 
   /**
@@ -180,6 +191,7 @@ export class RunLog {
    * the first one is skipped too. Throws MeteError CHECKPOINT_TOO_NEW, CHECKPOINT_FAILED.
    */
   read({ upToDamage = false } = {}): { entries: [key: string, record: CheckpointRecord][]; damage: string[] } {
+    this.isCutAtDamage = upToDamage;
     const { live, bytes, damage } = (this.found = replay(this.path, upToDamage));
     const entries: [string, CheckpointRecord][] = [];
     for (const positions of live.values()) {
@@ -197,32 +209,52 @@ export class RunLog {
 
   /**
    * Writes atomically. Returns null when done, or a promise during a compaction. Throws, or rejects with, MeteError
-   * CHECKPOINT_FAILED.
+   * CHECKPOINT_FAILED. If its cause is a full disk, repeat the writes in the next commit.
    */
   commit(writes: readonly CheckpointWrite[]): Promise<void> | null {
-    const { batches, file, compaction } = this;
+    const { file, compaction } = this;
     if (compaction !== null) return compaction.then(() => this.commit(writes) ?? undefined);
-    if (this.failure !== null) throw this.failed(this.failure);
+    // After a failed flush, the file may lack confirmed data, also once the disk has space.
+    if (this.failure !== null) throw this.failed(new Error((this.failure as Error).message));
+    if (this.unwritten !== null) this.write(this.unwritten);
     if (file === null || this.size > this.limit) {
       return (this.compaction = this.compact(writes).finally(() => (this.compaction = null)));
     }
-    batches.clear();
-    this.add(writes, this.size);
-    const bytes = batches.written();
-    this.onStep?.('append to the log');
-    try {
-      for (let at = 0; at < bytes.length;) at += writeSync(file.fd, bytes, at);
-    } catch (cause) {
-      this.failure = cause;
-      throw this.failed(cause);
-    }
-    this.size += bytes.length;
-    this.flushLater();
+
+    this.append(writes);
     return null;
   }
 
+  private append(writes: readonly CheckpointWrite[]): void {
+    const { batches } = this;
+    batches.clear();
+    this.add(writes, this.size);
+    this.onStep?.('append to the log');
+    this.write(batches.written());
+  }
+
+  private write(bytes: Buffer): void {
+    for (let at = 0; at < bytes.length;) {
+      try {
+        const written = writeSync(this.file!.fd, bytes, at);
+        at += written;
+        this.size += written;
+      } catch (cause) {
+        if (!isDiskFull(cause)) this.failure = cause;
+        else if (this.makeRoom(bytes.length - at)) continue;
+
+        this.unwritten = Buffer.from(bytes.subarray(at));
+        throw this.failed(cause);
+      }
+    }
+
+    this.unwritten = null;
+    this.flushLater();
+  }
+
   async close(): Promise<void> {
-    await this.compaction;
+    // Its commit reports a failure.
+    await this.compaction?.catch(() => undefined);
     await this.flushing;
     if (this.flush !== null) {
       clearTimeout(this.flush);
@@ -279,7 +311,7 @@ export class RunLog {
     batches.clear();
     batches.raw(MAGIC);
     if (old === null) {
-      const { live, bytes: before } = this.found ?? replay(path, false);
+      const { live, bytes: before } = this.found ?? replay(path, this.isCutAtDamage);
       this.found = null;
       this.live = live;
       this.copyLive((at, length) => before.subarray(at, at + length));
@@ -292,11 +324,32 @@ export class RunLog {
       await this.flushing;
       await old?.close();
     } catch (cause) {
-      this.failure = cause;
+      if (!isDiskFull(cause)) this.failure = cause;
+      else if (await this.reopen()) return this.append(writes);
+
       throw this.failed(cause);
     }
     this.size = batches.written().length;
     this.limit = HISTORY_BYTES + 3 * this.size;
+  }
+
+  /** Continues the existing file after a failed compaction. False if it is corrupted, so that it must be replaced. */
+  private async reopen(): Promise<boolean> {
+    const { path, file: old } = this;
+    this.file = null;
+    await this.flushing;
+    await old?.close();
+
+    const { live, damage, end } = replay(path, this.isCutAtDamage);
+    if (damage.length > 0) return false;
+
+    const file = await open(path, 'a+');
+    await file.truncate(end);
+    this.file = file;
+    this.live = live;
+    this.size = end;
+    this.limit = HISTORY_BYTES + end;
+    return true;
   }
 
   /** Resolves when the data and the new file name are on disk. */
@@ -313,6 +366,7 @@ export class RunLog {
       return file;
     } catch (error) {
       await file.close();
+      await rm(fresh, { force: true });
       throw error;
     }
   }

@@ -63,3 +63,10 @@ export function diskSpace(
     usedShare: Math.max(usedByteShare, totalInodes === 0 ? 0 : 1 - ffree / totalInodes),
   };
 }
+
+/** Whether an error, or one of its causes, is due to a lack of space. */
+export function isDiskFull(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+
+  return ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '') || isDiskFull(error.cause);
+}

@@ -7,6 +7,7 @@ import { constants } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { MeteError } from '../../../base/errors.js';
+import { isDiskFull } from '../../../platform/system/disk-space.js';
 import type { Descriptor } from '../manifest.js';
 import { withRetries } from './retries.js';
 
@@ -82,8 +83,7 @@ async function receive(file: HashedFile, options: DownloadOptions): Promise<void
     }
   } catch (error) {
     response.destroy();
-    const { code = '' } = error as NodeJS.ErrnoException;
-    if (code === 'ENOSPC' || code === 'EDQUOT') throw diskFull(error);
+    if (isDiskFull(error)) throw diskFull(error);
     if (error instanceof MeteError) throw error;
   }
   if (file.bytes < descriptor.size) {
