@@ -161,7 +161,8 @@ function checkAgent(state: MasterState, agent: Agent): void {
   const view = state.allocator.agent(agent.id);
   assert.equal(String(view.total), String(agent.total), `total of ${agent.id}`);
   assert.equal(view.active, agent.active);
-  assert.equal(agent.active, agent.link !== null && !state.deactivatedAgents.has(agent.id), `${agent.id} is active`);
+  const isClosed = state.deactivatedAgents.has(agent.id) || (agent.rejectsTasks && agent.tasks.size > 0);
+  assert.equal(agent.active, agent.link !== null && !isClosed, `${agent.id} is active`);
   if (agent.link === null) {
     assert.equal(agent.offers.size, 0, `${agent.id} is disconnected and offered`);
   }

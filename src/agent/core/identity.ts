@@ -65,7 +65,7 @@ export function noteConflict(state: AgentState, message: MessageOf<'AGENT_CONFLI
   identity.conflict = action;
   setLineage(state, { ...identity.lineage, isCopy: true }, identity.isAccepted, effects);
   if (action === 'WAIT') {
-    const hint = `mete agent resolve ${agentId} --keep HOST`;
+    const hint = `mete agent resolve ${agentId} --keep ${state.info.hostname} keeps this copy, --keep current the other`;
     log(effects, 'error', 'another copy of this work directory has the agent id; waiting for an operator', { hint });
     return;
   }

@@ -128,9 +128,9 @@ export function AgentActions({ agent }: { readonly agent: AgentJson }): JSX.Elem
         <ConfirmButton
           name="Reactivate"
           question={`Reactivate agent ${name}?`}
-          run={() => operate('REACTIVATE_AGENT', agentId)}
+          run={() => requestChange('slaves/undrain', new URLSearchParams({ slaveId: id }))}
         >
-          <p>Its resources are offered again.</p>
+          <p>Its resources are offered again.{drain?.state === 'DRAINING' ? ' Its drain is cancelled.' : null}</p>
         </ConfirmButton>
       ) : null}
     </p>

@@ -47,7 +47,11 @@ function Conflict({ of: { id, hostname, ip } }: { readonly of: AgentConflictJson
   return (
     <p class="notice">
       {hostname} ({ip}) has another copy of the work directory of <a href={link(['agents', id])}>an agent</a>. Decide
-      with <code>mete agent resolve {id} --keep HOST</code>
+      with{' '}
+      <code>
+        mete agent resolve {id} --keep {ip}
+      </code>{' '}
+      to keep its data, or <code>--keep current</code> to keep that of the agent.
     </p>
   );
 }

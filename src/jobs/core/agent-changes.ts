@@ -4,6 +4,7 @@
 import { call } from '../../framework/driver/core/calls.js';
 import type { AgentList } from './agent-watch.js';
 import { adoptFramework } from './create.js';
+import { cancelMoves } from './drains.js';
 import type { ControllerEffects } from './events.js';
 import { setHealthy } from './instances.js';
 import { startIfDue } from './lifecycle.js';
@@ -30,6 +31,7 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
   followRenamed(state, list);
   checkSilentTasks(state, list, effects);
   noteMisplaced(state, list, effects);
+  cancelMoves(state, effects);
   if (list.areAbsentOverdue === true) unlistAbsent(state, list);
   for (const job of state.jobs.values()) {
     if (job.counts.unreachable > 0 && isService(job.stored.spec)) replaceReleased(state, job, effects);

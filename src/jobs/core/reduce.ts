@@ -11,6 +11,7 @@ import { agentsChanged } from './agent-changes.js';
 import { handleCall } from './calls.js';
 import { adoptFramework, reconcileTasks, schedulerFor } from './create.js';
 import { hasDemandToState, restateDemand, stateDemand } from './demand.js';
+import { expectDraining } from './drains.js';
 import { handleEnds } from './ends.js';
 import type { ControllerEffect, ControllerEffects, ControllerEvent } from './events.js';
 import { endAvoidance, expireAvoided } from './failing-agents.js';
@@ -219,6 +220,7 @@ function handleNotice(state: ControllerState, notice: Notice, receivedMs: number
       for (const job of state.updating) continueUpdateSoon(state, job, effects);
       break;
     case 'OFFERS':
+      for (const { agentId } of notice.offers) expectDraining(state, agentId, false, effects);
       matchOffers(state, notice.offers, effects);
       break;
     case 'UPDATE':

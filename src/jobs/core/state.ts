@@ -408,3 +408,8 @@ export function requestIdOf(instance: Instance): string {
   if (home !== null) return printRequestId(name, 'on', home);
   return failedOn === null || gang ? name : printRequestId(name, 'not', failedOn);
 }
+
+/** An agent as messages name it. A new leader knows only the id of one that is unreachable. */
+export function hostOf({ hostnames }: ControllerState, agentId: AgentId): string {
+  return hostnames.get(agentId) ?? agentId;
+}

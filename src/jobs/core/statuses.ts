@@ -9,6 +9,7 @@ import type { TaskStatus } from '../../protocol/messages/task.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
 import { hasEnded, needsKill, outcomeOf } from '../../framework/task/core/outcome.js';
 import { causeOf, noteAbandonedTask, noteEndedTask } from './ended-task.js';
+import { expectDraining } from './drains.js';
 import type { ControllerEffects } from './events.js';
 import { noteEnd } from './failing-agents.js';
 import { excuseFailure } from './gang.js';
@@ -120,6 +121,8 @@ function isAlive(
     setHealthy(state, instance, false);
   } else if (instance.phase !== 'running') setPhase(state, instance, 'starting', task);
   if (status.reason !== 'REASON_AGENT_DRAINING') return;
+
+  expectDraining(state, task.agentId, true, effects);
 
   // A drain would wait in vain for the replacement of an instance without a description.
   if (isLost(instance.job.stored.spec) && isService(instance.job.stored.spec)) stopTask(state, instance);

@@ -18,6 +18,7 @@ import {
   type ControllerState,
   hasTask,
   homeOf,
+  hostOf,
   type Instance,
   isBetweenRuns,
   isIdle,
@@ -225,12 +226,12 @@ export function delayOf(state: ControllerState, instance: Instance): string | nu
   const { phase, task, message, revision, job } = instance;
   if (phase === 'ready') {
     const status = homeStatusOf(state, instance);
-    if (status === 'draining') return `waits${placeText(instance)}: that agent is drained`;
-    if (status === 'inactive') return `waits${placeText(instance)}: that agent ${inactivityOf(state, instance)}`;
-    return `waits for resources${placeText(instance)}`;
+    if (status === 'draining') return `waits${placeText(state, instance)}: that agent is drained`;
+    if (status === 'inactive') return `waits${placeText(state, instance)}: that agent ${inactivityOf(state, instance)}`;
+    return `waits for resources${placeText(state, instance)}`;
   }
   if (phase === 'running' && isIrreplaceable(state, instance)) {
-    return `is not replaced while agent ${task.agentId} ${inactivityOf(state, instance)}`;
+    return `is not replaced while agent ${hostOf(state, task.agentId)} ${inactivityOf(state, instance)}`;
   }
   if (isServing(instance) || revision < job.stored.revision || phase === 'stopping') return null;
   if (phase === 'delayed') return `has ended: ${message}`;
@@ -242,12 +243,13 @@ export function delayOf(state: ControllerState, instance: Instance): string | nu
 }
 
 /** The limits on the agent of an instance that `mete why` cannot know; empty if there are none. */
-export function placeText(instance: Instance): string {
+export function placeText(state: ControllerState, instance: Instance): string {
   const { maxPerAgent, hostPorts = {}, volume } = instance.job.stored.spec;
   const home = homeOf(instance);
   const ports = Object.values(hostPorts);
   const needs = ports.length === 0 ? '' : ` (port ${ports.join(' and ')} must be free in the agent's resource ports)`;
-  if (home !== null) return ` on agent ${home}${volume === undefined ? '' : ', which has its volume'}${needs}`;
+  if (home !== null)
+    return ` on agent ${hostOf(state, home)}${volume === undefined ? '' : ', which has its volume'}${needs}`;
   const { starting, running, stopping, unreachable } = instance.job.counts;
   const isLimited = maxPerAgent !== undefined && starting + running + stopping + unreachable >= maxPerAgent;
   if (isLimited) return ` on an agent that maxPerAgent (${maxPerAgent}) allows${needs}`;

@@ -104,7 +104,7 @@ function delayIn(state: ControllerState, job: Job): string {
   const { updating, agents } = state;
   const { health, gpuModel } = job.stored.spec;
   const [waiting] = job.ready;
-  if (waiting !== undefined && placeText(waiting) !== '') {
+  if (waiting !== undefined && placeText(state, waiting) !== '') {
     return `instance ${waiting.index} ${delayOf(state, waiting)!}`;
   }
   const isUpdating = updating.has(job);

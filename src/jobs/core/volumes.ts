@@ -21,7 +21,7 @@ import { templateOn } from './layout.js';
 import { notify } from './notify.js';
 import type { Launch } from './placement.js';
 import { isService, volumeMbOf, volumeNameOf } from './policies.js';
-import { amend, type ControllerState, homeOf, type Instance, type Job, volumeOf } from './state.js';
+import { amend, type ControllerState, homeOf, hostOf, type Instance, type Job, volumeOf } from './state.js';
 
 export function idOf({ resource }: StoredVolume): string {
   return resource.disk?.persistence?.id ?? '';
@@ -132,7 +132,7 @@ export function checkVolumes(
     const isMissing = facts !== undefined && facts.status !== 'absent' && isIdle;
     if (!isMissing && !gone.has(agentId)) return [volume];
     if (exists !== true || job.stored.stopped === true) return [];
-    const message = `the volume of instance ${index} on agent ${agentId} is lost; the instance gets an empty one`;
+    const message = `the volume of instance ${index} on agent ${hostOf(state, agentId)} is lost; the instance gets an empty one`;
     amend(state, job, { message });
     notify(state, job, 'failing', message);
     return [];

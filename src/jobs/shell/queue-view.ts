@@ -4,6 +4,7 @@ import { requestFromMessage } from '../../allocator/demand/demand-message.js';
 import type { PlannedStartView } from '../../allocator/scheduler/views/view.js';
 import type { LayoutFields } from '../../allocator/scheduler/requests/records.js';
 import { counted } from '../../base/counted.js';
+import { hostPort } from '../../base/host-port.js';
 import { withFields } from '../../base/with-fields.js';
 import { gpusWithModel } from '../../master/core/agents/devices.js';
 import { unmetText } from '../../master/core/frameworks/unmet-demand.js';
@@ -21,7 +22,7 @@ import { hasTask, isOver, roleOf } from '../core/state.js';
 import { awaitsAgent } from '../core/update.js';
 import { noticeOf } from '../core/view.js';
 import type { FoundJob } from './found-job.js';
-import { volumesOn } from '../../master/core/agents/record.js';
+import { lastInfoOf, volumesOn } from '../../master/core/agents/record.js';
 import { idOf } from '../core/volumes.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { claimantsOf } from '../../master/core/agents/claimants.js';
@@ -223,9 +224,11 @@ export class QueueView {
 
   /** The readers of a job may not know of other jobs, so their volumes are only counted. */
   private awaitedAgentText(job: FoundJob['job'], index: number, agentId: AgentId): string {
-    if (claimantsOf(this.master.claimants, agentId, 'refused').length > 0) {
-      const command = `mete agent resolve ${agentId} --keep HOST`;
-      return `instance ${index} waits for its agent, which a copy of its disk claims (see mete agents, then ${command})`;
+    const waits = `instance ${index} waits for its agent ${lastInfoOf(this.master, agentId)?.hostname ?? agentId}`;
+    const [, claimant] = claimantsOf(this.master.claimants, agentId, 'refused')[0] ?? [];
+    if (claimant !== undefined) {
+      const command = `mete agent resolve ${agentId} --keep ${hostPort(claimant.ip, claimant.port)}`;
+      return `${waits}, which a copy of its disk on ${claimant.hostname} claims (to use the copy: ${command})`;
     }
 
     const own = (job.stored.volumes ?? []).filter((volume) => volume.agentId === agentId).map(idOf);
@@ -235,6 +238,6 @@ export class QueueView {
 
     const loss = names.length === 0 ? '' : `, which gives up ${names.join(' and ')}`;
     const hint = `if it is lost for good: mete agent mark-gone ${agentId}${loss}`;
-    return `instance ${index} waits for its agent, which is unreachable (${hint})`;
+    return `${waits}, which is unreachable (${hint})`;
   }
 }

@@ -87,10 +87,11 @@ export type OperatorCall =
       readonly markGone?: boolean;
     }
   | { readonly type: 'DEACTIVATE_AGENT'; readonly agentId: AgentId }
-  | { readonly type: 'REACTIVATE_AGENT'; readonly agentId: AgentId }
+  /** Mesos' call is refused during a drain; with `cancelsDrain` it is not. */
+  | { readonly type: 'REACTIVATE_AGENT'; readonly agentId: AgentId; readonly cancelsDrain?: boolean }
   | { readonly type: 'MARK_AGENT_GONE'; readonly agentId: AgentId }
   /** `keep`: the machine that gets the id, as hostname or IP address, with or without port. Not part of Mesos. */
-  | { readonly type: 'RESOLVE_AGENT'; readonly agentId: AgentId; readonly keep: string }
+  | { readonly type: 'RESOLVE_AGENT'; readonly agentId: AgentId; readonly keep: string; readonly force?: boolean }
   /** Whether operator events are published: true while there are subscribers. */
   | { readonly type: 'WATCH'; readonly watching: boolean }
   /** UPDATE_FRAMEWORK of the v1 API, which responds with the result. */

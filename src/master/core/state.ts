@@ -110,6 +110,8 @@ export interface Agent {
   defaultUsers: readonly string[];
   /** Its disk is nearly full. */
   hasDiskPressure: boolean;
+  /** It has got DRAIN, and so rejects tasks until it has none, even if the drain is cancelled. */
+  rejectsTasks: boolean;
   /** It has a link and disk space, and no operator has deactivated it. Only agents/agents.ts changes this. */
   active: boolean;
   registeredMs: number;
@@ -229,7 +231,7 @@ export interface Task extends Listed<Task>, UpdateUuid {
   /** State of the last forwarded status, if it needs an acknowledgement. */
   updateState: TaskState | null;
   /** Set when a framework kills the task, to resend the kill when the agent reregisters. */
-  kill: { readonly policy: KillPolicy | undefined; readonly preemption?: string } | null;
+  kill: { readonly policy: KillPolicy | undefined; readonly preemption?: string; readonly isOfDrain?: boolean } | null;
   /** When its `max_completion_time` is over, while it holds resources. */
   latestEndMs?: number | undefined;
 }

@@ -148,8 +148,18 @@ const WRITES: readonly { readonly method: string; readonly path: string; readonl
     path: '/slaves/resolve',
     write(body) {
       const form = parseForm(body);
-      return { type: 'RESOLVE_AGENT', agentId: agentIn(form), keep: field(form, 'keep') };
+      return {
+        type: 'RESOLVE_AGENT',
+        agentId: agentIn(form),
+        keep: field(form, 'keep'),
+        force: form.get('force') === 'true',
+      };
     },
+  },
+  {
+    method: 'POST',
+    path: '/slaves/undrain',
+    write: (body) => ({ type: 'REACTIVATE_AGENT', agentId: agentIn(parseForm(body)), cancelsDrain: true }),
   },
   {
     method: 'POST',

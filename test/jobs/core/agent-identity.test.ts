@@ -47,8 +47,8 @@ class Machines extends ControlledCluster {
     for (const one of [...this.cluster.executors.values()]) if (one.host === name) this.cluster.killExecutor(one, 9);
   }
 
-  resolve(keep: string): void {
-    this.cluster.operate({ type: 'RESOLVE_AGENT', agentId: this.id, keep });
+  resolve(keep: string, force = false): void {
+    this.cluster.operate({ type: 'RESOLVE_AGENT', agentId: this.id, keep, force });
     this.advance(SETTLE_MS);
   }
 
@@ -117,7 +117,11 @@ test('a snapshot from two minutes before the end of a registered agent waits for
   on.boot('snapshot');
   on.expect([], ['snapshot']);
 
+  // That would give up the only copy that is present.
   on.resolve('current');
+  on.expect([], ['snapshot']);
+
+  on.resolve('current', true);
   on.boot('a1');
   on.expect(['a1']);
 });

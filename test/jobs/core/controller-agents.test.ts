@@ -128,7 +128,7 @@ test('an instance waits for the agent of its volume until that is marked gone', 
   on.cluster.addAgent('a2', 'cpus:8;mem:4096;disk:1000');
   on.cluster.operate({ type: 'DRAIN_AGENT', agentId });
   on.advance(60_000);
-  const waits = `instance 0 waits on agent ${agentId}, which has its volume: that agent is drained`;
+  const waits = `instance 0 waits on agent ${on.cluster.master.state.agents.get(agentId)!.info.hostname}, which has its volume: that agent is drained`;
   assert.deepEqual([places(on), on.job().message], [[], waits]);
   on.cluster.operate({ type: 'MARK_AGENT_GONE', agentId });
   on.advance(10_000);
@@ -154,7 +154,10 @@ for (const spec of [
     on.advance(2000);
     on.applyAll([{ ...spec, command: 'y', update: { progressDeadline: '1mins' } }]);
     on.advance(30_000);
-    assert.equal(on.job().message, `instance 0 is not replaced while agent ${agentId} is deactivated`);
+    assert.equal(
+      on.job().message,
+      `instance 0 is not replaced while agent ${on.cluster.master.state.agents.get(agentId)!.info.hostname} is deactivated`,
+    );
     on.advance(60_000);
     assert.match(on.job().message, /^revision 2 was rolled back: no progress for 1mins: instance 0 is not replaced/);
     assert.deepEqual([commands(), on.launched.length, on.job().state], [['x'], 1, 'RUNNING']);
@@ -382,7 +385,7 @@ test('an update that waits for an agent names its full disk', () => {
   on.apply({ ...DB, count: 1, command: 'y' });
   on.advance(2000);
 
-  assert.equal(on.job().message, `instance 0 is not replaced while agent ${idOf(on, 'a1')} has a nearly full disk`);
+  assert.equal(on.job().message, 'instance 0 is not replaced while agent a1 has a nearly full disk');
 });
 
 test('after a failover, an update stops no instance whose agent has disk pressure', () => {

@@ -53,6 +53,7 @@ export function addAgentVerbs(agent: Command, context: CommandContext): void {
       '--keep <host>',
       'the machine with the right data: its hostname, IP address or HOST:PORT, or current for the one that has the id',
     )
+    .option('--force', 'also if that gives up a volume that no other connected machine has')
     .option(...YES)
     .option(...JSON_CHANGES)
     .action(async (text: string, flags: ResolveFlags, command: Command) => {
@@ -65,7 +66,7 @@ export function addAgentVerbs(agent: Command, context: CommandContext): void {
       await changeAgents('deactivate', texts, withOuter(flags, command), context);
     },
   );
-  verb('reactivate', 'offer the resources of a drained or deactivated agent again')
+  verb('reactivate', 'cancel a drain, and offer the resources of a drained or deactivated agent again')
     .alias('undrain')
     .action(async (texts: string[], flags: ChangeFlags, command: Command) => {
       const { changeAgents } = await import('./agents.js');

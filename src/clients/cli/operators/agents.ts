@@ -8,7 +8,7 @@ import { type Change, type ChangeFlags, type ReportChange, reportChanges } from 
 import { clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { findTargets } from '../lookup/find-object.js';
-import type { MasterClient } from '../master-client.js';
+import { type MasterClient, unlessNotFound } from '../master-client.js';
 import { nameOfAgent } from '../object-text.js';
 import { operatorCall } from '../operator-call.js';
 import { searchTasks, taskTable } from '../tasks/task-table.js';
@@ -34,7 +34,7 @@ async function findAgents(request: MasterClient, texts: readonly string[]): Prom
   return (await findTargets(request, ['agent'], texts)).map(({ record }) => record);
 }
 
-/** Throws MeteError UNAVAILABLE if the agent becomes unreachable: its tasks may still run. */
+/** Throws MeteError UNAVAILABLE if the agent becomes unreachable: its tasks may still run. So they do after an undrain. */
 async function untilDrained(request: MasterClient, agent: AgentJson, context: CommandContext): Promise<void> {
   const { id } = agent;
   const printProgress = progressPrinter(request, id, context);
@@ -50,6 +50,10 @@ async function untilDrained(request: MasterClient, agent: AgentJson, context: Co
     const [record] = lists.slaves ?? [];
     // An agent that is gone is in no list; a new leader awaits the others.
     if (record === undefined ? !isListed(lists.recovered_slaves) : record.drain_info?.state === 'DRAINED') return;
+    if (record !== undefined && record.drain_info === undefined) {
+      const detail = { reason: 'its drain was cancelled', hint: 'mete agents shows its state' };
+      throw new MeteError('UNAVAILABLE', { field: 'agent', value: hostPort(agent.hostname, agent.port), ...detail });
+    }
     await printProgress();
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
@@ -112,6 +116,12 @@ export async function drainAgents(texts: readonly string[], flags: DrainFlags, c
   });
 }
 
+/** False if the master is from before 0.5.0, and lacks the route. */
+async function cancelDrain(request: MasterClient, { id }: KnownAgent): Promise<boolean> {
+  const cancelled = request('/slaves/undrain', new URLSearchParams({ slaveId: id })).then(() => true);
+  return (await unlessNotFound(cancelled)) ?? false;
+}
+
 /** Stops or resumes offers of agents; their tasks keep running. */
 export async function changeAgents(
   verb: 'deactivate' | 'reactivate',
@@ -132,8 +142,11 @@ export async function changeAgents(
       } else if (flags.dryRun === true) {
         report(`would ${verb} ${nameOfAgent(agent)}`, changeOf(verb, agent));
       } else {
-        await operatorCall(request, type, { agent_id: { value: agent.id } });
+        const isCancelled =
+          verb === 'reactivate' && agent.drain_info?.state === 'DRAINING' && (await cancelDrain(request, agent));
+        if (!isCancelled) await operatorCall(request, type, { agent_id: { value: agent.id } });
         report(`${verb}d ${nameOfAgent(agent)}`, changeOf(verb, agent));
+        if (isCancelled) report('its drain is cancelled; tasks that are being killed still end');
       }
     }
   });

@@ -20,6 +20,7 @@ export interface GiveUpFlags extends ChangeFlags {
 
 export interface ResolveFlags extends GiveUpFlags {
   readonly keep: string;
+  readonly force?: boolean;
 }
 
 function isIdOf(text: string, { id }: { readonly id: string }): boolean {
@@ -97,7 +98,7 @@ export async function markAgentsGone(
 
 /** Decides which of the machines that claim an agent keeps its id. */
 export async function resolveAgent(text: string, flags: ResolveFlags, context: CommandContext): Promise<void> {
-  const { keep } = flags;
+  const { keep, force = false } = flags;
   const request = clientOf(flags, context);
   const { conflicts = [] } = (await request('/slaves')) as AgentListJson;
 
@@ -111,7 +112,7 @@ export async function resolveAgent(text: string, flags: ResolveFlags, context: C
 
   await confirm(`All machines but ${printableCell(keep)} give up their tasks and volumes. Go on?`, flags, context);
   await reportChanges(flags, context, async (report) => {
-    await request('/slaves/resolve', new URLSearchParams({ slaveId: id, keep }));
+    await request('/slaves/resolve', new URLSearchParams({ slaveId: id, keep, force: String(force) }));
     report(`agent ${id} belongs to ${printableCell(keep)}`, { action: 'resolve', kind: 'agent', id, keep });
     report('other running machines join as new agents; their data stays on disk');
   });

@@ -26,10 +26,10 @@ function conflictRows({ conflicts = [] }: AgentListJson): string[][] {
 }
 
 export function conflictNotes({ conflicts = [] }: AgentListJson): string[] {
-  return conflicts.map(({ id, hostname, ip }) => {
+  return conflicts.map(({ id, hostname, ip, port }) => {
     const machine = printableCell(hostname === ip ? ip : `${hostname} (${ip})`);
-    const command = printableCell(`mete agent resolve ${id} --keep HOST`);
-    return `${machine} has another copy of an agent's work directory; decide with\n  ${command}`;
+    const command = printableCell(`mete agent resolve ${id} --keep`);
+    return `${machine} has another copy of an agent's work directory; keep this copy, or the agent's:\n  ${command} ${printableCell(hostPort(ip, port))}\n  ${command} current`;
   });
 }
 

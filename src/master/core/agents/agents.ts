@@ -84,6 +84,7 @@ export function newAgent(state: MasterState, id: AgentId, call: Registration, li
     resourceVersion: call.resourceVersion,
     defaultUsers: call.defaultUsers ?? [],
     hasDiskPressure: call.hasDiskPressure ?? false,
+    rejectsTasks: false,
     active: true,
     registeredMs: state.nowMs,
     reregisteredMs: null,
@@ -223,6 +224,9 @@ export function cancelReregistrationTimeout(agent: Agent, effects: MasterEffect[
 /** Resumes offers for an agent, if it is connected and has disk space, and no operator has deactivated it. */
 export function activateAgent(state: MasterState, agent: Agent): void {
   if (agent.active || agent.link === null || agent.hasDiskPressure || state.deactivatedAgents.has(agent.id)) return;
+  if (agent.rejectsTasks && agent.tasks.size > 0) return;
+
+  agent.rejectsTasks = false;
   agent.active = true;
   state.allocator.activateAgent(agent.id);
 }

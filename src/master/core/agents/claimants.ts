@@ -9,6 +9,8 @@ export interface Claimant {
   readonly port: number;
   /** Agents before 0.4.0 have no tokens. */
   readonly hasTokens: boolean;
+  /** The ids of its volumes. */
+  readonly volumes: readonly string[];
   /** It has nothing that an operator might want to keep. */
   readonly isDispensable: boolean;
   /**

@@ -7,6 +7,8 @@
  *
  * Tasks with MOVES_LABEL, such as the instances of services, are spared until a deadline: their frameworks are notified
  * and replace them first. Meanwhile the master kills the other tasks itself, since DRAIN would kill all.
+ *
+ * A cancelled drain kills no further task. A kill that has been sent cannot be taken back.
  */
 import { MOVES_LABEL } from '../../../protocol/messages/drain-label.js';
 import { machineOf } from '../../../protocol/messages/maintenance.js';
@@ -19,7 +21,7 @@ import { sendKill } from '../tasks/kill.js';
 import { loseOperations } from '../operations/feedback.js';
 import { scheduleRegistryGc } from './registry-gc.js';
 import { beginTransition, endTransition, isChanging } from './transitions.js';
-import { info, toAgent, toFramework } from '../send.js';
+import { info, toAgent, toFramework, warn } from '../send.js';
 import type { Agent, Draining, LinkRecord, MasterState, Task } from '../state.js';
 import { forwardedState, lossState, masterStatus } from '../tasks/master-statuses.js';
 import { storeInRegistry } from '../registry-writes.js';
@@ -66,21 +68,31 @@ export function moveDeadlineMs({ nowMs }: MasterState, { startedMs, info: { conf
   return (startedMs ?? nowMs) + (config.maxGracePeriodMs ?? MOVE_MS);
 }
 
+function runsJobs({ tasks }: Agent): boolean {
+  return [...tasks].some(({ framework, state }) => framework.info.runsJobs === true && state === 'TASK_RUNNING');
+}
+
 /** Sends DRAIN to an agent, even if it is already drained: the previous message may have been lost. */
 export function continueDrain(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
   const draining = state.draining.get(agent.id);
   if (draining === undefined) return;
   const { state: stage, config } = draining.info;
+  if (stage === 'DRAINED' && runsJobs(agent)) {
+    // Only a registry that was rolled back lacks the reactivation that these tasks have needed.
+    return warn(effects, 'a drained agent runs newer tasks of jobs; drain or undrain it', { agent: agent.id });
+  }
+
   const spared = stage === 'DRAINING' ? spareTasks(state, agent, draining, effects) : new Set<Task>();
   const drains = agent.capabilities.has('AGENT_DRAINING') && spared.size === 0;
   if (drains) toAgent(agent, { type: 'DRAIN', config }, effects);
+  agent.rejectsTasks ||= drains;
   if (stage !== 'DRAINING') return;
   state.drainCandidates.add(agent);
   draining.startedMs ??= state.nowMs;
   if (drains) return;
   for (const task of agent.tasks) {
     if (isTerminal(task.state) || spared.has(task)) continue;
-    task.kill = { policy: killPolicyOf(task, config.maxGracePeriodMs) };
+    task.kill = { policy: killPolicyOf(task, config.maxGracePeriodMs), isOfDrain: true };
     sendKill(task, effects);
   }
 }
@@ -122,8 +134,10 @@ function killPolicyOf({ extras }: Task, maxGracePeriodMs: number | undefined): K
 export function completeDrains(state: MasterState, effects: MasterEffect[]): void {
   const drainCandidates = [...state.drainCandidates];
   state.drainCandidates.clear();
-  for (const { id, tasks, link } of drainCandidates) {
+  for (const agent of drainCandidates) {
+    const { id, tasks, link } = agent;
     const draining = state.draining.get(id);
+    if (draining === undefined && state.agents.get(id) === agent) activateAgent(state, agent);
     if (draining?.info.state !== 'DRAINING' || tasks.size > 0 || link === null) continue;
     if (draining.storing || isChanging(state, id)) continue;
     if (draining.info.config.markGone === true) {

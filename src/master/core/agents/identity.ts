@@ -109,7 +109,11 @@ export function judgeClaim(
   if (isPlausible && (agent?.link == null || isSameProcess)) return true;
 
   const { hostname, port = 0 } = call.agentInfo;
-  const facts = { hasTokens: call.lineage !== undefined, isDispensable: isDispensable(call) };
+  const facts = {
+    hasTokens: call.lineage !== undefined,
+    volumes: [...volumeIdsOf(call)],
+    isDispensable: isDispensable(call),
+  };
   const claimant: Claimant = { agentId: id, hostname, ip, port, ...facts, stage: 'probing', awaitedPongs: 0 };
   for (const [other, one] of state.claimants) {
     if (one.ip === ip && one.port === port && one.hostname === hostname && other < link.id)

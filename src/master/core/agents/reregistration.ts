@@ -20,6 +20,7 @@ import {
   cancelReregistrationTimeout,
   changeTotal,
   closeLink,
+  deactivateAgent,
   disconnectAgent,
   isStale,
   moveToLink,
@@ -178,6 +179,8 @@ function readmitAgent(
   if (call.lacksId === true) toAgent(agent, registeredMessage(state, agent), effects);
   recoverEnds(state, agent, call.tasks ?? []);
   restoreUnreachableTasks(state, agent);
+  agent.rejectsTasks = call.drainConfig !== undefined && agent.tasks.size > 0;
+  if (agent.rejectsTasks && agent.active) deactivateAgent(state, agent, effects);
   toAgent(agent, reregisteredMessage(state, agent, missingTasks(state, agent, call, effects)), effects);
   startPings(state, agent, effects);
   if (isUnknown) for (const task of entered) sendReregisteredStatus(state, task, message, effects);
@@ -275,6 +278,7 @@ function reconnectAgent(state: MasterState, agent: Agent, call: Call, link: Link
   cancelReregistrationTimeout(agent, effects);
   agent.pingTimeouts = 0;
   setDiskPressure(state, agent, call.hasDiskPressure ?? false, effects);
+  agent.rejectsTasks = call.drainConfig !== undefined;
   activateAgent(state, agent);
   sendFrameworkInfos(state, agent, call, effects);
   sendCheckpointed(agent, effects);

@@ -6,13 +6,15 @@ import { deactivate, markGone, reactivate, continueDrain } from '../agents/drain
 import { type CallResult, type CallOf, DONE, type OperatorHandler } from './handler.js';
 import { printMachine } from './maintenance.js';
 import type { MasterState } from '../state.js';
-import { isKnownAgent, lastInfoOf } from '../agents/record.js';
+import { isKnownAgent, lastInfoOf, volumesOn } from '../agents/record.js';
 import { claimantsOf, type Claimant } from '../agents/claimants.js';
 import { resolveConflict } from '../agents/identity.js';
+import { isSilent } from '../agents/pings.js';
 import { isChanging } from '../agents/transitions.js';
 import { hostPort } from '../../../base/host-port.js';
 
 const UNKNOWN: CallResult = { status: 400, body: 'Unknown agent' };
+const MARKING_GONE: CallResult = { status: 409, body: 'Agent is currently being marked gone' };
 
 /** Names the machine that has an id, also if a claimant has the same hostname and address. */
 const LAST_HOLDER = 'current';
@@ -42,10 +44,10 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
     },
   },
   REACTIVATE_AGENT: {
-    check(state, { agentId }) {
+    check(state, { agentId, cancelsDrain = false }) {
       if (!state.deactivatedAgents.has(agentId)) return { status: 400, body: 'Agent is not deactivated' };
       const draining = state.draining.get(agentId);
-      if (draining?.info.state !== 'DRAINING') return null;
+      if (draining?.info.state !== 'DRAINING' || cancelsDrain) return null;
 
       // The drain of an absent agent cannot end, so it can be taken back.
       if (state.agents.get(agentId)?.link == null) return null;
@@ -53,6 +55,7 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
     },
     store: (_state, { agentId }) => ({ type: 'REACTIVATE_AGENT', agentId }),
     act(state, { agentId }) {
+      if (state.transitions.get(agentId) === 'MARKING_GONE') return MARKING_GONE;
       if (reactivate(state, agentId)) return DONE;
       return { status: 409, body: 'Agent removed while processing the call' };
     },
@@ -66,7 +69,7 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
     },
   },
   RESOLVE_AGENT: {
-    act(state, { agentId, keep }, effects) {
+    act(state, { agentId, keep, force = false }, effects) {
       const claimants = claimantsOf(state.claimants, agentId, 'refused').map(([, claimant]) => claimant);
       if (claimants.length === 0) return { status: 400, body: `Agent '${agentId}' has no conflict` };
       if (isChanging(state, agentId)) return { status: 503, body: `Agent '${agentId}' is changing its state` };
@@ -84,6 +87,9 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
         return { status: 400, body: `'${keep}' does not name exactly one of ${choices}` };
       }
 
+      const loss = force ? null : lossOfOnlyCopy(state, agentId, claimants, matches[0]);
+      if (loss !== null) return { status: 400, body: `${loss}; keep that machine, or add --force` };
+
       resolveConflict(state, agentId, matches[0] ?? null, effects);
       return DONE;
     },
@@ -96,6 +102,28 @@ type Place = Pick<Claimant, 'hostname' | 'ip' | 'port'>;
 function holderOf(state: MasterState, id: AgentId): Place {
   const { hostname = id, port = 0 } = lastInfoOf(state, id) ?? {};
   return { hostname, port, ip: state.agents.get(id)?.ip ?? '' };
+}
+
+/** Names a volume that a running machine would give up, although the kept one is away or lacks it; null if none. */
+function lossOfOnlyCopy(
+  state: MasterState,
+  id: AgentId,
+  claimants: readonly Claimant[],
+  chosen?: Claimant,
+): string | null {
+  const agent = state.agents.get(id);
+  const isPresent = agent?.link != null && !isSilent(agent);
+  const holder = { ...holderOf(state, id), volumes: isPresent ? volumesOn(state, id).map((volume) => volume.id) : [] };
+  const kept = chosen ?? holder;
+
+  for (const { hostname, ip, port, volumes } of [holder, ...claimants]) {
+    const lost = volumes.find((volume) => !kept.volumes.includes(volume));
+    if (lost === undefined) continue;
+
+    const cause = kept === holder && !isPresent ? 'is not connected' : 'lacks it';
+    return `The volume ${lost} is present only on ${hostname} (${hostPort(ip, port)}), since the machine to keep ${cause}`;
+  }
+  return null;
 }
 
 function namesOf({ hostname, ip, port }: Place): string[] {
@@ -114,9 +142,7 @@ function checkDrain(state: MasterState, { agentId }: CallOf<'DRAIN_AGENT'>): Cal
     return { status: 400, body: `Agent ${agentId} ${where}` };
   }
   if (!isKnownAgent(state, agentId)) return UNKNOWN;
-  if (state.transitions.get(agentId) === 'MARKING_GONE') {
-    return { status: 409, body: 'Agent is currently being marked gone' };
-  }
+  if (state.transitions.get(agentId) === 'MARKING_GONE') return MARKING_GONE;
   return null;
 }
 

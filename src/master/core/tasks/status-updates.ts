@@ -223,10 +223,11 @@ function takeAcknowledgement(
 /** Sets the reason, and if needed the state, for a task killed by draining its agent. */
 function drainedStatus(state: MasterState, agent: Agent, task: Task, status: TaskStatus): TaskStatus {
   const draining = state.draining.get(agent.id);
-  if (draining === undefined || status.state !== 'TASK_KILLED') return status;
+  const isDrained = draining !== undefined || task.kill?.isOfDrain === true;
+  if (!isDrained || status.state !== 'TASK_KILLED') return status;
   if (status.reason === 'REASON_CONTAINER_PREEMPTED') return status;
   // The framework may know the end already, from before the drain or from the agent's reregistration.
-  const mayChange = draining.info.config.markGone === true && forwardedState(task) !== 'TASK_KILLED';
+  const mayChange = draining?.info.config.markGone === true && forwardedState(task) !== 'TASK_KILLED';
   const isGone = mayChange && task.framework.capabilities.has('PARTITION_AWARE');
   return { ...status, ...(isGone ? { state: 'TASK_GONE_BY_OPERATOR' } : {}), reason: 'REASON_AGENT_DRAINING' };
 }

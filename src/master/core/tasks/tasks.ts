@@ -226,7 +226,11 @@ export function removeTask(state: MasterState, task: Task, unreachable = false):
     if (agent !== null) countUse(state, task, -1);
   }
   if (framework.tasks.delete(task.id)) framework.counters.live[task.state]--;
-  if (agent?.tasks.delete(task) === true && agent.tasks.size === 0 && state.draining.has(agent.id)) {
+  if (
+    agent?.tasks.delete(task) === true &&
+    agent.tasks.size === 0 &&
+    (agent.rejectsTasks || state.draining.has(agent.id))
+  ) {
     state.drainCandidates.add(agent);
   }
   if (agent !== null) recordEnd(state, task, agent);

@@ -12,6 +12,7 @@ import { seconds } from '../json.js';
 import type { Visibility } from '../visibility.js';
 import { declinersText } from './decliners.js';
 import { demandMet, isOnlyRequest, statedNeed } from './demand.js';
+import { homeOf } from './home.js';
 import { mainObstacle, type NearAgent, type Obstacle, ObstacleCount } from './obstacles.js';
 import {
   amountText,
@@ -70,20 +71,34 @@ export function* explainFramework(
   const stated = statedNeed(state, framework, waiting, context.request);
   const need = stated === null ? needOf(framework, waiting) : stated.need;
   const named = stated?.named ?? null;
+  const home = homeOf(state, named);
+  if (home?.absence != null) {
+    const demand = demandFields(state, framework, context.request);
+    return {
+      summary: `${name} ${home.absence.text}.`,
+      framework: about,
+      ...demand,
+      reasons: [home.absence],
+      agents: [],
+    };
+  }
+
   const measure = need ?? state.counters.total.nonRevocable;
   const count = new ObstacleCount(state, framework, measure, need !== null);
   const refusedUntil = new Map<string, number>();
   for (const verdicts of state.allocator.explainWaiting(framework.id, nowMs, waiting, job)) {
-    count.add(verdicts);
+    count.add(home === null ? verdicts : verdicts.filter(({ agentId }) => agentId === home.id));
     for (const { agentId, untilMs } of verdicts) if (untilMs !== null) refusedUntil.set(agentId, untilMs);
     yield '';
   }
-  count.addMissing('unreachable', state.unreachableAgents.size);
-  count.addMissing('awaited', state.recoveredAgents.size);
+  if (home === null) {
+    count.addMissing('unreachable', state.unreachableAgents.size);
+    count.addMissing('awaited', state.recoveredAgents.size);
+  }
   const obstacles = count.obstacles();
   const total = obstacles.reduce((sum, { agents }) => sum + agents, 0);
   const isVisible = (other: Framework): boolean => visibility === null || visibility.framework(other);
-  const basics = { total, nowMs, isVisible, isJob: job !== undefined };
+  const basics = { total, nowMs, isVisible, isJob: job !== undefined, home: home?.host };
   const isAnyFree = obstacles.some(({ reason }) => reason === 'next' || reason === 'offered');
   const decliners = isAnyFree ? declinersText(state, framework, waiting, basics) : null;
   const pacing = obstacles.some(({ reason }) => reason === 'next') ? pacingOf(state, framework, waiting, nowMs) : null;
@@ -94,7 +109,9 @@ export function* explainFramework(
   const ofNear = named?.near === undefined ? null : impossible;
   const isFeasible = stated !== null && impossible === null;
   const barrier = isLacking ? barred(need, count, isFeasible, texts) : null;
-  const lacking = isLacking ? (ofNear ?? barrier ?? impossible ?? shortage(need, count)) : null;
+  const lacking = isLacking
+    ? (ofNear ?? barrier ?? impossible ?? (home === null ? shortage(need, count) : null))
+    : null;
   const queued = job === undefined ? null : queueReasons(context, framework, waiting, job);
   const cause = impossible === null ? (queued?.cause ?? null) : null;
   const own = job === undefined || lacking !== null ? lacking : 'waits:';
@@ -108,6 +125,7 @@ export function* explainFramework(
   if (decliners !== null && !obstacles.some(({ reason }) => reason === 'next')) {
     reasons.push({ reason: 'declined', text: declinedText('free resources', decliners) });
   }
+  if (home !== null) reasons.push({ reason: 'bound', text: `it can run only on its agent ${home.host}` });
   if (pacing !== null) reasons.push({ reason: 'paced', text: pacing.remedy });
   reasons.push(...skipReasons(framework));
   const held = heldText(

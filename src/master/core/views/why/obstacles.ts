@@ -142,7 +142,7 @@ export class ObstacleCount {
   private reasonFor(agent: Agent, reason: WaitReason): ObstacleReason {
     const { state } = this;
     if (reason === 'inactive') {
-      if (state.draining.has(agent.id)) return 'draining';
+      if (state.draining.has(agent.id) || agent.rejectsTasks) return 'draining';
       if (state.deactivatedAgents.has(agent.id)) return 'deactivated';
       if (agent.link === null) return 'disconnected';
       return agent.hasDiskPressure ? 'disk_pressure' : 'inactive';

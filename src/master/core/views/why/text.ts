@@ -76,6 +76,8 @@ export interface TextContext {
   readonly nowMs: number;
   /** A job is explained. The master answers its offers, and those of other jobs. */
   readonly isJob: boolean;
+  /** The host of the only agent that can run the work. */
+  readonly home?: string | undefined;
   /** The frameworks that decline free resources before they reach this one. */
   readonly decliners: string | null;
   /** Why the master limits its offers. */
@@ -99,9 +101,9 @@ export function declinedText(resources: string, decliners: string): string {
 
 /** The obstacle as a clause. */
 export function obstacleText(obstacle: Obstacle, context: TextContext): string {
-  const { total, nowMs } = context;
+  const { total, nowMs, home } = context;
   const { reason, role, capability, firstMs } = obstacle;
-  const agents = agentsText(obstacle.agents, total);
+  const agents = home === undefined ? agentsText(obstacle.agents, total) : `its agent ${home}`;
   switch (reason) {
     case 'next':
       if (context.pacing !== undefined) return `resources are free on ${agents}, but ${context.pacing}`;
