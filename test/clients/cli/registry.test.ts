@@ -122,6 +122,9 @@ test('a restore repeats no drain and no maintenance, which would kill newer task
 
     const { err } = await mete('registry', 'restore', file, '--force', '--work-dir', directory);
     assert.match(err, /agent S0 has a drain in the backup.*machine node7 is down in the backup/s);
+    assert.match(err, /there is no history in .*history: jobs that were held/);
+    const withHistory = ['--force', '--work-dir', directory, '--history-dir', directory];
+    assert.doesNotMatch((await mete('registry', 'restore', file, ...withHistory)).err, /history/);
 
     const { registrar: restored } = await registrarOn(await openLmdbBackend(lmdbPlaces(directory)));
     assert.deepEqual([restored.registry.draining.size, [...restored.registry.deactivated]], [0, ['S0']]);
