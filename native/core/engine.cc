@@ -91,7 +91,14 @@ std::span<const double> Engine::readQuota(double role) {
   if (!isIntegerWithin(role, 0, roles.capacity()) || !roles.roleExists(static_cast<int>(role))) {
     throw EngineError("role " + jsNumber(role) + " does not exist");
   }
-  tables_.ledger.read(roles.roles[static_cast<size_t>(role)].topRole, state_);
+
+  const size_t kinds = static_cast<size_t>(options_.kinds);
+  const size_t top = roles.index(roles.roles[static_cast<size_t>(role)].topRole);
+  state_.resize(2 * kinds);
+  for (size_t k = 0; k < kinds; k++) {
+    state_[k] = roles.consumed[top + k];
+    state_[kinds + k] = tables_.agents.headroom[k];
+  }
   return state_;
 }
 

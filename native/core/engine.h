@@ -52,7 +52,7 @@ class Engine {
   /** A node's share, grants, then `kinds` allocated amounts; valid until the next call. */
   std::span<const double> readNode(double node);
 
-  /** What limits, then what the guarantees of others, leave to a role's top-level role; valid until the next call. */
+  /** The quota consumption of a role's top-level role, then the cluster's headroom; valid until the next call. */
   std::span<const double> readQuota(double role);
 
   EngineCounters counters() const;

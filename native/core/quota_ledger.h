@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <limits>
 #include <vector>
 
 #include "core/agent_table.h"
@@ -40,21 +39,6 @@ class QuotaLedger {
   double surplus(int kind) const {
     const double surplus = agents_.headroom[kind] - required[kind];
     return surplus > 0 ? surplus : 0;
-  }
-
-  /** Writes what limits, then what the guarantees of others, leave to a top-level role now. Needs no `begin`. */
-  void read(int top, std::vector<double>& out) const {
-    const size_t kinds = required.size();
-    out.resize(2 * kinds);
-    roles_.requiredHeadroom(out);
-
-    for (size_t k = 0, i = roles_.index(top); k < kinds; k++, i++) {
-      const double own = roles_.guarantees[i] > roles_.consumed[i] ? roles_.guarantees[i] - roles_.consumed[i] : 0;
-      const double ofOthers = out[k] - (roles_.roles[top].hasGuarantees ? own : 0);
-      const double spare = ofOthers > 0 ? agents_.headroom[k] - ofOthers : std::numeric_limits<double>::infinity();
-      out[k] = roles_.limits[i] - roles_.consumed[i];
-      out[kinds + k] = spare > own ? spare : own;
-    }
   }
 
   /** Records that headroom has cut a kind of an offer. */

@@ -69,6 +69,7 @@ import { PreemptionCalls } from './preemption/preemption-calls.js';
 import * as quota from './roles/quota.js';
 import type { Quota } from './roles/role-tree.js';
 import { OfferColumns } from './offers/offer-rows.js';
+import { OptimisticCalls } from './offers/optimistic-calls.js';
 import { recoverOffers, recoverRows } from './offers/returned-offers.js';
 import { SteeringCalls } from './offers/steering-calls.js';
 import { beginDeclines, takeBack, untouchedAgent } from './offers/untouched-offers.js';
@@ -94,6 +95,8 @@ export class HierarchicalAllocator extends AllocatorQueries {
   readonly preemption: PreemptionCalls;
   /** For the master's offers; not part of the library's interface. */
   readonly steering: SteeringCalls;
+  /** For the master's optimistic offers; not part of the library's interface. */
+  readonly optimistic: OptimisticCalls;
 
   /** Throws MeteError (INVALID_ARGUMENT) for options out of range. */
   constructor(options: AllocatorOptions) {
@@ -101,6 +104,7 @@ export class HierarchicalAllocator extends AllocatorQueries {
     this.checks = new CallChecks(() => this.state);
     this.preemption = new PreemptionCalls(() => this.state);
     this.steering = new SteeringCalls(() => this.state);
+    this.optimistic = new OptimisticCalls(() => this.state);
   }
 
   /** Processes what is due at `atMs`: a pending event-driven run, expired filters, the batch. Time never goes back. */

@@ -66,3 +66,8 @@ export function toPlainDisk(volume: Lot): Lot {
   const descriptor = withDisk(volume.descriptor, source === undefined ? null : { source });
   return makeLot(descriptor, volume.amountMilli, volume.ranges, volume.items, 1);
 }
+
+/** What both have. */
+export function intersection(a: Resources, b: Resources): Resources {
+  return a.minus(a.minus(b));
+}

@@ -1,5 +1,6 @@
 /** Helpers for tests of agents: launching tasks and reregistering. */
 import assert from 'node:assert/strict';
+import { findOffer } from '../../src/master/core/offers/offer-table.js';
 import type { AgentInfo } from '../../src/protocol/messages/framework.js';
 import type { MessageOf } from '../../src/protocol/messages/messages.js';
 import type { TaskMessage } from '../../src/protocol/messages/task.js';
@@ -39,7 +40,7 @@ export function launched(world: World, framework: FrameworkPeer, agent: AgentPee
   world.advance(10_000);
   const offer = framework
     .offers()
-    .filter((one) => one.agentId === agent.id && world.state.offers.has(one.id))
+    .filter((one) => one.agentId === agent.id && findOffer(world.state, one.id) !== undefined)
     .at(-1);
   assert.ok(offer !== undefined, 'the agent is offered');
   framework.launch(offer, ...ids.map((id) => task(id, offer)));

@@ -248,9 +248,9 @@ test('[B35][B36] a disconnected agent is unreachable after the reregistration ti
 test('[B37] an agent that unregisters is removed immediately, and frameworks are notified', () => {
   const world = new World();
   const framework = world.framework({ checkpoint: true });
-  const bystander = world.framework();
   const agent = world.agent();
   launched(world, framework, agent, 't');
+  const bystander = world.framework();
   agent.send({ type: 'UNREGISTER_AGENT', agentId: asAgent('another') });
   assert.equal(world.state.agents.size, 1);
   agent.send({ type: 'UNREGISTER_AGENT', agentId: agent.id });

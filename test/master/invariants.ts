@@ -107,18 +107,30 @@ function checkSum(sums: Sums, all: Resources, what: string): void {
   assertSameEntries(shown(revocable), amounts(true), `${what} and may be taken back`);
 }
 
-function checkFlow({ flow, frameworks }: MasterState): void {
+function checkFlow({ flow, frameworks, optimistic }: MasterState): void {
+  // Each framework could use all of its offers together.
+  for (const agent of new Set([...optimistic.offers.values()].map((offer) => offer.agent))) {
+    for (const { framework, id } of agent.optimisticOffers) {
+      assert.ok(framework.active && agent.active, `${id} is open, so its framework and agent are active`);
+
+      let unused = agent.total.minus(usedOnAgent(agent).nonShared());
+      for (const offer of [...agent.optimisticOffers, ...agent.offers]) {
+        if (offer.framework !== framework || offer.isForDemand) continue;
+        assert.ok(unused.contains(offer.resources), `${offer.id} overlaps a task, or an offer of its framework`);
+        unused = unused.minus(offer.resources.nonShared());
+      }
+    }
+  }
+
   for (const id of flow.stating) assert.ok(frameworks.get(id)?.active, `${id} may take offers, so it is active`);
 
-  for (const { frameworkId, client, offerWindow, skipped } of flow.recipients.values()) {
+  for (const { frameworkId, client, state, bucket, skipped } of flow.recipients.values()) {
     const { active, suppressedRoles, offers } = frameworks.get(frameworkId)!;
-    assert.ok(
-      active && !suppressedRoles.has(client.role.name) && client.demand === null,
-      `${frameworkId} has a window`,
-    );
-    assert.ok(offerWindow.awaitedMs === Infinity || offers.size > 0, `${frameworkId} is awaited, so it has offers`);
-    assert.ok(!Number.isNaN(offerWindow.credit));
-    for (const agentId of skipped) assert.ok(flow.rounds.has(agentId), `${agentId} is skipped, so it has a round`);
+    assert.ok(active && !suppressedRoles.has(client.role.name) && client.demand === null, `${frameworkId} is paced`);
+    assert.ok(state !== 'awaiting' || offers.size > 0, `${frameworkId} is awaited, so it has offers`);
+    assert.ok(!Number.isNaN(bucket.tokens));
+    for (const agentId of skipped)
+      assert.ok(flow.rotations.has(agentId), `${agentId} is skipped, so it has a rotation`);
   }
 }
 

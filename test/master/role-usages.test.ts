@@ -12,9 +12,9 @@ const USAGE: Partial<MasterConfig> = {
   allocator: { engine: (options) => new TypeScriptEngine(options), roleSorter: 'usage', usageHalfLifeMs: HOUR },
 };
 
-/** A framework in the role `ads` holds an offer of the whole cluster for an hour. */
+/** A framework in the role `ads` holds an exclusive offer of the whole cluster for an hour. */
 function busy(config: Partial<MasterConfig>): World {
-  const world = new World(config);
+  const world = new World({ offerTimeoutMs: 2 * HOUR, ...config });
   world.framework({ roles: ['ads'], capabilities: [{ type: 'MULTI_ROLE' }] });
   world.agent();
   world.advance(HOUR);

@@ -47,6 +47,11 @@ class SharedCluster extends ControlledCluster {
     }
   }
 
+  offerIds(): string[] {
+    const { offers, optimistic } = this.cluster.master.state;
+    return [...optimistic.offers.keys(), ...offers.keys()];
+  }
+
   cpusOf(prefix: string): number {
     const own = this.infos().filter(({ name }) => name.startsWith(prefix));
     return own.reduce((sum, { resources }) => sum + resources.find(({ name }) => name === 'cpus').scalar, 0);
@@ -121,7 +126,7 @@ for (const [manner, options] of Object.entries(IDLE)) {
 }
 
 for (const hoarders of [1, 3]) {
-  test(`jobs get their share of the agents that ${hoarders} frameworks hold without a response, and only if they can use them`, () => {
+  test(`jobs get the agents that ${hoarders} frameworks hold without a response, and only if they can use them`, () => {
     const on = new SharedCluster(2, [], REAL_SETTINGS);
     for (let n = 0; n < hoarders; n++) {
       on.cluster.addFramework({
@@ -131,18 +136,17 @@ for (const hoarders of [1, 3]) {
         seed: 1,
       });
     }
-    on.advance(3000);
-    const offerIds = () => [...on.cluster.master.state.offers.keys()];
-    const held = offerIds();
-    assert.equal(held.length, 2);
+    on.advance(hoarders * 11_000);
+    const held = on.offerIds();
+    assert.equal(held.length, 2 * hoarders);
 
     on.create({ name: 'huge', restart: 'never', count: 3, gang: true, resources: { cpus: 8 } });
-    on.advance(30_000);
-    assert.deepEqual(offerIds(), held);
+    on.advance(20_000);
+    assert.deepEqual(on.offerIds(), held);
 
     jobs(1, { count: 8, role: 'lab' })(on);
-    on.advance(hoarders * 25_000);
-    assert.equal(on.cpusOf('work'), HALF_OF_CPUS);
+    on.advance(2000);
+    assert.equal(on.cpusOf('work'), 2 * HALF_OF_CPUS);
   });
 }
 
@@ -161,11 +165,11 @@ test('a job that waits for its quota takes no offer from a framework', () => {
   jobs(2, { role: 'lab' })(on);
   on.cluster.addFramework({ name: 'mute', info: { user: 'root', name: 'mute' }, policy: 'manual', seed: 1 });
   on.advance(3000);
-  const held = [...on.cluster.master.state.offers.keys()];
+  const held = on.offerIds();
   assert.deepEqual([held.length, on.cpusOf('work')], [1, 2]);
 
   on.advance(30_000);
-  assert.deepEqual([...on.cluster.master.state.offers.keys()], held);
+  assert.deepEqual(on.offerIds(), held);
 });
 
 test('frameworks at their quota limit do not lengthen the filter of another', () => {

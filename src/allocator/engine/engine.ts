@@ -104,10 +104,8 @@ export interface AllocationEngine {
   /** Copies a node's state into `out`: share, grants, then `kinds` allocated amounts. Throws a RangeError as `sort`. */
   readNode(node: number, out: Float64Array): void;
   /**
-   * Writes two vectors for the top-level role of `role` into `out`. The first is its limit minus its consumption, which
-   * may be negative or Infinity. The second is how much it may take of unreserved, non-revocable resources without
-   * breaking the guarantees of other roles; Infinity if those lack nothing of a kind. Throws a RangeError if there is no
-   * such role or `out` is too short.
+   * Writes two vectors into `out`: the quota consumption of the top-level role of `role`, and the free unreserved,
+   * non-revocable resources of the cluster. Throws a RangeError if there is no such role or `out` is too short.
    */
   readQuota(role: number, out: Float64Array): void;
   counters(): EngineCounters;

@@ -42,21 +42,6 @@ export class QuotaLedger {
     return surplus > 0 ? surplus : 0;
   }
 
-  /** Writes what limits, then what the guarantees of others, leave to a top-level role now. Needs no `begin`. */
-  read(top: number, out: Float64Array): void {
-    const { agents, roles } = this;
-    const { kinds } = roles;
-    roles.requiredHeadroom(out.subarray(0, kinds));
-
-    for (let k = 0, i = top * kinds; k < kinds; k++, i++) {
-      const own = roles.guarantees[i]! > roles.consumed[i]! ? roles.guarantees[i]! - roles.consumed[i]! : 0;
-      const ofOthers = out[k]! - (roles.hasGuarantees[top] === 1 ? own : 0);
-      const spare = ofOthers > 0 ? agents.headroom[k]! - ofOthers : Infinity;
-      out[k] = roles.limits[i]! - roles.consumed[i]!;
-      out[kinds + k] = spare > own ? spare : own;
-    }
-  }
-
   /** Records that headroom has cut a kind of an offer. */
   holdBack(kind: number): void {
     this.heldBack++;

@@ -125,10 +125,13 @@ export class TypeScriptEngine implements AllocationEngine {
 
   readQuota(role: number, out: Float64Array): void {
     this.mustBeOpen();
-    const { ledger, roles } = this.tables;
+    const { agents, roles } = this.tables;
     if (!Number.isInteger(role) || !roles.roleExists(role)) throw new RangeError(`role ${role} does not exist`);
     this.mustFit(2 * this.kinds, out.length);
-    ledger.read(roles.topRole[role]!, out);
+
+    const top = roles.topRole[role]! * this.kinds;
+    out.set(roles.consumed.subarray(top, top + this.kinds));
+    out.set(agents.headroom, this.kinds);
   }
 
   counters(): EngineCounters {

@@ -34,6 +34,9 @@ export interface FilterRecord {
   generation: number;
 }
 
+/** The generation of the filters that stand for optimistic offers. They have no deadline, and are in no snapshot. */
+const HELD = -1;
+
 export class OfferFilters {
   private readonly pool = new FilterPool();
   private readonly ended = new EndedFilters();
@@ -57,20 +60,6 @@ export class OfferFilters {
     this.makeRoom(1);
     this.link(refusal, client.index, this.deadlines.bucketFor(deadlineMs, generation));
     this.program.setRefused(refusal, client.index, true);
-  }
-
-  /** As `add`, but a filter that the client has for these resources is kept or replaced, whichever lasts longer. */
-  extend(client: Client, agent: AgentRef, resources: Resources, deadlineMs: number, generation: number): void {
-    const { pool, refusals } = this;
-    const refusal = refusals.find(agent.index, resources);
-    for (const row of pool.chain(Chain.REFUSAL, refusal < 0 ? -1 : refusals.firstFilter[refusal]!)) {
-      if (pool.clientOf(row) !== client.index) continue;
-      if (this.deadlines.bucket(pool.bucketOf(row)).deadlineMs >= deadlineMs) return;
-
-      this.end(row);
-      break;
-    }
-    this.add(client, agent, resources, deadlineMs, generation);
   }
 
   /** The numbers of the clients with a filter that covers these resources of an agent. */
@@ -215,6 +204,26 @@ export class OfferFilters {
     this.endAll(Chain.CLIENT, first);
   }
 
+  /** Ends a client's filters for declined offers, or those for its optimistic offers. */
+  dropKind({ index }: Client, kind: 'declined' | 'held'): void {
+    const { pool } = this;
+    const { firstFilter, filters } = this.agents.clients;
+    for (let row = firstFilter[index]!; row >= pool.firstRow; row = pool.next(row, Chain.CLIENT)) {
+      if (pool.isLive(row) && this.isHeld(row) === (kind === 'held')) this.end(row);
+    }
+    if (filters[index] === 0) firstFilter[index] = -1;
+  }
+
+  /** Replaces the filter for what a client has in optimistic offers of an agent. */
+  setHeld(client: Client, agent: AgentRef, resources: Resources): void {
+    this.dropGeneration(agent, HELD, client);
+    if (!resources.isEmpty) this.add(client, agent, resources, Infinity, HELD);
+  }
+
+  private isHeld(row: number): boolean {
+    return this.deadlines.bucket(this.pool.bucketOf(row)).generation === HELD;
+  }
+
   dropAgent({ index }: AgentRef): void {
     const { refusals } = this;
     for (const refusal of refusals.listOf(index)) this.endAll(Chain.REFUSAL, refusals.firstFilter[refusal]!);
@@ -235,13 +244,17 @@ export class OfferFilters {
     const { pool, refusals } = this;
     for (let refusal = 0; refusal < refusals.capacity; refusal++) {
       if (!refusals.exists(refusal)) continue;
-      for (const row of pool.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) yield this.recordOf(row);
+      for (const row of pool.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) {
+        if (!this.isHeld(row)) yield this.recordOf(row);
+      }
     }
   }
 
   /** The live filters of one client. */
   *ofClient({ index }: Client): Generator<FilterRecord> {
-    for (const row of this.pool.chain(Chain.CLIENT, this.agents.clients.firstFilter[index]!)) yield this.recordOf(row);
+    for (const row of this.pool.chain(Chain.CLIENT, this.agents.clients.firstFilter[index]!)) {
+      if (!this.isHeld(row)) yield this.recordOf(row);
+    }
   }
 
   private recordOf(row: number): FilterRecord {

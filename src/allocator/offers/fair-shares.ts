@@ -1,5 +1,5 @@
-/** Shares of clients with open offers, of which only the part that tasks could use counts (scheduler/pass/open-offers.ts). */
-import type { Quantities } from '../../resources/quantities.js';
+/** The shares of clients that have open offers. */
+import { NO_QUANTITIES, type Quantities } from '../../resources/quantities.js';
 import { topLevelRole } from '../../resources/role-name.js';
 import type { Client } from '../model.js';
 import type { TreeNode } from '../roles/sorter-tree.js';
@@ -7,8 +7,32 @@ import { countedPart, type OpenOffers, pathOf, sumsByClient } from '../scheduler
 import { dominantShare, heldByNode, weightOf } from '../scheduler/pass/shares.js';
 import type { AllocatorState } from '../state.js';
 
+/** A client that keeps offers. */
+export interface Holder {
+  readonly client: Client;
+  /** What each of its tasks needs at least, and what its optimistic offers have. */
+  readonly task: Quantities;
+  readonly optimistic: Quantities;
+}
+
+/** Amounts of the dominant resource of a holder's tasks. */
+export interface FairShare {
+  readonly resource: string;
+  /** What its tasks lack of its fair share. */
+  readonly lackingMilli: number;
+  /** What DRF would give it of the resources in all holders' offers; Infinity if no waiting client would get any. */
+  readonly ownMilli: number;
+  readonly optimisticMilli: number;
+}
+
+/** Parts of the cluster: what the tasks of a client use, and what its weight gives it. */
+interface Standing {
+  readonly used: number;
+  readonly entitled: number;
+}
+
 /** The weight of a node on the path of a client. */
-export function weightOnPath(state: AllocatorState, client: Client, node: TreeNode): number {
+function weightOnPath(state: AllocatorState, client: Client, node: TreeNode): number {
   return node === client.node ? 1 : weightOf(state, node);
 }
 
@@ -36,30 +60,76 @@ function entitlements(state: AllocatorState, clients: readonly Client[]): number
 }
 
 /**
- * The part of the cluster that each holder lacks of its fair share; negative if it has more. If one of the others has
- * twice its entitlement, because some want less than theirs, then twice the entitlement is fair for the holders too.
+ * If a waiting client has twice its entitlement, because others want less than theirs, then twice the entitlement is
+ * fair for the holders too.
  */
-export function lackingShares(
+export function fairShares(
   state: AllocatorState,
-  holders: readonly Client[],
+  holders: readonly Holder[],
+  waiting: readonly Client[],
   others: readonly Client[],
   open: Iterable<OpenOffers>,
-): number[] {
+): FairShare[] {
   const offered = sumsByClient(state, open);
-  const clients = [...new Set([...holders, ...others])];
-  const entitled = entitlements(state, clients);
-  const shares = clients.map((client, at) => {
-    const held = heldByNode(state, client.node);
-    const own = offered.get(client);
-    if (own === undefined) return dominantShare(state, held);
-
-    // The others are about to return their offers.
-    return dominantShare(state, at < holders.length ? countedPart(state, held, own) : without(held, own));
+  const rivals = [...new Set([...holders.map(({ client }) => client), ...waiting])];
+  const entitled = entitlements(state, [...new Set([...rivals, ...others])]);
+  const standings = rivals.map((client, at): Standing => {
+    const tasks = without(heldByNode(state, client.node), offered.get(client) ?? NO_QUANTITIES);
+    return { used: dominantShare(state, tasks), entitled: entitled[at]! };
   });
 
-  let level = 1;
-  for (let at = holders.length; at < clients.length; at++) level = Math.max(level, shares[at]! / entitled[at]!);
-  return holders.map((_, at) => level * entitled[at]! - shares[at]!);
+  const measures = holders.map(({ client, task, optimistic }) => {
+    const resource = dominantResource(state, task);
+    const total = state.totals.amounts().get(resource) ?? 1;
+    const optimisticMilli = optimistic.get(resource) ?? 0;
+    return {
+      resource,
+      total,
+      optimisticMilli,
+      kept: ((offered.get(client)?.get(resource) ?? 0) + optimisticMilli) / total,
+    };
+  });
+
+  const waiters = new Set(waiting);
+  const levels = standings.filter((_, at) => waiters.has(rivals[at]!)).map(levelOf);
+  const fairLevel = levels.reduce((a, b) => Math.max(a, b), 1);
+  const filledLevel = fill(
+    standings,
+    measures.reduce((sum, { kept }) => sum + kept, 0),
+  );
+  const isContested = standings.slice(holders.length).some((standing) => levelOf(standing) < filledLevel);
+
+  return measures.map(({ resource, total, optimisticMilli }, at) => {
+    const upTo = (level: number): number => Math.round((level * standings[at]!.entitled - standings[at]!.used) * total);
+    return {
+      resource,
+      optimisticMilli,
+      lackingMilli: upTo(fairLevel),
+      ownMilli: isContested ? upTo(filledLevel) : Infinity,
+    };
+  });
+}
+
+function levelOf({ used, entitled }: Standing): number {
+  return used / entitled;
+}
+
+/** Progressive filling: the level that the lowest clients reach if they get this part of the cluster. */
+function fill(standings: readonly Standing[], part: number): number {
+  let used = part;
+  let entitled = 0;
+  for (const standing of standings.toSorted((a, b) => levelOf(a) - levelOf(b))) {
+    if (levelOf(standing) * entitled > used) break;
+
+    used += standing.used;
+    entitled += standing.entitled;
+  }
+  return used / entitled;
+}
+
+function dominantResource(state: AllocatorState, task: Quantities): string {
+  const [largest] = [...task].sort((a, b) => dominantShare(state, [b]) - dominantShare(state, [a]));
+  return largest?.[0] ?? 'cpus';
 }
 
 function without(amounts: Quantities, part: Quantities): Quantities {

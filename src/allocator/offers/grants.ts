@@ -102,6 +102,7 @@ function gather<T>(to: T[], column: readonly T[], indexes: readonly number[], st
 
 function useRoom(client: Client): void {
   if (client.room > 0) client.room--;
+  else if (client.room === 0) client.overdraft--;
 }
 
 /** Moves the resources of the grant at this position from the agent to the client, and returns them. */

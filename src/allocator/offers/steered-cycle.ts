@@ -1,4 +1,4 @@
-/** An allocation cycle as a master directs it: several visits of agents, each with its own limits for the clients. */
+/** An allocation cycle as a master directs it: several visits of agents. */
 import type { AgentSet } from '../engine/agent-set.js';
 import type { Client } from '../model.js';
 
@@ -15,10 +15,8 @@ export interface SteeredCycle {
   readonly isBatch: boolean;
   /** The offers of the run so far. */
   readonly offers: { readonly count: number; readonly clients: readonly (Client | null)[] };
-  /** Limits the further grants of a client; Infinity: no limit. */
-  setRoom(client: Client, grants: number): void;
-  /** Runs the engine on these agents (null: all), until it has made `most` grants. */
-  visit(agents: AgentSet | null, most?: number): void;
+  /** Runs the engine on these agents (null: all). */
+  visit(agents: AgentSet | null, allowsOverdraft?: boolean): void;
   /** The ids of the agents that the run has offered so far. */
   offeredAgents(): ReadonlySet<string>;
 }

@@ -7,28 +7,30 @@ import { agentOf, frameworkOf } from '../checks/checks.js';
 import { AgentSet } from '../engine/agent-set.js';
 import type { Verdict } from '../engine/explaining-visit.js';
 import { type Asked, explainingEngine, nameVerdicts } from '../explain/explain.js';
-import type { Client, Filters, ReturnedOffer } from '../model.js';
+import type { Client, Filters } from '../model.js';
 import { rebuildEngine } from '../program/rebuild.js';
-import { isOfferable, sendTotals } from '../program/send.js';
 import { nextExpiryMs, skipBatches } from '../run.js';
 import { addOpenOffers, isUsable, type OpenOffers } from '../scheduler/pass/open-offers.js';
+import { heldByNode } from '../scheduler/pass/shares.js';
 import type { AllocatorState } from '../state.js';
-import { triggerAgent } from '../triggers.js';
+import { triggerAgent, triggerAgents } from '../triggers.js';
 import { filterDeadlineMs } from './allocated-resources.js';
-import { setRoom } from './cycle-visits.js';
-import { lackingShares, withoutLeftovers } from './fair-shares.js';
-import { reclaim, type Reclaimed, type Reviver } from './reclaim.js';
+import { withoutLeftovers } from './fair-shares.js';
 import { ReservedAgents } from './reserved-agents.js';
 import type { Steer } from './steered-cycle.js';
-import { isUnmet, wishesOf } from './wishes.js';
+import { hasQueued, isUnmet, wishesOf } from './wishes.js';
 
 /** The generation of the filters of `skip`. No other filter has it, and they end before a batch at the same time. */
 const SKIP_GENERATION = 0;
+
+/** The engines take no larger number, and have fewer agents. */
+const MAX_GRANTS = 2 ** 24 - 1;
 
 export class SteeringCalls {
   private readonly reserved = new ReservedAgents();
   /** The result of the latest call that names agents. */
   private readonly named = new AgentSet();
+  private nothing = new Float64Array(0);
 
   constructor(private readonly currentState: () => AllocatorState) {}
 
@@ -64,18 +66,40 @@ export class SteeringCalls {
   addWaitingClients(frameworkId: string, clients: Client[]): void {
     const state = this.currentState();
     for (const client of frameworkOf(state, frameworkId).clients.values()) {
-      const mayWait = client.demand?.some(isUnmet) === true || state.scheduler.queues.byClient.has(client);
+      const mayWait = client.demand?.some(isUnmet) === true || hasQueued(state, client);
       if (mayWait && client.role.frameworks.isActive(frameworkId)) clients.push(client);
     }
   }
 
-  /** Lifts the limit of a client, and its skipping of these agents, if it still exists. */
-  release(client: Client, skipped: Iterable<string>): void {
-    const state = this.currentState();
-    if (state.clients.records[client.index] !== client) return;
+  /** Limits the further grants of a client, if it still exists. The overdraft counts in visits that allow it. */
+  setLimits(client: Client, grants: number, overdraftGrants: number): void {
+    const { clients, program } = this.currentState();
+    if (clients.records[client.index] !== client) return;
 
-    setRoom(state, client, Infinity);
-    for (const agentId of skipped) this.unskip(agentId, client);
+    const room = grants < MAX_GRANTS ? grants : -1;
+    if (client.room !== room) program.setRoom(client.index, room);
+    client.room = room;
+
+    const overdraft = Math.min(overdraftGrants, MAX_GRANTS);
+    if (client.overdraft !== overdraft) program.setOverdraft(client.index, overdraft);
+    client.overdraft = overdraft;
+  }
+
+  /** Among equal shares, the client with fewer grants comes first. So a large event would put it last for long. */
+  countAsOneGrant(client: Client, grants: number): void {
+    const { program, encoding } = this.currentState();
+    if (this.nothing.length !== encoding.kinds) this.nothing = new Float64Array(encoding.kinds);
+    program.hold(client.index, 1 - grants, 1, this.nothing, this.nothing);
+  }
+
+  partOfCpus(cpusMilli: number): number {
+    return cpusMilli === 0 ? 0 : cpusMilli / (this.currentState().totals.amounts().get('cpus') ?? Infinity);
+  }
+
+  /** The part of the cluster's cpus that is neither used nor offered. */
+  freePart(): number {
+    const state = this.currentState();
+    return Math.max(0, 1 - this.partOfCpus(heldByNode(state, state.roleSorter.root).get('cpus') ?? 0));
   }
 
   /** Reports a launch to the scheduler. An agent may report a task before the allocator knows it or the framework. */
@@ -140,50 +164,19 @@ export class SteeringCalls {
     return this.reserved.of(this.currentState(), role);
   }
 
-  /** The agents that could be offered for a task. */
-  freeAgents(): AgentSet {
-    const state = this.currentState();
-    this.named.clear();
-    let usable: Resources | null = null;
-    for (const index of state.agents.indexes()) {
-      const available = state.agents.availableOf(index);
-      if (available !== usable && !isUsable(available)) continue;
-
-      usable = available;
-      if (isOfferable(state, { index })) this.named.add(index);
-    }
-    return this.named;
-  }
-
-  /** What the holders lack of their fair shares beside these frameworks. */
-  lackingShares(holders: readonly Client[], frameworkIds: Iterable<string>, open: Iterable<OpenOffers>): number[] {
-    const state = this.currentState();
-    const others = [...frameworkIds].flatMap((id) => [...(state.frameworks.get(id)?.clients.values() ?? [])]);
-    return lackingShares(state, holders, others, open);
-  }
-
   withoutLeftovers(open: Iterable<OpenOffers>, visit: () => void): void {
     withoutLeftovers(this.currentState(), open, visit);
   }
 
-  reclaim<O extends ReturnedOffer>(
-    old: readonly O[],
-    revivers: Iterable<Reviver>,
-    waited: ReadonlySet<string>,
-    open: Iterable<OpenOffers>,
-  ): Reclaimed<O> {
+  /** Requests a run for those of the agents that one of the takers may want. Null: for all of them. */
+  passOn(agentIds: readonly string[], takers: readonly Client[] | null): void {
     const state = this.currentState();
-    sendTotals(state);
-    addOpenOffers(state, open);
+    if (takers === null)
+      return triggerAgents(
+        state,
+        agentIds.map((id) => state.agents.indexOf(id)),
+      );
 
-    const result = reclaim(state, old, revivers, waited);
-    state.scheduler.openOffers = null;
-    return result;
-  }
-
-  /** Requests a run for those of the agents that one of the takers may want. */
-  passOn(agentIds: readonly string[], takers: readonly Client[]): void {
-    const state = this.currentState();
     const wishes = wishesOf(state, takers);
     if (wishes.length === 0) return;
 
@@ -206,17 +199,10 @@ export class SteeringCalls {
     return firstMs;
   }
 
-  /** Filters a whole agent until this time at least. */
-  keepFrom(client: Client, agentId: string, deadlineMs: number): void {
-    const state = this.currentState();
-    const agent = agentOf(state, agentId);
-    state.filters.extend(client, agent, agent.total, deadlineMs, state.generation);
-  }
-
   /** Filters resources until this time, or until `unskip`. */
   skip(client: Client, agentId: string, resources: Resources, deadlineMs: number): void {
     const state = this.currentState();
-    state.filters.extend(client, agentOf(state, agentId), resources, deadlineMs, SKIP_GENERATION);
+    state.filters.add(client, agentOf(state, agentId), resources, deadlineMs, SKIP_GENERATION);
   }
 
   /** Ends the filters of `skip` on an agent: of one client, or of all. */

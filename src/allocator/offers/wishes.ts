@@ -37,6 +37,13 @@ export function isUnmet({ wanted }: RequestRecord): boolean {
   return wanted > 0;
 }
 
+export function hasQueued({ scheduler }: AllocatorState, client: Client): boolean {
+  for (const queue of scheduler.board?.queuesOf.get(client.role) ?? []) {
+    if (queue.client === client && queue.lanes.length > 0) return true;
+  }
+  return false;
+}
+
 export function wishesOf(state: AllocatorState, clients: readonly Client[]): Wish[] {
   const wishes: Wish[] = [];
   for (const client of clients) {

@@ -209,7 +209,7 @@ export function updateFramework(state: AllocatorState, id: string, update: Frame
     activateClient(state, client);
   }
   if (revived.length > 0) framework.inverseFilters.clear();
-  for (const role of revived) state.filters.dropClient(framework.clients.get(role)!);
+  for (const role of revived) state.filters.dropKind(framework.clients.get(role)!, 'declined');
 }
 
 /** The named roles of a framework, all for an empty list. */
@@ -245,7 +245,7 @@ export function reviveOffers(state: AllocatorState, id: string, roles: readonly 
   framework.inverseFilters.clear();
   for (const role of revived) {
     const client = framework.clients.get(role)!;
-    state.filters.dropClient(client);
+    state.filters.dropKind(client, 'declined');
     framework.suppressed.delete(role);
     activateClient(state, client);
     if (framework.active && client.demand === null) state.windows.open(client, state.program);
@@ -268,6 +268,7 @@ export function setDemand(
   const client = framework.clients.get(role)!;
   assignIdentities(state, client, demand ?? []);
   countUnanswered(state, demand ?? [], unanswered);
+  if (client.demand === null && demand !== null) state.filters.dropKind(client, 'held');
   replaceDemand(state, client, demand);
   if (framework.active) triggerAll(state);
 }

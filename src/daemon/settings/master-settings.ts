@@ -65,10 +65,10 @@ const ALLOCATION = {
     'agents in the first offers after a framework revives offers; the rest follow after its response; 0: all at once, ' +
       'and no --offer-budget',
   ),
-  offerBudget: setting(
+  offerBudget: optional(
     COUNT,
-    MASTER_DEFAULTS.offerBudget,
-    'offers a second that no framework has asked for or earned by using offers; 0: no limit',
+    'offers a second that no framework has asked for or earned by using offers; 0: no limit; default: 1000, ' +
+      'and up to 8 more for each framework',
   ),
   roleSorter: setting(
     SORTER_TYPES.roleSorter,
@@ -132,7 +132,7 @@ const ALLOCATION = {
   ),
   offerTimeoutMs: optional(
     POSITIVE_TIME,
-    'rescind offers after this time; default: after 10secs, and only for waiting work whose share they are',
+    'rescind offers after this time; default: after 10secs they are also offered to others, and rescinded if taken',
     'offer_timeout',
   ),
   whitelist: optional(PATH, 'file with the hostnames of the agents to offer, one per line; default: all', 'whitelist'),

@@ -25,7 +25,12 @@ export interface MasterConfig {
   readonly reofferIntervalMs?: number;
   /** Whether the master steers offers (docs/internals/offer-flow.md). Default: true. False: they flow as in Mesos. */
   readonly adaptiveOffers?: boolean;
-  /** Offers in a second that no framework has asked for. There is no limit with 0, or without `allocator.firstOffers`. */
+  /** False: offers stay exclusive, for the replay of a journal from before 0.5.0. Default: true. */
+  readonly optimisticOffers?: boolean;
+  /**
+   * Offers in a second that no framework has asked for. There is no limit with 0, or without `allocator.firstOffers`.
+   * Absent: it grows with the frameworks (flow/budget.ts).
+   */
   readonly offerBudget?: number;
   /** Absent: no task is preempted. */
   readonly preemption?: PreemptionSettings;
@@ -85,6 +90,7 @@ export interface RemovalRate {
 
 type Optional =
   | 'offerTimeoutMs'
+  | 'offerBudget'
   | 'reofferIntervalMs'
   | 'preemption'
   | 'roles'
@@ -103,7 +109,7 @@ const WEEK = 7 * 24 * 60 * MINUTE;
 export const MASTER_DEFAULTS = {
   awaitsRegistry: false,
   adaptiveOffers: true,
-  offerBudget: 1000,
+  optimisticOffers: true,
   agentPingTimeoutMs: PING_TIMEOUT_MS,
   maxAgentPingTimeouts: MAX_PING_TIMEOUTS,
   agentReregisterTimeoutMs: 10 * MINUTE,
@@ -142,7 +148,7 @@ export function settingsOf(config: MasterConfig): MasterSettings {
   checkCount('maxAgentPingTimeouts', settings.maxAgentPingTimeouts, 1);
   checkRange('agentReregisterTimeoutMs', settings.agentReregisterTimeoutMs, SECOND, 1e15);
   checkRecovery(settings);
-  checkCount('offerBudget', settings.offerBudget, 0);
+  if (settings.offerBudget !== undefined) checkCount('offerBudget', settings.offerBudget, 0);
   checkRange('heartbeatIntervalMs', settings.heartbeatIntervalMs, 1, 1e15);
   if (settings.offerTimeoutMs !== undefined) checkRange('offerTimeoutMs', settings.offerTimeoutMs, 1, 1e15);
   if (settings.reofferIntervalMs !== undefined) checkRange('reofferIntervalMs', settings.reofferIntervalMs, 0, 1e15);

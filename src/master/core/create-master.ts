@@ -11,13 +11,14 @@ import { type MasterConfig, type MasterSettings, settingsOf } from './config.js'
 import { createCounters } from './counters.js';
 import { noDemandChecks } from './demand-checks.js';
 import { newFlow } from './flow/records.js';
+import { newOptimisticState } from './optimistic/records.js';
 import { createPreemptionState } from './preemption/records.js';
 import { NO_PROMISES, recoverPromises } from './promises.js';
 import type { MasterState } from './state.js';
 import { fill } from './valid-entries.js';
 import { noteStoredIds } from './id-numbers.js';
 
-/** A master that steers offers has windows of its own, so its allocator opens none. */
+/** A master that steers offers limits events itself, so its allocator does not. */
 function allocatorOptionsOf({ adaptiveOffers, allocator }: MasterSettings): AllocatorOptions {
   if (!adaptiveOffers) return allocator;
   return { ...allocator, maxHashedAgents: allocatorSettingsOf(allocator).maxHashedAgents, firstOffers: Infinity };
@@ -67,6 +68,8 @@ export function createMaster(config: MasterConfig): MasterState {
     transitions: new Map(),
     stores: new Map(),
     offers: new Map(),
+    offered: new Set(),
+    optimistic: newOptimisticState(settings),
     inverseOffers: new Map(),
     flow: newFlow(settings, allocator.steering.intervalMs),
     counters: createCounters(),

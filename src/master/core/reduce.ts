@@ -7,7 +7,9 @@ import { countRows } from '../../protocol/codec/columns.js';
 import type { AgentCall, MessageOf, SchedulerCall } from '../../protocol/messages/messages.js';
 import type { AgentId, FrameworkId } from '../../protocol/schema/schema.js';
 import { checkContention } from './frameworks/contention.js';
-import { acceptOffers } from './offers/gang.js';
+import { acceptOffers } from './offers/accept-call.js';
+import { acceptBefore } from './optimistic/accepts.js';
+import { optimisticTimerFired, settleOptimistic } from './optimistic/review.js';
 import { removalStored, unreachableStored } from './agents/loss.js';
 import { drainedStored, drainTimerFired, completeDrains, goneStored } from './agents/drain.js';
 import { disconnectAgent } from './agents/agents.js';
@@ -152,6 +154,7 @@ export function reduceMaster(state: MasterState, event: MasterEvent, effects: Ma
       operatorCalled(state, event.request, event.call, effects);
       break;
   }
+  settleOptimistic(state, handleCall, effects);
   if (state.drainCandidates.size > 0) completeDrains(state, effects);
   if (state.changes !== null) publish(state, effects);
   armAllocation(state, effects);
@@ -198,12 +201,18 @@ function messageReceived(
   else if (owner?.type === 'framework' && type in FRAMEWORK_CALLS) {
     noteCall(state, owner.framework);
     owner.framework.counters.calls[type as keyof typeof FRAMEWORK_CALLS]++;
-    const handler = FRAMEWORK_CALLS[type as keyof typeof FRAMEWORK_CALLS] as Handler<Framework, typeof message>;
-    handler(state, owner.framework, message, effects);
+    handleCall(state, owner.framework, message as SchedulerCall, effects);
   } else if (owner?.type === 'agent' && type in AGENT_CALLS) {
     const handler = AGENT_CALLS[type as keyof typeof AGENT_CALLS] as Handler<Agent, typeof message>;
     handler(state, owner.agent, message, effects);
   } else rejectUnregistered(state, link, message, effects);
+}
+
+function handleCall(state: MasterState, framework: Framework, call: SchedulerCall, effects: MasterEffect[]): void {
+  const handler = FRAMEWORK_CALLS[call.type as keyof typeof FRAMEWORK_CALLS] as Handler<Framework, SchedulerCall>;
+  const accept = acceptBefore(framework, call);
+  if (accept === undefined) handler(state, framework, call, effects);
+  else accept.laterCalls.push(call);
 }
 
 /**
@@ -246,6 +255,7 @@ function timerFired(state: MasterState, timer: string, effects: MasterEffect[]):
     storeRoleUsages(state, effects);
     watchPromises(state, effects);
   } else if (timer === 'offers') timeOutOffers(state, effects);
+  else if (timer === 'optimistic') optimisticTimerFired(state, effects);
   else if (timer === 'recovered') recoveryTimedOut(state, effects);
   else if (timer === 'removals') removalsDue(state, effects);
   else if (timer === 'registry-gc') runRegistryGc(state, effects);

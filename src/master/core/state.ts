@@ -27,7 +27,8 @@ import type { DemandChecks } from './demand-checks.js';
 import type { History } from './history.js';
 import type { AllocatorBatches } from './allocator-batches.js';
 import type { RecordOfLink } from './link-record.js';
-import type { Conduct, Flow } from './flow/records.js';
+import type { Flow, OfferHistory, Recipient } from './flow/records.js';
+import type { Holding, OptimisticState } from './optimistic/records.js';
 import type { PreemptionState } from './preemption/records.js';
 import type { Listed, TaskList } from './tasks/task-list.js';
 import type { UpdateUuid } from './tasks/update-uuid.js';
@@ -71,10 +72,15 @@ export interface Framework {
   readonly unreachableTasks: Map<TaskId, Task>;
   readonly completedTasks: History<Task>;
   readonly executors: Set<Executor>;
+  /** The exclusive offers. */
   readonly offers: Set<Offer>;
+  readonly optimisticOffers: Set<Offer>;
   /** Time of the latest offer; null before the first one of this master. */
   lastOfferMs: number | null;
-  readonly conduct: Conduct;
+  readonly offerHistory: OfferHistory;
+  readonly holding: Holding<Offer>;
+  /** Its paced clients, by role. */
+  readonly recipients: Map<string, Recipient>;
   /** Time of its latest call, and the number of its calls that wait for its rate limit. */
   lastCallMs: number;
   delayedCalls: number;
@@ -119,7 +125,9 @@ export interface Agent {
   unavailability: UnavailabilityMessage | null;
   readonly tasks: TaskList<Task>;
   readonly executors: Map<FrameworkId, Map<ExecutorId, Executor>>;
+  /** The exclusive offers. */
   readonly offers: Set<Offer>;
+  readonly optimisticOffers: Set<Offer>;
   readonly inverseOffers: Set<InverseOffer>;
   /** Operations by uuid in hexadecimal. */
   readonly operations: Map<string, FeedbackOperation>;
@@ -167,12 +175,14 @@ export interface Offer {
   readonly agent: Agent;
   readonly role: string;
   readonly resources: Resources;
-  /** The run of the allocator that made it, and its row there. */
-  readonly rows: OfferRows;
+  /** The run of the allocator that made it, and its row there. Null if it has only a part of that row. */
+  readonly rows: OfferRows | null;
   readonly row: number;
   readonly madeMs: number;
   /** Whether its client had stated demand, or a queue. */
   readonly isForDemand: boolean;
+  /** Whether its resources are also offered to others. It is then in `optimisticOffers`, and not in `offers`. */
+  isOptimistic: boolean;
   /** Null: it can be accepted alone. */
   readonly gang: Gang | null;
   /** Only if it is for a request with a duration. */
@@ -359,6 +369,9 @@ export interface MasterState {
   readonly stores: Map<number, Continuation>;
   /** In order of creation. */
   readonly offers: Map<OfferId, Offer>;
+  /** The frameworks with exclusive offers that are not for stated demand. */
+  readonly offered: Set<Framework>;
+  readonly optimistic: OptimisticState<Agent, Framework, Offer>;
   readonly inverseOffers: Map<OfferId, InverseOffer>;
   readonly flow: Flow;
   readonly counters: Counters;

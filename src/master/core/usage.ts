@@ -4,6 +4,7 @@ import type { FrameworkId } from '../../protocol/schema/schema.js';
 import { Resources } from '../../resources/resources.js';
 import { addSums, ResourceSum, RunningSum } from './resource-sums.js';
 import type { Agent, Executor, Framework, MasterState, Task } from './state.js';
+import { disjointOffersOf } from './offers/offer-table.js';
 
 /** Whether a task in this state no longer holds resources. */
 export function hasReleasedResources(state: TaskState): boolean {
@@ -100,5 +101,5 @@ export function usedOf(framework: Framework): Resources {
 
 /** Resources in the outstanding offers of an agent or framework. */
 export function offeredOf(of: Agent | Framework): Resources {
-  return of.offers.size === 0 ? Resources.EMPTY : sumOf(of.offers);
+  return of.offers.size + of.optimisticOffers.size === 0 ? Resources.EMPTY : sumOf(disjointOffersOf(of));
 }

@@ -73,11 +73,12 @@ function differ(held: Resources, booked: Resources): string {
 
 function checkOffers(state: MasterState): string[] {
   const faults: string[] = [];
-  for (const offer of state.offers.values()) {
+  for (const offer of [...state.offers.values(), ...state.optimistic.offers.values()]) {
     const { framework, agent } = offer;
+    const table = offer.isOptimistic ? 'optimisticOffers' : 'offers';
     if (state.frameworks.get(framework.id) !== framework) faults.push(`${offer.id} is of a framework that is gone`);
     if (state.agents.get(agent.id) !== agent) faults.push(`${offer.id} is of an agent that is gone`);
-    if (!framework.offers.has(offer) || !agent.offers.has(offer)) {
+    if (!framework[table].has(offer) || !agent[table].has(offer)) {
       faults.push(`${offer.id} is missing at its framework or agent`);
     }
     if (framework.link === null) faults.push(`${offer.id} is outstanding although its framework is disconnected`);

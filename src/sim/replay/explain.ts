@@ -169,7 +169,7 @@ function notOfferedReason(
   if (!agent.active) return 'the agent is not active';
   const isOffered = explanation.offers.some(({ agentId }) => agentId === agent.id);
   if (!isOffered && state.allocator.agent(agent.id).available.isEmpty) return 'the agent has no free resources';
-  if (framework.conduct.recipients.get(role)?.offerWindow.isFull === true) return REASONS.later;
+  if ((framework.recipients.get(role)?.state ?? 'open') !== 'open') return REASONS.later;
   const taker = ofAgent.find(({ reason }) => reason === 'offered');
   const otherwise = 'the agent was unchanged, or is due in the next allocation cycle';
   const first = taker === undefined ? null : names.framework(taker.frameworkId);

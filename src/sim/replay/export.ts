@@ -17,6 +17,7 @@ import { createMasterNames, type MasterNames } from './master-names.js';
 import { ScriptWriter, timeText } from './script-writer.js';
 import { type JournalOutcomes, readOutcomes, taskKey } from './outcomes.js';
 import type { JournalReplay, Step } from './journal-replay.js';
+import { findOffer } from '../../master/core/offers/offer-table.js';
 
 export interface Exported {
   readonly text: string;
@@ -310,7 +311,7 @@ export function exportScenario(open: () => JournalReplay, engine: EngineFactory)
     const { state } = replay;
     const owner = event.type === 'LinkClosed' ? (state.links.get(event.link)?.owner?.type ?? null) : null;
     const ids = event.type === 'MessageReceived' && 'offerIds' in event.message ? event.message.offerIds : [];
-    const offered = ids.map((id) => names.agent(state.offers.get(id)?.agentId));
+    const offered = ids.map((id) => names.agent(findOffer(state, id)?.agentId));
     const step = replay.next()!;
     names.follow(step);
     const atMs = event.at - replay.startMs;

@@ -36,9 +36,11 @@ export function snapshotMaster(state: MasterState): unknown {
       [...framework.tasks.values()].map(taskOf),
       [...framework.unreachableTasks.values()].map(taskOf),
     ]),
-    offers: [...state.offers.values()].map(({ id, frameworkId, agentId, resources }) => {
-      return [id, frameworkId, agentId, resources.toString()];
-    }),
+    offers: [...state.optimistic.offers.values(), ...state.offers.values()].map(
+      ({ id, frameworkId, agentId, resources }) => {
+        return [id, frameworkId, agentId, resources.toString()];
+      },
+    ),
     counters: state.counters,
   };
 }
@@ -82,6 +84,7 @@ function masterOf({ config, version }: JournalHeader, engine: ReplayEngine): Mas
   const adaptiveOffers = version >= RULES_SINCE_VERSION;
   return createMaster({
     adaptiveOffers,
+    optimisticOffers: version >= FLOW_SINCE_VERSION,
     ...recorded,
     allocator: { ...recorded.allocator, ...order, ...sortersFor(recorded, engine), engine },
   });

@@ -16,6 +16,7 @@ import type { Scenario } from './scenario.js';
 import { argument, type Command, invalid, numberOption, oneOf, parseMs, parseNumber } from './script-parse.js';
 import { SHOWS } from './script-show.js';
 import { parseTask } from './script-tasks.js';
+import { findOffer } from '../../master/core/offers/offer-table.js';
 
 /** The operator calls of `operator-agent`. */
 const AGENT_OPERATIONS = ['DEACTIVATE_AGENT', 'REACTIVATE_AGENT', 'DRAIN_AGENT', 'MARK_AGENT_GONE'] as const;
@@ -138,7 +139,7 @@ const runAccept: Run = (scenario, command) => {
   const ids = offerIds(scenario, process, argument(command, 1, 'offers'));
   const { state } = scenario.cluster.master;
   const agentName = command.options.get('agent');
-  const held = ids.map((id) => process.state.offers.get(id)?.agentId ?? state.offers.get(id)?.agentId);
+  const held = ids.map((id) => process.state.offers.get(id)?.agentId ?? findOffer(state, id)?.agentId);
   const agentId = agentName === undefined ? held[0] : agentIdOf(scenario, command, agentName);
   if (agentId === undefined) throw invalid(command, 'the offer is unknown', 'set agent=NAME for an offer that is gone');
   const tasks = command.words.slice(2).map((text) => parseTask(command, text, agentId));

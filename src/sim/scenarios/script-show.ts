@@ -5,6 +5,7 @@ import { Resources } from '../../resources/resources.js';
 import { pendingWork, tasksOf } from '../faults/invariants.js';
 import { printResources } from './names.js';
 import type { Scenario } from './scenario.js';
+import { disjointOffersOf, openOffersOf } from '../../master/core/offers/offer-table.js';
 
 function sum(items: Iterable<{ readonly resources: Resources }>): Resources {
   let total = Resources.EMPTY;
@@ -17,11 +18,12 @@ function showAgents(scenario: Scenario): string[] {
   const lines = [...state.agents.values()].map((agent: Agent) => {
     const executors = [...agent.executors.values()].flatMap((of) => [...of.values()]);
     const allocated = sum([...[...agent.tasks].filter((task) => !hasReleasedResources(task.state)), ...executors]);
-    const { available } = state.allocator.agent(agent.id);
+    const offers = disjointOffersOf(agent);
+    const available = state.allocator.agent(agent.id).available.minus(sum(offers.filter((one) => one.isOptimistic)));
     const parts = [
       `total ${printResources(agent.total)}`,
       `allocated ${printResources(allocated)}`,
-      `offered ${printResources(sum(agent.offers))}`,
+      `offered ${printResources(sum(offers))}`,
       `free ${printResources(available)}`,
     ];
     const status = agent.link === null ? 'disconnected' : agent.active ? 'active' : 'inactive';
@@ -38,7 +40,7 @@ function showFrameworks(scenario: Scenario): string[] {
   const lines = [...state.frameworks.values()].map((framework: Framework) => {
     const inactiveStatus = framework.recovered ? 'recovered' : 'disconnected';
     const status = framework.link === null ? inactiveStatus : framework.active ? 'active' : 'inactive';
-    const counts = [`${framework.tasks.size} tasks`, `${framework.offers.size} offers`];
+    const counts = [`${framework.tasks.size} tasks`, `${openOffersOf(framework).length} offers`];
     return `framework ${scenario.names.framework(framework.id)} ${status}: ${counts.join(', ')}`;
   });
   for (const id of state.completedFrameworks.keys()) lines.push(`framework ${scenario.names.framework(id)} completed`);
@@ -47,7 +49,8 @@ function showFrameworks(scenario: Scenario): string[] {
 
 function showOffers(scenario: Scenario): string[] {
   const { names } = scenario;
-  return [...scenario.cluster.master.state.offers.values()].map((offer) => {
+  const { offers, optimistic } = scenario.cluster.master.state;
+  return [...optimistic.offers.values(), ...offers.values()].map((offer) => {
     const id = names.offer(offer.id);
     const to = names.framework(offer.frameworkId);
     return `offer ${id} to ${to}: ${names.agent(offer.agentId)} ${printResources(offer.resources)}`;

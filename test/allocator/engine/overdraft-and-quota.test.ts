@@ -1,4 +1,4 @@
-/** Overdrafts of clients without room, and what quota leaves to a role. */
+/** Overdrafts of clients without room, and the query of quota. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EngineFactory } from '../../../src/allocator/engine/engine.js';
@@ -44,18 +44,16 @@ for (const { name, factory } of ENGINES) {
     assert.equal(engine.cycle(1, false), 0);
   });
 
-  test(`${name}: readQuota tells what limits and the guarantees of others leave`, () => {
+  test(`${name}: readQuota tells what a top-level role consumes, and what is free`, () => {
     const { engine, apply } = start(factory);
     const left = (role: number) => play(engine, { kind: 'quota', role });
     apply(Op.SET_ROLE, 1, -1, -1, -1, 0, Op.SET_ROLE, 2, -1, -1, 0, 0);
     apply(Op.SET_QUOTA, 0, 5000, 0, 6000, Infinity, Op.CONSUME, 2, 1000, 1000);
-    assert.equal(left(0), 'left 5000 Infinity Infinity Infinity');
-    assert.equal(left(1), 'left Infinity Infinity 16000 Infinity');
+    assert.equal(left(0), 'left 1000 1000 20000 20000');
+    assert.equal(left(1), 'left 0 0 20000 20000');
 
-    apply(Op.SET_QUOTA, 1, 19000, 30000, Infinity, Infinity);
-    assert.equal(left(2), 'left 5000 Infinity 4000 0');
-    apply(Op.CONSUME, 0, 7000, 0);
-    assert.equal(left(2), 'left -2000 Infinity 1000 0');
+    apply(Op.CONSUME, 0, 7000, 0, Op.SET_AVAILABLE, 0, 0, 1000, 0);
+    assert.equal(left(2), 'left 8000 1000 16000 17000');
     assert.equal(left(3), 'RangeError: role 3 does not exist');
   });
 }

@@ -200,8 +200,8 @@ test('a claimant that declines its room preempts ever more rarely', () => {
   assert.match(why(cluster.world, { framework: 'report' }), /^it has not used the room of a preemption/);
 });
 
-test('an offer that another framework keeps is rescinded instead of a task', () => {
-  const cluster = new Cluster();
+test('an exclusive offer that another framework keeps is rescinded instead of a task', () => {
+  const cluster = new Cluster({}, { offerTimeoutMs: 3_600_000 });
   cluster.tenant('batch').run('task', cluster.agent('cpus:2'), { cpus: 2 });
   const keeper = cluster.world.framework();
   cluster.agent('cpus:2');

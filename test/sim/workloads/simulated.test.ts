@@ -73,7 +73,7 @@ test('frameworks that delay responses, keep offers or kill tasks get their work 
   assert.equal(modest.steps.get('f1 ended'), 150);
   const greedy = play([{ holdMs: Infinity }, {}], work, 60_000);
   assert.equal(greedy.steps.get('f0 ended'), 1);
-  assert.ok((greedy.steps.get('f1 ended') ?? 0) < 150, 'what is held is not there for others');
+  assert.equal(greedy.steps.get('f1 ended'), 150);
 });
 
 test('a picky framework runs only on matching agents', () => {

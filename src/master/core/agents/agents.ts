@@ -28,6 +28,7 @@ import { TaskList } from '../tasks/task-list.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';
 import { allocationsOf } from '../usage.js';
 import { claimantsOf } from './claimants.js';
+import { openOffersOf } from '../offers/offer-table.js';
 
 export type Registration = MessageOf<'REGISTER_AGENT'> | MessageOf<'REREGISTER_AGENT'>;
 
@@ -92,6 +93,7 @@ export function newAgent(state: MasterState, id: AgentId, call: Registration, li
     tasks: new TaskList(),
     executors: new Map(),
     offers: new Set(),
+    optimisticOffers: new Set(),
     inverseOffers: new Set(),
     operations: new Map(),
     pingTimeouts: 0,
@@ -116,10 +118,11 @@ export function allocatorAgent(agent: Agent): AllocatorAgent {
 }
 
 /** Changes the total resources of a known agent. */
-export function changeTotal({ counters }: MasterState, agent: Agent, total: Resources): void {
+export function changeTotal({ counters, optimistic }: MasterState, agent: Agent, total: Resources): void {
   addSums(counters.total, agent.total, -1);
   addSums(counters.total, total, 1);
   agent.total = total;
+  optimistic.changedAgents.add(agent);
 }
 
 /** Maintenance is scheduled by hostname and address, which may change. */
@@ -257,7 +260,7 @@ function stopForDisk(state: MasterState, agent: Agent, effects: MasterEffect[]):
 
 /** Rescinds all offers and inverse offers of an agent. */
 export function rescindAgentOffers(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
-  for (const offer of [...agent.offers]) rescindOffer(state, offer, effects);
+  for (const offer of openOffersOf(agent)) rescindOffer(state, offer, effects);
   for (const inverseOffer of [...agent.inverseOffers]) {
     withdrawInverseOffer(state, inverseOffer);
     removeInverseOffer(state, inverseOffer, true, effects);

@@ -22,6 +22,7 @@ import { storeInRegistry } from '../registry-writes.js';
 import { addSums } from '../resource-sums.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';
 import { forgetAgent, lastInfoOf, volumesOn } from './record.js';
+import { openOffersOf } from '../offers/offer-table.js';
 
 /**
  * Starts to mark an agent unreachable; takes effect when the registry is updated. False if the agent is unknown or
@@ -167,7 +168,7 @@ export function removeAgentRecord(state: MasterState, agent: Agent, reason: stri
     for (const executor of [...executors.values()]) removeExecutor(state, executor);
   }
   removeAgentOperations(agent);
-  for (const offer of [...agent.offers]) rescindOffer(state, offer, effects);
+  for (const offer of openOffersOf(agent)) rescindOffer(state, offer, effects);
   for (const inverseOffer of [...agent.inverseOffers]) removeInverseOffer(state, inverseOffer, true, effects);
   state.agents.delete(agent.id);
   state.reports.requested.delete(agent.id);

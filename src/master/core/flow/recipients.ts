@@ -1,8 +1,11 @@
-/** Keeps the flow's list of clients as frameworks subscribe, revive, suppress, state demand and leave. */
+/** Keeps the list of paced clients as frameworks subscribe, revive, suppress, state demand and leave. */
 import type { Framework, MasterState } from '../state.js';
-import { type Recipient, termsOf } from './records.js';
+import { transition } from './client-state.js';
+import type { Recipient } from './records.js';
 import { leastFirstEvent } from './whole-events.js';
-import { revived, subscribedWindow } from './window.js';
+
+/** A SUBSCRIBE earns the client's part of the budget of so many seconds, if there are as many agents. */
+const SUBSCRIBE_SECONDS = 10;
 
 function takesOffers({ active, usesQueue, roles, suppressedRoles, demandRoles }: Framework, role: string): boolean {
   return active && !usesQueue && roles.has(role) && !suppressedRoles.has(role) && !demandRoles.has(role);
@@ -12,77 +15,101 @@ function takesOffers({ active, usesQueue, roles, suppressedRoles, demandRoles }:
 export function updateRecipients(state: MasterState, framework: Framework): void {
   if (!state.settings.adaptiveOffers) return;
 
-  const { id, active, usesQueue, demandRoles, roles, conduct } = framework;
+  const { id, active, usesQueue, demandRoles, roles, recipients } = framework;
   if (active && (usesQueue || demandRoles.size > 0)) state.flow.stating.add(id);
   else state.flow.stating.delete(id);
 
-  for (const [role, recipient] of conduct.recipients) {
-    if (!takesOffers(framework, role)) removeRecipient(state, recipient);
+  for (const [role, recipient] of recipients) {
+    if (!takesOffers(framework, role)) removeRecipient(state, framework, recipient);
   }
 
   for (const role of roles) {
-    if (takesOffers(framework, role) && !conduct.recipients.has(role)) addRecipient(state, framework, role);
+    if (takesOffers(framework, role) && !recipients.has(role)) addRecipient(state, framework, role);
   }
 }
 
-function addRecipient(state: MasterState, { id, conduct }: Framework, role: string): void {
-  const clients = state.flow.recipients.size + 1;
+function addRecipient(state: MasterState, framework: Framework, role: string): void {
+  const { flow, agents, nowMs } = state;
   const recipient: Recipient = {
-    frameworkId: id,
-    conduct,
-    client: state.allocator.steering.clientOf(id, role),
-    offerWindow: subscribedWindow(termsOf(state, clients), clients),
-    sinceMs: state.nowMs,
-    isHungry: false,
-    pacedBy: null,
-    sweep: null,
+    frameworkId: framework.id,
+    history: framework.offerHistory,
+    client: state.allocator.steering.clientOf(framework.id, role),
+    sinceMs: nowMs,
+    bucket: { tokens: 0, refilledAt: 0 },
+    state: 'open',
+    untilMs: Infinity,
+    maxEvent: Infinity,
+    filledMs: null,
+    isLate: false,
+    revivedMs: nowMs,
+    usedMs: -Infinity,
+    wantedMs: nowMs,
     skipped: new Set(),
-    claim: null,
+    sweep: null,
   };
+  framework.recipients.set(role, recipient);
+  flow.recipients.set(recipient.client, recipient);
+  flow.opened.add(recipient);
 
-  conduct.recipients.set(role, recipient);
-  state.flow.recipients.set(recipient.client, recipient);
+  const { budget, recipients } = flow;
+  budget.resize(nowMs, agents.size, recipients.size);
+  const ofBudget = Math.min(agents.size, (SUBSCRIBE_SECONDS * budget.base) / recipients.size);
+  budget.set(recipient.bucket, nowMs, Math.max(budget.depth, agents.size / recipients.size, ofBudget));
+  transition(state, recipient, 'changed');
 }
 
-function removeRecipient({ flow, allocator }: MasterState, { conduct, client, skipped }: Recipient): void {
-  conduct.recipients.delete(client.role.name);
+function removeRecipient(state: MasterState, framework: Framework, recipient: Recipient): void {
+  const { flow, allocator, nowMs } = state;
+  const { client, bucket, skipped } = recipient;
+  framework.recipients.delete(client.role.name);
   flow.recipients.delete(client);
-  allocator.steering.release(client, skipped);
+  flow.opened.delete(recipient);
+
+  // A full bucket takes no part of the budget.
+  flow.budget.set(bucket, nowMs, Infinity);
+  transition(state, recipient, 'removed');
+  for (const agentId of skipped) allocator.steering.unskip(agentId, client);
 }
 
-/** Call it after a SUBSCRIBE, which may be that of another process: it starts with new windows. */
+/** Call it after a SUBSCRIBE, which may be that of another process: its clients start anew. */
 export function noteSubscribe(state: MasterState, framework: Framework): void {
-  for (const recipient of framework.conduct.recipients.values()) removeRecipient(state, recipient);
+  for (const recipient of framework.recipients.values()) removeRecipient(state, framework, recipient);
   updateRecipients(state, framework);
 }
 
 /** Call it after a REVIVE of these roles. */
 export function noteRevive(state: MasterState, framework: Framework, roles: readonly string[]): void {
-  const { recipients } = framework.conduct;
+  const { recipients, offerHistory } = framework;
   const wereSuppressed = roles.map((role) => !recipients.has(role));
   updateRecipients(state, framework);
-  const least = leastFirstEvent(framework.conduct, termsOf(state));
-  noteAsking(state, framework);
 
+  const leastEvent = leastFirstEvent(state, offerHistory);
+  offerHistory.askedMs = state.nowMs;
   roles.forEach((role, at) => {
     const recipient = recipients.get(role);
-    if (recipient === undefined) return;
-
-    revived(recipient.offerWindow, termsOf(state), wereSuppressed[at]!);
-    recipient.offerWindow.size = Math.max(recipient.offerWindow.size, least);
-    recipient.skipped.clear();
-    recipient.claim ??= { agents: 1, given: [], givenMs: -Infinity };
-    if (recipient.sweep !== null) recipient.sweep.pause = null;
-
-    // Its first event is small, and shows whether it holds offers.
-    if (wereSuppressed[at]! && recipient.conduct.heldMs === Infinity) recipient.conduct.heldMs = -Infinity;
+    if (recipient !== undefined) revive(state, recipient, wereSuppressed[at]!, leastEvent);
   });
 }
 
-/** The framework has launched a task, or revived offers. */
-export function noteAsking({ flow, nowMs }: MasterState, { id, conduct }: Framework): void {
-  if (conduct.askedMs === nowMs) return;
+/**
+ * A REVIVE after a SUPPRESS earns one offer of each agent. Some frameworks revive after every task and never suppress,
+ * so any other REVIVE earns one event, or the client's part of the budget since the previous one.
+ */
+function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean, leastEvent: number): void {
+  const { flow, agents, nowMs } = state;
+  const { budget, first } = flow;
+  const earned = wasSuppressed ? Infinity : (budget.depth * (nowMs - recipient.revivedMs)) / 1000;
+  const tokens = Math.min(budget.tokensOf(recipient.bucket, nowMs) + earned, agents.size + budget.depth);
+  budget.set(recipient.bucket, nowMs, Math.max(first, tokens));
 
-  conduct.askedMs = nowMs;
-  flow.askers.add(id);
+  // If the events since the previous REVIVE were of no use, they do not get smaller.
+  const startsSmall = wasSuppressed || recipient.usedMs >= recipient.revivedMs;
+  if (startsSmall) recipient.filledMs = null;
+  recipient.maxEvent = Math.max(startsSmall ? first : recipient.maxEvent, leastEvent);
+  recipient.revivedMs = nowMs;
+  recipient.wantedMs = nowMs;
+  recipient.skipped.clear();
+
+  flow.opened.add(recipient);
+  transition(state, recipient, 'revived');
 }

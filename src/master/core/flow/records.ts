@@ -1,41 +1,51 @@
-/** What a master remembers for the flow of offers (docs/internals/offer-flow.md). */
+/** What a master remembers in order to pace offers (docs/internals/offer-flow.md). */
 import type { Client } from '../../../allocator/model.js';
+import { Heap } from '../../../base/heap.js';
 import type { AgentId, FrameworkId } from '../../../protocol/schema/schema.js';
+import type { Quantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
 import type { MasterSettings } from '../config.js';
-import type { Terms, Window } from './window.js';
+import { type Bucket, Budget } from './budget.js';
+
+/** A launch or a REVIVE shows for this time that a framework has work. */
+export const RECENT_MS = 60_000;
 
 /** How a framework has treated offers. Times are -Infinity for never. */
-export interface Conduct {
+export interface OfferHistory {
   /** Its latest launch or REVIVE. A task that an agent reports counts as a launch. */
   askedMs: number;
   declinedMs: number;
   /** The length of the filter of its latest decline; null before the first. */
   refuseMs: number | null;
-  /** When it last returned an offer late, unless it has been prompt since. Infinity: it has yet to respond. */
-  heldMs: number;
-  /** What its open offers have, by role and name, without those for stated demand. */
-  readonly offered: Map<string, Map<string, number>>;
-  readonly recipients: Map<string, Recipient>;
+  /** What each of its tasks has needed at least, and the resources of the latest one; null before the first. */
+  smallestTask: Quantities | null;
+  latestTask: Resources | null;
 }
 
-/** A client that takes offers without stating demand. It exists until the framework suppresses the role. */
+/** A paced client: it takes offers, and states no demand. The record exists until the framework suppresses the role. */
 export interface Recipient {
   readonly frameworkId: FrameworkId;
-  readonly conduct: Conduct;
+  readonly history: OfferHistory;
   readonly client: Client;
-  readonly offerWindow: Window;
   readonly sinceMs: number;
-  /** Whether it has used an offer, and declined no usable freed agent since. */
-  isHungry: boolean;
-  /** What has limited its offers in the latest run: the budget, or the reserve for others. */
-  pacedBy: 'budget' | 'reserve' | null;
-  /** Null until it has declined an offer, or a limit has cut one of its events. */
-  sweep: Sweep | null;
-  /** The agents that it skips in their rounds. */
+  readonly bucket: Bucket;
+  /** Only client-state.ts changes the state, and the time at which it ends. */
+  state: 'open' | 'awaiting' | 'throttled' | 'paused' | 'at-quota' | 'removed';
+  untilMs: number;
+  /** The largest event. After a REVIVE it starts small, and grows to Infinity, as in TCP's slow start. */
+  maxEvent: number;
+  /** When an event last had as many offers as were allowed; null once the client is open again. */
+  filledMs: number | null;
+  /** Whether a response is overdue. The master then awaits no further ones. */
+  isLate: boolean;
+  revivedMs: number;
+  usedMs: number;
+  /** When it last subscribed, revived or used an offer; -Infinity once it has left an offer that its tasks fit. */
+  wantedMs: number;
+  /** The agents that it skips in their rotations. */
   readonly skipped: Set<AgentId>;
-  /** How many held agents may be rescinded for it, and those that were last. */
-  claim: { readonly agents: number; readonly given: readonly AgentId[]; readonly givenMs: number } | null;
+  /** Null until it has declined an offer. */
+  sweep: Sweep | null;
 }
 
 /** The whole events of a client (whole-events.ts). */
@@ -43,15 +53,12 @@ export interface Sweep {
   /** The number of the agent with which the next one begins, and the time of the latest. */
   cursor: number;
   sweptMs: number;
-  /** Whether the latest had all the agents that such an event can have. */
-  wasComplete: boolean;
+  /** Whether the latest was smaller than allowed, so that the client has seen all free agents. */
+  hasSeenAll: boolean;
   /** When the filter of its latest decline ends. */
   refusesUntilMs: number;
-  /** It gets no offers in this time, so that its filters have all ended for the event after it. */
-  pause: { readonly fromMs: number; untilMs: number } | null;
-  wasCut: boolean;
-  /** When the latest pause was planned, and the least time until the next. */
-  plannedMs: number;
+  /** When its latest pause began, and the least time until the next. */
+  pausedMs: number;
   backoffMs: number;
 }
 
@@ -60,59 +67,56 @@ export interface Decline {
   readonly recipient: Recipient;
   readonly agentId: AgentId;
   readonly resources: Resources;
-  /** The `revivedMs` of its window then: a later REVIVE cancels the decline. */
+  /** The client's `revivedMs` at that time: a later REVIVE cancels the decline. */
   readonly revivedMs: number;
   /** When its filter ends: at first that of the framework, then that of the master. */
   untilMs: number;
 }
 
-/** The clients that have had their turn with an agent (rounds.ts). */
-export interface Round {
+/** The clients that have declined an agent, and skip it for now (rotations.ts). */
+export interface Rotation {
   readonly declines: Map<Recipient, Decline>;
-  /** Whether the agent has reached all that wanted it. */
+  /** Whether the agent has reached a client that wanted it. */
   isOver: boolean;
 }
 
 export interface Flow {
-  /** The smallest event, and the budget for a second; Infinity: no limit. */
+  /** The size of the first event after a REVIVE; Infinity: events have no limit. */
   readonly first: number;
-  readonly budget: number;
+  readonly budget: Budget;
   /** Whether declined agents move on before the next batch. */
   readonly passesOn: boolean;
   readonly recipients: Map<Client, Recipient>;
-  /** Active frameworks with stated demand or a queue. */
+  /** The ends of the clients' states. An entry is outdated if its client has another `untilMs`. */
+  readonly timeouts: Heap<{ readonly atMs: number; readonly recipient: Recipient }>;
+  /** Clients that have become open since the latest cycle. */
+  readonly opened: Set<Recipient>;
+  /** Clients that are likely to use an offer, and can get one now. */
+  readonly takers: Set<Recipient>;
+  /** Clients in the state `awaiting`, oldest first, each with the free part of the cluster after its event. */
+  readonly awaited: Map<Recipient, number>;
+  /** Active frameworks with stated demand or a queue, and the cpus that they have stated since the latest cycle. */
   readonly stating: Set<FrameworkId>;
-  /** Among them are all frameworks that have lately launched or revived. */
-  readonly askers: Set<FrameworkId>;
+  statedCpusMilli: number;
   /** When resources were freed on agents, unless an offer of them was used since; for about an interval. */
   readonly freedMs: Map<AgentId, number>;
-  /** Those of them that the next run offers first. */
+  /** Those of them that the next cycle offers first. */
   readonly freed: Set<AgentId>;
-  /** The declines since the latest run. */
+  /** The declines since the latest cycle. */
   declines: Decline[];
-  readonly rounds: Map<AgentId, Round>;
-  /** The keys of the work that waited at the latest check of held offers. */
-  waiting: ReadonlySet<string>;
-  /** When held offers were last rescinded for a job or stated demand. In that run it leaves nothing to idle clients. */
-  reclaimedMs: number;
-  /** The latest tick: the first batch that is an interval after the previous tick. */
+  readonly rotations: Map<AgentId, Rotation>;
+  /** The latest tick: the first batch that is an interval after the previous tick. Only ticks visit all clients. */
   tickMs: number;
-  /** Until when the budget is paid out to windows, and is spent on whole events. */
-  paidMs: number;
-  spentMs: number;
+  /** Until when the budget of whole events is spent. */
+  sweptMs: number;
+  /** When the last of the frameworks' filters ends. */
+  filtersEndMs: number;
   /** When the flow needs a batch; Infinity: it needs none. */
   dueMs: number;
 }
 
-export function newConduct(): Conduct {
-  return {
-    askedMs: -Infinity,
-    declinedMs: -Infinity,
-    refuseMs: null,
-    heldMs: Infinity,
-    offered: new Map(),
-    recipients: new Map(),
-  };
+export function newOfferHistory(): OfferHistory {
+  return { askedMs: -Infinity, declinedMs: -Infinity, refuseMs: null, smallestTask: null, latestTask: null };
 }
 
 export function newFlow(settings: MasterSettings, intervalMs: number): Flow {
@@ -120,32 +124,32 @@ export function newFlow(settings: MasterSettings, intervalMs: number): Flow {
   const first = adaptiveOffers ? (allocator.firstOffers ?? Infinity) : Infinity;
   return {
     first,
-    budget: first === Infinity || offerBudget === 0 ? Infinity : offerBudget,
+    budget: new Budget(first === Infinity ? 0 : offerBudget, first, intervalMs),
     passesOn: adaptiveOffers && reofferIntervalMs < intervalMs,
     recipients: new Map(),
+    timeouts: new Heap((a, b) => a.atMs < b.atMs),
+    opened: new Set(),
+    takers: new Set(),
+    awaited: new Map(),
     stating: new Set(),
-    askers: new Set(),
+    statedCpusMilli: 0,
     freedMs: new Map(),
     freed: new Set(),
     declines: [],
-    rounds: new Map(),
-    waiting: new Set(),
-    reclaimedMs: -Infinity,
+    rotations: new Map(),
     tickMs: startMs,
-    paidMs: startMs,
-    spentMs: startMs,
+    sweptMs: startMs,
+    filtersEndMs: 0,
     dueMs: Infinity,
   };
 }
 
-/** The part of the master's state that the terms depend on. */
-interface Cluster {
-  readonly flow: Flow;
-  readonly nowMs: number;
-  readonly agents: { readonly size: number };
+/** Whether a framework is likely to use offers: it has launched or revived recently, or has declined none since. */
+export function isBusy({ askedMs, declinedMs }: OfferHistory, nowMs: number): boolean {
+  return nowMs - askedMs < RECENT_MS || askedMs > declinedMs;
 }
 
-export function termsOf({ flow, nowMs, agents }: Cluster, clients = flow.recipients.size): Terms {
-  const { first, budget } = flow;
-  return { nowMs, first, agents: agents.size, depth: Math.max(first, budget / Math.max(1, clients)) };
+/** Whether a client seems to have waiting tasks. */
+export function wantsMore({ wantedMs }: Recipient, nowMs: number): boolean {
+  return nowMs - wantedMs < RECENT_MS;
 }

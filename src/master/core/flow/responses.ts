@@ -1,18 +1,17 @@
-/** What the flow learns when an offer is made, used, declined or withdrawn, and when resources become free. */
+/** What the flow learns when a task is launched, an offer is used or declined, and resources become free. */
 import type { Filters } from '../../../allocator/model.js';
 import { refuseMs } from '../../../allocator/offers/allocated-resources.js';
 import { isUsable } from '../../../allocator/scheduler/pass/open-offers.js';
 import { groupBy } from '../../../base/group-by.js';
-import type { AgentId } from '../../../protocol/schema/schema.js';
+import type { AgentId, FrameworkId } from '../../../protocol/schema/schema.js';
+import { containsQuantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
-import type { MasterState, Offer } from '../state.js';
-import { termsOf } from './records.js';
-import { passOn } from './rounds.js';
-import { requestTurn } from './timing.js';
+import type { Framework, MasterState, Offer } from '../state.js';
+import { transition } from './client-state.js';
+import { passOn } from './rotations.js';
 import { noteFilter } from './whole-events.js';
-import { LATELY_MS, RESPONSE_MS, used } from './window.js';
 
-/** An agent is new, or a task or executor on it has ended. */
+/** An agent is new, a task or executor on it has ended, or an offer of it has become optimistic. */
 export function noteFreed({ flow, nowMs }: MasterState, agentId: AgentId): void {
   if (flow.recipients.size === 0) return;
 
@@ -20,66 +19,70 @@ export function noteFreed({ flow, nowMs }: MasterState, agentId: AgentId): void 
   flow.freedMs.set(agentId, nowMs);
 }
 
-/** Adds an offer to the sum of its client's open offers, or subtracts it. */
-export function countOpen({ framework, role, resources, isForDemand }: Offer, sign: 1 | -1): void {
-  if (isForDemand) return;
+export function noteTask({ nowMs }: MasterState, { offerHistory: history }: Framework, resources: Resources): void {
+  history.askedMs = nowMs;
+  if (resources === history.latestTask) return;
 
-  const { offered } = framework.conduct;
-  let sums = offered.get(role);
-  if (sums === undefined) offered.set(role, (sums = new Map<string, number>()));
+  history.latestTask = resources;
+  const own = resources.scalarQuantities();
+  if (history.smallestTask !== null && containsQuantities(own, history.smallestTask)) return;
 
-  for (const { descriptor, amountMilli, copies } of resources.lots) {
-    if (descriptor.type !== 'SCALAR' || descriptor.shared) continue;
-    sums.set(descriptor.name, (sums.get(descriptor.name) ?? 0) + sign * amountMilli * copies);
-  }
+  const common = [...(history.smallestTask ?? own)].filter(([name]) => own.has(name));
+  history.smallestTask = new Map(common.map(([name, amount]) => [name, Math.min(amount, own.get(name)!)]));
 }
 
-/** Call it when an offer has been removed, for whatever reason. */
-export function noteRemoved(state: MasterState, offer: Offer): void {
-  const { framework, role, madeMs } = offer;
-  const { conduct, offers } = framework;
-  countOpen(offer, -1);
+/** Whether an offer may be large enough for a task of its framework. */
+export function fitsTask({ framework, resources }: Offer): boolean {
+  const { smallestTask } = framework.offerHistory;
+  return smallestTask === null ? isUsable(resources) : containsQuantities(resources.scalarQuantities(), smallestTask);
+}
 
-  // A pool may use a new offer at once, so a prompt response alone does not clear a recent holder.
-  const hasHeldLately = conduct.heldMs !== Infinity && state.nowMs - conduct.heldMs < LATELY_MS;
-  if (state.nowMs - madeMs >= RESPONSE_MS) conduct.heldMs = state.nowMs;
-  else if (!hasHeldLately && offers.size === 0) conduct.heldMs = -Infinity;
+/** Call it when an offer stops being exclusive. A response to the latest event shows that all offers have arrived. */
+export function noteAnswered(state: MasterState, { framework, role, madeMs }: Offer): void {
+  const recipient = framework.recipients.get(role);
+  if (recipient === undefined || (recipient.state !== 'awaiting' && !recipient.isLate)) return;
 
-  // A response to the latest event shows that the framework has received all offers.
-  const offerWindow = conduct.recipients.get(role)?.offerWindow;
-  if (
-    offerWindow === undefined ||
-    offerWindow.awaitedMs === Infinity ||
-    (madeMs < offerWindow.stepMs && offers.size > 0)
-  )
-    return;
+  if (madeMs >= (recipient.filledMs ?? Infinity) || framework.offers.size === 0)
+    transition(state, recipient, 'answered');
+}
 
-  offerWindow.awaitedMs = Infinity;
-  requestTurn(state, offerWindow);
+/** Call it when the master has not sent an offer that the allocator has made: there may be no response to await. */
+export function noteUnsent(state: MasterState, frameworkId: string, role: string): void {
+  const framework = state.frameworks.get(frameworkId as FrameworkId);
+  const recipient = framework?.recipients.get(role);
+  if (recipient !== undefined && framework!.offers.size === 0) transition(state, recipient, 'answered');
+}
+
+/** Call it when a framework has declined an offer, or has kept it until it became optimistic. */
+export function noteUnused(state: MasterState, offer: Offer): void {
+  const recipient = offer.framework.recipients.get(offer.role);
+  if (recipient === undefined || recipient.wantedMs === -Infinity || !fitsTask(offer)) return;
+
+  recipient.wantedMs = -Infinity;
+  transition(state, recipient, 'changed');
 }
 
 /** Call it when an offer was used, and its rest is recovered. Without a filter, the framework wants the rest again. */
 export function noteUsed(state: MasterState, offer: Offer, rest: Resources, filters: Filters): void {
-  const { flow } = state;
+  const { flow, agents, nowMs } = state;
   const { framework, role, agentId } = offer;
-  const round = flow.rounds.get(agentId);
-  if (round !== undefined) round.isOver = true;
+  const rotation = flow.rotations.get(agentId);
+  if (rotation !== undefined) rotation.isOver = true;
   flow.freedMs.delete(agentId);
 
-  const recipient = framework.conduct.recipients.get(role);
+  const recipient = framework.recipients.get(role);
   if (recipient !== undefined) {
-    used(recipient.offerWindow, termsOf(state));
-    recipient.isHungry = true;
-    if (recipient.sweep !== null) recipient.sweep.pause = null;
-    requestTurn(state, recipient.offerWindow);
+    // A used offer earns another event, and more than it has cost.
+    const { budget } = flow;
+    const tokens = budget.tokensOf(recipient.bucket, nowMs) + Math.max(budget.leastEvent, 2);
+    budget.set(recipient.bucket, nowMs, Math.min(tokens, agents.size + budget.depth));
+
+    recipient.usedMs = nowMs;
+    recipient.wantedMs = nowMs;
+    transition(state, recipient, 'used');
   }
 
   if (filters.refuseSeconds !== 0 && !rest.isEmpty) passOn(state, offer, [agentId]);
-}
-
-/** A client that has declined the rest of such an agent may have use for all of it. */
-function isPartHeld({ agents }: MasterState, agentId: AgentId): boolean {
-  return [...(agents.get(agentId)?.offers ?? [])].some(({ resources }) => resources.scalarQuantities().has('cpus'));
 }
 
 /** Call it when offers of one framework were declined, and are recovered. */
@@ -87,26 +90,21 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
   if (offers.length === 0) return;
 
   const { flow, nowMs } = state;
-  const { framework } = offers[0]!;
-  const { conduct } = framework;
+  const { offerHistory, recipients } = offers[0]!.framework;
   const untilMs = state.allocator.steering.filterDeadlineMs(filters);
-  conduct.declinedMs = nowMs;
-  conduct.refuseMs = refuseMs(filters);
-  if (framework.offers.size === 0 && nowMs - offers[0]!.madeMs < RESPONSE_MS) conduct.heldMs = -Infinity;
+  offerHistory.declinedMs = nowMs;
+  offerHistory.refuseMs = refuseMs(filters);
 
-  for (const { role, agentId, resources, madeMs } of offers) {
-    const isFreed = flow.freedMs.has(agentId);
-    if (isFreed) flow.freed.add(agentId);
+  for (const offer of offers) {
+    const { role, agentId, resources } = offer;
+    if (flow.freedMs.has(agentId)) flow.freed.add(agentId);
 
-    const recipient = conduct.recipients.get(role);
+    const recipient = recipients.get(role);
     if (recipient === undefined) continue;
 
-    if (isFreed && isUsable(resources)) recipient.isHungry = false;
-    if (recipient.claim?.given.includes(agentId) === true && !isPartHeld(state, agentId)) recipient.claim = null;
-    if (flow.first !== Infinity && isUsable(resources)) noteFilter(recipient, madeMs, untilMs);
-
-    const { revivedMs } = recipient.offerWindow;
-    if (flow.passesOn) flow.declines.push({ recipient, agentId, resources, revivedMs, untilMs });
+    noteUnused(state, offer);
+    if (flow.first !== Infinity && isUsable(resources)) noteFilter(state, recipient, untilMs);
+    if (flow.passesOn) flow.declines.push({ recipient, agentId, resources, revivedMs: recipient.revivedMs, untilMs });
   }
 
   // Stated demand skips no agent, so without a filter it would get the same agent back at once.

@@ -1,179 +1,175 @@
-/** A run of the allocator under the flow's rule: who may get how many offers, and of which agents first. */
+/** Directs the allocation cycles of a master: which agents are offered first, and which limits are lifted. */
+import { GROW_MS } from '../../../allocator/filters/windows.js';
 import type { OfferRows } from '../../../allocator/model.js';
 import type { Steer, SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
+import { exclusiveAmounts } from '../offers/offer-table.js';
 import type { MasterState } from '../state.js';
-import { openOffers } from './held-offers.js';
-import { type Recipient, termsOf } from './records.js';
-import { capHolders, offerSpare } from './reserve.js';
-import { continueRounds, endRounds, isSkipped } from './rounds.js';
-import { incomePerMs, isWithinBudget, planNextRun } from './timing.js';
-import { type Turn, Turns, usualLimit } from './turns.js';
-import { endPauses, isPaused, noteCut, planPauses, sweepCluster } from './whole-events.js';
-import { advance, allowance, charge, LATELY_MS, type Terms } from './window.js';
+import { isEligible, mayOverdraw, nextTimeout, transition } from './client-state.js';
+import { Events } from './events.js';
+import { type Recipient, wantsMore } from './records.js';
+import { continueRotations, endRotations, stopSkipping } from './rotations.js';
+import { offerWhole, pauseIfSplit, sweepCluster } from './whole-events.js';
 
-/** Whether a run now is a tick. `isBatch`: it is a batch even if the allocator's own is not due. */
-export function isTickDue({ flow, nowMs, allocator }: MasterState, isBatch: boolean): boolean {
-  const { intervalMs, nextBatchMs } = allocator.steering;
-  return nowMs >= flow.tickMs + intervalMs && (isBatch || nowMs >= nextBatchMs);
-}
+/** While a response is pending, other clients may take this part of the free resources. */
+const OVERTAKEN_PART = 1 / 8;
 
+/** `isBatch`: the cycle is over all agents, even if the allocator's own batch is not due. */
 export function runFlow(state: MasterState, isBatch: boolean): OfferRows {
-  const { allocator, flow, nowMs } = state;
-  const isTick = isTickDue(state, isBatch);
-  if (isTick) beginTick(state);
-  continueRounds(state, isTick);
-  if (allocator.isPaused) flow.dueMs = Infinity;
-
+  const { allocator, flow, agents, nowMs } = state;
+  const { steering } = allocator;
   const run = (): OfferRows => (isBatch ? allocator.allocateRows(nowMs) : allocator.runRows(nowMs));
   if (!state.settings.adaptiveOffers) return run();
 
-  payBudget(state, termsOf(state));
+  const isTick = nowMs >= flow.tickMs + steering.intervalMs && (isBatch || nowMs >= steering.nextBatchMs);
+  flow.budget.resize(nowMs, agents.size, flow.recipients.size);
+  const resumed = fireTimeouts(state);
+  if (isTick) tick(state);
+  continueRotations(state, isTick);
 
-  const own: Steer = {
-    direct: (cycle) => direct(state, cycle, isTick && cycle.isBatch),
-    isShutOut(client) {
-      const recipient = flow.recipients.get(client);
-      if (recipient === undefined) return false;
+  const events = new Events(state);
+  protectAwaited(state, events);
 
-      const isPassedOver = flow.reclaimedMs === nowMs && recipient.claim === null;
-      return isPassedOver || recipient.pacedBy === 'reserve' || !mayBorrow(recipient, termsOf(state));
+  const steer: Steer = {
+    direct(cycle) {
+      if (resumed !== null) offerWhole(state, events, cycle, resumed);
+      direct(state, events, cycle, isTick && cycle.isBatch);
     },
+    isShutOut: ({ room, overdraft }) => room === 0 && overdraft === 0,
   };
-  return allocator.steering.steer(openOffers(state), own, run);
+  flow.dueMs = Infinity;
+  const rows = steering.steer(exclusiveAmounts(state.offered), steer, run);
+
+  events.settle();
+  planNextCycle(state);
+  return rows;
 }
 
-function beginTick(state: MasterState): void {
-  const { flow, frameworks, nowMs } = state;
+/** Returns the client whose pause has ended. Pauses end one at a time, so that each client gets the agents together. */
+function fireTimeouts(state: MasterState): Recipient | null {
+  let resumed: Recipient | null = null;
+  for (let due = nextTimeout(state); due !== undefined && due.untilMs <= state.nowMs; due = nextTimeout(state)) {
+    if (due.state === 'paused') resumed ??= due;
+
+    if (due.state === 'paused' && due !== resumed) transition(state, due, 'paused', state.nowMs + GROW_MS);
+    else transition(state, due, 'timeout');
+  }
+  return resumed;
+}
+
+function tick(state: MasterState): void {
+  const { flow, nowMs } = state;
   for (const [agentId, atMs] of flow.freedMs) if (atMs < flow.tickMs) flow.freedMs.delete(agentId);
 
-  for (const id of flow.askers) {
-    const askedMs = frameworks.get(id)?.conduct.askedMs ?? -Infinity;
-    if (nowMs - askedMs >= LATELY_MS) flow.askers.delete(id);
-  }
+  for (const recipient of flow.recipients.values()) {
+    // Slow start has no use once the client has had all that there is.
+    const isSated = recipient.state === 'open' && !flow.opened.has(recipient);
+    if (isSated) recipient.maxEvent = Infinity;
 
+    transition(state, recipient, 'changed');
+    pauseIfSplit(state, recipient);
+  }
   flow.tickMs = nowMs;
-  planPauses(state);
 }
 
-function direct(state: MasterState, cycle: SteeredCycle, isTick: boolean): void {
+/** If quicker clients are about to take much of what is free, the awaited ones take part, and the sorters divide it. */
+function protectAwaited(state: MasterState, events: Events): void {
+  const { flow, agents, allocator, nowMs } = state;
+  const statedPart = allocator.steering.partOfCpus(flow.statedCpusMilli);
+  flow.statedCpusMilli = 0;
+  if (flow.awaited.size === 0) return;
+
+  const freePart = allocator.steering.freePart();
+  const freeAgents = Math.floor(freePart * agents.size);
+  if (freeAgents === 0) return;
+
+  let left = freePart - statedPart;
+  for (const other of flow.opened) if (wantsMore(other, nowMs)) left -= events.of(other).allowed / agents.size;
+
+  for (const [recipient, freeBefore] of flow.awaited) {
+    if (left > (1 - OVERTAKEN_PART) * freeBefore) return;
+
+    const isThinking = nowMs - recipient.filledMs! > GROW_MS;
+    if (isThinking || wantsMore(recipient, nowMs)) events.allow(recipient, Math.max(flow.first, freeAgents));
+  }
+}
+
+function direct(state: MasterState, events: Events, cycle: SteeredCycle, isTick: boolean): void {
   const { flow } = state;
-  const terms = termsOf(state);
+  const isPaced = flow.first !== Infinity && flow.recipients.size > 0;
 
-  const isAsInMesos = isTick && isWithinBudget(state);
-  const turns = new Turns(state, cycle, (recipient) => allowedFor(recipient, terms, isAsInMesos));
-  const hasWindows = flow.first !== Infinity && turns.all.length > 0;
+  // An event must have all agents that are there for it, whichever of them has caused the cycle.
+  const agents = isPaced && flow.passesOn ? null : cycle.candidates;
 
-  // An event must have all agents that are there for it, whichever of them has caused the run.
-  const agents = hasWindows && flow.passesOn ? null : cycle.candidates;
-
-  if (hasWindows) {
-    capHolders(state, turns);
-    if (agents === null) offerFreed(state, turns, terms);
-    endPauses(state, turns);
-    offerReserved(state, turns);
+  if (isPaced) {
+    if (isTick && flow.budget.coversCluster) liftLimits(state, events);
+    if (agents === null) offerFreed(state, events, cycle);
+    offerReserved(state, events, cycle);
   }
 
-  turns.holdBackStocked(turns.all.some(({ recipient }) => recipient.skipped.size > 0));
-  turns.visit(agents);
-  if (isTick && flow.rounds.size > 0) beginRounds(state, turns);
-  fillEvents(turns);
-  offerSpare(state, turns);
-  if (isTick) sweepCluster(state, turns);
+  events.visit(cycle, agents);
+  if (isTick && endRotations(state, cycle.offeredAgents())) events.visit(cycle, null);
+  fillEvents(state, events, cycle);
+  if (isTick && !flow.budget.coversCluster) sweepCluster(state, events, cycle);
 
   if (agents === null) flow.freed.clear();
-  for (const turn of turns.all) settle(turn, terms);
-  planNextRun(state, terms);
+  flow.opened.clear();
 }
 
-/** Agents that have been everywhere go to the smallest shares again. */
-function beginRounds(state: MasterState, turns: Turns): void {
-  const isAnyOpened = endRounds(state, turns.cycle.offeredAgents());
-  const isAnyBack = turns.holdBackStocked(false);
-  if (isAnyOpened || isAnyBack) turns.visit(null);
+/** Makes the cycle that of Mesos. */
+function liftLimits({ flow }: MasterState, events: Events): void {
+  for (const recipient of flow.recipients.values()) {
+    if (isEligible(recipient) && recipient.maxEvent === Infinity) events.allow(recipient, Infinity);
+  }
 }
 
-/** The time by which a busy master is late earns nothing, so offers that nobody has asked for yield to other work. */
-function payBudget(state: MasterState, terms: Terms): void {
+/** An event has the agents with volumes or reservations of its role, even if freed agents have filled it. */
+function offerReserved({ flow, allocator }: MasterState, events: Events, cycle: SteeredCycle): void {
+  for (const recipient of new Set([...flow.opened, ...events.byRecipient.keys()])) {
+    const reserved = allocator.steering.reservedFor(recipient.client.role.name);
+    if (reserved.length === 0) continue;
+
+    const { allowed, offered } = events.of(recipient);
+    events.allow(recipient, allowed + offered);
+    for (const agents of reserved) events.visit(cycle, agents);
+    events.allow(recipient, allowed);
+  }
+}
+
+/** Offers the agents on which resources have become free, also to clients that overdraw their buckets for them. */
+function offerFreed(state: MasterState, events: Events, cycle: SteeredCycle): void {
   const { flow, nowMs } = state;
-  const paidMs = Math.max(0, Math.min(nowMs, flow.dueMs) - flow.paidMs);
-  const income = flow.budget === Infinity ? Infinity : paidMs * incomePerMs(state, terms);
-  flow.paidMs = nowMs;
+  const { steering } = state.allocator;
+  const [oldest] = flow.recipients.values();
+  if (flow.freed.size === 0 || !mayOverdraw(state, oldest!)) return;
 
-  for (const { offerWindow } of flow.recipients.values()) advance(offerWindow, terms, income);
-}
+  const wanting = [...state.offered].filter(({ recipients }) => {
+    return [...recipients.values()].some((recipient) => wantsMore(recipient, nowMs));
+  });
+  const visit = (): void => events.visit(cycle, steering.usableAmong(flow.freed), true);
+  steering.withoutLeftovers(exclusiveAmounts(wanting), visit);
 
-function allowedFor(recipient: Recipient, terms: Terms, isAsInMesos: boolean): number {
-  if (isPaused(recipient, terms.nowMs)) return 0;
-  return isAsInMesos && recipient.offerWindow.size === Infinity ? Infinity : allowance(recipient.offerWindow, terms);
-}
-
-/** Whether a client gets freed agents even while its window is shut. */
-function mayBorrow(recipient: Recipient, { nowMs, first, depth }: Terms): boolean {
-  if (isPaused(recipient, nowMs)) return false;
-
-  const { credit, usedMs } = recipient.offerWindow;
-  return credit + depth >= first || (recipient.isHungry && nowMs - usedMs < LATELY_MS);
-}
-
-/**
- * Shares are decided where resources become free, so these agents come first, and shut windows may borrow for them.
- * Otherwise a client that spends its credit on leftovers would lose them all to its competitors.
- */
-function offerFreed(state: MasterState, turns: Turns, terms: Terms): void {
-  const { nowMs, first } = terms;
-  const { flow, allocator } = state;
-  const { steering } = allocator;
-  const isWaiting = ({ recipient }: Turn): boolean => nowMs - recipient.sinceMs >= steering.intervalMs;
-  if (flow.freed.size === 0 || !turns.all.some(isWaiting)) return;
-
-  const limit = (turn: Turn): number => {
-    const { recipient, allowed, cap } = turn;
-    if (!isWaiting(turn) || !mayBorrow(recipient, terms)) return usualLimit(turn);
-
-    return Math.min(cap, Math.max(allowed, first, Math.floor(recipient.offerWindow.credit)));
-  };
-
-  turns.holdBackStocked([...flow.freed].some((agentId) => isSkipped(state, agentId)));
-  steering.withoutLeftovers(openOffers(state), () => turns.visit(steering.usableAmong(flow.freed), limit));
-  turns.holdBackStocked(false);
-
-  for (const turn of turns.all) if (turn.offered > 0) turn.allowed = Math.max(turn.allowed, first);
-}
-
-/** A limited event has the agents with volumes or reservations of its role, even if freed agents have filled it. */
-function offerReserved({ allocator, agents }: MasterState, turns: Turns): void {
-  const limited = turns.all.filter((turn) => turn.allowed > 0 && usualLimit(turn) < agents.size);
-  const roles = new Set(limited.map(({ recipient }) => recipient.client.role));
-
-  const limits = new Map(limited.map((turn) => [turn, turn.offered + turn.allowed]));
-
-  for (const role of roles) {
-    for (const own of allocator.steering.reservedFor(role.name)) {
-      turns.visit(own, (turn) => (turn.recipient.client.role === role ? (limits.get(turn) ?? turn.allowed) : 0));
-    }
+  for (const [recipient, { allowed, offered }] of events.byRecipient) {
+    if (offered > allowed) events.allow(recipient, flow.budget.leastEvent);
   }
 }
 
 /** Completes events with the agents that their clients skip and no other client has taken. */
-function fillEvents(turns: Turns): void {
+function fillEvents(state: MasterState, events: Events, cycle: SteeredCycle): void {
   let isAnyOpened = false;
-  for (const turn of turns.all) {
-    if (turn.offered === 0 || turn.offered >= usualLimit(turn)) continue;
+  for (const [recipient, { allowed, offered }] of events.byRecipient) {
+    if (offered === 0 || offered >= allowed) continue;
 
     // The engine counts an agent twice if it has granted one part for a guarantee, and then the rest.
-    if (turns.stopSkipping(turn) || turn.recipient.client.room === 0) isAnyOpened = true;
+    if (stopSkipping(state, recipient, cycle) || recipient.client.room === 0) isAnyOpened = true;
+    events.allow(recipient, allowed);
   }
 
-  if (isAnyOpened) turns.visit(null);
+  if (isAnyOpened) events.visit(cycle, null);
 }
 
-function settle({ recipient, allowed, cap, offered, swept }: Turn, terms: Terms): void {
-  const { offerWindow } = recipient;
-  charge(offerWindow, terms, offered - swept, offered >= allowed);
-
-  if (offered >= cap && cap < allowed) recipient.pacedBy = 'reserve';
-  else recipient.pacedBy = offerWindow.isFull && offerWindow.size === Infinity ? 'budget' : null;
-
-  const isCut = offered > 0 && offered >= Math.min(allowed, cap) && offered < terms.agents;
-  if (isCut) noteCut(recipient, terms.nowMs);
+function planNextCycle(state: MasterState): void {
+  const { flow, allocator, nowMs } = state;
+  const needsTick = flow.rotations.size > 0 || flow.budget.isFilling || flow.filtersEndMs > nowMs;
+  const tickMs = needsTick && flow.recipients.size > 0 ? flow.tickMs + allocator.steering.intervalMs : Infinity;
+  flow.dueMs = Math.min(flow.dueMs, tickMs, nextTimeout(state)?.untilMs ?? Infinity);
 }

@@ -19,7 +19,7 @@ import type { MasterEffect } from '../events.js';
 import { removeExecutor } from '../tasks/executors.js';
 import { History } from '../history.js';
 import { updateRecipients } from '../flow/recipients.js';
-import { newConduct } from '../flow/records.js';
+import { newOfferHistory } from '../flow/records.js';
 import { discardOffer, removeInverseOffer, rescindOffer, withdrawInverseOffer } from '../offers/offers.js';
 import { checkSilence, stopWatchingSilence } from '../offers/silence.js';
 import { removeFrameworkOperations } from '../operations/feedback.js';
@@ -30,6 +30,8 @@ import { removeTask, updateTask } from '../tasks/tasks.js';
 import { frameworkRoles } from '../validation/index.js';
 import { keepRemoved } from './removed.js';
 import { noteFrameworkId } from '../id-numbers.js';
+import { openOffersOf } from '../offers/offer-table.js';
+import { newHolding } from '../optimistic/records.js';
 
 /** Options of a subscription besides FrameworkInfo. */
 export interface FrameworkOptions {
@@ -96,8 +98,11 @@ export function newFramework(
     completedTasks: new History(settings.maxCompletedTasksPerFramework),
     executors: new Set(),
     offers: new Set(),
+    optimisticOffers: new Set(),
     lastOfferMs: null,
-    conduct: newConduct(),
+    offerHistory: newOfferHistory(),
+    holding: newHolding(),
+    recipients: new Map(),
     lastCallMs: state.nowMs,
     delayedCalls: 0,
     silenceAtMs: Infinity,
@@ -139,7 +144,7 @@ export function updateFramework(
 ): void {
   state.allocator.updateFramework(framework.id, allocatorUpdate(frameworkInfo, options));
   const roles = new Set(frameworkRoles(frameworkInfo));
-  for (const offer of [...framework.offers]) if (!roles.has(offer.role)) rescindOffer(state, offer, effects);
+  for (const offer of openOffersOf(framework)) if (!roles.has(offer.role)) rescindOffer(state, offer, effects);
   framework.info = withFields(frameworkInfo, { id: framework.id });
   framework.roles = roles;
   for (const role of framework.demandRoles) if (!roles.has(role)) framework.demandRoles.delete(role);
@@ -208,7 +213,7 @@ export function withdrawOffers(
   rescind: boolean,
   effects: MasterEffect[],
 ): void {
-  for (const offer of [...framework.offers]) {
+  for (const offer of openOffersOf(framework)) {
     if (rescind) rescindOffer(state, offer, effects);
     else discardOffer(state, offer);
   }

@@ -10,6 +10,7 @@ import { dropOperation } from '../operations/resource-operations.js';
 import { toFramework, toLink, warn } from '../send.js';
 import type { MasterState } from '../state.js';
 import { refuseTask } from '../tasks/master-statuses.js';
+import { findOffer, openOffersOf } from '../offers/offer-table.js';
 
 export function callRefused(
   state: MasterState,
@@ -34,8 +35,8 @@ export function callRefused(
     dropOperation(state, framework, operation, message, effects);
   }
   const { offerIds = [] } = event;
-  for (const offer of [...framework.offers]) {
-    if (!framework.offers.has(offer) || (offerIds !== null && !offerIds.includes(offer.id))) continue;
+  for (const offer of openOffersOf(framework)) {
+    if (findOffer(state, offer.id) === undefined || (offerIds !== null && !offerIds.includes(offer.id))) continue;
     toFramework(framework, { type: 'RESCIND', offerId: offer.id }, effects);
     framework.counters.offersRescinded++;
     // With default decline filters: an immediate new offer would lead to the same invalid call.

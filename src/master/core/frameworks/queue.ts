@@ -50,7 +50,10 @@ export function changeQueue(
 
     const put = (): void => {
       const offers = offersFor(role, id);
-      const hasValidOffers = queue.put({ frameworkId, role }, tasksOf(request), fieldsOf(request, state.nowMs), offers);
+      const tasks = tasksOf(request);
+      state.flow.statedCpusMilli += tasks.count * (tasks.resources.get('cpus') ?? 0);
+
+      const hasValidOffers = queue.put({ frameworkId, role }, tasks, fieldsOf(request, state.nowMs), offers);
       if (!hasValidOffers) for (const offer of offers) rescindOffer(state, offer, effects);
 
       if (request.movesLimits === true) moveLimits(state, framework, id, request.durationMs ?? Infinity);

@@ -5,6 +5,7 @@ import { Resources } from '../../../resources/resources.js';
 import { ancestors } from '../../../resources/role-name.js';
 import { ResourceSum } from '../resource-sums.js';
 import type { MasterState } from '../state.js';
+import { disjointOffersOf } from '../offers/offer-table.js';
 
 /** The usage of a role and its subroles. */
 export interface RoleUsage {
@@ -38,9 +39,9 @@ export function* allocationsIn({ frameworks }: MasterState): Generator<[role: st
 }
 
 /** The offered quantities of each role, including its subroles. */
-function offeredByRole({ offers }: MasterState): Map<string, Quantities> {
+function offeredByRole(state: MasterState): Map<string, Quantities> {
   const own = new Map<string, Map<string, number>>();
-  for (const { role, resources } of offers.values()) {
+  for (const { role, resources } of disjointOffersOf(state)) {
     let amounts = own.get(role);
     if (amounts === undefined) own.set(role, (amounts = new Map<string, number>()));
     for (const [name, milli] of resources.scalarQuantities()) amounts.set(name, (amounts.get(name) ?? 0) + milli);
@@ -79,7 +80,7 @@ export function usageOfRole(state: MasterState, role: string): RoleUsage {
 export function countHeldResources(state: MasterState): (role: string) => Resources {
   const held = new SumsByRole();
   for (const [role, resources] of allocationsIn(state)) held.add(role, resources);
-  for (const { role, resources } of state.offers.values()) held.add(role, resources);
+  for (const { role, resources } of disjointOffersOf(state)) held.add(role, resources);
   return (role) => held.totalOf(role);
 }
 

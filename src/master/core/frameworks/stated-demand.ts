@@ -61,7 +61,7 @@ export function validateRequest(
  * Replaces the demand in these roles; in roles without an entry the framework states nothing. REQUIRES: it is valid.
  */
 export function stateDemand(
-  { allocator, preemption }: MasterState,
+  { allocator, flow, preemption }: MasterState,
   framework: Framework,
   roles: Iterable<string>,
   demand: DemandMessage,
@@ -73,6 +73,8 @@ export function stateDemand(
     const wasStated = framework.demandRoles.delete(role);
     if (ofRole !== null) framework.demandRoles.add(role);
     if (preemption !== null) noteNames(preemption, framework, role, ofRole === null ? [] : demand[role]!);
+    for (const { resources, count } of ofRole ?? []) flow.statedCpusMilli += count * (resources.get('cpus') ?? 0);
+
     // The framework counts tasks as waiting until it has seen their offers.
     const unanswered = offers.filter((offer) => offer.role === role);
     if (ofRole !== null || wasStated) allocator.setDemand(framework.id, role, ofRole, unanswered);

@@ -12,36 +12,27 @@ import type { Acceptance } from './acceptance.js';
 import type { MasterEffect } from '../events.js';
 import { launch, launchGroup } from '../tasks/launch.js';
 import { claimVolumes } from './claimed-volumes.js';
+import { findOffer, resourcesIn } from './offer-table.js';
 import { discardOffer, removeOffer } from './offers.js';
 import { noteDeclined, noteUsed } from '../flow/responses.js';
 import { feedbackRefusal } from '../operations/feedback.js';
 import { applyResourceOperation, dropOperation } from '../operations/resource-operations.js';
+import { noteResponse } from '../optimistic/exclusivity.js';
 import { warn } from '../send.js';
 import { limitOf, reportEnds, returnPlanned, withLimits } from './time-limits.js';
 import type { Framework, MasterState, Offer } from '../state.js';
 import { lossState, refuseTask } from '../tasks/master-statuses.js';
-import { validateOffers, validateOperationForm, validateOperationId } from '../validation/index.js';
+import { validateOperationForm, validateOperationId } from '../validation/index.js';
 
-export function accept(
+/** Performs the operations of a call on a pool of offers, of which `offer` is the first. */
+export function performAccept(
   state: MasterState,
-  framework: Framework,
+  acceptance: Acceptance,
+  offer: Offer,
   call: MessageOf<'ACCEPT'>,
   effects: MasterEffect[],
 ): void {
   const operations = call.operations ?? [];
-  for (const { type, launch: tasks } of operations) {
-    if (type !== 'LAUNCH') continue;
-    if (tasks !== undefined && tasks.taskInfos.length > 0) state.counters.plain.messages_launch_tasks++;
-    else state.counters.plain.messages_decline_offers++;
-  }
-  const refusal = validateOffers(call.offerIds, framework.id, (id) => state.offers.get(id));
-  if (refusal !== null) {
-    refuseAll(state, framework, call, refusal, effects);
-    return;
-  }
-
-  const offers = call.offerIds.map((id) => state.offers.get(id)!);
-  const acceptance = mergeOffers(state, framework, offers);
   const valid = rejectMalformed(state, acceptance, operations, effects);
   claimVolumes(state, acceptance, valid, effects);
   for (const operation of valid) apply(state, acceptance, operation, effects);
@@ -51,8 +42,9 @@ export function accept(
 
   // Mesos' older drivers decline an offer by launching no tasks on it.
   const isDecline = operations.every((operation) => operation.type === 'LAUNCH' && tasksOf(operation).length === 0);
-  if (isDecline) noteDeclined(state, [{ ...offers[0]!, resources: acceptance.remaining }], filters);
-  else noteUsed(state, offers[0]!, acceptance.remaining, filters);
+  if (isDecline) noteDeclined(state, [{ ...offer, resources: acceptance.remaining }], filters);
+  else noteUsed(state, offer, acceptance.remaining, filters);
+  noteResponse(state, offer, isDecline);
 }
 
 /** The offers are invalid: recovers the existing ones and rejects all operations. */
@@ -64,7 +56,7 @@ export function refuseAll(
   effects: MasterEffect[],
 ): void {
   for (const id of call.offerIds) {
-    const offer = state.offers.get(id);
+    const offer = findOffer(state, id);
     if (offer?.framework === framework) discardOffer(state, offer);
   }
   warn(effects, 'ACCEPT used invalid offers', { framework: framework.id, reason: refusal });
@@ -90,17 +82,18 @@ export function tasksOf(operation: OperationMessage): readonly TaskInfo[] {
 
 /** Removes offers of one agent and role, and makes a pool of their resources. */
 export function mergeOffers(state: MasterState, framework: Framework, offers: readonly Offer[]): Acceptance {
-  const first = offers[0]!;
-  let offered = Resources.EMPTY;
-  for (const offer of offers) {
-    offered = offered.plus(offer.resources);
-    removeOffer(state, offer);
-  }
+  for (const offer of offers) removeOffer(state, offer);
   framework.counters.offersAccepted += offers.length;
+  return newAcceptance(state, offers, resourcesIn(offers));
+}
+
+/** REQUIRES: the allocator has allocated `offered` to the client of the offers. */
+export function newAcceptance(state: MasterState, offers: readonly Offer[], offered: Resources): Acceptance {
+  const { framework, agent, role } = offers[0]!;
   return {
     framework,
-    agent: first.agent,
-    role: first.role,
+    agent,
+    role,
     offered,
     remaining: offered,
     shared: offered.sharedOnly(),
@@ -170,4 +163,7 @@ export function recoverRemaining(state: MasterState, acceptance: Acceptance, fil
   if (acceptance.planned.length > 0) declined = returnPlanned(state, acceptance, declined, filters);
   if (!declined.isEmpty) allocator.recoverResources(framework.id, agent.id, role, declined, filters);
   if (acceptance.limited.length > 0) reportEnds(state, acceptance);
+
+  state.optimistic.isAnyUsed = true;
+  if (agent.optimisticOffers.size > 0) state.optimistic.changedAgents.add(agent);
 }

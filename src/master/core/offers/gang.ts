@@ -5,29 +5,16 @@
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { OfferId } from '../../../protocol/schema/schema.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
-import { accept, mergeOffers, recoverRemaining, refuseAll, tasksOf } from './accept.js';
+import { mergeOffers, recoverRemaining, refuseAll, tasksOf } from './accept.js';
 import type { MasterEffect } from '../events.js';
 import { rescindOffer } from './offers.js';
 import { withLimits } from './time-limits.js';
 import type { Framework, Gang, MasterState, Offer } from '../state.js';
 import { launch, launchRefusalOf } from '../tasks/launch.js';
 import { refuseTask } from '../tasks/master-statuses.js';
-import { type Refusal, upgradeOperation } from '../validation/index.js';
+import type { Refusal } from '../validation/index.js';
 
-/** ACCEPT: of one agent and role, or of a whole gang. */
-export function acceptOffers(
-  state: MasterState,
-  framework: Framework,
-  received: MessageOf<'ACCEPT'>,
-  effects: MasterEffect[],
-): void {
-  const call = { ...received, operations: (received.operations ?? []).map(upgradeOperation) };
-  const gang = gangOf(state, call.offerIds);
-  if (gang === null) accept(state, framework, call, effects);
-  else acceptGang(state, framework, call, [...gang.offers], effects);
-}
-
-function gangOf({ offers }: MasterState, ids: readonly OfferId[]): Gang | null {
+export function gangOf({ offers }: MasterState, ids: readonly OfferId[]): Gang | null {
   for (const id of ids) {
     const gang = offers.get(id)?.gang ?? null;
     if (gang !== null) return gang;
@@ -35,7 +22,7 @@ function gangOf({ offers }: MasterState, ids: readonly OfferId[]): Gang | null {
   return null;
 }
 
-function acceptGang(
+export function acceptGang(
   state: MasterState,
   framework: Framework,
   call: MessageOf<'ACCEPT'>,

@@ -1,6 +1,6 @@
 /**
- * Offers and inverse offers: sending, rescinding, declining and timeouts. The allocator keeps an offer's resources
- * allocated to its framework until the offer is recovered or used.
+ * Offers and inverse offers: sending, rescinding, declining and timeouts. The allocator keeps an exclusive offer's
+ * resources allocated to its framework until the offer is recovered or used.
  *
  * All offers have the same timeout, so they expire in the order of `state.offers`, and one timer is enough.
  */
@@ -11,14 +11,17 @@ import type { InverseOfferMessage, OfferMessage } from '../../../protocol/messag
 import type { AgentId, FrameworkId, OfferId } from '../../../protocol/schema/schema.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
+import type { Resources } from '../../../resources/resources.js';
 import type { MasterEffect } from '../events.js';
-import { reclaimOffers } from '../flow/held-offers.js';
-import { countOpen, noteDeclined, noteRemoved } from '../flow/responses.js';
-import { isTickDue, runFlow } from '../flow/run.js';
+import { noteAnswered, noteDeclined, noteUnsent } from '../flow/responses.js';
+import { runFlow } from '../flow/run.js';
 import { renewExpectedEnds } from '../forecast/expected-ends.js';
+import { noteAge, noteResponse, watchAge } from '../optimistic/exclusivity.js';
+import { trimGrant } from '../optimistic/overlaps.js';
 import { toFramework, warn } from '../send.js';
 import type { Agent, Framework, Gang, InverseOffer, MasterState, Offer } from '../state.js';
 import { validateInverseOffers } from '../validation/index.js';
+import { addExclusive, deleteExclusive, deleteOptimistic, findOffer } from './offer-table.js';
 import { watchSilence } from './silence.js';
 
 export function newOfferId(state: MasterState): OfferId {
@@ -33,7 +36,6 @@ export function allocate(state: MasterState, effects: MasterEffect[]): void {
   state.allocatedMs = nowMs;
   if (isBatch) state.reofferAtMs = Infinity;
 
-  if (isTickDue(state, isBatch)) reclaimOffers(state, (offer) => rescindOffer(state, offer, effects));
   if (state.scheduled.gapsEndMs <= nowMs) rescindEndedGaps(state, effects);
   renewExpectedEnds(state);
 
@@ -49,34 +51,54 @@ function sendRows(state: MasterState, rows: OfferRows, effects: MasterEffect[]):
   const byFramework = new Map<Framework, OfferMessage[]>();
   const gangs = new Map<number, Gang>();
   const broken = brokenGangs(state, rows);
-  for (let row = 0; row < rows.count; row++) {
-    const parties = partiesOf(state, rows, row);
-    if (parties === null || broken.has(rows.gang(row))) {
-      state.allocator.recoverRows(rows, [row]);
-      continue;
-    }
+  const add = (parties: Parties, resources: Resources, row: number): void => {
     let messages = byFramework.get(parties.framework);
     if (messages === undefined) byFramework.set(parties.framework, (messages = []));
-    messages.push(makeOffer(state, parties, rows, row, gangs));
+    messages.push(makeOffer(state, parties, resources, rows, row, gangs));
+  };
+
+  // What is left for a framework with optimistic offers depends on the offers of the others, so these come first.
+  const ofHolders: [Parties, number][] = [];
+  const unsent: number[] = [];
+  for (let row = 0; row < rows.count; row++) {
+    const parties = partiesOf(state, rows, row);
+    if (parties === null || broken.has(rows.gang(row))) unsent.push(row);
+    else if (parties.framework.optimisticOffers.size > 0 && !parties.isForDemand) ofHolders.push([parties, row]);
+    else add(parties, rows.resources(row), row);
   }
+
+  if (unsent.length > 0) state.allocator.recoverRows(rows, unsent);
+
+  for (const [parties, row] of ofHolders) {
+    const resources = trimGrant(state, parties, rows.resources(row));
+    if (resources.isEmpty) unsent.push(row);
+    else add(parties, resources, row);
+  }
+  for (const row of unsent) noteUnsent(state, rows.frameworkId(row), rows.role(row));
+
   for (const [framework, offers] of byFramework) {
     framework.counters.offersSent += offers.length;
     framework.lastOfferMs = state.nowMs;
     watchSilence(state, framework, effects);
+    if (state.offered.has(framework)) watchAge(state, framework, state.nowMs, effects);
     toFramework(framework, { type: 'OFFERS', offers }, effects);
   }
   if (rows.inverseOffers.length > 0) sendInverseOffers(state, rows, effects);
   armOfferTimer(state, effects);
 }
 
-type Parties = Pick<Offer, 'framework' | 'agent'>;
+type Parties = Pick<Offer, 'framework' | 'agent' | 'role' | 'isForDemand'>;
 
 /** The framework and agent of a row; null if it cannot be offered. */
 function partiesOf(state: MasterState, rows: OfferRows, row: number): Parties | null {
   const framework = state.frameworks.get(rows.frameworkId(row) as FrameworkId);
   const agent = state.agents.get(rows.agentId(row) as AgentId);
   if (framework?.active !== true || agent?.active !== true || hasMaxExecutors(state, agent)) return null;
-  return { framework, agent };
+
+  // A waiting ACCEPT must not find ever new offers in its way. Those for stated demand are used at once.
+  const role = rows.role(row);
+  const isForDemand = framework.usesQueue || framework.demandRoles.has(role);
+  return isForDemand || !state.optimistic.accepts.has(agent) ? { framework, agent, role, isForDemand } : null;
 }
 
 /** Gangs of which a row cannot be offered. */
@@ -100,7 +122,8 @@ export function hasMaxExecutors({ settings }: MasterState, { executors }: Agent)
 
 function makeOffer(
   state: MasterState,
-  { framework, agent }: Parties,
+  { framework, agent, role, isForDemand }: Parties,
+  resources: Resources,
   rows: OfferRows,
   row: number,
   gangs: Map<number, Gang>,
@@ -115,12 +138,13 @@ function makeOffer(
     agentId: agent.id,
     framework,
     agent,
-    role: rows.role(row),
-    resources: rows.resources(row),
-    rows,
+    role,
+    resources,
+    rows: resources === rows.resources(row) ? rows : null,
     row,
     madeMs: state.nowMs,
-    isForDemand: framework.usesQueue || framework.demandRoles.has(rows.role(row)),
+    isForDemand,
+    isOptimistic: false,
     gang,
     planned,
   };
@@ -131,10 +155,7 @@ function makeOffer(
   }
   if (number !== undefined && gang !== null) gangs.set(number, gang);
   gang?.offers.add(offer);
-  state.offers.set(offer.id, offer);
-  framework.offers.add(offer);
-  agent.offers.add(offer);
-  countOpen(offer, 1);
+  addExclusive(state, offer);
   return offerMessage(offer);
 }
 
@@ -185,13 +206,16 @@ export function urlOf(agent: Agent): NonNullable<OfferMessage['url']> {
   return { scheme: 'http', address, path: '/slave(1)' };
 }
 
-/** Removes an offer; its resources stay allocated to the framework. */
+/** Removes an offer; the resources of an exclusive one stay allocated to the framework. */
 export function removeOffer(state: MasterState, offer: Offer): void {
-  state.offers.delete(offer.id);
-  const { framework } = offer;
-  framework.offers.delete(offer);
-  noteRemoved(state, offer);
-  offer.agent.offers.delete(offer);
+  if (offer.isOptimistic) {
+    noteAge(state, offer);
+    deleteOptimistic(state, offer);
+    return;
+  }
+
+  deleteExclusive(state, offer);
+  noteAnswered(state, offer);
   offer.gang?.offers.delete(offer);
   if (offer.planned === undefined) return;
 
@@ -202,13 +226,13 @@ export function removeOffer(state: MasterState, offer: Offer): void {
 
 /** Recovers an offer's resources without notifying the framework. */
 export function discardOffer(state: MasterState, offer: Offer, filters: Filters | null = null): void {
-  state.allocator.recoverRows(offer.rows, [offer.row], filters);
+  recover(state, [offer], filters);
   removeOffer(state, offer);
 }
 
 /** Recovers an offer's resources and sends RESCIND, also for the other offers of its gang. */
 export function rescindOffer(state: MasterState, offer: Offer, effects: MasterEffect[]): void {
-  if (!state.offers.has(offer.id)) return;
+  if (findOffer(state, offer.id) === undefined) return;
   for (const one of offer.gang === null ? [offer] : [...offer.gang.offers]) {
     one.framework.counters.offersRescinded++;
     toFramework(one.framework, { type: 'RESCIND', offerId: one.id }, effects);
@@ -233,7 +257,7 @@ export function decline(
   const filters = call.filters ?? {};
   const declined: Offer[] = [];
   for (const id of call.offerIds) {
-    const offer = state.offers.get(id);
+    const offer = findOffer(state, id);
     if (offer === undefined || offer.framework !== framework) {
       warn(effects, 'ignoring decline of offer that is no longer valid', { offer: id, framework: framework.id });
       continue;
@@ -242,19 +266,25 @@ export function decline(
     framework.counters.offersDeclined++;
     declined.push(offer);
   }
-  recoverDeclined(state, declined, filters);
+  recover(state, declined, filters);
   for (const offer of declined) rescindGang(state, offer, effects);
 
   noteDeclined(state, declined, filters);
+  if (declined.length > 0) noteResponse(state, declined[0]!, true);
 }
 
 /** Consecutive offers of the same run are recovered in one call. */
-function recoverDeclined({ allocator }: MasterState, offers: readonly Offer[], filters: Filters): void {
+function recover({ allocator }: MasterState, offers: readonly Offer[], filters: Filters | null): void {
   let numbers: number[] = [];
-  offers.forEach(({ rows, row }, at) => {
-    numbers.push(row);
-    if (offers[at + 1]?.rows === rows) return;
-    allocator.recoverRows(rows, numbers, filters);
+  offers.forEach((offer, at) => {
+    if (offer.isOptimistic) return allocator.optimistic.refuse(offer, filters);
+    if (offer.rows === null) return allocator.recoverOffers([offer], filters);
+
+    numbers.push(offer.row);
+    const next = offers[at + 1];
+    if (next?.rows === offer.rows && !next.isOptimistic) return;
+
+    allocator.recoverRows(offer.rows, numbers, filters);
     numbers = [];
   });
 }

@@ -10,7 +10,7 @@ import type { Framework, MasterState } from '../state.js';
 const SILENCE_MS = 3000;
 
 /** A timer that is so late shows that the master itself was stalled, and may not have read the latest calls yet. */
-const STALL_MS = 500;
+export const STALL_MS = 500;
 
 function arm(framework: Framework, atMs: number, effects: MasterEffect[]): void {
   framework.silenceAtMs = atMs;

@@ -20,6 +20,7 @@ import type { Agent, Framework, MasterState } from '../state.js';
 import { usedByFramework } from '../usage.js';
 import { validateOperation } from '../validation/index.js';
 import { noteIdentity } from '../agents/record.js';
+import { openOffersOf } from '../offers/offer-table.js';
 
 export function dropOperation(
   state: MasterState,
@@ -126,7 +127,7 @@ export function rescindVolumes(
   effects: MasterEffect[],
 ): void {
   const volumes = resourcesFromMessages(destroy?.volumes);
-  for (const offer of [...agent.offers]) {
+  for (const offer of openOffersOf(agent)) {
     if (volumes.lots.some((lot) => offer.resources.lots.some((own) => own.descriptor.key === lot.descriptor.key))) {
       rescindOffer(state, offer, effects);
     }

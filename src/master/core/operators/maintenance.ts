@@ -18,6 +18,7 @@ import { removeInverseOffer, rescindOffer, withdrawInverseOffer } from '../offer
 import { type CallOf, DONE, type OperatorHandler, refused } from './handler.js';
 import { toAgent } from '../send.js';
 import type { Agent, MasterState } from '../state.js';
+import { openOffersOf } from '../offers/offer-table.js';
 
 type Calls = 'UPDATE_UNAVAILABILITY' | 'UPDATE_MAINTENANCE_SCHEDULE' | 'START_MAINTENANCE' | 'STOP_MAINTENANCE';
 
@@ -87,7 +88,7 @@ function updateUnavailability(
     withdrawInverseOffer(state, inverseOffer);
     removeInverseOffer(state, inverseOffer, true, effects);
   }
-  for (const offer of [...agent.offers]) rescindOffer(state, offer, effects);
+  for (const offer of openOffersOf(agent)) rescindOffer(state, offer, effects);
   state.allocator.updateUnavailability(agent.id, unavailability);
   agent.unavailability = unavailability;
 }

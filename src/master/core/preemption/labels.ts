@@ -11,6 +11,7 @@ import { tasksOf } from '../offers/accept.js';
 import type { Framework, MasterState, Offer, Task } from '../state.js';
 import type { Cause, Inheritance, PreemptionState } from './model.js';
 import { claimantLabel, formerClaimants, inheritedMs } from './task-facts.js';
+import { findOffer } from '../offers/offer-table.js';
 
 /** Per framework; the oldest is dropped. */
 const MAX_INHERITANCES = 10_000;
@@ -69,7 +70,7 @@ function labelled(own: PreemptionState, offer: Offer, task: TaskInfo, priority: 
 export function labelTasks(state: MasterState, framework: Framework, call: MessageOf<'ACCEPT'>): MessageOf<'ACCEPT'> {
   const { preemption: own } = state;
   if (own === null || call.operations === undefined) return call;
-  const offers = call.offerIds.flatMap((id) => state.offers.get(id) ?? []);
+  const offers = call.offerIds.flatMap((id) => findOffer(state, id) ?? []);
   if (offers.length < call.offerIds.length || offers.some((offer) => offer.framework !== framework)) return call;
   const priorityOf = (offer: Offer): number => {
     const planned = offer.planned && state.allocator.preemption.plannedPriority(offer, offer.planned);

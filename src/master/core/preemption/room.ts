@@ -5,6 +5,7 @@ import type { Shortage, WaitingRequest } from '../../../allocator/preemption/sho
 import { backoffMs } from '../../../base/backoff.js';
 import { Resources } from '../../../resources/resources.js';
 import { amountsFor } from '../../../resources/task-resources.js';
+import { intersection } from '../../../resources/transform.js';
 import type { MasterEffect } from '../events.js';
 import { sendAllocation } from '../offers/offers.js';
 import type { Agent, Framework, MasterState, Offer } from '../state.js';
@@ -21,10 +22,6 @@ interface Part {
   readonly usable: Resources;
 }
 
-function common(a: Resources, b: Resources): Resources {
-  return a.minus(a.minus(b));
-}
-
 export function isComplete({ resources, held }: Room): boolean {
   return held.contains(resources);
 }
@@ -32,12 +29,12 @@ export function isComplete({ resources, held }: Room): boolean {
 /** What a room lacks, is free on its agent, and may be held. A service that was its victim keeps no place there. */
 function takeable({ allocator }: MasterState, shortage: Shortage, room: Room): Resources {
   const { agent, resources, held, offered, awaited, allowed } = room;
-  const wanted = common(resources.minus(held), allocator.preemption.available(agent.id));
+  const wanted = intersection(resources.minus(held), allocator.preemption.available(agent.id));
   if (wanted.isEmpty) return wanted;
 
   const freed = sumOf(awaited.filter((task) => !isLive(task)));
-  const unclaimed = common(wanted, allocator.preemption.availableTo(shortage, agent.id).plus(freed));
-  return allowed === null ? unclaimed : common(unclaimed, allowed.plus(freed).minus(held).minus(offered));
+  const unclaimed = intersection(wanted, allocator.preemption.availableTo(shortage, agent.id).plus(freed));
+  return allowed === null ? unclaimed : intersection(unclaimed, allowed.plus(freed).minus(held).minus(offered));
 }
 
 /** Holds what has become free, and returns the rooms that have got more. Call it before every allocation. */

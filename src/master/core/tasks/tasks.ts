@@ -12,7 +12,7 @@ import { countReason } from '../counters.js';
 import { recordEnd } from '../ended-tasks.js';
 import { countUse, hasReleasedResources } from '../usage.js';
 import { evictOldest } from '../history.js';
-import { noteAsking } from '../flow/recipients.js';
+import { noteTask } from '../flow/responses.js';
 import { forgetEnd } from '../offers/time-limits.js';
 import type { Agent, Framework, RecordedStatus, MasterState, Task, TaskExtras } from '../state.js';
 import { reoffer } from '../send.js';
@@ -124,7 +124,7 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
   framework.tasks.set(task.id, task);
   agent.tasks.add(task);
   framework.counters.live[state]++;
-  noteAsking(master, framework);
+  noteTask(master, framework, task.resources);
 
   // A running task of a returning agent overtakes no request. Using the allocator would also end the batch of agents.
   if (state === 'TASK_STAGING' && master.settings.adaptiveOffers) {

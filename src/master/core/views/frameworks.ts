@@ -20,6 +20,7 @@ import { seconds } from './json.js';
 import { printViews, printNested, printWithLists } from './print.js';
 import { type Visibility, visibleItems } from './visibility.js';
 import { viewTask } from './tasks.js';
+import { disjointOffersOf } from '../offers/offer-table.js';
 
 function viewOffer(offer: Offer): OfferFields {
   return {
@@ -91,7 +92,7 @@ export function printFramework(
     tasks: printViews(visibleItems(visibility, 'task', tasks.values()), viewTask),
     unreachable_tasks: printViews(visibleItems(visibility, 'task', unreachableTasks.values()), viewTask),
     completed_tasks: printViews(visibleItems(visibility, 'task', completedTasks.toArray()), viewTask),
-    offers: printViews([...framework.offers], viewOffer),
+    offers: printViews(disjointOffersOf(framework), viewOffer),
     executors: printViews(visibleItems(visibility, 'executor', executors), viewExecutor),
   });
 }
@@ -118,7 +119,7 @@ export function agentAddress(state: MasterState, id: Agent['id']): { hostname: s
 
 /** All outstanding offers, oldest first, with creation time (in seconds), framework name and agent address. */
 export function printOffers(state: MasterState, visibility: Visibility = null): Generator<string> {
-  const visible = [...state.offers.values()].filter(({ framework }) => visibility?.framework(framework) ?? true);
+  const visible = disjointOffersOf(state).filter(({ framework }) => visibility?.framework(framework) ?? true);
   const view = (offer: Offer): OfferJson => ({
     ...viewOffer(offer),
     made_time: seconds(offer.madeMs),

@@ -57,7 +57,7 @@ function clusterMetrics(state: MasterState, atMs: number): Metrics {
   const metrics: Metrics = {
     'master/uptime_secs': Math.max(0, atMs - state.settings.startMs) / 1000,
     'master/elected': state.electedMs === null ? 0 : 1,
-    'master/outstanding_offers': state.offers.size,
+    'master/outstanding_offers': state.offers.size + state.optimistic.offers.size,
     'master/slaves_unreachable': state.unreachableAgents.size,
   };
   for (const name of ALWAYS_ZERO) metrics[`master/${name}`] = 0;

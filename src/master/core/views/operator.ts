@@ -30,6 +30,7 @@ import { offerMessage } from '../offers/offers.js';
 import type { Agent, Executor, Framework, MasterState, Task } from '../state.js';
 import { type Pieces, printItems, printNested, printWithLists } from './print.js';
 import { type Visibility, visibleAgent, visibleFramework, visibleItems, visibleResources } from './visibility.js';
+import { disjointOffersOf } from '../offers/offer-table.js';
 
 /** One list of a message. */
 export interface ViewList {
@@ -92,11 +93,11 @@ function listOfFrameworks(
   const describe = (item: Framework): OperatorFramework => visibleFramework(visibility, describeFrameworkFully(item));
   const print = (item: Framework): string =>
     printV1Json(operatorFramework, asSent(state, operatorFramework, describe(item)));
-  const inside = ({ offers, inverseOffers }: Framework): ViewMessage => ({
+  const inside = (item: Framework): ViewMessage => ({
     schema: operatorFramework,
     lists: [
-      listOf(state, 'offers', [...offers], offerMessage, offer),
-      listOf(state, 'inverseOffers', [...inverseOffers], describeInverseOffer, inverseOffer),
+      listOf(state, 'offers', disjointOffersOf(item), offerMessage, offer),
+      listOf(state, 'inverseOffers', [...item.inverseOffers], describeInverseOffer, inverseOffer),
     ],
   });
   return {

@@ -97,7 +97,7 @@ export function printOverview(
     ...(silent === 0 ? {} : { silent_agents: silent }),
     tasks: counts,
     resources: viewResources(state),
-    offers: state.offers.size,
+    offers: state.offers.size + state.optimistic.offers.size,
     ...more,
   };
   const view = (framework: Framework): FrameworkJson =>

@@ -34,7 +34,7 @@ export function declinersText(
   return names.length === 0 ? counted(decliners.length, 'other framework') : namesText(names, decliners.length);
 }
 
-function isDeclining({ active, usesQueue, roles, suppressedRoles, conduct }: Framework, nowMs: number): boolean {
+function isDeclining({ active, usesQueue, roles, suppressedRoles, offerHistory }: Framework, nowMs: number): boolean {
   const isOffered = active && !usesQueue && suppressedRoles.size < roles.size;
-  return isOffered && conduct.declinedMs >= conduct.askedMs && nowMs - conduct.declinedMs < RECENT_MS;
+  return isOffered && offerHistory.declinedMs >= offerHistory.askedMs && nowMs - offerHistory.declinedMs < RECENT_MS;
 }

@@ -6,6 +6,7 @@ import { unmetText } from '../../frameworks/unmet-demand.js';
 import type { Framework, MasterState, Task } from '../../state.js';
 import { demandOf } from '../demand.js';
 import { cutName, forTime } from './text.js';
+import { openOffersOf } from '../../offers/offer-table.js';
 
 export interface StatedNeed {
   /** What a task of the first waiting request needs. */
@@ -97,7 +98,7 @@ export function demandMet(
   }
   const isMet = (role: string): boolean => demand.has(role) && waitingIn(demand.get(role)!) === undefined;
   if (roles.length === 0 || !roles.every(isMet)) return null;
-  const [oldest] = framework.offers;
+  const [oldest] = openOffersOf(framework);
   if (oldest !== undefined) return ['unanswered', `has not answered its offers${forTime(oldest.madeMs, nowMs)}`];
   return ['demand-met', 'waits for nothing: it has been offered all that it stated'];
 }

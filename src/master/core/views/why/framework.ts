@@ -4,7 +4,7 @@ import type { ExplanationJson, ReasonJson, ResourceMap } from '../../../../proto
 import { type Quantities, quantitiesFromRecord, quantitiesToRecord } from '../../../../resources/quantities.js';
 import { isSilent } from '../../agents/pings.js';
 import { forecastWait } from '../../forecast/index.js';
-import { isBusy } from '../../flow/rounds.js';
+import { isBusy } from '../../flow/records.js';
 import { isPreempting, preemptionReasons } from '../../preemption/views.js';
 import type { Framework, MasterState } from '../../state.js';
 import { demandFields } from '../demand.js';
@@ -101,7 +101,7 @@ export function* explainFramework(
   const basics = { total, nowMs, isVisible, isJob: job !== undefined, home: home?.host };
   const isAnyFree = obstacles.some(({ reason }) => reason === 'next' || reason === 'offered');
   const decliners = isAnyFree ? declinersText(state, framework, waiting, basics) : null;
-  const pacing = obstacles.some(({ reason }) => reason === 'next') ? pacingOf(state, framework, waiting, nowMs) : null;
+  const pacing = obstacles.some(({ reason }) => reason === 'next') ? pacingOf(state, framework, waiting) : null;
   const texts = { ...basics, decliners, pacing: pacing?.cause };
   const isLacking = need !== null && total > 0;
   const impossible = stated?.impossible ?? null;
@@ -127,20 +127,15 @@ export function* explainFramework(
   }
   if (home !== null) reasons.push({ reason: 'bound', text: `it can run only on its agent ${home.host}` });
   if (pacing !== null) reasons.push({ reason: 'paced', text: pacing.remedy });
-  reasons.push(...skipReasons(framework));
-  const held = heldText(
-    state,
-    framework,
-    obstacles.find(({ reason }) => reason === 'offered')?.firstMs ?? nowMs,
-    nowMs,
-  );
+  reasons.push(...skipReasons(framework, pacing === null ? pacingOf(state, framework, waiting) : null));
+  const held = heldText(state, obstacles.find(({ reason }) => reason === 'offered')?.firstMs ?? nowMs, nowMs);
   if (held !== null) reasons.push({ reason: 'held', text: held });
   if (isContended) reasons.push(...fairness(context, framework, waiting));
   reasons.push(...preemptionReasons(state, framework, waiting, nowMs, named), ...silentAgents(state));
   // The tasks of the framework are those of all jobs.
   const failing = job === undefined ? failingText(framework) : null;
   if (failing !== null) reasons.push({ reason: 'failing', text: failing });
-  const isPassedOn = state.flow.passesOn && (stated !== null || isBusy(framework.conduct, nowMs));
+  const isPassedOn = state.flow.passesOn && (stated !== null || isBusy(framework.offerHistory, nowMs));
   const delay = decliners === null || isPassedOn ? null : 'each decline before it costs an allocation interval';
   const doubt =
     failing ?? decliningText(framework, count.nearest()) ?? (pacing === null ? delay : 'its offers are paced');

@@ -10,6 +10,7 @@ import type { Resources } from '../../../../resources/resources.js';
 import { amountFor } from '../../../../resources/task-resources.js';
 import { hasMaxExecutors } from '../../offers/offers.js';
 import type { Agent, Framework, MasterState } from '../../state.js';
+import { openOffersOf } from '../../offers/offer-table.js';
 
 /** `unreachable` and `awaited` agents are not registered; the others refine reasons of the allocator. */
 export type ObstacleReason =
@@ -100,7 +101,7 @@ export class ObstacleCount {
       obstacle.agents++;
 
       if (reason === 'offered' || reason === 'unanswered')
-        for (const { madeMs } of agent.offers) noteTime(obstacle, madeMs);
+        for (const { madeMs } of reason === 'offered' ? agent.offers : openOffersOf(agent)) noteTime(obstacle, madeMs);
       if (verdict.untilMs !== null) noteTime(obstacle, verdict.untilMs);
       if (reason === 'offered') for (const { framework } of agent.offers) obstacle.others.add(framework);
 
@@ -148,6 +149,10 @@ export class ObstacleCount {
       return agent.hasDiskPressure ? 'disk_pressure' : 'inactive';
     }
     if (reason === 'next' && hasMaxExecutors(state, agent)) return 'executors';
+
+    const isKept = [...agent.optimisticOffers].some((offer) => offer.framework === this.framework);
+    if (isKept && (reason === 'next' || TOO_LITTLE.has(reason))) return 'unanswered';
+
     if (!TOO_LITTLE.has(reason) || agent.offers.size === 0) return reason;
     return [...agent.offers].some((offer) => offer.framework === this.framework) ? 'unanswered' : 'offered';
   }

@@ -1,8 +1,7 @@
 /** Why the master limits the offers of a framework although agents are free, and what the framework can do. */
 import type { ReasonJson } from '../../../../protocol/master-responses.js';
-import { HOLD_MS } from '../../flow/held-offers.js';
 import type { Recipient } from '../../flow/records.js';
-import { isPaused } from '../../flow/whole-events.js';
+import { EXCLUSIVE_MS } from '../../optimistic/records.js';
 import type { Framework, MasterState } from '../../state.js';
 
 export interface Pacing {
@@ -12,54 +11,39 @@ export interface Pacing {
 
 const ASK = 'REVIVE for new work and SUPPRESS without any, or state demand';
 
-function pacingIn({ flow }: MasterState, recipient: Recipient, nowMs: number): Pacing | null {
-  if (isPaused(recipient, nowMs)) {
+function pacingIn({ flow: { budget } }: MasterState, { state, maxEvent }: Recipient): Pacing | null {
+  if (state === 'paused') {
     const cause = 'its offers pause until its filters have ended, so that it gets the free agents in one event';
     return { cause, remedy: `to get offers at once, it can ${ASK}` };
   }
 
-  if (recipient.pacedBy === 'reserve') {
-    const cause = 'its offers are paced: it holds offers, so some agents are kept for other frameworks';
-    return { cause, remedy: 'to get these agents, it can decline unused offers within a second, or state demand' };
+  if (state === 'at-quota') {
+    const cause = 'the offers that it keeps already have all that quotas leave to it';
+    return { cause, remedy: 'to get other agents, it can decline unused offers' };
   }
 
-  if (recipient.pacedBy === null || flow.budget === Infinity) return null;
+  if (state === 'open' || maxEvent !== Infinity || budget.total === Infinity) return null;
 
-  const cause = `its offers are paced: frameworks share ${flow.budget} unasked offers a second (--offer-budget)`;
+  const cause = `its offers are paced: frameworks share ${Math.round(budget.total)} unasked offers a second (--offer-budget)`;
   return { cause, remedy: `to get more at once, it can ${ASK}` };
 }
 
-/** Why offers that others have held since `sinceMs` are not rescinded for a framework; null if they still may be. */
-export function heldText(
-  { settings }: MasterState,
-  { conduct }: Framework,
-  sinceMs: number,
-  nowMs: number,
-): string | null {
-  if (settings.offerTimeoutMs !== undefined || nowMs - sinceMs < 2 * HOLD_MS) return null;
-
-  const hasNoClaim = [...conduct.recipients.values()].some(({ claim }) => claim === null);
-  const rule = hasNoClaim
-    ? 'are rescinded for it only after its REVIVE'
-    : 'are rescinded only as far as shares and quotas give them to it';
-  return `offers that others hold ${rule}; --offer-timeout of the master ends all of them`;
+/** Why offers that others have held since `sinceMs` are still exclusive; null if they are too young for that question. */
+export function heldText({ optimistic }: MasterState, sinceMs: number, nowMs: number): string | null {
+  if (optimistic.gathered.size === 0 || nowMs - sinceMs <= EXCLUSIVE_MS) return null;
+  return 'a framework may gather offers until it has its fair share; --offer-timeout of the master ends all offers';
 }
 
-/** Explains the filters that a framework has not set itself. */
-export function skipReasons({ conduct }: Framework): ReasonJson[] {
-  if (conduct.refuseMs !== 0 || [...conduct.recipients.values()].every(({ skipped }) => skipped.size === 0)) return [];
+/** Explains the filters that a framework has not set itself, and the pacing that applies once they end. */
+export function skipReasons({ offerHistory, recipients }: Framework, pacing: Pacing | null): ReasonJson[] {
+  if (offerHistory.refuseMs !== 0 || [...recipients.values()].every(({ skipped }) => skipped.size === 0)) return [];
 
-  return [
-    { reason: 'paced', text: 'the master filters agents that it has declined, until others have had their turn' },
-  ];
+  const skips = 'the master filters agents that it has declined, until others have had their turn';
+  const texts = pacing === null ? [skips] : [skips, pacing.cause, pacing.remedy];
+  return texts.map((text) => ({ reason: 'paced', text }));
 }
 
-export function pacingOf(
-  state: MasterState,
-  { conduct }: Framework,
-  roles: readonly string[],
-  nowMs: number,
-): Pacing | null {
-  const recipients = roles.flatMap((role) => conduct.recipients.get(role) ?? []);
-  return recipients.flatMap((recipient) => pacingIn(state, recipient, nowMs) ?? [])[0] ?? null;
+export function pacingOf(state: MasterState, { recipients }: Framework, roles: readonly string[]): Pacing | null {
+  const ofRoles = roles.flatMap((role) => recipients.get(role) ?? []);
+  return ofRoles.flatMap((recipient) => pacingIn(state, recipient) ?? [])[0] ?? null;
 }

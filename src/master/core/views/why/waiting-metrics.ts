@@ -4,6 +4,7 @@
  */
 import type { Framework, MasterState } from '../../state.js';
 import { ObstacleCount, type ObstacleReason } from './obstacles.js';
+import { openOffersOf } from '../../offers/offer-table.js';
 
 /** A framework counts as waiting if it has had no offer for this time. */
 const WAITING_MS = 5_000;
@@ -27,7 +28,7 @@ export function* waitingMetrics(state: MasterState, nowMs: number): Generator<Re
   const standstill = state.allocator.isPaused ? 'paused' : state.agents.size === 0 ? 'no-agents' : null;
   const open = new Set<Waiting>();
   for (const one of waitingFrameworks(state, nowMs)) {
-    const hasOffer = [...one.framework.offers].some(({ role }) => role === one.role);
+    const hasOffer = openOffersOf(one.framework).some(({ role }) => role === one.role);
     const reason = hasOffer ? 'unanswered' : standstill;
     if (reason === null) open.add(one);
     else add(one, reason);

@@ -1,4 +1,4 @@
-/** How many offers a framework gets, and of which agents: after REVIVE, from the budget, and while it holds offers. */
+/** How many offers a framework gets, and of which agents: after REVIVE, and from the budget. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { printWhy } from '../../../src/master/core/views/index.js';
@@ -62,7 +62,7 @@ for (const agents of [40, 80]) {
   test(`idle frameworks share the budget on ${agents} agents, and each sees all of them in one event`, () => {
     const world = cluster(agents, { offerBudget: 20 });
     const idle = [decliner(world, 0), decliner(world, 0, { name: 'other' })];
-    world.play(2000);
+    world.play(18_000);
     for (const { sizes } of idle) sizes();
 
     world.play(32_500);
@@ -94,34 +94,6 @@ test('a limited event has the agents with reservations of its role', () => {
   }
 });
 
-test('a tenth of the agents is kept from a holder for a minute after another framework has revived', () => {
-  const world = cluster(25);
-  world.framework().send({ type: 'REVIVE' }).send({ type: 'SUPPRESS' });
-  const holder = world.responder(world.framework({ name: 'holder' }));
-
-  world.play(59_000);
-  assert.equal(holder.times.length, 23);
-  assert.match(why(world, 'holder'), /some agents are kept.*decline unused offers/);
-
-  world.play(3000);
-  assert.equal(holder.times.length, 25);
-});
-
-test('a framework that revives gets one held agent after 10 s, and no more if it declines that', () => {
-  const world = cluster(6);
-  const holder = world.responder(world.framework());
-  world.play(100);
-  const { peer, sizes } = decliner(world, 3600);
-  peer.send({ type: 'REVIVE' });
-
-  world.play(9800);
-  assert.deepEqual(sizes(), []);
-
-  world.play(60_000);
-  assert.deepEqual(sizes(), [1]);
-  assert.equal(world.state.frameworks.get(holder.peer.id).counters.offersRescinded, 1);
-});
-
 test('a framework with long filters gets all agents in the first event after its REVIVE', () => {
   const world = cluster(12);
   const { peer, sizes } = decliner(world, 120);
@@ -137,15 +109,6 @@ test('an agent that a busy framework declines in one role moves on to its other 
   peer.send({ type: 'REVIVE' });
   world.play(500);
   assert.deepEqual(sizes(), [1, 1, 1]);
-});
-
-test('why says that held offers yield only to a framework that has revived', () => {
-  const world = cluster(2);
-  world.framework();
-  world.play(100);
-  decliner(world, 5);
-  world.play(25_000);
-  assert.match(why(world, 'idle'), /rescinded for it only after its REVIVE/);
 });
 
 test('a budget beyond the numbers of the engine is no limit', () => {
@@ -164,20 +127,6 @@ test('the first event after a REVIVE stays small if a busy master makes it late'
   assert.deepEqual(sizes(), [8]);
 });
 
-test('a holder below its share gets half of the reserve beside one that holds all the rest', () => {
-  const world = cluster(300);
-  world.framework().send({ type: 'REVIVE' }).send({ type: 'SUPPRESS' });
-  const pool = world.responder(world.framework({ name: 'pool' }));
-  world.play(4000);
-  const gatherer = world.responder(world.framework({ name: 'gatherer' }));
-
-  world.play(4000);
-  assert.equal(pool.times.length, 270);
-
-  // Half of the reserve of 30, and the few that a holder without offers gets in any case.
-  assert.equal(gatherer.times.length, 15 + 2);
-});
-
 test('why begins with the pacing while a response is on its way, and names the filters of the master', () => {
   const world = cluster(200, { offerBudget: 100 });
   decliner(world, 0, { name: 'other' });
@@ -186,11 +135,56 @@ test('why begins with the pacing while a response is on its way, and names the f
   slow.respond = (offers) => decline(peer, offers, 0);
   world.play(5000);
 
-  const { offers, conduct } = world.state.frameworks.get(peer.id);
-  const isAtEvent = () => offers.size > 0 && offers.size < 50 && conduct.recipients.get('*').skipped.size > 0;
+  const { offers, recipients } = world.state.frameworks.get(peer.id);
+  const isAtEvent = () => offers.size > 0 && offers.size < 50 && recipients.get('*').skipped.size > 0;
   for (let ms = 0; ms < 20_000 && !isAtEvent(); ms++) world.play(1);
   assert.ok(isAtEvent());
 
   assert.match(JSON.parse(why(world, 'idle')).summary, /its offers are paced/);
   assert.match(why(world, 'idle'), /the master filters agents that it has declined/);
 });
+
+test('with the default budget, each of many frameworks gets an event in every interval', () => {
+  const world = cluster(1, {});
+  const { budget } = world.state.flow;
+  budget.resize(world.nowMs, 5000, 2000);
+  for (let i = 0; i < 2000; i++) budget.set({ tokens: 0, refilledAt: 0 }, world.nowMs, 0);
+
+  assert.ok(budget.waitMs(0) <= 1000);
+});
+
+test('a framework that uses offers never pauses', () => {
+  const world = cluster(45);
+  const worker = world.responder(world.framework().send({ type: 'SUPPRESS' }).send({ type: 'REVIVE' }));
+  const { peer } = worker;
+  worker.respond = ([first, ...others]) => {
+    peer.launch(first, task(first.id, first, 'cpus:0.1;mem:32'));
+    decline(peer, others);
+  };
+
+  for (let step = 0; step < 40; step++) {
+    world.play(250);
+    assert.notEqual(world.state.frameworks.get(peer.id).recipients.get('*').state, 'paused');
+  }
+});
+
+for (const rival of ['revives', 'states demand']) {
+  test(`a slow framework keeps its share beside a quick one that ${rival}`, () => {
+    const world = cluster(60, { weights: [{ role: 'prod', weight: 3 }] });
+    const [prod, dev] = Object.entries({ prod: 700, dev: 1 }).map(([role, delayMs]) => {
+      const peer = world.framework({ role, capabilities: [{ type: 'DEMAND' }] }).send({ type: 'SUPPRESS' });
+      const one = world.responder(peer, delayMs);
+      one.respond = (offers) => offers.forEach((offer) => peer.launch(offer, task(offer.id, offer, 'cpus:4;mem:4096')));
+      return one;
+    });
+
+    prod.peer.send({ type: 'REVIVE' });
+    world.play(50);
+    const demand = { dev: [{ resources: { cpus: 4, mem: 4096 }, count: 60 }] };
+    dev.peer.send(rival === 'revives' ? { type: 'REVIVE' } : { type: 'REVIVE', demand });
+    world.play(3000);
+
+    assert.equal(prod.times.length + dev.times.length, 60);
+    assert.ok(prod.times.length >= 44, `${prod.times.length} agents`);
+  });
+}

@@ -1,0 +1,119 @@
+/**
+ * The states of a paced client. The engine knows how many offers each client may get, and is told only of changes.
+ *
+ *             filled              answered, timeout
+ *     open ──────────▶ awaiting ─────────────────────▶ throttled
+ *      ▲                                                   │
+ *      └──────────── it has the tokens for an event ───────┘
+ *
+ * `paused` (whole-events.ts) and `at-quota` (optimistic/overlaps.ts) interrupt any state until their timeout, or until
+ * the client uses an offer. A REVIVE ends every state.
+ */
+import { GROW_MS, GROWTH, WINDOW_END } from '../../../allocator/filters/windows.js';
+import type { MasterState } from '../state.js';
+import { isBusy, type Recipient, wantsMore } from './records.js';
+
+/** The master awaits the response to an event for this time. */
+const RESPONSE_MS = 1000;
+
+/** `changed`: its tokens or its history have changed. `filled`: an event had as many offers as were allowed. */
+type Input = 'changed' | 'filled' | 'answered' | 'used' | 'revived' | 'timeout' | 'paused' | 'at-quota' | 'removed';
+
+/** The inputs that end a state in which more tokens are of no use. */
+const ENDED_BY: Partial<Record<Recipient['state'], readonly Input[]>> = {
+  awaiting: ['answered', 'revived', 'timeout'],
+  paused: ['used', 'revived', 'timeout'],
+  'at-quota': ['used', 'revived', 'timeout'],
+};
+
+/** `untilMs` is the end of the states `paused` and `at-quota`. */
+export function transition(state: MasterState, recipient: Recipient, input: Input, untilMs = Infinity): void {
+  const { flow, nowMs } = state;
+  const tokens = flow.budget.tokensOf(recipient.bucket, nowMs);
+
+  if (input === 'filled') recipient.filledMs = nowMs;
+  if (input === 'answered') recipient.isLate = false;
+  if (input === 'timeout' && recipient.state === 'awaiting') recipient.isLate = true;
+
+  if (input === 'paused' || input === 'at-quota' || input === 'removed') {
+    enter(state, recipient, input, untilMs);
+  } else if (input === 'filled' && !recipient.isLate) {
+    if (recipient.state !== 'awaiting') enter(state, recipient, 'awaiting', nowMs + RESPONSE_MS);
+  } else if (ENDED_BY[recipient.state]?.includes(input) !== false) {
+    const readyMs = input === 'revived' ? nowMs : readyMsOf(state, recipient, tokens);
+    if (readyMs > nowMs) enter(state, recipient, 'throttled', readyMs);
+    else open(state, recipient);
+  }
+
+  updateLimits(state, recipient, tokens);
+}
+
+/** The delay after a filled event leaves time for a SUPPRESS to arrive. Clients that wait for tokens share cycles. */
+function readyMsOf({ flow: { budget }, nowMs }: MasterState, { filledMs }: Recipient, tokens: number): number {
+  if (tokens >= budget.leastEvent) return (filledMs ?? -Infinity) + GROW_MS;
+
+  // A client at the end of its overdraft may overdraw again long before it is open.
+  const spendable = tokens + budget.depth < budget.leastEvent ? tokens + budget.depth : tokens;
+  return Math.ceil((nowMs + Math.max(1, budget.waitMs(spendable))) / GROW_MS) * GROW_MS;
+}
+
+/** The event after a filled one may be larger. */
+function open(state: MasterState, recipient: Recipient): void {
+  const { filledMs, maxEvent } = recipient;
+  if (filledMs !== null && state.nowMs >= filledMs + GROW_MS) {
+    recipient.maxEvent = maxEvent * GROWTH < state.flow.first * WINDOW_END ? maxEvent * GROWTH : Infinity;
+  }
+
+  recipient.filledMs = null;
+  enter(state, recipient, 'open', Infinity);
+}
+
+function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: Recipient['state'], untilMs: number): void {
+  if (recipient.state === 'awaiting') flow.awaited.delete(recipient);
+
+  if (next === 'open' && recipient.state !== 'open') {
+    flow.opened.add(recipient);
+    flow.dueMs = Math.min(flow.dueMs, nowMs);
+  } else if (untilMs !== Infinity && untilMs !== recipient.untilMs) {
+    flow.timeouts.push({ atMs: untilMs, recipient });
+    flow.dueMs = Math.min(flow.dueMs, untilMs);
+  }
+
+  recipient.state = next;
+  recipient.untilMs = untilMs;
+}
+
+/** Whether only the budget, or a pending response, can keep offers from a client. */
+export function isEligible({ state }: Recipient): boolean {
+  return state === 'open' || state === 'awaiting' || state === 'throttled';
+}
+
+/**
+ * Shares are decided where resources become free, so a client may overdraw its bucket for such agents. Otherwise one
+ * that spends its tokens on leftovers would lose them all. A client that has just revived has tokens enough.
+ */
+export function mayOverdraw({ nowMs, allocator }: MasterState, recipient: Recipient): boolean {
+  return nowMs - recipient.sinceMs >= allocator.steering.intervalMs;
+}
+
+function updateLimits(state: MasterState, recipient: Recipient, tokens: number): void {
+  const { flow, nowMs, allocator } = state;
+  const { depth, leastEvent } = flow.budget;
+  const isOpen = recipient.state === 'open';
+  const isWanting = wantsMore(recipient, nowMs);
+
+  const isSolvent = isWanting || tokens + depth >= leastEvent;
+  const hasOverdraft = !isOpen && isEligible(recipient) && isSolvent && mayOverdraw(state, recipient);
+  const room = isOpen ? Math.min(recipient.maxEvent, Math.floor(tokens)) : 0;
+  const overdraft = hasOverdraft ? Math.max(leastEvent, Math.floor(tokens)) : 0;
+  allocator.steering.setLimits(recipient.client, recipient.state === 'removed' ? Infinity : room, overdraft);
+
+  if ((isOpen && isBusy(recipient.history, nowMs)) || (hasOverdraft && isWanting)) flow.takers.add(recipient);
+  else flow.takers.delete(recipient);
+}
+
+/** The client whose state ends first. */
+export function nextTimeout({ flow: { timeouts } }: MasterState): Recipient | undefined {
+  while (timeouts.size > 0 && timeouts.first()!.atMs !== timeouts.first()!.recipient.untilMs) timeouts.pop();
+  return timeouts.first()?.recipient;
+}

@@ -1,0 +1,75 @@
+/** The OFFERS events of one allocation cycle. The cycle visits agents several times, and a client gets one event. */
+import type { AgentSet } from '../../../allocator/engine/agent-set.js';
+import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
+import type { MasterState } from '../state.js';
+import { transition } from './client-state.js';
+import type { Recipient } from './records.js';
+
+interface OffersEvent {
+  /** The size that the event may have, and the size that it has. */
+  allowed: number;
+  offered: number;
+  /** Those of its offers for which the budget of whole events has paid. */
+  paid: number;
+}
+
+export class Events {
+  /** Only the clients that have got offers, or another limit. */
+  readonly byRecipient = new Map<Recipient, OffersEvent>();
+
+  constructor(private readonly state: MasterState) {}
+
+  of(recipient: Recipient): OffersEvent {
+    let event = this.byRecipient.get(recipient);
+    if (event === undefined) {
+      const { state, maxEvent, bucket } = recipient;
+      const tokens = this.state.flow.budget.base === Infinity ? Infinity : Math.floor(bucket.tokens);
+      event = { allowed: state === 'open' ? Math.min(maxEvent, tokens) : 0, offered: 0, paid: 0 };
+      this.byRecipient.set(recipient, event);
+    }
+    return event;
+  }
+
+  /** Sets the size that a client's event may have in this cycle, whatever its state. */
+  allow(recipient: Recipient, size: number): void {
+    const event = this.of(recipient);
+    event.allowed = size;
+    this.state.allocator.steering.setLimits(recipient.client, Math.max(0, size - event.offered), 0);
+  }
+
+  /** Offers these agents (null: all) in the order of the sorters. */
+  visit(cycle: SteeredCycle, agents: AgentSet | null, allowsOverdraft = false): void {
+    const firstRow = cycle.offers.count;
+    cycle.visit(agents, allowsOverdraft);
+
+    const { clients, count } = cycle.offers;
+    for (let row = firstRow; row < count; row++) {
+      const recipient = this.state.flow.recipients.get(clients[row]!);
+      if (recipient !== undefined) this.of(recipient).offered++;
+    }
+  }
+
+  /** After the cycle: charges the offers, and moves the clients to their next states. */
+  settle(): void {
+    const { state } = this;
+    const { flow, nowMs } = state;
+    const { steering } = state.allocator;
+    let freePart: number | undefined;
+
+    for (const [recipient, { allowed, offered, paid }] of this.byRecipient) {
+      const { bucket, client } = recipient;
+      flow.budget.set(bucket, nowMs, flow.budget.tokensOf(bucket, nowMs) - offered + paid);
+      if (offered > 1) steering.countAsOneGrant(client, offered);
+
+      if (offered === 0 || offered < allowed) {
+        transition(state, recipient, 'changed');
+        continue;
+      }
+
+      transition(state, recipient, 'filled');
+      flow.awaited.delete(recipient);
+      if (recipient.state === 'awaiting') flow.awaited.set(recipient, (freePart ??= steering.freePart()));
+    }
+    this.byRecipient.clear();
+  }
+}

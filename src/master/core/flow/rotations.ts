@@ -1,0 +1,124 @@
+/**
+ * Rotations: a client that has declined an agent skips it until the other clients have been offered it. Otherwise the
+ * clients with the smallest shares, which are the idle ones, would keep it among themselves.
+ *
+ * - Progress: an agent reaches a client after at most one offer to each other client. It moves on at once if a job,
+ *   stated demand or a busy framework may want it, and otherwise with the next cycle.
+ * - Bound: a rotation ends at a tick, so an agent begins at most one in an interval.
+ */
+import type { Client } from '../../../allocator/model.js';
+import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
+import type { AgentId } from '../../../protocol/schema/schema.js';
+import { EXCLUSIVE_MS } from '../optimistic/records.js';
+import type { MasterState, Offer } from '../state.js';
+import { type Decline, isBusy, type Recipient, type Rotation } from './records.js';
+
+/** With more possible takers than this, a cycle costs less than to find out whether one is needed. */
+const FEW_TAKERS = 16;
+
+/** Requests a cycle for those of the agents that the client of an offer has returned, and another one may want. */
+export function passOn(state: MasterState, { framework, role }: Offer, agentIds: readonly AgentId[]): void {
+  const { flow } = state;
+  if (!flow.passesOn) return;
+
+  const { steering } = state.allocator;
+  if (steering.isFullRunDue) return;
+  if (flow.takers.size + flow.stating.size > FEW_TAKERS) return steering.passOn(agentIds, null);
+
+  const own = framework.recipients.get(role);
+  const takers: Client[] = [];
+  for (const taker of flow.takers) {
+    if (taker !== own && (taker.state === 'open' || flow.freed.size > 0)) takers.push(taker.client);
+  }
+
+  for (const id of flow.stating) if (id !== framework.id) steering.addWaitingClients(id, takers);
+  if (takers.length > 0) steering.passOn(agentIds, takers);
+}
+
+function isCurrent({ recipient, revivedMs }: Decline): boolean {
+  return recipient.state !== 'removed' && recipient.revivedMs === revivedMs;
+}
+
+/** Before a cycle: enters the new declines. Most clients have suppressed offers by now, and cost nothing. */
+export function continueRotations(state: MasterState, isTick: boolean): void {
+  const { flow } = state;
+  for (const decline of flow.declines) {
+    if (!isCurrent(decline)) continue;
+
+    const rotation: Rotation = flow.rotations.get(decline.agentId) ?? { declines: new Map(), isOver: false };
+    rotation.declines.set(decline.recipient, decline);
+    flow.rotations.set(decline.agentId, rotation);
+    skipBeforeFilterEnds(state, decline);
+  }
+  flow.declines = [];
+
+  for (const [agentId, rotation] of isTick ? flow.rotations : []) {
+    if (rotation.isOver) endRotation(state, agentId, rotation);
+    else for (const decline of rotation.declines.values()) skipBeforeFilterEnds(state, decline);
+  }
+}
+
+/** Idle clients have an agent for an interval each. A busy one does not wait for all of them. */
+function readmitBusy(state: MasterState, { declines }: Rotation): void {
+  for (const { recipient, agentId } of declines.values()) {
+    if (isBusy(recipient.history, state.nowMs)) leaveRotation(state, recipient, agentId);
+  }
+}
+
+function leaveRotation({ flow, allocator }: MasterState, recipient: Recipient, agentId: AgentId): void {
+  flow.rotations.get(agentId)!.declines.delete(recipient);
+  if (recipient.skipped.delete(agentId)) allocator.steering.unskip(agentId, recipient.client);
+}
+
+/** If the filter of a decline ends before the next tick, the master adds one that lasts until then. */
+function skipBeforeFilterEnds({ flow, agents, allocator }: MasterState, decline: Decline): void {
+  const { recipient, agentId, resources } = decline;
+  const nextTickMs = flow.tickMs + allocator.steering.intervalMs;
+  if (decline.untilMs >= nextTickMs || !isCurrent(decline) || !agents.has(agentId)) return;
+
+  decline.untilMs = nextTickMs;
+  allocator.steering.skip(recipient.client, agentId, resources, nextTickMs);
+  recipient.skipped.add(agentId);
+}
+
+/** Whether the agent is with a client that has yet to respond. */
+function isMoving({ agents, nowMs }: MasterState, agentId: AgentId, justOffered: ReadonlySet<string>): boolean {
+  if (justOffered.has(agentId)) return true;
+
+  for (const { madeMs } of agents.get(agentId)?.offers ?? []) if (nowMs - madeMs < EXCLUSIVE_MS) return true;
+  return false;
+}
+
+/** Returns whether a client has skipped the agent. */
+function endRotation({ flow, allocator }: MasterState, agentId: AgentId, { declines }: Rotation): boolean {
+  let wasSkipped = false;
+  for (const { skipped } of declines.keys()) if (skipped.delete(agentId)) wasSkipped = true;
+  if (wasSkipped) allocator.steering.unskip(agentId);
+
+  declines.clear();
+  flow.rotations.delete(agentId);
+  return wasSkipped;
+}
+
+/** At a tick: ends the rotations of the agents that no other client has taken. Returns whether that may allow offers. */
+export function endRotations(state: MasterState, justOffered: ReadonlySet<string>): boolean {
+  let isAnyOpened = false;
+  for (const [agentId, rotation] of state.flow.rotations) {
+    if (justOffered.has(agentId)) readmitBusy(state, rotation);
+    else if (!isMoving(state, agentId, justOffered) && endRotation(state, agentId, rotation)) isAnyOpened = true;
+  }
+  return isAnyOpened;
+}
+
+/** Lets a client have the agents that it skips and no other has taken. Returns whether there are any. */
+export function stopSkipping(state: MasterState, recipient: Recipient, cycle: SteeredCycle): boolean {
+  const { skipped } = recipient;
+  const before = skipped.size;
+  for (const agentId of skipped) {
+    if (isMoving(state, agentId, cycle.offeredAgents())) continue;
+
+    leaveRotation(state, recipient, agentId);
+    state.flow.rotations.get(agentId)!.isOver = true;
+  }
+  return skipped.size < before;
+}

@@ -1,0 +1,33 @@
+/** The call ACCEPT: validates its offers, which are of one agent and role, or of a whole gang. */
+import type { MessageOf } from '../../../protocol/messages/messages.js';
+import type { MasterEffect } from '../events.js';
+import { acceptOptimistic } from '../optimistic/accepts.js';
+import type { Framework, MasterState } from '../state.js';
+import { upgradeOperation, validateOffers } from '../validation/index.js';
+import { mergeOffers, performAccept, refuseAll } from './accept.js';
+import { acceptGang, gangOf } from './gang.js';
+import { findOffer } from './offer-table.js';
+
+export function acceptOffers(
+  state: MasterState,
+  framework: Framework,
+  received: MessageOf<'ACCEPT'>,
+  effects: MasterEffect[],
+): void {
+  const call = { ...received, operations: (received.operations ?? []).map(upgradeOperation) };
+  const gang = gangOf(state, call.offerIds);
+  if (gang !== null) return acceptGang(state, framework, call, [...gang.offers], effects);
+
+  for (const { type, launch } of call.operations) {
+    if (type !== 'LAUNCH') continue;
+    if (launch !== undefined && launch.taskInfos.length > 0) state.counters.plain.messages_launch_tasks++;
+    else state.counters.plain.messages_decline_offers++;
+  }
+
+  const refusal = validateOffers(call.offerIds, framework.id, (id) => findOffer(state, id));
+  if (refusal !== null) return refuseAll(state, framework, call, refusal, effects);
+
+  const offers = call.offerIds.map((id) => findOffer(state, id)!);
+  if (offers.some(({ isOptimistic }) => isOptimistic)) acceptOptimistic(state, call, offers);
+  else performAccept(state, mergeOffers(state, framework, offers), offers[0]!, call, effects);
+}

@@ -1,0 +1,103 @@
+/**
+ * The tables of open offers. The allocator counts an exclusive offer as allocated to its framework. It counts the
+ * resources of an optimistic offer as free, and only keeps them from the framework that has that offer.
+ */
+import type { OpenOffers } from '../../../allocator/scheduler/pass/open-offers.js';
+import type { OfferId } from '../../../protocol/schema/schema.js';
+import { Resources } from '../../../resources/resources.js';
+import type { AmountsByRole } from '../optimistic/records.js';
+import type { Agent, Framework, MasterState, Offer } from '../state.js';
+
+export function findOffer({ offers, optimistic }: MasterState, id: OfferId): Offer | undefined {
+  return offers.get(id) ?? optimistic.offers.get(id);
+}
+
+/** The optimistic and the exclusive offers, as a copy. */
+export function openOffersOf({ offers, optimisticOffers }: Agent | Framework): Offer[] {
+  return [...optimisticOffers, ...offers];
+}
+
+/** For endpoints, which must not show more than a cluster has: without optimistic offers that may overlap others. */
+export function disjointOffersOf(of: Agent | Framework | MasterState): Offer[] {
+  const optimistic = 'optimistic' in of ? of.optimistic.offers.values() : of.optimisticOffers;
+  const disjoint = [...optimistic].filter(({ agent, framework }) => {
+    const [oldest] = agent.optimisticOffers;
+    return [oldest!, ...agent.offers].every((other) => other.framework === framework && !other.isForDemand);
+  });
+  return [...disjoint, ...of.offers.values()];
+}
+
+export function resourcesIn(offers: Iterable<Offer>): Resources {
+  let sum = Resources.EMPTY;
+  for (const { resources } of offers) sum = sum.plus(resources);
+  return sum;
+}
+
+/** The amounts in the exclusive offers of these frameworks, without those for stated demand. */
+export function* exclusiveAmounts(frameworks: Iterable<Framework>): Generator<OpenOffers> {
+  for (const { id: frameworkId, holding } of frameworks) {
+    for (const [role, amounts] of holding.exclusive) yield { frameworkId, role, amounts };
+  }
+}
+
+function count(byRole: AmountsByRole, role: string, { lots }: Resources, sign: 1 | -1): void {
+  let sums = byRole.get(role);
+  if (sums === undefined) byRole.set(role, (sums = new Map<string, number>()));
+
+  for (const { descriptor, amountMilli, copies } of lots) {
+    if (descriptor.type !== 'SCALAR' || descriptor.shared) continue;
+    sums.set(descriptor.name, (sums.get(descriptor.name) ?? 0) + sign * amountMilli * copies);
+  }
+}
+
+export function addExclusive(state: MasterState, offer: Offer): void {
+  const { framework, agent, role, resources } = offer;
+  state.offers.set(offer.id, offer);
+  framework.offers.add(offer);
+  agent.offers.add(offer);
+  if (offer.isForDemand) return;
+
+  state.offered.add(framework);
+  count(framework.holding.exclusive, role, resources, 1);
+}
+
+export function deleteExclusive(state: MasterState, offer: Offer): void {
+  const { optimistic } = state;
+  const { framework, agent, role, resources } = offer;
+  state.offers.delete(offer.id);
+  framework.offers.delete(offer);
+  agent.offers.delete(offer);
+  if (framework.offers.size === 0) state.offered.delete(framework);
+  if (!offer.isForDemand) count(framework.holding.exclusive, role, resources, -1);
+
+  optimistic.gathered.delete(offer);
+  if (optimistic.accepts.has(agent)) optimistic.changedAgents.add(agent);
+  optimistic.isAnyAnswered = true;
+}
+
+export function addOptimistic(state: MasterState, offer: Offer): void {
+  offer.isOptimistic = true;
+  state.optimistic.offers.set(offer.id, offer);
+  state.optimistic.holders.add(offer.framework);
+  offer.framework.optimisticOffers.add(offer);
+  offer.agent.optimisticOffers.add(offer);
+  countOptimistic(state, offer, 1);
+}
+
+export function deleteOptimistic(state: MasterState, offer: Offer): void {
+  state.optimistic.offers.delete(offer.id);
+  offer.framework.optimisticOffers.delete(offer);
+  offer.agent.optimisticOffers.delete(offer);
+  if (offer.framework.optimisticOffers.size === 0) state.optimistic.holders.delete(offer.framework);
+  countOptimistic(state, offer, -1);
+}
+
+function countOptimistic(state: MasterState, { framework, agent, role, resources }: Offer, sign: 1 | -1): void {
+  count(framework.holding.optimistic, role, resources, sign);
+  count(framework.holding.underQuota, role, resources.unreserved().nonRevocable(), sign);
+  state.allocator.optimistic.filterHeld(framework.id, agent.id, heldOptimistically(framework, agent));
+}
+
+export function heldOptimistically(framework: Framework, agent: Agent): Resources {
+  return resourcesIn([...agent.optimisticOffers].filter((offer) => offer.framework === framework));
+}

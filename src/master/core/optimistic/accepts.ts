@@ -1,0 +1,158 @@
+/**
+ * ACCEPT of optimistic offers. An exclusive offer never loses a race, so the call waits until the exclusive offers in
+ * its way are answered or have become optimistic. It fails only if its operations then no longer fit.
+ */
+import { governed } from '../../../allocator/preemption/loads.js';
+import { MeteError } from '../../../base/errors.js';
+import type { MessageOf, SchedulerCall } from '../../../protocol/messages/messages.js';
+import type { OperationMessage } from '../../../protocol/messages/offer.js';
+import { resourcesFromMessages } from '../../../resources/message-form.js';
+import { applyOperation } from '../../../resources/operations.js';
+import type { Resources } from '../../../resources/resources.js';
+import { intersection } from '../../../resources/transform.js';
+import type { MasterEffect } from '../events.js';
+import { newAcceptance, performAccept, refuseAll, tasksOf } from '../offers/accept.js';
+import { resourcesIn } from '../offers/offer-table.js';
+import { discardOffer } from '../offers/offers.js';
+import { readOperation } from '../operations/resource-operations.js';
+import type { Agent, Framework, MasterState, Offer } from '../state.js';
+import { executorOf } from '../tasks/executors.js';
+import { armOptimistic } from './exclusivity.js';
+import { availableOn, beyondQuota, obtainable } from './overlaps.js';
+import { EXCLUSIVE_MS, type WaitingAccept } from './records.js';
+
+export type CallHandler = (
+  state: MasterState,
+  framework: Framework,
+  call: SchedulerCall,
+  effects: MasterEffect[],
+) => void;
+
+/** Queues the call, which is first tried at the end of this event. REQUIRES: the offers are valid together. */
+export function acceptOptimistic(state: MasterState, call: MessageOf<'ACCEPT'>, offers: readonly Offer[]): void {
+  const { optimistic, nowMs } = state;
+  const offer = { ...offers.find(({ isOptimistic }) => isOptimistic)!, resources: resourcesIn(offers) };
+  const { framework, agent } = offer;
+  for (const one of offers) discardOffer(state, one);
+  framework.counters.offersAccepted += offers.length;
+
+  const needed = neededBy(offer, call.operations ?? []);
+  const accept: WaitingAccept<Offer> = { call, offer, needed, untilMs: nowMs + EXCLUSIVE_MS, laterCalls: [] };
+  optimistic.accepts.set(agent, [...(optimistic.accepts.get(agent) ?? []), accept]);
+  optimistic.changedAgents.add(agent);
+  framework.holding.accepts.add(accept);
+  for (const { taskId } of tasksIn(call)) framework.holding.acceptOfTask.set(taskId, accept);
+}
+
+function tasksIn({ operations = [] }: MessageOf<'ACCEPT'>): ReturnType<typeof tasksOf> {
+  return operations.flatMap(tasksOf);
+}
+
+/** The part of an offer that the operations use. With an invalid operation, which is rejected later, that is all of it. */
+function neededBy({ framework, agent, resources }: Offer, operations: readonly OperationMessage[]): Resources {
+  const started = new Set<string>();
+  let pool = resources;
+  let untouched = resources;
+
+  try {
+    for (const operation of operations) {
+      const conversion = readOperation(operation);
+      if (conversion !== null) pool = applyOperation(pool, conversion);
+
+      for (const task of tasksOf(operation)) {
+        pool = pool.minus(resourcesFromMessages(task.resources));
+
+        const executor = operation.launchGroup?.executor ?? task.executor;
+        if (executor === undefined || started.has(executor.executorId)) continue;
+
+        started.add(executor.executorId);
+        const isRunning = executorOf(agent, framework.id, executor.executorId) !== undefined;
+        if (!isRunning) pool = pool.minus(resourcesFromMessages(executor.resources));
+      }
+      untouched = intersection(untouched, pool);
+    }
+  } catch (error) {
+    if (!(error instanceof MeteError)) throw error;
+    return resources.nonShared();
+  }
+  return resources.minus(untouched).nonShared();
+}
+
+/** Performs or fails the waiting calls of an agent, as far as no exclusive offer is in their way. */
+export function retryAccepts(state: MasterState, agent: Agent, handle: CallHandler, effects: MasterEffect[]): void {
+  const { accepts, awaitingQuota } = state.optimistic;
+  const waiting = accepts.get(agent);
+  if (waiting === undefined) return;
+
+  awaitingQuota.delete(agent);
+  const ended = waiting.filter((accept) => tryAccept(state, accept, effects));
+  const left = waiting.filter((accept) => !ended.includes(accept));
+  if (left.length === 0) accepts.delete(agent);
+  else accepts.set(agent, left);
+
+  for (const accept of ended) {
+    const { framework } = accept.offer;
+    framework.holding.accepts.delete(accept);
+    for (const { taskId } of tasksIn(accept.call)) framework.holding.acceptOfTask.delete(taskId);
+    if (state.frameworks.has(framework.id))
+      for (const call of accept.laterCalls) handle(state, framework, call, effects);
+  }
+}
+
+/** Returns whether the call has ended. */
+function tryAccept(state: MasterState, accept: WaitingAccept<Offer>, effects: MasterEffect[]): boolean {
+  const { allocator, agents, frameworks, nowMs } = state;
+  const { call, offer, needed, untilMs } = accept;
+  const { framework, agent, role } = offer;
+  if (frameworks.get(framework.id) !== framework) return true;
+
+  if (agents.get(agent.id) === agent && agent.active && framework.roles.has(role)) {
+    const available = intersection(offer.resources, availableOn(state, agent));
+    const isInQuota = allocator.optimistic.beyondQuota(role, governed(needed), state.quotas.keys(), []).size === 0;
+    if (isInQuota && available.contains(needed)) {
+      allocator.preemption.hold(offer, agent.id, available);
+      performAccept(state, newAcceptance(state, [offer], available), offer, call, effects);
+
+      // The filter is for all the rest, also for the part that others are being offered.
+      const rest = { ...offer, resources: offer.resources.minus(needed) };
+      if (!available.contains(offer.resources)) allocator.optimistic.refuse(rest, call.filters ?? {});
+      return true;
+    }
+
+    const mayFit = obtainable(state, agent, null).contains(needed);
+    if (nowMs < untilMs && mayFit && beyondQuota(state, null, role, governed(needed)).size === 0) {
+      if (!isInQuota) state.optimistic.awaitingQuota.add(agent);
+      armOptimistic(state, untilMs, effects);
+      return false;
+    }
+  }
+
+  refuseAll(state, framework, call, `Offer ${offer.id} is no longer valid`, effects);
+  return true;
+}
+
+/** The waiting ACCEPT that a call must not overtake, because it may be about its tasks, executors or operations. */
+export function acceptBefore({ holding }: Framework, call: SchedulerCall): WaitingAccept<Offer> | undefined {
+  const { accepts, acceptOfTask } = holding;
+  if (accepts.size === 0) return undefined;
+
+  const ofAny = (tasks: readonly Pick<MessageOf<'KILL'>, 'taskId'>[]): WaitingAccept<Offer> | undefined => {
+    return tasks.flatMap(({ taskId }) => acceptOfTask.get(taskId) ?? [])[0];
+  };
+
+  switch (call.type) {
+    case 'KILL':
+      return ofAny([call]);
+    case 'ACCEPT':
+      return ofAny(tasksIn(call));
+    case 'RECONCILE':
+      return call.tasks?.length ? ofAny(call.tasks) : [...accepts][0];
+    case 'RECONCILE_OPERATIONS':
+      return [...accepts][0];
+    case 'MESSAGE':
+    case 'SHUTDOWN':
+      return [...accepts].find(({ offer }) => offer.agentId === call.agentId);
+    default:
+      return undefined;
+  }
+}

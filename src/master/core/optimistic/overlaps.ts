@@ -1,0 +1,116 @@
+/**
+ * A framework must be able to use all of its offers together: on each agent, and within the quota of its role. The
+ * allocator counts optimistic offers as free, so this module trims new offers, and finds those that no longer fit.
+ */
+import { NO_QUANTITIES, type Quantities, quantitiesToRecord } from '../../../resources/quantities.js';
+import { Resources } from '../../../resources/resources.js';
+import { topLevelRole } from '../../../resources/role-name.js';
+import { intersection } from '../../../resources/transform.js';
+import { transition } from '../flow/client-state.js';
+import { exclusiveAmounts, heldOptimistically, resourcesIn } from '../offers/offer-table.js';
+import { reoffer } from '../send.js';
+import type { Agent, Framework, MasterState, Offer } from '../state.js';
+
+/** What is free on an agent, and is kept neither for a planned start nor for the claimant of a preemption. */
+export function availableOn({ allocator, preemption }: MasterState, agent: Agent): Resources {
+  let available = allocator.optimistic.available(agent.id);
+  for (const { rooms } of preemption?.running ?? []) {
+    for (const room of rooms) if (room.agent === agent) available = available.minus(room.resources.minus(room.held));
+  }
+  return available;
+}
+
+/** What would be free on an agent if all frameworks but this one declined the offers that they have not gathered. */
+export function obtainable(state: MasterState, agent: Agent, framework: Framework | null): Resources {
+  const others = [...agent.offers].filter((offer) => {
+    return (offer.framework !== framework || offer.isForDemand) && !state.optimistic.gathered.has(offer);
+  });
+  return availableOn(state, agent).plus(resourcesIn(others));
+}
+
+/** The optimistic offers of an agent whose resources are taken. */
+export function takenOffers(state: MasterState, agent: Agent): Offer[] {
+  const left = new Map<Framework, Resources>();
+  return [...agent.optimisticOffers].filter(({ framework, resources }) => {
+    const free = left.get(framework) ?? obtainable(state, agent, framework);
+    const fits = free.contains(resources);
+    left.set(framework, fits ? free.minus(resources.nonShared()) : free);
+    return !fits;
+  });
+}
+
+/** By how much these amounts would exceed a limit or take a guarantee, even if all other frameworks declined. */
+export function beyondQuota(
+  state: MasterState,
+  framework: Framework | null,
+  role: string,
+  amounts: Quantities,
+): Quantities {
+  if (state.quotas.size === 0) return NO_QUANTITIES;
+
+  const others = [...state.offered].filter((other) => other !== framework);
+  return state.allocator.optimistic.beyondQuota(role, amounts, state.quotas.keys(), [...exclusiveAmounts(others)]);
+}
+
+/** The same for the optimistic offers of a framework in all roles that share the quota of this one. */
+function heldBeyondQuota(state: MasterState, framework: Framework, role: string): Quantities {
+  if (state.quotas.size === 0) return NO_QUANTITIES;
+
+  const held = new Map<string, number>();
+  for (const [other, amounts] of framework.holding.underQuota) {
+    if (topLevelRole(other) !== topLevelRole(role)) continue;
+    for (const [name, amount] of amounts) held.set(name, (held.get(name) ?? 0) + amount);
+  }
+  return beyondQuota(state, framework, role, held);
+}
+
+/** The optimistic offers whose quota is taken. The caller removes each before it asks for the next. */
+export function* offersBeyondQuota(state: MasterState): Generator<Offer> {
+  for (const framework of state.quotas.size === 0 ? [] : state.optimistic.holders) {
+    for (const role of framework.roles) {
+      let excess = heldBeyondQuota(state, framework, role);
+      for (const offer of framework.optimisticOffers) {
+        if (excess.size === 0) break;
+
+        const own = offer.resources.unreserved().nonRevocable();
+        if (offer.role !== role || ![...excess.keys()].some((name) => own.get(name) > 0)) continue;
+
+        yield offer;
+        excess = heldBeyondQuota(state, framework, role);
+      }
+    }
+  }
+}
+
+/** The part of a grant that a framework can use beside its optimistic offers. Recovers the rest. */
+export function trimGrant(
+  state: MasterState,
+  to: Pick<Offer, 'framework' | 'agent' | 'role'>,
+  granted: Resources,
+): Resources {
+  const { allocator, nowMs } = state;
+  const { framework, agent, role } = to;
+  const recover = (resources: Resources): void => {
+    if (resources.isEmpty) return;
+
+    allocator.recoverResources(framework.id, agent.id, role, resources);
+    reoffer(state, agent.id);
+  };
+
+  const held = heldOptimistically(framework, agent);
+  const onAgent = held.isEmpty ? granted : obtainable(state, agent, framework).nonShared().plus(granted).minus(held);
+  const disjoint = intersection(granted, onAgent);
+  recover(granted.minus(disjoint));
+  if (disjoint.isEmpty) allocator.optimistic.filterHeld(framework.id, agent.id, held);
+
+  const excess = heldBeyondQuota(state, framework, role);
+  if (excess.size === 0) return disjoint;
+
+  const trimmed = disjoint.minus(Resources.fromScalars(quantitiesToRecord(excess)));
+  recover(disjoint.minus(trimmed));
+
+  // The engine would grant the same again at once.
+  const recipient = framework.recipients.get(role);
+  if (recipient !== undefined) transition(state, recipient, 'at-quota', nowMs + allocator.steering.intervalMs);
+  return trimmed;
+}

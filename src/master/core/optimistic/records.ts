@@ -1,0 +1,112 @@
+/** What a master remembers about offers that frameworks keep (docs/internals/offer-flow.md). */
+import { Heap } from '../../../base/heap.js';
+import type { MessageOf, SchedulerCall } from '../../../protocol/messages/messages.js';
+import type { OfferId, TaskId } from '../../../protocol/schema/schema.js';
+import type { Resources } from '../../../resources/resources.js';
+import type { MasterSettings } from '../config.js';
+import type { Recipient } from '../flow/records.js';
+
+/** An offer is exclusive for this time, unless its framework is known to keep offers longer. */
+export const EXCLUSIVE_MS = 10_000;
+
+export type AmountsByRole = Map<string, Map<string, number>>;
+
+/** The offers of one framework. */
+export interface Holding<Offer> {
+  /** The amounts in its exclusive offers, in its optimistic offers, and the part of the latter that quotas govern. */
+  readonly exclusive: AmountsByRole;
+  readonly optimistic: AmountsByRole;
+  readonly underQuota: AmountsByRole;
+  /** When it was last seen with an old offer that its tasks fit; null: it is not known to keep offers. */
+  keptMs: number | null;
+  /** When its exclusive offers are next checked for their age; Infinity: never. */
+  checkMs: number;
+  /** Its ACCEPT calls that wait, and the same by the ids of their tasks. */
+  readonly accepts: Set<WaitingAccept<Offer>>;
+  readonly acceptOfTask: Map<TaskId, WaitingAccept<Offer>>;
+}
+
+/** An ACCEPT of optimistic offers. The offers are in no table any more. */
+export interface WaitingAccept<Offer> {
+  readonly call: MessageOf<'ACCEPT'>;
+  /** One of the offers, with the resources of all. */
+  readonly offer: Offer;
+  /** The part of these resources that the operations use. */
+  readonly needed: Resources;
+  readonly untilMs: number;
+  /** Calls that must not overtake it. */
+  readonly laterCalls: SchedulerCall[];
+}
+
+/** How a client gathers offers (gathering.ts). */
+export interface Gathering {
+  /** It may gather from this time on. */
+  fromMs: number;
+  /** When it last had to stop, and for how long; 0 after a launch or REVIVE. */
+  stoppedMs: number;
+  backoffMs: number;
+  /** The resource in which its offers are measured, and how much more of it may stay exclusive. */
+  resource: string;
+  roomMilli: number;
+  /** By how much its last offer may exceed that; negative if waiting clients with smaller shares come first. */
+  slackMilli: number;
+  reviewedMs: number;
+}
+
+/** The parameters are the records of state.ts, which imports this file. */
+export interface OptimisticState<Agent, Framework, Offer> {
+  readonly isOn: boolean;
+  readonly offers: Map<OfferId, Offer>;
+  /** The frameworks of these offers. */
+  readonly holders: Set<Framework>;
+  /** Offers that stay exclusive although their time is over, and the state of their clients. */
+  readonly gathered: Set<Offer>;
+  readonly gatherings: WeakMap<Recipient, Gathering>;
+  /** An entry is outdated if its framework has another `checkMs`. */
+  readonly checks: Heap<{ readonly atMs: number; readonly framework: Framework }>;
+  /** In the order of their arrival. No list is empty. */
+  readonly accepts: Map<Agent, WaitingAccept<Offer>[]>;
+  /** The agents on which an ACCEPT waits for offers of other agents, which take its role's quota. */
+  readonly awaitingQuota: Set<Agent>;
+  /** The agents whose optimistic offers and waiting calls are checked at the end of the current event. */
+  readonly changedAgents: Set<Agent>;
+  /** Whether the current event has removed an exclusive offer, and whether it has used an offer. */
+  isAnyAnswered: boolean;
+  isAnyUsed: boolean;
+  /** The time of the timer `optimistic`, and of the next review of all kept offers. */
+  timerMs: number;
+  reviewMs: number;
+  /** Whether the timer was postponed because the master had stalled. */
+  isPostponed: boolean;
+}
+
+export function newHolding<Offer>(): Holding<Offer> {
+  return {
+    exclusive: new Map(),
+    optimistic: new Map(),
+    underQuota: new Map(),
+    keptMs: null,
+    checkMs: Infinity,
+    accepts: new Set(),
+    acceptOfTask: new Map(),
+  };
+}
+
+export function newOptimisticState<A, F, O>(settings: MasterSettings): OptimisticState<A, F, O> {
+  return {
+    isOn: settings.adaptiveOffers && settings.optimisticOffers && settings.offerTimeoutMs === undefined,
+    offers: new Map(),
+    holders: new Set(),
+    gathered: new Set(),
+    gatherings: new WeakMap(),
+    checks: new Heap((a, b) => a.atMs < b.atMs),
+    accepts: new Map(),
+    awaitingQuota: new Set(),
+    changedAgents: new Set(),
+    isAnyAnswered: false,
+    isAnyUsed: false,
+    timerMs: Infinity,
+    reviewMs: -Infinity,
+    isPostponed: false,
+  };
+}

@@ -1,0 +1,87 @@
+/** Makes offers optimistic when their exclusive time is over, and rescinds optimistic offers that others have taken. */
+import type { MasterEffect } from '../events.js';
+import { noteUnused } from '../flow/responses.js';
+import { addOptimistic } from '../offers/offer-table.js';
+import { discardOffer, rescindOffer } from '../offers/offers.js';
+import { STALL_MS } from '../offers/silence.js';
+import { reoffer } from '../send.js';
+import type { AgentId } from '../../../protocol/schema/schema.js';
+import type { MasterState, Offer } from '../state.js';
+import { type CallHandler, retryAccepts } from './accepts.js';
+import { armOptimistic, expiredOffers } from './exclusivity.js';
+import { gather, needsReview, reviewShares } from './gathering.js';
+import { offersBeyondQuota, takenOffers } from './overlaps.js';
+
+/** Shares, quotas and planned starts change without an event for the offers, so they are reviewed at this interval. */
+const REVIEW_MS = 1000;
+
+export function optimisticTimerFired(state: MasterState, effects: MasterEffect[]): void {
+  const { optimistic, nowMs } = state;
+  const { offers, gathered, checks, accepts } = optimistic;
+  optimistic.isPostponed = !optimistic.isPostponed && nowMs >= optimistic.timerMs + STALL_MS;
+  optimistic.timerMs = Infinity;
+  if (optimistic.isPostponed) return armOptimistic(state, nowMs + STALL_MS, effects);
+
+  const expired = expiredOffers(state, effects);
+  const isReviewDue = nowMs >= optimistic.reviewMs + REVIEW_MS || expired.some((offer) => needsReview(state, offer));
+  if (isReviewDue) review(state, expired);
+
+  for (const offer of expired) {
+    const isGathered = !accepts.has(offer.agent) && gather(state, offer);
+    if (isGathered) gathered.add(offer);
+    else makeOptimistic(state, offer);
+    optimistic.changedAgents.add(offer.agent);
+  }
+
+  let nextMs = checks.first()?.atMs ?? Infinity;
+  if (offers.size + gathered.size > 0) nextMs = Math.min(nextMs, optimistic.reviewMs + REVIEW_MS);
+  for (const [agent, waiting] of accepts) {
+    optimistic.changedAgents.add(agent);
+    for (const { untilMs } of waiting) if (untilMs > nowMs) nextMs = Math.min(nextMs, untilMs);
+  }
+  armOptimistic(state, nextMs, effects);
+}
+
+function review(state: MasterState, expired: readonly Offer[]): void {
+  const { optimistic, allocator, agents, nowMs } = state;
+  const { holders, gathered, changedAgents } = optimistic;
+  optimistic.reviewMs = nowMs;
+
+  reviewShares(state, new Set([...holders, ...[...gathered, ...expired].map(({ framework }) => framework)]));
+  for (const offer of gathered) if (!gather(state, offer)) makeOptimistic(state, offer);
+  if (holders.size === 0) return;
+
+  optimistic.isAnyUsed = true;
+  for (const id of allocator.optimistic.agentsWithPlans()) changedAgents.add(agents.get(id as AgentId)!);
+  for (const { rooms } of state.preemption?.running ?? []) for (const { agent } of rooms) changedAgents.add(agent);
+}
+
+function makeOptimistic(state: MasterState, offer: Offer): void {
+  discardOffer(state, offer);
+  addOptimistic(state, offer);
+  noteUnused(state, offer);
+  reoffer(state, offer.agentId);
+}
+
+/** Call it at the end of each event. `handle` performs the calls that have waited behind an ACCEPT. */
+export function settleOptimistic(state: MasterState, handle: CallHandler, effects: MasterEffect[]): void {
+  const { optimistic } = state;
+  if (optimistic.offers.size + optimistic.accepts.size + optimistic.changedAgents.size === 0) return;
+
+  const rescind = (offer: Offer): void => {
+    rescindOffer(state, offer, effects);
+    reoffer(state, offer.agentId);
+  };
+
+  if (optimistic.isAnyAnswered) for (const agent of optimistic.awaitingQuota) optimistic.changedAgents.add(agent);
+  optimistic.isAnyAnswered = false;
+
+  for (const agent of optimistic.changedAgents) {
+    optimistic.changedAgents.delete(agent);
+    retryAccepts(state, agent, handle, effects);
+    for (const offer of takenOffers(state, agent)) rescind(offer);
+  }
+
+  if (optimistic.isAnyUsed) for (const offer of offersBeyondQuota(state)) rescind(offer);
+  optimistic.isAnyUsed = false;
+}

@@ -1,0 +1,221 @@
+/** Offers that frameworks keep: when they become optimistic, who wins a race, and how a framework gathers its share. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { offeredOf } from '../../../src/master/core/usage.js';
+import { resourcesFromMessages } from '../../../src/resources/message-form.js';
+import { type AgentPeer, type FrameworkPeer, task } from '../harness.js';
+import { decline, RespondingWorld } from './responders.js';
+
+const AGENT = 'cpus:4;mem:4096;ports:[1-9]';
+
+const cpusOf = (offers) =>
+  offers.reduce((sum, { resources }) => sum + resourcesFromMessages(resources).amount('cpus'), 0);
+const launched = (agent: AgentPeer) => agent.take('RUN_TASK').map((run) => run.task.taskId);
+const ends = (peer: FrameworkPeer) => peer.statuses().map(({ state, reason }) => `${state} ${reason}`);
+
+/** The only agent is in an optimistic offer of `holder`, and in an exclusive one of `other`. */
+function race() {
+  const world = new RespondingWorld();
+  const agent = world.agent(AGENT);
+  const holder = world.framework({ name: 'holder' });
+  world.settle();
+  const other = world.framework({ name: 'other' });
+
+  world.advance(9999);
+  assert.deepEqual(other.offers(), []);
+
+  world.advance(10);
+  return { world, agent, holder, other, held: holder.offers()[0], exclusive: other.offers()[0] };
+}
+
+test('after 10 s an offer is also made to others, and is rescinded only when they take it', () => {
+  const { world, agent, holder, other, held, exclusive } = race();
+  assert.equal(offeredOf(world.state.agents.get(agent.id)).amount('cpus'), 4);
+
+  decline(other, [exclusive]);
+  assert.equal(offeredOf(world.state.frameworks.get(holder.id)).amount('cpus'), 4);
+  holder.send({ type: 'REVIVE' });
+  world.advance(6500);
+  assert.deepEqual([holder.take('RESCIND'), holder.offers()], [[], []]);
+
+  const [again] = other.offers();
+  other.launch(again, task('t', again));
+  assert.equal(holder.takeOne('RESCIND').offerId, held.id);
+});
+
+test('with an offer timeout, offers stay exclusive', () => {
+  const world = new RespondingWorld({ offerTimeoutMs: 60_000 });
+  world.agent();
+  world.framework();
+  world.settle();
+  const other = world.framework();
+  world.advance(59_000);
+  assert.deepEqual(other.offers(), []);
+});
+
+const RACES = [
+  ['declines', null, ['mine']],
+  ['leaves enough', 'cpus:2;mem:64;ports:[2-2]', ['theirs', 'mine']],
+  ['takes the cpus', 'cpus:3;mem:64', ['theirs']],
+  ['takes the port', 'cpus:1;mem:64;ports:[1-1]', ['theirs']],
+] as const;
+
+for (const [what, theirs, expected] of RACES) {
+  test(`an ACCEPT of an optimistic offer waits for an exclusive offer whose framework ${what}`, () => {
+    const { world, agent, holder, other, held, exclusive } = race();
+    holder.launch(held, task('mine', held, 'cpus:2;mem:64;ports:[1-1]'));
+    world.advance(9000);
+    assert.deepEqual([launched(agent), ends(holder)], [[], []]);
+
+    if (theirs === null) decline(other, [exclusive]);
+    else other.launch(exclusive, task('theirs', exclusive, theirs));
+    assert.deepEqual(launched(agent), expected);
+    assert.deepEqual(ends(holder), expected.at(-1) === 'mine' ? [] : ['TASK_LOST REASON_INVALID_OFFERS']);
+    assert.deepEqual(other.take('RESCIND'), []);
+  });
+}
+
+test('a waiting ACCEPT wins when the other offer becomes optimistic, and later calls keep their order', () => {
+  const { world, agent, holder, other, held } = race();
+  const mine = task('mine', held);
+  holder.launch(held, mine).send({ type: 'KILL', taskId: mine.taskId }).send({ type: 'RECONCILE' });
+  agent.take();
+  assert.deepEqual(ends(holder), []);
+
+  world.advance(10_000);
+  assert.deepEqual(agent.types(), ['RUN_TASK', 'KILL_TASK']);
+  assert.deepEqual(ends(holder), ['TASK_STAGING REASON_RECONCILIATION']);
+  assert.equal(other.take('RESCIND').length, 1);
+});
+
+test('a waiting ACCEPT fails when its agent leaves, and is dropped when its framework does', () => {
+  const first = race();
+  first.holder.launch(first.held, task('mine', first.held));
+  first.agent.close();
+  assert.deepEqual(ends(first.holder), ['TASK_LOST REASON_INVALID_OFFERS']);
+
+  const { world, agent, holder, held } = race();
+  holder.launch(held, task('mine', held)).send({ type: 'TEARDOWN' });
+  world.advance(10_000);
+  assert.deepEqual([launched(agent), world.state.optimistic.accepts.size], [[], 0]);
+});
+
+test('a framework is offered only what its optimistic offers lack, and can use them together', () => {
+  const { world, agent, holder, other, exclusive } = race();
+  other.launch(exclusive, task('t', exclusive)).send({ type: 'SUPPRESS' });
+  world.advance(2000);
+  agent.update(other.id, agent.status('t', 'TASK_FINISHED'));
+  world.advance(20);
+
+  const offers = holder.offers();
+  assert.deepEqual(
+    offers.map((offer) => cpusOf([offer])),
+    [3, 1],
+  );
+  holder.accept(offers, [{ type: 'LAUNCH', launch: { taskInfos: [task('all', offers[0], AGENT)] } }]);
+  assert.deepEqual(launched(agent), ['t', 'all']);
+});
+
+test('a framework that has kept an offer gets brief exclusivity, until it declines promptly', () => {
+  const { world, holder, other, exclusive } = race();
+  other.launch(exclusive, task('t', exclusive));
+  world.advance(300);
+  assert.equal(world.state.optimistic.offers.size, 1);
+
+  other.send({ type: 'SUPPRESS' });
+  decline(holder, holder.offers(), 0);
+  world.advance(9000);
+  assert.deepEqual([holder.offers().length, world.state.optimistic.offers.size], [1, 0]);
+});
+
+test('ignoring an offer that is too small does not shorten the time for the next', () => {
+  const world = new RespondingWorld();
+  world.agent();
+  const peer = world.framework();
+  world.settle();
+  const [first] = peer.offers();
+  peer.launch(first, task('t', first, 'cpus:3;mem:64'));
+  world.advance(30_000);
+  assert.equal(world.state.optimistic.offers.size, 1);
+
+  world.agent();
+  world.advance(9000);
+  assert.equal(world.state.offers.size, 1);
+});
+
+const QUOTAS = {
+  'its limit': { role: 'team', limits: { cpus: 6 } },
+  'the guarantee of another role': { role: 'prod', guarantees: { cpus: 10 } },
+};
+
+for (const [name, config] of Object.entries(QUOTAS)) {
+  test(`the offers that a framework keeps respect ${name}, and a neighbour can take their quota`, () => {
+    const world = new RespondingWorld();
+    for (let i = 0; i < 4; i++) world.agent();
+    assert.equal(world.operator({ type: 'UPDATE_QUOTA', configs: [config] }).status, 200);
+    const holder = world.framework({ role: 'team' });
+    world.advance(40_000);
+    const held = holder.offers();
+    assert.equal(cpusOf(held), 6);
+
+    const neighbour = world.framework({ role: 'team' });
+    world.advance(2000);
+    const offer = neighbour.offers().find((one) => cpusOf([one]) === 4);
+    neighbour.launch(offer, task('t', offer, 'cpus:4;mem:64'));
+    const rescinded = holder.take('RESCIND').map(({ offerId }) => offerId);
+    assert.ok(cpusOf([...held, ...holder.offers()].filter(({ id }) => !rescinded.includes(id))) <= 2);
+  });
+}
+
+/** Eight agents are full of the tasks of a framework that takes all it gets. `free` ends one of them. */
+function fullCluster() {
+  const world = new RespondingWorld();
+  const agents = Array.from({ length: 8 }, () => world.agent('cpus:1;mem:64'));
+  const greedy = world.responder(world.framework());
+  greedy.respond = (offers) => offers.forEach((offer) => greedy.peer.launch(offer, task(offer.id, offer)));
+  world.play(2000);
+
+  const free = (at: number, thenMs: number) => {
+    agents[at].update(greedy.peer.id, agents[at].status(launched(agents[at]).at(-1), 'TASK_FINISHED'));
+    world.play(thenMs);
+  };
+  return { world, free, gatherer: world.framework() };
+}
+
+test('a framework gathers its share however long that takes, and loses it after 10 s without a launch', () => {
+  const { world, free, gatherer } = fullCluster();
+  for (const at of [0, 1, 2]) free(at, 90_000);
+  free(3, 9000);
+  assert.deepEqual([gatherer.offers().length, gatherer.take('RESCIND').length], [4, 0]);
+
+  world.play(3000);
+  assert.equal(gatherer.take('RESCIND').length, 4);
+
+  free(4, 1000);
+  assert.equal(gatherer.take('RESCIND').length, 1);
+
+  gatherer.send({ type: 'REVIVE' });
+  free(5, 30_000);
+  assert.equal(gatherer.take('RESCIND').length, 0);
+});
+
+test('without a launch or REVIVE, a framework may gather again after a minute, for a minute', () => {
+  const { world, free, gatherer } = fullCluster();
+  for (const at of [0, 1, 2, 3]) free(at, 0);
+  world.play(75_000);
+  gatherer.take();
+
+  free(4, 50_000);
+  assert.equal(gatherer.take('RESCIND').length, 0);
+  world.play(10_000);
+  assert.equal(gatherer.take('RESCIND').length, 1);
+});
+
+test('a gathering framework shares with a newcomer', () => {
+  const { world, free } = fullCluster();
+  for (const at of [0, 1]) free(at, 20_000);
+
+  const newcomer = world.framework();
+  world.play(2000);
+  assert.equal(newcomer.offers().length, 1);
+});
