@@ -110,6 +110,10 @@ stage_servers() {
   npm run --silent test:servers
 }
 
+stage_flow() {
+  npm run --silent test:flow -- 1-500
+}
+
 # Each attempt to shrink a failure is a further play, so only a few fit into the time limit.
 stage_weeks() {
   need bindfs faketime
@@ -257,6 +261,7 @@ stage_new_seeds() {
   mapfile -t files < <(grep -rlE '/property\.js|randomIntegers' test --include='*.test.ts' --exclude-dir=tidy | sort)
   METE_SEED="$seed" node scripts/test.mjs "${files[@]}"
   node dist/bin/mete.js sim faults --seed "$seed" --for 90secs
+  npm run --silent test:flow -- "$seed-$((seed + 499))"
 }
 
 stage_faults() {

@@ -40,6 +40,8 @@ export interface SimulationOptions {
   /** Existing agents and frameworks with their tasks; absent: those of the workload, without tasks. */
   readonly agents?: readonly SimulatedAgent[];
   readonly frameworks?: readonly SimulatedFramework[];
+  /** When each framework subscribes; absent: at the start. */
+  readonly subscribeAtMs?: readonly number[];
   /** In addition to those of the workload. */
   readonly quotas?: readonly QuotaConfig[];
   readonly allocator: AllocatorOptions;
@@ -189,7 +191,10 @@ export class Simulation {
     };
     this.openTasks += framework.tasks.size;
     for (const task of framework.tasks.values()) outlet.stepped('launched', task, world.nowMs);
-    send(subscription(framework));
+
+    const subscribeAtMs = options.subscribeAtMs?.[position] ?? 0;
+    if (subscribeAtMs === 0) send(subscription(framework));
+    else world.schedule(world.startMs + subscribeAtMs, () => send(subscription(framework)));
     return outlet;
   }
 

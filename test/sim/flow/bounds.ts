@@ -1,36 +1,48 @@
 /** The numbers in the laws of the flow of offers. They are written here again, so that a change of the rule shows. */
-import type { Member, Play } from './play.js';
+import type { Play } from './play.js';
 
 export const INTERVAL_MS = 1000;
 
-/** Returned resources are offered again within this time: `--reoffer-interval`, and the way of a message. */
+/** Checks of conditions that last are made at this interval. */
+export const SAMPLE_MS = 500;
+
+/** Returned resources are offered again within this time: `--reoffer-interval`, and the latency of a message. */
 export const REOFFER_MS = 7;
 
 /** A framework that keeps an offer for longer holds it. The slowest answer in a play takes 1.2 s. */
 export const ANSWER_MS = 1500;
 
-/** A held offer is not rescinded sooner, and at most `RESCIND_CHECK_MS` later. */
-export const HOLD_MS = 10_000;
-export const RESCIND_CHECK_MS = 2000;
+/** For so long an offer is exclusive, an ACCEPT may wait, and a framework may hold its whole share. */
+export const EXCLUSIVE_MS = 10_000;
 
-/** A launch or REVIVE counts as recent for at least and at most this time. */
-export const LATELY_MS = { least: 5000, most: 64_000 };
-
-/** Law 2 promises events up to this size, at intervals that grow up to this time. */
+/** A client that launches nothing gets events up to this size, at intervals that grow up to this time. */
 export const WHOLE_EVENT = 1000;
 export const WHOLE_EVENT_MS = 64_000;
 
+/** A play without a task or a new job for so long is stuck. The longest filters and pools last 2 minutes. */
+export const STUCK_MS = 135_000;
+
+/** Offers in a second. */
+export function budgetOf({ offerBudget, members }: Play): number {
+  return offerBudget ?? 1000 + 8 * members.length;
+}
+
 /** The time in which the budget lets every member see every agent. */
-export function sweepMs({ agents, members, offerBudget }: Play): number {
-  return (1000 * agents * members.length) / offerBudget;
+export function sweepMs(play: Play): number {
+  return (1000 * (play.agents + (play.gpuAgents ?? 0)) * play.members.length) / budgetOf(play);
 }
 
-/** Law 1: the longest wait for a task, from that under Mesos. */
-export function longestWaitMs(play: Play, { kind }: Member, mesosMs: number): number {
-  return 2 * mesosMs + 2 * sweepMs(play) + 10_000 + (kind === 'together' ? WHOLE_EVENT_MS : 0);
+/** The longest wait for a launch or an event, from that under Mesos' flow. */
+export function longestWaitMs(mesosMs: number): number {
+  return 2 * mesosMs + 10_000;
 }
 
-/** Law 3: the offers that a used offer earns, and those that a SUBSCRIBE or REVIVE earns. */
+/** The mean or median wait of many jobs, from that under Mesos' flow. The summand covers the noise of a short play. */
+export function usualWaitMs(mesosMs: number): number {
+  return 1.25 * mesosMs + 250;
+}
+
+/** The offers beyond the budget that a used offer earns, and those that a SUBSCRIBE or REVIVE earns. */
 export function earnedOffers({ agents, firstOffers }: Play): { byUse: number; byAsking: number } {
   return { byUse: 2 * firstOffers, byAsking: 2 * agents };
 }

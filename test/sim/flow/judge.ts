@@ -1,61 +1,90 @@
-/** Finds the breaches of the five laws in a play, and shrinks a play that has one. */
+/** Finds the breaches of the laws in a play, and shrinks a play that has one. */
+import { median } from './amount.js';
+import { STUCK_MS } from './bounds.js';
+import type { BreachName, Context, Exemption } from './check.js';
 import { Ledger } from './ledger.js';
-import { OUTCOMES } from './outcomes.js';
-import { perform } from './perform.js';
+import { PACING_CHECKS } from './pacing.js';
+import { type Flow, MESOS_FLOW, perform } from './perform.js';
 import type { Play } from './play.js';
-import { type Report, WATCHERS } from './watchers.js';
+import { PROGRESS_CHECKS } from './progress.js';
+import { RACE_CHECKS } from './races.js';
+import { delayed } from './random-play.js';
+import { sharesAreFair } from './shares.js';
 
-export interface Breach {
-  readonly check: string;
-  readonly text: string;
+/** It has each check and each reason once for a client. */
+export interface Verdict {
+  readonly ledger: Ledger;
+  readonly breaches: { check: BreachName; text: string }[];
+  readonly exemptions: { reason: Exemption; name: string }[];
 }
 
-/** Success under Mesos may be luck. It counts if it repeats with so many orders of agents and times of arrival. */
-const REFERENCES = 12;
+const CHECKS = [...RACE_CHECKS, ...PROGRESS_CHECKS, ...PACING_CHECKS, sharesAreFair];
 
-/** The play under Mesos' flow. Variants after the first have another seed, and each member's work is up to 5 s later. */
-export function underMesos(play: Play, variant = 0): Play {
-  const members = play.members.map((member, i) => {
-    const lateMs = (variant * (1237 + 1789 * i)) % 5000;
-    return { ...member, work: member.work.map((work) => ({ ...work, atMs: work.atMs + lateMs })) };
-  });
-  return { ...play, members, firstOffers: 0, seed: play.seed + variant };
+/** One run under Mesos' flow may be luck, so the reference is the median of so many. */
+const REFERENCES = 5;
+
+/** Whether the play is within its least time, or has work that may yet start. */
+function isUnderWay({ play, clients, nowMs, changedMs }: Ledger): boolean {
+  if (nowMs < play.minMs) return true;
+  if (play.isSaturated) return false;
+
+  return clients.some(
+    ({ nextJob, member }) => nextJob !== undefined && nowMs < Math.max(changedMs, member.work.at(-1).atMs) + STUCK_MS,
+  );
 }
 
-function performed(play: Play): Ledger {
-  const ledger = new Ledger(play);
-  perform(play, ledger);
+/** Variants after the first have another order of agents, and each member's work is up to 5 s later. */
+function referenceRun(play: Play, variant: number): Ledger {
+  const members = play.members.map((member, i) => delayed(member, (variant * (1237 + 1789 * i)) % 5000));
+  const ledger = new Ledger({ ...play, members, seed: play.seed + variant });
+  const runWhile = perform(ledger, MESOS_FLOW);
+  runWhile(() => isUnderWay(ledger));
   return ledger;
 }
 
-/** Keeps the first breach of each check and client. */
-function reportInto(found: Map<string, Breach>, ledger: Ledger): Report {
-  return (check, { member }, text) => {
-    const key = `${check} ${member.name}`;
-    if (!found.has(key)) found.set(key, { check, text: `at ${ledger.nowMs}, ${member.name} ${text}` });
+function referenceOf(play: Play): Context['underMesos'] {
+  const runs: Ledger[] = [];
+  return (figure, isEnough) => {
+    const values: number[] = [];
+    while (values.length < REFERENCES && 2 * values.filter(isEnough).length < REFERENCES) {
+      runs[values.length] ??= referenceRun(play, values.length);
+      values.push(figure(runs[values.length]));
+    }
+    return median(values);
   };
 }
 
-function outcomesBeside(ledger: Ledger, variant: number): Map<string, Breach> {
-  const found = new Map<string, Breach>();
-  let mesos: Ledger | undefined;
-  for (const check of OUTCOMES)
-    check(ledger, reportInto(found, ledger), () => (mesos ??= performed(underMesos(ledger.play, variant))));
-  return found;
+/** Lets all checks follow a ledger. They write to the verdict. */
+export function startChecks(ledger: Ledger) {
+  const verdict: Verdict = { ledger, breaches: [], exemptions: [] };
+  const seen = new Set<string>();
+  const context: Context = {
+    ledger,
+    underMesos: referenceOf(ledger.play),
+    report(check, { member: { name } }, text) {
+      if (!seen.has(`${check} ${name}`)) verdict.breaches.push({ check, text: `at ${ledger.nowMs}, ${name} ${text}` });
+      seen.add(`${check} ${name}`);
+    },
+    exempt(reason, { member: { name } }) {
+      if (!seen.has(`${reason} ${name}`)) verdict.exemptions.push({ reason, name });
+      seen.add(`${reason} ${name}`);
+    },
+  };
+
+  const checks = CHECKS.map((create) => create(context));
+  ledger.watchers.push(...checks);
+  return { verdict, checks };
 }
 
-export function breachesOf(play: Play, log?: (atMs: number, line: string) => void): Breach[] {
+/** Performs a play until its work has started, or has waited beyond its bound. */
+export function judge(play: Play, flow?: Flow, log?: (atMs: number, line: string) => void): Verdict {
   const ledger = new Ledger(play, log);
-  const watched = new Map<string, Breach>();
-  ledger.watchers.push(...WATCHERS.map((create) => create(ledger, reportInto(watched, ledger))));
-  perform(play, ledger);
+  const { verdict, checks } = startChecks(ledger);
+  const runWhile = perform(ledger, flow);
+  runWhile(() => isUnderWay(ledger) || checks.some((check) => check.isUndecided?.()));
 
-  const outcomes = outcomesBeside(ledger, 0);
-  for (let variant = 1; variant < REFERENCES && outcomes.size > 0; variant++) {
-    const again = outcomesBeside(ledger, variant);
-    for (const key of outcomes.keys()) if (!again.has(key)) outcomes.delete(key);
-  }
-  return [...watched.values(), ...outcomes.values()];
+  for (const check of checks) check.end?.();
+  return verdict;
 }
 
 function* simpler(play: Play): Generator<Play> {
@@ -65,7 +94,7 @@ function* simpler(play: Play): Generator<Play> {
     yield { ...play, roles: Object.fromEntries(Object.entries(roles).filter(([other]) => other !== name)) };
   }
   if (play.reservedFor !== undefined) yield { ...play, reservedFor: undefined };
-  if (play.offerBudget < 1000) yield { ...play, offerBudget: 1000 };
+  if (play.offerBudget !== undefined) yield { ...play, offerBudget: undefined };
   if (agents > 3) yield { ...play, agents: Math.max(3, agents >> 1) };
   if (play.isSaturated) return;
 
@@ -81,7 +110,7 @@ function* simpler(play: Play): Generator<Play> {
 /** A play that fails the same check, and that no single step makes simpler. */
 export function shrink(play: Play, check: string): Play {
   for (const next of simpler(play)) {
-    if (breachesOf(next).some((breach) => breach.check === check)) return shrink(next, check);
+    if (judge(next).breaches.some((breach) => breach.check === check)) return shrink(next, check);
   }
   return play;
 }

@@ -1,128 +1,168 @@
 /** Who holds what, as far as a master's messages show it. It imports no code of master or allocator. */
-import { MEM_PER_CPU, type Member, type Play } from './play.js';
-
-export interface Amount {
-  cpus: number;
-  mem: number;
-}
+import { add, type Amount, amountOf, fits, nothing, total } from './amount.js';
+import { ANSWER_MS, EXCLUSIVE_MS } from './bounds.js';
+import { behaviorOf, type Member, type Play, type Work } from './play.js';
 
 export interface Agent {
   readonly name: string;
+  /** The number in its hostname. */
+  readonly ordinal: number;
   readonly reservedFor: string | undefined;
-  readonly used: Amount;
+  readonly size: Amount;
+  /** What no task uses. */
+  readonly unused: Amount;
   readonly offers: Set<Offer>;
   /** When an offer or a task has last given resources back. */
   returnedMs: number;
-  /** When a held offer of it was last rescinded. */
-  rescindedMs?: number;
+  launchedMs: number;
 }
 
-export interface Offer extends Amount {
+export interface Task extends Amount {
   readonly client: Client;
   readonly agent: Agent;
+}
+
+export interface Offer extends Task {
   readonly madeMs: number;
 }
 
+/** An ACCEPT, with the resources of all its tasks. */
+export interface Accept extends Task {
+  readonly atMs: number;
+  /** Whether all its offers were outstanding when it arrived, and whether all had to be exclusive. */
+  readonly isValid: boolean;
+  readonly isExclusive: boolean;
+}
+
+interface Refusal {
+  readonly atMs: number;
+  /** The end of the client's filters on the agent, and of those that are large enough to hide a task's resources. */
+  readonly untilMs: number;
+  readonly hidesTaskUntilMs: number;
+}
+
 export class Client {
-  readonly used: Amount = { cpus: 0, mem: 0 };
-  readonly offered: Amount = { cpus: 0, mem: 0 };
+  /** What each of its tasks needs. */
+  readonly task: Amount;
+  readonly used = nothing();
+  readonly offered = nothing();
   /** The oldest first. */
   readonly offers = new Set<Offer>();
-  /** Since its latest REVIVE: when it last returned each agent, and when its filters end. */
-  readonly refusals = new Map<Agent, { atMs: number; untilMs: number }>();
-  /** The times of its launched tasks, used offers, REVIVEs, and rescinded offers. */
+  /** The agents that it has returned since its latest REVIVE. */
+  readonly refusals = new Map<Agent, Refusal>();
+  /** The times of its launched tasks, used offers, and REVIVEs. */
   readonly launches: number[] = [];
   readonly accepts: number[] = [];
   readonly revives: number[] = [];
-  readonly rescinds: number[] = [];
   readonly events: { atMs: number; size: number }[] = [];
-  /** The cpus of its tasks and offers at each sample. */
-  readonly heldCpus: number[] = [];
+  lostTasks = 0;
   isSuppressed = true;
   statesDemand = false;
+  acceptsGpus = false;
   /** The longest time for which it has kept an offer. */
   longestHoldMs = 0;
+  /** Whether it has kept an offer beyond the exclusive time. Offers too small for its launched tasks do not count. */
+  hasKeptOffers = false;
+  private readonly usesOneAgentIn: number;
 
-  constructor(readonly member: Member) {}
+  constructor(
+    readonly member: Member,
+    taskMem: number,
+  ) {
+    this.task = { cpus: member.cpus, mem: member.cpus * taskMem, gpus: member.gpus ?? 0 };
+    this.usesOneAgentIn = behaviorOf(member).usesOneAgentIn ?? 1;
+  }
+
+  get isHolder(): boolean {
+    return this.longestHoldMs > ANSWER_MS;
+  }
+
+  /** The first job that is not wholly launched, with the number of tasks left. It may not have arrived yet. */
+  get nextJob(): Work | undefined {
+    let count = -this.launches.length;
+    for (const job of this.member.work) {
+      count += job.count;
+      if (count > 0) return { ...job, count };
+    }
+    return undefined;
+  }
+
+  /** Whether reservations and capabilities let the master offer the agent to it. */
+  mayGet({ reservedFor = this.member.role, size }: Agent): boolean {
+    return reservedFor === this.member.role && (size.gpus === 0 || this.acceptsGpus);
+  }
+
+  /** Whether it would launch a task on these resources of the agent. */
+  canUse(agent: Agent, amount = agent.unused): boolean {
+    return fits(this.task, amount) && agent.ordinal % this.usesOneAgentIn === 0 && this.mayGet(agent);
+  }
+
+  offeredOn({ offers }: Agent): Amount {
+    return total([...offers].filter(({ client }) => client === this));
+  }
 }
 
-/** What the master has sent within one millisecond. */
-export interface Moment {
-  readonly events: Offer[][];
-  readonly rescinded: Offer[];
-}
-
-/** A check that follows a play. */
-export interface Watcher {
-  /** The ledger still has the offer. */
-  beforeRescind?(offer: Offer): void;
-  after?(moment: Moment): void;
-  sample?(): void;
-}
-
-function amountOf(resources): Amount {
-  const amount = { cpus: 0, mem: 0 };
-  for (const { name, scalar } of resources) if (name in amount) amount[name] += scalar;
-  return amount;
-}
-
-function add(sum: Amount, { cpus, mem }: Amount, sign = 1): void {
-  sum.cpus += sign * cpus;
-  sum.mem += sign * mem;
-}
-
-function namesOf(offers: readonly Offer[]): string {
-  const names = offers.slice(0, 12).map(({ agent, cpus }) => `${agent.name}:${cpus}`);
-  return `${names.join(' ')}${offers.length > names.length ? ` … ${offers.length} in all` : ''}`;
+/** What the master has sent in response to one message or timer. */
+export class Step {
+  readonly events: Offer[][] = [];
+  readonly launched: Task[] = [];
+  readonly rescinded: Offer[] = [];
+  /** ACCEPTs whose tasks were launched, or refused. */
+  readonly answered: { accept: Accept; isLost: boolean }[] = [];
 }
 
 export class Ledger {
   nowMs = 0;
+  /** When a task has last started or ended. */
+  changedMs = 0;
   readonly clients: Client[];
-  readonly agents = new Map<string, Agent>();
-  readonly watchers: Watcher[] = [];
-  private readonly byLink = new Map<number, Client>();
-  private readonly byId = new Map<string, Client>();
-  private readonly registering = new Map<number, Agent>();
+  readonly agents: Agent[] = [];
+  /** The resources of all agents. */
+  readonly size = nothing();
+  /** Running tasks, and the ACCEPTs of tasks that are neither launched nor refused, by task id. */
+  readonly tasks = new Map<string, Task>();
+  readonly accepted = new Map<string, Accept>();
+  readonly watchers: { step?(step: Step): void; sample?(): void }[] = [];
+  /** By connection, and by id. */
+  private readonly clientsByKey = new Map<number | string, Client>();
+  private readonly agentsByKey = new Map<number | string, Agent>();
   private readonly offers = new Map<string, Offer>();
-  private readonly tasks = new Map<string, Amount & Pick<Offer, 'client' | 'agent'>>();
-  private moment: Moment = { events: [], rescinded: [] };
+  private openStep: Step | null = null;
 
   constructor(
     readonly play: Play,
     private readonly log?: (atMs: number, line: string) => void,
   ) {
-    this.clients = play.members.map((member) => new Client(member));
+    this.clients = play.members.map((member) => new Client(member, play.taskMem));
   }
 
   advance(nowMs: number): void {
-    const { moment } = this;
-    if (nowMs > this.nowMs && moment.events.length + moment.rescinded.length > 0) {
-      for (const watcher of this.watchers) watcher.after?.(moment);
-      this.moment = { events: [], rescinded: [] };
-    }
     this.nowMs = nowMs;
+  }
+
+  endStep(): void {
+    if (this.openStep === null) return;
+
+    for (const watcher of this.watchers) watcher.step?.(this.openStep);
+    this.openStep = null;
   }
 
   sample(nowMs: number): void {
     this.advance(nowMs);
-    for (const client of this.clients) {
-      const [oldest] = client.offers;
-      client.longestHoldMs = Math.max(client.longestHoldMs, nowMs - (oldest?.madeMs ?? nowMs));
-      client.heldCpus.push(client.used.cpus + client.offered.cpus);
-    }
+    for (const client of this.clients) this.noteHolding(client);
     for (const watcher of this.watchers) watcher.sample?.();
   }
 
   received(link: number, message): void {
-    const client = this.byLink.get(link);
-    if (message.type === 'REGISTER_AGENT') this.register(link, message.agentInfo);
-    else if (message.type === 'SUBSCRIBE') this.subscribe(link, message);
-    else if (message.type === 'STATUS_UPDATE') this.update(message.update.status);
-    else if (message.type === 'ACCEPT' || message.type === 'DECLINE') this.respond(client, message);
-    else if (['SUPPRESS', 'REVIVE', 'REQUEST'].includes(message.type)) {
-      this.log?.(this.nowMs, `${client.member.name} ${message.type}, waiting: ${this.waitingTasks(client)}`);
-      client.isSuppressed = message.type === 'SUPPRESS';
+    const { type } = message;
+    const client = this.clientsByKey.get(link);
+    if (type === 'REGISTER_AGENT') this.register(link, message.agentInfo);
+    else if (type === 'SUBSCRIBE') this.subscribe(link, message);
+    else if (type === 'STATUS_UPDATE') this.update(message.update.status);
+    else if (type === 'ACCEPT' || type === 'DECLINE') this.respond(client, message);
+    else if (type === 'SUPPRESS' || type === 'REVIVE' || type === 'REQUEST') {
+      this.log?.(this.nowMs, `${client.member.name} ${type}`);
+      client.isSuppressed = type === 'SUPPRESS';
       if (client.isSuppressed) return;
 
       client.revives.push(this.nowMs);
@@ -131,92 +171,80 @@ export class Ledger {
   }
 
   sent(link: number, message): void {
-    const client = this.byLink.get(link);
-    if (message.type === 'AGENT_REGISTERED') this.agents.set(message.agentId, this.registering.get(link));
-    else if (message.type === 'SUBSCRIBED') this.byId.set(message.frameworkId, client);
-    else if (message.type === 'RUN_TASK') this.launch(message);
-    else if (message.type === 'OFFERS') this.offer(client, message.offers);
-    else if (message.type === 'RESCIND') this.rescind(message.offerId);
+    const { type } = message;
+    const client = this.clientsByKey.get(link);
+    if (type === 'AGENT_REGISTERED') this.agentsByKey.set(message.agentId, this.agentsByKey.get(link));
+    else if (type === 'SUBSCRIBED') this.clientsByKey.set(message.frameworkId, client);
+    else if (type === 'RUN_TASK') this.launch(message);
+    else if (type === 'OFFERS') this.offer(client, message.offers);
+    else if (type === 'RESCIND') this.rescind(message.offerId);
+    else if (type === 'UPDATE' && this.accepted.has(message.status.taskId)) this.refuse(client, message.status);
   }
 
-  waitingTasks({ member, launches }: Client): number {
-    return member.work.reduce((sum, { atMs, count }) => sum + (atMs <= this.nowMs ? count : 0), -launches.length);
+  isWaiting({ nextJob }: Client): boolean {
+    return nextJob !== undefined && nextJob.atMs <= this.nowMs;
   }
 
-  /** Whether the master can know that the client waits. */
-  asks(client: Client): boolean {
-    return client.statesDemand ? this.waitingTasks(client) > 0 : !client.isSuppressed && client.revives.length > 0;
+  /** Whether the master must assume that the client wants offers. */
+  wantsOffers(client: Client): boolean {
+    return client.statesDemand ? this.isWaiting(client) : !client.isSuppressed;
   }
 
-  /** Whether neither a reservation nor a filter that the client has set keeps the agent from it. */
-  mayHave({ member, refusals }: Client, agent: Agent): boolean {
-    return (agent.reservedFor ?? member.role) === member.role && (refusals.get(agent)?.untilMs ?? -1) < this.nowMs;
+  /** Whether the offer must be exclusive now. A master may treat others so, too. */
+  isExclusive({ client, madeMs }: Offer): boolean {
+    if (client.statesDemand) return true;
+
+    this.noteHolding(client);
+    return !client.hasKeptOffers && this.nowMs - madeMs < EXCLUSIVE_MS;
   }
 
-  /** Whether its own limit, or the guarantee of another role, may keep resources from the client. */
-  isBoundByQuota({ member }: Client): boolean {
-    return Object.entries(this.play.roles).some(
-      ([name, role]) => (name === member.role ? role.limit : role.guarantee) > 0,
-    );
+  private get step(): Step {
+    return (this.openStep ??= new Step());
   }
 
-  /** Neither used nor offered. */
-  freeCpus({ used, offers }: Agent): number {
-    let cpus = this.play.agentCpus - used.cpus;
-    for (const offer of offers) cpus -= offer.cpus;
-    return cpus;
-  }
+  private noteHolding(client: Client): void {
+    for (const offer of client.offers) {
+      const expiryMs = offer.madeMs + EXCLUSIVE_MS;
+      client.longestHoldMs = Math.max(client.longestHoldMs, this.nowMs - offer.madeMs);
+      if (client.hasKeptOffers || expiryMs > this.nowMs) return;
 
-  /** The cpus that the limit of its role leaves a client, beside tasks and offers. */
-  cpusBelowLimit({ member: { role } }: Client): number {
-    const own = this.clients.filter(({ member }) => member.role === role);
-    return own.reduce(
-      (left, { used, offered }) => left - used.cpus - offered.cpus,
-      this.play.roles[role]?.limit ?? Infinity,
-    );
-  }
-
-  /**
-   * The weighted dominant share, in cpus, by which DRF compares two clients. It includes only the part of
-   * outstanding offers that tasks could use.
-   */
-  share(client: Client, rival: Client, change: Amount = { cpus: 0, mem: 0 }): number {
-    const { role } = client.member;
-    const own = role === rival.member.role ? [client] : this.clients.filter(({ member }) => member.role === role);
-    const sum = { ...change };
-    const open = { cpus: 0, mem: 0 };
-    for (const { used, offered } of own) {
-      add(sum, used);
-      add(open, offered);
+      client.hasKeptOffers = fits(client.task, offer) || (client.launches[0] ?? Infinity) >= expiryMs;
     }
-
-    const usable = Math.min(open.cpus, open.mem / MEM_PER_CPU);
-    return (Math.max(sum.cpus, sum.mem / MEM_PER_CPU) + usable) / (this.play.roles[role]?.weight ?? 1);
   }
 
-  private register(link: number, { resources }): void {
-    this.registering.set(link, {
-      name: `a${this.registering.size}`,
+  private register(link: number, { hostname, resources }): void {
+    const ordinal = Number(/\d+/.exec(hostname)[0]);
+    const agent = {
+      name: `a${ordinal}`,
+      ordinal,
       reservedFor: resources[0].reservations?.[0]?.role,
-      used: { cpus: 0, mem: 0 },
-      offers: new Set(),
+      size: amountOf(resources),
+      unused: amountOf(resources),
+      offers: new Set<Offer>(),
       returnedMs: 0,
-    });
+      launchedMs: 0,
+    };
+    this.agents.push(agent);
+    this.agentsByKey.set(link, agent);
+    add(this.size, agent.size);
   }
 
   private subscribe(link: number, { frameworkInfo, suppressedRoles = [] }): void {
     const client =
       this.clients.find(({ member }) => member.name === frameworkInfo.name) ??
       this.clients.find(({ member }) => member.kind === 'jobs');
+    const capabilities = frameworkInfo.capabilities.map(({ type }) => type);
     client.isSuppressed = suppressedRoles.length > 0;
-    client.statesDemand = frameworkInfo.capabilities.some(({ type }) => type === 'DEMAND');
-    this.byLink.set(link, client);
+    client.statesDemand = capabilities.includes('DEMAND');
+    client.acceptsGpus = capabilities.includes('GPU_RESOURCES');
+    this.clientsByKey.set(link, client);
+    this.log?.(this.nowMs, `${client.member.name} SUBSCRIBE`);
   }
 
   private offer(client: Client, messages): void {
     const event = messages.map(({ id, agentId, resources }) => {
-      const { cpus, mem } = amountOf(resources);
-      const offer = { cpus, mem, client, agent: this.agents.get(agentId), madeMs: this.nowMs };
+      const { cpus, mem, gpus } = amountOf(resources);
+      const offer = { cpus, mem, gpus, client, agent: this.agentsByKey.get(agentId), madeMs: this.nowMs };
       this.offers.set(id, offer);
       offer.agent.offers.add(offer);
       client.offers.add(offer);
@@ -224,49 +252,91 @@ export class Ledger {
       return offer;
     });
     client.events.push({ atMs: this.nowMs, size: event.length });
-    this.moment.events.push(event);
+    this.step.events.push(event);
     this.log?.(this.nowMs, `OFFERS to ${client.member.name}: ${namesOf(event)}`);
   }
 
   private remove(id: string): Offer {
     const offer = this.offers.get(id);
-    const { client, agent, madeMs } = offer;
+    const { client, agent } = offer;
     this.offers.delete(id);
     agent.offers.delete(offer);
     agent.returnedMs = this.nowMs;
     client.offers.delete(offer);
-    client.longestHoldMs = Math.max(client.longestHoldMs, this.nowMs - madeMs);
     add(client.offered, offer, -1);
     return offer;
   }
 
-  private respond(client: Client, { type, offerIds, filters }): void {
+  private respond(client: Client, { type, offerIds, operations = [], filters }): void {
     const { nowMs } = this;
+    this.noteHolding(client);
     const offers = offerIds.filter((id) => this.offers.has(id)).map((id) => this.remove(id));
+    const tasks = operations.flatMap(({ launch }) => launch.taskInfos);
+    const needed = total(tasks.map(({ resources }) => amountOf(resources)));
+
     const seconds = filters?.refuseSeconds ?? 5;
-    const refusal = { atMs: nowMs, untilMs: nowMs + 1000 * seconds };
-    for (const { agent } of offers) client.refusals.set(agent, refusal);
-    if (type === 'ACCEPT') client.accepts.push(nowMs);
+    const untilMs = nowMs + 1000 * seconds;
+    for (const { agent, cpus } of offers) {
+      const leftCpus = type === 'ACCEPT' ? total(offers).cpus - needed.cpus : cpus;
+      const hidesTaskUntilMs =
+        leftCpus >= client.task.cpus ? untilMs : (client.refusals.get(agent)?.hidesTaskUntilMs ?? 0);
+      client.refusals.set(agent, { atMs: nowMs, untilMs, hidesTaskUntilMs });
+    }
     this.log?.(nowMs, `${client.member.name} ${type} ${namesOf(offers)}, filter ${seconds} s`);
+    if (tasks.length === 0) return;
+
+    const isValid = offers.length === offerIds.length;
+    const isExclusive = isValid && offers.every((offer) => this.isExclusive(offer));
+    const accept = {
+      ...needed,
+      client,
+      agent: this.agentsByKey.get(tasks[0].agentId),
+      atMs: nowMs,
+      isValid,
+      isExclusive,
+    };
+    client.accepts.push(nowMs);
+    for (const { taskId } of tasks) this.accepted.set(taskId, accept);
   }
 
   private rescind(id: string): void {
+    // The offer of an ACCEPT that waits is judged by the result of that ACCEPT.
     const offer = this.offers.get(id);
+    if (offer === undefined) return;
+
+    this.noteHolding(offer.client);
+    this.step.rescinded.push(this.remove(id));
     this.log?.(this.nowMs, `RESCIND from ${offer.client.member.name}: ${namesOf([offer])}`);
-    for (const watcher of this.watchers) watcher.beforeRescind?.(offer);
-    offer.client.rescinds.push(this.nowMs);
-    this.moment.rescinded.push(this.remove(id));
+  }
+
+  private answer(taskId: string, isLost: boolean): void {
+    const accept = this.accepted.get(taskId);
+    if (this.accepted.delete(taskId)) this.step.answered.push({ accept, isLost });
+  }
+
+  private refuse(client: Client, { taskId, state, message }): void {
+    client.lostTasks++;
+    this.answer(taskId, true);
+    this.log?.(this.nowMs, `${state} to ${client.member.name}: ${message}`);
   }
 
   private launch({ frameworkInfo, task: { taskId, agentId, resources }, more }): void {
-    const { cpus, mem } = amountOf(resources);
-    const task = { cpus, mem, client: this.byId.get(frameworkInfo.id), agent: this.agents.get(agentId) };
-    for (const id of [taskId, ...(more?.taskIds ?? [])]) {
+    const client = this.clientsByKey.get(frameworkInfo.id);
+    const agent = this.agentsByKey.get(agentId);
+    const task = { ...amountOf(resources), client, agent };
+    const ids = [taskId, ...(more?.taskIds ?? [])];
+    for (const id of ids) {
+      this.answer(id, false);
       this.tasks.set(id, task);
-      task.client.launches.push(this.nowMs);
-      add(task.client.used, task);
-      add(task.agent.used, task);
+      client.launches.push(this.nowMs);
     }
+
+    add(client.used, task, ids.length);
+    add(agent.unused, task, -ids.length);
+    agent.launchedMs = this.nowMs;
+    this.changedMs = this.nowMs;
+    this.step.launched.push(task);
+    this.log?.(this.nowMs, `RUN_TASK of ${client.member.name}: ${ids.length} × ${namesOf([task])}`);
   }
 
   private update({ taskId, state }): void {
@@ -275,8 +345,14 @@ export class Ledger {
 
     this.tasks.delete(taskId);
     add(task.client.used, task, -1);
-    add(task.agent.used, task, -1);
+    add(task.agent.unused, task);
     task.agent.returnedMs = this.nowMs;
+    this.changedMs = this.nowMs;
     this.log?.(this.nowMs, `a task of ${task.client.member.name} ends on ${task.agent.name}`);
   }
+}
+
+function namesOf(parts: readonly Task[]): string {
+  const names = parts.slice(0, 12).map(({ agent, cpus }) => `${agent.name}:${cpus}`);
+  return `${names.join(' ')}${parts.length > names.length ? ` … ${parts.length} in all` : ''}`;
 }

@@ -10,16 +10,23 @@ import { JOBS_REMOTE } from '../../../src/protocol/job-identity.js';
 import { emptyRegistry } from '../../../src/protocol/stored/registry.js';
 import { createWorld } from '../../../src/sim/cluster/world.js';
 import type { Workload } from '../../../src/sim/workloads/model/workload.js';
-import { Simulation } from '../../../src/sim/workloads/simulation.js';
+import { Simulation, type SimulationOptions } from '../../../src/sim/workloads/simulation.js';
 import { REAL_SETTINGS } from '../real-settings.js';
+import { SAMPLE_MS } from './bounds.js';
 import type { Ledger } from './ledger.js';
 import { behaviorOf, MEM_PER_CPU, type Member, type Play } from './play.js';
 
 const { factory: engine } = chooseEngine('auto');
 
-export const SAMPLE_MS = 250;
+/** How the master differs from the one that the play describes. */
+export type Flow = Partial<Pick<SimulationOptions, 'master' | 'allocator'>>;
 
-function workloadOf({ agents, agentCpus, taskMem, reservedFor, roles, members }: Play): Workload {
+export const MESOS_FLOW: Flow = {
+  master: { adaptiveOffers: false, reofferIntervalMs: undefined },
+  allocator: { firstOffers: undefined },
+};
+
+function workloadOf({ agents, agentCpus, gpuAgents = 0, taskMem, reservedFor, roles, members }: Play): Workload {
   const amounts = (cpus: number, suffix = '') => `cpus${suffix}:${cpus};mem${suffix}:${cpus * MEM_PER_CPU}`;
   const byRole = (field: string, valueOf) =>
     Object.fromEntries(
@@ -27,13 +34,17 @@ function workloadOf({ agents, agentCpus, taskMem, reservedFor, roles, members }:
     );
 
   const frameworks = members.filter(({ kind }) => kind !== 'jobs');
-  const batches = frameworks.flatMap(({ work, cpus }, framework) =>
-    work.map((one, job) => ({ ...one, framework, job, need: { cpus, mem: cpus * taskMem } })),
+  const batches = frameworks.flatMap(({ work, cpus, gpus }, framework) =>
+    work.map((one, job) => ({ ...one, framework, job, need: { cpus, mem: cpus * taskMem, gpus } })),
   );
   const reserved = reservedFor === undefined ? [] : [{ count: 1, resources: amounts(agentCpus, `(${reservedFor})`) }];
   return {
     name: 'flow',
-    agents: [{ count: agents, resources: amounts(agentCpus) }, ...reserved],
+    agents: [
+      { count: agents, resources: amounts(agentCpus) },
+      { count: gpuAgents, resources: `${amounts(agentCpus)};gpus:1` },
+      ...reserved,
+    ],
     frameworks: frameworks.map((member) => ({ name: member.name, role: member.role, behavior: behaviorOf(member) })),
     weights: byRole('weight', Number),
     quotas: byRole('guarantee', (cpus) => `cpus:${cpus};mem:${cpus * taskMem}`),
@@ -95,29 +106,53 @@ function startJobs({ world, master }: Simulation, { role, cpus, work }: Member, 
   }
 }
 
-/** With `firstOffers` 0 it is Mesos' plain flow. The ledger gets each message that the master receives or sends. */
-export function perform(play: Play, ledger: Ledger): void {
-  const { seed, firstOffers, offerBudget, endMs, members } = play;
+/** Simulated frameworks all have GPU_RESOURCES. Real ones have it only if they need GPUs. */
+function withOwnCapabilities({ members }: Play, message) {
+  if (message.type !== 'SUBSCRIBE') return message;
+
+  const { frameworkInfo } = message;
+  const member = members.find(({ name }) => name === frameworkInfo.name);
+  if (member === undefined || member.gpus > 0) return message;
+
+  const capabilities = frameworkInfo.capabilities.filter(({ type }) => type !== 'GPU_RESOURCES');
+  return { ...message, frameworkInfo: { ...frameworkInfo, capabilities } };
+}
+
+/**
+ * Starts the ledger's play. The ledger gets each message that the master receives or sends. The returned function
+ * continues the play while a condition holds.
+ */
+export function perform(ledger: Ledger, flow: Flow = {}): (goesOn: () => boolean) => void {
+  const { play } = ledger;
+  const { seed, firstOffers, offerBudget, members } = play;
   const world = createWorld();
   const simulation = new Simulation({
     workload: workloadOf(play),
+    subscribeAtMs: members.filter(({ kind }) => kind !== 'jobs').map(({ subscribeAtMs = 0 }) => subscribeAtMs),
     world,
     seed,
     runsIdleTime: true,
-    allocator: { ...REAL_SETTINGS.allocator, engine, firstOffers: firstOffers === 0 ? undefined : firstOffers },
-    master: firstOffers === 0 ? { adaptiveOffers: false, reofferIntervalMs: undefined } : { offerBudget },
+    allocator: { ...REAL_SETTINGS.allocator, engine, firstOffers, ...flow.allocator },
+    master: { ...(offerBudget === undefined ? {} : { offerBudget }), ...flow.master },
+    toMaster: (message) => withOwnCapabilities(play, message),
     observe(event, effects, from) {
       ledger.advance(event.at - world.startMs);
       if (event.type === 'MessageReceived') ledger.received(event.link, event.message);
-      for (const effect of effects.slice(from)) if (effect.type === 'Send') ledger.sent(effect.link, effect.message);
+      for (let i = from; i < effects.length; i++) {
+        const effect = effects[i];
+        if (effect.type === 'Send') ledger.sent(effect.link, effect.message);
+      }
+      ledger.endStep();
     },
   });
 
   const jobs = members.find(({ kind }) => kind === 'jobs');
   if (jobs !== undefined) world.after(10, () => startJobs(simulation, jobs, play));
 
-  for (let atMs = SAMPLE_MS; atMs <= endMs; atMs += SAMPLE_MS) {
-    simulation.advance(SAMPLE_MS);
-    ledger.sample(atMs);
-  }
+  return (goesOn) => {
+    while (goesOn()) {
+      simulation.advance(SAMPLE_MS);
+      ledger.sample(world.nowMs - world.startMs);
+    }
+  };
 }

@@ -1,77 +1,117 @@
 /**
- * `npm run test:flow -- FIRST-LAST` checks the plays with these seeds. With one seed, or the name of a known play, it
- * prints the play. `--trace` adds its messages, `--shrink CHECK` simplifies it first, and `--mesos` uses Mesos' flow.
- * `--max-agents N` leaves larger plays out.
+ * `npm run test:flow -- FIRST-LAST` checks the plays with these seeds; `--family NAME` and `--max-agents N` leave
+ * others out. With one seed, or the name of a known play, it prints the play. `--trace` adds its messages,
+ * `--shrink CHECK` simplifies it first, and `--mesos` uses Mesos' flow.
  */
 import { parseArgs } from 'node:util';
-import { breachesOf, shrink, underMesos } from './judge.js';
+import { BREACHES, EXEMPTIONS } from './check.js';
+import { judge, shrink } from './judge.js';
 import { KNOWN_PLAYS } from './known-plays.js';
-import { type Play, randomPlay } from './play.js';
+import { MESOS_FLOW } from './perform.js';
+import type { Play } from './play.js';
+import { randomPlay } from './random-play.js';
 
 const { values: flags, positionals } = parseArgs({
   options: {
     trace: { type: 'boolean' },
     mesos: { type: 'boolean' },
     shrink: { type: 'string' },
+    family: { type: 'string' },
     'max-agents': { type: 'string' },
   },
   allowPositionals: true,
 });
 
-const inFlow = (play: Play): Play => (flags.mesos ? underMesos(play) : play);
+const flow = flags.mesos ? MESOS_FLOW : undefined;
 
-function showOne(given: Play): number {
-  const play = inFlow(flags.shrink === undefined ? given : shrink(given, flags.shrink));
+function showOne(given: Play): boolean {
+  const play = flags.shrink === undefined ? given : shrink(given, flags.shrink);
   const { members, ...cluster } = play;
   console.log(JSON.stringify(cluster));
-  for (const member of members)
-    console.log(JSON.stringify({ ...member, work: play.isSaturated ? 'endless' : member.work }));
+  for (const { work, ...member } of members) {
+    console.log(JSON.stringify({ ...member, work: work.length > 6 ? `${work.length} jobs` : work }));
+  }
 
-  const breaches = breachesOf(play, flags.trace ? (atMs, line) => console.log(`${atMs} ${line}`) : undefined);
-  for (const { check, text } of breaches) console.log(`${check}: ${text}`);
-  return breaches.length;
+  const log = flags.trace ? (atMs, line) => console.log(`${atMs} ${line}`) : undefined;
+  const { breaches, exemptions } = judge(play, flow, log);
+  for (const { reason, name } of exemptions) console.log(`exemption ${reason}: ${name}`);
+  for (const { check, text } of breaches) console.log(`breach ${check}: ${text}`);
+  return breaches.length === 0;
 }
 
-function checkAll(from: number, to: number): number {
-  const byCheck = new Map<string, { example: string; seeds: Set<number> }>();
-  let played = 0;
-  let failed = 0;
+/** The seeds of each kind of finding, once for each client, and the text of the first. */
+class Tally {
+  private readonly found = new Map<string, { text: string; seeds: number[] }>();
+
+  add(name: string, seed: number, text: string): void {
+    if (!this.found.has(name)) this.found.set(name, { text, seeds: [] });
+    this.found.get(name).seeds.push(seed);
+  }
+
+  print(title: string): void {
+    for (const name of [...this.found.keys()].sort()) {
+      const { text, seeds } = this.found.get(name);
+      const plays = [...new Set(seeds)];
+      console.log(
+        `${title} ${name}: ${seeds.length} clients in ${plays.length} plays: ${plays.slice(0, 12).join(' ')}`,
+      );
+      console.log(`  ${text}`);
+    }
+  }
+}
+
+function checkAll(from: number, to: number): boolean {
+  const breaches = new Tally();
+  const exemptions = new Tally();
+  const counts = { plays: 0, passed: 0, working: 0, stuck: 0, holderTasks: 0, lost: 0 };
+
+  function check(play: Play): void {
+    const verdict = judge(play, flow);
+    if (verdict.breaches.length === 0) counts.passed++;
+    for (const { check: name, text } of verdict.breaches) breaches.add(name, play.seed, `${BREACHES[name]}\n  ${text}`);
+    for (const { reason } of verdict.exemptions) exemptions.add(reason, play.seed, EXEMPTIONS[reason]);
+
+    for (const { member, nextJob, isHolder, launches, lostTasks } of verdict.ledger.clients) {
+      if (member.work.length > 0) counts.working++;
+      if (nextJob !== undefined && !play.isSaturated) counts.stuck++;
+      if (!isHolder || member.kind === 'stale') continue;
+
+      counts.holderTasks += launches.length + lostTasks;
+      counts.lost += lostTasks;
+    }
+  }
+
   for (let seed = from; seed <= to; seed++) {
-    const play = inFlow(randomPlay(seed));
-    if (play.agents > Number(flags['max-agents'] ?? Infinity)) continue;
+    const play = randomPlay(seed);
+    if (play.agents > Number(flags['max-agents'] ?? Infinity) || play.family !== (flags.family ?? play.family))
+      continue;
 
-    let breaches;
+    counts.plays++;
     try {
-      breaches = breachesOf(play);
+      check(play);
     } catch (error) {
-      breaches = [{ check: 'error', text: String(error) }];
-    }
-
-    played++;
-    if (breaches.length > 0) failed++;
-    for (const { check, text } of breaches) {
-      if (!byCheck.has(check)) byCheck.set(check, { example: text, seeds: new Set() });
-      byCheck.get(check).seeds.add(seed);
+      breaches.add('error', seed, error.stack);
     }
   }
 
-  for (const check of [...byCheck.keys()].sort()) {
-    const { example, seeds } = byCheck.get(check);
-    console.log(`${check}: ${seeds.size} plays: ${[...seeds].slice(0, 12).join(' ')}\n  ${example}`);
+  exemptions.print('exemption');
+  breaches.print('breach');
+  console.log(`${counts.stuck} of ${counts.working} clients with work have a job that never starts`);
+  console.log(`${counts.lost} of ${counts.holderTasks} tasks of holders that heed rescinds are lost in races`);
+  console.log(`${counts.passed} of ${counts.plays} plays keep the laws`);
+  return counts.plays > 0 && counts.passed === counts.plays;
+}
+
+function run(wanted: string): boolean {
+  if (wanted in KNOWN_PLAYS) return showOne(KNOWN_PLAYS[wanted]);
+
+  const [, first, last] = /^(\d+)(?:-(\d+))?$/.exec(wanted) ?? [];
+  if (first === undefined) {
+    console.error(`give a seed, FIRST-LAST, or one of ${Object.keys(KNOWN_PLAYS).join(', ')}`);
+    process.exit(64);
   }
-  console.log(`${played - failed} of ${played} plays keep the laws`);
-  return failed;
+  return last === undefined ? showOne(randomPlay(Number(first))) : checkAll(Number(first), Number(last));
 }
 
-const [wanted = '1-5000'] = positionals;
-const [, first, last] = /^(\d+)(?:-(\d+))?$/.exec(wanted) ?? [];
-if (first === undefined && !(wanted in KNOWN_PLAYS)) {
-  console.error(`give a seed, FIRST-LAST, or one of ${Object.keys(KNOWN_PLAYS).join(', ')}`);
-  process.exit(64);
-}
-
-const failures =
-  last === undefined
-    ? showOne(KNOWN_PLAYS[wanted] ?? randomPlay(Number(first)))
-    : checkAll(Number(first), Number(last));
-process.exitCode = failures === 0 ? 0 : 1;
+const results = (positionals.length > 0 ? positionals : ['1-5000']).map(run);
+process.exitCode = results.includes(false) ? 1 : 0;

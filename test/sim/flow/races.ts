@@ -1,0 +1,142 @@
+/** Checks of exclusive and optimistic offers, and of the launches on them. */
+import { fits, nothing, sum, total } from './amount.js';
+import { ANSWER_MS, EXCLUSIVE_MS } from './bounds.js';
+import type { Check } from './check.js';
+import {
+  cpusBelowLimit,
+  cpusBesideGuarantees,
+  cpusWithinQuota,
+  fairShare,
+  heldShare,
+  isBoundByQuota,
+} from './entitlements.js';
+import type { Accept, Agent, Client, Offer } from './ledger.js';
+
+const launchesFit: Check = ({ ledger, report }) => ({
+  step({ launched }) {
+    for (const { client, agent } of launched) {
+      const text = `launches on ${agent.name}`;
+      if (!fits(nothing(), agent.unused) || !client.mayGet(agent)) report('allocated-twice', client, text);
+      if (agent.reservedFor !== undefined) continue;
+
+      if (cpusBelowLimit(ledger, client) < 0) report('over-limit', client, text);
+      if (cpusBesideGuarantees(ledger, client) < 0) report('guarantee-taken', client, text);
+    }
+  },
+});
+
+const offersFit: Check = ({ ledger, report }) => {
+  function check({ agent }: { agent: Agent }): void {
+    const offers = [...agent.offers];
+    if (fits(total(offers), agent.unused)) return;
+
+    for (const { client } of offers) {
+      if (!fits(client.offeredOn(agent), agent.unused))
+        report('impossible-offer', client, `holds too much of ${agent.name}`);
+    }
+
+    const exclusive = offers.filter((offer) => ledger.isExclusive(offer));
+    if (exclusive.length > 1 && !fits(total(exclusive), agent.unused)) {
+      report(
+        'exclusive-overlap',
+        exclusive[0].client,
+        `shares ${agent.name} with ${exclusive.at(-1).client.member.name}`,
+      );
+    }
+  }
+
+  return {
+    step({ events, launched }) {
+      for (const event of events) event.forEach(check);
+      launched.forEach(check);
+    },
+  };
+};
+
+const acceptsAreAnswered: Check = ({ ledger, report }) => {
+  function checkWait({ client, agent, atMs, isExclusive }: Accept): void {
+    const waitMs = ledger.nowMs - atMs;
+    if (waitMs <= (isExclusive ? 0 : EXCLUSIVE_MS)) return;
+
+    report(isExclusive ? 'exclusive-lost' : 'late-answer', client, `has waited for ${agent.name} since ${atMs}`);
+  }
+
+  /** After the longest wait, offers that may still be exclusive go first. */
+  function hasRoom(accept: Accept): boolean {
+    const { client, agent, atMs } = accept;
+    const isOverdue = ledger.nowMs - atMs >= EXCLUSIVE_MS;
+    const offeredCpus = isOverdue ? sum(ledger.clients.map(({ offered }) => offered.cpus)) : 0;
+    const needed = total([accept, ...(isOverdue ? agent.offers : [])]);
+    return fits(needed, agent.unused) && accept.cpus + offeredCpus <= cpusWithinQuota(ledger, client);
+  }
+
+  return {
+    step({ answered }) {
+      for (const { accept, isLost } of answered) {
+        checkWait(accept);
+        if (!isLost || !accept.isValid) continue;
+
+        const text = `loses a task on ${accept.agent.name}, accepted at ${accept.atMs}`;
+        if (accept.isExclusive) report('exclusive-lost', accept.client, text);
+        else if (hasRoom(accept)) report('needless-loss', accept.client, text);
+      }
+    },
+    sample: () => ledger.accepted.forEach(checkWait),
+  };
+};
+
+const rescindsHaveCauses: Check = ({ ledger, report, exempt }) => ({
+  step({ rescinded }) {
+    for (const offer of rescinded) {
+      const { client, agent, madeMs } = offer;
+      const text = `loses its offer of ${agent.name} from ${madeMs}`;
+      if (ledger.isExclusive(offer)) {
+        report('exclusive-lost', client, text);
+        continue;
+      }
+
+      const lost = rescinded.filter((other) => other.client === client && other.agent === agent);
+      const held = total([client.offeredOn(agent), ...lost]);
+      if (!fits(held, agent.unused) || held.cpus > cpusWithinQuota(ledger, client)) continue;
+
+      // Gathered offers overlap no optimistic ones.
+      const kept = [...agent.offers].filter(
+        (other) => other.client !== client && (other.client.isHolder || ledger.nowMs - other.madeMs > ANSWER_MS),
+      );
+      if (fits(total([held, ...kept]), agent.unused)) report('needless-rescind', client, text);
+      else exempt('gathering', client);
+    }
+  },
+});
+
+/** From its SUBSCRIBE or REVIVE until it launches or holds its share, a client keeps the offers that overlap no others. */
+const gatheringIsSafe: Check = ({ ledger, report }) => {
+  const shares = new Map(ledger.clients.map((client) => [client, fairShare(ledger, client, ledger.clients)]));
+  const endedMs = new Map<Client, number>();
+  const gathered = new WeakSet<Offer>();
+
+  return {
+    step({ events, launched, rescinded }) {
+      for (const { client } of launched) endedMs.set(client, ledger.nowMs);
+
+      for (const event of events) {
+        const { client } = event[0];
+        if (heldShare(ledger, client) >= shares.get(client)) endedMs.set(client, ledger.nowMs);
+        if ((endedMs.get(client) ?? -1) >= (client.revives.at(-1) ?? 0)) continue;
+
+        for (const offer of event) {
+          if (offer.cpus > 0 && fits(total([...offer.agent.offers]), offer.agent.unused)) gathered.add(offer);
+        }
+      }
+
+      for (const offer of rescinded) {
+        const { client, agent, madeMs } = offer;
+        if (!gathered.has(offer) || endedMs.get(client) >= madeMs || isBoundByQuota(ledger, client)) continue;
+
+        report('gathering-broken', client, `loses its offer of ${agent.name} from ${madeMs}`);
+      }
+    },
+  };
+};
+
+export const RACE_CHECKS = [launchesFit, offersFit, acceptsAreAnswered, rescindsHaveCauses, gatheringIsSafe];
