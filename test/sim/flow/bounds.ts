@@ -22,9 +22,16 @@ export const WHOLE_EVENT_MS = 64_000;
 /** A play without a task or a new job for so long is stuck. The longest filters and pools last 2 minutes. */
 export const STUCK_MS = 135_000;
 
+const BASE_BUDGET = 1000;
+
+/** A member's part of the agents, as under Mesos' flow, or of a second's budget if that is more. */
+export function equalPart({ agents, offerBudget = BASE_BUDGET, members }: Play): number {
+  return Math.floor(Math.max(agents, offerBudget) / members.length);
+}
+
 /** Offers in a second. */
 export function budgetOf({ offerBudget, members }: Play): number {
-  return offerBudget ?? 1000 + 8 * members.length;
+  return offerBudget ?? BASE_BUDGET + 8 * members.length;
 }
 
 /** The time in which the budget lets every member see every agent. */

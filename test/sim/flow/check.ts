@@ -1,4 +1,5 @@
 /** What a check is, and the names of all breaches and exemptions. */
+import type { Gatherers } from './gatherers.js';
 import type { Client, Ledger, Step } from './ledger.js';
 
 export const BREACHES = {
@@ -35,6 +36,8 @@ export const EXEMPTIONS = {
   'exclusive-offers': 'the agents are in exclusive offers of a holder',
   'whole-event': 'the job needs many agents in one event',
   gathering: 'another framework gathers its fair share',
+  'taken-by-gathering': 'the offer overlaps one that another framework gathers',
+  'many-clients': 'the small event has an equal part of the agents and of the budget',
   'kept-for-demand': 'a part of an agent is kept for stated demand',
 };
 
@@ -43,6 +46,7 @@ export type Exemption = keyof typeof EXEMPTIONS;
 
 export interface Context {
   readonly ledger: Ledger;
+  readonly gatherers: Gatherers;
   readonly report: (check: BreachName, client: Client, text: string) => void;
   readonly exempt: (reason: Exemption, client: Client) => void;
   /**

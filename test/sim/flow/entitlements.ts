@@ -1,33 +1,49 @@
 /** What quotas and weights allow a client. */
-import { sum, total } from './amount.js';
+import { type Amount, sum, total } from './amount.js';
 import type { Client, Ledger } from './ledger.js';
+import { MEM_PER_CPU } from './play.js';
+
+const QUOTA_RESOURCES = ['cpus', 'mem'] as const;
+
+type Resource = (typeof QUOTA_RESOURCES)[number];
 
 /** A reservation counts towards the quota of its role, whether it is used or not. */
-function consumedCpus({ clients, agents }: Ledger, role: string): number {
-  const used = clients.filter(({ member }) => member.role === role).map((client) => client.used.cpus);
-  const reserved = agents.filter(({ reservedFor }) => reservedFor === role).map(({ unused }) => unused.cpus);
+function consumed({ clients, agents }: Ledger, role: string, resource: Resource): number {
+  const used = clients.filter(({ member }) => member.role === role).map((client) => client.used[resource]);
+  const reserved = agents.filter(({ reservedFor }) => reservedFor === role).map(({ unused }) => unused[resource]);
   return sum(used) + sum(reserved);
 }
 
-/** The unreserved cpus that further tasks of the client may use under the limit of its role. */
-export function cpusBelowLimit(ledger: Ledger, { member: { role } }: Client): number {
+/** The unreserved amount that further tasks of the client may use under the limit of its role. */
+export function belowLimit(ledger: Ledger, { member: { role } }: Client, resource: Resource = 'cpus'): number {
   const limit = ledger.play.roles[role]?.limit;
-  return limit === undefined ? Infinity : limit - consumedCpus(ledger, role);
+  if (limit === undefined) return Infinity;
+
+  return limit * (resource === 'cpus' ? 1 : MEM_PER_CPU) - consumed(ledger, role, resource);
 }
 
 /** The same beside the guarantees of other roles. The guarantee of its own role goes first. */
-export function cpusBesideGuarantees(ledger: Ledger, { member: { role } }: Client): number {
-  const { roles } = ledger.play;
+export function besideGuarantees(ledger: Ledger, { member: { role } }: Client, resource: Resource = 'cpus'): number {
+  const { roles, taskMem } = ledger.play;
   const others = Object.keys(roles).filter((name) => name !== role && roles[name].guarantee > 0);
   if (others.length === 0) return Infinity;
 
-  const lack = (name: string) => (roles[name]?.guarantee ?? 0) - consumedCpus(ledger, name);
-  const unused = sum(ledger.agents.map((agent) => (agent.reservedFor === undefined ? agent.unused.cpus : 0)));
+  const perCpu = resource === 'cpus' ? 1 : taskMem;
+  const lack = (name: string) => (roles[name]?.guarantee ?? 0) * perCpu - consumed(ledger, name, resource);
+  const unused = sum(ledger.agents.map((agent) => (agent.reservedFor === undefined ? agent.unused[resource] : 0)));
   return Math.max(lack(role), unused - sum(others.map((name) => Math.max(0, lack(name)))));
 }
 
+function withinQuota(ledger: Ledger, client: Client, resource: Resource): number {
+  return Math.min(belowLimit(ledger, client, resource), besideGuarantees(ledger, client, resource));
+}
+
 export function cpusWithinQuota(ledger: Ledger, client: Client): number {
-  return Math.min(cpusBelowLimit(ledger, client), cpusBesideGuarantees(ledger, client));
+  return withinQuota(ledger, client, 'cpus');
+}
+
+export function isWithinQuota(ledger: Ledger, client: Client, amount: Amount): boolean {
+  return QUOTA_RESOURCES.every((resource) => amount[resource] <= withinQuota(ledger, client, resource));
 }
 
 export function isBoundByQuota(ledger: Ledger, client: Client): boolean {

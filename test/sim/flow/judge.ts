@@ -2,6 +2,7 @@
 import { median } from './amount.js';
 import { STUCK_MS } from './bounds.js';
 import type { BreachName, Context, Exemption } from './check.js';
+import { Gatherers } from './gatherers.js';
 import { Ledger } from './ledger.js';
 import { PACING_CHECKS } from './pacing.js';
 import { type Flow, MESOS_FLOW, perform } from './perform.js';
@@ -60,6 +61,7 @@ export function startChecks(ledger: Ledger) {
   const seen = new Set<string>();
   const context: Context = {
     ledger,
+    gatherers: new Gatherers(ledger),
     underMesos: referenceOf(ledger.play),
     report(check, { member: { name } }, text) {
       if (!seen.has(`${check} ${name}`)) verdict.breaches.push({ check, text: `at ${ledger.nowMs}, ${name} ${text}` });
@@ -72,7 +74,7 @@ export function startChecks(ledger: Ledger) {
   };
 
   const checks = CHECKS.map((create) => create(context));
-  ledger.watchers.push(...checks);
+  ledger.watchers.push(context.gatherers, ...checks);
   return { verdict, checks };
 }
 

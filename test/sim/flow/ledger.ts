@@ -185,6 +185,11 @@ export class Ledger {
     return nextJob !== undefined && nextJob.atMs <= this.nowMs;
   }
 
+  /** Whether jobs or stated demand wait. */
+  get isDemanded(): boolean {
+    return this.clients.some((client) => client.statesDemand && this.isWaiting(client));
+  }
+
   /** Whether the master must assume that the client wants offers. */
   wantsOffers(client: Client): boolean {
     return client.statesDemand ? this.isWaiting(client) : !client.isSuppressed;

@@ -3,6 +3,7 @@ import { sum } from './amount.js';
 import {
   budgetOf,
   earnedOffers,
+  equalPart,
   INTERVAL_MS,
   longestWaitMs,
   REOFFER_MS,
@@ -28,16 +29,12 @@ function hasHolders({ clients }: Ledger): boolean {
   return clients.some(({ isHolder }) => isHolder);
 }
 
-function isDemanded(ledger: Ledger): boolean {
-  return ledger.clients.some((client) => client.statesDemand && ledger.isWaiting(client));
-}
-
 /** The free agents that nothing keeps from a client: no filter, quota, waiting demand, or share of a slower client. */
 function agentsFor(ledger: Ledger, client: Client): Agent[] {
   const { nowMs, agents, clients } = ledger;
   const others = clients.filter((other) => other !== client && !other.isSuppressed);
   if (others.some(({ offers }) => offers.size > 0) || ledger.accepted.size > 0) return [];
-  if (isBoundByQuota(ledger, client) || isDemanded(ledger)) return [];
+  if (isBoundByQuota(ledger, client) || ledger.isDemanded) return [];
 
   // A declined agent goes to the others before it comes back.
   const turnMs = others.length > 0 ? WHOLE_EVENT_MS : INTERVAL_MS;
@@ -51,7 +48,7 @@ function agentsFor(ledger: Ledger, client: Client): Agent[] {
 }
 
 /** An event may be small if it only hands on what has just come back. */
-const eventsAreWhole: Check = ({ ledger, report }) => {
+const eventsAreWhole: Check = ({ ledger, report, exempt }) => {
   const { firstOffers, reservedFor } = ledger.play;
 
   function check(event: Offer[]): void {
@@ -62,7 +59,9 @@ const eventsAreWhole: Check = ({ ledger, report }) => {
 
     const left = agentsFor(ledger, client);
     if (isSmall && left.length > 0) {
-      report('small-event', client, `gets ${event.length} agents, although ${left[0].name} is free, too`);
+      const hasAsked = client.revives.at(-1) > (client.events.at(-2)?.atMs ?? 0);
+      if (!hasAsked && event.length >= equalPart(ledger.play)) exempt('many-clients', client);
+      else report('small-event', client, `gets ${event.length} agents, although ${left[0].name} is free, too`);
     }
     if (left.some((agent) => agent.reservedFor !== undefined)) {
       report('reserved-last', client, 'gets other agents before its reserved one');
@@ -136,7 +135,7 @@ const budgetHolds: Check = ({ ledger, report }) => ({
     const clients = ledger.clients.filter(({ statesDemand }) => !statesDemand);
     const { byUse, byAsking } = earnedOffers(play);
     // Declined agents move on towards stated demand, whatever the budget.
-    if (isDemanded(ledger)) return;
+    if (ledger.isDemanded) return;
 
     for (const fromMs of [0, nowMs / 2]) {
       const count = (times: number[]) => times.filter((atMs) => atMs >= fromMs / 2).length;

@@ -11,7 +11,7 @@ import {
   WHOLE_EVENT_MS,
 } from './bounds.js';
 import type { Check, Exemption } from './check.js';
-import { cpusWithinQuota, fairShare, isBoundByQuota } from './entitlements.js';
+import { cpusWithinQuota, isBoundByQuota } from './entitlements.js';
 import type { Agent, Client, Ledger } from './ledger.js';
 import { behaviorOf, startsWhole } from './play.js';
 
@@ -26,18 +26,6 @@ function waitsOf({ member, launches }: Client, endMs: number): number[] {
 
 function isFiltered({ nowMs }: Ledger, { refusals }: Client, agent: Agent): boolean {
   return refusals.get(agent)?.hidesTaskUntilMs >= nowMs;
-}
-
-/** The holders that have less than their fair share or their guarantee. */
-function gatherersOf(ledger: Ledger): Client[] {
-  const rivals = ledger.clients.filter((client) => ledger.wantsOffers(client));
-  return rivals.filter((client) => {
-    const { isHolder, member, used, offered } = client;
-    if (!isHolder || offered.cpus === 0) return false;
-
-    const guarantee = ledger.play.roles[member.role]?.guarantee ?? 0;
-    return used.cpus + offered.cpus < fairShare(ledger, client, rivals) * ledger.size.cpus || used.cpus < guarantee;
-  });
 }
 
 /** Whether one of the holders has offers of the agent, or of the quota that the client needs. */
@@ -59,7 +47,7 @@ function pacingMs({ play }: Ledger, { member, statesDemand }: Client): number {
 }
 
 /** Why the next job of a client cannot start now, whatever the master offers. */
-function obstacleOf(ledger: Ledger, client: Client): Exemption | undefined {
+function obstacleOf(ledger: Ledger, gatherers: readonly Client[], client: Client): Exemption | undefined {
   const isWhole = startsWhole(client.member.kind);
   const needed = isWhole ? client.nextJob.count : 1;
   const usable = ledger.agents.filter((agent) => client.canUse(agent));
@@ -70,9 +58,9 @@ function obstacleOf(ledger: Ledger, client: Client): Exemption | undefined {
   if (!isWhole && client.isHolder && unfiltered.every((agent) => holdsPartOf(ledger, client, agent)))
     return 'own-fragments';
 
-  const isBlockedBy = (holders: Client[]) =>
+  const isBlockedBy = (holders: readonly Client[]) =>
     unfiltered.length - unfiltered.filter(isKeptBy(ledger, holders, client)).length < needed;
-  if (isBlockedBy(gatherersOf(ledger))) return 'gathering';
+  if (isBlockedBy(gatherers)) return 'gathering';
   return isBlockedBy(ledger.clients.filter(({ isHolder }) => isHolder)) ? 'exclusive-offers' : undefined;
 }
 
@@ -84,7 +72,7 @@ function holdsPartOf(ledger: Ledger, client: Client, agent: Agent): boolean {
   return !client.canUse(agent, left) || isBoundByQuota(ledger, client);
 }
 
-const jobsStart: Check = ({ ledger, report, exempt, underMesos }) => {
+const jobsStart: Check = ({ ledger, gatherers, report, exempt, underMesos }) => {
   const { play, clients } = ledger;
   if (play.isSaturated) return {};
 
@@ -117,7 +105,10 @@ const jobsStart: Check = ({ ledger, report, exempt, underMesos }) => {
   }
 
   function isUndecided(client: Client): boolean {
-    if (client.nextJob === undefined || ['gathering', 'own-fragments'].includes(obstacleOf(ledger, client)))
+    if (
+      client.nextJob === undefined ||
+      ['gathering', 'own-fragments'].includes(obstacleOf(ledger, gatherers.current, client))
+    )
       return false;
 
     const boundMs = longestWaitMs(mesosWaitOf(client)) + sum(extensionsOf(client).map(([, ms]) => ms));
@@ -140,14 +131,15 @@ const jobsStart: Check = ({ ledger, report, exempt, underMesos }) => {
         client,
         `${isStuck ? 'still waits after' : 'has waited'} ${waitOf(client)} ms; under Mesos ${mesosMs} ms`,
       );
-    } else if (isStuck) exempt(mesosMs === Infinity ? 'stuck-under-mesos' : obstacleOf(ledger, client), client);
+    } else if (isStuck)
+      exempt(mesosMs === Infinity ? 'stuck-under-mesos' : obstacleOf(ledger, gatherers.current, client), client);
     else for (const reason of used) exempt(reason, client);
   }
 
   return {
     sample() {
       for (const [client, blocked] of blockedMs) {
-        const reason = ledger.isWaiting(client) ? obstacleOf(ledger, client) : undefined;
+        const reason = ledger.isWaiting(client) ? obstacleOf(ledger, gatherers.current, client) : undefined;
         if (reason !== undefined) blocked.set(reason, (blocked.get(reason) ?? 0) + SAMPLE_MS);
       }
     },
@@ -185,7 +177,7 @@ interface Wait {
 }
 
 /** While an agent stays unused on which a waiting task fits, its client gets an offer that it can use. */
-const noneStarves: Check = ({ ledger, report, exempt }) => {
+const noneStarves: Check = ({ ledger, gatherers, report, exempt }) => {
   const { clients, agents } = ledger;
   const waits = new Map<Client, Map<Agent, Wait>>();
 
@@ -211,7 +203,7 @@ const noneStarves: Check = ({ ledger, report, exempt }) => {
       clients.filter(({ isHolder }) => isHolder),
       client,
     );
-    const isGathered = isKeptBy(ledger, gatherersOf(ledger), client);
+    const isGathered = isKeptBy(ledger, gatherers.current, client);
     const isDemanded = clients.some((other) => other !== client && other.statesDemand && ledger.isWaiting(other));
 
     for (const agent of agents) {

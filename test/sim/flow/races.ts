@@ -1,14 +1,15 @@
 /** Checks of exclusive and optimistic offers, and of the launches on them. */
 import { fits, nothing, sum, total } from './amount.js';
-import { ANSWER_MS, EXCLUSIVE_MS } from './bounds.js';
+import { EXCLUSIVE_MS } from './bounds.js';
 import type { Check } from './check.js';
 import {
-  cpusBelowLimit,
-  cpusBesideGuarantees,
+  belowLimit,
+  besideGuarantees,
   cpusWithinQuota,
   fairShare,
   heldShare,
   isBoundByQuota,
+  isWithinQuota,
 } from './entitlements.js';
 import type { Accept, Agent, Client, Offer } from './ledger.js';
 
@@ -19,8 +20,8 @@ const launchesFit: Check = ({ ledger, report }) => ({
       if (!fits(nothing(), agent.unused) || !client.mayGet(agent)) report('allocated-twice', client, text);
       if (agent.reservedFor !== undefined) continue;
 
-      if (cpusBelowLimit(ledger, client) < 0) report('over-limit', client, text);
-      if (cpusBesideGuarantees(ledger, client) < 0) report('guarantee-taken', client, text);
+      if (belowLimit(ledger, client) < 0) report('over-limit', client, text);
+      if (besideGuarantees(ledger, client) < 0) report('guarantee-taken', client, text);
     }
   },
 });
@@ -95,16 +96,15 @@ const rescindsHaveCauses: Check = ({ ledger, report, exempt }) => ({
         continue;
       }
 
-      const lost = rescinded.filter((other) => other.client === client && other.agent === agent);
-      const held = total([client.offeredOn(agent), ...lost]);
-      if (!fits(held, agent.unused) || held.cpus > cpusWithinQuota(ledger, client)) continue;
+      // A framework must be able to use all of its offers together: on the agent, and within its quota.
+      const lost = rescinded.filter((other) => other.client === client);
+      const held = total([client.offeredOn(agent), ...lost.filter((other) => other.agent === agent)]);
+      if (!fits(held, agent.unused) || !isWithinQuota(ledger, client, total([client.offered, ...lost]))) continue;
 
-      // Gathered offers overlap no optimistic ones.
-      const kept = [...agent.offers].filter(
-        (other) => other.client !== client && (other.client.isHolder || ledger.nowMs - other.madeMs > ANSWER_MS),
-      );
-      if (fits(total([held, ...kept]), agent.unused)) report('needless-rescind', client, text);
-      else exempt('gathering', client);
+      const gathered = [...agent.offers].filter((other) => other.client !== client && other.client.isHolder);
+      if (!fits(total([held, ...gathered]), agent.unused)) exempt('taken-by-gathering', client);
+      else if (ledger.isDemanded) exempt('kept-for-demand', client);
+      else report('needless-rescind', client, text);
     }
   },
 });
