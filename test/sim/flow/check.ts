@@ -7,6 +7,7 @@ export const BREACHES = {
   'over-limit': 'a launch takes a role beyond its limit',
   'guarantee-taken': 'a launch takes what the guarantee of another role needs',
   'impossible-offer': 'the offers of one framework have more than tasks leave of the agent',
+  'offers-beyond-quota': 'the offers of one framework have more than limits and guarantees leave it',
   'exclusive-overlap': 'exclusive offers have the same resources',
   'exclusive-lost': 'an exclusive offer is rescinded, or its ACCEPT waits or fails',
   'late-answer': 'an ACCEPT waits for more than 10 s',

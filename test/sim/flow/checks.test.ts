@@ -49,6 +49,7 @@ const CASES: Record<BreachName, () => Verdict> = {
       master.oldOffer('b');
       launchThree(master);
     }),
+  'offers-beyond-quota': () => scripted((master) => master.offer('a'), { roles: { b: { guarantee: 2 } } }),
   'exclusive-overlap': () => scripted((master) => [master.offer('a'), master.offer('b')]),
   'exclusive-lost': () => scripted((master) => master.drop(master.accept(master.offer('a'), 1))),
   'late-answer': () =>

@@ -80,11 +80,11 @@ export const KNOWN_PLAYS: Record<string, Play> = {
   },
   'busy-beside-two-pools': {
     ...CLUSTER,
-    agents: 100,
+    agents: 60,
     taskMem: MEM_PER_CPU,
     members: withStream(
-      mix({ plain: 5, filtering: 5, reviving: 5, spreading: 5, slow: 2, pooling: 2 }),
-      { fromMs: 25_000, spanMs: 30_000, cpus: 320, jobTasks: 4 },
+      mix({ plain: 10, filtering: 5, spreading: 5, pooling: 2 }),
+      { fromMs: 100, spanMs: 25_000, cpus: 192, jobTasks: 4 },
       createRandom(1),
     ),
   },

@@ -46,9 +46,20 @@ const offersFit: Check = ({ ledger, report }) => {
     }
   }
 
+  function checkQuota({ client }: Offer): void {
+    const allowed = Math.max(0, cpusWithinQuota(ledger, client));
+    if (client.offered.cpus <= allowed) return;
+
+    const { cpus } = total([...client.offers].filter(({ agent }) => agent.reservedFor === undefined));
+    if (cpus > allowed) report('offers-beyond-quota', client, `holds ${cpus} cpus; quotas leave it ${allowed}`);
+  }
+
   return {
     step({ events, launched }) {
-      for (const event of events) event.forEach(check);
+      for (const event of events) {
+        event.forEach(check);
+        checkQuota(event[0]);
+      }
       launched.forEach(check);
     },
   };

@@ -216,7 +216,7 @@ function busy(random: Random): Draft {
     ...drawKinds(['pooling', 'pooling', 'silent', 'gathering'], random.whole(0, 2), random),
   ];
   const cpus = 2 * agents * random.pick([0.5, 0.7, 0.8]);
-  const stream = { fromMs: random.pick([5000, 25_000, 90_000]), spanMs: 40_000, cpus, jobTasks: random.whole(1, 3) };
+  const stream = { fromMs: random.pick([5000, 100, 90_000]), spanMs: 40_000, cpus, jobTasks: random.whole(1, 3) };
   return { ...DEFAULTS, agents, agentCpus: 2, members: withStream(kinds, stream, random) };
 }
 
