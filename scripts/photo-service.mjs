@@ -1,6 +1,6 @@
 /**
  * `npm run photo-service [-- --seconds N] [--backlog N] [--rate N] [--json]`: runs the comparison of
- * docs/node/photo-service.md. It installs Express, BullMQ and Piscina in a temporary directory, and needs redis-server.
+ * docs/node/fair-gate.md. It installs Express, BullMQ and Piscina in a temporary directory, and needs redis-server.
  */
 import { rmSync } from 'node:fs';
 import { ensureDist } from './lib/dist.mjs';

@@ -14,9 +14,6 @@ const KEY = { height: 50, itemWidth: 205 };
 /** Room beside the first and the last rate, as a factor. */
 const RATE_MARGIN = 1.5;
 
-const EXPLANATION =
-  'Latency by rate. Solid: p99, dashed: p50; medians of the runs. Band: lowest to highest p99. ×: a run did not keep up.';
-
 const STYLE = [
   'svg { font: 11px sans-serif; background: #fff } .grid { stroke: #d9dee5 } .tick { fill: #5b6675 }',
   '.title { font-weight: bold; font-size: 12px } .band { fill: currentColor }',
@@ -74,6 +71,12 @@ function panelOf(runs: readonly CurveRun[], path: Path, index: number, y: Scale)
   );
 }
 
+function explanationOf(runs: readonly CurveRun[]): string {
+  const points = new Set(runs.map(({ path, contender, rate }) => `${path} ${contender} ${rate}`));
+  const basis = points.size < runs.length ? 'medians of the runs. Band: lowest to highest p99' : 'one run at each rate';
+  return `Latency by rate. Solid: p99, dashed: p50; ${basis}. ×: a run did not keep up.`;
+}
+
 export function curvesChart(runs: readonly CurveRun[], paths: readonly Path[]): string {
   const latencies = runs.flatMap(({ p50Ms = 0, p99Ms = 0 }) => [p50Ms, p99Ms]).filter((ms) => ms > 0);
   const y = logScale(...extent(latencies), 'ms');
@@ -82,6 +85,7 @@ export function curvesChart(runs: readonly CurveRun[], paths: readonly Path[]): 
     return element('text', { x: PADDING + i * KEY.itemWidth, y: 20, fill: color, class: 'title' }, `● ${title}`);
   });
 
+  const explanation = explanationOf(runs);
   const width = PADDING + COLUMNS * PANEL.width;
   const height = KEY.height + Math.ceil(paths.length / COLUMNS) * PANEL.height + PADDING;
   const svg = element(
@@ -91,11 +95,11 @@ export function curvesChart(runs: readonly CurveRun[], paths: readonly Path[]): 
       width,
       viewBox: `0 0 ${width} ${height}`,
       role: 'img',
-      'aria-label': EXPLANATION,
+      'aria-label': explanation,
     },
     element('style', {}, STYLE),
     ...key,
-    element('text', { x: PADDING, y: 40, class: 'tick' }, EXPLANATION),
+    element('text', { x: PADDING, y: 40, class: 'tick' }, explanation),
     ...paths.map((path, i) => panelOf(runs, path, i, y)),
   );
   return `${markupOf(svg)}\n`;

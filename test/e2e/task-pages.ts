@@ -27,13 +27,12 @@ export const CASES_WITH_IMAGES = inFolder('run', 'containers images networks');
 /** These need other programs or several machines, and have tests of their own. */
 export const TESTED_ELSEWHERE = [
   'run/slurm.md',
-  ...inFolder('operate', 'election-servers high-availability production systemd'),
+  ...inFolder('operate', 'high-availability production systemd'),
 ];
 
 /** These explain or list something, and teach no task. */
 export const WITHOUT_TASK = [
   ...inFolder('start', 'concepts which-command'),
-  'run/docker.md',
   ...inFolder(
     'operate',
     'acl-lists agent-recovery file-store machines platforms promises rate-limits scale security shared-folders webui',

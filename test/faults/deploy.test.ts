@@ -15,7 +15,7 @@ import { NO_ZOOKEEPER } from '../platform/ha/zookeeper-servers.js';
 import { NO_NETWORK, openNetwork } from './network.js';
 import { openTerminal, type Terminal } from './terminal.js';
 
-const PAGE = 'operate/election-servers.md';
+const PAGE = 'operate/high-availability.md';
 const MACHINES = 2;
 
 /** A copy of /etc that the commands may change, and the directories that the packages of the servers make. */
