@@ -1,5 +1,5 @@
 /**
- * Stated demand: the tasks that a framework waits for in a role (docs/internals/allocator.md, section 14).
+ * Stated demand: the tasks that a framework waits for in a role (docs/internals/allocator/demand.md).
  *
  * The records count what has been offered; the engine has a copy of the numbers and decides with it.
  */

@@ -1,5 +1,5 @@
 /**
- * Gang scheduling: requests whose tasks are offered together or not at all (docs/internals/allocator.md, section 15).
+ * Gang scheduling: requests whose tasks are offered together or not at all (docs/internals/allocator/demand.md).
  *
  * The engine grants a gang its tasks like other demand. These pieces are held back until all are there; then they are
  * offered together. What is incomplete after a run goes back at once, but one gang in the cluster may gather pieces

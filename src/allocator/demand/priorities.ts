@@ -1,5 +1,5 @@
 /**
- * Priorities of clients within their role (docs/internals/allocator.md, section 14). The priority of a client is that
+ * Priorities of clients within their role (docs/internals/allocator/demand.md). The priority of a client is that
  * of its first request with wanted tasks.
  *
  * Engines order the clients of a role by share. Clients with a lower priority get a rank, which is added to their share

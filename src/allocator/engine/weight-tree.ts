@@ -1,7 +1,7 @@
 /**
  * Draws weighted items without replacement, in logarithmic time. Twin of native/core/weight_tree.
  *
- * The specified result (docs/internals/allocator.md, section 2) is that of `walk`: it sums the remaining weights from
+ * The specified result (docs/internals/allocator/sorters.md) is that of `walk`: it sums the remaining weights from
  * left to right, and subtracts them from a part of the sum until that is negative. `search` descends a binary tree of
  * sums, whose rounding errors differ. Together the errors of both are below 4 n 2^-53 of the sum. So `search` decides
  * only if the position is further than twice that from both ends of the item; otherwise, about once in 10^8 draws,

@@ -352,7 +352,7 @@ export class DRFSorter extends Sorter {
 
 /**
  * Orders clients by dynamic hierarchical DRF: as DRFSorter, but the allocations below a path are scaled to the smallest
- * share there, without exhausted kinds (docs/internals/allocator.md, section 2).
+ * share there, without exhausted kinds (docs/internals/allocator/sorters.md).
  */
 export class HDRFSorter extends DRFSorter {
   constructor(options: SorterOptions) {
