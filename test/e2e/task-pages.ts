@@ -25,10 +25,7 @@ export const CASES = [
 export const CASES_WITH_IMAGES = inFolder('run', 'containers images networks');
 
 /** These need other programs or several machines, and have tests of their own. */
-export const TESTED_ELSEWHERE = [
-  'run/slurm.md',
-  ...inFolder('operate', 'high-availability production systemd'),
-];
+export const TESTED_ELSEWHERE = ['run/slurm.md', ...inFolder('operate', 'high-availability production systemd')];
 
 /** These explain or list something, and teach no task. */
 export const WITHOUT_TASK = [

@@ -1,6 +1,6 @@
 /**
  * The trial of a preemption: an allocation cycle on a fork in which the victims have ended. Freed resources are held
- * for the claimant, so the fork needs only this client and the agents concerned.
+ * for the preemptor, so the fork needs only this client and the agents concerned.
  */
 import type { Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';

@@ -1,7 +1,6 @@
 /**
- * Changes on their way to the allocator. Many agents register in a row, and agents report the ends of many equal tasks
- * in a row. These are collected, and passed on in their order before the allocator is used for anything else. The
- * allocator then has the same state as after one call for each of them.
+ * Batches calls to the allocator. Many agents register in a row, and many equal tasks end in a row. These changes are
+ * buffered, and flushed in order before any other use of the allocator. The result is the same as with single calls.
  */
 import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
 import type { FaultDomain, Used } from '../../allocator/model.js';
@@ -36,7 +35,7 @@ interface NewAgents extends Pick<AllocatorAgent, 'total' | 'capabilities' | 'dom
   readonly used: (readonly Used[])[];
 }
 
-/** `checkAgent` searches the batch, which no run ends while allocation is paused. */
+/** Limits a batch, because `checkAgent` searches it linearly, and nothing flushes it while allocation is paused. */
 const MAX_AGENTS = 256;
 
 function fitsInto(batch: NewAgents, { total, capabilities, domain }: AllocatorAgent): boolean {
@@ -45,13 +44,13 @@ function fitsInto(batch: NewAgents, { total, capabilities, domain }: AllocatorAg
 }
 
 export class AllocatorBatches {
-  /** These came before `releases`. */
+  /** The buffered new agents. They always precede the buffered `releases`. */
   private agents: NewAgents | null = null;
   private releases: Release[] = [];
 
   constructor(private readonly allocator: HierarchicalAllocator) {}
 
-  /** REQUIRES: `checkAgent` has accepted the agent. */
+  /** Buffers a new agent. REQUIRES: `checkAgent` has accepted it. */
   addAgent(id: AgentId, agent: AllocatorAgent, used: readonly Used[]): void {
     const { total, hostname, attributes, capabilities, domain } = agent;
     if (this.releases.length > 0 || (this.agents !== null && !fitsInto(this.agents, agent))) this.flushed();
@@ -62,7 +61,7 @@ export class AllocatorBatches {
     this.agents.used.push(used);
   }
 
-  /** Throws MeteError if the allocator could not add or update this agent after those that wait. */
+  /** Throws MeteError if the allocator could not add or update this agent on top of the buffered ones. */
   checkAgent(id: string, agent: Pick<AllocatorAgent, 'total'> & Partial<AllocatorAgent>): void {
     const { agents } = this;
     if (agents?.total.equals(agent.total) === true && !agents.ids.includes(id as AgentId)) {
@@ -82,7 +81,7 @@ export class AllocatorBatches {
     else this.releases.push({ frameworkId, agentId, role, resources, count });
   }
 
-  /** The allocator, with all changes. */
+  /** Applies all buffered changes, and returns the allocator. */
   flushed(): HierarchicalAllocator {
     if (this.agents !== null) this.flushAgents(this.agents);
     if (this.releases.length > 0) this.flushReleases();

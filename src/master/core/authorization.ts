@@ -30,7 +30,10 @@ interface AclTexts {
 
 const texts = new WeakMap<Acls, AclTexts>();
 
-/** Agents before 0.2.0 reject lists that they do not know; later ones ignore them. No agent needs to know teams. */
+/**
+ * Serializes ACLs for agents, with teams expanded to plain lists. Agents before 0.2.0 reject unknown lists, so `acls`
+ * has only the old ones, and `fullAcls` has all.
+ */
 function textsOf(written: Acls): AclTexts {
   const acls = asLists(written);
   const {
@@ -63,11 +66,16 @@ export interface Permission {
   readonly object?: string;
   /** The resource shown in error texts. */
   readonly resource?: Resource;
-  /** If `object` is the principal that owns a volume, reservation or framework: the roles of that thing. */
+  /**
+   * If `object` is the owner of a volume, reservation or framework: the roles of that volume, reservation or framework.
+   */
   readonly roles?: readonly string[];
 }
 
-/** What a member has made in the roles of a team belongs to the whole team, unless a rule denies the action. */
+/**
+ * Whether team membership permits the action. Any member may manage objects in the team's roles, unless a rule denies
+ * it.
+ */
 export function isPermittedByTeam(
   { authorizer }: MasterState,
   principal: string | null,
@@ -86,9 +94,9 @@ export function isPermitted(state: MasterState, principal: string | null, needed
 const authorizerOfLists = cached(({ permissive, lists }: Acls) => createAuthorizer({ permissive, lists }));
 
 /**
- * Whether work runs as the principal's task user, if its client names no user and has only sent its login. That login is
- * an account of the client's machine: agents are expected to have it only if `run_tasks` permits it. Where that list
- * permits root, nothing is replaced, because the work could then run as root without having asked for it.
+ * Whether to run work as the principal's task user instead of the login name that its client has sent by default. That
+ * login is an account on the client's machine; agents are expected to have it only if `run_tasks` permits it. If that
+ * list permits root, the login stays, because the work could otherwise run as root without having asked for it.
  */
 export function replacesLogin({ authorizer, settings }: MasterState, principal: string | null, login: string): boolean {
   if (authorizer === null || settings.rootSubmissions === false) return false;
@@ -103,9 +111,9 @@ export function userOfTask({ command, executor }: TaskInfo, frameworkInfo: Frame
 }
 
 /**
- * The user that runs the tasks of root's frameworks on an agent if their commands name none: the first one that the
- * ACLs permit. Undefined: the agent does not replace root, or the ACLs only permit root, which includes lesser users.
- * An image has a user of its own, so its `container` may start as root.
+ * The user for tasks whose framework runs as root and whose command names no user: the first of the agent's default
+ * users that the ACLs permit. With a container image, root is tried first, since the image sets its own user. Undefined
+ * if the agent has no default users, or none is permitted.
  */
 export function defaultUserOf(
   { authorizer }: MasterState,
@@ -118,7 +126,7 @@ export function defaultUserOf(
   return users.find((name) => authorizer?.approves(principal ?? null, 'RUN_TASK', name) ?? true);
 }
 
-/** What to change if no user is permitted. */
+/** The hint to append to the error if the ACLs permit none of the agent's default users. */
 function hintFor({ info: { user } }: Framework, { defaultUsers }: Agent, refused: string): string {
   if (defaultUsers.length === 0 || refused !== user) return '';
   const users = defaultUsers.join(' or ');
@@ -130,13 +138,13 @@ export function containerOf({ container, executor }: TaskInfo): ContainerInfo | 
   return executor === undefined ? container : executor.container;
 }
 
-/** The framework as the agent will run its tasks. */
+/** The FrameworkInfo with the user under which this agent will run the task. */
 function infoOn(state: MasterState, framework: Framework, agent: Agent, task?: TaskInfo): FrameworkInfo {
   const user = defaultUserOf(state, framework, agent, task && containerOf(task));
   return user === undefined ? framework.info : { ...framework.info, user };
 }
 
-/** Why a principal may not set a priority. Without the list all are allowed, also if the ACLs are not permissive. */
+/** Why a principal may not set a priority. Without the ACL `set_priorities`, all may, even with `permissive: false`. */
 export function priorityRefusal(state: MasterState, principal: string | null, priority: number): Rejection | null {
   if (!(priority > 0) || state.authorizer?.acls.lists.set_priorities === undefined) return null;
   if (state.authorizer.approves(principal, 'SET_PRIORITY', String(priority))) return null;

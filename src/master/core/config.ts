@@ -19,8 +19,8 @@ export interface MasterConfig {
   /** Timeout after which unanswered offers are rescinded; absent: none. */
   readonly offerTimeoutMs?: number;
   /**
-   * Offers released resources again in the same turn in which tasks or executors end, but no sooner than this time
-   * after the previous allocation. Absent: with the next batch allocation, as in Mesos.
+   * The minimum time between two allocations when ended tasks or executors trigger one at once. Absent: released
+   * resources wait for the next batch allocation, as in Mesos.
    */
   readonly reofferIntervalMs?: number;
   /** Whether the master steers offers (docs/internals/offer-flow.md). Default: true. False: they flow as in Mesos. */
@@ -57,7 +57,7 @@ export interface MasterConfig {
   readonly maxCompletedFrameworks?: number;
   readonly maxCompletedTasksPerFramework?: number;
   readonly maxUnreachableTasksPerFramework?: number;
-  /** Completed tasks that all agents together report to a new master; absent: none. */
+  /** The most completed tasks that a new master collects from all agents together; absent: none. */
   readonly maxReportedTasks?: number;
   readonly heartbeatIntervalMs?: number;
   /** Rejects agents without a fault domain. */
@@ -73,7 +73,7 @@ export interface MasterConfig {
   /** Whether native connections of frameworks and agents must be authenticated. */
   readonly authenticateFrameworks?: boolean;
   readonly authenticateAgents?: boolean;
-  /** Agents keep their ids only with the principal that registered them. Default: true. */
+  /** Whether an agent id may be used only by the principal that first registered it. Default: true. */
   readonly bindAgentIds?: boolean;
   /** Initial weights of roles, used until the registry has weights. */
   readonly weights?: readonly { readonly role: string; readonly weight: number }[];
@@ -105,7 +105,7 @@ const SECOND = 1000;
 const MINUTE = 60 * SECOND;
 const WEEK = 7 * 24 * 60 * MINUTE;
 
-/** Also the defaults of the flags of `mete master`. */
+/** The default configuration, which is also that of the flags of `mete master`. */
 export const MASTER_DEFAULTS = {
   awaitsRegistry: false,
   adaptiveOffers: true,

@@ -1,7 +1,7 @@
-/** What the master checks about stated demand. */
+/** The state of two background checks on stated demand: whether others wait for leases, and whether any agent fits. */
 import type { LinkId } from '../../base/core.js';
 
-/** See frameworks/contention.ts. */
+/** The state for notifying lease holders that other frameworks wait (frameworks/contention.ts). */
 interface Contention<Framework> {
   /** The frameworks that hold leases, with what was last sent to them. */
   readonly holders: Map<Framework, { readonly link: LinkId | null; readonly isContended: boolean }>;
@@ -12,12 +12,12 @@ interface Contention<Framework> {
 
 /** Frameworks whose stated demand is to be compared with the agents; see frameworks/unmet-demand.ts. */
 export interface DemandChecks<Framework extends object> {
-  /** In order of their checks. */
+  /** The frameworks that have yet to be checked, first in, first out. */
   readonly waiting: Set<Framework>;
   checkedMs: number;
   /** The unmet requests that were last reported to each framework, as JSON. */
   readonly reported: WeakMap<Framework, string>;
-  /** An agent that could run the tasks of a demand; it may be gone. */
+  /** The id of an agent that fitted a recent demand. It is tried first, to avoid a search; it may have been removed. */
   example: string;
   readonly contention: Contention<Framework>;
 }

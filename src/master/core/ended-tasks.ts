@@ -1,6 +1,4 @@
-/**
- * Hands ended tasks to the history on disk, each once (docs/run/history.md). Without a history it costs a comparison.
- */
+/** Passes each ended task once to the history on disk (docs/run/history.md). Does nothing if there is no history. */
 import type { Agent, MasterState, Task } from './state.js';
 
 export function recordEnd({ endedTasks }: MasterState, task: Task, agent: Agent): void {

@@ -144,7 +144,7 @@ export type MasterEvent =
       /** Why the agent cannot receive the tasks, with the field; absent in journals of older versions. */
       readonly reason?: string;
     }
-  /** A call of a framework waits for its rate limit; it follows as a message. */
+  /** A framework's call is delayed by its rate limit. The call itself arrives later, as `MessageReceived`. */
   | { readonly type: 'CallDelayed'; readonly at: number; readonly link: LinkId }
   /** A call of a framework does not match its schema. The valid part of an ACCEPT follows as a message. */
   | {
@@ -163,7 +163,7 @@ export type MasterEvent =
        */
       readonly offerIds?: readonly OfferId[] | null;
     }
-  /** This master is elected, with this registry. Sent once; nothing is served before. Later events are ignored. */
+  /** This master was elected and has read the registry. Nothing is served before this event; repeats are ignored. */
   | {
       readonly type: 'RegistryRecovered';
       readonly at: number;

@@ -2,7 +2,9 @@
 export class History<T extends { readonly id: string }> {
   private readonly items: T[] = [];
   private next = 0;
-  /** The ids of all items, and of some evicted ones. Only kept for a while after `remove`, which comes in bursts. */
+  /**
+   * An index that speeds up bursts of `remove`. It may contain evicted ids, and is dropped when it has grown too large.
+   */
   private ids: Set<string> | null = null;
 
   constructor(readonly capacity: number) {}
@@ -18,7 +20,7 @@ export class History<T extends { readonly id: string }> {
     return this.items.length;
   }
 
-  /** Oldest first. */
+  /** All items, oldest first. */
   toArray(): T[] {
     const { items, next } = this;
     return items.slice(next).concat(items.slice(0, next));

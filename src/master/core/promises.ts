@@ -4,16 +4,18 @@ import type { MasterEffect } from './events.js';
 import { storeInRegistry } from './registry-writes.js';
 import type { MasterState } from './state.js';
 
-/** Promises change with many passes. The pause between two writes is at least this long, and grows with their size. */
+/** Promises change often, so writes are rate-limited: at least this pause, plus more for a large entry. */
 const PAUSE_MS = 100;
 const CHARACTERS_PER_MS = 100;
 
-/** They are one entry, and ZooKeeper takes about twice this in one write. */
+/** The size limit of all promises. They are one registry entry, and ZooKeeper accepts about 1 MB in a write. */
 const MAX_CHARACTERS = 500_000;
 
 export const NO_PROMISES = JSON.stringify([]);
 
-/** A new leader waits for a promised agent until the ping timeout that would mark a registered one unreachable. */
+/**
+ * Restores the stored promises. Their agents get as long to reregister as a silent agent gets before it is unreachable.
+ */
 export function recoverPromises({ allocator, settings, promises }: MasterState, stored: StoredPromises): void {
   const { agentPingTimeoutMs, maxAgentPingTimeouts, agentReregisterTimeoutMs } = settings;
   allocator.queue.recoverPromises(
@@ -23,7 +25,7 @@ export function recoverPromises({ allocator, settings, promises }: MasterState, 
   promises.storedJson = JSON.stringify(stored);
 }
 
-/** Call it after each allocation. */
+/** Schedules a write of the promises, if there are or were any. Call it after each allocation. */
 export function watchPromises({ allocator, promises, nowMs }: MasterState, effects: MasterEffect[]): void {
   if (promises.isTimerSet || (promises.storedJson === NO_PROMISES && !allocator.queue.hasPromises())) return;
 

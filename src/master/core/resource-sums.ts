@@ -7,7 +7,9 @@ import { Resources } from '../../resources/resources.js';
 export interface Sums {
   readonly nonRevocable: Map<string, number>;
   readonly revocable: Map<string, number>;
-  /** Number of shared volumes added. Their copies count once, so the sums exclude them. */
+  /**
+   * How many shared volumes were added. They are left out of the sums, because all copies of one must count only once.
+   */
   shared: number;
 }
 
@@ -29,7 +31,7 @@ function addAmount(amounts: Map<string, number>, name: string, milli: number): v
   amounts.set(name, (amounts.get(name) ?? 0) + milli);
 }
 
-/** The sums with shared volumes; `all` is evaluated only if there are any. */
+/** Adds the shared volumes to the sums. `all` is called only if there are any. */
 export function withShared(sums: Sums, all: () => Resources): Sums {
   if (sums.shared === 0) return sums;
   const whole = { nonRevocable: new Map(sums.nonRevocable), revocable: new Map(sums.revocable), shared: 0 };
@@ -39,7 +41,7 @@ export function withShared(sums: Sums, all: () => Resources): Sums {
   return whole;
 }
 
-/** Null if the resources are not only plain amounts. */
+/** The resources times `count`; null unless all of them are plain scalars. */
 export function multiplied({ lots }: Resources, count: number): Resources | null {
   if (!lots.every(({ descriptor }) => descriptor.plain)) return null;
   return Resources.ofNormal(lots.map(({ descriptor, amountMilli }) => scalarLot(descriptor, amountMilli * count)));
@@ -48,7 +50,7 @@ export function multiplied({ lots }: Resources, count: number): Resources | null
 /** Amounts of divisible scalars, by the key of their descriptor. */
 type Scalars = Map<string, { readonly descriptor: Descriptor; milli: number }>;
 
-/** Returns false for other lots: ranges, sets and indivisible disks. */
+/** Adds a lot to the sums. Returns false, and adds nothing, for ranges, sets and indivisible disks. */
 function addScalar(scalars: Scalars, { descriptor, amountMilli }: Lot, times: number): boolean {
   if (descriptor.type !== 'SCALAR' || !descriptor.divisible) return false;
 
@@ -86,7 +88,7 @@ export class ResourceSum {
  */
 export class RunningSum {
   private readonly scalars: Scalars = new Map();
-  /** By their value as text. */
+  /** The ranges, sets and indivisible disks with their reference counts, keyed by their value as text. */
   private readonly others = new Map<string, { readonly lot: Lot; copies: number }>();
   /** The sum of `others`; null after a change. */
   private ofOthers: Resources | null = Resources.EMPTY;
@@ -120,7 +122,7 @@ export class RunningSum {
   }
 }
 
-/** Merges halves: to add thousands of ports one by one would take quadratic time. */
+/** Sums lots by divide and conquer. Adding thousands of ports one by one would take quadratic time. */
 function merged(lots: readonly Lot[]): Resources {
   if (lots.length <= 16) return Resources.of(lots);
 

@@ -5,12 +5,12 @@ import type { MasterState } from './state.js';
 
 const INTERVAL_MS = 60_000;
 
-/** Six digits are more than an order of roles needs, and halve the size of the entry. */
+/** Rounds to six digits, which is enough to order roles, and halves the size of the registry entry. */
 function rounded(usage: number): number {
   return Number(usage.toPrecision(6));
 }
 
-/** Call it after each allocation. */
+/** Writes the past use of roles to the registry, at most once in `INTERVAL_MS`. Call it after each allocation. */
 export function storeRoleUsages(state: MasterState, effects: MasterEffect[]): void {
   const { allocator, nowMs, settings } = state;
   if (settings.allocator.roleSorter !== 'usage' || nowMs < state.usagesStoredMs + INTERVAL_MS) return;

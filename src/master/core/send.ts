@@ -37,7 +37,7 @@ export function auditDenial(link: LinkRecord, action: string, details: AuditDeta
   effects.push({ type: 'Audit', entry: { action, principal, remote, result: 'denied', details } });
 }
 
-/** The same for a framework, which may have named a principal without authentication. */
+/** Records a denied call of a framework, under the principal in its FrameworkInfo, which may be unauthenticated. */
 export function auditFrameworkDenial(
   { links }: MasterState,
   { id, link, info: { principal } }: Framework,

@@ -1,6 +1,6 @@
 /**
- * A copy of the role tree with what its nodes hold, for the forecast and for preemption, which change the amounts. A
- * client comes before another if, where their branches part, its branch does. Quotas of top-level roles limit them.
+ * A mutable copy of the role tree with the resources that each node holds, for forecasts and preemption. Two clients
+ * are ordered by the shares of the nodes at which their paths diverge. Quotas of top-level roles apply.
  */
 import { compareSiblings, dominantShare, weightedShare } from '../../allocator/engine/share-order.js';
 import { ancestors, topLevelRole } from '../../resources/role-name.js';
@@ -16,7 +16,7 @@ interface TopRole {
   readonly limits: Amounts;
 }
 
-/** What the tree holds at one time of a future. */
+/** The amounts that each node holds, at the index `node * number of kinds + kind`. */
 export type Holdings = Float64Array;
 
 export class ShareTree {
@@ -30,10 +30,10 @@ export class ShareTree {
   private readonly usageOf = new Map<string, number>();
   private readonly held: number[] = [];
   private readonly tops: TopRole[] = [];
-  /** 0 for kinds that are excluded from fair sharing. */
+  /** The cluster's total of each kind; 0 for kinds that are excluded from fair sharing. */
   private readonly totals: Amounts;
 
-  /** `pastUse` changes too slowly to be simulated. */
+  /** `pastUse` is treated as constant: it changes too slowly to matter in a forecast. */
   constructor(
     private readonly state: MasterState,
     private readonly kinds: readonly string[],
@@ -56,7 +56,7 @@ export class ShareTree {
     this.kinds.forEach((name, kind) => (this.totals[kind]! += excluded.includes(name) ? 0 : amounts[kind]!));
   }
 
-  /** The nodes from the top-level role down to the one where the frameworks of a role compete with its child roles. */
+  /** The nodes from the top-level role down to `role/.`, the parent of the role's own frameworks. */
   pathOf(role: string): readonly number[] {
     const path = [...ancestors(role).reverse(), role, ownNodeOf(role)].map((name) => this.nodeOf(name));
     this.paths[path.at(-1)!] = path;
@@ -92,7 +92,7 @@ export class ShareTree {
     );
   }
 
-  /** The current holdings, to be changed by a future. */
+  /** A copy of the current holdings, for a simulation to change. */
   holdings(): Holdings {
     return Float64Array.from(this.held);
   }
@@ -114,7 +114,7 @@ export class ShareTree {
     return compareSiblings(this.shareOf(held, one[level]!), grantsA, this.shareOf(held, other[level]!), grantsB) < 0;
   }
 
-  /** Whether quotas allow the framework a task; `free` is what no task of the cluster uses. */
+  /** Whether quota allows the client to start a task of the size `need`. `free` has the cluster's unused resources. */
   allows(held: Holdings, leaf: number, need: Amounts, free: Amounts): boolean {
     if (this.tops.length === 0) return true;
     const { length } = this.kinds;
@@ -134,7 +134,7 @@ export class ShareTree {
     return true;
   }
 
-  /** The resource of which the role may never have enough for one task. */
+  /** A resource of which one task needs more than the role's quota limit, if there is any. */
   forbidden(role: string, need: Amounts): string | undefined {
     const own = this.tops.find(({ node }) => node === this.nodes.get(topLevelRole(role)));
     return own === undefined ? undefined : this.kinds.find((_, kind) => need[kind]! > own.limits[kind]!);
@@ -160,7 +160,7 @@ export class ShareTree {
   }
 }
 
-/** The node with the frameworks of a role, beside those of the roles below it. */
+/** The name of the node that groups a role's own frameworks. It is a sibling of the role's child roles. */
 function ownNodeOf(role: string): string {
   return `${role}/.`;
 }

@@ -11,7 +11,7 @@ export function hasReleasedResources(state: TaskState): boolean {
   return isTerminal(state) || state === 'TASK_UNREACHABLE';
 }
 
-/** Counts this many tasks or executors like the given one as holding their resources; negative: they release them. */
+/** Adds the resources of `times` equal tasks or executors to the usage sums. A negative number subtracts them. */
 export function countUse(
   { counters }: MasterState,
   { framework, role, resources }: Task | Executor,

@@ -13,7 +13,7 @@ export const PREEMPTION_LABELS = {
   priority: 'mete.priority',
   /** Tasks of a framework with the same value are preempted together. */
   gang: 'mete.gang',
-  /** Set by the master: the claimants for which earlier runs were preempted, separated by spaces. */
+  /** Set by the master: the preemptors for which earlier runs were preempted, separated by spaces. */
   preemptedFor: 'mete.preempted-for',
   /** Set by the master: the running time that these runs lost, in seconds. */
   lostSeconds: 'mete.lost-seconds',

@@ -2,7 +2,7 @@
 import type { AgentInfo } from '../../../protocol/messages/framework.js';
 import type { Agent, MasterState } from '../state.js';
 
-/** Null if the agent reports no port. */
+/** The agent's `hostname:port`; null if it reports no port. */
 export function addressOf({ hostname, port }: AgentInfo): string | null {
   return port === undefined ? null : `${hostname}:${port}`;
 }

@@ -62,7 +62,10 @@ export function totalWith(plain: Resources, checkpointed: Resources): Resources 
   });
 }
 
-/** The total of an agent that registers. Lost devices count only if reservations need them. Throws like `totalWith`. */
+/**
+ * The total resources of a registering agent. Failed devices are left out, unless its reservations include them. Throws
+ * like `totalWith`.
+ */
 export function registeredTotal({ agentInfo, workingResources }: Registration, checkpointed: Resources): Resources {
   const working = workingResources === undefined ? null : resourcesFromMessages(workingResources);
   const isEnough = working !== null && working.contains(plainOf(checkpointed));
@@ -125,7 +128,9 @@ export function changeTotal({ counters, optimistic }: MasterState, agent: Agent,
   optimistic.changedAgents.add(agent);
 }
 
-/** Maintenance is scheduled by hostname and address, which may change. */
+/**
+ * Looks up the agent's maintenance window again. Windows are scheduled by hostname and IP address, which may change.
+ */
 export function applyMaintenance(state: MasterState, agent: Agent): void {
   const unavailability = machineOf(state.maintenance, agent.info.hostname, agent.ip)?.unavailability ?? null;
   if (unavailability === agent.unavailability) return;
@@ -199,7 +204,10 @@ export function reregisterTimer(agent: Agent): string {
   return `reregister/${agent.id}`;
 }
 
-/** Claimants that have waited for the end of this connection lose theirs, too, so that they retry without backoff. */
+/**
+ * Forgets the agent's connection. Also disconnects the machines that wait to register with its id, so that they retry
+ * at once instead of after a backoff.
+ */
 export function dropLink(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
   agent.link = null;
   for (const [link] of claimantsOf(state.claimants, agent.id, 'probing')) {

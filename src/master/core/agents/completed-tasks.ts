@@ -19,10 +19,10 @@ import { newTask } from '../tasks/tasks.js';
 import { validateCompletedTasks } from '../validation/agents.js';
 import { placementOf, takeOverPast } from './reported-tasks.js';
 
-/** While agents are awaited, requests begin this long after the latest reregistration. */
+/** While some agents have yet to reregister, the requests begin this long after the latest reregistration. */
 const PAUSE_MS = 1000;
 
-/** Time between two steps, and the tasks that are requested in one. */
+/** The pace of the requests: the time between two batches, and the number of tasks requested in each. */
 const STEP_MS = 50;
 const TASKS_PER_STEP = MAX_COMPLETED_TASKS;
 
@@ -31,7 +31,7 @@ function setTimer(state: MasterState, afterMs: number, effects: MasterEffect[]):
   effects.push({ type: 'SetTimer', timer: 'reports', atMs: state.nowMs + afterMs });
 }
 
-/** An agent has reregistered, and this master does not have its completed tasks. */
+/** Queues a request for the completed tasks of an agent that has reregistered with this master. */
 export function scheduleReport(state: MasterState, id: AgentId, effects: MasterEffect[]): void {
   const { reports, settings, recoveredAgents } = state;
   if ((settings.maxReportedTasks ?? 0) === 0) return;
@@ -40,7 +40,7 @@ export function scheduleReport(state: MasterState, id: AgentId, effects: MasterE
   setTimer(state, recoveredAgents.size > 0 ? PAUSE_MS : 0, effects);
 }
 
-/** The share of one agent. */
+/** How many completed tasks each agent may report. */
 function limitOf({ settings, agents, recoveredAgents }: MasterState): number {
   return Math.min(TASKS_PER_STEP, Math.ceil((settings.maxReportedTasks ?? 0) / (agents.size + recoveredAgents.size)));
 }
@@ -103,7 +103,7 @@ function receivedOf(state: MasterState, id: FrameworkId, info: FrameworkInfo): {
   return entry;
 }
 
-/** Adds the received tasks to the lists of their frameworks. The latest tasks and frameworks stay. */
+/** Adds the received tasks to their frameworks' lists of completed tasks. Beyond the limits, the oldest are evicted. */
 function listReceived(state: MasterState): void {
   const { completedFrameworks, reports, settings } = state;
   let hasPresumed = false;
@@ -129,7 +129,9 @@ function listReceived(state: MasterState): void {
   evictOldest(completedFrameworks, settings.maxCompletedFrameworks);
 }
 
-/** Tasks that this master knows already keep their records. */
+/**
+ * Merges reported tasks into a framework's completed tasks. Tasks that this master already knows keep their records.
+ */
 function mergeTasks(framework: Framework, tasks: readonly Task[]): void {
   const all = framework.completedTasks.toArray();
   const agentIds = new Map(all.map(({ id, agentId }) => [id, agentId]));

@@ -8,13 +8,16 @@ function workingGpus(devices: Devices): Devices {
   return devices.filter(({ resource, isLost }) => resource === 'gpus' && !isLost);
 }
 
-/** An agent has registered, and its report is still to come. Until then, none of several models counts as free. */
+/**
+ * Resets the devices of an agent that has just registered. If it has several GPU models, no GPU counts as free until
+ * the agent reports its devices.
+ */
 export function awaitDevices(state: MasterState, agent: Agent): void {
   const models = agent.info.attributes?.find(({ name }) => name === modelKey('gpus'))?.text?.split(',') ?? [];
   const isKnown = agent.devices !== undefined;
   agent.devices = undefined;
 
-  // Any use of the allocator ends the batch in which new agents are added.
+  // Call the allocator only if needed: each call flushes the batch of new agents (allocator-batches.ts).
   const gpus = models.map((model) => ({ model, isFree: false }));
   if (isKnown || gpus.length > 1) state.allocator.queue.setGpus(agent.id, gpus);
 }
@@ -28,7 +31,7 @@ export function setDevices({ allocator }: MasterState, agent: Agent, devices: De
   allocator.queue.setGpus(agent.id, gpus);
 }
 
-/** The working GPUs of an agent that have a model; null if it has not reported its devices. */
+/** The working GPUs of an agent that match the wanted model; null if it has not reported its devices. */
 export function gpusWithModel({ devices }: Agent, wanted: string): Devices | null {
   return devices === undefined ? null : workingGpus(devices).filter((gpu) => hasModel(modelsText([gpu]), wanted));
 }

@@ -30,9 +30,11 @@ import { forgetAgent, isKnownAgent } from './record.js';
 
 const GONE = 'Agent has been marked gone';
 
-/** The time for tasks to move, unless the operator has set a maximum grace period. */
+/**
+ * How long frameworks get to move their tasks off a draining agent, unless the operator sets a maximum grace period.
+ */
 const MOVE_MS = 600_000;
-/** Statuses of the master are not resent, and a framework may be disconnected. So notices are repeated. */
+/** The interval at which drain notices are repeated. They are not acknowledged, and a framework may be disconnected. */
 const NOTICE_MS = 2_000;
 
 /** Why an agent must shut down when it registers: it is marked gone, or its machine is down for maintenance. */
@@ -63,7 +65,7 @@ export function movesItself({ extras }: Task): boolean {
   return extras.labels?.some(({ key, value }) => key === MOVES_LABEL.key && value === MOVES_LABEL.value) === true;
 }
 
-/** When tasks that have not moved are killed. A new leader counts from the return of the agent. */
+/** When tasks that have not moved are killed. After a failover, the time counts from the agent's reregistration. */
 export function moveDeadlineMs({ nowMs }: MasterState, { startedMs, info: { config } }: Draining): number {
   return (startedMs ?? nowMs) + (config.maxGracePeriodMs ?? MOVE_MS);
 }
@@ -97,7 +99,7 @@ export function continueDrain(state: MasterState, agent: Agent, effects: MasterE
   }
 }
 
-/** Notifies the frameworks of the tasks that may still move, and returns these. */
+/** Sends a drain notice for each task that still has time to move, and returns those tasks. */
 function spareTasks(state: MasterState, agent: Agent, draining: Draining, effects: MasterEffect[]): Set<Task> {
   const deadlineMs = moveDeadlineMs(state, draining);
   if (state.nowMs >= deadlineMs) return new Set();
@@ -115,7 +117,7 @@ function spareTasks(state: MasterState, agent: Agent, draining: Draining, effect
 export function drainTimerFired(state: MasterState, id: AgentId, effects: MasterEffect[]): void {
   const agent = state.agents.get(id);
   const draining = state.draining.get(id);
-  // A disconnected agent continues when it reregisters.
+  // The drain of a disconnected agent continues when it reregisters.
   if (agent?.link == null || draining?.info.state !== 'DRAINING') return;
   if (spareTasks(state, agent, draining, effects).size === 0) continueDrain(state, agent, effects);
 }

@@ -26,7 +26,10 @@ function hasToken({ serial, tokens }: Lineage, token: Token): boolean {
   return tokens[tokens.length - 1 - (serial - token.serial)] === token.value;
 }
 
-/** After a restore, the registry's token may be older than all that the directory remembers. */
+/**
+ * Whether a work directory's history includes the master's token. After a restore of the registry, that token may be
+ * older than all that the directory still has; this counts as a match.
+ */
 function descendsFrom(lineage: Lineage, token: Token): boolean {
   if ((lineage.minutes ?? 0) < (token.minutes ?? 0)) return false;
 
@@ -44,7 +47,7 @@ function isAtLastAddress(state: MasterState, id: AgentId, link: LinkRecord, call
   return info !== undefined && addressOf(info) === addressOf(call.agentInfo) && isSameIp;
 }
 
-/** Whether nothing shows that the claimant has another directory than the one that registered last. */
+/** False if there is evidence that the machine has a copy of the agent's work directory, and not the original. */
 function mayBeOriginal(state: MasterState, id: AgentId, link: LinkRecord, call: Registration): boolean {
   const { lineage, agentInfo } = call;
   const token = state.identities.get(id)?.token;
@@ -53,7 +56,7 @@ function mayBeOriginal(state: MasterState, id: AgentId, link: LinkRecord, call: 
   if (isAtLastAddress(state, id, link, call)) return true;
   if (agentInfo.id === undefined && (lineage === undefined || token === undefined)) return false;
 
-  // A copy from before the creation of a volume can have the newest token.
+  // A copy that was made before a volume was created can still have the newest token, so also compare the volumes.
   const own = volumeIdsOf(call);
   return volumesOn(state, id).every((volume) => own.has(volume.id));
 }
@@ -80,7 +83,7 @@ export function formerIdOf(state: MasterState, link: LinkRecord, call: Registrat
 function isDispensable(call: Registration): boolean {
   if (call.type === 'REGISTER_AGENT') return false;
 
-  // An older agent cannot mark itself as a copy, so it must lose the id. It keeps its volumes.
+  // An agent before 0.4.0 cannot mark itself as a copy, so it must give up the id. Its volumes stay on its disk.
   const hasData = call.lineage !== undefined && volumeIdsOf(call).size > 0;
   return !hasData && (call.tasks ?? []).every((task) => isTerminal(task.state));
 }
@@ -131,7 +134,7 @@ export function judgeClaim(
   return false;
 }
 
-/** A machine that loses power leaves its connection open. */
+/** Drops the claimant unless it retries in time. A machine that loses power does not close its connection. */
 function awaitRetry(state: MasterState, link: LinkId, effects: MasterEffect[]): void {
   effects.push({ type: 'SetTimer', timer: `claim/${link}`, atMs: state.nowMs + returnTimeMs(state) });
 }
@@ -140,7 +143,9 @@ export function dropClaim(state: MasterState, link: LinkId, effects: MasterEffec
   if (state.claimants.delete(link)) closeLink(state, link, OTHER_DIRECTORY, effects);
 }
 
-/** An agent that answers a ping which was sent after a claim is the original. */
+/**
+ * Handles a pong. If it answers a ping that was sent after a claim, the agent is alive, and the claimant is refused.
+ */
 export function refuteClaims({ claimants }: MasterState, agent: Agent, effects: MasterEffect[]): void {
   if (claimants.size === 0) return;
 
@@ -167,15 +172,15 @@ function respond(link: LinkId, { agentId, stage, hasTokens }: Claimant, effects:
   else if (stage === 'refused' && hasTokens) toLink(link, { type: 'AGENT_CONFLICT', agentId, action: 'WAIT' }, effects);
 }
 
-/** An older agent forgets its id when it is shut down. */
+/** Makes a machine give up an agent id. An agent before 0.4.0 is shut down instead, which makes it forget the id. */
 function dismiss(link: LinkId, agentId: AgentId, hasTokens: boolean, effects: MasterEffect[]): void {
   if (hasTokens) toLink(link, { type: 'AGENT_CONFLICT', agentId, action: 'RENOUNCE' }, effects);
   else toLink(link, { type: 'SHUTDOWN_AGENT', message: OTHER_DIRECTORY }, effects);
 }
 
 /**
- * A machine from the image of an agent cannot have an id that is gone, or that belongs to another principal. If it has
- * a name of its own and nothing to lose, it joins as a new agent. Returns whether it does.
+ * Handles a machine that was cloned from an agent whose id is gone or belongs to another principal. If the machine has
+ * a new hostname and no volumes or running tasks, it joins as a new agent. Returns whether it does.
  */
 export function dismissIfRenamed(id: AgentId, link: LinkRecord, call: Registration, effects: MasterEffect[]): boolean {
   const isNewMachine = call.type === 'REREGISTER_AGENT' && call.isRenamed === true && isDispensable(call);
@@ -183,7 +188,7 @@ export function dismissIfRenamed(id: AgentId, link: LinkRecord, call: Registrati
   return isNewMachine;
 }
 
-/** Gives an id to a claimant; null: it stays where it is. The other machines become new agents. */
+/** Gives an agent id to the `chosen` claimant; with null, the current holder keeps it. All others become new agents. */
 export function resolveConflict(
   state: MasterState,
   id: AgentId,
@@ -204,6 +209,7 @@ export function resolveConflict(
     disconnectAgent(state, agent, effects);
   }
 
-  // A reconnect would impose the volumes of this machine on the chosen one, which would delete its others.
+  // Remove the agent first. On a mere reconnect, the chosen machine would get the old list of volumes and delete its
+  // own.
   removeAgent(state, agent, 'an operator has given its id to another machine', null, effects);
 }

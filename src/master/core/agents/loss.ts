@@ -73,7 +73,9 @@ export function unreachableStored(
   removeAgentRecord(state, agent, 'agent is unreachable', effects);
 }
 
-/** Starts to remove an agent; takes effect when the registry is updated. The record of one with volumes stays. */
+/**
+ * Starts to remove an agent; takes effect when the registry is updated. An agent with volumes is kept as unreachable.
+ */
 export function removeAgent(
   state: MasterState,
   agent: Agent,

@@ -40,7 +40,7 @@ export function ping(state: MasterState, agent: Agent, effects: MasterEffect[]):
   effects.push({ type: 'SetTimer', timer: pingTimer(agent), atMs: state.nowMs + state.settings.agentPingTimeoutMs });
 }
 
-/** Whether it is connected, but has missed its latest ping. */
+/** Whether the agent is connected, but has missed its latest ping. */
 export function isSilent({ link, pingTimeouts }: Agent): boolean {
   return link !== null && pingTimeouts > 0;
 }

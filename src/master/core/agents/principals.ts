@@ -1,8 +1,7 @@
 /**
- * The id of an agent belongs to the principal that registered it, so that the key of one machine cannot take over the
- * agent of another. The registry has these principals. Those of agents that registered with an earlier version are
- * added when the agent reregisters after its own upgrade: by then no master of an earlier version is left, which could
- * not read them.
+ * Binds each agent id to the principal that registered it, so that one machine's key cannot take over another's agent.
+ * The bindings are stored in the registry. An agent of an older version is bound only after its upgrade: masters are
+ * upgraded first, so by then no master is left that could not read the binding.
  */
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { LinkRecord, MasterState } from '../state.js';
@@ -12,11 +11,11 @@ export function ownerRefusal({ agentPrincipals, settings }: MasterState, link: L
   const owner = agentPrincipals.get(id);
   if (owner === undefined || owner === link.principal || !settings.bindAgentIds) return null;
   const found = link.principal === null ? 'is not authenticated' : `is ${JSON.stringify(link.principal)}`;
-  // The agent sees the first 120 characters.
+  // Keep this short: the agent receives only the first 120 characters.
   return `--bind-agent-ids: agent ${id} belongs to ${JSON.stringify(owner)}, and this client ${found}`;
 }
 
-/** Notes the principal of an agent that registers. Returns the part for the registry; empty if nothing changes. */
+/** Binds an agent id to the connection's principal. Returns the field to store in the registry, if it has changed. */
 export function bindPrincipal(
   { agentPrincipals }: MasterState,
   { principal, isOlder }: LinkRecord,

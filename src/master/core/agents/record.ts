@@ -29,7 +29,9 @@ export function volumesOn({ identities }: MasterState, id: AgentId): readonly Ag
   return identities.get(id)?.volumes ?? [];
 }
 
-/** Masters before 0.4.0 cannot read an identity, so the registry has only those that protect data. */
+/**
+ * Whether an identity is written to the registry. Only those with volumes are, as masters before 0.4.0 cannot read any.
+ */
 function isStored(identity: AgentIdentity | undefined): boolean {
   return identity?.token !== undefined && identity.volumes.length > 0;
 }
@@ -59,7 +61,10 @@ export function noteIdentity(state: MasterState, agent: Agent, effects: MasterEf
   );
 }
 
-/** Adds what only the jobs know: the volumes of older agents, and agents that an older master has pruned. */
+/**
+ * Recovers volumes that only the stored jobs mention: those on agents before 0.4.0, or on agents that an older master
+ * has pruned from the registry.
+ */
 export function recallVolumes(state: MasterState, ofJobs: readonly JobVolume[], effects: MasterEffect[]): void {
   for (const { agentId, volume } of ofJobs) {
     if (state.goneAgents.has(agentId) || isStored(state.identities.get(agentId))) continue;

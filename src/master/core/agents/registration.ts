@@ -100,7 +100,7 @@ function giveIdBack(
   if (stolen !== null) return refuseAgent(link, stolen, effects);
   if (isChanging(state, id) || !judgeClaim(state, id, link, call, effects)) return;
 
-  // The tasks of its former run are lost first. The agent retries after that.
+  // First remove the previous registration, so that its tasks are reported lost. The agent then retries.
   const agent = state.agents.get(id);
   if (agent !== undefined) return replaceAgent(state, agent, effects);
 

@@ -45,7 +45,7 @@ export function addReportedExecutor(
   const framework = state.frameworks.get(frameworkId);
   if (framework === undefined || executorOf(agent, frameworkId, executorInfo.executorId) !== undefined) return null;
   const role = executorInfo.resources?.[0]?.allocationInfo?.role ?? firstRole(framework);
-  // As sent by the framework: without the allocation role that the master added.
+  // Restore the resources as the framework sent them, without the allocation role that the master added.
   const list = executorInfo.resources?.map(({ allocationInfo: _, ...resource }) => resource);
   const known = list === undefined ? executorInfo : { ...executorInfo, resources: list };
   const resources = resourcesFromMessages(list);
@@ -107,8 +107,8 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
 }
 
 /**
- * Notifies the framework of a task that was reported lost or unreachable. The end of a job's task is left to the agent:
- * a controller stores the first end, and only the agent's has the cause.
+ * Sends the status of a rediscovered task to its framework. For an ended task of a job it sends nothing: the job
+ * controller stores the first terminal status, and only the agent's has the cause.
  */
 export function sendReregisteredStatus(state: MasterState, task: Task, message: string, effects: MasterEffect[]): void {
   if (task.framework.info.runsJobs === true && isTerminal(forwardedState(task))) return;
@@ -116,7 +116,7 @@ export function sendReregisteredStatus(state: MasterState, task: Task, message: 
   const { id: taskId, framework, agentId, executorId, statuses } = task;
   const reason = 'REASON_AGENT_REREGISTERED';
   const placement = { agentId, executorId, latest: statuses.at(-1) };
-  // Not the latest state: the agent has yet to deliver the statuses before it.
+  // Send the last forwarded state, not the latest: the agent has yet to deliver the statuses in between.
   const detail = { taskId, state: forwardedState(task), reason, message, ...placement } as const;
   toFramework(framework, { type: 'UPDATE', status: masterStatus(state, detail) }, effects);
 }
@@ -169,15 +169,18 @@ function endMissingTask(state: MasterState, task: Task, effects: MasterEffect[])
 }
 
 /**
- * Returns a test of whether the agent may have sent a task's start only once. The agent's copy of the framework's info
- * counts too, because the framework may have removed the capability while the agent was disconnected.
+ * Returns a predicate: whether the task's TASK_STARTING and TASK_RUNNING need no acknowledgement, so that the agent
+ * never resends them. The agent's copy of the FrameworkInfo counts too, because the framework may have removed that
+ * capability while the agent was disconnected.
  */
 export function startSentOnce(call: Call): (task: Task) => boolean {
   const ids = new Set(call.frameworks?.filter(hasUnacknowledgedStarts).map(({ id }) => id));
   return ({ framework }) => ids.has(framework.id) || hasUnacknowledgedStarts(framework.info);
 }
 
-/** Forwards the starts that the agent has sent only once, and that were lost with its connection. */
+/**
+ * Forwards the TASK_STARTING and TASK_RUNNING updates that were lost with the connection, and that are never resent.
+ */
 export function forwardLostStarts(state: MasterState, agent: Agent, call: Call, effects: MasterEffect[]): void {
   const isSentOnce = startSentOnce(call);
   for (const reported of call.tasks ?? []) {

@@ -96,7 +96,7 @@ export function reregisterAgent(state: MasterState, link: LinkRecord, call: Call
   const agent = state.agents.get(id);
   if (isStale(state, agent ?? null, link, effects)) return;
 
-  // Only tokens tell a renamed machine from another one.
+  // Without tokens, the master cannot distinguish a renamed machine from a different one.
   if (call.lineage === undefined && agent !== undefined && agent.info.hostname !== agentInfo.hostname) {
     shutDown(state, link, 'Agent attempted to reregister with different IP / hostname', effects);
     return;
@@ -104,7 +104,7 @@ export function reregisterAgent(state: MasterState, link: LinkRecord, call: Call
   if (judgeClaim(state, id, link, call, effects)) readmit(state, link, call, effects);
 }
 
-/** Admits an agent that may have its id. REQUIRES: the agent has no transition. */
+/** Readmits an agent whose right to its id has been checked. REQUIRES: no change of the agent is being stored. */
 export function readmit(state: MasterState, link: LinkRecord, call: Call, effects: MasterEffect[]): void {
   const { agentInfo } = call;
   const id = agentInfo.id!;
@@ -132,7 +132,7 @@ function shutDown(state: MasterState, link: LinkRecord, message: string, effects
   if (link.owner === null) closeLink(state, link.id, message, effects);
 }
 
-/** The registry has the agent. If the connection was closed meanwhile, the agent is disconnected and will retry. */
+/** Completes a reregistration once it is stored. If the connection has closed meanwhile, the agent will retry. */
 export function readmissionStored(
   state: MasterState,
   linkId: number,
@@ -193,7 +193,10 @@ function readmitAgent(
   info(effects, 'agent reregistered', { agent: id });
 }
 
-/** The registry has admitted an agent that was refused after that: it must not stay there as one that is expected. */
+/**
+ * Marks an agent unreachable that was refused after the registry had admitted it. Otherwise a new leader would await
+ * it.
+ */
 function revokeReadmission(state: MasterState, agentInfo: AgentInfo, effects: MasterEffect[]): void {
   const id = agentInfo.id!;
   if (state.recoveredAgents.has(id)) return;

@@ -1,7 +1,6 @@
 /**
- * Transitions of agents. The registry is written first, so a change of an agent takes a while. An agent has at most one
- * transition at a time; who wants to begin another one asks here. A reregistration is the exception: it gives way when
- * the agent is removed or marked gone, and has then no effect.
+ * Serializes the state changes of an agent. Each is written to the registry before it takes effect, and only one can be
+ * in progress at a time. The exception is a reregistration: removing the agent or marking it gone cancels it.
  */
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';
@@ -13,7 +12,7 @@ export function isChanging({ transitions }: MasterState, id: AgentId): boolean {
   return transitions.has(id);
 }
 
-/** Begins a transition; false if another one is in progress that does not give way. */
+/** Begins a transition; false if another one is in progress that it cannot cancel. */
 export function beginTransition({ transitions }: MasterState, id: AgentId, transition: AgentTransition): boolean {
   const current = transitions.get(id);
   const givesWay = current === 'REREGISTERING' && (transition === 'REMOVING' || transition === 'MARKING_GONE');

@@ -1,13 +1,13 @@
-/** Work that frameworks will probably submit: as much as lately, in the same bursts. */
+/** Predicts the tasks that frameworks will submit, assuming the same amount and bursts as in the recent past. */
 
 /** Equal tasks that a framework submits in the future. */
 export interface Arrival {
-  /** From now. */
+  /** The time of the submission, relative to now. */
   readonly atMs: number;
   readonly count: number;
 }
 
-/** Number of arrivals of a framework; tasks that started about the same time are one. */
+/** The most arrivals that are simulated for a framework. Tasks with similar start times are grouped into one. */
 const MAX_ARRIVALS = 20;
 
 /** Mirrors the recent past: tasks that started some time ago are expected again after the same time. */

@@ -1,7 +1,6 @@
 /**
- * The cluster as forecasts simulate it: amounts by agent, running tasks with their age, roles and frameworks with what
- * they hold, and what frameworks wait for. It is taken from the master's state in steps, so that the caller can pause;
- * then nothing refers to that state any more except by id.
+ * A copy of the cluster for forecasts: free resources by agent, running tasks with their ages, the shares of roles and
+ * frameworks, and their demand. The copy is made by a generator, so that the master can handle events in between.
  */
 import { priorityOf } from '../../../allocator/demand/priorities.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
@@ -22,7 +21,7 @@ export interface Size {
 /** Equal tasks of a framework on one agent that end together. */
 export interface Batch {
   readonly agent: number;
-  /** The framework in the share tree. */
+  /** The framework's leaf in the share tree. */
   readonly leaf: number;
   readonly size: Size;
   readonly count: number;
@@ -33,7 +32,7 @@ export interface RunningTask extends Batch {
   readonly ageMs: number;
 }
 
-/** A framework that waits for offers in a role, or will. */
+/** A framework in a role that waits for offers now, or is expected to submit work. */
 export interface Client {
   readonly framework: Framework;
   readonly role: string;
@@ -41,50 +40,50 @@ export interface Client {
   readonly wants: Wants;
   readonly needs: readonly Amounts[];
   readonly isSubject: boolean;
-  /** Within its role; the highest comes first. */
+  /** The client's priority within its role; the highest comes first. */
   readonly priority: number;
   readonly lengths: TaskLengths;
-  /** Number of its known tasks: at equal shares, the client with fewer grants comes first. */
+  /** The number of its known tasks. It stands in for the allocator's count of grants, which breaks ties of shares. */
   readonly launches: number;
-  /** Tasks that it will probably submit, for its last need. */
+  /** The tasks that the client is expected to submit. They have the size of the last element of `needs`. */
   readonly arrivals: readonly Arrival[];
-  /** Whether it may be offered an agent for one of its needs. */
+  /** Whether constraints and capabilities allow this need of the client on the agent. */
   readonly suits: (agent: number, need: number) => boolean;
-  /** Whether it may be offered an agent at all. */
+  /** Whether the client's capabilities and offer constraints allow the agent at all. */
   readonly mayUse: (agent: number) => boolean;
 }
 
 export interface Cluster {
   readonly kinds: readonly string[];
-  /** All resources that an agent has, also ports and others that are not amounts. */
+  /** The names of all resources in the cluster, including ports and other non-scalars. */
   readonly names: ReadonlySet<string>;
   readonly agents: readonly Agent[];
-  /** Amounts that no task uses, by agent and kind. Offered ones count: unused offers are declined. */
+  /** The amounts that no task uses, by agent and kind. Offered resources count as free, since unused offers return. */
   readonly free: Size;
   /** Amounts of each agent without any task. */
   readonly empty: Size;
   readonly tasks: readonly RunningTask[];
   readonly shares: ShareTree;
   readonly clients: readonly Client[];
-  /** Number of tasks whose length is known. */
+  /** The number of ended tasks whose run time is known. */
   readonly endedTasks: number;
 }
 
-/** Number of tasks or agents between two pauses. */
+/** How many tasks or agents are copied before the generator yields. */
 const PER_STEP = 2_000;
 
 const CLIENTS_PER_STEP = 20;
 
-/** Ended tasks that are evaluated, over all frameworks; the latest ones of each. */
+/** The most ended tasks that are sampled over all frameworks. Each framework contributes its latest. */
 const MAX_ENDED = 100_000;
 
-/** Tasks of one size have a table of their own, up to this number of tables. */
+/** The most run-time distributions that are kept. Beyond that, a task size shares that of its framework or role. */
 const MAX_TABLES = 500;
 
 export interface CopyOptions {
-  /** The framework of the forecast. */
+  /** The framework whose wait is forecast. */
   readonly framework: Framework;
-  /** The roles in which it waits. */
+  /** The roles in which that framework waits. */
   readonly roles: readonly string[];
   readonly nowMs: number;
 }
@@ -175,7 +174,10 @@ class ClusterCopy {
     this.tasks.push({ agent, leaf, size, count: 1, lengths, ageMs });
   }
 
-  /** Adds ended tasks, oldest first. Unless they are all, others may have ended before the first of them. */
+  /**
+   * Records the run times of ended tasks, given oldest first. Unless `areAll`, the list is truncated, so the
+   * observation begins only at its first end.
+   */
   addEnded(tasks: readonly Task[], areAll: boolean, nowMs: number): void {
     const sinceMs = areAll ? -Infinity : (endOf(tasks[0]) ?? -Infinity);
     for (const task of tasks) {
@@ -201,9 +203,9 @@ class ClusterCopy {
     const arrivals = isSubject ? [] : arrivalsOf(starts);
     const wants = arrivals.length === 0 ? now : withLater(now, assumedWants(framework, role, false));
     const needs = wants?.needs.map(({ amounts }) => this.amountsOf(amounts)) ?? [];
-    // A need without amounts, such as a port, takes nothing from others.
+    // Skip a client that needs no scalars, such as only a port: it takes nothing from the others.
     if (wants === null || (!isSubject && needs.some((need) => need.every((amount) => amount === 0)))) return;
-    /** Made when it is needed: most clients are never compared. */
+    /** A cache of `mayUse`, allocated lazily because most clients are never asked. */
     let suits: Int8Array | null = null;
     const mayUse = (agent: number): boolean => {
       suits ??= new Int8Array(agents.length);
@@ -278,7 +280,7 @@ class ClusterCopy {
     return size;
   }
 
-  /** The table for tasks of this size; null: for all of the framework in this role. */
+  /** The run-time distribution for the framework's tasks of this size in the role; with null, for tasks of any size. */
   private lengthsOf(framework: Framework, role: string, size: Size | null): TaskLengths {
     const ofRole = this.tableOf(role, null, () => this.allLengths);
     const own = this.tableOf(framework, role, () => ofRole);

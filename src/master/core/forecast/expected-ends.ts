@@ -1,6 +1,6 @@
 /**
- * When tasks without a time limit are likely to end, for the plan: the median of the observed lengths of tasks that
- * were as old. Tasks of a role in which hardly any has ended get no estimate, nor do those that may be services.
+ * Estimates for the scheduler when tasks without a time limit will end: the median run time of the tasks that reached
+ * the same age. There is no estimate if hardly any task of the role has ended, or if the task may be a service.
  */
 import type { ExpectedEnd } from '../../../allocator/model.js';
 import { heldBy } from '../offers/time-limits.js';
@@ -9,14 +9,14 @@ import { hasReleasedResources } from '../usage.js';
 import { endOf, startOf, wasPreempted } from './cluster.js';
 import { TaskLengths } from './task-lengths.js';
 
-/** Estimates are renewed after this time, and a millisecond for each task. */
+/** Estimates are recomputed after this time, plus a millisecond for each running task. */
 const RENEW_MS = 5_000;
 
-/** The ends that a role needs, and the latest ones of a framework that count. */
+/** A role needs at least this many ended tasks for estimates. Of each framework, only the latest `MOST_ENDED` count. */
 const LEAST_ENDED = 3;
 const MOST_ENDED = 200;
 
-/** Nothing is withheld from other frameworks for an end that is later and only expected. */
+/** Later ends get no estimate: resources should not be kept idle for so long on a guess. */
 const LONGEST_MS = 3_600_000;
 
 /** Gives the allocator new estimates if requests with a duration wait and the last ones are old. */
@@ -24,7 +24,7 @@ export function renewExpectedEnds(state: MasterState): void {
   const { allocator, nowMs } = state;
   if (state.scheduled.expectEndsAtMs > nowMs || !allocator.isPlanning) return;
 
-  // Requests behind the tasks of a queue get claims, which need no estimate.
+  // Tasks of queued jobs get no estimates. Requests that wait for them get claims without a start time.
   const running = [...state.frameworks.values()]
     .flatMap(({ tasks, usesQueue }) => (usesQueue ? [] : [...tasks.values()]))
     .filter((task) => task.latestEndMs === undefined && !hasReleasedResources(task.state));
@@ -62,7 +62,7 @@ function executorOf({ agent, framework, executorId }: Task): Executor | undefine
   return agent?.executors.get(framework.id)?.get(executorId!);
 }
 
-/** A table for each role, and below it for each of its frameworks. */
+/** The run-time distributions of each role, and of each framework within it. */
 class Lengths {
   private readonly roles = new Map<string, { all: TaskLengths; frameworks: Map<Framework, TaskLengths> }>();
 
@@ -80,7 +80,7 @@ class Lengths {
     return this.roles.get(role)!.all.ended;
   }
 
-  /** Whole seconds, so that the last bits of logarithms do not change a plan. */
+  /** The median remaining run time. It is rounded up to seconds, so that floating-point noise cannot change a plan. */
   restOf(task: Task, ageMs: number): number {
     return 1000 * Math.ceil((this.of(task).endOf(ageMs, 0.5) - ageMs) / 1000);
   }

@@ -1,26 +1,26 @@
 /**
- * One simulated future: running tasks end after random times, and their resources go to the waiting framework with the
- * smallest share, until the framework of the forecast gets enough for a task. A future depends only on the cluster and
- * its number.
+ * One Monte Carlo run of a forecast. Running tasks end at random times, and their resources go to the waiting framework
+ * with the smallest share. The run ends when the subject (the framework being forecast) gets enough for a task. The
+ * result depends only on the cluster and the seed.
  */
 import { Heap } from '../../../base/heap.js';
 import { mix32, uniform } from '../../../base/mix32.js';
 import type { Batch, Client, Cluster, Size } from './cluster.js';
 import type { Amounts, Holdings } from '../share-tree.js';
 
-/** Tasks of one kind often come from one job and run equally long; this share of them does. */
+/** The fraction of similar tasks that draw the same run time. Such tasks often belong to one job, and end together. */
 const ALIKE = 0.8;
 
-/** A framework that states nothing may wait for one task or for this many; each order of magnitude is as likely. */
+/** The backlog of a framework without stated demand is unknown. It is drawn log-uniformly from 1 to this number. */
 const MAX_BACKLOG = 10_000;
 
-/** Number of tasks, and of clients that are compared, between two pauses. */
+/** How many tasks are drawn, or clients compared, before the generator yields. */
 const TASKS_PER_STEP = 2_000;
 const CLIENTS_PER_STEP = 2_000;
 
 interface Submission {
   readonly atMs: number;
-  /** The position of the client. */
+  /** The client's index in `Cluster.clients`. */
   readonly client: number;
   readonly count: number;
 }
@@ -28,26 +28,26 @@ interface Submission {
 interface SimulatedEvent {
   readonly atMs: number;
   readonly agent: number;
-  /** The tasks that end; null: the filter of the framework ends. */
+  /** The tasks that end; null if the event is the expiry of the subject's offer filter. */
   readonly ended: Batch | null;
 }
 
 export interface Subject {
   readonly cluster: Cluster;
-  /** When the filters of the framework end that cover an agent, in milliseconds from now. */
+  /** By agent: when the subject's offer filter expires, in milliseconds from now. */
   readonly refused: ReadonlyMap<number, number>;
-  /** The agents that have enough for some client now. */
+  /** The agents whose free resources already fit a task of some client. */
   readonly openAgents: readonly number[];
-  /** A future with more events ends without a result. */
+  /** The work limit: a run is abandoned after this many events. */
   readonly maxEvents: number;
-  /** Number of simulated events so far, in all futures, and the time of the last one. */
+  /** The number of events simulated in all runs so far, and the latest simulated time that any has reached. */
   events: number;
   reachedMs: number;
 }
 
 /**
- * The time in milliseconds until the framework gets enough for a task; Infinity: never, or too late to be simulated.
- * Ends after `horizonMs` are ignored unless nothing else remains.
+ * Simulates one run, and returns the subject's wait in milliseconds; Infinity if it never ends or the work limit is
+ * hit. To save work, task ends after `horizonMs` are skipped; if that leaves no events, the run is repeated with all.
  */
 export function* simulateFuture(subject: Subject, seed: number, horizonMs: number): Generator<'', number> {
   const future = new Future(subject, seed);
@@ -125,7 +125,7 @@ class Future {
     return isComplete;
   }
 
-  /** The next end of tasks or filters; its resources are free. */
+  /** Advances to the next event: adds the work submitted until then, and frees the resources of ended tasks. */
   next(): SimulatedEvent | undefined {
     const next = this.eventQueue.pop();
     for (; this.submitted < this.submissions.length; this.submitted++) {
@@ -171,7 +171,7 @@ class Future {
       const need = needs[i]!;
       if (this.wanted[at]![i]! < 1 || this.room(need, agent, isSubject) < 1) continue;
       if (!cluster.shares.allows(this.held, leaf, need, this.freeInAll) || !client.suits(agent, i)) continue;
-      // A filter covers what is free now, not what ended tasks release.
+      // The subject's offer filter blocks only what is free now, not the larger offer after a task has ended.
       if (!isSubject || atMs > 0 || !refused.has(agent)) return i;
     }
     return -1;

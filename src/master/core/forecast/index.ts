@@ -1,7 +1,6 @@
 /**
- * Forecasts when a waiting framework gets enough resources for a task: many simulated futures of the cluster
- * (future.ts), with task lengths as observed (task-lengths.ts), give an interval. The same state gives the same
- * forecast.
+ * Forecasts when a waiting framework gets enough resources for a task. It simulates many random futures of the cluster
+ * (future.ts) with the observed run times (task-lengths.ts), and reports an interval. It is deterministic.
  */
 import { nameSalt } from '../../../base/mix32.js';
 import type { Quantities } from '../../../resources/quantities.js';
@@ -15,7 +14,7 @@ export interface Never {
   readonly type: 'never';
   readonly reason: 'agents' | 'quota' | 'unsuitable';
   readonly role: string;
-  /** The resource of which it needs more than there is. */
+  /** The resource that is too scarce, and the amount that a task needs. */
   readonly name: string;
   readonly milli: number;
 }
@@ -24,44 +23,43 @@ export type Forecast = { readonly source: Source; readonly needs: readonly Quant
   | Never
   /** Too few tasks have ended for an estimate. */
   | { readonly type: 'unknown'; readonly endedTasks: number }
-  /** Tasks that start together are not simulated. */
+  /** There is no forecast for gangs. */
   | { readonly type: 'gang' }
-  /** Nine of ten waits end between these times from now; Infinity: not within the simulated time. */
+  /** A 90 % interval of the wait, in milliseconds from now; Infinity: beyond the simulated time. */
   | { readonly type: 'interval'; readonly fromMs: number; readonly toMs: number; readonly endedTasks: number }
 );
 
-/** Number of agents between two pauses. */
+/** How many agents are examined before the generator yields. */
 const AGENTS_PER_STEP = 250;
 
-/** Fewer ended tasks say too little about the lengths of others. */
+/** The minimum number of ended tasks for a forecast. */
 const MIN_ENDED = 5;
 
-/** Number of futures, fewer for a cluster with many tasks. */
+/** The number of simulated futures. With many running tasks it is reduced, to stay near `MAX_DRAWS` random ends. */
 const FUTURES = 100;
 const MIN_FUTURES = 20;
 const MAX_DRAWS = 500_000;
 
-/** Limits of the simulated events, and of the clients that are compared at all of them. */
+/** Work limits of a forecast: simulated events, and events times clients. */
 const MAX_EVENTS = 40_000;
 const MAX_COMPARISONS = 1_000_000;
 
 /**
- * The share of the futures that are shorter than the interval, and longer; and the factor by which it is widened on
- * each side, because the future may differ from the past. So it has about nine of ten real waits
- * (docs/comparisons.md).
+ * The interval leaves out this fraction of the simulated waits at each end. It is then widened by the factor `MARGIN`,
+ * because the future may differ from the past. About nine of ten real waits fall into it (docs/comparisons.md).
  */
 const OUTSIDE = 0.05;
 const MARGIN = 1.5;
 
-/** Later ends matter only if a future takes that much longer than all before it. */
+/** A future skips the task ends that are later than this multiple of the longest time simulated so far. */
 const HORIZON = 3;
 
 export interface ForecastOptions extends CopyOptions {
-  /** When the filters of the framework end that cover the free resources of an agent, by its id. */
+  /** By agent id: when the framework's offer filter on the agent's free resources expires. */
   readonly refusedUntil?: ReadonlyMap<string, number>;
 }
 
-/** Null if the framework wants no offers in these roles. Yields often, so that the caller can pause. */
+/** Forecasts the framework's wait; null if it wants no offers in these roles. Yields often, so the caller can pause. */
 export function* forecastWait(state: MasterState, options: ForecastOptions): Generator<'', Forecast | null> {
   const { framework, nowMs, refusedUntil } = options;
   const cluster = yield* copyCluster(state, options);
@@ -89,8 +87,8 @@ export function* forecastWait(state: MasterState, options: ForecastOptions): Gen
 }
 
 /**
- * The agents that have enough for some client now: others matter when tasks end. Each is compared with all clients in
- * every future, so there is a limit; those that have enough for the framework of the forecast come first then.
+ * The agents whose free resources already fit a task of some client. Every future tries all clients on each, so there
+ * is a `limit`. If it is exceeded, the agents that fit the subject's tasks are kept first.
  */
 function* openAgentsOf({ agents, clients, free, kinds }: Cluster, limit: number): Generator<'', number[]> {
   const needs = clients.flatMap((client) => client.needs);
@@ -109,7 +107,7 @@ function* openAgentsOf({ agents, clients, free, kinds }: Cluster, limit: number)
   return open.length <= limit ? open : [...new Set([...ofSubject, ...open])].slice(0, Math.ceil(limit));
 }
 
-/** The waits in many futures, shortest first. */
+/** Simulates many futures, and returns their waits in ascending order. */
 function* simulateWaits(subject: Subject, seed: number): Generator<'', number[]> {
   const { length } = subject.cluster.tasks;
   const futures = Math.max(MIN_FUTURES, Math.min(FUTURES, Math.floor(MAX_DRAWS / (length + 1))));
@@ -136,7 +134,7 @@ function* obstacleTo(cluster: Cluster, subjects: readonly Client[]): Generator<'
   return first;
 }
 
-/** Why the framework could not get this even if no task ran; null if it could. */
+/** Why the task `client.needs[which]` could not run even on an idle cluster; null if it could. */
 function* neverOf(
   { empty, kinds, names, agents, shares }: Cluster,
   client: Client,

@@ -1,7 +1,7 @@
 /**
- * How long tasks run, learned from tasks that ended and from the ages of those that still run. The estimate is a life
- * table: for each age the share of the tasks of this age that ended then. So long tasks that have not ended yet count,
- * and so do tasks of which only the end was observed.
+ * The distribution of task run times, estimated by survival analysis. A life table has the hazard for each age: the
+ * fraction of the tasks of that age that ended then. So tasks that still run count, too, as do those that were observed
+ * only from some age on.
  *
  * With few observations, a table is close to its parent (shrinkage). The parent of a task size is its framework, then
  * the role, then the whole cluster.
@@ -15,11 +15,11 @@ const AGES = 32 * PER_DOUBLING;
 /** Without any observation, half of the tasks end before their age has doubled. */
 const PRIOR_RATE = 1 - 2 ** (-1 / PER_DOUBLING);
 
-/** The number of observed tasks that weigh as much as the parent, and as the prior. */
+/** The weights of the parent table and of the prior, in units of one observed task. */
 const PARENT_WEIGHT = 1;
 const PRIOR_WEIGHT = 0.1;
 
-/** The highest share of tasks that end at one age; logarithms need less than 1. */
+/** Caps the hazard below 1, so that `log(1 - hazard)` is finite. */
 const ALMOST_ALL = 0.999;
 
 function intervalOf(ageMs: number): number {
@@ -34,10 +34,10 @@ const STARTS = Float64Array.from({ length: AGES + 1 }, (_, at) => {
 export class TaskLengths {
   /** The number of tasks that ended at each age. */
   private readonly ends = new Float64Array(AGES);
-  /** The first and the last end in each interval: the tasks of a job may run equally long. */
+  /** The earliest and latest observed end in each interval. They sharpen the estimate if tasks run equally long. */
   private readonly first = new Float64Array(AGES).fill(Infinity);
   private readonly last = new Float64Array(AGES);
-  /** The changes of the number of tasks that were observed at each age. */
+  /** A difference array: its prefix sums are the numbers of tasks under observation at each age. */
   private readonly moves = new Float64Array(AGES + 1);
   /** The cumulative hazard at the start of each interval; null until it is needed. */
   private hazards: Float64Array | null = null;
@@ -46,7 +46,9 @@ export class TaskLengths {
 
   constructor(private readonly parent: TaskLengths | null = null) {}
 
-  /** Adds a task that was observed between these ages, to this table and its parents. REQUIRES: no length was drawn. */
+  /**
+   * Adds a task that was observed between these ages to this table and its parents. REQUIRES: `endOf` was not called.
+   */
   observe(fromMs: number, toMs: number, hasEnded: boolean): void {
     const first = fromMs <= 0 ? 0 : intervalOf(fromMs) + 1;
     const last = intervalOf(toMs) + (hasEnded ? 1 : 0);
@@ -60,8 +62,7 @@ export class TaskLengths {
   }
 
   /**
-   * The age at which a task of this age ends: a `quantile`, in [0, 1), of the distribution. Infinity: longer than any
-   * table.
+   * The `quantile`, in [0, 1), of the total run time of a task that has reached `ageMs`; Infinity: beyond the table.
    */
   endOf(ageMs: number, quantile: number): number {
     const hazards = (this.hazards ??= this.cumulated());
@@ -88,13 +89,13 @@ export class TaskLengths {
     this.last[at] = Math.max(this.last[at]!, toMs);
   }
 
-  /** The ages at which tasks end in this interval: as observed here or by a parent, or all of it. */
+  /** The range of the ends observed in an interval, here or in a parent table. Without any, the whole interval. */
   private span(at: number): readonly [fromMs: number, toMs: number] {
     if (this.ends[at]! > 0) return [this.first[at]!, this.last[at]!];
     return this.parent?.span(at) ?? [STARTS[at]!, STARTS[at + 1]!];
   }
 
-  /** The share of the tasks of an age that end at it, before this table is cumulated. */
+  /** The hazard of each interval, shrunk towards the parent table or the prior. */
   private rates(): Float64Array {
     const above = this.parent?.rates();
     const weight = above === undefined ? PRIOR_WEIGHT : PARENT_WEIGHT;

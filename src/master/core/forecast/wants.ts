@@ -1,12 +1,12 @@
-/** What a framework waits for: what it states, or what its latest task had. */
+/** The demand of a framework for forecasts: what it has stated, or else a guess from its latest task. */
 import type { DemandState } from '../../../allocator/model.js';
 import { type Quantities, quantitiesFromRecord } from '../../../resources/quantities.js';
 import type { Framework } from '../state.js';
 
-/** Equal tasks. */
+/** A number of tasks with equal resources. */
 export interface Need {
   readonly amounts: Quantities;
-  /** Infinity: unknown. */
+  /** The number of tasks; Infinity if it is unknown. */
   readonly count: number;
   /** The position of the request in the stated demand. */
   readonly request?: number;
@@ -25,10 +25,10 @@ export interface Wants {
   readonly isGang: boolean;
 }
 
-/** Less is not offered by default. */
+/** The size assumed if any offer will do: the allocator's default minimum. */
 const ANY = quantitiesFromRecord({ cpus: 0.01, mem: 32 });
 
-/** What the framework has stated, without what was offered; null if it wants nothing more. */
+/** The stated demand that has not been offered yet; null if none is left. */
 export function statedWants(demand: readonly DemandState[]): Wants | null {
   const needs = demand.flatMap(({ resources, wanted }, request) => {
     return wanted > 0 ? [{ amounts: resources, count: wanted, request }] : [];
@@ -37,7 +37,10 @@ export function statedWants(demand: readonly DemandState[]): Wants | null {
   return needs.length === 0 ? null : { source: 'stated', needs, isGang };
 }
 
-/** What a framework that states nothing probably wants; null if nothing is known, unless `isSubject`. */
+/**
+ * Guesses the demand of a framework that states none. Without any clue it is null, but `ANY` for the forecast's
+ * subject.
+ */
 export function assumedWants(framework: Framework, role: string, isSubject: boolean): Wants | null {
   const wants = (source: Source, amounts: Quantities): Wants => {
     return { source, needs: [{ amounts, count: Infinity }], isGang: false };
@@ -52,14 +55,16 @@ export function assumedWants(framework: Framework, role: string, isSubject: bool
   return isSubject ? wants('any', ANY) : null;
 }
 
-/** What another framework wants now, and as its last need tasks that it submits later. */
+/** Appends an empty need to the current demand. The simulation adds the framework's future submissions to it. */
 export function withLater(now: Wants | null, later: Wants | null): Wants | null {
   if (later === null) return now;
   const needs = [...(now?.needs ?? []), { amounts: later.needs[0]!.amounts, count: 0 }];
   return { source: 'latest', isGang: false, needs };
 }
 
-/** After a failover the tasks are known from the agents. */
+/**
+ * The size of any running task. After a failover, this master has seen no launch, but agents have reported the tasks.
+ */
 function latestOf({ tasks }: Framework): Quantities | undefined {
   const [first] = tasks.values();
   return first?.resources.scalarQuantities();

@@ -8,9 +8,9 @@ import type { MasterEffect } from '../events.js';
 import { toFramework } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
 
-/** A demand that is offered resources within this time is no contention. */
+/** Lease holders are notified only of demand that still waits after this time. */
 const DELAY_MS = 20;
-/** How often the end of contention is looked for. */
+/** The interval at which the master checks whether others still wait. */
 const INTERVAL_MS = 200;
 
 function arm({ demandChecks: { contention }, nowMs }: MasterState, ms: number, effects: MasterEffect[]): void {
@@ -18,11 +18,11 @@ function arm({ demandChecks: { contention }, nowMs }: MasterState, ms: number, e
   effects.push({ type: 'SetTimer', timer: 'contention', atMs: contention.dueMs });
 }
 
-/** Call it when a demand was stated. */
+/** Schedules a check whether lease holders must be notified. Call it whenever a framework states a demand. */
 export function checkContentionSoon(state: MasterState, framework: Framework, effects: MasterEffect[]): void {
   const { holders, asking, dueMs } = state.demandChecks.contention;
   if (!holders.has(framework) && labelValue(framework.info.labels, LEASES_LABEL) !== undefined) {
-    // Without holders, demand was not followed.
+    // Demand is tracked only while there are lease holders. So for the first holder, any framework may be waiting.
     if (holders.size === 0) for (const other of state.frameworks.values()) asking.add(other);
     holders.set(framework, { link: null, isContended: false });
   }
@@ -37,11 +37,13 @@ function isWaiting({ frameworks, allocator }: MasterState, framework: Framework)
   return roles.some((role) => (allocator.queue.wantedTasks({ frameworkId: framework.id, role }) ?? 0) > 0);
 }
 
-/** Sends a heartbeat to each holder for which the answer has changed, or which has a new connection. */
+/**
+ * Sends a heartbeat with `othersWait` to each lease holder for which that value has changed, or which has reconnected.
+ */
 export function checkContention(state: MasterState, effects: MasterEffect[]): void {
   const { contention } = state.demandChecks;
   const { holders, asking } = contention;
-  // With two that wait, each holder has another one.
+  // Two waiting frameworks are enough: for any holder, at least one of them is another framework.
   const waiting: Framework[] = [];
   for (const framework of asking) {
     if (!isWaiting(state, framework)) asking.delete(framework);

@@ -1,4 +1,4 @@
-/** SUPPRESS, REVIVE and REQUEST. */
+/** Handles the calls with which frameworks ask for offers or stop them: SUPPRESS, REVIVE and REQUEST. */
 import type { Rejection } from '../../../base/error-facts.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { demandOfRequests } from '../../../protocol/v1/demand-requests.js';
@@ -51,7 +51,7 @@ export function revive(
   state.counters.plain.messages_revive_offers++;
   if (!areOwnRoles(framework, call, effects)) return;
   const { demand = NO_DEMAND, roles: given = [] } = call;
-  // Without roles those of the demand are revived, and without a demand all.
+  // If the call names no roles, it revives those in its demand. If it has no demand either, it revives all.
   const roles = given.length > 0 ? [...new Set(given)] : Object.keys(demand);
   const requests = readDemand(state, framework.info, framework.roles, call);
   if ('message' in requests) {

@@ -67,7 +67,7 @@ export function newFrameworkId(state: MasterState): FrameworkId {
   return `${state.settings.masterInfo.id}-${number}` as FrameworkId;
 }
 
-/** The record of a framework, which is in no list yet. */
+/** Creates the record of a framework, without adding it to the master's state. */
 export function newFramework(
   state: MasterState,
   frameworkInfo: FrameworkInfo & { readonly id: FrameworkId },
@@ -155,8 +155,8 @@ export function updateFramework(
 }
 
 /**
- * Sends the FrameworkInfo to the agents with its tasks or executors. Other agents get it with the next launch. Older
- * agents ignore that one while an executor of the framework is still exiting, so they all get the message, as in Mesos.
+ * Sends an updated FrameworkInfo to the agents that run the framework's tasks or executors. Other agents get it with
+ * the next launch. Older agents may ignore the info in a launch, so they always get this message, as in Mesos.
  */
 export function sendFrameworkInfo(state: MasterState, framework: Framework, effects: MasterEffect[]): void {
   const message = { type: 'UPDATE_FRAMEWORK_INFO', frameworkInfo: framework.info } as const;
@@ -199,7 +199,7 @@ export function silenceTimerFired(state: MasterState, id: FrameworkId, effects: 
   deactivateFramework(state, framework, true, effects);
 }
 
-/** A call of a connected framework is handled. */
+/** Records a call of a connected framework, and reactivates the framework if it was deactivated for silence. */
 export function noteCall(state: MasterState, framework: Framework): void {
   framework.lastCallMs = state.nowMs;
   if (framework.delayedCalls > 0) framework.delayedCalls--;
@@ -240,8 +240,8 @@ export function sendHeartbeat(state: MasterState, framework: Framework, effects:
 }
 
 /**
- * The least failover timeout of a framework with leases whose connection has timed out. Its program may only be paused:
- * removing it would kill its calls, which would then run again. Leases end by themselves, so it keeps little.
+ * The minimum failover timeout of a lease holder whose connection has timed out. Its program may only be paused, as in
+ * a debugger. Removing the framework would kill its calls, which would then run twice. Waiting is cheap: leases expire.
  */
 const PAUSED_FAILOVER_MS = 24 * 3_600_000;
 

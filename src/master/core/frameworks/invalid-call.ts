@@ -39,7 +39,7 @@ export function callRefused(
     if (findOffer(state, offer.id) === undefined || (offerIds !== null && !offerIds.includes(offer.id))) continue;
     toFramework(framework, { type: 'RESCIND', offerId: offer.id }, effects);
     framework.counters.offersRescinded++;
-    // With default decline filters: an immediate new offer would lead to the same invalid call.
+    // Apply the default decline filter: an immediate new offer would lead to the same invalid call.
     discardOffer(state, offer, {});
     rescindGang(state, offer, effects);
   }

@@ -1,4 +1,4 @@
-/** Changes of a framework's queue (docs/run/queue.md). The allocator has the records. */
+/** Applies a framework's changes to its queue of requests (docs/run/queue.md). The queue itself is in the allocator. */
 import { requestFromMessage } from '../../../allocator/demand/demand-message.js';
 import type { DemandRequest } from '../../../allocator/model.js';
 import type { QueueFields } from '../../../allocator/scheduler/requests/records.js';

@@ -1,4 +1,4 @@
-/** Stated demand: what frameworks wait for in their roles. The allocator has the records. */
+/** Validates the demand that frameworks state for their roles, and passes it to the allocator. */
 import {
   checkDemandCall,
   type DemandByRole,
@@ -58,7 +58,7 @@ export function validateRequest(
 }
 
 /**
- * Replaces the demand in these roles; in roles without an entry the framework states nothing. REQUIRES: it is valid.
+ * Replaces the demand in these roles. A role that is missing in `demand` gets ordinary offers. REQUIRES: valid demand.
  */
 export function stateDemand(
   { allocator, flow, preemption }: MasterState,

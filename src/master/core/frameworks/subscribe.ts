@@ -117,8 +117,8 @@ export function subscribe(
 }
 
 /**
- * Sets what follows from the connection. An authenticated framework may omit its principal. Only the master's own job
- * controllers run jobs, whatever a call claims.
+ * Fills in the FrameworkInfo fields that depend on the connection. The principal defaults to the authenticated one.
+ * `runsJobs` is set only for the master's own job controllers, whatever the call says.
  */
 function withIdentity<C extends Subscription>(state: MasterState, link: LinkRecord | undefined, call: C): C {
   const { runsJobs: _claimed, userIsLogin = false, ...given } = call.frameworkInfo;
@@ -181,7 +181,7 @@ function resubscribe(
     effects.push({ type: 'CloseLink', link: link.id, reason: 'the framework is subscribed on a newer connection' });
     return;
   }
-  // Earlier releases ran the framework of jobs as the user of the master's process.
+  // A job controller may change immutable fields: earlier releases registered it with the user of the master's process.
   const frameworkInfo = isOfJobs(link) ? call.frameworkInfo : keepImmutable(known.info, call.frameworkInfo);
   const refusal = plainRejection(validatePrincipal(known.info, frameworkInfo));
   if (refusal !== null) {

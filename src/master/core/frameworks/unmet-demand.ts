@@ -1,7 +1,7 @@
 /**
- * Notifies frameworks at once if no registered agent can meet a request of their demand. The demand is kept, because
- * suitable agents may join. Comparing a demand with all agents takes time, so frameworks are checked one after the
- * other, and not at all if a recent example shows that their tasks fit.
+ * Notifies a framework if no registered agent could ever meet one of its requests. The demand is kept, because suitable
+ * agents may join. Comparing a demand with all agents is costly, so the checks are rate-limited, and skipped if the
+ * tasks fit on the agent that the last check has found.
  */
 import type { DemandRequest } from '../../../allocator/model.js';
 import type { UnmetRequest } from '../../../allocator/demand/stated-demand.js';
@@ -16,7 +16,7 @@ import { checkContentionSoon } from './contention.js';
 /** Minimum time between two checks, of any framework. */
 const INTERVAL_MS = 100;
 
-/** While no agent is registered, or some have not returned after a failover, nothing is known. */
+/** The retry interval while no agent is registered, or some have yet to reregister after a failover. */
 const RETRY_MS = 1000;
 
 /** Maximum number of requests named in one event. */
@@ -67,7 +67,7 @@ function reportUnmet(state: MasterState, framework: Framework, effects: MasterEf
     }));
   });
   const text = JSON.stringify(requests.slice(0, MAX_NAMED));
-  // Repeated demand causes one event.
+  // Do not repeat the event if the same requests are unmet as last time.
   if (text === (state.demandChecks.reported.get(framework) ?? '[]')) return;
   state.demandChecks.reported.set(framework, text);
   if (requests.length === 0) return;
@@ -82,7 +82,7 @@ function unknownResources({ request, agents, most }: UnmetRequest): { unknownRes
   return agents === 0 || names.length === 0 ? {} : { unknownResources: names };
 }
 
-/** Why no agent can meet a request, after "it": `needs 64 cpus; the largest agent has 16`. */
+/** Why no agent can meet a request, as a sentence without subject: `needs 64 cpus; the largest agent has 16`. */
 export function unmetText({ request, agents, most, room, lacksNear }: UnmetRequest, allAgents: number): string {
   if (allAgents === 0) return 'needs an agent, and none is registered';
   if (agents === 0) return `has constraints that exclude ${agentsText(allAgents, allAgents)}${modelHint(request)}`;
@@ -103,7 +103,7 @@ export function unmetText({ request, agents, most, room, lacksNear }: UnmetReque
   return `needs ${count} tasks at the same time; ${where} can run ${room}`;
 }
 
-/** Users who name a GPU model do not know that it is a constraint. */
+/** A hint for errors about constraints: a GPU model becomes a constraint, which its user may not know. */
 function modelHint({ constraints, gang }: DemandRequest): string {
   if (!JSON.stringify(constraints ?? null).includes(`"${modelKey('gpus')}"`)) return '';
   return gang === true ? ' (a gang needs agents with only its GPU model)' : ' (mete agents lists their GPU models)';

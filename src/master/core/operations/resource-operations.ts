@@ -107,7 +107,7 @@ function notSupported(operation: OperationMessage): MeteError {
   return invalid('operation.type', operation.type, 'it requires a resource provider, which agents do not have', hint);
 }
 
-/** Converts the pool. Resized volumes cannot be used by later operations of the same call. */
+/** Applies conversions to the unused resources of an ACCEPT. Later operations in it cannot use a resized volume. */
 function convertPool(acceptance: Acceptance, { type }: OperationMessage, conversions: readonly Conversion[]): void {
   if (type !== 'GROW_VOLUME' && type !== 'SHRINK_VOLUME') {
     acceptance.remaining = applyConversions(acceptance.remaining, conversions);
@@ -155,7 +155,7 @@ export function convertAgent(
   agent.checkpointed = agent.total.filter(needsCheckpointing);
   if (operation.type !== 'RESERVE' && operation.type !== 'UNRESERVE') noteIdentity(state, agent, effects);
 
-  // Agents up to protocol version 2 get all their reservations and volumes.
+  // Agents up to protocol version 2 get the full list of their reservations and volumes instead of the operation.
   const isOlder = agent.link !== null && state.links.get(agent.link)?.isOlder === true;
   if (isOlder) sendCheckpointed(agent, effects);
   else toAgent(agent, { type: 'APPLY_OPERATION', operation }, effects);

@@ -1,4 +1,4 @@
-/** New ACLs and revocations apply to the frameworks and agents that are connected. */
+/** Applies reloaded ACLs and certificate revocations to the connected frameworks and agents. */
 import { closeLink, disconnectAgent } from '../agents/agents.js';
 import { accessForAgent, agentAccessRefusal, isOfJobs, registrationRefusal } from '../authorization.js';
 import type { MasterEffect } from '../events.js';
@@ -21,7 +21,10 @@ export const UPDATE_ACCESS: OperatorHandler<CallOf<'UPDATE_ACCESS'>> = {
   },
 };
 
-/** The client gets the reason when it connects again. Job controllers check each of their jobs by themselves. */
+/**
+ * Disconnects a framework or agent that the new ACLs forbid; it learns the reason when it reconnects. Job controllers
+ * are exempt, since they authorize each job themselves.
+ */
 function closeIfForbidden(state: MasterState, link: LinkRecord, effects: MasterEffect[]): void {
   const { owner } = link;
   if (owner === null || isOfJobs(link)) return;

@@ -16,7 +16,9 @@ import { hostPort } from '../../../base/host-port.js';
 const UNKNOWN: CallResult = { status: 400, body: 'Unknown agent' };
 const MARKING_GONE: CallResult = { status: 409, body: 'Agent is currently being marked gone' };
 
-/** Names the machine that has an id, also if a claimant has the same hostname and address. */
+/**
+ * The value of `keep` for the machine that holds the id now. It is needed if a clone has the same hostname and address.
+ */
 const LAST_HOLDER = 'current';
 
 type Calls = 'DRAIN_AGENT' | 'DEACTIVATE_AGENT' | 'REACTIVATE_AGENT' | 'MARK_AGENT_GONE' | 'RESOLVE_AGENT';
@@ -49,7 +51,7 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
       const draining = state.draining.get(agentId);
       if (draining?.info.state !== 'DRAINING' || cancelsDrain) return null;
 
-      // The drain of an absent agent cannot end, so it can be taken back.
+      // The drain of a disconnected agent can never complete, so the operator may cancel it.
       if (state.agents.get(agentId)?.link == null) return null;
       return { status: 400, body: 'Agent is still in the DRAINING state' };
     },
@@ -77,7 +79,8 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
       const holder = holderOf(state, agentId);
       const matches = claimants.filter((claimant) => namesOf(claimant).includes(keep));
 
-      // A machine whose disk was restored from a snapshot has the IP address of the absent holder.
+      // If the holder is disconnected and a claimant has its IP address, as after a disk restore, that names the
+      // claimant.
       const isConnected = state.agents.get(agentId)?.link != null;
       const isReplaced = !isConnected && matches.some(({ ip, port }) => keep === ip || keep === hostPort(ip, port));
       const isHolder = keep === LAST_HOLDER || (namesOf(holder).includes(keep) && !isReplaced);

@@ -16,7 +16,7 @@ export interface OperatorHandler<C> {
   check?(state: MasterState, call: C): CallResult | null;
   /** The operation to store in the registry before the call takes effect; null: none. */
   store?(state: MasterState, call: C): RegistryOperation | null;
-  /** Performs the call. Null: the response follows later, by `request`. */
+  /** Performs the call. Returns null if it responds later, with an `AnswerOperator` effect for `request`. */
   act(state: MasterState, call: C, effects: MasterEffect[], request: number): CallResult | null;
 }
 

@@ -56,7 +56,7 @@ function act(state: MasterState, call: ResourceCall, effects: MasterEffect[]): C
   const operation = readOperation(message);
   if (agent === undefined || operation === null) return NO_AGENT;
   const conversions = conversionsOf(operation);
-  // A shared volume is free even while it is offered.
+  // An offered shared volume still counts as available, so `rescindForResources` would miss its offers.
   if (message.type === 'DESTROY') rescindVolumes(state, agent, message, effects);
   const needed = conversions.reduce((sum, { consumed }) => sum.plus(consumed), Resources.EMPTY);
   rescindForResources(state, agent, needed, effects);

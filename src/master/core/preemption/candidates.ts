@@ -1,4 +1,6 @@
-/** The tasks that an entitlement may preempt, agent by agent, and what their end would cost and free. */
+/**
+ * Finds the possible victims of a preemptor on each agent, with the work that each would lose and what it would free.
+ */
 import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
 import { groupBy } from '../../../base/group-by.js';
 import { Resources } from '../../../resources/resources.js';
@@ -31,41 +33,49 @@ export type Vector = readonly number[];
 export interface Candidate extends Victim {
   readonly role: string;
   readonly resources: Resources;
-  /** Lower classes go first: 0 for lent gaps and revocable resources, 1 for the lowest priority of the role, else 2. */
+  /**
+   * Lower classes are preempted first. 0: backfilled or revocable tasks; 1: the lowest priority in their role; 2:
+   * others.
+   */
   readonly victimClass: number;
-  /** The part of its cost that counts against the entitlement's `maxCost`. */
+  /**
+   * The work that the victim had done when the preemptor began to starve. This counts against `Entitlement.maxCost`.
+   */
   readonly earlierCost: number;
-  /** What its end frees for the claimant. */
+  /** The resources that the preemptor could use if this victim ended, by agent. */
   readonly frees: ReadonlyMap<Agent, Vector>;
 }
 
-/** An agent that suits the request. */
+/** An agent on which the preemptor's tasks could run, with its free resources and possible victims. */
 export interface Site {
   readonly agent: Agent;
-  /** What the claimant may use without victims, including `offers`. */
+  /** The resources that the preemptor can get without victims, including those in `offers`. */
   readonly spare: Resources;
-  /** What it may use when the victims of earlier preemptions have ended. `free` is the sum of both. */
+  /** What the victims of earlier preemptions will free beyond their purpose. `free` is `spare` plus `surplus`. */
   readonly surplus: Resources;
   readonly free: Vector;
-  /** What so many of the claimant's tasks take there. */
+  /** The resources that this number of the preemptor's tasks takes on the agent. */
   readonly needOf: (tasks: number) => Vector;
-  /** `spare` is less than what is free: the claimant may hold only that, and what victims free. */
+  /**
+   * Whether quota or GPU models keep the preemptor from some free resources. It may then hold only `spare`, plus what
+   * its victims free.
+   */
   readonly isRestricted: boolean;
-  /** How many more tasks the request allows on it; Infinity without `maxPerAgent`. */
+  /** How many more tasks the request may place on the agent; Infinity without `maxPerAgent`. */
   readonly allowed: number;
-  /** Offers to frameworks that state no demand; they are rescinded. */
+  /** The agent's offers to frameworks without stated demand. A preemption here rescinds them. */
   readonly offers: readonly Offer[];
-  /** The cheapest first. */
+  /** The possible victims on the agent, cheapest first. */
   readonly candidates: readonly Candidate[];
 }
 
-/** `made` is set on first use; null: the gang is no candidate. */
+/** The running tasks of a gang. `made` caches its candidate, which is null if the gang cannot be preempted. */
 interface Gang {
   readonly tasks: Task[];
   made?: Candidate | null;
 }
 
-/** What the searches of one check share. */
+/** The context that all victim searches of one preemption check share. */
 export interface Search {
   readonly state: MasterState;
   readonly preemption: PreemptionState;
@@ -79,17 +89,17 @@ export interface Search {
   work: number;
 }
 
-/** Work that was preempted so often runs to its end. */
+/** A task whose earlier runs were preempted this many times is not preempted again. */
 export const MAX_PREEMPTIONS = 8;
 
-/** A task that has had its notice counts with this part of its cost, so that a similar one does not get a new notice. */
+/** The cost factor for a task that already has a preemption notice, so that it is preferred to a similar task. */
 const NOTICED_COST = 0.5;
 
 function isStaying(task: Task): boolean {
   return isLive(task) && task.kill === null;
 }
 
-/** Whether a gang has a task that is not among these victims: it was launched since, or its agent has reregistered. */
+/** Whether a victim gang has gained a task since it was selected, by a launch or a reregistered agent. */
 export function hasGrownGang(victims: readonly Victim[]): boolean {
   const members = victims.flatMap(({ tasks }) => tasks).filter((task) => gangOf(task) !== undefined);
   const known = new Set(members);
@@ -103,13 +113,13 @@ export function hasGrownGang(victims: readonly Victim[]): boolean {
 }
 
 export class Candidates {
-  /** Why tasks on the examined agents were left out. */
+  /** The reasons for which tasks on the examined agents could not be victims. `mete why` shows one. */
   readonly protections = new Set<Protection>();
   private readonly names: readonly string[];
   private readonly gangs = new Map<Framework, Map<string, Gang>>();
   private readonly concerned = new Map<string, Map<number, boolean>>();
 
-  /** `restricted`: resources of which the claimant may use only what victims free. */
+  /** `restricted`: resources of which the preemptor may use only what victims free. */
   constructor(
     private readonly search: Search,
     private readonly entitlement: Entitlement,
@@ -119,12 +129,14 @@ export class Candidates {
     this.names = view.sizes.names;
   }
 
-  /** Null if the agent has no room for a task, even without all candidates. */
+  /**
+   * Examines an agent. Returns null if no task of the preemptor would fit there, even if all possible victims ended.
+   */
   siteOf(agent: Agent): Site | null {
     const { entitlement, view, restricted } = this;
     const needOf = (tasks: number): Vector => this.needOn(agent, tasks);
 
-    // Agents with room for less than an equal part may be too many for a gang.
+    // A gang may span a limited number of agents, so require each agent to hold an equal part of its tasks.
     const need = needOf(Math.max(1, Math.ceil(entitlement.tasks / view.sizes.agents.max)));
     this.search.work++;
     if (this.vectorOf(agent.total).some((amount, k) => amount < need[k]!)) return null;
@@ -145,14 +157,14 @@ export class Candidates {
     const otherGpus = gpus === null ? 0 : spare.amount('gpus') - gpus.free / 1000;
     if (otherGpus > 0) spare = spare.minus(takeForTask(spare, Resources.fromScalars({ gpus: otherGpus })) ?? spare);
 
-    // It is not known which models the GPUs of the surplus have.
+    // If the GPU model matters, ignore the GPUs in the surplus: their models are unknown.
     const surplus = this.search.outlook
       .surplusOn(agent)
       .filter(({ descriptor }) => gpus === null || descriptor.name !== 'gpus');
     const freeNow = this.vectorOf(spare);
     const free = surplus.isEmpty ? freeNow : this.vectorOf(spare.plus(surplus));
 
-    // The allocator withholds free room from a single task for a reason, such as a planned start of another request.
+    // If a single task already fits, preempting cannot help: the allocator withholds the resources, as for a claim.
     const isWithheld =
       entitlement.request.gang !== true && offers.length === 0 && need.every((one, k) => one <= freeNow[k]!);
     const candidates = [...found].sort((a, b) => a.cost - b.cost);
@@ -176,7 +188,7 @@ export class Candidates {
     });
   }
 
-  /** What the end of a task frees for the claimant. GPUs of other models are of no use to it. */
+  /** What the end of a task frees for the preemptor. GPUs of other models are of no use to it. */
   private freedBy({ id, framework, agent, resources }: Task): Vector {
     const vector = this.vectorOf(resources);
     const wanted = this.view.sizes.gpusOn(agent!.id)?.model;
@@ -188,7 +200,7 @@ export class Candidates {
     return vector.with(this.names.indexOf('gpus'), 1000 * useful.length);
   }
 
-  /** For a claimant with fixed ports, only those count. */
+  /** The amounts in `resources` that the preemptor can use. If it needs fixed ports, other ports do not count. */
   private vectorOf(resources: Resources): Vector {
     const { lots } = resources;
     const { ports } = this.view.sizes;
@@ -252,12 +264,13 @@ export class Candidates {
     if (runtimeMs < leastMs) return 'too young';
     if (runtimeMs < respiteMs(preemption, task)) return 'just restarted';
 
-    // A new leader cannot kill the members of a gang on agents that are not back. A job stops those itself.
+    // After a failover, a gang may have tasks on agents that have not reregistered, which cannot be killed. Gangs of
+    // jobs are exempt: the job controller stops those tasks later.
     const mayBeIncomplete = state.recoveredAgents.size > 0 && task.startedMs < state.electedMs!;
     return mayBeIncomplete && !task.framework.usesQueue && gangOf(task) !== undefined ? 'agents awaited' : null;
   }
 
-  /** Null unless all tasks may be preempted. */
+  /** Builds the candidate for one task or a whole gang; null if any of the tasks is protected. */
   private made(tasks: readonly Task[]): Candidate | null {
     const { preemption, state, ledger } = this.search;
     const { role } = tasks[0]!;
@@ -270,7 +283,7 @@ export class Candidates {
       const before = frees.get(task.agent!);
       const vector = this.freedBy(task);
       frees.set(task.agent!, before === undefined ? vector : vector.map((amount, k) => amount + before[k]!));
-      // With one more millisecond, the smaller of two tasks that have just started is cheaper.
+      // Add a millisecond, so that the smaller of two tasks that have just started is cheaper.
       const ms = lostMs(preemption, task, state.nowMs) + inheritedMs(task) + 1;
       const share = ledger.share(task.resources.scalarQuantities());
       cost += ms * share * (preemption.noticed.has(task) ? NOTICED_COST : 1);

@@ -1,4 +1,6 @@
-/** Decides on one entitlement: samples agents, selects victims, and tries the result on a fork of the allocator. */
+/**
+ * Plans one preemption: samples agents, selects victims, and verifies the result in a trial on a copy of the allocator.
+ */
 import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
 import { groupBy } from '../../../base/group-by.js';
 import { containsQuantities } from '../../../resources/quantities.js';
@@ -17,38 +19,45 @@ import { isLive, sumOf } from './task-facts.js';
 export interface Decision {
   readonly victims: readonly Victim[];
   readonly rooms: readonly Room[];
-  /** Offers of others that are in the way. */
+  /** The offers to other frameworks that must be rescinded. */
   readonly offers: readonly Offer[];
 }
 
-/** The position of a claimant in the list of agents, which its searches go round. */
-export interface Scan {
+/** Where in the list of agents the next search starts. Successive searches go through the list round-robin. */
+export interface SearchPosition {
   cursor: number;
 }
 
 interface Suited {
   readonly agent: Agent;
-  /** Of the attribute `near`. */
+  /** The agent's value of the request's attribute `near`, such as its rack. */
   readonly value: string;
 }
 
-/** A search compares so many agents on which a task could start, or two for each task if that is more. */
+/** A search compares at most this many feasible agents, or two for each task if that is more. */
 const MAX_SITES = 250;
 
-/** It ends earlier when it has examined so many agents and tasks. */
+/** The work limit of a search, in examined agents and tasks. */
 export const MAX_WORK = 10_000;
 
-/** Attempts with fewer tasks, after a trial has offered only some. */
+/**
+ * How often a selection is tried. If its trial places only some of the tasks, the next selection is for that number.
+ */
 const MAX_ATTEMPTS = 3;
 
-export function decide(search: Search, entitlement: Entitlement, view: RequestView, scan: Scan): Decision | Obstacle {
-  const { cursor } = scan;
-  const first = decideWith(search, entitlement, view, scan, new Set());
+export function decide(
+  search: Search,
+  entitlement: Entitlement,
+  view: RequestView,
+  position: SearchPosition,
+): Decision | Obstacle {
+  const { cursor } = position;
+  const first = decideWith(search, entitlement, view, position, new Set());
   if (typeof first !== 'string') return first;
-  // Free resources do not help a role at its limit, or while guarantees need them: victims must free all it needs.
+  // Quota may forbid the use of free resources. So try again, with victims freeing all that is needed of those.
   const restricted = restrictedBy(search, entitlement);
   const second = restricted.size === 0 ? first : decideWith(search, entitlement, view, { cursor }, restricted);
-  // A search that found victims says more than one that did not.
+  // Report the more informative result. A search that found victims says more than one that did not.
   const hasVictims = typeof second !== 'string' || second === 'too costly' || second === 'not offered';
   return hasVictims || first === 'no victims' ? second : first;
 }
@@ -67,12 +76,12 @@ function decideWith(
   search: Search,
   entitlement: Entitlement,
   view: RequestView,
-  scan: Scan,
+  position: SearchPosition,
   restricted: ReadonlySet<string>,
 ): Decision | Obstacle {
   const { ledger } = search;
   const candidates = new Candidates(search, entitlement, view, restricted);
-  const groups = sample(search, entitlement, suitable(search, entitlement, view, scan), candidates);
+  const groups = sample(search, entitlement, suitable(search, entitlement, view, position), candidates);
   const isGang = entitlement.request.gang === true;
   let { tasks } = entitlement;
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
@@ -90,7 +99,7 @@ function decideWith(
   return 'not offered';
 }
 
-/** If the room is free and the allocator has not offered it, that has a reason, such as a claim of another request. */
+/** Whether the decision needs nothing freed. Then the allocator withholds the resources on purpose, as for a claim. */
 function isFreeAlready({ victims, offers, rooms }: Decision, { placed }: Selection): boolean {
   const spareOn = new Map([...placed.keys()].map(({ agent, spare }) => [agent, spare]));
   return (
@@ -99,17 +108,22 @@ function isFreeAlready({ victims, offers, rooms }: Decision, { placed }: Selecti
   );
 }
 
-/** Why there are too few victims. Of several protections, the one that ends by itself is named. */
+/** The reason to report if there are too few victims. Temporary protections are named before permanent ones. */
 function lackOf({ protections }: Candidates): Obstacle {
   const order = ['too young', 'just restarted', 'agents awaited', 'preempted too often', 'not preemptible'] as const;
   return order.find((one) => protections.has(one)) ?? 'no victims';
 }
 
 /**
- * The agents that suit the request, from the cursor on; with `near`, those with the same value follow each other.
- * Otherwise agents come first on which a notice is unused or a surplus is enough, since a sample could miss them.
+ * Yields the agents that suit the request, starting at the cursor. With `near`, they are grouped by its value.
+ * Otherwise agents come first that have an unused preemption notice or enough surplus, since a sample could miss them.
  */
-function* suitable(search: Search, { request }: Entitlement, view: RequestView, scan: Scan): Generator<Suited> {
+function* suitable(
+  search: Search,
+  { request }: Entitlement,
+  view: RequestView,
+  position: SearchPosition,
+): Generator<Suited> {
   const { state, preemption, outlook } = search;
   const suited = (agent: Agent): Suited[] => {
     const value = isSilent(agent) || hasMaxExecutors(state, agent) ? null : view.placeOf(agent.id);
@@ -129,15 +143,18 @@ function* suitable(search: Search, { request }: Entitlement, view: RequestView, 
   let agents = search.agents();
   if (request.near !== undefined) agents = [...groupBy(agents, ({ id }) => view.placeOf(id)).values()].flat();
 
-  const start = scan.cursor;
+  const start = position.cursor;
   for (let at = 0; at < agents.length; at++) {
     const agent = agents[(start + at) % agents.length]!;
     if (!first.has(agent)) yield* suited(agent);
-    scan.cursor++;
+    position.cursor++;
   }
 }
 
-/** Sites by the value of the attribute `near`. A gang gets all agents of a value, or enough for its tasks. */
+/**
+ * Samples feasible agents within the work limits, grouped by their value of `near`. A gang may exceed the limits to
+ * complete a group.
+ */
 function sample(search: Search, entitlement: Entitlement, agents: Iterable<Suited>, candidates: Candidates): Site[][] {
   const { gang = false, near } = entitlement.request;
   const most = Math.max(MAX_SITES, 2 * entitlement.tasks);
@@ -157,7 +174,7 @@ function sample(search: Search, entitlement: Entitlement, agents: Iterable<Suite
   return [...byValue.values()];
 }
 
-/** The decision, if the fork offers room for all tasks; otherwise the number of tasks for which it does. */
+/** Runs a trial allocation without the victims. Returns the decision if all tasks are placed, else how many are. */
 function trySelection(
   { state, outlook }: Search,
   entitlement: Entitlement,
@@ -172,7 +189,7 @@ function trySelection(
   const calls = state.allocator.preemption;
   const { index, sinceMs } = entitlement.request;
 
-  // The fork knows neither `maxPerAgent` nor fixed ports, so a job may use only what its tasks take.
+  // The trial ignores `maxPerAgent` and fixed ports. So give a job exactly the resources of its selected placement.
   const isExact = sinceMs !== undefined && view.sizes.needOn === null;
   const usable = new Map(
     [...placed].map(([{ agent, spare, surplus }, count]) => {

@@ -70,7 +70,9 @@ export function unusedNotices({ noticed, running, endings }: PreemptionState): T
   return [...noticed].filter((task) => !needed.has(task) && endings.get(task)!.killedMs === null);
 }
 
-/** These tasks are no victims any more, unless their framework is killing them already. */
+/**
+ * Withdraws the preemption notices of these tasks. One that its framework is already killing still counts as preempted.
+ */
 export function spare({ endings, noticed }: PreemptionState, tasks: readonly Task[]): void {
   for (const task of tasks) {
     noticed.delete(task);
@@ -132,7 +134,7 @@ export function observeStatus(
   return { ...withoutEndFields(status), reason: 'REASON_CONTAINER_PREEMPTED', message: ending.message };
 }
 
-/** Returns the message for the status. */
+/** Records the work that a preempted task has lost, and returns the message for its terminal status. */
 function countLoss(own: PreemptionState, cause: Cause, task: Task, atMs: number, effects: MasterEffect[]): string {
   const ms = lostMs(own, task, atMs);
   const counters = countersOf(own, task.role);

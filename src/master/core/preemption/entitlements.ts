@@ -1,4 +1,7 @@
-/** Who may preempt, for how many tasks, and whose tasks (docs/run/preemption.md, "When"). */
+/**
+ * The rules that entitle a waiting request to preempt: priority, quota guarantee and fair share. Each says for how many
+ * tasks, and which tasks may be victims (docs/run/preemption.md, "When").
+ */
 import { governed } from '../../../allocator/preemption/loads.js';
 import type { ClientName } from '../../../allocator/preemption/preemption-calls.js';
 import type { WaitingRequest } from '../../../allocator/preemption/shortages.js';
@@ -7,7 +10,7 @@ import { topLevelRole } from '../../../resources/role-name.js';
 import type { Ledger, ShareNode } from './ledger.js';
 import type { Trigger } from './model.js';
 
-/** The tasks for which a claimant may preempt, and by which right. */
+/** The number of tasks for which a preemptor may preempt, and the rule (`trigger`) that allows it. */
 interface Extent extends ClientName {
   readonly trigger: Trigger;
   readonly request: WaitingRequest;
@@ -15,7 +18,7 @@ interface Extent extends ClientName {
 }
 
 export interface Entitlement extends Extent {
-  /** For each of its tasks, victims may lose at most so much of the work that they had done by `sinceMs`. */
+  /** The most work that victims may lose for each task of the preemptor. Only work done before `sinceMs` counts. */
   readonly maxCost?: number;
   readonly sinceMs?: number;
   /** Whether tasks of this role and priority can be victims at all. */
@@ -24,13 +27,13 @@ export interface Entitlement extends Extent {
   allows(role: string, resources: Resources): boolean;
 }
 
-/** One search is for at most so many tasks, or for a whole gang. Further tasks get a search of their own. */
+/** The most tasks that one victim search is for, unless they are a gang. Further tasks get another search. */
 const MAX_TASKS = 250;
 
-/** Shares that differ by less count as equal. */
+/** Shares that differ by less than this count as equal. */
 const EPSILON = 1e-9;
 
-/** Null if that is not enough: a gang needs all its tasks. */
+/** Limits a request to `most` tasks. Returns null if that leaves no task, or only a part of a gang. */
 function extentOf(
   { frameworkId, role }: ClientName,
   trigger: Trigger,
@@ -42,17 +45,17 @@ function extentOf(
   return tasks < (gang === true ? wanted : 1) ? null : { frameworkId, role, trigger, request, tasks };
 }
 
-/** Tasks with a lower priority in the same role. */
-export function priorityEntitlement(claimant: ClientName, request: WaitingRequest): Entitlement {
+/** Preemption by priority: the victims are tasks with a lower priority in the same role. */
+export function priorityEntitlement(preemptor: ClientName, request: WaitingRequest): Entitlement {
   const own = request.priority ?? 0;
   return {
-    ...extentOf(claimant, 'priority', request, Infinity)!,
-    concerns: (role, priority) => role === claimant.role && priority < own,
+    ...extentOf(preemptor, 'priority', request, Infinity)!,
+    concerns: (role, priority) => role === preemptor.role && priority < own,
     allows: () => true,
   };
 }
 
-/** Whether a guarantee covers the resources: their role consumes no more of them than it is guaranteed. */
+/** Whether a guarantee protects these resources: their role consumes no more than it is guaranteed. */
 function isGuaranteed(ledger: Ledger, role: string, resources: Resources): boolean {
   const below = ledger.belowGuarantee(role);
   if (below.size === 0) return false;
@@ -62,15 +65,18 @@ function isGuaranteed(ledger: Ledger, role: string, resources: Resources): boole
   return guaranteed.length > 0 && guaranteed.every(([, milli]) => milli >= 0);
 }
 
-/** For the tasks that fit into the guarantee of a top-level role: tasks of other roles that no guarantee covers. */
-export function quotaEntitlement(ledger: Ledger, claimant: ClientName, request: WaitingRequest): Entitlement | null {
-  const fitting = [...ledger.belowGuarantee(claimant.role)].flatMap(([name, milli]) => {
+/**
+ * Preemption by quota, for as many tasks as fit into the role's unmet guarantee. The victims are tasks of other
+ * top-level roles that no guarantee protects.
+ */
+export function quotaEntitlement(ledger: Ledger, preemptor: ClientName, request: WaitingRequest): Entitlement | null {
+  const fitting = [...ledger.belowGuarantee(preemptor.role)].flatMap(([name, milli]) => {
     const needed = request.resources.get(name);
     return needed === undefined ? [] : [Math.floor(milli / needed)];
   });
-  const extent = fitting.length === 0 ? null : extentOf(claimant, 'quota', request, Math.min(...fitting));
+  const extent = fitting.length === 0 ? null : extentOf(preemptor, 'quota', request, Math.min(...fitting));
   if (extent === null) return null;
-  const top = topLevelRole(claimant.role);
+  const top = topLevelRole(preemptor.role);
   return {
     ...extent,
     concerns: (role) => topLevelRole(role) !== top,
@@ -78,7 +84,7 @@ export function quotaEntitlement(ledger: Ledger, claimant: ClientName, request: 
   };
 }
 
-/** The tasks that lift a node to `part` of its fair share, and not above the whole. */
+/** How many tasks bring a role up to the fraction `part` of its fair share, without exceeding the whole fair share. */
 function tasksFor(ledger: Ledger, node: ShareNode, request: WaitingRequest, part: number): number {
   const { resources, gang, wanted } = request;
   const mayAdd = (before: number, after: number): boolean =>
@@ -91,21 +97,22 @@ function tasksFor(ledger: Ledger, node: ShareNode, request: WaitingRequest, part
 }
 
 /**
- * For a role below `part` of its fair share: tasks of roles above theirs, which keep at least that part. Both hold at
- * every level of the role tree below the closest common ancestor. Tasks cannot be divided, so a role may also fall
- * below that part if it keeps as much, by weight, as the claimant will have.
+ * Preemption by fair share, for a role below the fraction `part` of its fair share. Victims come from roles above their
+ * fair share, which must keep that fraction. Both conditions hold at every level of the role tree below the common
+ * ancestor. Since tasks are indivisible, a victim's role may fall lower if its weighted share stays at or above the
+ * preemptor's.
  */
 export function shareEntitlement(
   ledger: Ledger,
-  claimant: ClientName,
+  preemptor: ClientName,
   request: WaitingRequest,
   part: number,
 ): Entitlement | null {
-  const own = ledger.chainOf(claimant.role);
+  const own = ledger.chainOf(preemptor.role);
   const tasks = own.map((node) => tasksFor(ledger, node, request, part));
   const highest = tasks.lastIndexOf(0) + 1;
   const extent =
-    highest === own.length ? null : extentOf(claimant, 'share', request, Math.min(...tasks.slice(highest)));
+    highest === own.length ? null : extentOf(preemptor, 'share', request, Math.min(...tasks.slice(highest)));
   if (extent === null) return null;
   const branchOf = (role: string): readonly ShareNode[] => {
     const chain = ledger.chainOf(role);
@@ -113,7 +120,7 @@ export function shareEntitlement(
     return level < highest ? [] : chain.slice(level);
   };
   const isAbove = (node: ShareNode): boolean => ledger.shareOf(node) > node.fair + EPSILON;
-  const top = topLevelRole(claimant.role);
+  const top = topLevelRole(preemptor.role);
   const claimed = own.map((node) => ledger.shareOf(node, request.resources, extent.tasks) / ledger.weightOf(node));
   return {
     ...extent,

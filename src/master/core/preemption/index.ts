@@ -1,4 +1,4 @@
-/** Preemption (docs/run/preemption.md): what the rest of the master calls. Without the setting, nothing here runs. */
+/** The entry points of preemption (docs/internals/preemption.md). Nothing here runs unless preemption is enabled. */
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';
 import { allocate } from '../offers/offers.js';
@@ -10,10 +10,10 @@ import type { PreemptionState } from './model.js';
 import { checkIntervalMs } from './settings.js';
 import { runStage } from './stage.js';
 
-/** A stage that stopped early while it was still finding victims resumes after this delay. */
+/** If a check hits its work limit while it is still finding victims, the next check follows after this delay. */
 const CONTINUE_MS = 100;
 
-/** An allocation in which freed room goes to its claimants, and offers remember the priority of their request. */
+/** Runs an allocation, but first gives freed resources to their preemptors. Records the priority of each new offer. */
 export function allocateWithPreemption(state: MasterState, own: PreemptionState, effects: MasterEffect[]): void {
   if (own.running.size > 0) serveRooms(state, own, effects);
   const clients = state.allocator.preemption.prioritized().map(({ frameworkId, role, priority }) => {
@@ -28,7 +28,10 @@ export function allocateWithPreemption(state: MasterState, own: PreemptionState,
   armTimer(state, own, effects);
 }
 
-/** A check: an allocation run, and then the stage for what it has left. It is due periodically and at each deadline. */
+/**
+ * Runs a preemption check: allocates, then looks for victims for what still does not fit. Checks run periodically, and
+ * at the deadline of each notice.
+ */
 export function preemptionTimerFired(state: MasterState, effects: MasterEffect[]): void {
   const { preemption: own, nowMs } = state;
   if (own === null) return;
@@ -39,7 +42,7 @@ export function preemptionTimerFired(state: MasterState, effects: MasterEffect[]
     allocateWithPreemption(state, own, effects);
     watchPromises(state, effects);
 
-    // Tasks that have just got other room need no victims.
+    // The allocation may have placed waiting tasks elsewhere. Shrink their preemptions, so that no victim dies in vain.
     serveRooms(state, own, effects);
   }
 
@@ -52,7 +55,7 @@ export function preemptionTimerFired(state: MasterState, effects: MasterEffect[]
   killDueVictims(state, own, effects);
   rescindNotices(state, own, effects);
 
-  // A room that only offers were in the way of is complete already.
+  // A new preemption that only had to rescind offers can be served at once.
   if (own.running.size > before) serveRooms(state, own, effects);
 
   own.timerMs = Infinity;

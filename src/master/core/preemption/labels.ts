@@ -13,18 +13,18 @@ import type { Cause, Inheritance, PreemptionState } from './model.js';
 import { claimantLabel, formerClaimants, inheritedMs } from './task-facts.js';
 import { findOffer } from '../offers/offer-table.js';
 
-/** Per framework; the oldest is dropped. */
+/** The most preempted tasks of a framework that are remembered until their relaunch. The oldest is dropped. */
 const MAX_INHERITANCES = 10_000;
 
-/** With these labels any task could protect itself, whatever `protectedRoles` says. */
+/** Labels that only the master may set. With them, any task could protect itself, regardless of `protectedRoles`. */
 const OF_MASTER: ReadonlySet<string> = new Set([PREEMPTION_LABELS.preemptedFor, PREEMPTION_LABELS.lostSeconds]);
 
-/** Keeps what the next run of a preempted task inherits. */
+/** Remembers the preemption count and lost time of a preempted task, so that its relaunch inherits them. */
 export function bequeath({ inheritances }: PreemptionState, task: Task, cause: Cause, lostMs: number): void {
   const { framework, name, role, resources } = task;
   const list = inheritances.get(framework) ?? [];
-  const claimants = [...formerClaimants(task), claimantLabel(cause)];
-  list.push({ name, role, resources, claimants, lostMs: lostMs + inheritedMs(task), isShared: false });
+  const preemptors = [...formerClaimants(task), claimantLabel(cause)];
+  list.push({ name, role, resources, preemptors, lostMs: lostMs + inheritedMs(task), isShared: false });
   if (list.length > MAX_INHERITANCES) list.shift();
   inheritances.set(framework, list);
 }
@@ -36,8 +36,8 @@ function hasSameAmounts({ resources = [] }: TaskInfo, { resources: former }: Inh
 }
 
 /**
- * A task with the name of a preempted one is its next run. Some frameworks never use a name again, so the first other
- * task of the same size inherits, too. The tasks of a queue keep their names, so there it would be another job's.
+ * Finds the preempted task of which this one is the relaunch, by name. Some frameworks never reuse a name, so the first
+ * task of the same size matches, too. That does not apply to jobs, whose tasks keep their names.
  */
 function inherit(list: Inheritance[], task: TaskInfo, { role, framework }: Offer): Inheritance | undefined {
   const named = list.findIndex((one) => one.role === role && one.name === task.name);
@@ -55,7 +55,7 @@ function labelled(own: PreemptionState, offer: Offer, task: TaskInfo, priority: 
     [PREEMPTION_LABELS.priority, priority === 0 ? undefined : String(priority)],
     [PREEMPTION_LABELS.gang, gang],
     [PREEMPTION_LABELS.lent, offer.planned?.untilMs === undefined ? undefined : 'true'],
-    [PREEMPTION_LABELS.preemptedFor, inherited?.claimants.join(' ')],
+    [PREEMPTION_LABELS.preemptedFor, inherited?.preemptors.join(' ')],
     [PREEMPTION_LABELS.lostSeconds, inherited === undefined ? undefined : String(Math.round(inherited.lostMs / 1000))],
   ] as const;
   const given = task.labels ?? [];
@@ -66,7 +66,9 @@ function labelled(own: PreemptionState, offer: Offer, task: TaskInfo, priority: 
   return added.length === 0 && kept.length === given.length ? task : { ...task, labels: [...kept, ...added] };
 }
 
-/** The call with labels on its tasks. The framework can set priority and gang itself. */
+/**
+ * Adds the preemption labels to the tasks of an ACCEPT. Priority and gang labels that the framework has set are kept.
+ */
 export function labelTasks(state: MasterState, framework: Framework, call: MessageOf<'ACCEPT'>): MessageOf<'ACCEPT'> {
   const { preemption: own } = state;
   if (own === null || call.operations === undefined) return call;

@@ -1,6 +1,6 @@
 /**
- * What roles will hold once the running preemptions are complete, and their fair shares. A search for victims changes
- * the amounts as it goes.
+ * The ledger: what each role will hold once the running preemptions are complete, and its fair share. A victim search
+ * updates it as it selects and discards victims.
  */
 import { addQuantities, NO_QUANTITIES, type Quantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
@@ -14,9 +14,9 @@ import type { Outlook } from './outlook.js';
 export interface ShareNode {
   readonly id: number;
   readonly children: ShareNode[];
-  /** What it holds, with the stated demand. */
+  /** The node's total demand: the resources that it holds plus those that it waits for. */
   wanted: Quantities;
-  /** The dominant share that it would have if all nodes got the same by weight, but no more than they want. */
+  /** The node's fair dominant share under weighted max-min fairness. */
   fair: number;
 }
 
@@ -57,7 +57,7 @@ export class Ledger {
     for (const [name, milli] of governed(resources)) consumed.set(name, (consumed.get(name) ?? 0) + sign * milli);
   }
 
-  /** By resource: how much the top-level role above this role consumes less than it is guaranteed. */
+  /** By resource: the guarantee minus the consumption of this role's top-level role. Negative if it consumes more. */
   belowGuarantee(role: string): Quantities {
     const top = topLevelRole(role);
     const consumed = this.consumption.get(top);
@@ -66,7 +66,7 @@ export class Ledger {
     return new Map([...guarantees].map(([name, milli]) => [name, milli - (consumed?.get(name) ?? 0)]));
   }
 
-  /** The nodes from the top-level role down to the leaf of a role; none without fair shares. */
+  /** The nodes from the top-level role down to the role's leaf. Empty if fair-share preemption is off. */
   chainOf(role: string): readonly ShareNode[] {
     return this.chains.get(role) ?? [];
   }
@@ -116,7 +116,7 @@ export class Ledger {
     this.divide([...tops.values()], Math.max(1, this.sumOfShares([...tops.values()])));
   }
 
-  /** More than the share of their parent if the siblings have different dominant resources. */
+  /** The sum of dominant shares. It exceeds the parent's share if the siblings have different dominant resources. */
   private sumOfShares(siblings: readonly ShareNode[]): number {
     return siblings.reduce((sum, node) => sum + this.shareOf(node), 0);
   }

@@ -1,4 +1,7 @@
-/** The course of preemptions: notice, kill, offer. They shrink or end early if their tasks no longer need the room. */
+/**
+ * The life cycle of a preemption: notify the victims, kill them, and offer the freed resources. A preemption shrinks or
+ * ends early if the waiting tasks no longer need it.
+ */
 import type { Shortage } from '../../../allocator/preemption/shortages.js';
 import { isSilent } from '../agents/pings.js';
 import type { MasterEffect } from '../events.js';
@@ -14,10 +17,10 @@ import { holdRooms, isComplete, offerRooms, releaseRooms, shrinkRoom } from './r
 import { isLive, priorityOf } from './task-facts.js';
 import { causeText, nameOfRequest } from './text.js';
 
-/** Room is held for so long after the grace period, if victims do not end. */
+/** If victims have not ended this long after their grace period, the preemption is abandoned. */
 const TIMEOUT_MS = 60_000;
 
-/** When a preemption ends before its kill, other work gets its notices within this time, or they are withdrawn. */
+/** If a preemption is cancelled before its kill, a check follows within this time to reuse or withdraw its notices. */
 const RECHECK_MS = 1000;
 
 export function startPreemption(
@@ -50,17 +53,17 @@ export function startPreemption(
   return preemption;
 }
 
-/** When the preemption has to continue, even if no task ends. */
+/** The preemption's next deadline: the kill of its victims, or after that the timeout for their end. */
 export function dueMs({ settings }: PreemptionState, { deadlineMs, isKilled }: Preemption): number {
   return isKilled ? deadlineMs + settings.gracePeriodMs + TIMEOUT_MS : deadlineMs;
 }
 
-/** The order in which preemptions get free resources and waiting tasks. Those that have cost work already come first. */
+/** The order in which preemptions are served. Those that have killed already come first, so that no kill is wasted. */
 export function killedFirst({ running }: PreemptionState): Preemption[] {
   return [...running].sort((a, b) => Number(b.isKilled) - Number(a.isKilled));
 }
 
-/** Holds what is free, and offers it when tasks fit. Call it before every allocation. */
+/** Reserves freed resources for their preemptors, and offers them once tasks fit. Call it before every allocation. */
 export function serveRooms(state: MasterState, own: PreemptionState, effects: MasterEffect[]): void {
   const calls = state.allocator.preemption;
   const covered = new Map<string, number>();
@@ -85,12 +88,12 @@ export function serveRooms(state: MasterState, own: PreemptionState, effects: Ma
   }
 }
 
-/** Whether `offerRooms` has left room that is ready for its offer. */
+/** Whether the resources are complete, but `offerRooms` could not offer them, for example because quota has changed. */
 function isRefused({ cause, rooms }: Preemption): boolean {
   return cause.request.gang === true ? rooms.every(isComplete) : rooms.some(isComplete);
 }
 
-/** Gives up the rooms on agents that cannot be offered or are silent, and those beyond so many tasks. */
+/** Releases the rooms on agents that are lost, inactive or silent, and shrinks the rest to `tasks` tasks in total. */
 function keepRoomsFor(state: MasterState, preemption: Preemption, tasks: number): void {
   const isLost = ({ agent, resources }: Room): boolean =>
     state.agents.get(agent.id) !== agent || !agent.active || isSilent(agent) || !agent.total.contains(resources);
@@ -105,8 +108,8 @@ function keepRoomsFor(state: MasterState, preemption: Preemption, tasks: number)
 }
 
 /**
- * Ends the preemptions that cannot succeed, and takes from the others the victims that they no longer need. These keep
- * their notices for the stage. REQUIRES: `serveRooms`.
+ * Cancels the preemptions that cannot succeed, and removes unneeded victims from the others. Those victims keep their
+ * notices for now, so that the next search can reuse them. REQUIRES: `serveRooms` has just run.
  */
 export function reviewPreemptions(state: MasterState, own: PreemptionState, effects: MasterEffect[]): Outlook {
   const killedMsOf = (task: Task): number => own.endings.get(task)!.killedMs ?? Infinity;
@@ -128,7 +131,7 @@ export function reviewPreemptions(state: MasterState, own: PreemptionState, effe
   return outlook;
 }
 
-/** Why a preemption that is due cannot go on; null if it can. */
+/** Why a preemption that has reached its deadline must be abandoned; null if it can continue. */
 function objectionTo(state: MasterState, { cause, victims, isKilled }: Preemption): string | null {
   if (isKilled) return 'the tasks have not ended in time';
 
@@ -140,7 +143,7 @@ function objectionTo(state: MasterState, { cause, victims, isKilled }: Preemptio
   return hasRaised ? 'the priority of a victim was raised' : null;
 }
 
-/** Kills the victims whose notice is over. REQUIRES: `reviewPreemptions`. */
+/** Kills the victims whose notice period is over. REQUIRES: `reviewPreemptions` has just run. */
 export function killDueVictims(state: MasterState, own: PreemptionState, effects: MasterEffect[]): void {
   const covered = new Map<string, number>();
   for (const preemption of killedFirst(own)) {
@@ -149,7 +152,7 @@ export function killDueVictims(state: MasterState, own: PreemptionState, effects
     covered.set(shortage.key, before + tasksOf(preemption));
     if (isKilled || deadlineMs > state.nowMs) continue;
 
-    // The jobs that waited at the notice may have started since. The messages name those that will get the room.
+    // The jobs that waited at the time of the notice may have started since. Name the jobs that benefit now.
     const names = namesOfTasks(state, own, preemption, before + tasksOf(preemption)).slice(before);
     preemption.isKilled = true;
     victims.forEach(({ tasks }, at) => {
@@ -159,7 +162,7 @@ export function killDueVictims(state: MasterState, own: PreemptionState, effects
   }
 }
 
-/** The name of the request of each of the first tasks that wait. */
+/** The request names of the first `count` waiting tasks, one for each task. */
 function namesOfTasks(
   state: MasterState,
   own: PreemptionState,

@@ -1,4 +1,4 @@
-/** The records of preemption (records.ts) with the master's frameworks, agents and tasks. */
+/** Instantiates the generic types of records.ts with the master's own types of frameworks, agents and tasks. */
 import type { StateRecords } from '../state.js';
 import type * as records from './records.js';
 
@@ -10,7 +10,7 @@ export type Preemption = records.Preemption<StateRecords>;
 export type Ending = records.Ending<StateRecords>;
 export type PreemptionState = records.PreemptionState<StateRecords>;
 
-/** The number of tasks for which a preemption has yet to offer room. */
+/** The number of waiting tasks that the preemption has yet to serve. */
 export function tasksOf({ rooms }: Preemption): number {
   return rooms.reduce((sum, { tasks }) => sum + tasks, 0);
 }

@@ -1,6 +1,6 @@
 /**
- * The cluster once the running preemptions are complete. A victim may free more than its preemption needs. Later ones
- * count on that surplus, so eight small jobs displace one large task, and not eight.
+ * The outlook: what the running preemptions will free and take on each agent. A victim may free more than its
+ * preemption needs. Later preemptions use that surplus, so eight small jobs displace one large task, and not eight.
  */
 import type { OfRole } from '../../../allocator/preemption/trial.js';
 import { groupBy } from '../../../base/group-by.js';
@@ -14,7 +14,7 @@ function missingIn({ resources, held }: Room): Resources {
 }
 
 export class Outlook {
-  /** The tasks that will end, and what rooms will take of their resources. */
+  /** The victims that will end, and the resources that preemptors will take from them. */
   readonly released = new Set<Task>();
   readonly taken: OfRole[] = [];
   private readonly surplus = new Map<Agent, Resources>();
@@ -24,7 +24,7 @@ export class Outlook {
     for (const task of killed) this.release(task);
   }
 
-  /** What victims will free on an agent beyond the rooms there. */
+  /** What the victims on an agent will free beyond the needs of their preemptors. */
   surplusOn(agent: Agent): Resources {
     return this.surplus.get(agent) ?? Resources.EMPTY;
   }
@@ -39,13 +39,15 @@ export class Outlook {
     }
   }
 
-  /** The rooms of a further preemption that will stay incomplete, since victims that they count on were spared. */
+  /** The rooms of a preemption that can never fill, because they rely on victims that were spared since. */
   hopelessRooms(preemption: Preemption): Room[] {
     const coming = this.comingFor(preemption);
     return preemption.rooms.filter((room) => !coming.get(room.agent)!.contains(missingIn(room)));
   }
 
-  /** The victims of a further preemption without whose end a room stays incomplete; others may have ended instead. */
+  /**
+   * The victims that a preemption still needs. Other tasks may have ended meanwhile; the costliest are spared first.
+   */
   neededVictims(preemption: Preemption): Victim[] {
     const coming = this.comingFor(preemption);
     const missing = new Map(preemption.rooms.map((room) => [room.agent, missingIn(room)]));

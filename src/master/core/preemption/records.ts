@@ -1,15 +1,15 @@
 /**
- * The master's records of preemption. None is stored: what a new leader must know is in the labels of the tasks.
+ * The in-memory state of preemption. Nothing is stored: what a new leader must know is in the labels of the tasks.
  *
- * A claimant is a framework in a role. A preemption makes room for some tasks of one of its shortages, and lasts from
- * the choice of the victims until the room is offered. A notice belongs to its victim, and can outlast the preemption.
+ * A preemptor is a client whose tasks do not fit. A preemption frees resources for some of these tasks, and lasts from
+ * the choice of victims until the resources are offered. A victim's notice can outlast it, and be reused by another.
  */
 import type { ClientName } from '../../../allocator/preemption/preemption-calls.js';
 import type { Shortage, WaitingRequest } from '../../../allocator/preemption/shortages.js';
 import type { Resources } from '../../../resources/resources.js';
 import type { PreemptionSettings } from './settings.js';
 
-/** The types of state.ts, which imports this file. model.ts fills them in. */
+/** Placeholders for the types of state.ts, to avoid an import cycle. model.ts fills them in. */
 export interface MasterRecords {
   readonly framework: object;
   readonly agent: object;
@@ -20,74 +20,76 @@ export interface MasterRecords {
 
 export type Trigger = 'quota' | 'share' | 'priority';
 
-/** Why nothing is preempted: no tasks make room, none within `maxLoss`, the trial fails. */
+/** Why a search has failed: too few victims, a loss above `maxLoss`, a failed trial allocation, or protected tasks. */
 export type Obstacle = 'no victims' | 'too costly' | 'not offered' | Protection;
 
-/** Why a task that an entitlement concerns is no victim. */
+/** Why a task that could otherwise be a victim is exempt. */
 export type Protection = 'too young' | 'just restarted' | 'agents awaited' | 'preempted too often' | 'not preemptible';
 
-/** For whom tasks are preempted, and by which right. */
+/** The preemptor and its request, and the rule that entitles it to preempt. */
 export interface Cause<M extends MasterRecords> extends ClientName {
   readonly framework: M['framework'];
   readonly trigger: Trigger;
   readonly request: WaitingRequest;
-  /** For messages: the work that waits, if the framework has named it. */
+  /** The name of the waiting job or request, if it has one. It appears in messages. */
   readonly name: string | undefined;
 }
 
 /** Tasks that end together: one task, a task group or a gang. */
 export interface Victim<M extends MasterRecords> {
   readonly tasks: readonly M['task'][];
-  /** Lost work, with that of earlier runs: dominant share of the cluster × milliseconds. */
+  /** The work that would be lost, including that of earlier preempted runs, as dominant share × milliseconds. */
   readonly cost: number;
 }
 
-/** The room for some of the claimant's tasks on one agent. */
+/** A room: the resources on one agent that a preemption collects for the preemptor's tasks. */
 export interface Room<M extends MasterRecords> {
   readonly agent: M['agent'];
   tasks: number;
-  /** What the trial has offered for them. */
+  /** The resources to collect, as determined by the trial allocation. */
   resources: Resources;
-  /** The part of that which is allocated to the claimant so far. */
+  /** The part of `resources` that has become free, and is reserved for the preemptor. */
   held: Resources;
-  /** What has been offered for further tasks, and is no longer part of the room. */
+  /** The resources that were already offered to the preemptor. They are no longer in `resources`. */
   offered: Resources;
-  /** The victims on the agent, also those of earlier preemptions. */
+  /** The victims whose end the room waits for, including those of earlier preemptions. */
   readonly awaited: readonly M['task'][];
-  /** If quota keeps the claimant from using all that is free: what it may use besides the resources of `awaited`. */
+  /**
+   * The free resources that the room may take besides those of its victims; null unless quota or GPU models limit it.
+   */
   readonly allowed: Resources | null;
 }
 
 export interface Preemption<M extends MasterRecords> {
   readonly cause: Cause<M>;
   shortage: Shortage;
-  /** Those that are not offered yet, each on another agent. */
+  /** The rooms that have not been offered yet, at most one on each agent. */
   rooms: readonly Room<M>[];
-  /** None if the victims of earlier preemptions free enough for it, too. */
+  /** Empty if the victims of earlier preemptions free enough for this one, too. */
   victims: readonly Victim<M>[];
   /** When the victims are killed. */
   deadlineMs: number;
   isKilled: boolean;
 }
 
-/** The searches for victims for equal shortages. */
+/** The progress and backoff of the victim search. Shortages with equal tasks share it. */
 export interface Attempts {
   /** The agent at which the next search starts. */
   cursor: number;
-  /** Rounds over all agents that found no victims, why the last search did not, and the earliest time of the next. */
+  /** The number of failed sweeps over all agents (may be fractional), the last reason, and the earliest retry. */
   failures: number;
   obstacle: Obstacle | null;
   retryMs: number;
 }
 
-/** A task that is or was about to be preempted. */
+/** The preemption record of a victim, from its notice until its terminal status. */
 export interface Ending<M extends MasterRecords> {
   cause: Cause<M>;
   readonly deadlineMs: number;
-  /** Null: its framework gets none. */
+  /** The notice to the task's framework; null if the framework is inactive, or there is no notice period. */
   readonly inverseOffer: M['inverseOffer'] | null;
   killedMs: number | null;
-  /** The message of its terminal status, once that has arrived. */
+  /** The message for the task's terminal status; null until that status arrives. */
   message: string | null;
 }
 
@@ -96,9 +98,9 @@ export interface Inheritance {
   readonly name: string;
   readonly role: string;
   readonly resources: Resources;
-  readonly claimants: readonly string[];
+  readonly preemptors: readonly string[];
   readonly lostMs: number;
-  /** Whether a task with another name has inherited it. */
+  /** Whether a task with another name but the same size has already inherited this record. */
   isShared: boolean;
 }
 
@@ -106,44 +108,44 @@ export interface RoleCounters {
   /** Preempted tasks of the role, and their lost work in units × seconds by resource. */
   preempted: number;
   readonly lost: Map<string, number>;
-  /** Tasks of the role for which preemption has made room. */
+  /** The number of the role's tasks that were offered resources freed by preemption. */
   offered: number;
 }
 
 export interface PreemptionState<M extends MasterRecords> {
   readonly settings: PreemptionSettings;
-  /** Since when a claimant has had shortages of a priority, by `waitKey`. */
+  /** Since when each client has had tasks of a priority that do not fit, by `waitKey`. */
   waitingSinceMs: ReadonlyMap<string, number>;
-  /** Since when a role with shortages has been below its guarantee, or far below its fair share. */
+  /** Since when each role with waiting tasks has been below its guarantee, or far below its fair share. */
   starvedSinceMs: ReadonlyMap<string, number>;
-  /** By the search key of the shortages. */
+  /** The state of the victim searches, by `searchKeyOf` of their shortages. */
   attempts: ReadonlyMap<string, Attempts>;
-  /** Those that have failed since the stage last reached the end of the order. */
+  /** The searches that have failed since a check last got through all shortages. They are skipped until one does. */
   readonly failed: Set<Attempts>;
-  /** The oldest first. */
+  /** The preemptions in progress, oldest first. */
   readonly running: Set<Preemption<M>>;
   /** The tasks that have a notice or are being killed, and the inverse offers for them. */
   readonly noticed: Set<M['task']>;
   readonly inverseOffers: Set<M['inverseOffer']>;
-  /** When tasks started and last saved their work. */
+  /** When each task started, and when it last reported a checkpoint. */
   readonly progress: WeakMap<M['task'], { readonly startedMs: number; savedMs: number }>;
   readonly endings: WeakMap<M['task'], Ending<M>>;
   /** By role: the names of the stated requests, in their order. */
   readonly names: WeakMap<M['framework'], Map<string, readonly (string | undefined)[]>>;
-  /** The oldest first. */
+  /** The preempted tasks of each framework that have not been relaunched yet, oldest first. */
   readonly inheritances: WeakMap<M['framework'], Inheritance[]>;
-  /** Offers for requests with another priority than 0. */
+  /** The priority of the request for which an offer was made, unless it is 0. */
   readonly priorities: WeakMap<M['offer'], number>;
-  /** Offers of freed room. */
+  /** The offers whose resources were freed by preemption. */
   readonly freed: WeakSet<M['offer']>;
-  /** Preemptions in a row whose room a framework has not used, when it may preempt again, and its last offer. */
+  /** The backoff of frameworks that leave such offers unused: how often in a row, until when, and the latest offer. */
   readonly unused: WeakMap<
     M['framework'],
     { readonly count: number; readonly untilMs: number; readonly offer: M['offer'] }
   >;
   readonly counters: Map<string, RoleCounters>;
   nextCheckMs: number;
-  /** Time of the timer `preemption`. */
+  /** When the timer `preemption` fires next. */
   timerMs: number;
 }
 

@@ -1,4 +1,4 @@
-/** The rooms of a preemption: held for the claimant as they become free, and offered when its tasks fit. */
+/** Reserves the resources that victims free for their preemptor, and offers them as soon as its tasks fit. */
 import { countTasks } from '../../../allocator/demand/demand.js';
 import type { Used } from '../../../allocator/model.js';
 import type { Shortage, WaitingRequest } from '../../../allocator/preemption/shortages.js';
@@ -12,10 +12,10 @@ import type { Agent, Framework, MasterState, Offer } from '../state.js';
 import { countersOf, type Preemption, type PreemptionState, type Room } from './model.js';
 import { isLive, sumOf } from './task-facts.js';
 
-/** A framework that does not use freed room waits twice as long each time, but no longer than this. */
+/** The maximum of the exponential backoff for a framework that preempts, and then does not use the offer. */
 const MAX_BACKOFF_MS = 3_600_000;
 
-/** So many tasks are to get these resources, which a room holds. */
+/** The resources of a room that are about to be offered, and the number of tasks that they are for. */
 interface Part {
   readonly room: Room;
   readonly tasks: number;
@@ -26,7 +26,10 @@ export function isComplete({ resources, held }: Room): boolean {
   return held.contains(resources);
 }
 
-/** What a room lacks, is free on its agent, and may be held. A service that was its victim keeps no place there. */
+/**
+ * The free resources that a room still needs and may take. That includes what a victim service would keep for its
+ * restart, but no other claimed resources.
+ */
 function takeable({ allocator }: MasterState, shortage: Shortage, room: Room): Resources {
   const { agent, resources, held, offered, awaited, allowed } = room;
   const wanted = intersection(resources.minus(held), allocator.preemption.available(agent.id));
@@ -37,7 +40,9 @@ function takeable({ allocator }: MasterState, shortage: Shortage, room: Room): R
   return allowed === null ? unclaimed : intersection(unclaimed, allowed.plus(freed).minus(held).minus(offered));
 }
 
-/** Holds what has become free, and returns the rooms that have got more. Call it before every allocation. */
+/**
+ * Reserves newly freed resources for the preemptor. Returns the rooms that have grown. Call it before every allocation.
+ */
 export function holdRooms(state: MasterState, { cause, shortage, rooms }: Preemption): Set<Room> {
   const grown = new Set<Room>();
   for (const room of rooms) {
@@ -51,7 +56,7 @@ export function holdRooms(state: MasterState, { cause, shortage, rooms }: Preemp
   return grown;
 }
 
-/** The allocator has already freed what was held on a removed agent or for a removed framework. */
+/** Returns reserved resources to the allocator, unless it has already freed them with their agent or framework. */
 function release(state: MasterState, { cause: { framework, role } }: Preemption, room: Room, part: Resources): void {
   const { agent } = room;
   room.held = room.held.minus(part);
@@ -60,7 +65,7 @@ function release(state: MasterState, { cause: { framework, role } }: Preemption,
   state.allocator.recoverResources(framework.id, agent.id, role, part);
 }
 
-/** Gives up rooms. A gang that loses one has no use for the others. */
+/** Releases these rooms. For a gang it releases all rooms, since the rest would be useless. */
 export function releaseRooms(state: MasterState, preemption: Preemption, rooms: readonly Room[]): void {
   if (rooms.length === 0) return;
 
@@ -69,7 +74,7 @@ export function releaseRooms(state: MasterState, preemption: Preemption, rooms: 
   for (const room of released) release(state, preemption, room, room.held);
 }
 
-/** Gives up what a room has beyond the need of so many tasks. */
+/** Shrinks a room to the resources for `tasks` tasks, and releases the rest. */
 export function shrinkRoom(state: MasterState, preemption: Preemption, room: Room, tasks: number): void {
   const { shortage } = preemption;
   if (tasks <= 0 || shortage.request.gang === true) {
@@ -83,8 +88,8 @@ export function shrinkRoom(state: MasterState, preemption: Preemption, room: Roo
 }
 
 /**
- * Offers the rooms that are complete; those of a gang only together. Jobs also start one by one in rooms that have
- * `grown`. A complete room remains if quotas or its agent no longer allow the offer.
+ * Offers the rooms that have all their resources; those of a gang only together. Jobs need not wait for that: they
+ * start task by task in rooms that have `grown`. A room stays if quota or its agent no longer allow the offer.
  */
 export function offerRooms(
   state: MasterState,
@@ -108,7 +113,7 @@ export function offerRooms(
   const ready = rooms.filter((room) => isComplete(room) || (lane !== null && grown.has(room) && fitsOne(room)));
   if (ready.length === 0) return;
 
-  // A higher tier of the same queue would displace these tasks again, so it gets the room first.
+  // Waiting jobs of a higher tier get the resources first. Otherwise they would at once preempt the new tasks.
   const above = lane === null ? [] : calls.inOrder(calls.shortagesOf(shortage, queue.tier), Infinity);
   const higher = new Set(above.map((portion) => portion.shortage).filter((one) => one.request.gang !== true));
   for (const room of ready) {
@@ -129,7 +134,7 @@ function fillRoom(
   const hasLayout = (taker.lane?.layout ?? null) !== null;
 
   for (const request of calls.requestsOf(taker)) {
-    // A task with a layout has a size of its own on each agent, so only the trial knows whether it fits.
+    // With a layout, the size of a task depends on the agent, so leave it to the trial allocation whether it fits.
     const fitting = hasLayout ? 1 : countTasks(request, amountsFor(room.held), request.wanted);
     if (fitting === 0 || room.held.isEmpty) return;
 
@@ -146,7 +151,7 @@ function fillRoom(
   }
 }
 
-/** How many tasks may run in a room that was made for others. Its GPUs and ports are those that the others need. */
+/** How many tasks of `taker` may use a room of another request. None if they need a GPU model or fixed ports. */
 function allowedIn(
   { allocator }: MasterState,
   { agent: { id } }: Room,
@@ -158,7 +163,7 @@ function allowedIn(
   return isParticular || view.placeOf(id) === null ? 0 : view.allowedOn(id);
 }
 
-/** Makes the offers that a new trial allows, and takes them out of their rooms. Returns the number of their tasks. */
+/** Offers as much of these parts as a new trial allocation allows, and returns the number of tasks offered. */
 function offerParts(
   state: MasterState,
   preemption: Preemption,
@@ -177,7 +182,7 @@ function offerParts(
     tasks: parts.reduce((sum, { tasks }) => sum + tasks, 0),
     usable: new Map(parts.map(({ room, usable }) => [room.agent.id, usable])),
     placed: new Map(parts.map(({ room, tasks }) => [room.agent.id, tasks])),
-    // Rooms hold free resources before their victims end, which can put the role above its limit until then.
+    // Ignore all reserved resources in the trial: until the victims end, they can put a role above its quota limit.
     released: [...own.running].flatMap((one) =>
       one.rooms.map(({ held }) => ({ role: one.cause.role, resources: held })),
     ),
@@ -203,7 +208,7 @@ function offerParts(
   return result.tasks;
 }
 
-/** The launch of a task in freed room deletes this record. Rooms that are offered during one pause count as one. */
+/** Starts the framework's backoff, which a launch on the offer cancels. Offers within one backoff period count once. */
 function expectUse({ nowMs }: MasterState, { freed, unused, settings }: PreemptionState, offer: Offer): void {
   const before = unused.get(offer.framework) ?? { count: 0, untilMs: 0 };
   const count = before.count + Number(before.untilMs <= nowMs);
@@ -213,13 +218,13 @@ function expectUse({ nowMs }: MasterState, { freed, unused, settings }: Preempti
   unused.set(offer.framework, { count, untilMs: nowMs + delayMs, offer });
 }
 
-/** Until when a framework cannot preempt, because it has let an offer of freed room go. */
+/** Until when a framework may not preempt, because it has left the offer from its last preemption unused. */
 export function barredUntilMs({ unused }: PreemptionState, framework: Framework): number {
   const last = unused.get(framework);
   return last === undefined || framework.offers.has(last.offer) ? 0 : last.untilMs;
 }
 
-/** What is allocated on an agent in addition to offers, tasks and executors: for claimants, and gathered by a gang. */
+/** What is allocated on an agent in addition to offers, tasks and executors: for preemptors, and gathered by a gang. */
 export function heldOn({ preemption, frameworks, allocator }: MasterState, agent: Agent): Used[] {
   const inRooms = [...(preemption?.running ?? [])].flatMap(({ cause: { framework, role }, rooms }) => {
     if (frameworks.get(framework.id) !== framework) return [];

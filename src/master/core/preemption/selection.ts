@@ -1,6 +1,6 @@
 /**
- * Selects victims. The claimant's tasks are placed one by one, each where room for it costs least. On an agent, the
- * cheapest set of victims is found by branch and bound.
+ * Selects victims greedily: places the preemptor's tasks one by one, each on the agent where that loses the least work.
+ * On each agent, branch and bound finds the cheapest set of victims.
  */
 import { Heap } from '../../../base/heap.js';
 import type { Agent } from '../state.js';
@@ -9,14 +9,14 @@ import type { Entitlement } from './entitlements.js';
 import type { Ledger } from './ledger.js';
 
 export interface Price {
-  /** The highest class of a victim; it counts before the cost. */
+  /** The highest `victimClass` among the victims. Prices are compared by it first, then by cost. */
   readonly victimClass: number;
   readonly cost: number;
 }
 
 export interface Selection extends Price {
   readonly victims: readonly Candidate[];
-  /** The number of the claimant's tasks on each site that gets some. */
+  /** The number of the preemptor's tasks on each chosen agent. */
   readonly placed: ReadonlyMap<Site, number>;
   readonly tasks: number;
   /** Whether victims were left out because they cost more than the entitlement allows. */
@@ -27,7 +27,7 @@ interface Cover extends Price {
   readonly victims: readonly Candidate[];
 }
 
-/** The search on an agent ends after so many steps, plus two for each candidate, with the best set so far. */
+/** Branch and bound stops after this many steps, plus two for each candidate, and returns the best set so far. */
 const MAX_STEPS = 2000;
 
 const CLASSES = [0, 1, 2];
@@ -54,7 +54,7 @@ function cheapest(
   missing: Vector,
 ): Cover | null {
   const frees = candidates.map((candidate) => candidate.frees.get(agent)!);
-  // What the candidates from each position on free together.
+  // Suffix sums for pruning: `rest[i]` is what the candidates from index i on would free together.
   const rest = new Array<Vector>(candidates.length + 1).fill(missing.map(() => 0));
   for (let at = candidates.length - 1; at >= 0; at--) rest[at] = plus(rest[at + 1]!, frees[at]!);
   const chosen: Candidate[] = [];
@@ -85,7 +85,7 @@ function earlierCostOf({ victims }: Cover): number {
   return victims.reduce((sum, { earlierCost }) => sum + earlierCost, 0);
 }
 
-/** Places at most `tasks` tasks on so many agents. The ledger is unchanged afterwards. */
+/** Selects victims for up to `tasks` tasks, on a number of agents within `agents`. Leaves the ledger unchanged. */
 export function select(
   ledger: Ledger,
   entitlement: Entitlement,
@@ -122,7 +122,7 @@ export function select(
       if (free.has(agent)) free.set(agent, plus(free.get(agent)!, vector, sign));
     }
   };
-  // Prices in the queue are lower bounds: most sites are never searched.
+  // The heap starts with cheap lower bounds. An exact price is computed only for the top, so most agents need none.
   const queue = new Heap<Price & { readonly site: Site }>(isCheaper);
   queue.reset(sites.map((site) => ({ site, ...lowerBound(site, site.needOf(1)) })));
   // The budget of a gang is for all its tasks together.

@@ -3,21 +3,21 @@
 export interface PreemptionSettings {
   /** How long a request waits before tasks are preempted for it. */
   readonly waitMs: number;
-  /** From the inverse offer to the kill; 0: no inverse offers. */
+  /** The time from the notice (an inverse offer) to the kill; 0: no notice. */
   readonly noticeMs: number;
-  /** From SIGTERM to SIGKILL, unless the task's kill policy has a shorter time. */
+  /** The time from SIGTERM to SIGKILL, unless the task's kill policy has a shorter one. */
   readonly gracePeriodMs: number;
   /** No task is preempted before it has run so long. */
   readonly minRuntimeMs: number;
-  /** Roles below this part of their fair share preempt tasks of roles above theirs; 0: never. */
+  /** A role below this fraction of its fair share may preempt roles above their fair share; 0: never. */
   readonly fairShare: number;
-  /** For a fair share, victims lose at most so many times the work that the claimant's tasks missed while waiting. */
+  /** Limits fair-share preemption: victims may lose at most this multiple of the work that the waiting tasks missed. */
   readonly maxLoss: number;
   /** Only tasks of these roles, and those below them, can protect themselves with labels; absent: all. */
   readonly protectedRoles?: readonly string[];
 }
 
-/** Also the defaults of the flags of `mete master`. */
+/** The default settings, which are also those of the flags of `mete master`. */
 export const PREEMPTION_DEFAULTS = {
   waitMs: 30_000,
   noticeMs: 10_000,

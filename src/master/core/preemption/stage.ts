@@ -1,6 +1,6 @@
 /**
- * The last stage of the scheduler (docs/internals/preemption.md). It gets the work that does not fit, in the order of the
- * pass, and chooses victims for all of it that has no room coming.
+ * The main loop of a preemption check, like PostFilter in kube-scheduler (docs/internals/preemption.md). It takes the
+ * tasks that do not fit in fair-share order, and selects victims for those that no running preemption covers.
  */
 import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
 import type { Shortage } from '../../../allocator/preemption/shortages.js';
@@ -23,13 +23,15 @@ import { checkIntervalMs } from './settings.js';
 import { nameOfRequest } from './text.js';
 import { entitlementsOf, lowestPriorities, mayGetRights, noteWaits, rightsOf, tasksStartingSoon } from './waits.js';
 
-/** A search with its trial takes at least as long as the examination of so many agents and tasks. */
+/** The fixed cost of a search and its trial allocation, in units of one examined agent or task. */
 const WORK_PER_SEARCH = 150;
 
-/** After a search without result, the next one follows after at most so many intervals. */
+/** The maximum backoff after failed searches, in check intervals. */
 const MAX_BACKOFF = 16;
 
-/** The stage is `cut` when it has done the work of one full search, so that the master stays responsive. */
+/**
+ * Starts preemptions for the waiting tasks. Returns `cut` if it stops at the work limit, to keep the master responsive.
+ */
 export function runStage(
   state: MasterState,
   own: PreemptionState,
@@ -66,7 +68,7 @@ export function runStage(
   return 'complete';
 }
 
-/** Its parts are made on demand, since they visit all agents or tasks, and most checks find nothing to do. */
+/** The context of a check. Its parts are lazy: they read all agents or tasks, and most checks find nothing to do. */
 function searchOf(state: MasterState, own: PreemptionState, outlook: Outlook, shortages: readonly Shortage[]): Search {
   const wanted = own.settings.fairShare === 0 ? null : state.allocator.preemption.wantedByRoles(shortages);
   const byName = (a: Agent, b: Agent): number =>
@@ -92,7 +94,10 @@ function frameworkOf({ frameworks }: MasterState, { frameworkId }: Shortage): Fr
   return frameworks.get(frameworkId as FrameworkId)!;
 }
 
-/** The shortages that may preempt and are not in a backoff. An unused notice ends all backoffs: it would be withdrawn. */
+/**
+ * The shortages that may preempt now. Backoffs are ignored while a notice is unused, to reuse it before it is
+ * withdrawn.
+ */
 function dueShortages(search: Search, shortages: readonly Shortage[]): Map<Shortage, Attempts> {
   const { state, preemption: own } = search;
   const hasNotices = unusedNotices(own).length > 0;
@@ -122,7 +127,7 @@ function tasksWithRoomComing(state: MasterState, own: PreemptionState, shortage:
   return runningFor(own, shortage).reduce((sum, one) => sum + tasksOf(one), tasksStartingSoon(state, shortage));
 }
 
-/** The rooms that a job has already count for its `maxPerAgent`. */
+/** The request's view of the agents. Tasks for which preemptions are already running count against `maxPerAgent`. */
 function viewFor({ state, preemption: own }: Search, shortage: Shortage): RequestView {
   const view = state.allocator.preemption.view(shortage, shortage.request.index);
   if ((shortage.lane?.maxPerAgent ?? Infinity) === Infinity) return view;
@@ -134,7 +139,10 @@ function viewFor({ state, preemption: own }: Search, shortage: Shortage): Reques
   return { ...view, allowedOn, placeOf: (id) => (allowedOn(id) > 0 ? view.placeOf(id) : null) };
 }
 
-/** Begins a preemption by the first entitlement that finds victims, and returns its number of tasks; else backs off. */
+/**
+ * Starts a preemption with the first entitlement that finds victims, and returns the number of tasks that it covers. If
+ * none does, it backs off and returns 0.
+ */
 function preemptFor(
   search: Search,
   shortage: Shortage,
@@ -148,17 +156,17 @@ function preemptFor(
   let advance = state.agents.size;
 
   for (const entitlement of entitlements) {
-    const scan = { cursor: attempts.cursor };
-    const decision = decide(search, entitlement, view, scan);
+    const position = { cursor: attempts.cursor };
+    const decision = decide(search, entitlement, view, position);
     search.work += WORK_PER_SEARCH;
-    advance = Math.min(advance, scan.cursor - attempts.cursor);
+    advance = Math.min(advance, position.cursor - attempts.cursor);
     if (typeof decision === 'string') {
       attempts.obstacle = decision;
       continue;
     }
 
-    const claimant = { framework: frameworkOf(state, shortage), frameworkId, role };
-    const cause = { ...claimant, trigger: entitlement.trigger, request, name: nameOfRequest(own, claimant, request) };
+    const preemptor = { framework: frameworkOf(state, shortage), frameworkId, role };
+    const cause = { ...preemptor, trigger: entitlement.trigger, request, name: nameOfRequest(own, preemptor, request) };
     Object.assign(attempts, { failures: 0, obstacle: null, retryMs: 0, cursor: attempts.cursor + advance });
     return tasksOf(startPreemption(search, cause, shortage, decision, effects));
   }

@@ -26,18 +26,18 @@ function labelOf({ extras }: Task, name: keyof typeof PREEMPTION_LABELS): string
   return labelValue(extras.labels, PREEMPTION_LABELS[name]);
 }
 
-/** Null if the text is no number. */
+/** Parses a label's value; null if it is not a number. */
 function numberOf(text: string | undefined): number | null {
   return text !== undefined && NUMBER.test(text) ? Number(text) : null;
 }
 
-/** The priority of a job can change while its tasks run. */
+/** The current priority of a task. For a job it comes from the queue, since it can change while the task runs. */
 export function priorityOf({ allocator }: MasterState, task: Task): number {
   const client = { frameworkId: task.framework.id, role: task.role };
   return allocator.queue.priorityOfTask(client, task.name) ?? numberOf(labelOf(task, 'priority')) ?? 0;
 }
 
-/** A gang has one role. */
+/** The key of the task's gang, if any. It includes the role, since a gang cannot span roles. */
 export function gangOf(task: Task): string | undefined {
   const name = labelOf(task, 'gang');
   return name === undefined ? undefined : `${task.role} ${name}`;
@@ -52,22 +52,24 @@ export function inheritedMs(task: Task): number {
   return 1000 * Math.max(0, numberOf(labelOf(task, 'lostSeconds')) ?? 0);
 }
 
-/** The claimants for which earlier runs of the task were preempted. */
+/** The preemptors for which earlier runs of the task were preempted. */
 export function formerClaimants(task: Task): string[] {
   return labelOf(task, 'preemptedFor')?.split(' ') ?? [];
 }
 
-/** A claimant in the label `preemptedFor`. Only the number of these entries decides anything. */
+/**
+ * The entry for a preemptor in the label `preemptedFor`. The text is for people; the master only counts the entries.
+ */
 export function claimantLabel({ frameworkId, role, request, name }: Cause): string {
   return `${frameworkId}:${role}:${request.priority ?? 0}${name === undefined ? '' : `:${name}`}`.replaceAll(' ', '_');
 }
 
-/** The rule against loops (P5): with each preemption, work runs for one waiting time longer before the next one. */
+/** How long a relaunched task is safe: `waitMs` for each earlier preemption. This prevents loops (invariant P5). */
 export function respiteMs({ settings }: PreemptionState, task: Task): number {
   return formerClaimants(task).length * settings.waitMs;
 }
 
-/** The time that a task must have run; Infinity: it is never preempted. An invalid label protects it. */
+/** How long a task must run before it can be preempted; Infinity: never. An invalid label also means never. */
 export function minRuntimeMs({ settings }: PreemptionState, task: Task): number {
   const { minRuntimeMs: least, protectedRoles } = settings;
   if (task.extras.labels === undefined) return least;
@@ -86,7 +88,7 @@ function timeOf({ timestamp }: RecordedStatus, nowMs: number): number {
   return Math.min(nowMs, timestamp === undefined ? Infinity : 1000 * timestamp);
 }
 
-/** Tasks that agents have reported to this master have only the times of their statuses. */
+/** When a task started and last checkpointed. For tasks from before a failover, this is read from their statuses. */
 export function progressOf(
   { progress }: PreemptionState,
   task: Task,
@@ -100,7 +102,9 @@ export function progressOf(
   return { startedMs, savedMs: saved === undefined ? startedMs : timeOf(saved, nowMs) };
 }
 
-/** Call it before the status is recorded: it replaces the one before it if the state is the same. */
+/**
+ * Records a checkpoint. Call it before the status is stored, which overwrites an earlier status with the same state.
+ */
 export function noteProgress(preemption: PreemptionState, task: Task, status: TaskStatus, nowMs: number): void {
   const known = progressOf(preemption, task, nowMs);
   if (isCheckpoint(status)) known.savedMs = Math.max(known.savedMs, timeOf(status, nowMs));

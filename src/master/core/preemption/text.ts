@@ -1,4 +1,4 @@
-/** The words for a preemption, in statuses, logs and explanations. */
+/** The texts that describe a preemption in statuses, logs and `mete why`. */
 import type { WaitingRequest } from '../../../allocator/preemption/shortages.js';
 import { workNameOf } from '../../../protocol/messages/command-framework.js';
 import type { DemandRequestMessage } from '../../../protocol/messages/demand.js';
@@ -33,21 +33,21 @@ export function nameOfRequest(
   return sinceMs === undefined ? names.get(framework)?.get(role)?.[index] : jobOfRequest(id!);
 }
 
-/** `for ads/report by priority 10` */
+/** Describes the cause of a preemption: `for ads/report by priority 10`. */
 export function causeText({ role, framework, trigger, request, name: given }: Cause): string {
   const why = { priority: `priority ${request.priority ?? 0}`, quota: 'quota', share: 'fair share' }[trigger];
   const name = given ?? (cutName(workNameOf(framework.info)) || nameOf(framework));
   return `for ${role === '*' ? '' : `${cutName(role)}/`}${name} by ${why}`;
 }
 
-/** `14 cpu-minutes` */
+/** Formats an amount of work: `14 cpu-minutes`. */
 export function workText(resource: 'cpu' | 'gpu', seconds: number): string {
   const [unit, size] = UNITS.find(([, length]) => seconds >= 2 * length) ?? ['seconds', 1];
   const count = Math.round(seconds / size);
   return `${count} ${resource}-${count === 1 ? unit.slice(0, -1) : unit}`;
 }
 
-/** `preempted for ads/report by priority 10; 14 cpu-minutes lost` */
+/** The message of a preempted task: `preempted for ads/report by priority 10; 14 cpu-minutes lost`. */
 export function preemptedText(cause: Cause, { resources }: Task, lostMs: number): string {
   const resource = resources.get('gpus') > 0 ? 'gpu' : 'cpu';
   const seconds = (resources.amount(`${resource}s`) * lostMs) / 1000;

@@ -53,14 +53,14 @@ function progressText({ victims, rooms, isKilled, deadlineMs }: Preemption, nowM
   return `${tasks} preempted for it in ${timeLeft(nowMs, deadlineMs)}; the room is held for it`;
 }
 
-/** A request in its shortage, behind so many tasks. */
+/** Where a request waits: its shortage, and the number of tasks ahead of it there. */
 interface Position {
   readonly shortage: Shortage;
   readonly before: number;
   readonly sinceMs: number;
 }
 
-/** The position of this request; with null, of the first one. */
+/** Finds a request among the shortages. If `request` is null, it finds the first waiting request. */
 function positionOf(
   { allocator }: MasterState,
   shortages: readonly Shortage[],
@@ -120,7 +120,7 @@ export function isPreempting({ preemption }: MasterState, framework: Framework, 
   );
 }
 
-/** What preemption does for a framework that waits in these roles; with `request`, for that one. */
+/** The lines of `mete why` about preemption for a framework in these roles, or only for `request` if that is given. */
 export function preemptionReasons(
   state: MasterState,
   framework: Framework,
@@ -135,7 +135,8 @@ export function preemptionReasons(
     shortages.sort((a, b) => b.queue.tier - a.queue.tier);
     const position = positionOf(state, shortages, request);
 
-    // A job is in no shortage if no agent could run it; a stated request, if it waits for earlier ones.
+    // A stated request without a shortage waits behind earlier requests. A job without one fits on no agent: say
+    // nothing.
     const behind = shortages[0]?.lane === null ? 'it preempts nothing while another request comes first' : null;
     const text = position === null ? behind : textAt(state, own, framework, position, nowMs);
     return text === null ? [] : [{ reason: 'preemption', role, text }];

@@ -1,4 +1,6 @@
-/** How long shortages have lasted, and which entitlements that gives them (docs/run/preemption.md, "When"). */
+/**
+ * Tracks how long tasks have not fitted, and derives by which rules they may preempt (docs/run/preemption.md, "When").
+ */
 import type { Rights } from '../../../allocator/preemption/borrowers.js';
 import type { Shortage, WaitingRequest } from '../../../allocator/preemption/shortages.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
@@ -9,7 +11,7 @@ import { MAX_PREEMPTIONS, type Search } from './candidates.js';
 import { type Entitlement, priorityEntitlement, quotaEntitlement, shareEntitlement } from './entitlements.js';
 import { formerClaimants, isLive, minRuntimeMs, priorityOf, sumOf } from './task-facts.js';
 
-/** Role names have no spaces. */
+/** The key for a client and priority. It is unambiguous, because role names contain no spaces. */
 export function waitKey({ frameworkId, role, request }: Shortage): string {
   return `${request.priority ?? 0} ${role} ${frameworkId}`;
 }
@@ -36,14 +38,15 @@ function againstOwnRole(search: Search, shortage: Shortage, request: WaitingRequ
   return (request.priority ?? 0) > search.lowestPriority(shortage.role) ? [priorityEntitlement(shortage, request)] : [];
 }
 
-/** Begins the waits of new shortages, and forgets those that have ended. */
+/** Starts the waiting time of new shortages, and forgets the shortages that have ended. */
 export function noteWaits(search: Search, shortages: readonly Shortage[]): void {
   const { state, preemption: own } = search;
   const { nowMs } = state;
   const isNewLeader = nowMs - state.electedMs! < own.settings.waitMs;
   const waiting = new Map<string, number>();
 
-  // Tasks with room coming count twice: as held, and as waiting. So whether their role lacks more is known only later.
+  // A role stays starved while it has a preemption running. Those tasks count as both held and waiting, so its real
+  // deficit is known only afterwards.
   const preempting = new Set([...own.running].map(({ cause }) => cause.role));
   const starved = new Map([...own.starvedSinceMs].filter(([role]) => preempting.has(role)));
 
@@ -51,7 +54,7 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
     const { role, request, lane } = shortage;
     const key = waitKey(shortage);
 
-    // Jobs have waited under the former leader, too, so only their own age counts.
+    // Do not restart the wait of jobs after a failover: their submission times still apply.
     waiting.set(key, own.waitingSinceMs.get(key) ?? (isNewLeader && lane !== null ? -Infinity : nowMs));
     if (!starved.has(role) && againstOtherRoles(search, shortage, request).length > 0) {
       starved.set(role, own.starvedSinceMs.get(role) ?? nowMs);
@@ -62,7 +65,7 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
   own.starvedSinceMs = starved;
 }
 
-/** By which rights so many tasks of a shortage, or one gang, may preempt now. Other roles give way before its own. */
+/** The entitlements that `tasks` tasks of a shortage, or its gang, have now. Those against other roles come first. */
 export function entitlementsOf(search: Search, shortage: Shortage, tasks: number): Entitlement[] {
   const { state, preemption: own, ledger } = search;
   const { waitMs, maxLoss } = own.settings;
@@ -79,14 +82,17 @@ export function entitlementsOf(search: Search, shortage: Shortage, tasks: number
   return [...found, ...againstOwnRole(search, shortage, request)];
 }
 
-/** Whether any entitlement could apply to such work. A task of the default priority may start at any moment. */
+/**
+ * Whether work with this role and priority might ever preempt. Any positive priority might: a task of 0 can start
+ * later.
+ */
 export function mayGetRights(search: Search, role: string, priority: number): boolean {
   const { state, preemption: own } = search;
   const hasQuota = state.quotas.has(topLevelRole(role));
   return own.settings.fairShare > 0 || hasQuota || priority > 0 || priority > search.lowestPriority(role);
 }
 
-/** What a shortage may preempt once it has waited, and its victims are old enough; null if it has no such right. */
+/** Which tasks a shortage could preempt if waiting times and minimum run times were over; null if none. */
 export function rightsOf(search: Search, shortage: Shortage): Rights | null {
   const { state, preemption: own } = search;
   const { request } = shortage;
@@ -96,7 +102,7 @@ export function rightsOf(search: Search, shortage: Shortage): Rights | null {
   const mayBeVictim = (task: Task): boolean => {
     const isProtected = minRuntimeMs(own, task) === Infinity || formerClaimants(task).length >= MAX_PREEMPTIONS;
     const isCovered = (one: Entitlement): boolean => one.concerns(task.role, priorityOf(state, task));
-    // The ledger no longer counts a victim, so its role may seem to have nothing to give.
+    // Current victims always count. The ledger has subtracted them, so their role may no longer seem preemptible.
     return isLive(task) && (own.endings.has(task) || (!isProtected && all.some(isCovered)));
   };
 
@@ -112,7 +118,7 @@ export function rightsOf(search: Search, shortage: Shortage): Rights | null {
   };
 }
 
-/** How many tasks of a shortage will start at most one waiting time later than a preemption could let them. */
+/** How many tasks of a shortage are promised a start so soon that preempting would gain at most `waitMs`. */
 export function tasksStartingSoon({ allocator, preemption, nowMs }: MasterState, shortage: Shortage): number {
   const { noticeMs, waitMs } = preemption!.settings;
   return allocator.preemption.tasksStartingBy(shortage, nowMs + noticeMs + waitMs);

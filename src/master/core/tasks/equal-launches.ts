@@ -1,8 +1,8 @@
 /**
- * The fast path for equal tasks of a LAUNCH: those that differ from a launched one only in id, name, and either data or
- * the index in their array. A frame has their description once (src/protocol/codec/repeats.ts), and so has a controller
- * of jobs, so they share its objects. Only their ids and the sum of their resources are validated. The result is that
- * of launching each alone; test/master/equal-launches.test.ts compares the two.
+ * The fast path of LAUNCH for runs of equal tasks, which differ only in id, name, and either data or array index. Such
+ * tasks share the objects of their description (src/protocol/codec/repeats.ts), so they are cheap to compare. After the
+ * first, only their ids and the sum of their resources are validated. test/master/equal-launches.test.ts checks that
+ * the result equals that of launching them one by one.
  */
 import { equalExcept } from '../../../base/equal-except.js';
 import { addColumns, type Columns, MAX_ROWS, type WithColumns } from '../../../protocol/codec/columns.js';
@@ -21,15 +21,15 @@ import { taskLike } from './tasks.js';
 
 type RunTask = WithColumns<MessageOf<'RUN_TASK'>>;
 
-/** A launched task that started no executor. */
+/** The first task of a run, which was launched the normal way and started no executor. */
 export interface Launched {
   readonly given: TaskInfo;
   readonly task: Task;
-  /** Its message, which is the latest effect. */
+  /** The task's RUN_TASK message. It is the last effect so far, so further tasks can be appended to it. */
   readonly message: RunTask;
 }
 
-/** Tasks are compared ahead only this far, so that a long list with invalid tasks takes linear time. */
+/** Limits the lookahead for equal tasks, so that a long list with invalid tasks still takes linear time. */
 const MAX_AHEAD = 128;
 
 /** Launches the tasks from `from` on while they equal the launched one and are valid. Returns where it stopped. */
@@ -80,7 +80,7 @@ export function launchEqual(
   return at;
 }
 
-/** The indices of the tasks from `from` on, as long as they have the template of `first`. */
+/** The array indices of the consecutive tasks from `from` on that differ from `first` only in their index. */
 function indicesOfSiblings(first: TaskInfo, tasks: readonly TaskInfo[], from: number, last: number): string[] {
   const indices: string[] = [];
   for (let at = from; at < last; at++) {
@@ -91,7 +91,7 @@ function indicesOfSiblings(first: TaskInfo, tasks: readonly TaskInfo[], from: nu
   return indices;
 }
 
-/** Adds a task to the columns of a message; false if it needs its own. REQUIRES: all rows have an index, or none. */
+/** Appends a task to a batched message; false if it needs its own. REQUIRES: all tasks in it have an index, or none. */
 function addRow(message: RunTask, { taskId, name, data }: TaskInfo, index: string | undefined): boolean {
   const isIndexed = index !== undefined;
   if (!isIndexed && (name !== message.task.name || data !== message.task.data)) return false;

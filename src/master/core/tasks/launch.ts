@@ -1,6 +1,6 @@
 /**
- * LAUNCH and LAUNCH_GROUP. This is the hot path: frameworks launch thousands of tasks that differ only in their ids.
- * Resources and executors equal to previous ones are therefore replaced by those, whose messages are cached.
+ * LAUNCH and LAUNCH_GROUP. This is the hot path: frameworks launch thousands of tasks that differ only in their ids. So
+ * equal resources and executors reuse the earlier objects, whose encodings are cached.
  */
 import { withFields } from '../../../base/with-fields.js';
 import type { ContainerInfo } from '../../../protocol/messages/container.js';
@@ -81,7 +81,7 @@ export function launchRefusalOf(state: MasterState, acceptance: Acceptance, task
   return null;
 }
 
-/** Returns null if the task starts an executor: the next one is then not launched like it. */
+/** Launches a validated task. Returns it as a template for the fast path, or null if it has started an executor. */
 function launchOne(
   state: MasterState,
   acceptance: Acceptance,
@@ -112,7 +112,7 @@ function launchOne(
   return isNew ? null : { given, task: record, message };
 }
 
-/** The user that replaces root on the agent. */
+/** Adds the user that runs the task in place of root, if the agent has one. */
 function withDefaultUser<M extends MessageOf<'RUN_TASK'> | MessageOf<'RUN_TASK_GROUP'>>(
   state: MasterState,
   { framework, agent }: Acceptance,
@@ -185,12 +185,12 @@ export function launchGroup(
   toAgent(agent, withDefaultUser(state, acceptance, message), effects);
 }
 
-/** Resources available to a task: the remaining ones, and any number of copies of the pool's shared volumes. */
+/** The resources that a task may use: what is left of the offers, and their shared volumes even if already in use. */
 function availableIn({ remaining, shared }: Acceptance): Resources {
   return shared.isEmpty ? remaining : remaining.nonShared().plus(shared);
 }
 
-/** Takes resources from the pool; copies of shared volumes beyond those offered are added to the allocation. */
+/** Subtracts a task's resources from the offers. Extra copies of shared volumes are added to the allocation. */
 function consume(acceptance: Acceptance, consumed: Resources): void {
   if (!acceptance.shared.isEmpty) {
     const additional = consumed.sharedOnly().minus(acceptance.remaining.sharedOnly());
@@ -221,7 +221,7 @@ function allocatedExecutor(executor: Executor): ExecutorInfo {
   let made = allocatedExecutors.get(executor);
   if (made === undefined) {
     const { info, role } = executor;
-    // In the framework's order: the agent reports this list after a restart, and it must equal the framework's.
+    // Keep the framework's order of resources: the agent reports this list after a restart, and the two are compared.
     const resources = info.resources?.map((resource) => ({ ...resource, allocationInfo: { role } }));
     made = resources === undefined ? info : { ...info, resources };
     allocatedExecutors.set(executor, made);

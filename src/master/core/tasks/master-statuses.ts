@@ -25,7 +25,7 @@ export interface StatusDetail {
   readonly agentId?: AgentId | undefined;
   readonly executorId?: ExecutorId | null;
   readonly unreachableTimeMs?: number | undefined;
-  /** The latest status, as the source of health, check and container status, and of how the command has ended. */
+  /** The task's latest status, from which health, check status, container status and exit status are copied. */
   readonly latest?: RecordedStatus | undefined;
 }
 
@@ -50,8 +50,8 @@ export function masterStatus(state: MasterState, detail: StatusDetail): TaskStat
 }
 
 /**
- * The state of a known task, for a reconciliation. A job's controller stores the first end that it gets, so it gets the
- * agent's own status, with the time and the cause.
+ * The status of a known task for a reconciliation. For an ended task of a job this is the agent's original status, with
+ * time and cause, because the job controller stores the first terminal status that it gets.
  */
 export function repeatedStatus(state: MasterState, task: Task, taskState: TaskState, message: string): TaskStatus {
   const { id: taskId, framework, agentId, executorId, statuses } = task;
@@ -63,7 +63,7 @@ export function repeatedStatus(state: MasterState, task: Task, taskState: TaskSt
   return masterStatus(state, { taskId, state: taskState, reason, message, agentId, executorId, latest });
 }
 
-/** A framework may learn of an end by reconciliation, before the agent has sent its own update again. */
+/** The exit status for a reconciliation, which may reach the framework before the agent resends its own update. */
 function endFieldsOf({ exitCode, signal, takenPort }: RecordedStatus): EndFields {
   return defined({ exitCode, signal, takenPort });
 }

@@ -1,6 +1,6 @@
 /**
- * A task that ran a range of indices (src/protocol/messages/ranges.ts), as one task for each index. Lists and the
- * history show these. They look like tasks of a group: the task of the range is their executor.
+ * One task can run a range of array indices in sequence (src/protocol/messages/ranges.ts). This module expands it into
+ * a virtual task for each index, for lists and the history. These show the real task as their executor.
  */
 import { rangeIdsOf, rangeTaskOf, SUCCESS, succeededIn } from '../../../protocol/messages/ranges.js';
 import type { ExecutorId, TaskId } from '../../../protocol/schema/schema.js';
@@ -10,12 +10,15 @@ function hasLabels({ labels }: RecordedStatus): boolean {
   return labels !== undefined;
 }
 
-/** A quick test for long lists: if it is false, the task stands for itself. */
+/** Whether the task might run a range. It is a quick test to skip ordinary tasks in long lists. */
 export function mayBeRange({ framework, statuses }: Task): boolean {
   return framework.info.runsJobs === true && statuses.some(hasLabels);
 }
 
-/** The indices that a task has started, in order; other tasks stand for themselves. Their times add up to its own. */
+/**
+ * Expands a range into one virtual task for each index that has started, in order. Other tasks are returned as they
+ * are.
+ */
 export function indicesOf(task: Task): Task[] {
   if (!mayBeRange(task)) return [task];
   const sealed = task.statuses.find(hasLabels)!;
@@ -42,12 +45,12 @@ export function indicesOf(task: Task): Task[] {
   return [...succeeded, Object.assign(named(durationsMs.length), { statuses, startedMs })];
 }
 
-/** The index that has the state of the task. */
+/** The virtual task of the range's current or last index; for an ordinary task, the task itself. */
 export function runningIndexOf(task: Task): Task {
   return mayBeRange(task) ? indicesOf(task).at(-1)! : task;
 }
 
-/** The indices of the last tasks, until there are at least `count`. */
+/** Expands the tasks at the end of the list until there are at least `count` virtual tasks. */
 export function latestIndices(tasks: readonly Task[], count: number): Task[] {
   const found: Task[][] = [];
   for (let at = tasks.length - 1, left = count; at >= 0 && left > 0; at--) {
@@ -58,7 +61,7 @@ export function latestIndices(tasks: readonly Task[], count: number): Task[] {
   return found.reverse().flat();
 }
 
-/** The id of the task that runs an index now; any other id as it is. */
+/** Maps the id of a running index to the id of its real task. Any other id is returned unchanged. */
 export function taskIdOfIndex({ tasks }: Framework, id: TaskId): TaskId {
   const task = tasks.get(rangeTaskOf(id) ?? id);
   return task !== undefined && runningIndexOf(task).id === id ? task.id : id;

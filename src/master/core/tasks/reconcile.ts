@@ -32,7 +32,7 @@ export function reconcile(
   }
 }
 
-/** Reports the tasks whose latest status is a start, which may have been sent only once, and lost. */
+/** Repeats TASK_STARTING and TASK_RUNNING for frameworks that do not acknowledge these, and so may have missed them. */
 export function repeatStarts(state: MasterState, tasks: Iterable<Task>, effects: MasterEffect[]): void {
   for (const task of tasks) {
     if (task.framework.link === null || !isStart(forwardedState(task))) continue;
@@ -68,7 +68,7 @@ function detailOfUnknown(
   const detail = { taskId, agentId, reason: REASON } as const;
   if (isInTransition(state, agentId)) return null;
   if (agentId === undefined) {
-    // Unknown task.
+    // Without an agent id, fall through to TASK_UNKNOWN.
   } else if (state.agents.has(agentId)) {
     const message = 'Reconciliation: Task is unknown to the agent';
     return { ...detail, state: lossState(framework, 'TASK_GONE'), message };

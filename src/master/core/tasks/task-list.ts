@@ -1,4 +1,4 @@
-/** The tasks of an agent, in the order in which they were added: a list through their records, which needs no hash. */
+/** The tasks of an agent in insertion order. It is an intrusive doubly linked list, which is cheaper than a Set. */
 
 /** Fields of a task that only its list changes. A task is in one list at most. */
 export interface Listed<T> {
@@ -33,7 +33,7 @@ export class TaskList<T extends Listed<T>> implements Iterable<T> {
     return true;
   }
 
-  /** Takes linear time. */
+  /** Whether the task is in this list. Takes linear time. */
   has(task: T): boolean {
     let other = this.first;
     while (other !== null && other !== task) other = other.nextOnAgent;

@@ -57,11 +57,11 @@ const NO_EXTRAS: TaskExtras = Object.freeze({});
 const NO_STATUSES: readonly RecordedStatus[] = [];
 
 /**
- * The resources of a task. If equal to those of the previous task, that object is reused with its cached message. Not
- * with volumes: equal ones may differ in their path and mode.
+ * The resources of a task. If they equal those of the framework's previous task, that object is reused, with its cached
+ * encoding. Resources with volumes are never reused: equal ones may differ in their path and mode.
  */
 export function resourcesOf(framework: Framework, { resources: list }: Pick<TaskInfo, 'resources'>): Resources {
-  // The validation of a launch has just converted this list.
+  // This is usually a cache hit: the validation of the launch has just converted the same list.
   const converted = toResources(list);
   const value = typeof converted === 'string' ? resourcesFromMessages(list) : converted;
   const isPlain = value.lots.every(({ descriptor }) => descriptor.disk === null);
@@ -69,12 +69,12 @@ export function resourcesOf(framework: Framework, { resources: list }: Pick<Task
   return framework.latestResources;
 }
 
-/** The record of a task, which is in no list yet. */
+/** Creates the record of a task, without adding it to its framework or agent. */
 export function newTask(source: TaskSource, placement: TaskPlacement, state: TaskState, startedMs: number): Task {
   return recordOf(source.taskId, source.name, extrasOf(source), placement, placement.agent, state, startedMs);
 }
 
-/** All records are made here, so that they have one layout. */
+/** The only constructor of task records, so that all have the same hidden class in V8. */
 function recordOf(
   id: Task['id'],
   name: string,
@@ -112,7 +112,7 @@ function recordOf(
   };
 }
 
-/** The record of a task that is launched together with an equal one; it is in no list yet. */
+/** Creates a task record from that of an equal task, without adding it to its framework or agent. */
 export function taskLike(like: Task, taskId: Task['id'], name: string): Task {
   return recordOf(taskId, name, like.extras, like, like.agent!, like.state, like.startedMs);
 }
@@ -138,7 +138,7 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
 /** The status without its data, uuid and task id. */
 export function recordedStatus(status: TaskStatus): RecordedStatus {
   const { state, source, agentId, executorId, timestamp, containerStatus } = status;
-  // Most statuses have only these fields. A copy of all but two fields is slow.
+  // Fast path: most statuses have only these fields, and copying with a rest pattern is slow.
   const isPlain =
     source !== undefined &&
     agentId !== undefined &&
@@ -160,7 +160,10 @@ export function recordedStatus(status: TaskStatus): RecordedStatus {
   return rest;
 }
 
-/** Tasks are kept after their end, and most have two statuses. So their lists have no spare capacity. */
+/**
+ * Returns the list with a status appended, or replacing the last if the state is the same. It allocates arrays of the
+ * exact size, because many ended tasks are kept, and `push` would reserve spare capacity.
+ */
 export function withStatus(statuses: Task['statuses'], recorded: RecordedStatus): Task['statuses'] {
   const kept = statuses.at(-1)?.state === recorded.state ? statuses.length - 1 : statuses.length;
   if (kept === 0) return [recorded];
@@ -181,7 +184,7 @@ export function updateTask(state: MasterState, task: Task, status: TaskStatus, l
   countUpdates(state, task, before, next, status, 1);
 }
 
-/** The part of an update that changes only the task; `countUpdates` must follow. */
+/** Sets the state in the task's record. The caller must then update counters and resources with `countUpdates`. */
 export function setState(state: MasterState, task: Task, next: TaskState): void {
   if (isTerminal(task.state)) return;
   if (task.state !== 'TASK_UNREACHABLE' && hasReleasedResources(next)) {
@@ -212,7 +215,7 @@ export function countUpdates(
   state.batches.release(framework.id, task.agentId, task.role, task.resources, count);
   reoffer(state, task.agentId);
   countTerminated(state, framework, next, count);
-  // If the agent is ahead, the reason is not known yet.
+  // If the agent's latest state is ahead of this status, the reason for the end is not known yet.
   if (status.state !== next || status.reason === undefined) return;
   for (let i = 0; i < count; i++) countReason(state.counters, next, status.source ?? 'SOURCE_MASTER', status.reason);
 }

@@ -1,6 +1,6 @@
 /**
- * The uuid of a task's last status that needs an acknowledgement, as four 32-bit words in the task's record. Its bytes
- * would keep the whole frame in memory, and a list would be two more objects that the garbage collector must copy.
+ * Stores the uuid of a task's unacknowledged status as four 32-bit words in the task's record. Keeping the received
+ * bytes would pin the whole network buffer, and a copy would add objects for the garbage collector.
  */
 import { UUID_BYTES } from '../../../protocol/messages/task.js';
 
@@ -16,7 +16,7 @@ function wordAt(bytes: Uint8Array, at: number): number {
   return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
 }
 
-/** `at`: where the uuid begins. */
+/** Stores the uuid that starts at the offset `at`. */
 export function setUpdateUuid(task: UpdateUuid, bytes: Uint8Array, at: number): void {
   task.uuidWord0 = wordAt(bytes, at);
   task.uuidWord1 = wordAt(bytes, at + 4);
@@ -41,7 +41,7 @@ export function isUpdateUuid(task: UpdateUuid, bytes: Uint8Array, at: number): b
   );
 }
 
-/** REQUIRES: the task has a uuid. */
+/** The stored uuid as bytes. REQUIRES: the task has one. */
 export function updateUuidOf({ uuidWord0, uuidWord1, uuidWord2, uuidWord3 }: UpdateUuid): Uint8Array {
   const bytes = new Uint8Array(UUID_BYTES);
   const view = new DataView(bytes.buffer);

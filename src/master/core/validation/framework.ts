@@ -8,7 +8,7 @@ import { validateId } from '../../../protocol/valid-id.js';
 import { roleRefusal } from '../../../resources/role-name.js';
 import { printDouble, printSet, type Refusal } from './refusal.js';
 
-/** Durations are whole nanoseconds in 64 bits. */
+/** The longest duration in Mesos, which stores nanoseconds in a signed 64-bit integer. */
 const MAX_SECONDS = 9_223_372_036.854775;
 
 /** The smallest normal double. */

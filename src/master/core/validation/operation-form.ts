@@ -42,7 +42,7 @@ export function validateOperationId({ type, id }: OperationMessage): Refusal {
   return `The \`id\` field cannot be set on ${type} operations`;
 }
 
-/** Articles and full stops are as in Mesos. */
+/** The error for a missing field. Its inconsistent articles and full stops are those of Mesos. */
 function missing(type: OperationMessage['type']): string {
   const article = type === 'UNRESERVE' ? 'An' : 'A';
   const kind = type === 'GROW_VOLUME' ? 'operation' : 'offer operation';

@@ -94,14 +94,14 @@ export function validateWeight(role: string, weight: number, allowedRoles?: Read
   return `${failed} for role '${name}': Invalid weight '${printDouble(weight)}': Weights must be positive`;
 }
 
-/** `cpus:1; mem:2` from thousandths; `{}` if empty. */
+/** Formats amounts in thousandths as `cpus:1; mem:2`; `{}` if there are none. */
 function printQuantities(amounts: ReadonlyMap<string, number>): string {
   if (amounts.size === 0) return '{}';
   const names = [...amounts.keys()].sort();
   return names.map((name) => `${name}:${printAmount((amounts.get(name) ?? 0) / 1000)}`).join('; ');
 }
 
-/** `{ cpus: 1, mem: 2 }` */
+/** Formats amounts as `{ cpus: 1, mem: 2 }`. */
 function printMap(amounts: Readonly<Record<string, number>>): string {
   return `{ ${Object.entries(amounts)
     .map(([name, amount]) => `${name}: ${printAmount(amount)}`)

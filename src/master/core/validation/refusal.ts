@@ -42,7 +42,7 @@ export function printAmount(value: number): string {
   return printDouble(Number.isFinite(value) ? Math.round(value * 1000) / 1000 : value, 15);
 }
 
-/** `{ a, b }` */
+/** Formats a set as `{ a, b }`. */
 export function printSet(items: Iterable<string>): string {
   const list = [...items];
   return list.length === 0 ? '{  }' : `{ ${list.join(', ')} }`;

@@ -17,7 +17,7 @@ export function upgradeOperation(operation: OperationMessage): OperationMessage 
   return upgrade(operation) as OperationMessage;
 }
 
-/** Equal tasks share their objects: the latest list is converted once, and the results are shared, too. */
+/** Memoizes the last conversion. Equal tasks share one list of resources, and so share the converted list, too. */
 function withLatest(convert: Upgrade): Upgrade {
   let given: unknown;
   let converted: unknown;
@@ -38,7 +38,7 @@ function upgradeResource(resource: Resource): Resource {
   };
 }
 
-/** The conversion of a node; null if it contains no resources. */
+/** Builds the converter for a node of a message schema; null if the node contains no resources. */
 function upgradeOf(node: Node): Upgrade | null {
   if (node === nodeOf(resourceSchema)) return (value) => upgradeResource(value as Resource);
   if (node.kind === 'list') {

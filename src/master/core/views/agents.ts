@@ -49,7 +49,7 @@ function viewAbsent(info: AgentInfo): Sparse<AwaitedAgentJson> {
   };
 }
 
-/** What the master keeps of an agent that is not registered, beside its description. */
+/** The deactivation, drain state and volumes of an agent that is not registered. */
 function viewRecord(
   state: MasterState,
   id: AgentId,
@@ -115,7 +115,9 @@ function viewTotal(total: Resources, visibility: Visibility): Partial<AgentJson>
   };
 }
 
-/** Prints the fields of agents, without braces. It is for one response. */
+/**
+ * Returns a function that prints an agent's JSON fields, without braces. It caches, so use it for one response only.
+ */
 export function agentPrinter(state: MasterState, visibility: Visibility): (agent: Agent) => string {
   const printer = (view: (resources: Resources) => Partial<AgentJson>): ((resources: Resources) => string) =>
     memoizeByValue((resources) => printInside(view(resources)));
@@ -140,7 +142,7 @@ function visible(resources: Resources, visibility: Visibility): Resources {
 /** Selects agents; default: all. */
 export interface AgentSearch {
   readonly id?: string | undefined;
-  /** A part of the id or hostname, in any case. */
+  /** A substring of the id or hostname, ignoring case. */
   readonly text?: string | undefined;
   /** Maximum number of agents. */
   readonly limit?: number | undefined;

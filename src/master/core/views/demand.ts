@@ -8,7 +8,7 @@ import { quantitiesToRecord } from '../../../resources/quantities.js';
 import type { Framework, MasterState } from '../state.js';
 import { seconds } from './json.js';
 
-/** What a framework waits for, by role; empty if it has not stated it. Of a queue, `id` selects one request. */
+/** The stated demand of a framework by role; empty if there is none. If it has a queue, `id` selects one request. */
 export function demandOf(
   { allocator, frameworks }: MasterState,
   framework: Framework,

@@ -1,7 +1,7 @@
 /** Most agents of a cluster have equal resources, so a large response formats each value once. */
 import type { Resources } from '../../../resources/resources.js';
 
-/** A cache that reaches this size starts anew. */
+/** The cache is cleared when it reaches this size. */
 const MAX_VALUES = 1024;
 
 /** `equals` is not enough: equal volumes may differ in their path and mode, which views show. */

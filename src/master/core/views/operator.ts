@@ -45,8 +45,8 @@ export interface ViewList {
   /** The descriptions of a range of items. */
   describe(from: number, to: number): object[];
   /**
-   * Nested lists that are too long to be described with their item; null: none. Otherwise `batch` is 1, and the
-   * position of the nested list in its message, from 1, is its protobuf field number.
+   * Returns the nested lists of an item, if they are too long to serialize with it in one piece. In that case `batch`
+   * is 1, and the lists are in the order of their protobuf field numbers, from 1.
    */
   readonly inside: ((index: number) => ViewMessage) | null;
 }
@@ -83,7 +83,7 @@ function listOf<T, S extends Schema>(
   };
 }
 
-/** Frameworks; their offers may be as numerous as the agents. */
+/** A list of frameworks. Their offers are serialized in chunks, since there may be one for each agent. */
 function listOfFrameworks(
   state: MasterState,
   name: string,

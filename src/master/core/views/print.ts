@@ -16,7 +16,7 @@ export function printViews<T>(items: readonly T[], view: (item: T) => object): G
   return printItems(items, (item) => JSON.stringify(view(item)));
 }
 
-/** Items of one chunk each. */
+/** Prints a comma-separated list, one chunk for each item. */
 export function* printItems<T>(items: readonly T[], print: (item: T) => string): Generator<string> {
   let separator = '';
   for (const item of items) {
@@ -25,7 +25,7 @@ export function* printItems<T>(items: readonly T[], print: (item: T) => string):
   }
 }
 
-/** Items of several chunks each. */
+/** Prints a comma-separated list of items that are chunked themselves. */
 export function* printNested(items: readonly Pieces[]): Generator<string> {
   let separator = '';
   for (const item of items) {

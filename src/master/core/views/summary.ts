@@ -43,7 +43,7 @@ function tallyOf<K>(tallies: Map<K, Tally>, key: K): Tally {
   return tally;
 }
 
-/** Number of tasks counted between two pauses. */
+/** How many tasks are counted before the generator yields. */
 const TASKS_PER_PAUSE = 4096;
 
 /** /state-summary in chunks. Tasks are counted at the time of the request. */
@@ -60,7 +60,7 @@ export function* printSummary(state: MasterState, visibility: Visibility = null)
       own.add(task);
       ofAgent.add(task);
 
-      // Frameworks are counted one after the other, so this is its first task on that agent.
+      // Frameworks are counted in sequence, so checking the last id is enough to list each only once for an agent.
       if (ofAgent.others.at(-1) !== framework.id) {
         ofAgent.others.push(framework.id);
         own.others.push(task.agentId);

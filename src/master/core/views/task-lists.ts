@@ -27,7 +27,7 @@ function tasksIn(tasks: ReadonlyMap<string, Task>, id: string | undefined): Task
   return task === undefined ? [] : [runningIndexOf(task)];
 }
 
-/** Also the indices that have succeeded in ranges that still run. */
+/** The completed tasks of a framework, including the array indices that have succeeded within running ranges. */
 function completedIn({ info, tasks, unreachableTasks, completedTasks }: Framework): Task[] {
   if (info.runsJobs !== true) return completedTasks.toArray();
   const ranges = [...tasks.values(), ...unreachableTasks.values()].filter(mayBeRange);
@@ -55,7 +55,7 @@ export interface TaskSearch {
   readonly limit: number;
 }
 
-/** Number of tasks searched between two pauses. */
+/** How many tasks are searched before the generator yields. */
 const TASKS_PER_PAUSE = 4096;
 
 /** Maximum length of a status message in a list, and in the response for a single task. */

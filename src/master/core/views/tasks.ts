@@ -62,7 +62,7 @@ export function* printTasks(
   yield endOfTasks(state);
 }
 
-/** The end of a list of tasks, with the number of agents whose tasks may be missing in it. */
+/** Closes the JSON of a task list. After a failover it adds the number of agents whose tasks are still missing. */
 export function endOfTasks({ recoveredAgents }: MasterState): string {
   return recoveredAgents.size === 0 ? ']}' : `],"awaited_agents":${recoveredAgents.size}}`;
 }
@@ -73,7 +73,7 @@ interface Keyed {
   readonly task: Task;
 }
 
-/** Number of tasks sorted or merged between two pauses. */
+/** How many tasks are sorted or merged before the generator yields. */
 const RUN_LENGTH = 4096;
 
 /**

@@ -3,23 +3,23 @@ import { counted } from '../../../../base/counted.js';
 import type { Framework, MasterState } from '../../state.js';
 import { nameOf, namesText, type TextContext } from './text.js';
 
-/** A framework whose latest decline is older has a long filter, and is in no other's way. */
+/** A framework that has not declined for this long has a long offer filter, so it delays no other framework. */
 const RECENT_MS = 30_000;
 
-/** `a, b, c and 7 more`; null if there are none. */
+/** Names the frameworks that get offers first and decline them: `a, b, c and 7 more`. Null if there are none. */
 export function declinersText(
   state: MasterState,
   framework: Framework,
   [role]: readonly string[],
   { nowMs, isVisible, isJob }: Omit<TextContext, 'decliners'>,
 ): string | null {
-  // The framework may have left the role in a pause.
+  // The framework may have left the role while the generator was suspended.
   if (role === undefined || !state.frameworks.has(framework.id) || !framework.roles.has(role)) return null;
 
   const before = state.allocator.precedence(framework.id, role);
   const roles = new Set(before.roles.map((one) => one.role));
   const ids = new Set(before.frameworks.map((one) => one.frameworkId));
-  // No share is smaller than that of a framework without tasks, and a job also yields to an equal one.
+  // A framework without tasks has the smallest share. So it precedes any framework with tasks, and any job.
   const comesFirst = (other: Framework): boolean =>
     ids.has(other.id) ||
     [...other.roles].some((name) => roles.has(name)) ||

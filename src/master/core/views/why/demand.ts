@@ -13,7 +13,7 @@ export interface StatedNeed {
   readonly need: Quantities;
   /** Why no agent could run it even if the cluster were idle; null if one could. */
   readonly impossible: string | null;
-  /** The request that was asked for, if it waits. */
+  /** The request that the user has named, if it is waiting. */
   readonly named: DemandState | null;
 }
 
@@ -76,8 +76,8 @@ export function isOnlyRequest(
 }
 
 /**
- * Why the framework needs no offers: it has been offered all that it stated in these roles, or all of this request of
- * its queue. Null if it waits.
+ * The reason to show if the framework does not wait, because all its demand in these roles has been offered. `queued`
+ * restricts this to one request of its queue. Null if it waits.
  */
 export function demandMet(
   state: MasterState,

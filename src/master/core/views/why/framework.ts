@@ -41,10 +41,10 @@ export interface WhyContext {
   readonly requestRole?: string | undefined;
 }
 
-/** Offers and subscriptions are new for this time. */
+/** Offers and subscriptions younger than this are described as "just now". */
 const JUST_NOW_MS = 2_000;
 
-/** The queue knows these better than the allocation cycle. */
+/** Obstacles that are hidden if the scheduler gives a more precise cause for a job. */
 const QUEUE_OBSTACLES: ReadonlySet<string> = new Set(['next', 'planned', 'limit']);
 
 /** Explains the framework in these of its roles, in steps; the caller may pause after each. */
@@ -105,7 +105,8 @@ export function* explainFramework(
   const texts = { ...basics, decliners, pacing: pacing?.cause };
   const isLacking = need !== null && total > 0;
   const impossible = stated?.impossible ?? null;
-  // The allocator counts `near` as a constraint, but the user has named none.
+  // The allocator would blame constraints for `near`. The user has set none, so prefer the text that names the
+  // attribute.
   const ofNear = named?.near === undefined ? null : impossible;
   const isFeasible = stated !== null && impossible === null;
   const barrier = isLacking ? barred(need, count, isFeasible, texts) : null;
@@ -132,7 +133,7 @@ export function* explainFramework(
   if (held !== null) reasons.push({ reason: 'held', text: held });
   if (isContended) reasons.push(...fairness(context, framework, waiting));
   reasons.push(...preemptionReasons(state, framework, waiting, nowMs, named), ...silentAgents(state));
-  // The tasks of the framework are those of all jobs.
+  // Skip this for a job: its framework's failed tasks may belong to other jobs.
   const failing = job === undefined ? failingText(framework) : null;
   if (failing !== null) reasons.push({ reason: 'failing', text: failing });
   const isPassedOn = state.flow.passesOn && (stated !== null || isBusy(framework.offerHistory, nowMs));
@@ -142,7 +143,7 @@ export function* explainFramework(
   const plan = impossible === null ? yield* planOf(context, framework, waiting) : null;
   const planned = plan ?? untimedPlanOf(context, framework, waiting);
   const isPlanned = plan !== null || planned?.promised === true;
-  // A forecast is for any task of the framework.
+  // A forecast covers any task of the framework, so it applies to a named request only if no other waits.
   const hasForecast =
     !isPlanned && cause === null && (named === null || isOnlyRequest(state, framework, waiting, named));
   const when = hasForecast
@@ -177,8 +178,8 @@ function isNoConstraint({ reason }: Obstacle): boolean {
 }
 
 /**
- * The field `forecast`. With an offer that it has not answered, the framework does not wait. `doubt`: why enough
- * resources would not start its work.
+ * Computes the field `forecast`. There is none if the framework has an unanswered offer. `doubt` is a reason why free
+ * resources might not start its work; it replaces the estimate.
  */
 function* forecastOf(
   { state, nowMs }: WhyContext,
@@ -190,10 +191,10 @@ function* forecastOf(
   hasDecliners: boolean,
 ): Generator<'', Pick<ExplanationJson, 'forecast'>> {
   if (obstacles.some(({ reason }) => reason === 'unanswered')) return {};
-  // The reasons say when the preempted tasks end.
+  // No forecast is needed: the lines about preemption already say when the victims end.
   if (isPreempting(state, framework, roles)) return {};
   const forecast = yield* forecastWait(state, { framework, roles, nowMs, refusedUntil });
-  // A new leader does not know yet what the agents that it awaits can run.
+  // Do not say "never" after a failover: a suitable agent may still reregister.
   if (forecast?.type === 'never' && state.recoveredAgents.size > 0) return {};
 
   if (forecast === null) return {};
@@ -207,7 +208,7 @@ function* forecastOf(
   return { forecast: forecastJson(forecast, nowMs, doubt ?? delay) };
 }
 
-/** The sentence after the name of the framework. Offers that it has not answered come first: it has resources. */
+/** The summary sentence, without the framework's name. Unanswered offers are named before any other obstacle. */
 function summaryOf(
   { lastOfferMs, reregisteredMs }: Framework,
   obstacles: readonly Obstacle[],
@@ -276,8 +277,8 @@ function needOf({ info }: Framework, [role, ...others]: readonly string[]): Quan
 }
 
 /**
- * `needs 64 cpus; the largest free agent has 16`, if no agent has enough; null if one has. Ends with a colon if nothing
- * is free: the reason for that follows.
+ * The text if no agent has enough free: `needs 64 cpus; the largest free agent has 16`; otherwise null. If nothing is
+ * free, it ends with a colon, and the caller appends the reason.
  */
 function shortage(need: Quantities, { mostFree, mostTotal }: ObstacleCount): string | null {
   for (const most of [mostTotal, mostFree]) {
@@ -292,7 +293,7 @@ function shortage(need: Quantities, { mostFree, mostTotal }: ObstacleCount): str
   return null;
 }
 
-/** `needs 2 gpus: it lacks the capability …`, if only agents that are not offered to the framework have enough. */
+/** The text if all large enough agents are closed to the framework: `needs 2 gpus: it lacks the capability …`. */
 function barred(need: Quantities, count: ObstacleCount, isFeasible: boolean, texts: TextContext): string | null {
   const missing = [...need].find(([name, milli]) => milli > (count.mostTotal.get(name) ?? 0));
   const barriers = [...count.barriers];
@@ -304,7 +305,7 @@ function barred(need: Quantities, count: ObstacleCount, isFeasible: boolean, tex
 
 /** Clients with a higher priority or a smaller share, which are offered free resources first. */
 function fairness({ state, visibility }: WhyContext, framework: Framework, [role]: readonly string[]): ReasonJson[] {
-  // The framework may have left the role in a pause.
+  // The framework may have left the role while the generator was suspended.
   if (role === undefined || !state.frameworks.has(framework.id) || !framework.roles.has(role)) return [];
   const { roles, frameworks } = state.allocator.precedence(framework.id, role);
   const reasons: ReasonJson[] = [];

@@ -96,7 +96,7 @@ function* explainTaskOf(context: WhyContext, text: string, framework: string | n
   return yield* explainTask(context, task.framework, task);
 }
 
-/** The framework of the role that has waited longest, and all of them with their last offer. */
+/** Explains a role by its longest-waiting framework, and lists its frameworks with the times of their last offers. */
 function* explainRole(context: WhyContext, text: string): Generator<'', ExplanationJson> {
   const { state, visibility } = context;
   const names = knownRoles(state).filter((name) => visibility === null || visibility.role(name));

@@ -30,7 +30,7 @@ export interface Obstacle {
   readonly role: string | null;
   readonly capability: string | null;
   agents: number;
-  /** Frameworks to which the free resources are offered, with `offered`. */
+  /** For the reason `offered`: the frameworks that hold the offers. */
   readonly others: Set<Framework>;
   /** When the first and the last filter ends, or since when the oldest offer is outstanding. */
   firstMs: number | null;
@@ -42,7 +42,7 @@ export interface NearAgent {
   readonly agent: Agent;
   readonly verdict: WaitVerdict;
   readonly reason: ObstacleReason;
-  /** Higher is closer. */
+  /** How close the agent's free resources come to the need; higher is closer. */
   readonly score: number;
 }
 
@@ -58,7 +58,7 @@ const OUT_OF_REACH: ReadonlySet<ObstacleReason> = new Set<ObstacleReason>([
   'disconnected',
 ]);
 
-/** With these reasons, more would be free without the agent's outstanding offers. */
+/** Reasons that may be due to outstanding offers. If the agent has any, those are reported instead. */
 const TOO_LITTLE: ReadonlySet<WaitReason> = new Set<WaitReason>(['used', 'minimum', 'demand', 'reserved']);
 
 /** The number of agents that are listed. */
@@ -70,18 +70,18 @@ export class ObstacleCount {
   /** Largest free and total amounts of an agent that may be offered, in thousandths. */
   readonly mostFree = new Map<string, number>();
   readonly mostTotal = new Map<string, number>();
-  /** Why agents with all that the framework needs are not offered to it, whatever is free. */
+  /** The obstacles that exclude agents which would be large enough for the framework's task. */
   readonly barriers = new Set<Obstacle>();
 
   constructor(
     private readonly state: MasterState,
     private readonly framework: Framework,
-    /** The amounts of the cluster, or those that the framework needs: the closest agent has the most of them. */
+    /** What free resources are scored against: the framework's need if `isNeed`, else the cluster's total. */
     private readonly measure: ReadonlyMap<string, number>,
     private readonly isNeed: boolean,
   ) {}
 
-  /** The most frequent first. */
+  /** The obstacles, sorted by the number of agents that they affect, most first. */
   obstacles(): Obstacle[] {
     return [...this.byKey.values()].sort((a, b) => b.agents - a.agents);
   }
@@ -106,7 +106,7 @@ export class ObstacleCount {
       if (reason === 'offered') for (const { framework } of agent.offers) obstacle.others.add(framework);
 
       if (!OUT_OF_REACH.has(reason)) {
-        // Equal agents mostly follow each other.
+        // Consecutive agents are often equal, so skip values that were just counted.
         if (last?.total.equals(agent.total) !== true) keepMost(this.mostTotal, agent.total);
         if (last?.free.equals(verdict.free) !== true) keepMost(this.mostFree, verdict.free);
         last = { total: agent.total, free: verdict.free };
@@ -116,7 +116,7 @@ export class ObstacleCount {
     }
   }
 
-  /** Of equally close agents, the earlier one comes first. */
+  /** Keeps the `NEAREST` agents with the highest scores. On a tie, the earlier agent wins. */
   private keepIfNear(candidate: NearAgent): void {
     if (candidate.score <= (this.near[NEAREST - 1]?.score ?? -Infinity)) return;
 
@@ -157,7 +157,9 @@ export class ObstacleCount {
     return [...agent.offers].some((offer) => offer.framework === this.framework) ? 'unanswered' : 'offered';
   }
 
-  /** The part of the need that is free, or the free part of the cluster. */
+  /**
+   * The fraction of the need that is free on the agent. Without a need: its free amounts as fractions of the cluster.
+   */
   private scoreOf({ free }: WaitVerdict): number {
     let score = this.isNeed ? 1 : 0;
     for (const [name, amount] of this.measure) {
@@ -168,7 +170,7 @@ export class ObstacleCount {
   }
 }
 
-/** What the framework waits for: unanswered offers come first, because it has resources. */
+/** The obstacle to report: the framework's own unanswered offers if there are any, else the most frequent one. */
 export function mainObstacle(obstacles: readonly Obstacle[]): Obstacle | undefined {
   return obstacles.find(({ reason }) => reason === 'unanswered') ?? obstacles[0];
 }
@@ -182,7 +184,7 @@ function noteTime(obstacle: Obstacle, atMs: number): void {
   obstacle.lastMs = Math.max(obstacle.lastMs ?? 0, atMs);
 }
 
-/** Ports count by their number. */
+/** The amount of a resource. For ranges and sets, such as ports, it is based on the number of items. */
 function amountIn(resources: Resources, name: string): number {
   return resources.get(name) || amountFor(resources, name);
 }

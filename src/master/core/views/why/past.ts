@@ -1,4 +1,6 @@
-/** What speaks against a forecast: the framework has declined every offer, or its latest tasks have failed. */
+/**
+ * Signs that resources are not what a framework lacks: it has declined every offer, or its latest tasks have failed.
+ */
 import type { TaskState } from '../../../../protocol/messages/task.js';
 import type { Framework } from '../../state.js';
 import type { NearAgent } from './obstacles.js';
@@ -6,10 +8,10 @@ import { amountText, cutName } from './text.js';
 
 const FAILURES: ReadonlySet<TaskState> = new Set<TaskState>(['TASK_FAILED', 'TASK_ERROR', 'TASK_DROPPED', 'TASK_LOST']);
 
-/** So many failures in a row are no accident. */
+/** The number of consecutive failed tasks from which they are reported. */
 const MIN_FAILURES = 3;
 
-/** `its latest 5 tasks have failed: Command exited with status 1`; null if one of the latest has not. */
+/** Describes a series of failures: `its latest 5 tasks have failed: Command exited with status 1`; else null. */
 export function failingText({ completedTasks, counters }: Framework): string | null {
   if (counters.live.TASK_RUNNING > 0) return null;
   const ended = completedTasks.toArray();
@@ -20,7 +22,7 @@ export function failingText({ completedTasks, counters }: Framework): string | n
   return `its latest ${failures} tasks have failed${message === '' ? '' : `: ${cutName(message)}`}`;
 }
 
-/** `it has declined all 12 offers, also of 4 cpus and 4096 MB of memory`; null if it has accepted one. */
+/** Describes a framework that only declines: `it has declined all 12 offers, also of 4 cpus …`; else null. */
 export function decliningText({ counters, tasks }: Framework, nearest: readonly NearAgent[]): string | null {
   const { offersAccepted, offersDeclined } = counters;
   if (offersDeclined === 0 || offersAccepted > 0 || tasks.size > 0) return null;

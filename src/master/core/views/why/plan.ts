@@ -22,7 +22,7 @@ interface Context {
 const MAX_FRAMEWORKS = 3;
 const MAX_AGENTS = 10;
 
-/** For the first of these roles in which a request with a duration waits; null if there is none. */
+/** The planned start in the first of these roles where a request with a duration waits; null if there is none. */
 export function* planOf(
   context: Context,
   framework: Framework,
@@ -30,7 +30,7 @@ export function* planOf(
 ): Generator<'', PlanJson | null> {
   const { state } = context;
   for (const role of roles) {
-    // The framework may have left the role in a pause.
+    // The framework may have left the role while the generator was suspended.
     if (!state.frameworks.has(framework.id) || !framework.roles.has(role)) continue;
     const { requests } = state.allocator.queue.demand({ frameworkId: framework.id, role }, context.request);
     const plan = yield* withPauses(state.allocator.explainPlan(framework.id, role, context.request), '' as const);
@@ -74,7 +74,7 @@ function inText(nowMs: number, atMs: number): string {
   return atMs <= nowMs ? 'now' : `in ${lengthText(atMs - nowMs)}`;
 }
 
-/** `40s`, `11m`, `2h 5m`, `3d 4h`: rounded up, and precise enough to tell two starts apart. */
+/** Formats a duration as `40s`, `11m`, `2h 5m` or `3d 4h`, rounded up. */
 function lengthText(ms: number): string {
   if (ms < 120_000) return `${Math.ceil(ms / 1000)}s`;
   const minutes = Math.ceil(ms / 60_000);

@@ -17,10 +17,10 @@ interface Context {
 }
 
 export interface QueueReasons {
-  /** What keeps it from resources that are free, or from all agents; null if there are just not enough. */
+  /** The rule that keeps the job from starting; null if there are simply too few free resources. */
   readonly cause: string | null;
   readonly reasons: readonly ReasonJson[];
-  /** By id, why it does not use an agent that has enough free resources. */
+  /** By agent id: why the job does not use an agent that has enough free resources. */
   readonly byAgent: ReadonlyMap<string, ReasonJson>;
 }
 
@@ -29,7 +29,7 @@ export function shownJobOf(id: string): string {
   return cutName(jobOfRequest(id));
 }
 
-/** `node1`, or `node1 and 2 other agents` */
+/** Names agents: `node1`, or `node1 and 2 other agents`. */
 function hostsText({ agents }: MasterState, [first = '', ...others]: readonly string[]): string {
   const host = cutName(agents.get(first as AgentId)?.info.hostname ?? first);
   return others.length === 0 ? host : `${host} and ${counted(others.length, 'other agent')}`;
@@ -106,7 +106,7 @@ function causesByAgent(found: QueueExplanation): Map<string, ReasonJson> {
   return causes;
 }
 
-/** Names the work without a time limit that a claim waits for, and the way past that claim. */
+/** Names the work without a time limit that blocks a claim, and says if a short duration would let the job borrow. */
 function unlimitedReasons(context: Context, { blocked, couldBorrow }: QueueExplanation): ReasonJson[] {
   const { agents, allocator } = context.state;
   const holders = new Set<string>();
@@ -127,7 +127,7 @@ function unlimitedReasons(context: Context, { blocked, couldBorrow }: QueueExpla
   return reasons;
 }
 
-/** Null if no such request waits in these roles. */
+/** Why the queued request with this id waits; null if it does not wait in these roles. */
 export function queueReasons(
   context: Context,
   framework: Framework,

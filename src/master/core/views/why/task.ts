@@ -1,4 +1,6 @@
-/** Explains what a task waits for, or that it runs. For a terminated one of no job: why its framework waits. */
+/**
+ * Explains what a task waits for, or that it runs. For an ended task outside jobs, it explains why its framework waits.
+ */
 import { timeBetween } from '../../../../base/duration.js';
 import type { ExplanationJson } from '../../../../protocol/master-responses.js';
 import { isTerminal } from '../../../../protocol/messages/task.js';
@@ -31,7 +33,7 @@ export function* explainTask(context: WhyContext, framework: Framework, task: Ta
     const last = task.statuses.at(-1);
     const cause = last?.reason === 'REASON_CONTAINER_PREEMPTED' ? `: ${last.message ?? 'preempted'}` : '';
     const summary = `${name} ended with ${task.state}${ago}${cause}.`;
-    // The framework of a job waits for other jobs, too.
+    // All jobs of a principal share one framework, so its wait says nothing about this task's job.
     if (framework.info.runsJobs === true) return { summary, ...about, reasons: [], agents: [] };
     const own = yield* explainFramework(context, framework, framework.roles.has(task.role) ? [task.role] : undefined);
     return { ...own, ...about, summary: `${summary} ${own.summary}` };
@@ -44,7 +46,7 @@ export function* explainTask(context: WhyContext, framework: Framework, task: Ta
   return { summary: `${name} ${text}.`, ...about, reasons: [{ reason, text }], agents: [] };
 }
 
-/** Agents assign devices, and pull the image, before they start a container. */
+/** What a staging task waits for: first its devices, then its image and executor. */
 function stagingText(task: Task): string {
   const devices = awaitedDevices(task);
   if (devices !== null) return devices;

@@ -21,13 +21,13 @@ export function nameOf({ id, info }: Framework): string {
 /** Maximum number of names in a sentence. */
 const MAX_NAMED = 3;
 
-/** `a, b, c and 7 more`. `total` includes those that may not be named. */
+/** Lists names as `a, b, c and 7 more`. `total` also counts those that the viewer may not see. */
 export function namesText(names: readonly string[], total = names.length): string {
   const named = names.slice(0, MAX_NAMED).map(cutName);
   return named.join(', ') + (total > named.length ? ` and ${total - named.length} more` : '');
 }
 
-/** ` for 3m`; '' for less than a second. */
+/** Formats the time since `fromMs` as ` for 3m`; empty if it is below a second. */
 export function forTime(fromMs: number | null, nowMs: number): string {
   return fromMs === null || nowMs - fromMs < 1_000 ? '' : ` for ${timeBetween(fromMs, nowMs)}`;
 }
@@ -42,7 +42,7 @@ const IN_MEGABYTES: ReadonlyMap<string, string> = new Map([
   ['disk', 'MB of disk'],
 ]);
 
-/** `64 cpus`, `4096 MB of memory` */
+/** Formats an amount with its resource: `64 cpus`, `4096 MB of memory`. */
 export function amountText(name: string, milli: number): string {
   return `${fromMilli(milli)} ${IN_MEGABYTES.get(name) ?? name}`;
 }
@@ -74,7 +74,7 @@ export interface TextContext {
   /** The number of all agents. */
   readonly total: number;
   readonly nowMs: number;
-  /** A job is explained. The master answers its offers, and those of other jobs. */
+  /** Whether the subject is a job. Its offers are answered by the master, so the texts must not blame the user. */
   readonly isJob: boolean;
   /** The host of the only agent that can run the work. */
   readonly home?: string | undefined;
@@ -82,11 +82,11 @@ export interface TextContext {
   readonly decliners: string | null;
   /** Why the master limits its offers. */
   readonly pacing?: string | undefined;
-  /** Whether the framework may be named. */
+  /** Whether the viewer may see a framework's name. */
   readonly isVisible: (framework: Framework) => boolean;
 }
 
-/** `ads`, or `ads and 2 other frameworks` */
+/** Names the frameworks that hold the offers: `ads`, or `ads and 2 other frameworks`. */
 function othersText({ others }: Obstacle, { isVisible }: TextContext): string {
   const named = [...others].find(isVisible);
   const more = others.size - (named === undefined ? 0 : 1);

@@ -1,6 +1,6 @@
 /**
- * Metrics of frameworks that wait for offers, by role and reason: the most frequent one of /why on a sample of the
- * agents. Computed on request.
+ * Counts the frameworks that wait for offers, by role and reason, for metrics. The reason is the most frequent obstacle
+ * that /why finds on a sample of the agents. Computed on request.
  */
 import type { Framework, MasterState } from '../../state.js';
 import { ObstacleCount, type ObstacleReason } from './obstacles.js';
@@ -51,7 +51,7 @@ export function* waitingMetrics(state: MasterState, nowMs: number): Generator<Re
   yield Object.fromEntries(counts);
 }
 
-/** Those that have waited longest come first. */
+/** The active frameworks without a recent offer, once for each unsuppressed role, longest wait first. */
 function waitingFrameworks({ frameworks }: MasterState, nowMs: number): Waiting[] {
   const waiting: Waiting[] = [];
   for (const framework of frameworks.values()) {

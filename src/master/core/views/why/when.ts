@@ -18,7 +18,7 @@ function unitFor(ms: number): (typeof UNITS)[number] {
   return UNITS.find(([one]) => ms >= 2 * one) ?? UNITS[3];
 }
 
-/** `4 to 9 minutes`, rounded outward; `9 minutes` if it starts now. */
+/** Formats an interval as `4 to 9 minutes`, rounded outward; as `9 minutes` if its lower end is 0. */
 export function intervalText(fromMs: number, toMs: number): string {
   const [size, unit] = unitFor(toMs);
   const from = Math.floor(fromMs / size);
