@@ -53,6 +53,7 @@ export function coreOptions(config: MasterConfiguration): MasterOptions['core'] 
     agentPingTimeoutMs: config.agentPingTimeoutMs,
     maxAgentPingTimeouts: config.maxAgentPingTimeouts,
     agentReregisterTimeoutMs: config.agentReregisterTimeoutMs,
+    outageListingTimeoutMs: config.outageListingTimeoutMs,
     agentRemovalRate: config.agentRemovalRate,
     recoveryAgentRemovalLimit: config.recoveryAgentRemovalLimit,
     registryGcIntervalMs: config.registryGcIntervalMs,

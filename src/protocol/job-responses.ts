@@ -60,6 +60,8 @@ export interface JobSummary {
   readonly change_failure?: string | null;
   /** Set while an instance of a service keeps crashing. Programs match `state`, so that does not say it. */
   readonly failing?: { readonly restarts: number };
+  /** Set while a service that has served has no healthy instance. */
+  readonly down?: boolean;
   /** These four are absent from older masters. */
   readonly priority?: number;
   /** Seconds since 1970; null if the plan has no start for it. Unless it is `promised`, it is an estimate. */
@@ -107,6 +109,8 @@ export interface InstanceView {
   readonly signal?: number | null;
   /** The index of the instance whose failure has stopped this one with its gang. Absent from older masters. */
   readonly failed_with?: number | null;
+  /** Set while its agent is silent; `healthy` is false then. */
+  readonly health_unknown?: boolean;
   /** While an instance of a service has a task, also an unhealthy one. Absent from older masters. */
   readonly address?: Pick<ServiceInstance, 'hostname' | 'ports'>;
 }

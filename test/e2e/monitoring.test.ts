@@ -71,7 +71,7 @@ test('each alert fires for its fault, and not on a healthy cluster', { skip }, a
   const [store, acls] = [join(directory, 'store'), join(directory, 'acls.json')];
   writeFileSync(acls, '{}');
   const ofMasters = { ...secure, port: 0, zk: etcd.url('/mete'), store };
-  const leader = await open(startMaster({ ...ofMasters, acls }));
+  const leader = await open(startMaster({ ...ofMasters, acls, agentReregisterTimeout: '10secs' }));
   await until(async () => (await read(`${leader.url}/metrics`)).includes('\nmete_master_leading 1'));
   const standby = await open(startMaster({ ...ofMasters, acls: '{}' }));
   const agent = await open(startAgent({ ...secure, master: leader.address }));
@@ -150,8 +150,13 @@ test('each alert fires for its fault, and not on a healthy cluster', { skip }, a
   await open(startAgent({ ...secure, master: leader.address, workDir, reconfigurationPolicy: 'any' }));
   await fires('MeteAgentConflict');
 
+  const db = { name: 'db', role: 'db', restart: 'always', command: 'sleep 600', volume: { path: 'data', size: '1MB' } };
+  assert.equal((await post('/jobs', { ...db, ...SMALL })).ok, true);
+  await until(async () => (await read(`${leader.url}/jobs/db`)).includes('"running":1'));
+
   await Promise.all([agent.close(), full.close()]);
   await fires('MeteNoAgents');
+  await fires('MeteJobAwaitsAgent', 'role="db"');
 
   const dead = await open(startEtcd());
   await dead.kill();

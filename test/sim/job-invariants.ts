@@ -1,7 +1,7 @@
 /** The guarantees of docs/run/services.md, checked during a play against what really runs and what the registry has. */
 import { countOf, maxUnavailableOf, shutdownDelayMsOf } from '../../src/jobs/core/policies.js';
 import { type JobCall, namesOf } from '../../src/jobs/core/events.js';
-import type { ControllerState } from '../../src/jobs/core/state.js';
+import type { ControllerState, Job } from '../../src/jobs/core/state.js';
 import { isTerminal, type TaskInfo } from '../../src/protocol/messages/task.js';
 import type { AgentId, TaskId } from '../../src/protocol/schema/schema.js';
 import type { JobEntry, StoredJob, StoredNotification } from '../../src/protocol/stored/jobs.js';
@@ -35,6 +35,17 @@ function resultIn(entry: JobEntry | undefined): string {
   return JSON.stringify([entry?.job.version, entry?.job.runs?.find(({ startedMs }) => startedMs), tasks]);
 }
 
+const PING_TIMEOUT_MS = 6000;
+
+/** The instances that an update may leave out: those without a volume whose last agent is missing. */
+function deadCount({ agents }: ControllerState, { stored: { spec }, instances }: Job): number {
+  if (spec.volume !== undefined) return 0;
+
+  const unhealthy = [...instances.values()].filter(({ index, task }) => index < countOf(spec) && !task?.isHealthy);
+  const hosts = unhealthy.flatMap(({ task, ended }) => (task ?? ended)?.agentId ?? []);
+  return hosts.filter((id) => (agents?.get(id)?.status ?? 'absent') === 'absent').length;
+}
+
 export class JobInvariants {
   readonly coverage = Object.fromEntries(COVERED.map((name) => [name, 0])) as Coverage;
   /** No task was lost, and no user asked for a repetition: each index of a run starts at most once. */
@@ -44,6 +55,9 @@ export class JobInvariants {
   private listed = new Set<TaskId>();
   /** When the shutdown delay of a task that was listed ends. */
   private readonly sparedUntil = new Map<TaskId, number>();
+  /** Agents that a new leader has awaited for longer than the ping timeout. For services they were unreachable. */
+  private readonly overdue = new Set<AgentId | undefined>();
+  private leaderSinceMs = 0;
   private registryNumber = 0;
   private readonly stored = new Map<string, StoredJob>();
   private readonly notifications = new Map<string, { isDelivered: boolean }>();
@@ -85,7 +99,10 @@ export class JobInvariants {
     this.launched.set(taskId, task);
     this.coverage.tasks++;
     const tasks = this.running().get(name) ?? [];
-    const isExcused = !/^(db|cron|store)\./.test(name) && tasks.some(({ agentId }) => this.wasUnreachable(agentId));
+    const isOfService = /^(web|app|node)\./.test(name);
+    const isExcused =
+      !/^(db|cron|store)\./.test(name) &&
+      tasks.some(({ agentId }) => this.wasUnreachable(agentId) || (isOfService && this.overdue.has(agentId)));
     if (tasks.length > 1 && !isExcused) this.fail(`${name} runs as ${tasks.map((one) => one.taskId).join()}`);
     if (name.startsWith('store.')) this.checkVolume(task);
     const parallel = [...this.running().keys()].filter((other) => other.startsWith('cron.')).length;
@@ -143,6 +160,10 @@ export class JobInvariants {
     const isCall = call !== null;
     this.checkFile(state, call, isRejected);
     for (const name of call === null ? [] : namesOf(call)) this.usedResults.delete(name);
+    if (this.world.nowMs - this.leaderSinceMs > PING_TIMEOUT_MS) {
+      for (const [id, { status }] of state.agents ?? []) if (status === 'absent') this.overdue.add(id);
+    }
+
     const listed = new Set<TaskId>();
     for (const [taskId, { phase, job, task: own }] of state.byTask) {
       const { isHealthy, isMoving } = own;
@@ -157,7 +178,7 @@ export class JobInvariants {
         this.sparedUntil.set(taskId, this.world.nowMs + shutdownDelayMsOf(spec));
         if (phase !== 'stopping' || isCall) continue;
         if (isMoving) this.coverage.moves++;
-        const least = (spec.everyAgent === true ? 0 : countOf(spec)) - maxUnavailableOf(spec);
+        const least = (spec.everyAgent === true ? 0 : countOf(spec) - deadCount(state, job)) - maxUnavailableOf(spec);
         if (job.healthy < least) this.fail(`${taskId} stops, and leaves ${job.healthy} healthy instances`);
       }
     }
@@ -167,6 +188,7 @@ export class JobInvariants {
 
   /** A new leader knows only what was stored, and its predecessor may have listed more. */
   leaderStarted(state: ControllerState): void {
+    this.leaderSinceMs = this.world.nowMs;
     for (const taskId of this.listed) {
       const instance = state.byTask.get(taskId);
       if (instance?.task.isHealthy !== false) continue;
@@ -180,7 +202,8 @@ export class JobInvariants {
     const untilMs = this.sparedUntil.get(taskId);
     if (untilMs !== undefined) this.coverage.delays++;
     const isEarly = this.listed.has(taskId) || this.world.nowMs < (untilMs ?? 0);
-    if (isEarly && !this.wasUnreachable(agentId)) this.fail(`${taskId} is killed before the end of its shutdown delay`);
+    if (isEarly && !this.wasUnreachable(agentId) && !this.overdue.has(agentId))
+      this.fail(`${taskId} is killed before the end of its shutdown delay`);
   }
 
   private registryChanged(): void {

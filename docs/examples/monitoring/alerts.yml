@@ -55,6 +55,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} agents are {{ $labels.state }}.'
+      - alert: MeteJobAwaitsAgent
+        expr: mete_instances_awaiting_agent > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} instances of the role {{ $labels.role }} wait for an unreachable agent; mete jobs names them.'
       - alert: MeteQueueStuck
         expr: mete_queue_wait_seconds > 3600
         for: 5m

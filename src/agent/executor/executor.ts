@@ -9,6 +9,7 @@
  * three seconds regardless of their kill policy.
  */
 import { startTimer } from '../../base/long-timer.js';
+import { KILL_GRACE_MS } from '../../base/mesos-defaults.js';
 import { hasCapability } from '../../protocol/messages/framework-capabilities.js';
 import type { KillCause } from '../../protocol/messages/kill-notice.js';
 import type { ExecutorCall, ExecutorEvent, MessageOf } from '../../protocol/messages/messages.js';
@@ -17,15 +18,7 @@ import { HOLDER_DONE, HOLDER_LABEL, signalIn, warningIn } from '../../protocol/m
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import { limitIn } from '../../protocol/messages/time-limit.js';
 import { killAfterNotice } from './kill-notice.js';
-import {
-  containerStatusOf,
-  finalReport,
-  graceOf,
-  type Group,
-  KILL_GRACE_MS,
-  type RunningTask,
-  stopWatching,
-} from './running-task.js';
+import { containerStatusOf, finalReport, graceOf, type Group, type RunningTask, stopWatching } from './running-task.js';
 import type { TaskEvents, TaskHandle } from './task-handle.js';
 import { awaitLimit, awaitWarning, changeLimit } from './time-limit.js';
 import { type TaskReport, Updates } from './updates.js';

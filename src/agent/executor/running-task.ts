@@ -1,14 +1,12 @@
 /** What the executor knows of a task, and how that decides its final report. */
 import { printDuration } from '../../base/duration.js';
+import { KILL_GRACE_MS } from '../../base/mesos-defaults.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
 import { killAfterNotice, type NoticedTask } from './kill-notice.js';
 import type { ProbePlace } from './probe.js';
 import type { TaskHandle } from './task-handle.js';
 import type { CheckStatus, TaskWatch } from './task-watch.js';
 import type { TaskReport } from './updates.js';
-
-/** Default grace period between SIGTERM and SIGKILL. */
-export const KILL_GRACE_MS = 3000;
 
 /** A task group: if one task fails, all are killed. */
 export interface Group {

@@ -17,6 +17,16 @@ export function shownState({ state, failing }: JobSummary): string {
   return failing === undefined ? state : 'FAILING';
 }
 
+/** On screens only: programs that read pipes or JSON do not know DOWN. */
+export function screenState(job: JobSummary): string {
+  return job.down === true && job.failing === undefined ? 'DOWN' : shownState(job);
+}
+
+export function healthyText({ healthy, health_unknown: isUnknown }: InstanceView): string {
+  if (isUnknown === true) return 'unknown';
+  return healthy ? 'yes' : 'no';
+}
+
 /** `, 7 restarts` for a failing service. */
 export function restartsText({ failing }: JobSummary): string {
   return failing === undefined ? '' : `, ${counted(failing.restarts, 'restart')}`;

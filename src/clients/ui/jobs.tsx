@@ -2,12 +2,13 @@
 import type { JSX } from 'preact';
 import {
   addressesOf,
-  frameworkOfInstance,
   changesOf,
+  frameworkOfInstance,
+  healthyText,
   inOrder,
   provenTitle,
   restartsText,
-  shownState,
+  screenState,
   specFacts,
 } from '../columns/jobs.js';
 import type { InstanceView, JobSummary, JobView, RunView, VersionView } from '../../protocol/job-responses.js';
@@ -31,6 +32,7 @@ const TONES: Readonly<Record<string, string>> = {
   SUCCEEDED: 'good',
   FAILED: 'bad',
   FAILING: 'bad',
+  DOWN: 'bad',
   BACKOFF: 'bad',
   MISSED: 'bad',
   STOPPED: '',
@@ -79,7 +81,7 @@ const RUN_TIMES: readonly Column<JobSummary>[] = [
 function jobColumns(hasSchedules: boolean): readonly Column<JobSummary>[] {
   return [
     { title: 'Job', value: ({ name }) => name, show: ({ name }) => <a href={link(['jobs', name])}>{name}</a> },
-    { title: 'State', value: shownState, show: (job) => <State of={shownState(job)} /> },
+    { title: 'State', value: screenState, show: (job) => <State of={screenState(job)} /> },
     { title: 'Instances', value: ({ running }) => running, show: (job) => progressOf(job) + restartsText(job) },
     ...(hasSchedules ? RUN_TIMES : []),
     {
@@ -127,7 +129,7 @@ export function JobsPage(): JSX.Element {
 function instanceColumns(job: JobView, now: number): Column<InstanceView>[] {
   const { name, service, spec } = job;
   const secondsOf = ({ started, ended }: InstanceView): number => Math.max(0, (ended ?? now) - (started ?? Infinity));
-  const health: Column<InstanceView> = { title: 'Healthy', value: ({ healthy }) => (healthy ? 'yes' : 'no') };
+  const health: Column<InstanceView> = { title: 'Healthy', value: healthyText };
   const address: Column<InstanceView> = { title: 'Address', value: (instance) => addressesOf(instance).join(', ') };
   return [
     { title: 'Instance', value: ({ index }) => index, show: ({ index }) => `${name}.${index}` },
@@ -259,7 +261,7 @@ function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
     <>
       <FactList
         of={[
-          { name: 'State', value: <State of={shownState(job)} /> },
+          { name: 'State', value: <State of={screenState(job)} /> },
           { name: 'Instances', value: progressOf(job) + restartsText(job) },
           { name: 'Next run', value: next === null ? '' : <Time at={next} isPlanned /> },
           ...specFacts(job.spec).map(([title, value]) => ({ name: title, value })),

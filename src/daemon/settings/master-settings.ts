@@ -22,6 +22,7 @@ import { PRICES } from '../../platform/settings/prices.js';
 import {
   bytes,
   duration,
+  DURATION_OR_UNLIMITED,
   FLAG,
   integer,
   LIST,
@@ -193,6 +194,11 @@ const MEMBERS = {
     MASTER_DEFAULTS.agentReregisterTimeoutMs,
     'timeout for a disconnected agent to reregister; Mesos requires at least 10mins',
     'agent_reregister_timeout',
+  ),
+  outageListingTimeoutMs: optional(
+    DURATION_OR_UNLIMITED,
+    'how long load balancers keep instances on unreachable agents beside healthy ones, if most agents fell silent ' +
+      'together; default: twice the time until an agent is unreachable',
   ),
   agentRemovalRate: optional(
     RATE,

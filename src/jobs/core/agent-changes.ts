@@ -2,17 +2,20 @@
  * The controller's reaction to changes of agents: services on every agent, volumes, and tasks that it does not know.
  */
 import { call } from '../../framework/driver/core/calls.js';
+import type { AgentId } from '../../protocol/schema/schema.js';
 import type { AgentList } from './agent-watch.js';
+import { releaseVacated } from './agents.js';
 import { adoptFramework } from './create.js';
 import { cancelMoves } from './drains.js';
 import type { ControllerEffects } from './events.js';
 import { setHealthy } from './instances.js';
 import { startIfDue } from './lifecycle.js';
+import { expireLostRun } from './lost-runs.js';
 import { noteMisplaced } from './misplaced.js';
 import { killStray } from './restore/adopt-task.js';
 import { adoptAllFindings } from './restore/adoption.js';
 import { isUndecided } from './restore/findings.js';
-import type { ControllerState, Job } from './state.js';
+import { type ControllerState, hasTask, type Job, mayRun } from './state.js';
 import { continueUpdateSoon } from './update.js';
 import { checkVolumes } from './volumes.js';
 import { checkSilentTasks } from './silent-tasks.js';
@@ -20,37 +23,44 @@ import { taskUnreachable } from './statuses.js';
 import { isService } from './policies.js';
 
 export function agentsChanged(state: ControllerState, list: AgentList, effects: ControllerEffects): void {
+  reconcileReturned(state, list, effects);
+
   state.agents = list.agents;
   state.outage = list.outage;
+  state.deadAfterMs = list.deadAfterMs;
   state.isListRequested = false;
   for (const [id, { hostname }] of list.agents) state.hostnames.set(id, hostname);
   adoptFramework(state);
   adoptAllFindings(state, effects);
   killUnknownTasks(state, list, effects);
-  relistReturned(state, list, effects);
   followRenamed(state, list);
-  checkSilentTasks(state, list, effects);
   noteMisplaced(state, list, effects);
   cancelMoves(state, effects);
-  if (list.areAbsentOverdue === true) unlistAbsent(state, list);
   for (const job of state.jobs.values()) {
-    if (job.counts.unreachable > 0 && isService(job.stored.spec)) replaceReleased(state, job, effects);
+    if (isService(job.stored.spec)) replaceLost(state, job, effects);
+    if (list.areAbsentOverdue === true && job.healthy > 0) unlistAbsent(state, job, list);
+    expireLostRun(state, job, effects);
     if (job.stored.volumes !== undefined && !job.awaitsAgents) checkVolumes(state, job, list);
-    const {
-      spec: { everyAgent },
-      volumes,
-    } = job.stored;
+
+    const { everyAgent } = job.stored.spec;
     if (everyAgent === true && !job.awaitsAgents) startIfDue(state, job, effects);
-    if (everyAgent === true || volumes !== undefined) continueUpdateSoon(state, job, effects);
+    if (everyAgent === true) releaseVacated(state, job, list);
+    continueUpdateSoon(state, job, effects);
   }
+  checkSilentTasks(state, list, effects);
 }
 
-/** Replaces the unreachable instances that no outage holds back. */
-function replaceReleased(state: ControllerState, job: Job, effects: ControllerEffects): void {
+/**
+ * Replaces the unreachable instances that no outage holds back. The master awaits the agents of a former leader for
+ * much longer than the ping timeout, but for a service they are unreachable then.
+ */
+function replaceLost(state: ControllerState, job: Job, effects: ControllerEffects): void {
   for (const instance of job.instances.values()) {
-    if (instance.phase === 'unreachable') taskUnreachable(state, instance, effects);
+    if (!hasTask(instance)) continue;
+
+    const isLost = mayRun(instance) && state.agents!.get(instance.task.agentId)?.isLost === true;
+    if (isLost || instance.phase === 'unreachable') taskUnreachable(state, instance, effects);
   }
-  continueUpdateSoon(state, job, effects);
 }
 
 /** An agent can change its hostname while its tasks run. */
@@ -67,20 +77,28 @@ function followRenamed(state: ControllerState, { agents, tasks }: AgentList): vo
   }
 }
 
-/** Instances on agents that were lost with the former leader get no more requests. They are replaced only later. */
-function unlistAbsent(state: ControllerState, { agents, outage }: AgentList): void {
-  for (const instance of state.byTask.values()) {
+/** Instances on agents that were lost with the former leader get no more requests, also if their job waits for them. */
+function unlistAbsent(state: ControllerState, job: Job, { agents, outage, expired }: AgentList): void {
+  for (const instance of [...job.instances.values()].filter(hasTask)) {
     const { agentId } = instance.task;
-    if (agents.get(agentId)?.status === 'absent' && outage?.has(agentId) !== true) setHealthy(state, instance, false);
+    const staysListed = outage?.has(agentId) === true && !expired.has(agentId);
+    if (agents.get(agentId)?.status === 'absent' && !staysListed) setHealthy(state, instance, false);
   }
 }
 
-/** If their agent returns, they do not wait for the next reconciliation, which may be a minute away by then. */
-function relistReturned({ byTask, driver }: ControllerState, { tasks }: AgentList, effects: ControllerEffects): void {
-  for (const { taskId, agentId } of tasks) {
-    const instance = byTask.get(taskId);
-    const isUnlisted = instance?.phase === 'starting' && instance.task.healthyMs !== null && !instance.task.isHealthy;
-    if (isUnlisted) call(driver, { type: 'RECONCILE', tasks: [{ taskId, agentId }] }, effects);
+/** If an absent agent returns, its unlisted tasks do not wait for the next reconciliation, which may be a minute away. */
+function reconcileReturned(state: ControllerState, { agents }: AgentList, effects: ControllerEffects): void {
+  const returned = new Set<AgentId>();
+  for (const [id, { status }] of state.agents ?? []) {
+    if (status === 'absent' && agents.get(id)?.isConnected === true) returned.add(id);
+  }
+  if (returned.size === 0) return;
+
+  for (const [taskId, { task }] of state.byTask) {
+    const { agentId, isUnconfirmed, isHealthy, address } = task;
+    const isUnlisted = isUnconfirmed && address !== null && !isHealthy;
+    if (isUnlisted && returned.has(agentId))
+      call(state.driver, { type: 'RECONCILE', tasks: [{ taskId, agentId }] }, effects);
   }
 }
 

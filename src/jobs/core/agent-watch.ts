@@ -7,15 +7,22 @@ import type { OfferMessage } from '../../protocol/messages/offer.js';
 import { isTerminal } from '../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import { collectFindings, type Findings, updateFindings } from './restore/findings.js';
-import { OutageWatch, type OutageStage } from '../../master/core/agents/outage.js';
-import { totalPingTimeoutMs } from '../../master/core/agents/pings.js';
+import { deadAfterMs, OutageWatch, type OutageStage } from '../../master/core/agents/outage.js';
+import { isOutOfContact, totalPingTimeoutMs } from '../../master/core/agents/pings.js';
 
 export const AGENT_POLL_MS = 1000;
+
+/** Agents retry a master that was down every 5 s. A shorter ping timeout must not make its restart replace instances. */
+const MIN_ABSENCE_MS = 8000;
 
 export interface AgentFacts extends Pick<OfferMessage, 'hostname' | 'attributes'> {
   /** `inactive`: disconnected, deactivated or out of disk. `absent`: it has not reregistered since the failover. */
   readonly status: 'active' | 'inactive' | 'draining' | 'absent';
   readonly isConnected: boolean;
+  /** It is registered, but disconnected or misses pings. */
+  readonly isSilent: boolean;
+  /** It has been absent for so long that services treat it as unreachable. */
+  readonly isLost: boolean;
   readonly hasDiskPressure: boolean;
   /** The ids of its persistent volumes. */
   readonly volumes: readonly string[];
@@ -30,9 +37,14 @@ export interface ReportedTask {
 export interface AgentList {
   /** Unreachable agents are not listed. */
   readonly agents: ReadonlyMap<AgentId, AgentFacts>;
+  readonly unreachable: ReadonlySet<AgentId>;
   readonly gone: ReadonlySet<AgentId>;
   /** The agents that have fallen silent together with most others; absent: none. */
   readonly outage?: ReadonlyMap<AgentId, OutageStage> | undefined;
+  /** Those of them that are past `--outage-listing-timeout`. */
+  readonly expired: ReadonlySet<AgentId>;
+  /** An agent that has been lost for this time is presumed dead. */
+  readonly deadAfterMs: number;
   /** The absent agents have been silent for as long as makes a registered one unreachable. */
   readonly areAbsentOverdue?: boolean;
   /** The tasks of jobs on the agents that have registered since the last list. */
@@ -43,14 +55,18 @@ interface Seen extends Pick<Agent, 'link' | 'checkpointed'> {
   readonly facts: AgentFacts;
 }
 
-function factsOf(
-  info: Agent['info'],
-  status: AgentFacts['status'],
-  volumes: string[],
-  isConnected = false,
-  hasDiskPressure = false,
-): AgentFacts {
-  return { hostname: info.hostname, attributes: info.attributes ?? [], status, isConnected, hasDiskPressure, volumes };
+function factsOf({ hostname, attributes = [] }: Agent['info'], known: Partial<AgentFacts>): AgentFacts {
+  return {
+    hostname,
+    attributes,
+    status: 'absent',
+    isConnected: false,
+    isSilent: false,
+    isLost: false,
+    hasDiskPressure: false,
+    volumes: [],
+    ...known,
+  };
 }
 
 /**
@@ -81,20 +97,26 @@ export function watchAgents(
     const silentMs = nowMs - (master.electedMs ?? nowMs);
     const isOverdue = silentMs >= totalPingTimeoutMs(master);
     const areAbsentOverdue = recoveredAgents.size > 0 && isOverdue;
+    const areAbsentLost = areAbsentOverdue && silentMs >= MIN_ABSENCE_MS;
     outage.update(nowMs);
-    sizes += ` ${areAbsentOverdue} ${outage.version}`;
+    sizes += ` ${areAbsentOverdue} ${areAbsentLost} ${outage.version}`;
     let isChanged = isForced || sizes !== before;
     const tasks: ReportedTask[] = [];
     for (const agent of agents.values()) {
       const { id, link, checkpointed, hasDiskPressure } = agent;
       const status = draining.has(id) ? 'draining' : agent.active ? 'active' : 'inactive';
+      const isSilent = isOutOfContact(agent);
       const last = seen.get(id);
-      const hasSameStatus = last?.facts.status === status && last.facts.hasDiskPressure === hasDiskPressure;
+      const hasSameStatus =
+        last?.facts.status === status &&
+        last.facts.hasDiskPressure === hasDiskPressure &&
+        last.facts.isSilent === isSilent;
       if (hasSameStatus && last.link === link && last.checkpointed === checkpointed) continue;
 
       isChanged = true;
       const volumes = checkpointed.lots.flatMap(({ descriptor }) => descriptor.disk?.persistence?.id ?? []);
-      seen.set(id, { link, checkpointed, facts: factsOf(agent.info, status, volumes, link !== null, hasDiskPressure) });
+      const facts = factsOf(agent.info, { status, isConnected: link !== null, isSilent, hasDiskPressure, volumes });
+      seen.set(id, { link, checkpointed, facts });
       if (last?.link === link) continue;
 
       if (findings !== null) collectFindings(findings, agent);
@@ -105,15 +127,18 @@ export function watchAgents(
     }
     if (findings !== null && updateFindings(findings, master, silentMs, isOverdue)) isChanged = true;
     if (!isChanged) return null;
-    const listed = new Map([...recoveredAgents].map(([id, info]) => [id, factsOf(info, 'absent', [])]));
+    const listed = new Map([...recoveredAgents].map(([id, info]) => [id, factsOf(info, { isLost: areAbsentLost })]));
     for (const [id, { facts }] of seen) {
       if (agents.has(id)) listed.set(id, facts);
       else seen.delete(id);
     }
     return {
       agents: listed,
+      unreachable: new Set(master.unreachableAgents.keys()),
       gone: new Set(goneAgents.keys()),
       outage: new Map(outage.agents),
+      expired: new Set(outage.expired),
+      deadAfterMs: deadAfterMs(master),
       areAbsentOverdue,
       tasks,
     };

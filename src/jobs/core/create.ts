@@ -102,6 +102,7 @@ export function createController(options: ControllerOptions): ControllerState {
     ended: new Set(),
     agents: null,
     outage: undefined,
+    deadAfterMs: 0,
     isListRequested: false,
     silentTasks: new Map(),
     hostnames: new Map(),
@@ -219,6 +220,7 @@ function recoverInstance(state: ControllerState, job: Job, stored: StoredInstanc
   state.lastNumber = Math.max(state.lastNumber, launchMs);
 
   const task = newTask(state, taskId, agentId, Math.min(launchMs, state.nowMs));
+  task.isUnconfirmed = true;
   task.isSurplus = isSurplus;
   task.address = stored.address ?? null;
   task.isChecked = stored.checked === true;

@@ -13,7 +13,7 @@ import { recentlyFailedOn } from './failing-agents.js';
 import { addLayout } from './layout.js';
 import { requestOf } from './needs.js';
 import { joinRoles } from './permissions.js';
-import { isService, maxPerAgentOf, volumeMbOf } from './policies.js';
+import { isBound, isService, maxPerAgentOf, volumeMbOf } from './policies.js';
 import {
   type ControllerState,
   type Instance,
@@ -25,7 +25,7 @@ import {
   roleOf,
 } from './state.js';
 import { agentsKeptByVolumes } from './volumes.js';
-import { agentOfRequest } from '../../base/request-id.js';
+import { agentOfRequest, printRequestId } from '../../base/request-id.js';
 
 /** The number of requests in one call. */
 const REQUESTS_PER_CALL = 1000;
@@ -38,11 +38,38 @@ function shareUserOf({ stored }: Job): string {
   return stored.principal === undefined ? (stored.spec.user ?? '') : '';
 }
 
+type Place = Pick<EndedTask, 'taskId' | 'agentId'>;
+
 interface Tasks {
   readonly runningOn: AgentId[];
-  /** The tasks of the instances that keep their place: those that run, and by request those that have ended. */
+  /** The tasks of the instances that keep their place: those that run, and by request those that may have ended. */
   readonly running: TaskId[];
-  readonly ended: Map<string, EndedTask[]>;
+  readonly ended: Map<string, Place[]>;
+}
+
+function addPlace({ ended }: Tasks, requestId: string, place: Place): void {
+  if (!ended.has(requestId)) ended.set(requestId, []);
+  ended.get(requestId)!.push(place);
+}
+
+/**
+ * The last task on each silent agent. A machine that has rebooted is allocated before the controller learns of its
+ * return, so the place must be there by then. It has a request of its own, which ends when the agent reports the task.
+ */
+function placesOnSilentAgents(job: Job): Place[] {
+  const { spec, stopped } = job.stored;
+  if (stopped === true) return [];
+
+  const vacated = spec.everyAgent === true ? job.vacated : undefined;
+  const places = [...(vacated ?? [])].map(([agentId, taskId]) => ({ taskId, agentId }));
+  const hasFewAgents = isBound(spec) || spec.constraints !== undefined || spec.anyOf !== undefined;
+  for (const { task, phase, index } of job.instances.values()) {
+    if (task?.isUnconfirmed !== true || !isWanted(job, index)) continue;
+
+    // After a failover all tasks are `starting`, and most of them can start anywhere.
+    if (hasFewAgents || phase !== 'starting') places.push({ taskId: task.id, agentId: task.agentId });
+  }
+  return places;
 }
 
 /** The scheduler owns the places of a service. The controller only names the latest task of each wanted instance. */
@@ -60,11 +87,12 @@ function tasksOf(job: Job): Tasks {
     if (!keepsPlaces || !isWanted(job, index)) continue;
 
     if (isLaunched) tasks.running.push(task.id);
-    else if (ended !== null && ended.cause !== 'preempted') {
-      const id = requestIdOf(instance);
-      if (!tasks.ended.has(id)) tasks.ended.set(id, []);
-      tasks.ended.get(id)!.push(ended);
-    }
+    else if (ended !== null && ended.cause !== 'preempted') addPlace(tasks, requestIdOf(instance), ended);
+  }
+
+  for (const place of keepsPlaces ? placesOnSilentAgents(job) : []) {
+    const id = printRequestId(spec.name, 'on', place.agentId);
+    if (tasks.ended.get(id)?.some(({ taskId }) => taskId === place.taskId) !== true) addPlace(tasks, id, place);
   }
   return tasks;
 }

@@ -8,6 +8,7 @@ import type { ExecutorId, TaskId } from '../../protocol/schema/schema.js';
 import { call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
 import { setHealthy, setPhase, setSilent } from './instances.js';
+import { requestAgentList } from './lost-agents.js';
 import { hasHealth, isService, shutdownDelayMsOf } from './policies.js';
 import { amend, type ControllerState, type Instance, type LaunchedInstance, isWanted } from './state.js';
 import { timerOf } from './timers.js';
@@ -82,6 +83,10 @@ export function killIfDue(state: ControllerState, instance: Instance, effects: C
   if (instance.phase !== 'stopping' || state.nowMs < instance.killMs) return;
 
   const { id: taskId, agentId, trailers = [] } = instance.task;
+
+  // The master answers no KILL for an agent that it still awaits, so the next list ends the wait.
+  if (state.agents?.get(agentId)?.isLost === true) requestAgentList(state, effects);
+
   // Its task may run another index by now.
   if (instance.isCancelled && trailers.length > 0) return;
 

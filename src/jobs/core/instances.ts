@@ -69,6 +69,7 @@ export function newTask(
     isHealthy: false,
     healthyMs: null,
     healthError: '',
+    isUnconfirmed: false,
     isKilling: false,
     isMoving: false,
     isSurplus: false,

@@ -13,8 +13,9 @@ import { exclude, isNewlyFailing } from './failing-agents.js';
 import { gangVariables, placeGang } from './gang.js';
 import { newTask, setPhase } from './instances.js';
 import { layoutOf } from './layout.js';
+import { isStranded } from './lost-agents.js';
 import type { Launch } from './placement.js';
-import { hasHealth } from './policies.js';
+import { hasHealth, isBound } from './policies.js';
 import { withRange } from './ranges.js';
 import { addMark } from './restore/take-notes.js';
 import {
@@ -102,6 +103,14 @@ function regularFirst(instance: Instance): Instance {
   return instance;
 }
 
+/** An instance that an update has stopped gets its place back before one that has lost its agent. */
+function strandedLast(state: ControllerState, instance: Instance): Instance {
+  const { job } = instance;
+  if (!state.updating.has(job) || isBound(job.stored.spec) || !isStranded(state, instance)) return instance;
+
+  return [...job.ready].find((other) => isRegular(job, other.index) && !isStranded(state, other)) ?? instance;
+}
+
 /** The first instance of a request that is `ready`. */
 function firstReady({ placement }: Job, request: string): Instance | undefined {
   return placement.waiting.get(request)?.first((one) => one.phase === 'ready' && one.requestId === request);
@@ -123,7 +132,7 @@ function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects:
   let last: ReturnType<typeof shareWithVolume> = null;
   let made: MadeTask | null = null;
   for (let asking = firstReady(job, offer.request!); asking !== undefined; asking = firstReady(job, offer.request!)) {
-    const instance: Instance = regularFirst(asking);
+    const instance: Instance = strandedLast(state, regularFirst(asking));
     const hasRoom = tasks.length < room && (tasks.length === 0 || tasks.length * sizeOf(spec) <= SIZE_PER_OFFER);
     const isSameShare: boolean = last !== null && isPlain && left.contains(last.resources);
     const share: ReturnType<typeof shareWithVolume> = !hasRoom
@@ -162,6 +171,7 @@ function beginLaunch(
   noteAbandonedTask(state, instance);
   const task = newTask(state, `${spec.name}.${index}.${state.lastNumber.toString(36)}` as TaskId, offer.agentId);
   state.hostnames.set(offer.agentId, offer.hostname);
+  job.vacated?.delete(offer.agentId);
   instance.revision = revision;
   instance.size = layoutOf(spec) === null ? null : quantitiesToRecord(share.resources.scalarQuantities());
   task.isChecked = spec.health !== undefined;

@@ -43,6 +43,7 @@ export function addJob(state: ControllerState, stored: StoredJob): Job {
     surge: 0,
     placement: newPlacement(),
     progressMs: state.nowMs,
+    lossMs: state.nowMs,
     unplacedMs: null,
     endedMs: 0,
     crash: null,

@@ -21,6 +21,7 @@ import { killIfDue, warmTimerFired } from './health.js';
 import { removeInstance } from './instances.js';
 import { matchOffers } from './launch.js';
 import { forgetJob, stopJob } from './lifecycle.js';
+import { expireLostRun } from './lost-runs.js';
 import { deliver, post, webhookPosted } from './notify.js';
 import { checkPermissions, joinRoles } from './permissions.js';
 import { isBatch, isLost } from './policies.js';
@@ -29,6 +30,7 @@ import { adoptFindings } from './restore/adoption.js';
 import { followRollback } from './restore/rollback.js';
 import { failUnstartable } from './restore/unstartable.js';
 import { resumeSchedule, runIfDue } from './schedule.js';
+import { failOpen } from './silent-tasks.js';
 import { amend, type ControllerState, isOver, type Job, type LaunchedInstance } from './state.js';
 import { awaitRetry, handleStatus, retryTimerFired } from './statuses.js';
 import { announceLimit, sendLimit, withholdStaleLimit } from './time-limits.js';
@@ -78,6 +80,7 @@ function reduceOne(state: ControllerState, event: ControllerEvent, effects: Cont
     if (state.amended.size > 0) adoptFindings(state, state.amended, effects);
   } while (hasFollowersToCheck(state) || state.ending.size > 0);
   checkWaiting(state, effects);
+  if (state.silentTasks.size > 0) failOpen(state, event.type === 'AgentsChanged', effects);
   if (state.amended.size > 0) {
     for (const job of state.amended) awaitBegin(state, job, effects);
     checkPermissions(state, state.amended);
@@ -187,7 +190,9 @@ const OWN_TIMERS: Readonly<Record<OwnTimer, Handler<string>>> = {
   failing: endAvoidance,
   kill: ofTask(killIfDue),
   limit: ofJob(sendLimit),
+  expire: ofJob(expireLostRun),
   progress: ofJob(continueUpdateSoon),
+  stranded: ofJob(continueUpdateSoon),
   unplaced: ofJob(unplacedTimerFired),
   schedule: ofJob(runIfDue),
   notify: ofJob((_state, job, effects) => post(job, effects)),

@@ -1,7 +1,8 @@
 /**
  * Silence is not death. An instance of a service remembers the healthy task that it had on an unreachable agent, until
  * it has a healthy task again. If the silent task returns first, it stays, and its replacement is killed. In an outage
- * (master/core/agents/outage.ts) it also stays listed, and its replacement waits for its turn.
+ * (master/core/agents/outage.ts) its replacement waits for its turn, and it stays listed: for a time, and after that
+ * while its service has no healthy instance.
  */
 import { call } from '../../framework/driver/core/calls.js';
 import { outcomeOf } from '../../framework/task/core/outcome.js';
@@ -12,18 +13,14 @@ import type { AgentId } from '../../protocol/schema/schema.js';
 import type { AgentList } from './agent-watch.js';
 import type { ControllerEffects } from './events.js';
 import { describeEnd, newTask, setHealthy, setPhase, setSilent } from './instances.js';
+import { isAgentLost, requestAgentList } from './lost-agents.js';
 import { isService } from './policies.js';
 import { killStray } from './restore/adopt-task.js';
-import { type ControllerState, isWanted, type LaunchedInstance } from './state.js';
-
-/** Whether the list of agents is from before this one became unreachable. */
-function isListOutdated({ agents }: ControllerState, agentId: AgentId): boolean {
-  return agents === null || agents.has(agentId);
-}
+import { type ControllerState, type Instance, isWanted, type LaunchedInstance } from './state.js';
 
 /** Undefined if the agent is lost by itself. Only a current list can tell that. */
 function stageOf(state: ControllerState, agentId: AgentId): OutageStage | undefined {
-  return isListOutdated(state, agentId) ? 'held' : state.outage?.get(agentId);
+  return isAgentLost(state, agentId) ? state.outage?.get(agentId) : 'held';
 }
 
 /** The agent of an instance is unreachable. Returns whether its replacement must wait. */
@@ -39,10 +36,7 @@ export function noteSilence(state: ControllerState, instance: LaunchedInstance, 
     setSilent(state, instance, { taskId, agentId, revision, address, checked, listed });
   }
 
-  if (phase !== 'unreachable' && isListOutdated(state, agentId) && !state.isListRequested) {
-    state.isListRequested = true;
-    effects.push({ type: 'ListAgents' });
-  }
+  if (phase !== 'unreachable' && !isAgentLost(state, agentId)) requestAgentList(state, effects);
   return stage === 'held' && isWanted(job, index);
 }
 
@@ -65,29 +59,53 @@ export function noteReturn(state: ControllerState, status: TaskStatus, effects: 
   const task = isReplaced ? newTask(state, taskId, agentId, Math.min(launchMsIn(taskId), state.nowMs)) : present;
   task.address = { ...address, hostname: state.hostnames.get(agentId) ?? address.hostname };
   task.isChecked = checked;
+  task.isUnconfirmed = true;
   task.healthyMs ??= state.nowMs;
   instance.revision = revision;
   setPhase(state, instance, 'running', task);
   setHealthy(state, instance, true);
-  if (revision < job.stored.revision) state.updating.add(job);
+}
+
+function setListed(state: ControllerState, instance: Instance, listed: boolean): void {
+  const silent = instance.silent!;
+  if (silent.listed !== listed) setSilent(state, instance, { ...silent, listed });
+}
+
+/**
+ * Call it before changed services are published. One without a healthy instance lists its silent ones again. Only a
+ * current list of agents unlists them, since the instance that has become healthy may be the first of many to return.
+ */
+export function failOpen(state: ControllerState, isListCurrent: boolean, effects: ControllerEffects): void {
+  const { outage, changedServices, jobs } = state;
+  if (outage === undefined || outage.size === 0) return;
+
+  for (const job of [...changedServices].flatMap((name) => jobs.get(name) ?? [])) {
+    for (const instance of job.instances.values()) {
+      if (instance.silent === null || !outage.has(instance.silent.agentId)) continue;
+
+      if (job.healthy === 0) setListed(state, instance, true);
+      else if (instance.silent.listed && !isListCurrent) requestAgentList(state, effects);
+    }
+  }
 }
 
 export function checkSilentTasks(
   state: ControllerState,
-  { agents, gone }: AgentList,
+  { agents, gone, expired }: AgentList,
   effects: ControllerEffects,
 ): void {
   for (const instance of [...state.silentTasks.values()]) {
-    const silent = instance.silent!;
-    const { taskId, agentId } = silent;
+    const { taskId, agentId } = instance.silent!;
     if (gone.has(agentId)) {
       setSilent(state, instance, null);
     } else if (agents.get(agentId)?.isConnected === true) {
       // Its status may have come before this controller was subscribed, and a new leader sends none for a lost task.
       state.driver.tasks.set(taskId, { agentId, lastStatusMs: 0 });
       call(state.driver, { type: 'RECONCILE', tasks: [{ taskId, agentId }] }, effects);
-    } else if (silent.listed && stageOf(state, agentId) === undefined) {
-      setSilent(state, instance, { ...silent, listed: false });
+    } else if (stageOf(state, agentId) === undefined) {
+      setListed(state, instance, false);
+    } else if (expired.has(agentId)) {
+      setListed(state, instance, instance.job.healthy === 0);
     }
   }
 }

@@ -47,6 +47,8 @@ export interface InstanceTask {
   healthyMs: number | null;
   /** Why its latest health check failed; empty if it did not. */
   healthError: string;
+  /** Its agent has not reported it since it was unreachable, or since the failover. */
+  isUnconfirmed: boolean;
   /** Its agent has acknowledged a kill. */
   isKilling: boolean;
   /** Its agent is draining. */
@@ -131,7 +133,9 @@ export interface Job {
   readonly queued: Set<Instance>;
   /** With `everyAgent`: the agent of each wanted index. */
   readonly agents: Map<number, AgentId>;
-  /** Number of healthy instances. */
+  /** With `everyAgent`: the last task on each agent that was lost. It keeps the place of the next one there. */
+  vacated?: Map<AgentId, TaskId>;
+  /** Number of instances that were last reported healthy. Users see `healthyCount`. */
   healthy: number;
   /** It has not started: it waits for other jobs. */
   isHeld: boolean;
@@ -144,6 +148,8 @@ export interface Job {
   readonly placement: Placement<Instance>;
   /** When its update began, or an instance last became healthy. */
   progressMs: number;
+  /** When an instance last became unreachable, or was released for replacement. */
+  lossMs: number;
   /** When a service reports that it has `ready` instances; null while it has none. */
   unplacedMs: number | null;
   /** The most indices for its next task (ranges.ts); absent: one. */
@@ -219,7 +225,8 @@ export interface ControllerState {
   /** Null until the first `AgentsChanged`. */
   agents: AgentList['agents'] | null;
   outage: AgentList['outage'];
-  /** A silent task waits for a new list of agents. */
+  deadAfterMs: AgentList['deadAfterMs'];
+  /** `ListAgents` has not been answered yet. */
   isListRequested: boolean;
   /** Instances by their silent task. */
   readonly silentTasks: Map<TaskId, Instance>;

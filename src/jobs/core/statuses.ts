@@ -95,6 +95,18 @@ function killUnknown(state: ControllerState, status: TaskStatus, effects: Contro
   call(state.driver, message, effects);
 }
 
+/** The agent of a task is back. An update may have ended without it. */
+function confirm(state: ControllerState, { job, task, revision }: LaunchedInstance): void {
+  task.isUnconfirmed = false;
+  if (!isService(job.stored.spec)) return;
+
+  state.changedDemand.add(job);
+  if (revision >= job.stored.revision || state.updating.has(job)) return;
+
+  job.progressMs = state.nowMs;
+  state.updating.add(job);
+}
+
 function isAlive(
   state: ControllerState,
   instance: LaunchedInstance,
@@ -103,6 +115,8 @@ function isAlive(
   effects: ControllerEffects,
 ): void {
   const { task } = instance;
+  if (task.isUnconfirmed) confirm(state, instance);
+
   task.isKilling ||= status.state === 'TASK_KILLING';
   if (instance.phase === 'stopping') {
     if (status.state === 'TASK_RUNNING') noteStart(task, status, receivedMs);
@@ -132,6 +146,12 @@ function isAlive(
 /** Its task may still run. It is replaced or waits for its agent. */
 export function taskUnreachable(state: ControllerState, instance: LaunchedInstance, effects: ControllerEffects): void {
   const { job, phase, index, task } = instance;
+  if (!task.isUnconfirmed) {
+    task.isUnconfirmed = true;
+    job.lossMs = state.nowMs;
+    state.changedDemand.add(job);
+  }
+
   const isHeld = noteSilence(state, instance, effects);
   if (isHeld || waitsForAgents(job.stored.spec)) {
     if (phase !== 'stopping') setPhase(state, instance, 'unreachable', task);
@@ -151,6 +171,7 @@ export function taskUnreachable(state: ControllerState, instance: LaunchedInstan
     noteAbandonedTask(state, instance);
     state.changedInstances.add(instance);
   }
+  job.lossMs = state.nowMs;
   instance.backoffs = 0;
   // A task that was being stopped is killed if its agent returns.
   setPhase(state, instance, 'ready', phase === 'stopping' ? null : task);

@@ -9,7 +9,18 @@ export const TIMERS = {
 
 /** Timers of one task or job, such as `kill:TASK`. */
 export type OwnTimer =
-  'begin' | 'avoid' | 'failing' | 'warm' | 'kill' | 'limit' | 'progress' | 'unplaced' | 'schedule' | 'notify';
+  | 'begin'
+  | 'avoid'
+  | 'failing'
+  | 'warm'
+  | 'kill'
+  | 'limit'
+  | 'expire'
+  | 'progress'
+  | 'stranded'
+  | 'unplaced'
+  | 'schedule'
+  | 'notify';
 
 export function timerOf(kind: OwnTimer, id: string): string {
   return `${kind}:${id}`;

@@ -11,6 +11,7 @@ import { chooseAgents } from './agents.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
 import { addInstance, describeEnd, removeInstance, setPhase } from './instances.js';
+import { awaitsAgent, isStranded } from './lost-agents.js';
 import { notify, notifyFailing } from './notify.js';
 import { isBatch, isOutdated, isService, maxSurgeOf, maxUnavailableOf, progressDeadlineOf } from './policies.js';
 import {
@@ -150,10 +151,20 @@ function agentOf({ agents }: ControllerState, { task }: Instance): AgentFacts | 
   return task === null ? undefined : agents?.get(task.agentId);
 }
 
-/** Whether an instance can neither end nor start again before its agent returns. */
-export function awaitsAgent(state: ControllerState, instance: Instance): boolean {
-  const { phase } = instance;
-  return phase === 'unreachable' || (phase === 'stopping' && state.agents !== null && !agentOf(state, instance));
+/**
+ * When an update stops waiting for stranded instances. Until then their agents may return, or their replacements start.
+ * An instance of a service on every agent has no replacement, and stands in for no other.
+ */
+function giveUpMsOf({ deadAfterMs }: ControllerState, { stored, lossMs }: Job): number {
+  return stored.spec.everyAgent === true ? 0 : lossMs + deadAfterMs;
+}
+
+/** The instances that an update leaves out. Without any other, nothing could prove the new version. */
+function deadInstances(state: ControllerState, job: Job): ReadonlySet<Instance> {
+  if (state.nowMs < giveUpMsOf(state, job)) return new Set();
+
+  const stranded = [...job.instances.values()].filter((one) => isRegular(job, one.index) && isStranded(state, one));
+  return new Set(stranded.length < wantedCount(job) ? stranded : []);
 }
 
 function isOld({ revision, task, job }: Instance): boolean {
@@ -189,10 +200,11 @@ function isIrreplaceable(state: ControllerState, instance: Instance): boolean {
 function continueUpdate(state: ControllerState, job: Job, effects: ControllerEffects): void {
   if (!state.updating.has(job) || job.awaitsAgents || isOutdated(job.stored.spec)) return;
   const { spec, stopped, onTrial } = job.stored;
-  const count = wantedCount(job);
+  const dead = deadInstances(state, job);
+  const count = wantedCount(job) - dead.size;
   if ([...job.instances.values()].some(({ task }) => task?.isSurplus)) endUnwanted(state, job);
   const launched = [...job.instances.values()].filter(hasTask).filter((one) => mayRun(one) && one.phase !== 'stopping');
-  const old = launched.filter(isOld);
+  const old = launched.filter((one) => isOld(one) && !dead.has(one));
   // A new leader does not count on instances before their agent has confirmed them.
   const healthy = launched.filter(({ task, phase }) => task.isHealthy && phase === 'running');
   const isComplete = old.length === 0 && healthy.filter(({ index }) => isRegular(job, index)).length === count;
@@ -205,7 +217,14 @@ function continueUpdate(state: ControllerState, job: Job, effects: ControllerEff
     return;
   }
   const isDrain = onTrial !== true && old.every(({ revision }) => revision === job.stored.revision);
-  if (!isDrain && endIfOverdue(state, job, old, effects)) return;
+
+  // Instances with volumes may need a quorum, so their dead ones count against `maxUnavailable`.
+  const excused = spec.volume === undefined || spec.everyAgent === true ? dead : new Set<Instance>();
+  if (!isDrain && endIfOverdue(state, job, old, excused, effects)) return;
+
+  const atMs = giveUpMsOf(state, job);
+  if (atMs > state.nowMs) effects.push({ type: 'SetTimer', timer: timerOf('stranded', spec.name), atMs });
+
   const surge = Math.min(maxSurgeOf(spec), old.length);
   if (surge > job.surge) {
     job.surge = surge;
@@ -213,7 +232,7 @@ function continueUpdate(state: ControllerState, job: Job, effects: ControllerEff
   }
   // With `everyAgent`, an instance on an agent that is no longer suitable stands in for no other.
   const counts = ({ task }: LaunchedInstance): boolean => !task.isSurplus || spec.everyAgent !== true;
-  let dispensable = healthy.filter(counts).length - (count - maxUnavailableOf(spec));
+  let dispensable = healthy.filter(counts).length - (wantedCount(job) - excused.size - maxUnavailableOf(spec));
   // A drain has a deadline, so its instances come first.
   for (const instance of old.filter(counts).sort((a, b) => Number(b.task.isMoving) - Number(a.task.isMoving))) {
     if (isIrreplaceable(state, instance)) continue;
@@ -226,9 +245,11 @@ export function delayOf(state: ControllerState, instance: Instance): string | nu
   const { phase, task, message, revision, job } = instance;
   if (phase === 'ready') {
     const status = homeStatusOf(state, instance);
-    if (status === 'draining') return `waits${placeText(state, instance)}: that agent is drained`;
-    if (status === 'inactive') return `waits${placeText(state, instance)}: that agent ${inactivityOf(state, instance)}`;
-    return `waits for resources${placeText(state, instance)}`;
+    const place = placeText(state, instance);
+    if (homeOf(instance) !== null && isStranded(state, instance)) return `waits${place}: that agent is unreachable`;
+    if (status === 'draining') return `waits${place}: that agent is drained`;
+    if (status === 'inactive') return `waits${place}: that agent ${inactivityOf(state, instance)}`;
+    return `waits for resources${place}`;
   }
   if (phase === 'running' && isIrreplaceable(state, instance)) {
     return `is not replaced while agent ${hostOf(state, task.agentId)} ${inactivityOf(state, instance)}`;
@@ -257,10 +278,12 @@ export function placeText(state: ControllerState, instance: Instance): string {
 }
 
 /** Why the instances of a service are late: none has become healthy for `progressDeadline`. Null if they are not. */
-export function overdueText(state: ControllerState, job: Job): string | null {
+export function overdueText(state: ControllerState, job: Job, ignored?: ReadonlySet<Instance>): string | null {
   const deadline = progressDeadlineOf(job.stored.spec);
   if (state.nowMs < job.progressMs + msOf(deadline)) return null;
   for (const instance of job.instances.values()) {
+    if (ignored?.has(instance) === true) continue;
+
     const delay = awaitsAgent(state, instance) ? 'is unreachable' : delayOf(state, instance);
     if (delay !== null) return `no progress for ${deadline}: instance ${instance.index} ${delay}`;
   }
@@ -275,10 +298,16 @@ export function lacksAgents({ stored: { spec, stopped }, agents }: Job): boolean
  * At its deadline, a version on trial is rolled back, and a restart is given up. Other updates have nothing to return
  * to, so they are reported and go on. Returns whether the update has ended.
  */
-function endIfOverdue(state: ControllerState, job: Job, old: readonly Instance[], effects: ControllerEffects): boolean {
+function endIfOverdue(
+  state: ControllerState,
+  job: Job,
+  old: readonly Instance[],
+  ignored: ReadonlySet<Instance>,
+  effects: ControllerEffects,
+): boolean {
   const { spec, pending, revision, onTrial } = job.stored;
   const deadlineMs = msOf(progressDeadlineOf(spec));
-  const why = overdueText(state, job);
+  const why = overdueText(state, job, ignored);
   if (why === null) {
     // Old instances may be slow to end, which is not the fault of the new ones.
     if (state.nowMs >= job.progressMs + deadlineMs) job.progressMs = state.nowMs;

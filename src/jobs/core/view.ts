@@ -19,9 +19,10 @@ import { blockedBy, describeObstacle } from './after-instances.js';
 import { blockerOf, obstacleFor } from './after.js';
 import { changedFields } from './changed-fields.js';
 import { restartsOf } from './ended-task.js';
+import { expectedCount, healthyCount, isKnownHealthy, isStranded } from './lost-agents.js';
 import { misplacedText } from './misplaced.js';
 import { FAILING_MS } from './notify.js';
-import { isLost, isOutdated, isService } from './policies.js';
+import { hasHealth, isLost, isOutdated, isService } from './policies.js';
 import { listedTaskId, rangeObstacleOf } from './ranges.js';
 import { outdatedText, unadoptedText } from './restore/unadopted.js';
 import {
@@ -55,7 +56,8 @@ const STATES: Readonly<Record<Phase, string>> = {
   stopped: 'STOPPED',
 };
 
-export function stateOf({ updating }: ControllerState, job: Job): JobState {
+export function stateOf(state: ControllerState, job: Job): JobState {
+  const { updating } = state;
   const { counts, stored } = job;
   const { spec } = stored;
   if (stored.stopped === true) return isOver(job) ? 'STOPPED' : 'STOPPING';
@@ -66,7 +68,7 @@ export function stateOf({ updating }: ControllerState, job: Job): JobState {
   const launched = counts.running + counts.starting + counts.storing;
   // A new leader takes the health of instances from the registry, before their agents have confirmed that they run.
   const up = spec.health === undefined ? counts.running : Math.min(job.healthy, counts.running);
-  if (isService(spec)) return up >= wantedCount(job) ? 'RUNNING' : launched > 0 ? 'STARTING' : 'WAITING';
+  if (isService(spec)) return up >= expectedCount(state, job) ? 'RUNNING' : launched > 0 ? 'STARTING' : 'WAITING';
   // The indices of a range run before they are reported.
   const hasRanges = (job.rangeSize ?? 1) > 1 && launched > 0;
   return counts.running > 0 || hasRanges ? 'RUNNING' : launched > 0 ? 'STARTING' : 'WAITING';
@@ -80,6 +82,18 @@ export function isFailing({ nowMs }: ControllerState, job: Job): boolean {
   const { crash, stored, healthy } = job;
   if (crash === null || !isService(stored.spec) || stored.stopped === true) return false;
   return nowMs - crash.atMs < (healthy < wantedCount(job) ? FAILING_MS : SETTLING_MS);
+}
+
+/** Whether a service that has served has no healthy instance. The gap in an update of a single one does not count. */
+export function isDown(state: ControllerState, job: Job): boolean {
+  const { stored, healthy, instances } = job;
+  if (!isService(stored.spec) || stored.stopped === true || healthy > 0 || wantedCount(job) === 0) return false;
+
+  const all = [...instances.values()];
+  if (all.some((instance) => instance.silent !== null || isStranded(state, instance))) return true;
+
+  const hasRun = all.some(({ ended, task }) => ended !== null || task?.healthyMs != null);
+  return hasRun && stored.wasHealthy === true && !state.updating.has(job);
 }
 
 /** How often the current instances of a job have started again. */
@@ -185,8 +199,12 @@ function changeFailureOf(state: ControllerState, job: Job): string | null {
   if (blocked > 0 && blocked + succeeded + failed === job.instances.size) return blockedBy(state, job)?.blocker ?? null;
   const isUpdating = state.updating.has(job);
   if (!isService(spec) || stopped === true || (onTrial === true && isUpdating)) return null;
-  const hasUnplaced = [...job.ready].some(({ task, ended }) => task === null && ended === null);
-  const isLate = wasHealthy !== true || isUpdating || hasUnplaced || lacksAgents(job);
+  const hasUnplaced = [...job.ready].some(
+    (one) => one.task === null && one.ended === null && !(spec.everyAgent === true && isStranded(state, one)),
+  );
+  const isLeftOut = (one: Instance): boolean => one.revision < job.stored.revision && isStranded(state, one);
+  const hasLeftOut = spec.everyAgent !== true && [...job.instances.values()].some(isLeftOut);
+  const isLate = wasHealthy !== true || isUpdating || hasUnplaced || hasLeftOut || lacksAgents(job);
   return isLate && ![...job.instances.values()].some(({ task }) => task?.isMoving) ? overdueText(state, job) : null;
 }
 
@@ -216,9 +234,9 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
     role: spec.role ?? '*',
     principal: stored.principal ?? null,
     service: isService(spec),
-    count: wantedCount(job),
+    count: expectedCount(state, job),
     running: counts.running,
-    healthy: job.healthy,
+    healthy: healthyCount(state, job),
     waiting: unlaunched + counts.storing + counts.trailing + counts.starting + counts.unreachable,
     succeeded: counts.succeeded,
     failed: counts.failed,
@@ -235,13 +253,16 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
     ended: endOf(job),
     change_failure: changeFailureOf(state, job),
     ...(isFailing(state, job) ? { failing: { restarts: restartsIn(job) } } : {}),
+    ...(isDown(state, job) ? { down: true } : {}),
   };
 }
 
 /** An instance without a task shows its last one. The end of a former task says nothing about a healthy instance. */
-function viewInstance(instance: Instance): InstanceView {
+function viewInstance(state: ControllerState, instance: Instance): InstanceView {
   const { index, phase, task, failures, message } = instance;
-  const { agentId = null, startedMs, isHealthy: healthy = false, address = null } = task ?? {};
+  const { agentId = null, startedMs, isHealthy = false, isUnconfirmed = false, address = null } = task ?? {};
+  const healthy = isKnownHealthy(state, instance);
+  const isUnknown = hasHealth(instance.job.stored.spec) && !healthy && (isHealthy || isUnconfirmed);
   const last = task === null && phase !== 'ready' && phase !== 'queued' ? instance.ended : null;
   return {
     index,
@@ -251,12 +272,13 @@ function viewInstance(instance: Instance): InstanceView {
     healthy,
     failures,
     retry: instance.phase === 'delayed' ? instance.retryMs / 1000 : null,
-    message: healthy ? '' : message,
+    message: isHealthy ? '' : message,
     started: secondsOf(task === null ? last?.startedMs : (startedMs ?? undefined)),
     ended: secondsOf(last?.endedMs),
     ...viewExit(instance.exit),
     failed_with: instance.failedWith,
     ...(address === null ? {} : { address }),
+    ...(isUnknown ? { health_unknown: true } : {}),
   };
 }
 
@@ -300,7 +322,7 @@ export function viewJob(state: ControllerState, job: Job, limit: number, indices
     framework_id: state.driver.frameworkId,
     spec: stored.spec,
     previous: previousOf(job)?.spec ?? null,
-    instances: sorted.slice(0, limit).map(viewInstance),
+    instances: sorted.slice(0, limit).map((instance) => viewInstance(state, instance)),
     instances_total: instances.size,
     runs: (stored.runs ?? []).map(viewRun),
     versions: viewVersions(job),

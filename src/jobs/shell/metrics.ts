@@ -1,7 +1,8 @@
 /** The metrics of jobs, from the state of their controllers. */
 import { gauge, counter, type Metric, type Sample } from '../../platform/telemetry/typed-metrics.js';
+import { awaitingCount, expectedCount, healthyCount } from '../core/lost-agents.js';
 import { isService } from '../core/policies.js';
-import { isOver, isStartable, type Job, roleOf, wantedCount } from '../core/state.js';
+import { isOver, isStartable, type Job, roleOf } from '../core/state.js';
 import { isFailing } from '../core/view.js';
 import type { FoundJob } from './found-job.js';
 
@@ -10,6 +11,7 @@ interface RoleFigures {
   refused: number;
   waiting: number;
   running: number;
+  awaiting: number;
   stalledMs: number;
 }
 
@@ -22,16 +24,17 @@ export interface JobFigures {
   readonly schedules: readonly FoundJob[];
 }
 
-/** Looks at each job once, and only at the instances of services. */
+/** Looks at each job once, and only at the instances of services and of jobs that may wait for an agent. */
 export function jobFiguresOf(jobs: readonly FoundJob[], nowMs: number): JobFigures {
   const roles = new Map<string, RoleFigures>();
   const active = jobs.filter(({ job }) => !isOver(job));
-  for (const { job } of active) {
-    const role = roles.get(roleOf(job)) ?? { jobs: 0, refused: 0, waiting: 0, running: 0, stalledMs: 0 };
+  for (const { state, job } of active) {
+    const role = roles.get(roleOf(job)) ?? { jobs: 0, refused: 0, waiting: 0, running: 0, awaiting: 0, stalledMs: 0 };
     roles.set(roleOf(job), role);
     role.jobs++;
     if (job.refusal !== '') role.refused++;
     role.running += job.counts.running;
+    role.awaiting += awaitingCount(state, job);
     if (job.counts.ready === 0 || !isStartable(job)) continue;
 
     role.waiting += job.counts.ready;
@@ -78,6 +81,7 @@ export const JOB_METRICS: readonly Metric<Source>[] = [
   ),
   byRole('mete_instances_running', 'Instances of jobs that run.', ({ running }) => running),
   byRole('mete_instances_waiting', 'Instances that wait for resources.', ({ waiting }) => waiting),
+  byRole('mete_instances_awaiting_agent', 'Instances that wait for an unreachable agent.', ({ awaiting }) => awaiting),
   byRole(
     'mete_queue_wait_seconds',
     'Longest time for which a job has waited for resources since its last change, or the last end of its tasks.',
@@ -87,7 +91,7 @@ export const JOB_METRICS: readonly Metric<Source>[] = [
     'mete_service_instances_wanted',
     'Instances that a service should have.',
     OF_JOB,
-    each('services', ({ job }) => wantedCount(job)),
+    each('services', ({ state, job }) => expectedCount(state, job)),
   ),
   gauge(
     'mete_service_instances_running',
@@ -97,9 +101,9 @@ export const JOB_METRICS: readonly Metric<Source>[] = [
   ),
   gauge(
     'mete_service_instances_healthy',
-    'Instances of a service that are healthy.',
+    'Instances of a service that are healthy. Those on silent agents do not count.',
     OF_JOB,
-    each('services', ({ job }) => job.healthy),
+    each('services', ({ state, job }) => healthyCount(state, job)),
   ),
   gauge(
     'mete_service_failing',

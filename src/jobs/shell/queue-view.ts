@@ -19,7 +19,7 @@ import { layoutOf, needsOfTask } from '../core/layout.js';
 import { requestOf } from '../core/needs.js';
 import { countOf, shownPriorityOf } from '../core/policies.js';
 import { hasTask, isOver, roleOf } from '../core/state.js';
-import { awaitsAgent } from '../core/update.js';
+import { awaitsAgent } from '../core/lost-agents.js';
 import { noticeOf } from '../core/view.js';
 import type { FoundJob } from './found-job.js';
 import { lastInfoOf, volumesOn } from '../../master/core/agents/record.js';

@@ -1,13 +1,14 @@
 /** Selects and orders jobs for a page of `GET /jobs`, without making the summary of each. */
 import { isService } from '../core/policies.js';
 import { isOver, roleOf } from '../core/state.js';
-import { isFailing, stateOf } from '../core/view.js';
+import { isDown, isFailing, stateOf } from '../core/view.js';
 import type { FoundJob } from './found-job.js';
 
 function textOf({ state, job }: FoundJob): string {
   const { spec, principal = '' } = job.stored;
   const shown = isFailing(state, job) ? 'failing' : stateOf(state, job);
-  return `${spec.name} ${spec.displayName ?? ''} ${roleOf(job)} ${principal} ${shown}`.toLowerCase();
+  const down = isDown(state, job) ? 'down' : '';
+  return `${spec.name} ${spec.displayName ?? ''} ${roleOf(job)} ${principal} ${shown} ${down}`.toLowerCase();
 }
 
 /** Services and schedules, then what runs, then what waits, then what has ended. */

@@ -39,6 +39,8 @@ export interface MasterConfig {
   readonly maxAgentPingTimeouts?: number;
   /** Timeout for a disconnected agent to reregister; after it the agent is unreachable. */
   readonly agentReregisterTimeoutMs?: number;
+  /** How long instances on unreachable agents stay listed in an outage. Absent: twice the total ping timeout. */
+  readonly outageListingTimeoutMs?: number | 'unlimited';
   /**
    * Maximum share (0 to 1) of the agents in the registry that may be missing after a failover. If more are missing at
    * the timeout, the master exits instead of marking them unreachable.
@@ -97,6 +99,7 @@ type Optional =
   | 'acls'
   | 'cluster'
   | 'agentRemovalRate'
+  | 'outageListingTimeoutMs'
   | 'maxReportedTasks'
   | 'maxExecutorsPerAgent';
 export type MasterSettings = Required<Omit<MasterConfig, Optional>> & Pick<MasterConfig, Optional>;

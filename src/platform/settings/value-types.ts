@@ -122,6 +122,18 @@ export function duration(bounds: Bounds = { min: 0 }): ValueType<number> {
   };
 }
 
+export const DURATION_OR_UNLIMITED: ValueType<number | 'unlimited'> = {
+  ...duration(),
+  form: '<duration|unlimited>',
+  read(value, source) {
+    if (value === 'unlimited') return value;
+    if (Number.isFinite(millisecondsOf(value))) return duration().read(value, source);
+
+    return rejectValue(source, value, 'it is not a duration', `give unlimited, or one such as ${DURATION_EXAMPLES}`);
+  },
+  print: (value) => (value === 'unlimited' ? value : printDuration(value)),
+};
+
 /** A size in bytes: `512MB`, `1.5G`, `64MiB`; a plain number is bytes. */
 export function bytes(bounds: Bounds = { min: 0 }): ValueType<number> {
   return {

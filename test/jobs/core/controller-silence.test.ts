@@ -82,8 +82,11 @@ test('while some agents answer, replacements start one agent at a time, and each
 test('instances with volumes are not replaced in an outage', () => {
   const on = serving(3, { count: 3, role: 'db', volume: { path: 'data', size: '10MB' } });
   cut(on, 1, 2);
+  on.advance(8000);
+  assert.equal(on.listed().length, 3);
+
   on.advance(60_000);
-  assert.deepEqual([on.launched.length, on.listed().length], [3, 3]);
+  assert.deepEqual([on.launched.length, on.listed().length], [3, 1]);
 });
 
 for (const agents of [1, 2, 3]) {

@@ -52,7 +52,8 @@ const MASTER: Topics = {
   Offers:
     'allocation-interval reoffer-interval first-offers offer-* min-allocatable-resources filter-gpu-resources ' +
     'whitelist allocator-* heartbeat-interval',
-  Agents: 'agent-* max-agent-ping-timeouts recovery-agent-removal-limit require-agent-domain max-executors-per-agent',
+  Agents:
+    'agent-* max-agent-ping-timeouts outage-* recovery-agent-removal-limit require-agent-domain max-executors-per-agent',
   'History (docs/run/history.md)': 'history history-*',
   'Limits of memory': 'max-*',
   Process: `${PROCESS} journal webui-dir strict-mesos-api`,

@@ -1,7 +1,7 @@
 /**
  * Detects an outage: most agents have fallen silent together. The fault is then more likely with the master or its
  * network than with each of them. Agents are still marked unreachable, as frameworks expect. But services keep their
- * instances listed, and the leader gives way to a standby. docs/internals/agent-identity.md has the rules.
+ * instances listed for a time, and the leader gives way to a standby. docs/internals/agent-identity.md has the rules.
  */
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { MasterState } from '../state.js';
@@ -21,6 +21,11 @@ export function returnTimeMs(master: MasterState): number {
   return Math.max(MIN_RETURN_MS, totalPingTimeoutMs(master));
 }
 
+/** A machine that has been unreachable for this time is presumed dead. */
+export function deadAfterMs(master: MasterState): number {
+  return 2 * totalPingTimeoutMs(master);
+}
+
 function isMost(silent: number, answering: number): boolean {
   return silent > 1 && silent > answering;
 }
@@ -28,10 +33,16 @@ function isMost(silent: number, answering: number): boolean {
 export class OutageWatch {
   /** The agents of the outage; empty if there is none. */
   readonly agents = new Map<AgentId, OutageStage>();
-  /** Grows with each change of `agents`. */
+  /** Those of them whose instances are listed only if their service has no healthy one. */
+  readonly expired = new Set<AgentId>();
+  /** Grows with each change of `agents` or `expired`. */
   version = 0;
   /** Whether most agents have been silent for the whole ping timeout. */
   isOverdue = false;
+  /** When each agent of the outage became unreachable, or overdue after a failover. */
+  private readonly lostMs = new Map<AgentId, number>();
+  /** When an expired agent last returned. */
+  private healedMs = -Infinity;
   private hasBegun = false;
   private lastMajorityMs = 0;
   private nextReleaseMs = 0;
@@ -49,7 +60,12 @@ export class OutageWatch {
     const late = [...agents.values()].filter(isOutOfContact).map(({ id }) => id);
     const silent = new Set([...awaited, ...late]);
     const answering = agents.size + recoveredAgents.size - silent.size;
-    for (const id of this.agents.keys()) if (!silent.has(id) && !unreachableAgents.has(id)) this.remove(id);
+    for (const id of this.agents.keys()) {
+      if (silent.has(id) || unreachableAgents.has(id)) continue;
+
+      if (this.expired.has(id) && agents.has(id)) this.healedMs = nowMs;
+      this.remove(id);
+    }
 
     // Operators switch drained agents off on purpose.
     const recent = [...unreachableAgents].filter(([, atMs]) => Math.abs(nowMs - atMs) <= this.togetherMs);
@@ -64,6 +80,7 @@ export class OutageWatch {
     const overdue = [...this.agents.keys()].filter((id) => !agents.has(id) || removals.waiting.has(id));
     this.isOverdue = isMost(overdue.length, answering + this.agents.size - overdue.length);
     this.release(nowMs, agents.size > late.length);
+    this.expire(nowMs);
   }
 
   /** Agents that become unreachable within this time have fallen silent together. */
@@ -91,16 +108,37 @@ export class OutageWatch {
 
   /** The first release comes one interval after an agent answers, since the others may be about to follow it. */
   private release(nowMs: number, isAnyAnswering: boolean): void {
-    const { unreachableAgents, settings } = this.master;
+    const { agents, settings } = this.master;
     if (isAnyAnswering && nowMs < this.nextReleaseMs) return;
 
     this.nextReleaseMs = nowMs + settings.agentPingTimeoutMs;
     if (!isAnyAnswering) return;
 
-    const held = [...this.agents].filter(([id, stage]) => stage === 'held' && unreachableAgents.has(id));
+    const held = [...this.agents].filter(([id, stage]) => stage === 'held' && !agents.has(id));
     for (const [id] of held.slice(0, Math.ceil(RELEASED_SHARE * this.agents.size))) {
       this.agents.set(id, 'released');
       this.version++;
+    }
+  }
+
+  /** When a long partition heals, the others get time to follow the first agent, which would else get all requests. */
+  private expire(nowMs: number): void {
+    const { agents, unreachableAgents, settings } = this.master;
+    const { outageListingTimeoutMs: timeoutMs = deadAfterMs(this.master) } = settings;
+    if (timeoutMs === 'unlimited') return;
+
+    const isHealing = nowMs - this.healedMs < returnTimeMs(this.master);
+    for (const id of this.agents.keys()) {
+      if (agents.has(id)) continue;
+
+      // The clock of a former leader may have been ahead.
+      const lostMs = this.lostMs.get(id) ?? Math.min(nowMs, unreachableAgents.get(id) ?? nowMs);
+      this.lostMs.set(id, lostMs);
+
+      const isExpired = !isHealing && nowMs - lostMs >= timeoutMs;
+      if (isExpired !== this.expired.has(id)) this.version++;
+      if (isExpired) this.expired.add(id);
+      else this.expired.delete(id);
     }
   }
 
@@ -113,6 +151,8 @@ export class OutageWatch {
 
   private remove(id: AgentId): void {
     this.agents.delete(id);
+    this.expired.delete(id);
+    this.lostMs.delete(id);
     this.version++;
   }
 }

@@ -2,7 +2,17 @@
 import { timeBetween } from '../../../../base/duration.js';
 import { invalid } from '../../../../base/errors.js';
 import { integer } from '../../../../platform/settings/value-types.js';
-import { endOf, hasEnded, inOrder, provenTitle, specFacts, restartsText, shownState } from '../../../columns/jobs.js';
+import {
+  endOf,
+  hasEnded,
+  healthyText,
+  inOrder,
+  provenTitle,
+  restartsText,
+  screenState,
+  shownState,
+  specFacts,
+} from '../../../columns/jobs.js';
 import type { RangeObstacle, RunView } from '../../../../protocol/job-responses.js';
 import { clientOf, type ShowFlags } from '../../client-flags.js';
 import type { CommandContext } from '../../context.js';
@@ -89,7 +99,7 @@ function jobTable(jobs: readonly JobSummary[], terminal: TerminalSize): string {
     ['#', ({ position }) => String(position ?? '')],
     ['NAME', ({ name }) => name],
     ['DISPLAY NAME', (job) => job.display_name ?? ''],
-    ['STATE', shownState],
+    ['STATE', screenState],
     ['INSTANCES', (job) => instancesText(job) + restartsText(job)],
     ['PRIORITY', ({ priority = 0 }) => (priority === 0 ? '' : String(priority))],
     ['START', startText],
@@ -172,8 +182,8 @@ export async function showJobs(words: readonly string[], flags: ShowJobFlags, co
     context.err(wrapWords(text, context.terminal.columns, '  '));
   }
 
-  // After a failover, the state of running instances is unknown at first; only their health is stored.
-  const isUnknown = response.jobs.some(({ state, healthy, running }) => state === 'STARTING' || healthy > running);
+  // After a failover, the state of running instances is unknown at first.
+  const isUnknown = response.jobs.some(({ state }) => state === 'STARTING' || state === 'UPDATING');
   const missing = isUnknown ? await missingTasks(request) : null;
   if (missing !== null) context.err(`mete: ${missing}`);
 }
@@ -192,11 +202,11 @@ function instanceTable({ instances, service, spec }: JobView, terminal: Terminal
   const hasHealth = service || spec.health !== undefined;
   const shortId = shortIdsAmong(instances.flatMap(({ agent_id: id }) => id ?? []));
   const rows = instances.map((instance) => {
-    const { index, state, healthy, retry, started = null, ended = null } = instance;
+    const { index, state, retry, started = null, ended = null } = instance;
     return [
       String(index),
       retry === null ? state : `${state} ${timeBetween(Date.now(), retry * 1000, Math.ceil)}`,
-      ...(hasHealth ? [healthy ? 'yes' : 'no'] : []),
+      ...(hasHealth ? [healthyText(instance)] : []),
       instance.task_id ?? '',
       shortId(instance.agent_id ?? ''),
       started === null ? '' : `${ageText(started)} ago`,
@@ -257,7 +267,7 @@ export async function showJob(text: string, flags: ShowJobFlags, context: Comman
         ['Job', name],
         ['Number', job.number ? String(job.number) : ''],
         ['Display name', job.display_name ?? ''],
-        ['State', shownState(job)],
+        ['State', terminal.isTerminal ? screenState(job) : shownState(job)],
         ['Message', job.message],
         ['Instances', job.state === 'SCHEDULED' ? String(job.count) : instancesText(job) + restartsText(job)],
         ['Next run', next === null ? '' : `${clockText(next)} (${untilText(next)})`],

@@ -1,0 +1,45 @@
+/**
+ * Scheduled runs on lost agents. Executors enforce time limits without a master, so after its limit and its kill timeout
+ * a task has ended on any machine. The run then ends here, too, and no longer blocks its schedule.
+ */
+import { KILL_GRACE_MS } from '../../base/mesos-defaults.js';
+import { msOf, timeLimitMsOf } from '../../framework/task/core/template.js';
+import type { TaskStatus } from '../../protocol/messages/task.js';
+import type { ControllerEffects } from './events.js';
+import { isAgentLost } from './lost-agents.js';
+import { type ControllerState, hasTask, type Job, type LaunchedInstance, mayRun } from './state.js';
+import { taskEnded } from './statuses.js';
+import { timerOf } from './timers.js';
+
+/** Infinity without a time limit. A task has the limits of the version that launched it. */
+function latestEndMsOf({ job, revision, task }: LaunchedInstance): number {
+  const { spec } = job.versions.find((version) => version.revision === revision) ?? job.stored;
+  const graceMs = spec.killTimeout === undefined ? KILL_GRACE_MS : msOf(spec.killTimeout);
+  const startMs = task.startedMs ?? Math.max(task.launchedMs, job.lossMs);
+  return startMs + (timeLimitMsOf(spec) ?? Infinity) + graceMs;
+}
+
+/** Ends the instances whose time is over, and sets the timer for the others. With a volume, no later run could start. */
+export function expireLostRun(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  const { name, schedule, volume } = job.stored.spec;
+  if (schedule === undefined || volume !== undefined) return;
+
+  let nextMs = Infinity;
+  for (const instance of job.instances.values()) {
+    if (!hasTask(instance) || !mayRun(instance) || !isAgentLost(state, instance.task.agentId)) continue;
+
+    const endMs = latestEndMsOf(instance);
+    if (endMs > state.nowMs) nextMs = Math.min(nextMs, endMs);
+    else taskEnded(state, instance, instance.task, timedOut(instance), effects);
+  }
+  if (nextMs < Infinity) effects.push({ type: 'SetTimer', timer: timerOf('expire', name), atMs: nextMs });
+}
+
+function timedOut({ task }: LaunchedInstance): TaskStatus {
+  return {
+    taskId: task.id,
+    state: 'TASK_FAILED',
+    reason: 'REASON_MAX_COMPLETION_TIME_REACHED',
+    message: 'its agent is unreachable, and its time limit has passed; its result is unknown',
+  };
+}

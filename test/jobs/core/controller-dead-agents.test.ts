@@ -1,0 +1,237 @@
+/** Jobs on a simulated cluster whose machines return late or never, with the default timeouts and no operator. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { awaitingCount } from '../../../src/jobs/core/lost-agents.js';
+import type { JobSpec } from '../../../src/protocol/messages/job.js';
+import fc from '../../property.js';
+import { seedCount } from '../../seeds.js';
+import { ControlledCluster } from './controlled-cluster.js';
+
+const TIMEOUTS = { agentPingTimeoutMs: 15_000, maxAgentPingTimeouts: 5, agentReregisterTimeoutMs: 600_000 };
+const UNREACHABLE_MS = 92_000;
+const LISTED_MS = 150_000;
+
+const WEB = { name: 'web', command: 'x', restart: 'always' } as const;
+const VOLUME = { role: 'db', volume: { path: 'data', size: '10MB' } };
+const ONE_EACH = { count: 3, maxPerAgent: 1 };
+
+function running(agents: number, spec: Partial<JobSpec>, settings = {}): ControlledCluster {
+  const on = new ControlledCluster(agents, ['rack:first'], { ...TIMEOUTS, ...settings });
+  on.advance(2000);
+  on.create(spec);
+  on.advance(10_000);
+  return on;
+}
+
+function cutPower(on: ControlledCluster, ...hosts: string[]): void {
+  for (const host of hosts) on.cluster.crashAgent(host);
+  for (const executor of [...on.cluster.executors.values()]) {
+    if (hosts.includes(executor.host) && !executor.ended) on.cluster.killExecutor(executor, 9);
+  }
+}
+
+function awaiting({ cluster }: ControlledCluster): number {
+  const { state } = cluster.jobs!;
+  return awaitingCount(state, state.jobs.get('web')!);
+}
+
+const commands = (on: ControlledCluster): unknown[] => on.infos().map(({ command }) => command?.value);
+
+for (const withMaster of [false, true]) {
+  const when = withMaster ? 'with the master' : 'under a leader';
+  const lose = (on: ControlledCluster, ...hosts: string[]): void => {
+    cutPower(on, ...hosts);
+    if (withMaster) on.failOver();
+  };
+
+  test(`instances that die ${when} are not healthy, and leave the list for good`, () => {
+    const on = running(3, ONE_EACH);
+    lose(on, 'a2', 'a3');
+    on.advance(35_000);
+    assert.deepEqual([on.job().healthy, on.view().instances.filter((one) => one.health_unknown).length], [1, 2]);
+
+    on.advance(LISTED_MS);
+    assert.deepEqual([on.job().healthy, on.listed().length], [1, 3]);
+    on.advance(60_000);
+    assert.equal(on.listed().length, 1);
+
+    on.failOver();
+    for (let turn = 0; turn < 70; turn++) {
+      on.advance(10_000);
+      assert.equal(on.listed().length, 1);
+    }
+  });
+
+  test(`a service whose machines all die ${when} is down, and stays listed`, () => {
+    const on = running(3, { everyAgent: true });
+    lose(on, 'a1', 'a2', 'a3');
+    on.advance(900_000);
+    assert.deepEqual([on.job().down, on.job().healthy, on.job().count, on.listed().length], [true, 0, 3, 3]);
+  });
+
+  test(`three of five instances that die ${when} are replaced within three minutes`, () => {
+    const on = running(5, { count: 5 });
+    lose(on, 'a3', 'a4', 'a5');
+    on.advance(180_000);
+    assert.deepEqual([on.job().healthy, on.listed()], [5, [...on.tasks().values()].flat()]);
+  });
+
+  test(`a service stops although its machines died ${when}`, () => {
+    const on = running(3, ONE_EACH);
+    lose(on, 'a1', 'a2', 'a3');
+    on.advance(UNREACHABLE_MS);
+    on.call({ type: 'STOP', name: 'web' });
+    on.advance(5000);
+    assert.deepEqual([on.job().state, on.listed()], ['STOPPED', []]);
+  });
+
+  for (const spec of [VOLUME, { unreachable: 'wait' }, { restart: 'never', requeue: false }] as const) {
+    test(`a job with ${JSON.stringify(spec)} reports that it waits for a machine that died ${when}`, () => {
+      const on = running(2, { count: 2, resources: { cpus: 5 }, ...spec });
+      lose(on, 'a2');
+      on.cluster.addAgent('a3', 'cpus:8;mem:4096;disk:1000', '');
+      on.advance(700_000);
+      assert.deepEqual([on.launched.length, awaiting(on)], [2, 1]);
+    });
+  }
+
+  for (const timeout of ['5mins', undefined]) {
+    test(`a scheduled run whose machine dies ${when} ${timeout ? 'ends after its' : 'waits without a'} timeout`, () => {
+      const on = running(1, {
+        restart: 'never',
+        schedule: '* * * * *',
+        killTimeout: '1mins',
+        ...(timeout && { timeout }),
+      });
+      while (on.job().running === 0) on.advance(1000);
+      lose(on, 'a1');
+      on.cluster.addAgent('a2', 'cpus:8;mem:4096', '');
+      on.advance(345_000);
+      assert.equal(on.job().last_run?.state, 'RUNNING');
+
+      on.advance(80_000);
+      assert.equal(on.launched.length, timeout ? 2 : 1);
+      assert.equal(on.view().runs.filter(({ state }) => state === 'FAILED').length, timeout ? 1 : 0);
+    });
+  }
+
+  for (const spec of [VOLUME, { everyAgent: true }, { constraints: { rack: 'first' } }]) {
+    for (const rebootMs of [20_000, 120_000, 700_000]) {
+      test(`a service with ${JSON.stringify(spec)} comes first after a reboot of ${rebootMs} ms ${when}`, () => {
+        const on = running(1, { resources: { cpus: 6 }, ...spec });
+        on.create({ name: 'batch', role: 'etl', restart: 'never', count: 30 });
+        on.advance(2000);
+        lose(on, 'a1');
+        on.advance(rebootMs);
+        on.cluster.restartAgent('a1', 'disk');
+        on.advance(30_000);
+        assert.deepEqual([on.job().healthy, on.job('batch').running], [1, 2]);
+      });
+    }
+  }
+}
+
+test('with an unlimited timeout, silent instances stay listed', () => {
+  const on = running(3, ONE_EACH, { outageListingTimeoutMs: 'unlimited' });
+  cutPower(on, 'a2', 'a3');
+  on.advance(900_000);
+  assert.deepEqual([on.job().healthy, on.listed().length], [1, 3]);
+});
+
+test('silent instances are listed again while their service has no healthy one', () => {
+  const on = running(3, ONE_EACH);
+  for (const host of ['a2', 'a3']) on.network.cut('master', host);
+  on.advance(UNREACHABLE_MS + LISTED_MS);
+  on.cluster.killExecutor(
+    [...on.cluster.executors.values()].find(({ host }) => host === 'a1')!,
+    9,
+  );
+
+  for (let turn = 0; turn < 400; turn++) {
+    on.advance(25);
+    assert.notEqual(on.listed().length, 0);
+  }
+  assert.deepEqual([on.job().healthy, on.listed().length], [1, 1]);
+});
+
+test('the first agent that returns from a long partition does not get all requests', () => {
+  const on = running(3, ONE_EACH);
+  for (const host of ['a1', 'a2', 'a3']) on.network.cut('master', host);
+  on.advance(600_000);
+  on.network.heal('master', 'a1');
+  for (let turn = 0; turn < 200 && on.job().healthy === 0; turn++) on.advance(1000);
+
+  on.advance(60_000);
+  assert.deepEqual([on.job().healthy, on.listed().length], [1, 3]);
+  on.advance(20_000);
+  assert.equal(on.listed().length, 1);
+});
+
+test('an instance that returns alive keeps no second place', () => {
+  const on = running(1, { ...VOLUME, resources: { cpus: 3 } });
+  on.network.cut('master', 'a1');
+  on.advance(UNREACHABLE_MS);
+  on.create({ name: 'batch', role: 'etl', restart: 'never', count: 30 });
+  on.network.healAll();
+  on.advance(120_000);
+  assert.deepEqual([on.job().healthy, on.job('batch').running], [1, 5]);
+});
+
+test('an update takes no second instance with a volume out of service', () => {
+  const on = running(3, { ...ONE_EACH, ...VOLUME });
+  cutPower(on, 'a3');
+  on.advance(UNREACHABLE_MS);
+  on.apply({ ...WEB, ...ONE_EACH, ...VOLUME, command: 'y' });
+  on.advance(700_000);
+  assert.equal(on.launched.length, 3);
+  assert.match(on.job().change_failure!, /is unreachable/);
+});
+
+test('an update keeps to maxUnavailable while a machine may only be rebooting', () => {
+  const spec = { count: 2, maxPerAgent: 1, update: { maxSurge: 0 } };
+  const on = running(2, spec);
+  cutPower(on, 'a2');
+  on.advance(UNREACHABLE_MS);
+  on.apply({ ...WEB, ...spec, command: 'y' });
+  on.advance(120_000);
+  assert.deepEqual(commands(on), ['x']);
+
+  on.advance(40_000);
+  assert.deepEqual(commands(on), ['y']);
+});
+
+const UPDATED: Partial<JobSpec>[] = [
+  { count: 3 },
+  { everyAgent: true },
+  { ...ONE_EACH, update: { maxSurge: 0 } },
+  { count: 3, unreachable: 'wait' },
+  { ...ONE_EACH, ...VOLUME, update: { maxUnavailable: 3 } },
+];
+
+for (const spec of UPDATED) {
+  test(`silent machines block no update of ${JSON.stringify(spec)}, and follow if they return`, () => {
+    const hosts = fc.subarray(['a1', 'a2', 'a3'], { minLength: 1, maxLength: 2 });
+    const failover = fc.constantFrom('none', 'at the loss', 'in the update');
+    const delayMs = fc.constantFrom(1000, 80_000, 100_000, 400_000);
+
+    const play = fc.property(hosts, failover, delayMs, (silent, failsOver, afterMs) => {
+      const on = running(3, spec);
+      for (const host of silent) on.network.cut('master', host);
+      if (failsOver === 'at the loss') on.failOver();
+      on.advance(afterMs);
+      on.apply({ ...WEB, ...spec, command: 'y' });
+      if (failsOver === 'in the update') on.failOver();
+      on.advance(900_000);
+
+      const updated = on.infos().filter(({ command }) => command?.value === 'y');
+      assert.deepEqual(on.listed().sort(), updated.map(({ taskId }) => taskId).sort());
+      assert.deepEqual([on.view().spec.command, on.view().versions[0]!.healthy], ['y', true]);
+      if (spec.everyAgent) assert.deepEqual([on.job().state, on.job().change_failure], ['RUNNING', null]);
+
+      on.network.healAll();
+      on.advance(200_000);
+      assert.deepEqual([on.job().state, commands(on)], ['RUNNING', ['y', 'y', 'y']]);
+    });
+    fc.assert(play, { numRuns: seedCount(12) });
+  });
+}
