@@ -273,6 +273,12 @@ stage_weeks_all_pairs() {
   npm run --silent test:weeks -- --all-pairs --seed "$(new_seed)"
 }
 
+# Machines never return, while a client writes to PostgreSQL.
+stage_outages() {
+  need bindfs faketime postgresql
+  npm run --silent test:weeks -- --for-good --shrink 0 --timeout 180
+}
+
 stage_large() {
   npm run --silent test:large
 }

@@ -11,8 +11,8 @@ import { type Action, type Condition, succeed, type World } from './world.js';
 /** Only one such task fits on an agent. */
 const LARGE_CPUS = AGENT_CPUS / 2 + 0.1;
 
-function addBatch({ model, isUpgraded }: World, kind: string, fields: Omit<Batch, 'name'>): Batch {
-  const batch = { name: `${MARK}-${kind}-${model.batches.size}`, isOfRelease: !isUpgraded, ...fields };
+function addBatch({ model }: World, kind: string, fields: Omit<Batch, 'name'>): Batch {
+  const batch = { name: `${MARK}-${kind}-${model.batches.size}`, ...fields };
   model.batches.set(batch.name, batch);
   return batch;
 }
@@ -66,7 +66,7 @@ async function arrayBehindPromise(world: World, owner: string): Promise<Conditio
 
 const array: Action = async (world, random) => {
   const owner = random.pick(TEAM);
-  if (random.oneIn(3) && world.isUpgraded) return arrayBehindPromise(world, owner);
+  if (random.oneIn(3)) return arrayBehindPromise(world, owner);
 
   const statuses = Array.from({ length: 4 }, () => (random.oneIn(6) ? 1 + random.below(100) : 0));
   const batch = addBatch(world, 'array', { owner, statuses, isGated: true });
@@ -115,7 +115,7 @@ const gang: Action = async (world, random) => {
 
 /** Sometimes makes a backup, so that a later restore returns to the middle of a step. */
 async function perhapsBackUp(world: World, random: Random): Promise<void> {
-  if (random.oneIn(2) && world.isSettled && world.isUpgraded && world.faultEnd === null) await backup(world, random);
+  if (random.oneIn(2) && world.isSettled && world.faultEnd === null) await backup(world, random);
 }
 
 /** One index of an array that has ended runs once more. */

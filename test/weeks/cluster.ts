@@ -5,7 +5,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Access, AGENT } from './access.js';
 import { mountDisk, type SharedFolder } from './disks.js';
@@ -36,6 +36,7 @@ export interface ClusterOptions {
   readonly network: Network;
   /** The URL of etcd; null for a single master with its registry on its disk. */
   readonly election: string | null;
+  readonly reregisterTimeout: string;
   readonly onFailure: (error: Error) => void;
 }
 
@@ -59,7 +60,6 @@ const MASTER_FLAGS = [
   '--authenticate-agents',
   '--authenticate-frameworks',
   `--agent-ping-timeout=${PING_MS}ms`,
-  '--agent-reregister-timeout=30secs',
   '--preemption',
   '--preemption-wait=500ms',
   '--preemption-notice=500ms',
@@ -75,11 +75,12 @@ const AGENT_FLAGS = [
   '--disk-watch-interval=1secs',
 ];
 
-/** The processes whose arguments or variables name a path below this directory. */
+/** The processes that work below this directory, or whose arguments or variables name a path there. */
 function processesOf(directory: string): number[] {
   const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
   return pids.filter((pid) => {
     try {
+      if (readlinkSync(`/proc/${pid}/cwd`).startsWith(`${directory}/`)) return true;
       return ['cmdline', 'environ'].some((file) => readFileSync(`/proc/${pid}/${file}`).includes(`${directory}/`));
     } catch {
       return false; // it has ended
@@ -117,9 +118,10 @@ export class Cluster {
   }
 
   startMaster(master: Machine): void {
-    const { access, shared } = this.options;
+    const { access, shared, reregisterTimeout } = this.options;
     this.start(master, 'master', [
       ...MASTER_FLAGS,
+      `--agent-reregister-timeout=${reregisterTimeout}`,
       ...this.storageFlags,
       `--history-dir=${shared.path}/history`,
       `--credentials=${access.fileOf('passwords')}`,

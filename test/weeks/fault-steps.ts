@@ -4,7 +4,7 @@ import type { Machine } from './cluster.js';
 import { fillDisk } from './disks.js';
 import { undrain } from './operator-steps.js';
 import type { Random } from './random.js';
-import { ensureStandby, leaderProblem, registered, restartAgent } from './servers.js';
+import { ensureStandby, leaderProblem, powerOff, registered, restartAgent } from './servers.js';
 import { type Action, type Condition, expectStatus, succeed, type World } from './world.js';
 import { usedAllowances } from './promises.js';
 
@@ -55,10 +55,7 @@ const loseAgent: Action = async (world, random) => {
   const { id } = await registered(world, agent);
   world.forgotten.delete(agent);
 
-  model.evict(agent.host, 'loss');
-  await cluster.cutPower(agent);
-  world.readWitness();
-  model.evicting.delete(agent.host);
+  await powerOff(world, agent);
 
   async function comeBack(): Promise<void> {
     await restartAgent(world, agent, 'SIGKILL');

@@ -9,7 +9,7 @@ import type { Outcome } from './play.js';
 import type { PlayOptions } from './world.js';
 
 const PLAY = fileURLToPath(new URL('play.ts', import.meta.url));
-const NAMESPACES = ['--mount', '--net', '--pid', '--mount-proc', '--kill-child'];
+const NAMESPACES = ['--mount', '--net', '--pid', '--ipc', '--mount-proc', '--kill-child'];
 /** The first process must collect orphans, such as the executors of a killed agent. A shell does, and Node does not. */
 const INIT = ['bash', '-c', '"$@"; exit', 'init'];
 

@@ -1,19 +1,19 @@
-/** Steps that clone a machine, or boot it with other properties. 0.3.0 fails at them, so they wait for the upgrade. */
+/** Steps that clone a machine, or boot it with other properties. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { writeFileSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { OPERATOR } from './access.js';
 import type { Machine } from './cluster.js';
 import type { Random } from './random.js';
-import { poweredAgents, registered, restartAgent, startLeader, stopMasters } from './servers.js';
+import { poweredAgents, powerOff, registered, restartAgent, startLeader, stopMasters } from './servers.js';
 import { type Action, succeed, type World } from './world.js';
 
 const CLOCK_TOLERANCE_SECONDS = 60;
 
-/** An agent that runs the mete under test; if possible one with a volume. */
+/** An agent that runs the mete of the masters; if possible one with a volume. */
 function pickAgent(world: World, random: Random): Machine {
-  const { model, impaired, options } = world;
-  const agents = poweredAgents(world).filter((one) => !impaired.has(one) && one.program === options.program);
+  const { model, impaired, cluster } = world;
+  const agents = poweredAgents(world).filter((one) => !impaired.has(one) && one.program === cluster.program);
   const withData = agents.filter((one) => [...model.volumes.values()].some(({ host }) => host === one.host));
   return random.pick(withData.length > 0 ? withData : agents);
 }
@@ -32,7 +32,6 @@ function copyDisk(from: Machine, to: Machine): void {
 /** A second machine boots from the disk of an agent. With volumes, it keeps trying during the next step. */
 const clone: Action = async (world, random) => {
   const { cluster, client, judge } = world;
-  if (!world.isUpgraded) return undefined;
 
   const original = pickAgent(world, random);
   const { id, reserved_resources_full: reserved } = await registered(world, original);
@@ -66,15 +65,11 @@ const clone: Action = async (world, random) => {
 /** A machine loses power, and boots with another size, or with another address and name. */
 const changeMachine: Action = async (world, random) => {
   const { cluster, model, judge } = world;
-  if (!world.isUpgraded) return;
 
   const agent = pickAgent(world, random);
   const { host } = agent;
   const { id } = await registered(world, agent);
-  model.evict(host, 'loss');
-  await cluster.cutPower(agent);
-  world.readWitness();
-  model.evicting.delete(host);
+  await powerOff(world, agent);
 
   if (random.oneIn(2)) cluster.readdress(agent);
   else agent.memoryMb += random.pick([-512, 1024]);
@@ -106,7 +101,6 @@ function skewClock(machine: Machine, random: Random): () => void {
 
 const wrongClock: Action = async (world, random) => {
   const { cluster, client, judge, model } = world;
-  if (!world.isUpgraded) return;
 
   await stopMasters(world, 'SIGTERM');
   model.promised = null;

@@ -62,8 +62,6 @@ export interface Batch {
   readonly isScheduled?: boolean;
   readonly isUrgent?: boolean;
   readonly isGang?: boolean;
-  /** The former release has accepted it, and made no note of that in the history. */
-  readonly isOfRelease?: boolean;
   /** Its stop was confirmed. */
   isCancelled?: boolean;
   /** It fills the cluster, and may be preempted. */
@@ -188,19 +186,11 @@ export class Model {
     for (const batch of this.batches.values()) {
       const saved = snapshot.batches.get(batch.name);
       batch.isLost = saved === undefined || saved.isLost;
-      batch.isForgotten = batch.isLost && (batch.isOfRelease || batch.isScheduled);
+      batch.isForgotten = batch.isLost && batch.isScheduled;
       if (saved === undefined && batch.isDeleted) continue;
 
       batch.isDeleted = saved?.isDeleted;
       batch.hasEnded = saved?.hasEnded;
-    }
-    if (isUpgraded) return;
-
-    // The former release may repeat work that has ended since the backup.
-    for (const run of this.runs) {
-      const batch = this.batches.get(run.job);
-      const goesOn = run.state === 'running' && batch?.isGated;
-      if (!goesOn && !batch?.hasEnded) run.mayRepeat = true;
     }
   }
 

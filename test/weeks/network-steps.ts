@@ -26,7 +26,12 @@ function lasting(heal: Heal): Condition {
 }
 
 /** Drops the packets in one direction, or in both. */
-function cut({ network, model }: World, agents: readonly Machine[], masters: readonly Machine[], random: Random): Heal {
+export function cut(
+  { network, model }: World,
+  agents: readonly Machine[],
+  masters: readonly Machine[],
+  random: Random,
+): Heal {
   for (const { host } of agents) model.disturbed.add(host);
 
   const up = (): Heal => network.drop(hostsOf(agents), hostsOf(masters));
@@ -101,7 +106,7 @@ const cutAgent: Action = async (world, random) => {
   return lasting(heal);
 };
 
-/** Two or all agents reach no master. 0.3.0 unlists their instances, so its cuts are short. */
+/** Two or all agents reach no master. */
 const cutMost: Action = async (world, random) => {
   const { cluster } = world;
   await overlapPrevious(world, cluster.agents, cluster.masters, random);
@@ -109,7 +114,6 @@ const cutMost: Action = async (world, random) => {
   const leader = cluster.leader!;
   const agents = random.shuffled(cluster.agents).slice(random.below(2));
   const heal = cut(world, agents, cluster.masters, random);
-  if (!world.isUpgraded) return lasting(heal);
 
   await whileListed(world, 'progress', () => stillRegistered(world, agents));
   const hasStandby = cluster.masters.some((master) => master !== leader && master.process !== null);
@@ -117,7 +121,7 @@ const cutMost: Action = async (world, random) => {
   return lasting(heal);
 };
 
-/** The leader loses its agents, and sometimes etcd and the users, too. Only then does one of 0.3.0 give way. */
+/** The leader loses its agents, and sometimes etcd and the users, too. */
 const cutLeader: Action = async (world, random) => {
   const { cluster, client, network } = world;
   await overlapPrevious(world, cluster.agents, [cluster.leader!], random);
@@ -125,7 +129,7 @@ const cutLeader: Action = async (world, random) => {
 
   const leader = cluster.leader!;
   const heal = cut(world, cluster.agents, [leader], random);
-  if (!world.isUpgraded || random.oneIn(3)) {
+  if (random.oneIn(3)) {
     const rejoin = network.drop([leader.host], [BRIDGE_HOST]);
     await cluster.awaitExit(leader);
     rejoin();

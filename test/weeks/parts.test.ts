@@ -3,7 +3,17 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { DB, Model, WEB } from './model.js';
-import { allPairsPlan, formatSteps, KINDS, pairsIn, parseStep, shortPlan } from './plan.js';
+import {
+  allPairsPlan,
+  FINAL_KINDS,
+  forGoodPlan,
+  formatSteps,
+  KINDS,
+  pairsIn,
+  parseStep,
+  parseSteps,
+  shortPlan,
+} from './plan.js';
 import { Judge, PROMISES } from './promises.js';
 import { shrink } from './shrink.js';
 
@@ -27,6 +37,14 @@ test('printed steps can be played again', () => {
   const steps = shortPlan(1)[0]!;
   assert.deepEqual(formatSteps(steps).split(' ').map(parseStep), steps);
   assert.throws(() => parseStep('deploy:x'), /KIND:SEED/);
+});
+
+test('each final step is played with and without the machine of PostgreSQL, and nothing follows it', () => {
+  const played = forGoodPlan(1)
+    .flat()
+    .map(({ kind, seed }) => `${kind} ${seed % 2}`);
+  assert.equal(new Set(played).size, 2 * FINAL_KINDS.length);
+  assert.throws(() => parseSteps(['cut-most-for-good', 'deploy']), /must be the last step/);
 });
 
 test('shrinking keeps only the steps that a failure needs, within its attempts', async () => {

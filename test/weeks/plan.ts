@@ -19,11 +19,29 @@ export const OPERATOR_KINDS = [
 const MACHINE_KINDS = ['cut-agent', 'cut-most', 'cut-leader', 'clone', 'change-machine', 'wrong-clock'] as const;
 export const KINDS = [...SERVICE_KINDS, ...BATCH_KINDS, ...OPERATOR_KINDS, ...MACHINE_KINDS];
 
+/** Variants in which machines do not return. No step can follow one. */
+export const FINAL_KINDS = [
+  'lose-agent-for-good',
+  'change-machine-for-good',
+  'restart-agent-for-good',
+  'drain-for-good',
+  'restart-master-for-good',
+  'failover-for-good',
+  'cut-agent-for-good',
+  'cut-most-for-good',
+  'cut-leader-for-good',
+] as const;
+
 export type Kind = (typeof KINDS)[number];
+export type FinalKind = (typeof FINAL_KINDS)[number];
+
+export function isFinal(kind: Kind | FinalKind): kind is FinalKind {
+  return FINAL_KINDS.some((one) => one === kind);
+}
 
 /** A step draws its choices from its own seed, so they stay the same when other steps are removed. */
 export interface Step {
-  readonly kind: Kind;
+  readonly kind: Kind | FinalKind;
   readonly seed: number;
 }
 
@@ -36,10 +54,19 @@ export function formatSteps(steps: readonly Step[]): string {
 
 export function parseStep(text: string): Step {
   const [, name, seed = '0'] = /^([a-z-]+)(?::(\d+))?$/.exec(text) ?? [];
-  const kind = KINDS.find((one) => one === name);
-  if (kind === undefined) throw new Error(`"${text}" is not KIND or KIND:SEED; the kinds are ${KINDS.join(', ')}`);
+  const kinds = [...KINDS, ...FINAL_KINDS];
+  const kind = kinds.find((one) => one === name);
+  if (kind === undefined) throw new Error(`"${text}" is not KIND or KIND:SEED; the kinds are ${kinds.join(', ')}`);
 
   return { kind, seed: Number(seed) };
+}
+
+export function parseSteps(texts: readonly string[]): Step[] {
+  const steps = texts.map(parseStep);
+  const early = steps.slice(0, -1).find(({ kind }) => isFinal(kind));
+  if (early !== undefined) throw new Error(`${early.kind} must be the last step`);
+
+  return steps;
 }
 
 /** The steps on the former release. They end with `last`, and the upgrade. */
@@ -81,9 +108,15 @@ export function allPairsPlan(seed: number): Step[][] {
   });
 }
 
+/** Two plays for each final step: the odd seed loses the machine of PostgreSQL, and the even one spares it. */
+export function forGoodPlan(seed: number): Step[][] {
+  const random = new Random(seed);
+  return FINAL_KINDS.flatMap((kind) => [1, 0].map((parity) => [{ kind, seed: 2 * random.below(STEP_SEEDS) + parity }]));
+}
+
 /** The ordered pairs in the first `played` steps. Those that only the former release has seen do not count. */
 export function pairsIn(steps: readonly Step[], played = steps.length): string[] {
   const upgrade = steps.findIndex(({ kind }) => kind === 'upgrade');
-  const counted = steps.slice(Math.max(0, upgrade - 1), played);
+  const counted = steps.slice(Math.max(0, upgrade - 1), played).filter(({ kind }) => !isFinal(kind));
   return counted.slice(1).map(({ kind }, i) => `${counted[i]!.kind} ${kind}`);
 }

@@ -5,8 +5,9 @@ import { audit } from './audit.js';
 import { BATCH_STEPS } from './batch-steps.js';
 import { AGENT_COUNT, signal } from './cluster.js';
 import { FAULT_STEPS } from './fault-steps.js';
+import { takeFinalStep } from './final-steps.js';
 import { OPERATOR_STEPS } from './operator-steps.js';
-import { formatSteps, type Kind, type Step } from './plan.js';
+import { formatSteps, isFinal, type Kind, type Step } from './plan.js';
 import { Violation, usedAllowances } from './promises.js';
 import { Random } from './random.js';
 import { poweredAgents, registered, startLeader } from './servers.js';
@@ -48,7 +49,7 @@ function isHurried(world: World, step: Step, next: Step | undefined): boolean {
 async function takeStep(world: World, step: Step, next: Step | undefined, previous: Condition | void) {
   const random = new Random(formatSteps([step]));
   const settles = !(step.kind in FAULT_STEPS || step.kind in NETWORK_STEPS) && !isHurried(world, step, next);
-  const acted = ACTIONS[step.kind](world, random);
+  const acted = ACTIONS[step.kind as Kind](world, random);
   const completed = acted.then(() => (settles ? settle(world) : undefined));
 
   async function endFault(fault: Condition): Promise<void> {
@@ -128,9 +129,10 @@ async function play(options: PlayOptions): Promise<void> {
   const watchdog = setTimeout(() => fail(new Violation('progress', 'the step does not end')), 5 * options.timeoutMs);
 
   let condition: Condition | void = undefined;
-  for (const [i, step] of options.steps.entries()) {
+  const steps = options.steps.filter(({ kind }) => !isFinal(kind));
+  for (const [i, step] of steps.entries()) {
     world.log(`=== ${formatSteps([step])}`);
-    condition = await takeStep(world, step, options.steps[i + 1], condition);
+    condition = await takeStep(world, step, steps[i + 1], condition);
     watchdog.refresh();
     passed++;
   }
@@ -138,6 +140,16 @@ async function play(options: PlayOptions): Promise<void> {
   world.log('=== the end: all listed versions');
   await condition?.end();
   await runAllVersions(world);
+
+  const last = options.steps.at(-1);
+  if (last === undefined || !isFinal(last.kind)) return;
+
+  world.log(`=== ${formatSteps([last])}`);
+  watchdog.refresh();
+  await ACTIONS['apply-again'](world, new Random(0));
+  await settle(world);
+  await takeFinalStep(world, last.kind, last.seed);
+  passed++;
 }
 
 process.on('uncaughtException', fail);

@@ -10,6 +10,7 @@ export const PROMISES = [
   'identity',
   'continuity',
   'progress',
+  'outages',
   'once',
   'priority',
   'plans',

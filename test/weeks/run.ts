@@ -7,18 +7,30 @@ import { builtCommit } from '../../scripts/lib/other-commit.mjs';
 import { ROOT } from '../../scripts/lib/process.mjs';
 import { releasedProgram } from '../compat/released-program.js';
 import { obstacle, playIsolated } from './isolate.js';
-import { allPairsPlan, formatSteps, KINDS, pairsIn, parseStep, shortPlan, type Step } from './plan.js';
+import {
+  allPairsPlan,
+  forGoodPlan,
+  formatSteps,
+  isFinal,
+  KINDS,
+  pairsIn,
+  parseSteps,
+  shortPlan,
+  type Step,
+} from './plan.js';
 import type { Outcome } from './play.js';
+import { postgresPrograms } from './postgres.js';
 import { PROMISES } from './promises.js';
 import { shrink } from './shrink.js';
 
-/** 0.3.0 */
+/** 0.4.0 */
 const FORMER_RELEASE = '3f7dd5c2';
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     'all-pairs': { type: 'boolean', default: false },
+    'for-good': { type: 'boolean', default: false },
     seed: { type: 'string', default: '1' },
     plays: { type: 'string' },
     parallel: { type: 'string', default: String(Math.min(8, 2 * availableParallelism())) },
@@ -65,7 +77,9 @@ function ignoredPromises(): string[] {
 }
 
 function choosePlan(): Step[][] {
-  if (positionals.length > 0) return [positionals.map(parseStep)];
+  if (positionals.length > 0) return [parseSteps(positionals)];
+  if (flags['for-good']) return forGoodPlan(seed);
+
   return flags['all-pairs'] ? allPairsPlan(seed) : shortPlan(seed);
 }
 
@@ -121,6 +135,7 @@ const numbers =
 
 const reason = obstacle();
 if (reason !== null) skip(reason);
+if (plan.flat().some(({ kind }) => isFinal(kind)) && postgresPrograms() === undefined) skip('it needs PostgreSQL');
 
 const settings = {
   ignored: ignoredPromises(),
@@ -153,7 +168,8 @@ const byPromise = new Map(failures.map((result) => [result.failure!.promise, res
 if (shrinkAttempts > 0) await sideBySide([...byPromise.values()], printShortest);
 
 const pairs = new Set(results.flatMap(({ steps, passed }) => pairsIn(steps, passed)));
-console.log(`${pairs.size} of ${KINDS.length ** 2} ordered pairs of ${KINDS.length} kinds of steps have passed`);
+if (pairs.size > 0)
+  console.log(`${pairs.size} of ${KINDS.length ** 2} ordered pairs of ${KINDS.length} kinds of steps have passed`);
 console.log(`${results.length - failures.length} passed, ${failures.length} failed`);
 
 if (failures.length === 0) {

@@ -67,6 +67,13 @@ export function poweredAgents({ cluster }: World): Machine[] {
   return cluster.agents.filter((agent) => agent.process !== null);
 }
 
+export async function powerOff({ cluster, model, readWitness }: World, agent: Machine): Promise<void> {
+  model.evict(agent.host, 'loss');
+  await cluster.cutPower(agent);
+  readWitness();
+  model.evicting.delete(agent.host);
+}
+
 /** The agent starts with the mete of the masters. */
 export async function restartAgent(world: World, agent: Machine, name: NodeJS.Signals): Promise<void> {
   world.model.disturbed.add(agent.host);

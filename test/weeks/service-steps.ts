@@ -152,7 +152,7 @@ const restart: Action = async (world, random) => {
 async function endLost(world: World, user: string, command: 'stop' | 'delete'): Promise<boolean> {
   const { model, client, judge } = world;
   const service = model.services.get(WEB);
-  if (service?.isListed !== false || !world.isUpgraded) return false;
+  if (service?.isListed !== false) return false;
   if (model.running(WEB).length === 0 && (await client.job(WEB)) === null) return false;
 
   service.isStopped = true;

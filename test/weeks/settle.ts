@@ -31,9 +31,7 @@ export async function settleService(world: World, name: string): Promise<void> {
     if (service === undefined) return job === null ? problem : `${name} should not exist, but is ${job.state}`;
     if (!service.isListed) {
       const { length } = model.running(name);
-      return !world.isUpgraded || (job?.running ?? 0) === length
-        ? null
-        : `the ${length} instances of the lost ${name} are not listed`;
+      return (job?.running ?? 0) === length ? null : `the ${length} instances of the lost ${name} are not listed`;
     }
 
     judge.check('lookup', job !== null, `${name} is unknown`);

@@ -7,7 +7,7 @@ import { Client } from './client.js';
 import { Cluster, type Machine } from './cluster.js';
 import { mountDisk, shareFolder } from './disks.js';
 import { Model, type Snapshot } from './model.js';
-import type { Step } from './plan.js';
+import { isFinal, type Step } from './plan.js';
 import { Judge, type PromiseName, usedAllowances } from './promises.js';
 import type { Random } from './random.js';
 import { openWitness, followLines } from './witness.js';
@@ -44,7 +44,7 @@ async function startElection(): Promise<string> {
 /** Only for a process in the namespaces of a play. Its TMPDIR becomes a new disk. */
 export async function createWorld(options: PlayOptions, onFailure: (error: Error) => void) {
   const { steps, timeoutMs, directory: logs } = options;
-  const has = (kind: string): boolean => steps.some((step) => step.kind === kind);
+  const has = (kind: string): boolean => steps.some((step) => step.kind === kind || step.kind === `${kind}-for-good`);
   const log = (line: string): void => appendFileSync(join(logs, 'play.log'), `${new Date().toISOString()} ${line}\n`);
 
   const directory = join(logs, 'd');
@@ -58,7 +58,19 @@ export async function createWorld(options: PlayOptions, onFailure: (error: Error
   const shared = await shareFolder(join(directory, 'shared'));
   const election = has('failover') || has('cut-leader') ? await startElection() : null;
   const program = has('upgrade') ? options.formerProgram : options.program;
-  const cluster = new Cluster({ directory, logs, program, access, shared, network, election, onFailure });
+  // A short timeout would hide that services wait for it.
+  const reregisterTimeout = steps.some(({ kind }) => isFinal(kind)) ? '10mins' : '30secs';
+  const cluster = new Cluster({
+    directory,
+    logs,
+    program,
+    access,
+    shared,
+    network,
+    election,
+    reregisterTimeout,
+    onFailure,
+  });
 
   const judge = new Judge(options.ignored, timeoutMs);
   const model = new Model(judge);
