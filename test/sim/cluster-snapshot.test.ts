@@ -165,8 +165,8 @@ test('settings of the master that affect offers are adopted', () => {
   assert.equal(importSettings([...settings, { name: 'reofferInterval', value: '7ms' }]).master.reofferIntervalMs, 7);
 });
 
-test("a master with --offer-flow mesos is simulated with Mesos' flow", async () => {
+test("a master with --offer-flow mesos is simulated with Mesos' flow", () => {
   const flags = { offerFlow: 'mesos', reofferInterval: '5ms', firstOffers: '8' };
-  const { master, allocator } = await importSettings(Object.entries(flags).map(([name, value]) => ({ name, value })));
+  const { master, allocator } = importSettings(Object.entries(flags).map(([name, value]) => ({ name, value })));
   assert.deepEqual([master, allocator.firstOffers], [{ adaptiveOffers: false }, undefined]);
 });
