@@ -145,6 +145,7 @@ export const OF_AGENT = {
     'containers/oci/oci-launcher',
     'containers/processes/sessions',
     'containers/sandbox/download',
+    'containers/sandbox/exact-times',
     'containers/sandbox/fetch-cache',
     'containers/sandbox/guards',
     'containers/sandbox/keep-access',

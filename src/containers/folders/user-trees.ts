@@ -57,7 +57,7 @@ export function partsIn(folder: string): string[] {
 }
 
 /** Node cuts a time off after its microsecond. A rounding error would then change the order of sent files. */
-function secondsOf(timeMs: number): number {
+export function secondsOf(timeMs: number): number {
   return (Math.floor(1000 * timeMs + 0.25) + 0.5) / 1e6;
 }
 

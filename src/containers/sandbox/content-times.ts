@@ -12,7 +12,7 @@ import { orElse } from '../../base/or-else.js';
 import { MIB } from '../../base/size.js';
 import { sleep } from '../../base/wait.js';
 import type { ContentTimes } from '../../protocol/file-store.js';
-import { parseTarHeader, TAR_BLOCK, tarPadding, withTime } from '../archive/tar-header.js';
+import { parseTarHeader, TAR_BLOCK, tarPadding, textAt, withTime } from '../archive/tar-header.js';
 
 /** Far more than the ages that fit into a manifest. */
 const MAX_TEXT_BYTES = 256 * MIB;
@@ -25,6 +25,14 @@ const CLOCK_LAG_MS = 10;
 /** The types of the headers that hold a long name or target of the next entry. */
 const NAME_TYPES = 'LK';
 const TYPE_AT = 156;
+/** More than any file system takes. */
+const MAX_NAME_BYTES = 64 * 1024;
+
+export interface DatedEntry {
+  /** One character per byte. */
+  readonly name: string;
+  readonly timeUs: number;
+}
 
 interface Timed {
   readonly kind: string;
@@ -92,11 +100,13 @@ export async function* withTimes(
   archive: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   ages: readonly number[],
   newestMs: number,
+  onEntry?: (entry: DatedEntry) => void,
 ): AsyncGenerator<Uint8Array> {
   let rest = Buffer.alloc(0);
   // The offset of the next header from the start of `rest`.
   let at = 0;
   let entry = 0;
+  let longName: string | undefined;
 
   for await (const part of archive) {
     const bytes = Buffer.concat([rest, part]);
@@ -107,12 +117,19 @@ export async function* withTimes(
       const block = bytes.subarray(at, at + TAR_BLOCK);
       const header = parseTarHeader(block);
       const size = header?.size ?? 0;
+      if (header?.type === 'long-name' && size <= MAX_NAME_BYTES) {
+        if (at + TAR_BLOCK + size > bytes.length) break;
+        longName = textAt(bytes, at + TAR_BLOCK, size);
+      }
       at += TAR_BLOCK + size + tarPadding(size);
 
       if (header === null || NAME_TYPES.includes(String.fromCharCode(block[TYPE_AT]!))) continue;
       const timeUs = Math.max(1e6, 1000 * newestMs - microsecondsOf(ages[entry++] ?? 0));
       pieces.push(bytes.subarray(from, start), withTime(block, timeUs));
       from = start + TAR_BLOCK;
+
+      onEntry?.({ name: longName ?? header.name, timeUs });
+      longName = undefined;
     }
 
     const done = Math.min(at, bytes.length);

@@ -16,8 +16,9 @@ import { isContent, parseClientUri, parseStoreUri } from '../../protocol/file-st
 import type { CommandInfo } from '../../protocol/messages/common.js';
 import type { FillRequest, SentFolders } from '../folders/sent-folders.js';
 import { statOnHost } from '../processes/host-files.js';
-import { awaitNewest, withTimes } from './content-times.js';
+import { awaitNewest, type DatedEntry, withTimes } from './content-times.js';
 import { download } from './download.js';
+import { ensureTimes } from './exact-times.js';
 import { createFetchCache } from './fetch-cache.js';
 import { clientOrigin, openContent, type OpenContent, storeOrigin, type StoreSource } from './stored-content.js';
 import { keepingAccess } from './keep-access.js';
@@ -159,7 +160,11 @@ async function unpackContent(
   newestMs: number,
   tool: ToolOptions,
 ): Promise<void> {
-  await runTool('tar', UNPACK_CONTENT, { ...tool, input: withTimes(archive, ages, newestMs) });
+  const entries: DatedEntry[] = [];
+  const input = withTimes(archive, ages, newestMs, (entry) => entries.push(entry));
+  await runTool('tar', UNPACK_CONTENT, { ...tool, input });
+  await ensureTimes(tool.directory, entries);
+
   // Without a file, `extract` is meant for older agents, which take the content of a client for an archive.
   if (uri.extract === true && uri.outputFile !== undefined) await extractFile(uri, nameOf(uri, { path: '' }), tool);
 }
