@@ -43,21 +43,28 @@ async function readPiece(file: FileHandle, at: number, end: number): Promise<Buf
   return piece.subarray(0, bytesRead);
 }
 
-/** A running task may change the file. It is sent as long as it is when its first piece is read. */
+/**
+ * A running task may change the file. It is sent as long as it is when its first piece is read. If it is truncated
+ * later, zeros complete its entry, and a second entry replaces it.
+ */
 async function* packFile(file: FileHandle, header: TarHeader): AsyncGenerator<Uint8Array> {
   try {
     const found = await file.stat();
     const first = await readPiece(file, 0, found.size);
     const size = first.length < PIECE_BYTES ? first.length : found.size;
-    yield Buffer.concat([formatTarHeader({ ...header, size }), first]);
+    yield Buffer.concat([formatTarHeader({ ...header, size }, found.mtimeMs / 1000), first]);
 
+    let isTruncated = false;
     for (let at = first.length; at < size;) {
-      const piece = await readPiece(file, at, size);
-      if (piece.length === 0) throw new Error('a file was truncated while it was read');
+      const read = await readPiece(file, at, size);
+      isTruncated ||= read.length === 0;
+
+      const piece = isTruncated ? Buffer.alloc(Math.min(PIECE_BYTES, size - at)) : read;
       at += piece.length;
       yield piece;
     }
     yield Buffer.alloc(tarPadding(size));
+    if (isTruncated) yield skipped(header, 'unreadable');
   } finally {
     await file.close();
   }
@@ -85,8 +92,13 @@ async function* packFolder(
           yield skipped(header, folder === null ? 'unreadable' : 'loop');
           continue;
         }
-        yield formatTarHeader({ ...header, type: 'directory' });
-        yield* packFolder(files, folder, `${name}/`, [...around, folder.id]);
+        yield formatTarHeader({ ...header, type: 'directory' }, mtimeMs / 1000);
+        try {
+          yield* packFolder(files, folder, `${name}/`, [...around, folder.id]);
+        } catch (error) {
+          // The folder has vanished between two parts of its listing.
+          yield unlessRefused(error) ?? skipped(header, 'unreadable');
+        }
       } else {
         yield skipped(header, kind === S_IFLNK ? 'link' : 'special');
       }
@@ -101,7 +113,11 @@ export async function archiveOf(files: VirtualFiles, path: string): Promise<Asyn
 
   const folder = await openFolder(files, path);
   return (async function* () {
-    yield* packFolder(files, folder, '', [folder.id]);
+    try {
+      yield* packFolder(files, folder, '', [folder.id]);
+    } catch (error) {
+      yield unlessRefused(error) ?? skipped({ ...EMPTY_HEADER, name: '.' }, 'unreadable');
+    }
     yield Buffer.alloc(2 * TAR_BLOCK);
   })();
 }

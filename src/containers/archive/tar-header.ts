@@ -32,6 +32,8 @@ export interface TarHeader {
   readonly gid: number;
   /** Seconds since 1970. */
   readonly mtime: number;
+  /** `mtime` with its fraction of a second, if an extended header that was read has one. */
+  readonly exactMtime?: number;
   /** Target of a symlink; of a link, the name of an earlier entry. */
   readonly linkName: string;
   readonly major: number;
@@ -195,8 +197,10 @@ export function extendHeader(header: TarHeader, records: ReadonlyMap<string, str
   for (const [key, value] of records) {
     if (key.startsWith(ATTRIBUTE)) attributes.set(key.slice(ATTRIBUTE.length), value);
   }
+  const exactMtime = Number(records.get('mtime') ?? 0);
   const extended: TarHeader = {
     ...header,
+    ...(Number.isInteger(exactMtime) ? {} : { exactMtime }),
     name: records.get(`${SPARSE}name`) ?? records.get('path') ?? header.name,
     linkName: records.get('linkpath') ?? header.linkName,
     size: number('size', header.size),
@@ -237,8 +241,8 @@ export function tarPadding(size: number): number {
   return (TAR_BLOCK - (size % TAR_BLOCK)) % TAR_BLOCK;
 }
 
-/** Formats a header, preceded by an extended one if a value does not fit. */
-export function formatTarHeader(header: TarHeader): Buffer {
+/** Formats a header, preceded by an extended one if a value does not fit, or `exactMtime` has a fraction. */
+export function formatTarHeader(header: TarHeader, exactMtime = header.mtime): Buffer {
   const block = Buffer.alloc(TAR_BLOCK);
   const records: string[] = [];
   for (const [field, key] of [
@@ -252,6 +256,7 @@ export function formatTarHeader(header: TarHeader): Buffer {
   for (const field of ['size', 'uid', 'gid', 'mtime'] as const) {
     if (!writeNumber(block, field, numbers[field])) records.push(paxRecord(field, String(numbers[field])));
   }
+  if (exactMtime !== header.mtime) records.push(paxRecord('mtime', exactMtime.toFixed(6)));
   if (fragments !== undefined) {
     records.push(...mapRecords(fragments, header.size).map(([key, value]) => paxRecord(key, value)));
   }

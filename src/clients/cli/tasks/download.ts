@@ -1,12 +1,14 @@
 /** `mete files --download`: copies files and directories from the sandboxes of tasks to this machine. */
 import { randomUUID } from 'node:crypto';
-import { closeSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { counted } from '../../../base/counted.js';
 import { MeteError } from '../../../base/errors.js';
 import { pathOf, quoteName, unquoteName } from '../../../base/file-names.js';
+import { orElse } from '../../../base/or-else.js';
 import { printableCell } from '../../../base/printable.js';
 import { printRoundBytes } from '../../../base/size.js';
+import { secondsOf } from '../../../containers/folders/user-trees.js';
 import { makeDirectories } from '../../../platform/storage/output-file.js';
 import { REMOVAL_MARK } from '../../../protocol/file-store.js';
 import { entriesIn, type FolderSource, type RemoteFile, remoteFile, type Skipped } from './remote-folder.js';
@@ -39,8 +41,8 @@ export class DownloadReport {
     this.print(`mete: downloading: ${printRoundBytes(this.bytes)} so far, ${counted(this.files, 'file')} complete`);
   }
 
-  addFile(): void {
-    this.files++;
+  addFiles(count: number): void {
+    this.files += count;
   }
 
   /** `path`: where its copy would be. */
@@ -68,8 +70,17 @@ function localName(listed: string): string {
   return ['darwin', 'win32'].includes(process.platform) ? listed : unquoteName(listed);
 }
 
+/** Some file systems, such as mounted buckets, take files but no times. */
+function setTime(path: string | Buffer, mtime: number | undefined): void {
+  if (mtime === undefined) return;
+
+  // Node takes a negative number for the present.
+  const time = mtime < 0 ? new Date(1000 * mtime) : secondsOf(1000 * mtime);
+  orElse(() => utimesSync(path, new Date(), time), undefined);
+}
+
 /** The file gets its name when it is complete, so an interrupted download leaves no part of it under that name. */
-async function copyFile({ report }: Transfer, { mode, read }: RemoteFile, to: string): Promise<void> {
+async function copyFile({ report }: Transfer, { mode, mtime, read }: RemoteFile, to: string): Promise<void> {
   makeDirectories(dirname(to));
   const partial = pathOf(join(dirname(to), `.mete-partial-${randomUUID()}`));
   // The owner of a copy can always read and replace it.
@@ -84,9 +95,10 @@ async function copyFile({ report }: Transfer, { mode, read }: RemoteFile, to: st
       }
       report.addBytes(bytes.length);
     });
+    setTime(partial, mtime);
     // An existing link is replaced, not followed.
     renameSync(partial, pathOf(to));
-    report.addFile();
+    report.addFiles(1);
   } catch (error) {
     rmSync(partial, { force: true });
     // The reader would blame the agent for a full disk here.
@@ -106,8 +118,22 @@ async function skipLink({ report, hasLostSentFiles }: Transfer, to: string): Pro
   }
 }
 
+/** An agent before 0.4.0 gets a request for each file, which may have vanished since it was listed. */
+async function copyListed(transfer: Transfer, file: RemoteFile, to: string): Promise<void> {
+  try {
+    await copyFile(transfer, file, to);
+  } catch (error) {
+    if (!(error instanceof MeteError) || error.code !== 'NOT_FOUND') throw error;
+
+    transfer.report.isComplete = false;
+    transfer.report.skip(to, REASONS.unreadable);
+  }
+}
+
 async function copyDirectory(transfer: Transfer, from: string, to: string): Promise<void> {
   const { files, report } = transfer;
+  const folders = new Map<string, number | undefined>();
+  let copied: string | undefined;
   makeDirectories(to);
 
   for await (const entry of entriesIn(files, from)) {
@@ -118,14 +144,25 @@ async function copyDirectory(transfer: Transfer, from: string, to: string): Prom
     if (name.split('/').includes('..') || (process.platform === 'win32' && /[\\:]/.test(name))) {
       report.isComplete = false;
       report.skip(`${to}/${name}`, 'its name is not allowed here');
-    } else if (kind === 'file') await copyFile(transfer, entry, target);
-    else if (kind === 'folder') makeDirectories(target);
-    else if (kind === 'link') await skipLink(transfer, target);
+    } else if (kind === 'file') {
+      await copyListed(transfer, entry, target);
+      copied = name;
+    } else if (kind === 'folder') {
+      makeDirectories(target);
+      folders.set(target, entry.mtime);
+    } else if (kind === 'unreadable' && name === copied) {
+      rmSync(pathOf(target));
+      report.addFiles(-1);
+      report.isComplete = false;
+      report.skip(target, 'it was truncated during the download');
+    } else if (kind === 'link') await skipLink(transfer, target);
     else {
       if (kind === 'unreadable' || kind === 'ambiguous') report.isComplete = false;
       report.skip(target, REASONS[kind]);
     }
   }
+
+  for (const [folder, mtime] of folders) setTime(pathOf(folder), mtime);
 }
 
 /** Copies `path` of a sandbox to the same path below `to`. Throws MeteError. */
@@ -138,7 +175,7 @@ export async function download(transfer: Transfer, sandbox: string, path: string
       const listed = (await files.list(posix.dirname(source)))?.find(
         (one) => posix.basename(one.path) === posix.basename(source),
       );
-      return await copyFile(transfer, remoteFile(files, source, listed?.mode ?? ''), target);
+      return await copyFile(transfer, remoteFile(files, source, listed), target);
     }
     if ((await files.list(source)) !== null) {
       await copyDirectory(transfer, source, target);

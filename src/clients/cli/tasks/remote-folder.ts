@@ -14,6 +14,8 @@ export type FolderSource = Pick<AgentFiles, 'list' | 'size' | 'read' | 'readArch
 export interface RemoteFile {
   readonly kind: 'file';
   readonly mode: number;
+  /** In seconds; undefined if it is unknown. */
+  readonly mtime: number | undefined;
   /** Call it before the next entry. */
   readonly read: (onData: TakeData) => Promise<void>;
 }
@@ -22,17 +24,20 @@ export interface RemoteFile {
 export type Skipped = SkipCause | 'ambiguous';
 
 /** `name`: its path in the folder, as `quoteName` writes it. */
-export type RemoteEntry = { readonly name: string } & (RemoteFile | { readonly kind: 'folder' | Skipped });
+export type RemoteEntry = { readonly name: string } & (
+  RemoteFile | { readonly kind: 'folder' | Skipped; readonly mtime?: number }
+);
 
 const CAUSES: readonly SkipCause[] = ['loop', 'link', 'special'];
 
 /** An older agent shows a loop as an endless repetition. No real tree repeats so often, and the kernel still follows it. */
 const LOOP_ROUNDS = 10;
 
-/** `mode`: such as `-rw-r-----`. */
-export function remoteFile(files: FolderSource, path: string, mode: string): RemoteFile {
+export function remoteFile(files: FolderSource, path: string, listed: FileJson | undefined): RemoteFile {
+  const { mode = '', mtime } = listed ?? {};
   return {
     kind: 'file',
+    mtime,
     mode: [...mode.slice(1, 10)].reduce((bits, letter) => 2 * bits + Number(/[a-z]/.test(letter)), 0),
     read: (onData) => files.read(path, { from: 0 }, onData),
   };
@@ -40,7 +45,8 @@ export function remoteFile(files: FolderSource, path: string, mode: string): Rem
 
 function entryOf({ header, content }: TarEntry): RemoteEntry {
   const name = quoteName(nameOf(Buffer.from(header.name, 'latin1')));
-  if (header.type === 'directory') return { name, kind: 'folder' };
+  const mtime = header.exactMtime ?? header.mtime;
+  if (header.type === 'directory') return { name, kind: 'folder', mtime };
   if (header.type !== 'file') {
     return { name, kind: CAUSES.find((cause) => cause === header.attributes.get(SKIPPED_ATTRIBUTE)) ?? 'unreadable' };
   }
@@ -48,7 +54,7 @@ function entryOf({ header, content }: TarEntry): RemoteEntry {
   const read = async (onData: TakeData): Promise<void> => {
     for await (const bytes of content()) await onData(bytes);
   };
-  return { name, kind: 'file', mode: header.mode, read };
+  return { name, kind: 'file', mode: header.mode, mtime, read };
 }
 
 async function* streamedEntries(files: FolderSource, path: string): AsyncGenerator<RemoteEntry> {
@@ -110,13 +116,14 @@ async function* listedEntries(
   yield { name: folder, kind: 'folder' };
 
   const seen = new Set<string>();
-  for (const { path: part, mode } of entries) {
+  for (const listed of entries) {
+    const { path: part, mode } = listed;
     if (['', '.', '..'].includes(part)) continue;
 
     const name = posix.join(folder, part);
     if (seen.has(part)) yield { name, kind: 'ambiguous' };
     else if (mode.startsWith('d')) yield* listedEntries(files, root, name, new Map(above).set(path, listing));
-    else if (mode.startsWith('-')) yield { name, ...remoteFile(files, posix.join(root, name), mode) };
+    else if (mode.startsWith('-')) yield { name, ...remoteFile(files, posix.join(root, name), listed) };
     else yield { name, kind: mode.startsWith('l') ? 'link' : 'special' };
     seen.add(part);
   }

@@ -1,7 +1,7 @@
 /** The progress and completeness of `mete files --download`. */
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { archiveOf } from '../../../../src/agent/shell/folder-archive.js';
@@ -115,3 +115,34 @@ test('an archive that ends early is an error, and none of its names leaves the f
   await assert.rejects(download({ files, report }, '/x', '', join(to, 'in')), /truncated/);
   assert.deepEqual(readdirSync(to), ['in']);
 });
+
+test('files and folders keep their times', async (t) => {
+  const [cwd, to] = [temporaryFolder(t), temporaryFolder(t)];
+  execSync('mkdir a; touch -d @1700000000.000123 a/b; touch -d @-100 old; touch -d @1600000000.5 a', { cwd });
+
+  await download({ files: agentWith(cwd, false), report: new DownloadReport(() => undefined) }, '/x', '', to);
+  const times = (root: string) =>
+    ['a', 'a/b', 'old'].map((name) => statSync(join(root, name), { bigint: true }).mtimeNs / 1000n);
+  assert.deepEqual(times(to), times(cwd));
+});
+
+for (const [what, setUp, change, left] of [
+  ['a folder that vanishes', 'mkdir a; cd a; seq 1100 | xargs touch', 'rm -r a', ['a', 'z']],
+  ['a file that is truncated', 'head -c 900000 /dev/zero > a', ': > a', ['z']],
+] as const) {
+  test(`a download reports ${what}, and goes on`, async (t) => {
+    const [cwd, to] = [temporaryFolder(t), temporaryFolder(t)];
+    execSync(`echo > z; ${setUp}`, { cwd });
+    const agent = agentWith(cwd, false);
+    let pieces = 0;
+    const readArchive: typeof agent.readArchive = (path, onData) =>
+      agent.readArchive(path, (bytes) => {
+        if (++pieces === 2) execSync(change, { cwd });
+        return onData(bytes);
+      });
+
+    const report = new DownloadReport(() => undefined);
+    await download({ files: { ...agent, readArchive }, report }, '/x', '', to);
+    assert.deepEqual([readdirSync(to), report.isComplete], [left, false]);
+  });
+}
