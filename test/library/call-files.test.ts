@@ -1,12 +1,14 @@
 /** When the files of calls are packed again, and the folder of this machine for which their sandbox stands. */
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { CallFiles, originOf } from '../../src/library/calls/call-files.js';
+import { partsOf } from '../../src/framework/task/shell/content-parts.js';
+import { CallFiles, originOf, sentFiles } from '../../src/library/calls/call-files.js';
 import { temporaryFolder } from '../jobs/shell/store/stores.js';
+import fc from '../property.js';
 import { until } from '../wait.js';
 
 test('files behind a link stand for the real folder, in which Node finds their modules', (t) => {
@@ -56,4 +58,58 @@ test('each edit before a call is packed, also within one turn; unchanged files a
   for (const call of calls) (await call).release();
   await until(() => released === packed - 1);
   assert.equal(warnings.mock.callCount(), 1);
+});
+
+/** Packs in a later turn. The URI of a call is its archive. */
+function packingLater(): CallFiles {
+  return new CallFiles(async (entries) => {
+    await Promise.resolve();
+    return { uris: [{ value: Buffer.concat([...partsOf(entries)]).toString('latin1') }], release: () => undefined };
+  });
+}
+
+const EDITS = [
+  'echo N > top/in/deep/a',
+  'echo N >> hard',
+  'echo N > new; mv new top/in/deep/a',
+  'echo N > new; mv new far',
+  'touch top/in/deep/N',
+  'rm -f top/in/deep/a',
+  'chmod 700 top/in/deep',
+  'echo a > top/in/deep/.meteignore',
+  'echo b > .meteignore',
+  'mv top N; cp -a N top; echo N > top/in/deep/b',
+];
+
+test('in any sequence of edits and calls, a call has the files that a fresh listing had at its time', async (t) => {
+  // Files that have just changed are not watched.
+  const { now } = Date;
+  t.mock.method(Date, 'now', () => now() + 60_000);
+  const steps = fc.array(fc.tuple(fc.constantFrom(...EDITS), fc.constantFrom(1, 2, 4, 4)), { minLength: 8 });
+
+  for (const play of fc.sample(steps, 5)) {
+    const cwd = temporaryFolder(t);
+    execSync('mkdir -p top/in/deep; touch far hard; cd top/in/deep; ln ../../../hard b; ln -s ../../../far c', { cwd });
+    const paths = [join(cwd, 'top/in')];
+    const files = packingLater();
+    t.after(() => files.close());
+
+    const calls = play.flatMap(([edit, count], i) => {
+      execSync(`sleep 0.02; ${edit.replaceAll('N', String(i))}`, { cwd });
+      const expected = Buffer.concat([...partsOf(sentFiles(paths))]).toString('latin1');
+      return Array.from({ length: count }, () => ({ edit, expected, shared: files.share(paths, 'function') }));
+    });
+    for (const { edit, expected, shared } of calls) assert.ok((await shared).uris[0]!.value === expected, edit);
+  }
+});
+
+test('a call is rejected if a large file changes before it is packed', async (t) => {
+  const path = join(temporaryFolder(t), 'model');
+  execSync(`truncate -s 65M ${path}`);
+  const { now } = Date;
+  t.mock.method(Date, 'now', () => now() + 60_000);
+
+  const shared = packingLater().share([path], 'function');
+  writeFileSync(path, 'other');
+  await assert.rejects(shared, { value: path, reason: /changed after the call/ });
 });

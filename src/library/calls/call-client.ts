@@ -43,6 +43,10 @@ export interface CallHost extends RoleHost {
 /** The files must be released after the last call. */
 type Prepared = [client: RoleClient, spec: CallSpec, files?: SharedFiles | undefined];
 
+function releaseFiles(prepared: Promise<Prepared> | undefined): void {
+  prepared?.then(([, , files]) => files?.release()).catch(() => undefined);
+}
+
 function withUris({ template }: Shape, more: SharedFiles['uris']): Shape {
   const whole = { ...template, uris: [...(template.uris ?? []), ...more] };
   return { key: JSON.stringify(whole), template: whole };
@@ -152,7 +156,13 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     // It drops its lines until it has an iterator, and the results may be read later.
     if (items instanceof Interface) items[Symbol.asyncIterator]();
     const copy = copyOfOptions(options);
-    return interruptible((left) => this.resultsOf(call, items, copy, left));
+    return interruptible((left) => {
+      // The files are those of this moment, although the results may be read later.
+      const early = copy?.files === undefined ? undefined : this.prepare(call as RemoteFunction, copy);
+      early?.catch(() => undefined);
+      left.addEventListener('abort', () => releaseFiles(early));
+      return this.resultsOf(call, items, copy, left, early);
+    });
   }
 
   private async *resultsOf<A, R>(
@@ -160,13 +170,14 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     items: Iterable<A> | AsyncIterable<A>,
     options: MapOptions,
     left: AbortSignal,
+    early: Promise<Prepared> | undefined,
   ): AsyncGenerator<Awaited<R>, void, undefined> {
     checkNames(options, MAP_OPTIONS);
     const { concurrency = Infinity, ordered = true, signal } = options;
     const limit = count('concurrency', concurrency, 1);
     let prepared: Prepared | undefined;
     // It counts the cost of its own calls: the function may have been quick for others.
-    const ready = this.prepare(call as RemoteFunction, options).then(
+    const ready = (early ?? this.prepare(call as RemoteFunction, options)).then(
       ([client, spec, files]): Prepared => (prepared = [client, { ...spec, code: { ...spec.code, cost: 1 } }, files]),
     );
     // The sequence may fail before it awaits this.
@@ -186,7 +197,7 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     try {
       yield* mapCalls(items, runItem, { ordered, signal, most, closed: this.closer.signal, left, ready });
     } finally {
-      ready.then(([, , files]) => files?.release()).catch(() => undefined);
+      releaseFiles(ready);
     }
   }
 

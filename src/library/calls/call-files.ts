@@ -11,6 +11,7 @@ import { nameInSandbox, readTree, RESERVED_NAMES } from '../../framework/task/sh
 import { missingPackages } from '../../framework/task/shell/node-packages.js';
 import { PathStamps } from '../../framework/task/shell/path-stamps.js';
 import { bytesOfEntries, type TreeEntry } from '../../framework/task/shell/tree-entry.js';
+import { withFrozen } from './frozen-files.js';
 import { warnOnce } from './leases/role-framework.js';
 import { checkPaths } from './task-options.js';
 
@@ -84,15 +85,24 @@ export class CallFiles {
     this.latest.set(key, snapshot);
 
     const { uris } = await snapshot.shared.catch((error: unknown) => {
+      snapshot.stamps.close();
       if (this.latest.get(key) === snapshot) this.forget(key);
       throw error;
     });
+    let isReleased = false;
     const release = (): void => {
+      if (isReleased) return;
+
+      isReleased = true;
       if (--snapshot.calls > 0) return;
       if (this.latest.get(key) === snapshot) this.trim();
       else discard(snapshot);
     };
     return { uris, release };
+  }
+
+  close(): void {
+    for (const { stamps } of this.latest.values()) stamps.close();
   }
 
   private list(paths: readonly string[], use: Use, former: Snapshot | undefined): Snapshot {
@@ -103,13 +113,21 @@ export class CallFiles {
 
     // The former stamps are checked after the new ones were taken, so that no edit falls between them.
     if (former !== undefined && former.stamps.changes() !== 'files' && factsOf(former.entries) === factsOf(entries)) {
+      former.stamps.close();
       former.stamps = stamps;
       return former;
     }
 
+    former?.stamps.close();
     const missing = missingPackages(tree);
     if (missing !== null) warn(missing);
-    return { entries, bytes: bytesOfEntries(entries), shared: this.serve(entries), stamps, calls: 0 };
+    return {
+      entries,
+      bytes: bytesOfEntries(entries),
+      shared: withFrozen(entries, stamps, this.serve),
+      stamps,
+      calls: 0,
+    };
   }
 
   /** A snapshot that calls still use is discarded after the last of them. */
@@ -129,6 +147,7 @@ export class CallFiles {
   }
 }
 
-function discard({ shared }: Snapshot): void {
+function discard({ shared, stamps }: Snapshot): void {
+  stamps.close();
   shared.then((files) => files.release()).catch(() => undefined);
 }

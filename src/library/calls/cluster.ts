@@ -136,6 +136,7 @@ export class ClusterClient implements Cluster {
   private async shut(): Promise<void> {
     for (const stop of this.commands.keys()) stop.abort(closed());
     await Promise.allSettled([this.calls.close(), ...this.commands.values()]);
+    this.files.close();
     await this.server.files?.close();
     await this.place.release();
   }

@@ -63,7 +63,7 @@ export function* partsOf(entries: readonly TreeEntry[], sent = new Set<TreeEntry
   for (const entry of entries) {
     // One name in 256 begins a part, since files with repetitive bytes have no cuts of their own.
     if (hashOf(entry.name)[0] === 0) yield* cutter.cut();
-    for (const piece of tarEntry(entry)) {
+    for (const piece of entry.archived?.() ?? tarEntry(entry)) {
       sent.add(entry);
       yield* cutter.add(piece);
     }

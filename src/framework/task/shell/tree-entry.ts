@@ -15,6 +15,8 @@ export interface TreeEntry {
   readonly mtimeMs?: number;
   /** Of a file that is sent with other bytes than it has here. */
   readonly content?: Buffer;
+  /** Yields its bytes in an archive, in place of `tarEntry`. */
+  readonly archived?: () => Iterable<Uint8Array>;
   /** Of a link; relative. */
   readonly target?: string;
   /** Reports that it cannot be sent after all. Absent if that is an error, as for a path that the user has named. */
