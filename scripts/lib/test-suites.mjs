@@ -129,6 +129,7 @@ export const LONG = [
   'e2e/operator-commands',
   'e2e/past-jobs',
   'e2e/past-output',
+  'e2e/piscina-workers',
   'e2e/program',
   'e2e/rate-limits',
   'e2e/registry-images',

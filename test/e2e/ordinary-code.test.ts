@@ -242,7 +242,7 @@ test('dependencies of the project that are named at run time travel', async () =
   const body = `for (const [call, name] of [[locale, 'de'], [log], [log, 'unnamed'], [own, 'unnamed'], [log, 'tool']]) {
     results.push(await cluster.run(call, name).catch(({ code }) => code));
   }`;
-  assert.deepEqual(await programResult(imports, body), ['de', 'pretty', 'unnamed', 'unnamed', 'MODULE_NOT_FOUND']);
+  assert.deepEqual(await programResult(imports, body), ['de', 'pretty', 'unnamed', 'unnamed', 'tool']);
 });
 
 test('run and map take files as they are at the call, and the exports of a module share its load', async () => {

@@ -54,6 +54,19 @@ const PACKAGES: Record<string, readonly [version: string, imports: string, work:
     "import countries from 'i18n-iso-countries';",
     "return countries.getName('FR', 'de');",
   ],
+  pino: [
+    '10.4.0',
+    "import pino from 'pino'; import { once } from 'node:events';",
+    `const transport = pino.transport({ target: ['pino', 'pretty'].join('-'), options: { destination: 2 } });
+    await once(transport, 'ready');
+    transport.end();
+    return pino.levels.values;`,
+  ],
+  'pino-pretty': [
+    '13.1.2',
+    "import { prettyFactory } from 'pino-pretty';",
+    "return prettyFactory({ colorize: false })({ level: 30, msg: 'a' });",
+  ],
   sharp: [
     '0.35.6',
     "import sharp from 'sharp';",

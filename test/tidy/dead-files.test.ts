@@ -58,7 +58,11 @@ test('all files of src, bench, scripts and test are used', () => {
     'bench/scheduling/preemption/philly.ts',
   );
   // They are bundled by their names, and sent to agents.
-  const runners = ['src/framework/modules/worker/module-runner.ts', 'src/library/calls/leases/lease-worker.ts'];
+  const runners = [
+    'src/framework/modules/worker/module-runner.ts',
+    'src/framework/modules/worker/package-hooks.ts',
+    'src/library/calls/leases/lease-worker.ts',
+  ];
   programs.push('bench/against/run.ts', ...runners, 'test/e2e/popular-packages.ts');
   programs.push('test/daemon/settings/write-page.ts', 'test/agent/shell/v1/executor-script.mjs');
   programs.push('test/agent/shell/agent-child.ts', 'test/faults/suite.ts', 'test/mesos-clients/real/run.ts');

@@ -119,7 +119,7 @@ export const MODULES: readonly SourceModule[] = [
   impure(
     'framework/driver/shell',
     1,
-    { esbuild: '', tinyglobby: 'input-paths', msgpackr: '', ignore: 'ignore-rules' },
+    { esbuild: '', tinyglobby: 'input-paths', msgpackr: '', ignore: 'ignore-rules', typescript: 'decorator-metadata' },
     { also: ['framework/task/shell', 'framework/modules/shell'] },
   ),
 

@@ -11,6 +11,7 @@ const EXCEPTIONS = {
     agent/shell/task-users base/package-folder clients/cli/jobs/detached/driver containers/cni/networks
     containers/images/layers/ containers/images/store/ containers/launch/ jobs/shell/archive- master/shell/history/
     jobs/shell/job-history platform/ha/ platform/transport/load-uws protocol/stored/`,
+  'what the client of a thread has printed, whose code the thread runs': 'framework/modules/worker/',
   'responses of masters and agents, which grow with the cluster': `agent/shell/cluster-acls clients/cli/master-client
     clients/cli/jobs/managed/service-watch clients/cli/tasks/ clients/cli/views/ master/shell/master-roster
     platform/tls/fetch protocol/error-header sim/load/`,

@@ -16,7 +16,7 @@ import type { CallOptions, Cluster, ConnectOptions, MapOptions, RemoteCall } fro
 import { interruptible, mapCalls } from './map-calls.js';
 import { onAbort } from '../on-abort.js';
 import { nameOfFunction, type RemoteFunction } from './functions/remote-function.js';
-import { CALLER_VARIABLE } from './functions/sent-places.js';
+import { CALLER_VARIABLE } from '../../framework/modules/worker/sent-places.js';
 import { RoleClient, type RoleHost } from './leases/role-client.js';
 import { closed, warnOnce } from './leases/role-framework.js';
 import { checkPaths, COMMON_OPTIONS, copyOfOptions, durationMsOf, TASK_OPTIONS, templateOf } from './task-options.js';
@@ -264,7 +264,8 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     const backoffMs = durationMsOf('backoff', backoff);
     const retries = count('retries', options.retries ?? 0, 0);
     if (typeof call !== 'function') {
-      throw invalid('function', String(call), 'it is not a function', 'pass a function, not its result');
+      const hint = 'pass a function, not its result; await a promise of one, and import a file';
+      throw invalid('function', String(call), 'it is not a function', hint);
     }
     const code = await this.host.codeOf(call);
     const shape = withPackages(plain, code);

@@ -2,15 +2,18 @@
  * The option `files` of `run`, `map` and `exec`. Each call checks its files, so an edit before it always arrives.
  * Unchanged files are neither listed nor packed again. They keep their URI, and so calls keep their executors.
  */
-import { realpathSync } from 'node:fs';
-import { basename, dirname, resolve } from 'node:path';
+import { realpathSync, statSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { orElse } from '../../base/or-else.js';
 import { MIB } from '../../base/size.js';
+import { portablePath } from '../../framework/modules/worker/sent-code.js';
+import { PATHS_FILE, type SentPaths } from '../../framework/modules/worker/sent-places.js';
 import type { FileServer, SharedFiles } from '../../framework/task/shell/file-server.js';
 import { nameInSandbox, readTree, RESERVED_NAMES } from '../../framework/task/shell/local-tree.js';
 import { missingPackages } from '../../framework/task/shell/node-packages.js';
 import { PathStamps } from '../../framework/task/shell/path-stamps.js';
-import { bytesOfEntries, type TreeEntry } from '../../framework/task/shell/tree-entry.js';
+import { bytesOfEntries, generatedEntry, type TreeEntry } from '../../framework/task/shell/tree-entry.js';
 import { withFrozen } from './frozen-files.js';
 import { warnOnce } from './leases/role-framework.js';
 import { checkPaths } from './task-options.js';
@@ -44,6 +47,23 @@ export function originOf(paths: readonly string[]): string {
   // Node knows a module by its real path. A missing folder is reported when the files are read.
   const folder = dirname(resolve(paths[0]!));
   return orElse(() => realpathSync(folder), folder);
+}
+
+/** The paths by which modules may know a sent one: as it was given, and without links. */
+function aliasesOf(given: string): Set<string> {
+  const path = resolve(given);
+  const inRealFolder = join(realpathSync(dirname(path)), basename(path));
+  return new Set([path, inRealFolder, statSync(path).isDirectory() ? realpathSync(path) : path]);
+}
+
+/** The file that says where the paths are on this machine; none if the sandbox has all as they are below `originOf`. */
+function pathsFile(paths: readonly string[]): TreeEntry[] {
+  const origin = originOf(paths);
+  const all = paths.flatMap((given) => [...aliasesOf(given)].map((path) => ({ path, name: nameInSandbox(given) })));
+  if (all.every(({ path, name }) => join(origin, name) === path)) return [];
+
+  const sent: SentPaths = all.map(({ path, name }) => [portablePath(pathToFileURL(path).href), name]);
+  return [generatedEntry(PATHS_FILE, JSON.stringify(sent))];
 }
 
 /** Programs for 0.2.0 expect each path of `exec` under its base name, so that is a link if it is free. */
@@ -109,7 +129,7 @@ export class CallFiles {
     const stamps = new PathStamps();
     const warn = (text: string): void => this.log('warn', text);
     const tree = sentFiles(paths, { warn, observe: (path) => stamps.add(path) });
-    const entries = use === 'command' ? [...tree, ...baseNameLinks(paths, tree)] : tree;
+    const entries = [...tree, ...(use === 'command' ? baseNameLinks(paths, tree) : pathsFile(paths))];
 
     // The former stamps are checked after the new ones were taken, so that no edit falls between them.
     if (former !== undefined && former.stamps.changes() !== 'files' && factsOf(former.entries) === factsOf(entries)) {

@@ -1,13 +1,12 @@
 /** A call of a function, from `run` until it settles. */
 import { MeteError } from '../../base/errors.js';
+import type { SharedPackages } from '../../framework/modules/shell/package-server.js';
 import type { TaskTemplate } from '../../framework/task/core/template.js';
 import type { CallOptions } from './cluster-types.js';
 import type { FunctionCode } from './functions/function-code.js';
 import type { RemoteFunction } from './functions/remote-function.js';
 
-export interface CallCode extends FunctionCode {
-  /** Of its packages. */
-  readonly uris: NonNullable<TaskTemplate['uris']>;
+export interface CallCode extends FunctionCode, SharedPackages {
   /** The part of a batch that one call of it fills, by the time and the bytes of its latest calls; at most 1. */
   cost: number;
 }

@@ -96,7 +96,7 @@ export class ClusterClient implements Cluster {
       ]);
       // The exports that one expression creates differ in the variables around them.
       if (code.isExport && site !== null) this.codesBySite.delete(site);
-      return { ...code, uris: await this.server.sharePackages(code), cost: 1 };
+      return { ...code, ...(await this.server.sharePackages(code)), cost: 1 };
     };
     const shared = site === null ? undefined : this.codesBySite.get(site);
     const made = shared?.then((code) => (code.isExport ? make() : code), make) ?? make();
@@ -137,7 +137,7 @@ export class ClusterClient implements Cluster {
     for (const stop of this.commands.keys()) stop.abort(closed());
     await Promise.allSettled([this.calls.close(), ...this.commands.values()]);
     this.files.close();
-    await this.server.files?.close();
+    await this.server.close();
     await this.place.release();
   }
 }

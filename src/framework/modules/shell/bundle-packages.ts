@@ -4,33 +4,53 @@
  * external, and mete itself, must be installed on the agents.
  */
 import { createHash } from 'node:crypto';
-import { sep } from 'node:path';
-import { invalid } from '../../../base/errors.js';
+import { statSync } from 'node:fs';
+import { dirname, sep } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { findPackageFolder } from '../../../base/package-folder.js';
 import type { TreeEntry } from '../../task/shell/tree-entry.js';
-import { type InstalledPackage, NO_PACKAGES, platformName, type SentPackages } from '../worker/sent-code.js';
-import { filesOfPackage } from './package-files.js';
-import { dependenciesOf, isNative, type Package, packageOf } from './package-folders.js';
+import { NO_PACKAGES, OWN_FOLDER, platformName, portablePath, type SentPackages } from '../worker/sent-code.js';
+import { NamedFiles } from './named-files.js';
+import { dependenciesOf, type Package, packageOf } from './package-folders.js';
+import { NESTED, PackageLayout, type Shipment, TOP } from './package-layout.js';
 import { RunTimeNames } from './run-time-names.js';
-
-/** Nesting is this deep only if versions of packages depend on each other in a cycle. */
-const MAX_NESTING = 20;
-const TOP = 'node_modules/';
-const NESTED = '/node_modules/';
 
 export interface Placed {
   readonly packages: SentPackages;
-  /** Of the packages that travel. */
+  /** Of the packages and of the user's own code that travel. */
   readonly files: readonly TreeEntry[];
   /** By folder at the top of `node_modules`, its folder on this machine; '' if it has none. */
   readonly folders: ReadonlyMap<string, string>;
+  /** Absent if no thread will fetch a package. */
+  readonly onDemand?: OnDemand | undefined;
+}
+
+export interface OnDemand {
+  readonly names: readonly string[];
+  /** Whether an `import` may need them, not only a `require`. */
+  readonly hasImports: boolean;
+  /** One of them, with the dependencies that have not travelled. Throws MeteError INVALID_ARGUMENT. */
+  shipmentOf(name: string): Shipment;
+}
+
+function ownNameOf(path: string): string {
+  return OWN_FOLDER + portablePath(pathToFileURL(path).href);
+}
+
+function ownEntryOf(path: string): TreeEntry {
+  const { mode, size, mtimeMs } = statSync(path);
+  return { kind: 'file', name: ownNameOf(path), path, mode: mode & 0o777, bytes: size, mtimeMs };
 }
 
 export class BundlePackages {
   /** The folders that travel. */
   readonly travelling = new Set<string>();
   readonly adopted = new Set<string>();
-  readonly runTimeNames = new RunTimeNames();
+  readonly runTimeNames: RunTimeNames;
+  readonly namedFiles = new NamedFiles((path, text) => this.runTimeNames.note(path, text));
+  /** False once a build has failed: a computed path may match a file that was never meant to be loaded. */
+  bundlesMatches = true;
+  private adoptedFiles: readonly TreeEntry[] = [];
   /** By folder of `node_modules`. */
   private readonly imports = new Map<string, Package>();
   /** By folder of a package, what its code imports, whether its manifest says so or not. */
@@ -42,14 +62,18 @@ export class BundlePackages {
   constructor(
     private readonly external: readonly string[],
     private readonly own = '',
-  ) {}
+    servesOnDemand = true,
+  ) {
+    this.runTimeNames = new RunTimeNames(servesOnDemand);
+  }
 
   isExternal(name: string): boolean {
     return name === 'mete' || this.external.includes(name);
   }
 
-  /** Takes over the packages of a bundle that is bundled again. Its imports of them stay as they are. */
-  adopt(folders: ReadonlyMap<string, string>): void {
+  /** Takes over the packages and own files of a bundle that is bundled again. Its imports of them stay as they are. */
+  adopt(folders: ReadonlyMap<string, string>, ownFiles: readonly TreeEntry[]): void {
+    this.adoptedFiles = ownFiles;
     for (const [name, folder] of folders) {
       this.adopted.add(name);
       this.import({ name, folder });
@@ -81,7 +105,7 @@ export class BundlePackages {
 
   /** Makes the packages travel that the code may name at run time, at places where the bundle finds them. */
   sendNamedAtRunTime(): void {
-    for (const one of this.runTimeNames.packages()) {
+    for (const one of [...this.namedFiles.packages, ...this.runTimeNames.packages()]) {
       if (this.adopted.has(one.name)) continue;
 
       this.noteLinked(one);
@@ -101,55 +125,50 @@ export class BundlePackages {
     }
   }
 
-  /** Arranges the packages as npm does: each at the top, unless another version is in its way. */
   place(): Placed {
-    if (this.imports.size === 0) return { packages: NO_PACKAGES, files: [], folders: new Map() };
-
     const imports = [...this.imports].sort(([a], [b]) => (a < b ? -1 : 1));
     const places = new Map(imports.map(([alias, one]) => [TOP + alias, one]));
-    // The loop also visits the places that it adds.
-    for (const [path, { name, folder }] of places) {
-      if (this.isExternal(name) || folder === '') continue;
-      if (path.split(NESTED).length > MAX_NESTING) {
-        throw invalid('package', name, 'its versions depend on each other in a cycle', 'run npm dedupe');
-      }
-
-      for (const [inner, wanted] of this.dependenciesOf(folder)) {
-        const found = resolveIn(places, path, inner);
-        const place = found === undefined ? TOP + inner : `${path}${NESTED}${inner}`;
-        if (found?.folder !== wanted) places.set(place, { name: inner, folder: wanted });
-      }
+    for (const one of this.namedFiles.packages) {
+      const isFree = (places.get(TOP + one.name) ?? one).folder === one.folder || this.isExternal(one.name);
+      places.set(isFree ? TOP + one.name : ownNameOf(one.home) + NESTED + one.name, one);
     }
+    const wanted = [...places.keys()];
 
-    const installed: InstalledPackage[] = [];
-    const copies = new Map<string, string>();
-    for (const [path, { name, folder }] of places) {
-      const hasCopy = !this.isExternal(name) && folder !== '';
-      if (hasCopy) copies.set(path, folder);
-      if (!hasCopy || isNative(folder)) installed.push({ name, path, folder, hasCopy });
-    }
+    // Packages on demand get their places first, so that their names mean the versions of the project.
+    const later = this.runTimeNames.onDemand();
+    for (const one of later) if (!places.has(TOP + one.name)) places.set(TOP + one.name, one);
 
-    const files = [...copies].flatMap(([path, folder]) => [...filesOfPackage(folder, path)]);
-    const facts = JSON.stringify([installed, files]);
-    const packages = {
+    const ownFiles = [...this.adoptedFiles, ...[...this.namedFiles.paths].sort().map(ownEntryOf)];
+    if (places.size + ownFiles.length === 0) return { packages: NO_PACKAGES, files: [], folders: new Map() };
+
+    const layout = new PackageLayout(places, this);
+    const sent = layout.withDependencies(wanted);
+    const { installed, files: packageFiles } = layout.shipmentOf(sent);
+    const files = [...packageFiles, ...ownFiles];
+
+    const { hasImports } = this.runTimeNames;
+    const facts = JSON.stringify([installed, files, later, hasImports]);
+    const packages: SentPackages = {
       imports: imports.map(([alias]) => alias),
       installed,
-      key: files.length === 0 ? '' : createHash('sha256').update(facts).digest('hex'),
+      ownFiles: ownFiles.map(({ name, path }) => [name.slice(OWN_FOLDER.length), statSync(dirname(path)).ino]),
+      key: files.length + later.length === 0 ? '' : createHash('sha256').update(facts).digest('hex'),
       platform: platformName(),
     };
+    const onDemand: OnDemand = {
+      names: later.map(({ name }) => name).filter((name) => !sent.has(TOP + name)),
+      hasImports,
+      shipmentOf: (name) =>
+        layout.shipmentOf([...layout.withDependencies([TOP + name])].filter((path) => !sent.has(path))),
+    };
+
     const top = [...places].filter(([path]) => !path.includes(NESTED));
-    return { packages, files, folders: new Map(top.map(([path, { folder }]) => [path.slice(TOP.length), folder])) };
+    const folders = new Map(top.map(([path, { folder }]) => [path.slice(TOP.length), folder]));
+    return { packages, files, folders, onDemand: later.length === 0 ? undefined : onDemand };
   }
 
-  private dependenciesOf(folder: string): Map<string, string> {
+  dependenciesOf(folder: string): Map<string, string> {
     const all = [...dependenciesOf(folder), ...(this.seen.get(folder) ?? [])];
     return new Map(all.sort(([a], [b]) => (a < b ? -1 : 1)));
   }
-}
-
-/** The package that Node would find from the one at `path`. */
-function resolveIn(places: ReadonlyMap<string, Package>, path: string, name: string): Package | undefined {
-  const outer = path.lastIndexOf(NESTED);
-  const own = places.get(`${path}${NESTED}${name}`);
-  return own ?? (outer < 0 ? places.get(TOP + name) : resolveIn(places, path.slice(0, outer), name));
 }

@@ -2,13 +2,17 @@
 import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 import { isBuiltin } from 'node:module';
-import { dirname, relative, sep } from 'node:path';
+import { dirname, join, relative, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { OnResolveArgs, OnResolveResult, Plugin, PluginBuild } from 'esbuild';
 import { findPackageFolder } from '../../../base/package-folder.js';
 import { decodeText } from '../../../base/text-decoder.js';
+import { packageNameOf } from '../worker/sent-code.js';
 import type { BundlePackages } from './bundle-packages.js';
+import { isStrict, needsSloppyMode } from './code-loads.js';
+import type { DecoratorMetadata } from './decorator-metadata.js';
 import { latePackages, resolvesLate } from './late-imports.js';
+import { ownCode } from './own-code.js';
 import { folderOf, isCommonJs, isNative, needsItsFolder, packageOf } from './package-folders.js';
 import { SENT_PLACE, serveSentPlaces, withSentPlace } from './place-in-package.js';
 
@@ -22,7 +26,7 @@ export const OWN_PLACE = {
 };
 
 /** The statement that a file needs for OWN_PLACE. A thread can define `metePlaceOf` to give files other places. */
-export function placeStatement(filename: string): string {
+function placeStatement(filename: string): string {
   const place = { filename, dirname: dirname(filename), url: pathToFileURL(filename).href };
   return `var __metePlace = /* @__PURE__ */ (globalThis.metePlaceOf ?? globalThis.Object)(${JSON.stringify(place)});`;
 }
@@ -47,8 +51,36 @@ function noteNeeds(packages: BundlePackages, path: string, text: string): void {
   }
 }
 
+const USES_PLACE = /\b__(dir|file)name\b|\bimport\.meta\b|\brequire\.resolve\b|\b__metePlace\b/;
+
+/** Begins the line of `asModule` that has the packages, with their folders on the original machine. */
+export const PACKAGES_MARK = '//# metePackages=';
+
+/** Neither mete's code nor a bundle that is bundled again is the user's own. */
+function isOwn(packages: BundlePackages, path: string, text: string): boolean {
+  const library = findPackageFolder();
+  if (library !== null && ['src', 'dist'].some((name) => path.startsWith(join(library, name, sep)))) return false;
+
+  const travels = packages.travelling.has(packages.ownerOf(path)?.folder ?? '');
+  return packageOf(path) === null && !travels && !text.includes(`\n${PACKAGES_MARK}`);
+}
+
+/** A file, or a function in it, as the bundler gets it. Notes the code that it names. */
+export async function preparedCode(packages: BundlePackages, path: string, text: string): Promise<string> {
+  if (!isOwn(packages, path, text)) return withPlace(packages, path, text);
+
+  if (USES_PLACE.test(text)) await packages.namedFiles.note(path, text);
+  return withPlace(packages, path, await ownCode(path, text, packages.bundlesMatches));
+}
+
+async function noteSloppyPackage(packages: BundlePackages, path: string, text: string): Promise<void> {
+  const owner = CODE.test(path) ? packageOf(path) : null;
+  if (owner === null || packages.travelling.has(owner.folder) || isStrict(text) || !isCommonJs(path)) return;
+  if (await needsSloppyMode(path, text)) packages.send(owner);
+}
+
 function withPlace(packages: BundlePackages, path: string, text: string): string {
-  if (!/\b__(dir|file)name\b|\bimport\.meta\b|\brequire\.resolve\b/.test(text)) return text;
+  if (!USES_PLACE.test(text)) return text;
 
   const body = text.replace(/^\uFEFF?#!/, '//');
   const owner = CODE.test(path) ? null : packages.ownerOf(path);
@@ -60,7 +92,7 @@ function withPlace(packages: BundlePackages, path: string, text: string): string
  * Adds the place of a file that uses it, and notes the packages that need their folder. Also decodes other encodings:
  * esbuild would replace their bytes.
  */
-export function sourceFiles(packages: BundlePackages): Plugin {
+export function sourceFiles(packages: BundlePackages, metadata: DecoratorMetadata): Plugin {
   return {
     name: 'sources',
     setup(set) {
@@ -70,10 +102,12 @@ export function sourceFiles(packages: BundlePackages): Plugin {
         const isPlain = isUtf8(bytes) && !bytes.includes(0);
         const text = isPlain ? bytes.toString() : decodeText(bytes, { field: 'module', value: path });
 
-        const isData = /\.(json|txt)$/.test(path);
-        if (!isData) noteNeeds(packages, path, text);
+        if (/\.(json|txt)$/.test(path)) return isPlain ? null : { contents: text, loader: 'default' };
 
-        const contents = isData ? text : withPlace(packages, path, text);
+        noteNeeds(packages, path, text);
+        await noteSloppyPackage(packages, path, text);
+
+        const contents = await preparedCode(packages, path, (await metadata.compile(path, text)) ?? text);
         return isPlain && contents === text ? null : { contents, loader: 'default' };
       });
     },
@@ -105,7 +139,7 @@ class ImportRules {
   async ofPackage(given: OnResolveArgs): Promise<OnResolveResult | null> {
     const { packages, hint } = this;
     const { path, kind, importer, resolveDir } = given;
-    const name = /^(@[^/]+\/)?[^/]+/.exec(path)![0];
+    const name = packageNameOf(path) ?? path;
     if (packages.adopted.has(name)) return { path, external: true };
 
     const folder = (name === 'mete' ? findPackageFolder() : null) ?? folderOf(name, resolveDir);

@@ -14,9 +14,14 @@ import { MeteError } from '../../../base/errors.js';
 import { modulePath } from '../../../base/package-folder.js';
 import type { AnyModule } from '../../../modules/definition.js';
 import { definitionOf } from '../../../modules/check-module.js';
+import type { TreeEntry } from '../../task/shell/tree-entry.js';
+import { TreeWalk } from '../../task/shell/tree-walk.js';
 import { linkPackage } from '../worker/load-code.js';
+import { OWN_FOLDER } from '../worker/sent-code.js';
+import { useSentPlaces } from '../worker/sent-places.js';
 import { BundlePackages, type Placed } from './bundle-packages.js';
-import { importRules, isGenerated, OWN_PLACE, sourceFiles } from './bundle-plugins.js';
+import { importRules, isGenerated, OWN_PLACE, PACKAGES_MARK, preparedCode, sourceFiles } from './bundle-plugins.js';
+import { DecoratorMetadata, type LoadedSource } from './decorator-metadata.js';
 import { folderOf, isNative, linkedPackageAround, packageOf } from './package-folders.js';
 import { createStackMapper, type StackMapper, thrownText } from './stack-mapper.js';
 import { loadEsbuild } from './esbuild-package.js';
@@ -69,19 +74,36 @@ export function entryPath(module: string): string {
   throw refusal(module, 'no such module or file', hint);
 }
 
+export interface ModuleBundling {
+  /** A driver will run it, so this process cannot serve packages on demand. */
+  readonly isForDriver?: boolean;
+  readonly beforeLoad?: (bundle: Bundled) => void;
+}
+
 /** Bundles a module, writes the bundle into `directory` and loads it. Throws MeteError INVALID_ARGUMENT. */
-export async function bundleModule(module: string, directory: string): Promise<ModuleBundle> {
-  const { file, bundle } = await writeBundle(module, directory);
+export async function bundleModule(
+  module: string,
+  directory: string,
+  { isForDriver, beforeLoad }: ModuleBundling = {},
+): Promise<ModuleBundle> {
+  const { file, bundle } = await writeBundle(module, directory, isForDriver);
+  beforeLoad?.(bundle);
   return { ...bundle, module: await load(file, module, bundle.mapStack) };
 }
 
 /** Writes the bundle of a module into `directory`, where Node can import it. Throws MeteError INVALID_ARGUMENT. */
-export async function writeBundle(module: string, directory: string): Promise<{ file: string; bundle: Bundled }> {
+export async function writeBundle(
+  module: string,
+  directory: string,
+  isForDriver = false,
+): Promise<{ file: string; bundle: Bundled }> {
   const path = entryPath(module);
   // The definition is the default export or the module itself. Executors always find it in the default export.
   const contents = `import * as module from ${JSON.stringify(path)}; export default module['default'] ?? module;`;
-  const packages = new BundlePackages([], packageOf(realpathSync(path))?.folder);
-  packages.adopt(packagesBeside(path));
+  const packages = new BundlePackages([], packageOf(realpathSync(path))?.folder, !isForDriver);
+  const ownFolder = join(dirname(path), OWN_FOLDER);
+  const ownFiles = ownFilesIn(ownFolder);
+  packages.adopt(packagesBeside(path), ownFiles);
   const bundling = { keepNames: !Object.hasOwn(BUILT_IN, module), plugins: [OWN_IMPORTS], packages, hint: null };
   const bundle = await bundleSource(path, { contents, resolveDir: process.cwd(), loader: 'js' }, bundling);
 
@@ -91,7 +113,17 @@ export async function writeBundle(module: string, directory: string): Promise<{ 
   }
   const file = join(directory, `${bundle.sha256}.mjs`);
   await writeFile(file, bundle.code);
+
+  if (ownFiles.length > 0) useSentPlaces(dirname(path), ownFolder, bundle.packages.ownFiles);
   return { file, bundle };
+}
+
+/** In the sandbox of a driver, the own files that have travelled with its module. */
+function ownFilesIn(folder: string): TreeEntry[] {
+  if (!existsSync(folder)) return [];
+
+  const walk = new TreeWalk({ base: folder, keepsLinks: false, ignored: 'sent' });
+  return [...walk.entriesOf(folder, OWN_FOLDER)].filter(({ kind }) => kind === 'file');
 }
 
 function checkSize(module: string, code: Uint8Array): void {
@@ -106,13 +138,18 @@ export type Bundled = Omit<ModuleBundle, 'module'>;
  * Bundles a module that exists as text only. `name` is its name in errors; the agents have the packages `external`.
  * Throws MeteError INVALID_ARGUMENT.
  */
-export function bundleText(name: string, source: StdinOptions, external: readonly string[]): Promise<Bundled> {
+export function bundleText(
+  name: string,
+  source: StdinOptions,
+  external: readonly string[],
+  loadedSource: LoadedSource,
+): Promise<Bundled> {
   const hint = 'if the agents have it, name it in the option external of connect';
   const packages = new BundlePackages(external);
   const linked = linkedPackageAround(source.resolveDir ?? '.', dirname(process.argv[1] ?? '.'));
   if (linked !== null) packages.noteLinked(linked);
   if (source.sourcefile !== undefined) packages.runTimeNames.note(source.sourcefile, String(source.contents));
-  return bundleSource(name, source, { keepNames: true, plugins: [], packages, hint });
+  return bundleSource(name, source, { keepNames: true, plugins: [], packages, hint, loadedSource });
 }
 
 const workers = new Map<string, Promise<Bundled>>();
@@ -133,13 +170,18 @@ interface Bundling {
   readonly packages: BundlePackages;
   /** What to do about a missing package. */
   readonly hint: string | null;
+  readonly loadedSource?: LoadedSource;
 }
 
 type Built = Pick<ModuleBundle, 'code' | 'map' | 'sources'>;
 
-async function build(stdin: StdinOptions, { keepNames, plugins, packages, hint }: Bundling): Promise<Built> {
+async function build(stdin: StdinOptions, bundling: Bundling, metadata: DecoratorMetadata): Promise<Built> {
+  const { keepNames, plugins, packages, hint } = bundling;
+  const { sourcefile, contents } = stdin;
+  const prepared = sourcefile === undefined ? contents : await preparedCode(packages, sourcefile, String(contents));
+
   const { outputFiles, metafile } = await loadEsbuild().build({
-    stdin,
+    stdin: { ...stdin, contents: prepared },
     bundle: true,
     format: 'esm',
     platform: 'node',
@@ -154,7 +196,7 @@ async function build(stdin: StdinOptions, { keepNames, plugins, packages, hint }
     legalComments: 'none',
     keepNames,
     define: OWN_PLACE,
-    plugins: [...plugins, importRules(packages, hint), sourceFiles(packages)],
+    plugins: [...plugins, importRules(packages, hint), sourceFiles(packages, metadata)],
     banner: { js: REQUIRE_FOR_CJS },
   });
 
@@ -167,11 +209,12 @@ async function build(stdin: StdinOptions, { keepNames, plugins, packages, hint }
 async function buildWithoutPackages(name: string, stdin: StdinOptions, bundling: Bundling): Promise<Built> {
   const { packages } = bundling;
   const { travelling } = packages;
+  const metadata = new DecoratorMetadata(bundling.loadedSource);
 
   for (;;) {
     const before = travelling.size;
     try {
-      const built = await build(stdin, bundling);
+      const built = await build(stdin, bundling, metadata);
       packages.sendNamedAtRunTime();
       const hasSome = (): boolean => built.sources.some((path) => travelling.has(packages.ownerOf(path)?.folder ?? ''));
       if (travelling.size === before || !hasSome()) return built;
@@ -185,6 +228,10 @@ async function buildWithoutPackages(name: string, stdin: StdinOptions, bundling:
         if (owner !== null) packages.send(owner);
       }
       if (travelling.size > before) continue;
+      if (packages.bundlesMatches) {
+        packages.bundlesMatches = false;
+        continue;
+      }
 
       const unreadable = errors.find(({ detail }) => detail instanceof MeteError);
       if (unreadable !== undefined) throw unreadable.detail;
@@ -207,9 +254,6 @@ async function bundleSource(name: string, stdin: StdinOptions, bundling: Bundlin
 const REQUIRE_FOR_CJS =
   "import { createRequire as meteCreateRequire } from 'node:module';" +
   'const require = meteCreateRequire(import.meta.url);';
-
-/** Begins the line of `asModule` that has the packages, with their folders on the original machine. */
-const PACKAGES_MARK = '//# metePackages=';
 
 /**
  * The packages of a file that `asModule` has made; none for other files. They have travelled with it, except to a

@@ -3,7 +3,8 @@
  * unless it could try to open them: the driver's machine may lack those files, or have others there. The text
  * of its result names the originals in any case.
  */
-import { resolve } from 'node:path';
+import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import type { InputFile } from '../../../modules/definition.js';
 import { pathBelow } from '../../task/shell/ignore-rules.js';
 import { bodyOf, type Bundled } from './bundle.js';
@@ -12,8 +13,15 @@ import { bodyOf, type Bundled } from './bundle.js';
 const COPIES_VARIABLE = 'METE_INPUT_COPIES';
 const ORIGIN_VARIABLE = 'METE_INPUT_ORIGIN';
 
+/** The folder in a driver's sandbox that stands for the root of the user's machine. */
+const LINKS_FOLDER = '.mete-inputs';
+
 export interface InputOrigin {
   readonly copies: string;
+  /** The path by which the module reaches the copies; absent: it sees those of the originals. */
+  readonly shown?: string;
+  /** The folder in which `shown` is the path of the originals. */
+  readonly links?: string;
   /** On the user's machine, with its separator at the end. */
   readonly origin: string;
 }
@@ -31,7 +39,7 @@ export function originIn(environment: Readonly<Record<string, string | undefined
 const FILE_ACCESS = [
   /(?:\bfrom |\bimport\(|require\d*\()["'](?:node:)?(?:fs|child_process|cluster|module|sqlite|wasi|worker_threads)\b/,
   /\b(?:getBuiltinModule|loadEnvFile|dlopen)\b/,
-  /(?:\bimport|require\d*)\((?!\s*(?:"[^"\n]*"\s*[,)]|\)))/,
+  /(?:\bimport|require\d*)\((?!\s*(?:\\?["'`][^"'`$\n]*["'`]\s*[,)]|\)))/,
 ];
 
 /** The code of packages outside the bundle is unknown, so they count, too. */
@@ -40,17 +48,37 @@ function canOpenFiles({ code, folders }: Bundled): boolean {
   return folders.size > 0 || FILE_ACCESS.some((pattern) => pattern.test(text));
 }
 
-function originalOf(path: string, { copies, origin }: InputOrigin): string {
-  const name = pathBelow(copies, path);
-  return name === null ? path : origin + name.replaceAll('/', origin.slice(-1));
+/**
+ * A module that can open files may also look at the folders in a path. So it reaches the copies through a link whose
+ * path ends with that of the originals. Call it before the module is loaded; the link lasts until the driver exits.
+ */
+export function linkCopies({ origin, ...given }: InputOrigin, bundle: Bundled): InputOrigin {
+  const copies = resolve(given.copies);
+  if (!canOpenFiles(bundle)) return { copies, origin };
+
+  const links = resolve(LINKS_FOLDER);
+  const shown = resolve(join(links, origin.replaceAll(origin.slice(-1), '/')));
+  const remove = (): void => rmSync(links, { recursive: true, force: true });
+  remove();
+  mkdirSync(dirname(shown), { recursive: true });
+  symlinkSync(copies, shown);
+  process.once('exit', remove);
+
+  // As in a shell, the working directory keeps the path of the link. Paths relative to it are then those of the user.
+  const realCwd = process.cwd.bind(process);
+  process.cwd = () => (realCwd() === copies ? shown : realCwd());
+  return { copies, origin, shown, links };
 }
 
-/** The inputs as the module of a bundle sees them. */
-export function withOrigin(inputs: readonly InputFile[], given: InputOrigin | undefined, bundle: Bundled): InputFile[] {
-  const needsCopies = given !== undefined && canOpenFiles(bundle);
+/** The inputs as the module sees them. */
+export function withOrigin(inputs: readonly InputFile[], given: InputOrigin | undefined): InputFile[] {
   return inputs.map((input) => {
-    const originalPath = given === undefined ? input.path : originalOf(input.path, given);
-    return { ...input, path: needsCopies ? input.path : originalPath, originalPath };
+    const name = given === undefined ? null : pathBelow(given.copies, input.path);
+    if (given === undefined || name === null) return { ...input, originalPath: input.path };
+
+    const { origin, shown } = given;
+    const originalPath = origin + name.replaceAll('/', origin.slice(-1));
+    return { ...input, path: shown === undefined ? originalPath : join(shown, name), originalPath };
   });
 }
 
@@ -65,9 +93,10 @@ export function* withOriginalPaths(
     return;
   }
 
-  const copies = resolve(given.copies);
-  const { origin } = given;
+  const { copies, origin, links } = given;
   const restore = (text: string): string =>
-    text.replaceAll(`${copies}/`, () => origin).replaceAll(copies, () => resolve(origin));
+    (links === undefined ? text : text.replaceAll(links, ''))
+      .replaceAll(`${copies}/`, () => origin)
+      .replaceAll(copies, () => resolve(origin));
   for (const piece of pieces) yield typeof piece === 'string' ? restore(piece) : piece;
 }

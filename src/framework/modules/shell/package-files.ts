@@ -28,11 +28,12 @@ export function* filesOfPackage(folder: string, place: string): Generator<TreeEn
 
 /** The files at their places in the sandbox of an executor. Nothing is built from them, so they need no times. */
 export function forExecutors(files: readonly TreeEntry[]): TreeEntry[] {
-  return files.map(({ kind, name, path, mode, bytes }) => ({
+  return files.map(({ kind, name, path, mode, bytes, content }) => ({
     kind,
     name: `${PACKAGES_FOLDER}/${name}`,
     path,
     mode,
     bytes,
+    ...(content && { content }),
   }));
 }

@@ -32,15 +32,16 @@ import type { ClientOptions } from '../../task/shell/run-one-task.js';
 import { createModule, type ModuleConfig, type ModuleProgress, type ModuleState } from '../core/module-state.js';
 import { type Transport, withTls } from '../../../platform/transport/transport.js';
 import { bundleModule, type ModuleBundle } from './bundle.js';
-import { type InputOrigin, withOrigin } from './input-origin.js';
+import { type InputOrigin, linkCopies, withOrigin } from './input-origin.js';
 import { gatherInputs } from './inputs.js';
 import { type ModuleOutcome, threwError } from './module-outcome.js';
 import { executeModule } from './drive-module.js';
 import { type ModuleServer, startModuleServer } from './module-server.js';
 import type { RunnerPiece } from '../worker/module-wire.js';
+import type { PackageSource } from '../worker/sent-code.js';
 import { encodeValue } from '../worker/values.js';
 import { errorDetails, inputDetails } from './failure-details.js';
-import { forExecutors } from './package-files.js';
+import { PackageServer } from './package-server.js';
 import { bundleRunner, codeForAgents, type OnOutput, RunnerLinks } from './runner-links.js';
 import { thrownText } from './stack-mapper.js';
 
@@ -108,10 +109,14 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
   checkOutputs({ out: given.out });
   const directory = makeTemporaryDirectory('mete-job-');
   const links = new RunnerLinks(given.onOutput ?? ((_stream, bytes) => process.stderr.write(bytes)));
+  const packages = new PackageServer();
+  let { inputOrigin } = given;
   let server: ModuleServer | null = null;
   try {
     const [bundle, runner, inputs, place] = await Promise.all([
-      bundleModule(given.module, directory),
+      bundleModule(given.module, directory, {
+        beforeLoad: (built) => (inputOrigin &&= linkCopies(inputOrigin, built)),
+      }),
       bundleRunner(),
       gatherInputs(given.inputs ?? [], given.copies, given.onIgnored),
       placeTowards(masters.towards, masters.tls !== null, given),
@@ -121,13 +126,13 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
     // Checked again with all sources known: the result must not overwrite them.
     checkOutputs({ out: given.out }, new Set([...bundle.sources, ...inputs.map(({ path }) => path)]));
     const options = readOptions(module.options ?? {}, given.options ?? {});
-    const shown = withOrigin(inputs, given.inputOrigin, bundle);
+    const shown = withOrigin(inputs, inputOrigin);
     const work = splitWork(bundle, shown, options);
     let state: ModuleState | null = null;
     const code = codeForAgents(runner, bundle);
     server = await startModuleServer({
       ...place,
-      onUpgrade: links.onUpgrade,
+      onUpgrade: (path) => links.onUpgrade(path) ?? packages.onUpgrade(path),
       code,
       inputs,
       directory,
@@ -139,8 +144,8 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
     const task = { ...spec, resources: { cpus, mem, ...spec.resources } };
     const job = { name: module.name, sha256: code.sha256, bytes: code.bytes.length, url: server.codeUrl };
     const limits = { memoryMb: task.resources.mem, timeoutMs: 0 };
-    const encode = taskEncoder({ job, options, limits }, work, inputs, server, links);
-    const { uris } = await server.share(forExecutors(bundle.files));
+    const { uris, source } = await packages.share(server, bundle);
+    const encode = taskEncoder({ job, options, limits }, work, inputs, server, links, source);
     state = createModule({
       scheduler: {
         frameworkInfo: frameworkInfo(given, module, task),
@@ -160,7 +165,7 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
       mapStack: bundle.mapStack,
       options,
       inputs: shown,
-      inputOrigin: given.inputOrigin,
+      inputOrigin,
       server,
       masters,
       transport: transportToMaster(place.transport, masters.tls, given),
@@ -173,6 +178,7 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
     });
   } finally {
     links.close();
+    packages.close();
     await masters.close();
     await server?.close();
     await rm(directory, { recursive: true, force: true });
@@ -258,11 +264,13 @@ function taskEncoder(
   inputs: readonly InputFile[],
   server: ModuleServer,
   links: RunnerLinks,
+  source: PackageSource | undefined,
 ): ModuleConfig['encodeTask'] {
   const { codeUrl } = server;
   const addresses = {
     url: new URL(links.path, codeUrl).href,
     ca: pinOptions(codeUrl).ca,
+    ...defined({ source }),
   };
   const urlOf = ({ index, compression, encoding }: InputFile): string => {
     const compressed = work.decompress === true ? compression : undefined;

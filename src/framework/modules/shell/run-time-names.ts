@@ -1,6 +1,7 @@
 /**
  * The dependencies of the user's project that code names only at run time, such as the locale of a library or the
- * transport of a logger. No bundler can follow such a name, so those that it may mean travel as their folders.
+ * transport of a logger. No bundler can follow such a name, so threads fetch them on demand. Those that the code
+ * mentions travel at once.
  */
 import { dirname } from 'node:path';
 import { orElse } from '../../../base/or-else.js';
@@ -10,7 +11,7 @@ import { latePackages, resolvesLate } from './late-imports.js';
 import { filesOfPackage } from './package-files.js';
 import { dependenciesOf, folderOf, type Package, packageOf, projectAround } from './package-folders.js';
 
-/** A larger dependency travels only if the code mentions it. Otherwise any logger would send a whole web framework. */
+/** A larger dependency never travels on a guess. */
 const MAX_GUESSED_FILES = 2000;
 const MAX_GUESSED_BYTES = 16 * MIB;
 
@@ -23,6 +24,18 @@ const COMPUTED = new RegExp(String.raw`${LOAD}(?!\s*(?:(['"\x60])(?:[./]|[\w@.:/
 const WITHIN = new RegExp(String.raw`\s*['"\x60]${NAME}\/`, 'y');
 /** A string that begins as the name of a package, outside of an import that the bundler follows. */
 const MENTION = new RegExp(String.raw`['"\x60](?<!(?:from|import|require)[ (]?.)${NAME}['"\x60/]`, 'g');
+
+/** Code that a thread or process runs may come with the option `files`, and import any dependency. */
+const STARTS_CODE = /\bnew (?:\w+\.)?Worker\(|\bfork\)?\(/;
+/** A load by a computed path, which may lead to such code, too. */
+const COMPUTED_PATH = new RegExp(String.raw`${LOAD}\s*(?:\x60\.[^\x60]*\$\{|(['"])\.[^'"]*\1\s*\+)`);
+
+/** Packages with all that they depend on. */
+function withDependencies(packages: readonly Package[]): Package[] {
+  const names = new Map(packages.map(({ name, folder }) => [folder, name]));
+  for (const one of names.keys()) for (const [name, folder] of dependenciesOf(one)) names.set(folder, name);
+  return [...names].map(([folder, name]) => ({ name, folder }));
+}
 
 /** Whether a package is within the limits, with all that it depends on. */
 function isSmall(folder: string): boolean {
@@ -49,6 +62,13 @@ export class RunTimeNames {
   private readonly reached = new Set<string>();
   /** Whose code computes the whole name of a package. */
   private readonly computing = new Set<'project' | 'package'>();
+  /** Whether the project runs code that the bundler cannot see. */
+  private runsUnseenCode = false;
+  /** Whether an `import` may name a package at run time, not only a `require`. */
+  hasImports = false;
+
+  /** `servesOnDemand` false: the client does not stay, so likely packages travel at once. */
+  constructor(private readonly servesOnDemand: boolean) {}
 
   note(path: string, text: string): void {
     const owner = packageOf(path);
@@ -59,10 +79,17 @@ export class RunTimeNames {
     for (const load of text.matchAll(COMPUTED)) {
       WITHIN.lastIndex = load.index + load[0].length;
       const [, name] = WITHIN.exec(text) ?? [];
+      this.hasImports ||= name === undefined && load[0].startsWith('import');
       if (name === undefined) this.computing.add(owner === null ? 'project' : 'package');
       else this.certain.set(folderOf(name, dirname(path)), name);
     }
     if (owner !== null) return;
+
+    const startsCode = STARTS_CODE.test(text);
+    if (startsCode || COMPUTED_PATH.test(text)) {
+      this.runsUnseenCode = true;
+      this.hasImports ||= startsCode || /\bimport\(/.test(text);
+    }
 
     if (resolvesLate(text)) for (const { name, folder } of latePackages(path, text)) this.certain.set(folder, name);
     if (project === null) return;
@@ -72,6 +99,7 @@ export class RunTimeNames {
     this.mentions.set(project, mentions);
   }
 
+  /** Those that travel at once. */
   *packages(): Generator<Package> {
     for (const [folder, name] of this.certain) if (folder !== '') yield { name, folder };
     if (this.computing.size === 0) return;
@@ -81,12 +109,27 @@ export class RunTimeNames {
       for (const [name, folder] of dependenciesOf(project, true)) {
         if (mentions.has(name) || (needed.has(name) && this.isLikely(folder))) yield { name, folder };
       }
+
+      // A plugin that arrives later must share its dependencies with the bundle.
+      const plugins = this.onDemand().filter(({ name, folder }) => needed.has(name) && !this.reached.has(folder));
+      yield* withDependencies(plugins).filter(({ folder }) => this.reached.has(folder));
     }
   }
 
-  /** A plugin of a package is a dependency that nothing imports. A linked package is the user's, and may be private. */
+  /** Those that a thread may fetch. A linked package is the user's, and may be private. */
+  onDemand(): Package[] {
+    if (!this.servesOnDemand || (this.computing.size === 0 && !this.runsUnseenCode)) return [];
+
+    return [...this.mentions.keys()]
+      .sort()
+      .flatMap((project) => [...dependenciesOf(project, true)])
+      .map(([name, folder]) => ({ name, folder }))
+      .filter(({ name, folder }) => name !== 'mete' && packageOf(`${folder}/`) !== null);
+  }
+
+  /** A plugin is a dependency that nothing imports. One that the project imports and also names must not exist twice. */
   private isLikely(folder: string): boolean {
-    if (packageOf(`${folder}/`) === null || (this.reached.has(folder) && !this.computing.has('project'))) return false;
-    return orElse(() => isSmall(folder), false);
+    const isCandidate = this.reached.has(folder) ? this.computing.has('project') : !this.servesOnDemand;
+    return isCandidate && packageOf(`${folder}/`) !== null && orElse(() => isSmall(folder), false);
   }
 }

@@ -8,6 +8,9 @@ import { isAbsolute, relative, resolve } from 'node:path';
 /** Rewrites a text that may contain a stack. */
 export type StackMapper = (text: string) => string;
 
+/** Begins the name of a file that a bundle has as a text. Its path follows in base64url. */
+export const TEXT_FILE_PREFIX = 'mete-commonjs-';
+
 /** A frame of a stack: `    at name (place:line:column)` or `    at place:line:column`. */
 const FRAME = /^\s+at (?:(?<name>.*?) \()?(?<place>[^()]*):(?<line>\d+):(?<column>\d+)\)?$/;
 /** Other lines of a stack, such as `    at new Promise (<anonymous>)`. */
@@ -17,18 +20,26 @@ const OTHER_FRAME = /^\s+at \S/;
 export function createStackMapper(bundle: string, map: string, directory: string): StackMapper {
   const payload = JSON.parse(map) as SourceMapPayload;
   let parsed: SourceMap | null = null;
-  const frameOf = (line: string): string | null => {
-    const found = FRAME.exec(line)?.groups;
-    if (found === undefined || !found['place']!.includes(bundle)) return null;
+  const sourceOf = ({ place = '', line, column }: Record<string, string>): string | null => {
+    const [, encoded] = place.split(TEXT_FILE_PREFIX);
+    if (encoded !== undefined) return `${shownPath(Buffer.from(encoded, 'base64url').toString())}:${line!}`;
+    if (!place.includes(bundle)) return null;
+
     parsed ??= new SourceMap(payload);
-    const entry = parsed.findEntry(Number(found['line']) - 1, Number(found['column']) - 1);
+    const entry = parsed.findEntry(Number(line) - 1, Number(column) - 1);
     if (!('originalSource' in entry) || entry.originalSource === '<stdin>') return null;
-    const place = `${shownPath(resolve(directory, entry.originalSource))}:${entry.originalLine + 1}`;
+    return `${shownPath(resolve(directory, entry.originalSource))}:${entry.originalLine + 1}`;
+  };
+  const frameOf = (line: string): string | null => {
+    const found = FRAME.exec(line)?.groups ?? {};
+    const place = sourceOf(found);
+    if (place === null) return null;
+
     const name = found['name'];
     return name === undefined ? `    at ${place}` : `    at ${name} (${place})`;
   };
   return (text) => {
-    if (!text.includes(bundle)) return text;
+    if (!text.includes(bundle) && !text.includes(TEXT_FILE_PREFIX)) return text;
     return text
       .split('\n')
       .flatMap((line) => frameOf(line) ?? (OTHER_FRAME.test(line) ? [] : [line]))

@@ -8,7 +8,18 @@ import { basename, delimiter, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { orElse } from '../../../base/or-else.js';
 import { isClosed, OWN_DIRECTORY } from '../../../platform/system/closed-directory.js';
-import { type InstalledPackage, PACKAGES_FOLDER, platformName, type SentCode, type SentPackages } from './sent-code.js';
+import {
+  HOOKS_FILE,
+  type InstalledPackage,
+  OWN_FOLDER,
+  PACKAGES_FOLDER,
+  type PackageSource,
+  platformName,
+  type SentCode,
+  type SentPackages,
+  SOURCE_VARIABLE,
+} from './sent-code.js';
+import { useSentPlaces } from './sent-places.js';
 
 /** The agent's own installation of a package: where the client has it, else in NODE_PATH or beside the agent's mete. */
 function installationOf({ name, folder }: InstalledPackage): string | undefined {
@@ -52,23 +63,36 @@ function addFallback(modules: string): void {
   (Module as { _initPaths?: () => void })._initPaths?.();
 }
 
-/** Returns the folder for the bundle. A package that the agent lacks is an error only when it is imported. */
-function placePackages({ imports, installed, key, platform }: SentPackages): string {
+/** By place, the packages whose sent copies are not used; undefined for one that the agent lacks. */
+type Installations = ReadonlyMap<string, string | undefined>;
+
+export function installationsOf({ installed, platform }: SentPackages): Installations {
   const own = new Map<string, string | undefined>();
   for (const one of installed) {
     const found = installationOf(one);
     const usesCopy = found === undefined && one.hasCopy && platform === platformName();
     if (!usesCopy) own.set(one.path, found);
   }
+  return own;
+}
 
-  const paths = imports.map((name) => `node_modules/${name}`);
-  const sandbox = isClosed(process.cwd()) ? OWN_DIRECTORY : process.cwd();
-  const root = key === '' ? sandbox : join(sandbox, PACKAGES_FOLDER);
-  for (const [path, found] of key === '' ? [] : own) {
+export function useInstallations(root: string, own: Installations): void {
+  for (const [path, found] of own) {
     // A package below one that is replaced is out of reach, and its path would lead into the installation.
     if (![...own.keys()].some((outer) => path.startsWith(`${outer}/`))) useOwn(join(root, path), found);
   }
-  if (key !== '') addFallback(join(root, 'node_modules'));
+}
+
+/** Returns the folder for the bundle. A package that the agent lacks is an error only when it is imported. */
+function placePackages(sandbox: string, packages: SentPackages): string {
+  const { imports, key } = packages;
+  const own = installationsOf(packages);
+  const paths = imports.map((name) => `node_modules/${name}`);
+  const root = key === '' ? sandbox : join(sandbox, PACKAGES_FOLDER);
+  if (key !== '') {
+    useInstallations(root, own);
+    addFallback(join(root, 'node_modules'));
+  }
 
   const folder = mkdtempSync(join(root, 'code-'));
   for (const path of paths) {
@@ -79,8 +103,18 @@ function placePackages({ imports, installed, key, platform }: SentPackages): str
 }
 
 /** Resolves to the default export of the bundle. */
-export async function loadCode({ sha256, bytes, packages }: SentCode): Promise<unknown> {
-  const folder = placePackages(packages);
+export async function loadCode(
+  { sha256, bytes, packages }: SentCode,
+  source: PackageSource | undefined,
+): Promise<unknown> {
+  const sandbox = isClosed(process.cwd()) ? OWN_DIRECTORY : process.cwd();
+  const folder = placePackages(sandbox, packages);
+  useSentPlaces(sandbox, join(sandbox, PACKAGES_FOLDER, OWN_FOLDER), packages.ownFiles);
+  if (source !== undefined) {
+    process.env[SOURCE_VARIABLE] = JSON.stringify(source);
+    await import(pathToFileURL(join(sandbox, PACKAGES_FOLDER, HOOKS_FILE)).href);
+  }
+
   const file = join(folder, `${sha256}.mjs`);
   writeFileSync(file, bytes!);
   try {

@@ -72,9 +72,9 @@ async function channelTo(address: ClientAddress): Promise<Channel> {
   return channel;
 }
 
-async function loadModule(): Promise<AnyModule> {
+async function loadModule({ source }: RunnerPiece): Promise<AnyModule> {
   try {
-    return (await (loading ??= loadCode(METE_MODULE_CODE))) as AnyModule;
+    return (await (loading ??= loadCode(METE_MODULE_CODE, source))) as AnyModule;
   } catch (error) {
     loading = undefined;
     throw error;
@@ -109,7 +109,7 @@ async function run(piece: RunnerPiece, context: RunContext<never>): Promise<Runn
   let input: number | undefined;
 
   try {
-    const module = await loadModule();
+    const module = await loadModule(piece);
     const setupMs = performance.now() - startMs;
     const part = await module.run(
       decodeValue(piece.value),

@@ -222,8 +222,12 @@ function decodeSimple({ buffer, byteOffset, length }: Uint8Array): unknown {
   return bytes[0] === Simple.NUMBER ? bytes.readDoubleLE(1) : bytes.toString('utf16le', 1);
 }
 
+/** `Piscina.move` wraps a value in an object that has it under this key. */
+const MOVED = Symbol.for('Piscina.valueOf');
+
 /** A copy of the value as it is now. Throws MeteError INVALID_ARGUMENT with the path below `name`. */
-export function encodeValue(value: unknown, name: string): Buffer {
+export function encodeValue(given: unknown, name: string): Buffer {
+  const value = typeof given === 'object' && given !== null && MOVED in given ? given[MOVED] : given;
   const simple = encodeSimple(value);
   if (simple !== null) return simple;
 

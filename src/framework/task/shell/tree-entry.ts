@@ -23,6 +23,12 @@ export interface TreeEntry {
   readonly skip?: ((name: string, reason: string) => void) | undefined;
 }
 
+/** A file that exists only in the sandbox. */
+export function generatedEntry(name: string, text: string): TreeEntry {
+  const content = Buffer.from(text);
+  return { kind: 'file', name, path: '', mode: 0o644, bytes: content.length, content };
+}
+
 export function bytesOfEntries(entries: readonly Pick<TreeEntry, 'bytes'>[]): number {
   return entries.reduce((sum, { bytes }) => sum + bytes, 0);
 }

@@ -7,15 +7,18 @@ import { findSourceMap } from 'node:module';
 import { dirname, join, sep } from 'node:path';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { packageFolder } from '../../../base/package-folder.js';
-import { placeStatement } from '../../../framework/modules/shell/bundle-plugins.js';
 import { type Bundled, bundleText, type ModuleBundle } from '../../../framework/modules/shell/bundle.js';
+import type { LoadedSource } from '../../../framework/modules/shell/decorator-metadata.js';
 import { changedFile, type Export, exportOf } from './function-export.js';
 import { type AnyFunction, fileOf, type Place, placeOf, type Script, scriptsOf } from './function-place.js';
 import { type Expression, expressionOf, usesThis } from './function-text.js';
 import type { Member } from './load-function.js';
 import { nameOfFunction } from './remote-function.js';
 
-export interface FunctionCode extends Pick<ModuleBundle, 'code' | 'sha256' | 'mapStack' | 'packages' | 'files'> {
+export interface FunctionCode extends Pick<
+  ModuleBundle,
+  'code' | 'sha256' | 'mapStack' | 'packages' | 'files' | 'onDemand'
+> {
   /** False: it is sent as text. */
   readonly isExport: boolean;
   readonly member: Member;
@@ -46,6 +49,15 @@ export async function sourceOf(code: AnyFunction, place = placeOf(code)): Promis
   return wrapped;
 }
 
+/** Reads the loaded TypeScript files at its first use, and only once: that walks the whole heap. */
+function loadedSources(): LoadedSource {
+  let scripts: readonly Script[] | undefined;
+  return (path) => {
+    scripts ??= scriptsOf((file) => /\.[cm]?tsx?$/.test(file));
+    return scripts.findLast(({ file }) => file === path)?.source;
+  };
+}
+
 /** All exports of a module have the same bundle, so a thread loads it once, and they share its variables. */
 async function bundleOfExport(
   { file, isRequired }: Export,
@@ -66,15 +78,17 @@ async function bundleOfExport(
     if (former?.sources.every(isOlder) === true) return former;
   }
 
-  const fresh = { startMs: Date.now(), bundle: bundleText(name, { contents, resolveDir: dirname(file) }, external) };
+  const fresh = {
+    startMs: Date.now(),
+    bundle: bundleText(name, { contents, resolveDir: dirname(file) }, external, loadedSources()),
+  };
   bundles.set(contents, fresh);
   return fresh.bundle;
 }
 
-function moduleOfText({ before, text, after, helpers }: Expression, place: Place | null, file: string): string {
+function moduleOfText({ before, text, after, helpers }: Expression, place: Place | null): string {
   // As an argument, an anonymous function does not get the name of the export.
-  const prefix = `export default Object(${before}`;
-  const start = /__(dir|file)name|import\.meta/.test(text) ? placeStatement(file) + prefix : prefix;
+  const start = `export default Object(${before}`;
   return `${start}${padding(place, start.length)}${text}${after});\n${helpers}\n${sourceMapOf(place)}`;
 }
 
@@ -89,8 +103,9 @@ export async function codeOf(code: AnyFunction, external: readonly string[], bun
     ? bundleOfExport(source, name, external, bundles)
     : bundleText(
         name,
-        { contents: moduleOfText(source, place, file), sourcefile: file, resolveDir: dirname(file) },
+        { contents: moduleOfText(source, place), sourcefile: file, resolveDir: dirname(file) },
         external,
+        loadedSources(),
       ));
   const changed = changedFile(sources.filter((path) => isExport || path !== file));
   if (changed !== null) {

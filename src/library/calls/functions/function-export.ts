@@ -2,6 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { setTimeout as delay } from 'node:timers/promises';
+import { types } from 'node:util';
 import { loadEsbuild } from '../../../framework/modules/shell/esbuild-package.js';
 import type { Fields } from '../../../base/fields.js';
 import { orElse } from '../../../base/or-else.js';
@@ -52,7 +53,9 @@ async function exportsOf({ url, file, isModule, source }: Script): Promise<unkno
 }
 
 /** `depth` 2 includes the members of exports, such as `export default { resize }`. */
-function keysOf(code: AnyFunction, value: unknown, depth: number): string[] | null {
+async function keysOf(code: AnyFunction, given: unknown, depth: number): Promise<string[] | null> {
+  // A module that sets itself up exports a promise. If the caller has the function, that is fulfilled and wins the race.
+  const value = types.isPromise(given) ? await Promise.race([given, Promise.resolve()]).catch(() => null) : given;
   if (value === code) return [];
   if (depth === 0 || Object(value) !== value || ArrayBuffer.isView(value) || Array.isArray(value)) return null;
   for (const key of Object.getOwnPropertyNames(value)) {
@@ -62,7 +65,7 @@ function keysOf(code: AnyFunction, value: unknown, depth: number): string[] | nu
     ) as TypedPropertyDescriptor<unknown>;
     // Compilers export through getters. Those of other objects may do anything.
     const isRead = member === undefined && enumerable === true && (depth === 2 || key === code.name);
-    const keys = keysOf(code, isRead ? (value as Fields)[key] : member, depth - 1);
+    const keys = await keysOf(code, isRead ? (value as Fields)[key] : member, depth - 1);
     if (keys !== null) return [key, ...keys];
   }
   return null;
@@ -90,7 +93,7 @@ export async function exportOf(code: AnyFunction, scripts: readonly Script[]): P
     const load = createRequire(file);
     const isRequired = !script.isModule && file in load.cache;
     try {
-      const keys = keysOf(code, isRequired ? load(file) : await exportsOf(script), 2);
+      const keys = await keysOf(code, isRequired ? load(file) : await exportsOf(script), 2);
       if (keys !== null) return { file, keys, isRequired, mayVary: await mayVary(script, keys) };
     } catch {
       // The module has failed, or one of its getters.

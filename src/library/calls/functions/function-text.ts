@@ -1,4 +1,5 @@
 /** A function as text. It may use its arguments and globals only. */
+import { RESERVED } from '../../../framework/modules/shell/code-loads.js';
 import { loadEsbuild } from '../../../framework/modules/shell/esbuild-package.js';
 import { invalid, type MeteError } from '../../../base/errors.js';
 
@@ -39,15 +40,6 @@ const COUNTERS = /^cov_\w+$/;
 const NO_COUNTERS = '() { return { s: [], f: [], b: new Proxy({}, { get: () => [] }) }; }';
 /** The bundle has these. */
 const MODULE_VARIABLES = ['require', '__dirname', '__filename'];
-
-/** Words that esbuild cannot replace, since they are never variables. */
-const RESERVED: ReadonlySet<string> = new Set(
-  (
-    'await break case catch class const continue debugger default delete do else enum export extends false finally ' +
-    'for function if import in instanceof new null return super switch this throw true try typeof var void while ' +
-    'with yield let static async of arguments'
-  ).split(' '),
-);
 
 /** The variables of outer scopes that an expression uses, among `names`; null if it has another syntax. */
 async function freeIn(expression: string, names: readonly string[]): Promise<string[] | null> {

@@ -1,13 +1,13 @@
 /** Loads the bundle of a function in a worker thread, once. */
+import { types } from 'node:util';
 import { loadCode } from '../../../framework/modules/worker/load-code.js';
-import type { SentCode } from '../../../framework/modules/worker/sent-code.js';
+import type { PackageSource, SentCode } from '../../../framework/modules/worker/sent-code.js';
 import type { Failure } from '../leases/lease-wire.js';
 import type { RemoteFunction } from './remote-function.js';
-import { useSentPlaces } from './sent-places.js';
 
 /** Which function of a bundle is meant. */
 export interface Member {
-  /** They lead from the default export to the function. */
+  /** They lead from the default export to the function, through promises, too. */
   readonly keys: readonly string[];
   /** Its name in the program, if the module may export another function on an agent; else ''. */
   readonly name: string;
@@ -15,6 +15,7 @@ export interface Member {
 
 export interface SentFunction extends SentCode {
   readonly member: Member;
+  readonly source: PackageSource | undefined;
 }
 
 /** The latest load of each bundle, by SHA-256. A thread serves many leases. */
@@ -25,8 +26,12 @@ export function loadedCodes(): string[] {
   return [...loaded];
 }
 
-function functionIn(exported: unknown, { keys, name }: Member): RemoteFunction {
-  const found = keys.reduce((value, key) => (value as Record<string, unknown> | undefined)?.[key], exported);
+async function functionIn(exported: unknown, { keys, name }: Member): Promise<RemoteFunction> {
+  let found = exported;
+  for (const key of keys) {
+    found = (found as Record<string, unknown> | undefined)?.[key];
+    if (types.isPromise(found)) found = await found;
+  }
   if (typeof found !== 'function') throw new Error('on the agent, the module does not export the function');
 
   // The bundler adds a number to a name that is taken.
@@ -39,12 +44,11 @@ function functionIn(exported: unknown, { keys, name }: Member): RemoteFunction {
 export async function loadFunction(code: SentFunction): Promise<RemoteFunction | Failure> {
   const { sha256, bytes, member } = code;
   try {
-    if (loads.size === 0) useSentPlaces();
-    if (bytes !== null && !loaded.has(sha256)) loads.set(sha256, loadCode(code));
+    if (bytes !== null && !loaded.has(sha256)) loads.set(sha256, loadCode(code, code.source));
 
     const exported = await loads.get(sha256);
     loaded.add(sha256);
-    return functionIn(exported, member);
+    return await functionIn(exported, member);
   } catch (error) {
     return { code: 'IMPORT_FAILED', reason: String(error), cause: error instanceof Error ? error : undefined };
   }

@@ -2,14 +2,13 @@
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { bundleWorker } from '../../../framework/modules/shell/bundle.js';
-import { forExecutors } from '../../../framework/modules/shell/package-files.js';
+import { PackageServer, type SharedPackages } from '../../../framework/modules/shell/package-server.js';
 import type { ClientAddress } from '../../../framework/modules/worker/client-address.js';
 import { frameReader, type SentFrame, writeFrames } from '../../../framework/modules/worker/frames.js';
 import {
   type FileServer,
   notServed,
   type ServerPlace,
-  type SharedFiles,
   startFileServer,
 } from '../../../framework/task/shell/file-server.js';
 import type { ModuleCode, ModuleTask } from '../../../modules/module-task.js';
@@ -68,8 +67,14 @@ class SocketLink implements LeaseLink {
     } of batch) {
       const number = this.numbers.get(code.member) ?? this.numbers.size;
       if (number === this.numbers.size) {
-        const { sha256, packages, member } = code;
-        const sent: SentFunction = { sha256, packages, member, bytes: this.loaded.has(sha256) ? null : code.code };
+        const { sha256, packages, member, source } = code;
+        const sent: SentFunction = {
+          sha256,
+          packages,
+          member,
+          source,
+          bytes: this.loaded.has(sha256) ? null : code.code,
+        };
         needsLoad ||= sent.bytes !== null;
         this.loaded.add(sha256);
         this.numbers.set(member, number);
@@ -110,12 +115,13 @@ export class LeaseServer {
   /** The links whose workers have not connected, by their path, which is a secret. */
   private readonly expected = new Map<string, SocketLink>();
   /** The packages of the functions, by key. */
-  private readonly packages = new Map<string, Promise<SharedFiles>>();
+  private readonly packages = new Map<string, Promise<SharedPackages>>();
+  private readonly packageServer = new PackageServer();
 
   async start(place: ServerPlace): Promise<void> {
     const onUpgrade = (path: string): ((socket: Socket) => void) | undefined => {
       const link = this.expected.get(path);
-      return link && ((socket) => link.accept(socket));
+      return link === undefined ? this.packageServer.onUpgrade(path) : (socket) => link.accept(socket);
     };
     this.files = await startFileServer({ ...place, onUpgrade }, [
       {
@@ -137,11 +143,17 @@ export class LeaseServer {
   }
 
   /** Serves the packages of a function until the server closes. Throws MeteError INVALID_ARGUMENT. */
-  async sharePackages({ packages: { key }, files }: FunctionCode): Promise<SharedFiles['uris']> {
-    const shared = this.packages.get(key) ?? this.files!.share(forExecutors(files));
+  sharePackages(code: FunctionCode): Promise<SharedPackages> {
+    const { key } = code.packages;
+    const shared = this.packages.get(key) ?? this.packageServer.share(this.files!, code);
     this.packages.set(key, shared);
     shared.catch(() => this.packages.delete(key));
-    return (await shared).uris;
+    return shared;
+  }
+
+  async close(): Promise<void> {
+    this.packageServer.close();
+    await this.files?.close();
   }
 
   open(lease: Lease, memoryMb: number): void {

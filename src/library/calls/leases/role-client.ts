@@ -22,6 +22,7 @@ import { type LeaseLimits, LeaseTerms } from './lease-terms.js';
 import { type Failure, Frame, RESPONSE_MS } from './lease-wire.js';
 import { type Executor, EXECUTOR_NEEDS, RoleExecutors } from './role-executors.js';
 import { closed, type Connection, RoleFramework } from './role-framework.js';
+import { addFileHint, withFileHint } from '../functions/missing-file.js';
 import { decodeValue } from '../../../framework/modules/worker/values.js';
 
 /** What differs between a real cluster and a test cluster. */
@@ -210,8 +211,9 @@ export class RoleClient implements LeaseOwner {
       return call.settle(false, call.errorOf('UNSENDABLE_RESULT', `this Node cannot read it: ${String(error)}`));
     }
     if (type === Frame.RESULT) return call.settle(true, value);
-    if (type === Frame.THROWN) return this.retry(call, value);
-    const { code, reason, cause } = value as Failure;
+    if (type === Frame.THROWN) return this.retry(call, addFileHint(value));
+    const { code, reason: text, cause } = value as Failure;
+    const reason = withFileHint(text, cause);
     if (code === 'CRASHED') this.retry(call, call.errorOf(code, reason, cause));
     else call.settle(false, call.errorOf(code, reason, cause));
   }

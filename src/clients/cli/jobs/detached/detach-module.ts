@@ -215,7 +215,7 @@ export async function detachModule(given: DetachedRequest, context: CommandConte
   if (resources !== undefined) refuseAttached('--resources', resources);
   return withTemporaryDirectory('mete-job-', async (create) => {
     const directory = create();
-    const bundle = await bundleModule(request.module, directory);
+    const bundle = await bundleModule(request.module, directory, { isForDriver: true });
     const { module } = bundle;
     readOptions(module.options ?? {}, request.options);
     if (module.takesInput === true && request.inputs === undefined) {

@@ -1,0 +1,93 @@
+/**
+ * esbuild ignores `emitDecoratorMetadata`, since it knows no types. Code that reads the metadata would silently compute
+ * other values, so a file with decorators is bundled as its project compiles it.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import type TypeScript from 'typescript';
+import { invalid } from '../../../base/errors.js';
+import { orElse } from '../../../base/or-else.js';
+import { pathsDownTo } from '../../task/shell/ignore-rules.js';
+import { plainCode } from './code-loads.js';
+
+/** The JavaScript that this process runs for a file; undefined if it has not loaded it. */
+export type LoadedSource = (path: string) => string | undefined;
+
+/** Test runners rewrite modules into a form that only they can load. */
+const OF_TEST_RUNNER = /__vite_ssr_|^\(\{"Object\.<anonymous>"|^\(function/;
+
+/** Undefined if neither the file nor one that it extends has the option. */
+async function emitsMetadata(config: string, seen: readonly string[] = []): Promise<boolean | undefined> {
+  const code = await plainCode('config.js', `keep(${readFileSync(config, 'utf8')}\n)`);
+  const [, own] = /"emitDecoratorMetadata":(\w+)/.exec(code) ?? [];
+  if (own !== undefined) return own === 'true';
+
+  const [, bases = ''] = /"extends":(\[[^\]]*|"[^"]*")/.exec(code) ?? [];
+  for (const [, base = ''] of [...bases.matchAll(/"([^"]*)"/g)].reverse()) {
+    const found = [base, `${base}/tsconfig.json`]
+      .map((request) => orElse(() => createRequire(config).resolve(request), ''))
+      .find((path) => path.endsWith('.json') && !seen.includes(path));
+    const inherited = found === undefined ? undefined : await emitsMetadata(found, [...seen, config]);
+    if (inherited !== undefined) return inherited;
+  }
+  return undefined;
+}
+
+/** A program knows the types that a file imports, such as whether an enum has numbers. */
+function programFor(path: string, config: string): TypeScript.Program {
+  const ts = orElse(() => createRequire(path)('typescript') as typeof TypeScript, null);
+  if (ts?.createProgram === undefined) {
+    const reason = `it has decorators, and ${config} sets emitDecoratorMetadata, which needs TypeScript's compiler`;
+    throw invalid('module', path, reason, 'install typescript 5 in the project, or run its compiled JavaScript');
+  }
+
+  const json: unknown = ts.readConfigFile(config, (file) => ts.sys.readFile(file)).config;
+  return ts.createProgram([path], {
+    ...ts.parseJsonConfigFileContent(json, ts.sys, dirname(config)).options,
+    noEmit: false,
+    noEmitOnError: false,
+    emitDeclarationOnly: false,
+    outDir: dirname(config),
+    rootDir: dirname(config),
+    sourceMap: false,
+    inlineSourceMap: true,
+  });
+}
+
+export class DecoratorMetadata {
+  /** The latest of each tsconfig.json. It also has the files that its first one imports. */
+  private readonly programs = new Map<string, TypeScript.Program>();
+
+  constructor(private readonly loadedSource?: LoadedSource) {}
+
+  /** JavaScript; null if esbuild can compile the file. Throws MeteError INVALID_ARGUMENT. */
+  async compile(path: string, text: string): Promise<string | null> {
+    if (!/\.[cm]?tsx?$/.test(path) || !/(?<![\w'"]|\* )@[A-Za-z_$(]/.test(text)) return null;
+    if (!(await plainCode(path, text)).includes('__decorateClass(')) return null;
+
+    const loaded = this.loadedSource?.(path);
+    // The program may run without the metadata, too, as with tsx.
+    if (loaded !== undefined && !/(?<!get|Own)metadata\w*\)?\(["']design:/i.test(loaded)) return null;
+    if (loaded !== undefined && !OF_TEST_RUNNER.test(loaded)) return loaded;
+
+    const configs = pathsDownTo(dirname(path)).map((folder) => join(folder, 'tsconfig.json'));
+    const config = configs.findLast((one) => existsSync(one));
+    return config !== undefined && (await emitsMetadata(config)) === true ? this.emit(path, config) : null;
+  }
+
+  private emit(path: string, config: string): string {
+    const known = this.programs.get(config);
+    const program = known?.getSourceFile(path) === undefined ? programFor(path, config) : known;
+    this.programs.set(config, program);
+
+    let code = '';
+    program.emit(program.getSourceFile(path), (name, output) => {
+      if (/\.[cm]?jsx?$/.test(name)) code = output;
+    });
+    if (code !== '') return code;
+
+    const reason = 'it needs emitDecoratorMetadata, but TypeScript emits no code for it';
+    throw invalid('module', path, reason, 'run the compiled JavaScript of the project');
+  }
+}

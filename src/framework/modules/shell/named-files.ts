@@ -1,0 +1,133 @@
+/**
+ * The user's own code that is named by a path which no bundler follows: the file of a `Worker`, or what a `require` of
+ * `createRequire` loads. It travels as files, with all that it imports. Data, which may be secret, never does.
+ */
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { createRequire, isBuiltin } from 'node:module';
+import { basename, dirname, join, resolve } from 'node:path';
+import { orElse } from '../../../base/or-else.js';
+import { pathsDownTo, rulesBehindLink } from '../../task/shell/ignore-rules.js';
+import { TreeWalk } from '../../task/shell/tree-walk.js';
+import { packageNameOf } from '../worker/sent-code.js';
+import { loadsIn, plainCode, type Request } from './code-loads.js';
+import { lateRequests, resolvesLate } from './late-imports.js';
+import { folderOf, type Package, packageOf } from './package-folders.js';
+
+const SCRIPT = /\.[cm]?[jt]sx?$/;
+const CODE = /\.(?:[cm]?[jt]s|wasm|node)$/;
+
+/** Any variable may hold the folder of the module. A false alarm only sends more code. */
+const FOLDER = String.raw`(?:\b__dirname|import\.meta\.dirname|import\.meta\.url\)\)|\b(?:join|resolve)\)?\([\w$]+(?=,))`;
+/** In plain code, the forms of a path that is relative to its module. */
+const PATHS = [
+  /\bURL\(["`]([^"`]+)["`],import\.meta\.url/g,
+  /\b(?:require|import\.meta)\.resolve\("(\.[^"]+)"/g,
+  new RegExp(String.raw`${FOLDER}[,+]"([^"]+(?:","[^"]+)*)"`, 'g'),
+  new RegExp(String.raw`${FOLDER}\}([^\x60$]+)\x60`, 'g'),
+];
+/** What precedes a path that Node resolves as a module: it may lack its extension, or name JSON. */
+const BEFORE_LOADED = /\b(?:require|fork)\((?:require\("[\w:]+"\)|\(0,)?[\w.]*(?:\)?\(|`\$\{)?$/;
+const STARTS_ITSELF =
+  /(?:\b(?:Worker|fork)\)?\(|\bfilename:)(?:new URL\(|fileURLToPath\()?(?:__filename|import\.meta\.(?:url|filename))/;
+const IMPORT = /\b(?:from|import\(?)"([^"]+)"/g;
+
+/** The folders around the module that names a path do not count as ignored: its own code travels, too. */
+function staysAtHome(path: string, isFolder: boolean, module: string): boolean {
+  const isIgnored = (one: string): boolean => rulesBehindLink(one, isFolder, process.cwd(), [dirname(module)]) === null;
+  return isIgnored(path) || isIgnored(realpathSync(path));
+}
+
+/** The requests for the files that a relative, computed one may mean, such as `./formats/${name}`. */
+export function matchesOf(module: string, request: Request): string[] {
+  const [start = ''] = request;
+  if (request.length === 1 || !/^\.\.?\//.test(start)) return [];
+
+  const prefix = start.slice(0, start.lastIndexOf('/') + 1);
+  const folder = resolve(dirname(module), prefix);
+  if (!existsSync(folder) || staysAtHome(folder, true, module)) return [];
+
+  const literals = request.map((part) => part.replace(/[^\w/]/g, '\\$&'));
+  const source = literals.reduce((all, part) => `${all}${all.endsWith('/') ? '.*' : '[^/]*'}${part}`);
+  const pattern = new RegExp(String.raw`^${source}(?:(?:/index)?\.\w+)?$`);
+  // A request such as `./${name}` says too little to send the JSON files of a whole project.
+  const mayBeJson = /[^./]/.test(request.join(''));
+  const isText = request.at(-1)!.endsWith('.txt');
+
+  const omits = (name: string): boolean => /^(?:\.|node_modules$)/.test(basename(name));
+  const walk = new TreeWalk({ base: process.cwd(), keepsLinks: false, omits });
+  return orElse(() => [...walk.entriesOf(folder, '')], [])
+    .filter(
+      ({ kind, name }) => kind === 'file' && (isText || SCRIPT.test(name) || (mayBeJson && name.endsWith('.json'))),
+    )
+    .map(({ name }) => prefix + name)
+    .filter((name) => pattern.test(name));
+}
+
+export class NamedFiles {
+  readonly paths = new Set<string>();
+  /** The packages that the files import, each with the folder whose `node_modules` has it. */
+  readonly packages: (Package & { readonly home: string })[] = [];
+
+  /** `onScript` gets each script that travels. */
+  constructor(private readonly onScript: (path: string, text: string) => void) {}
+
+  /** Adds what a bundled file names. */
+  async note(module: string, text: string): Promise<void> {
+    const code = await plainCode(module, text);
+    await this.addPaths(module, code);
+
+    const late = /\bcreateRequire\b/.test(code) ? [...lateRequests(code)] : [];
+    for (const request of late) if (request.startsWith('.')) await this.addRequest(module, request);
+  }
+
+  private async addPaths(module: string, code: string): Promise<void> {
+    if (STARTS_ITSELF.test(code)) await this.add(module, module);
+
+    for (const { index, 0: whole, 1: parts = '' } of PATHS.flatMap((form) => [...code.matchAll(form)])) {
+      const path = join(dirname(module), ...parts.split('","'));
+      const isLoaded = whole.startsWith('require.') || BEFORE_LOADED.test(code.slice(Math.max(0, index - 60), index));
+      if (isLoaded) await this.addRequest(module, path);
+      else if (CODE.test(path)) await this.add(module, path);
+    }
+  }
+
+  private async addRequest(module: string, request: string): Promise<void> {
+    if (isBuiltin(request)) return;
+
+    const name = packageNameOf(request);
+    const folder = name === null ? '' : folderOf(name, dirname(module));
+    if (name !== null && folder !== '') {
+      const home = pathsDownTo(dirname(module)).findLast((one) => existsSync(join(one, 'node_modules', name)))!;
+      this.packages.push({ name, folder, home });
+      return;
+    }
+
+    const path = orElse(() => createRequire(module).resolve(request), '');
+    if (CODE.test(path) || path.endsWith('.json')) await this.add(module, path);
+  }
+
+  private async add(module: string, path: string): Promise<void> {
+    if (this.paths.has(path) || packageOf(path) !== null || !orElse(() => statSync(path).isFile(), false)) return;
+    if (staysAtHome(path, false, module)) return;
+
+    this.paths.add(path);
+    if (!SCRIPT.test(path)) return;
+
+    // The nearest manifest says whether a script is an ES module, and resolves its requests that begin with `#`.
+    const manifests = pathsDownTo(dirname(path)).map((folder) => join(folder, 'package.json'));
+    await this.add(path, manifests.findLast((one) => existsSync(one)) ?? '');
+
+    const text = readFileSync(path, 'utf8');
+    const code = await plainCode(path, text);
+    this.onScript(path, text);
+    await this.addPaths(path, code);
+
+    const loaded = (await loadsIn(path, code, 'all')).flatMap((load) => load.requests);
+    const requests = [
+      ...Array.from(code.matchAll(IMPORT), ([, request]) => request!),
+      ...loaded.flatMap((request) => (request.length === 1 ? request : matchesOf(path, request))),
+      ...(resolvesLate(code) ? lateRequests(code) : []),
+    ];
+    for (const request of new Set(requests)) await this.addRequest(path, request);
+  }
+}

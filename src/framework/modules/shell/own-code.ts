@@ -1,0 +1,93 @@
+/**
+ * Prepares the user's own files for the bundler, so that they behave as in Node:
+ *
+ * - A computed `require` or `import` finds the bundled files that it may mean, and else those beside the file's place.
+ * - CommonJS that is not strict stays so. A bundle is an ES module, so it has such a file as a text that Node compiles.
+ *
+ * The added code needs only the bundle's banner, since clients and older drivers load bundles, too. It precedes the
+ * file in its first line, so lines keep their numbers.
+ */
+import { pathToFileURL } from 'node:url';
+import { compileFunction } from 'node:vm';
+import { orElse } from '../../../base/or-else.js';
+import { type Callee, isStrict, type Load, loadsIn } from './code-loads.js';
+import { matchesOf } from './named-files.js';
+import { isCommonJs } from './package-folders.js';
+import { TEXT_FILE_PREFIX } from './stack-mapper.js';
+
+const REPLACEMENTS: Readonly<Record<Callee, string>> = {
+  require: '__mete_require',
+  'require.resolve': '__mete_require.resolve',
+  import: '__mete_import',
+  'import.meta.resolve': '__mete_resolve',
+};
+
+/** Ends with a function that takes the bundle's `require`, and the bundled modules by request. */
+const REQUIRE = `var __mete_require = /* @__PURE__ */ ((outer, bundled) => {
+  const from = (request) => (/^[.#]/.test(request) ? meteCreateRequire(__metePlace.url) : outer);
+  const ends = ['', '.js', '.json', '.ts', '/index.js', '/index.json', '/index.ts'];
+  const load = (request) => {
+    const end = ends.find((one) => bundled.has(request + one));
+    return end === undefined ? from(request)(request) : bundled.get(request + end)();
+  };
+  const resolve = (request, options) => from(request).resolve(request, options);
+  return Object.assign(load, outer, { resolve: Object.assign(resolve, outer.resolve) });
+})`;
+
+const BESIDE = "(String(request).startsWith('.') ? new globalThis.URL(request, __metePlace.url).href : request)";
+/** The space before the parenthesis keeps the build of mete from taking this text for an import of its own. */
+const IMPORT = `var __mete_import = /* @__PURE__ */ ((bundled) => (request, options) =>
+  bundled.get(request)?.() ?? import (${BESIDE}, options))`;
+const RESOLVE = `var __mete_resolve = (request) => import.meta.resolve(${BESIDE});`;
+
+/** Within `try`, the bundler leaves a missing file to Node, which fails only if it is loaded. */
+function tableOf(path: string, loads: readonly Load[], callee: Callee, takesMatches: boolean): string {
+  const requests = loads
+    .flatMap((load) => (load.callee === callee ? load.requests : []))
+    .flatMap((request) => (request.length === 1 ? request : takesMatches ? matchesOf(path, request) : []));
+
+  const [start, load] = callee === 'import' ? ['async ()', 'await import'] : ['()', 'require'];
+  const rows = [...new Set(requests)]
+    .map((request) => JSON.stringify(request))
+    .map((request) => `[${request}, ${start} => { try { return ${load}(${request}); } catch (e) { throw e; } }]`);
+  return `/* @__PURE__ */ new globalThis.Map([${rows.join(', ')}])`;
+}
+
+function withReplacements(text: string, loads: readonly Load[]): string {
+  return loads.reduceRight(
+    (all, { at, callee }) => all.slice(0, at) + REPLACEMENTS[callee] + all.slice(at + callee.length),
+    text,
+  );
+}
+
+function compiledByNode(path: string, text: string, imports: readonly Load[]): string {
+  const more = imports.length === 0 ? '' : ', __mete_import';
+  const body = withReplacements(text, imports);
+  const wrapped = `module.exports = function (exports, require, module, __filename, __dirname${more}) {${body}\n}`;
+  const name = JSON.stringify(`/${TEXT_FILE_PREFIX}${Buffer.from(path).toString('base64url')}`);
+
+  return `var __meteText = new (meteCreateRequire(__metePlace.url)('node:module'))('');
+    __meteText._compile(${JSON.stringify(wrapped)}, __mete_require.resolve.paths('./')[0] + ${name});
+    __meteText.exports.call(exports, exports, __mete_require, module, __filename, __dirname${more});`;
+}
+
+/** The result may need `placeStatement`. `takesMatches`: bundles the files that a computed path may mean. */
+export async function ownCode(path: string, given: string, takesMatches: boolean): Promise<string> {
+  const source = given.replace(/^\uFEFF?#!/, '//');
+  const isScript = /\.c?js$/.test(path) && orElse(() => Boolean(compileFunction(source)) && isCommonJs(path), false);
+  const isSloppy = isScript && !isStrict(source);
+  const text = isSloppy ? source.replace(/(?<![\w$.])module\.(?=require\(['"])/g, '') : source;
+
+  const loads = await loadsIn(path, text, isSloppy ? 'all' : 'late');
+  const imports = loads.filter(({ callee }) => callee === 'import');
+  const has = (start: Callee): boolean => loads.some(({ callee }) => callee.startsWith(start));
+
+  const parts: string[] = [];
+  if (isScript) parts.push(`globalThis.meteShareModule?.(${JSON.stringify(pathToFileURL(path).href)}, module);`);
+  if (isSloppy || has('require')) parts.push(`${REQUIRE}(require, ${tableOf(path, loads, 'require', takesMatches)});`);
+  if (imports.length > 0) parts.push(`${IMPORT}(${tableOf(path, loads, 'import', takesMatches)});`);
+  if (has('import.meta.resolve')) parts.push(RESOLVE);
+
+  const start = parts.join('').replaceAll('\n', '');
+  return start + (isSloppy ? compiledByNode(path, text, imports) : withReplacements(text, loads));
+}

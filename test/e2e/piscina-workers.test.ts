@@ -1,0 +1,207 @@
+/** Ordinary workers give the same results under Piscina and on an agent that cannot see their project. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { packageFolder } from '../../src/base/package-folder.js';
+import type { Ended } from './ground.js';
+import { canHide, moduleText, openProject, type Project } from './project.js';
+
+const REQUIRE = "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);";
+const READ = "import { readFileSync } from 'node:fs'; const read = (path) => readFileSync(path, 'utf8');";
+const answer = (start: string) => `new Promise((ok, no) => ${start}.on('message', ok).on('error', no))`;
+const thread = (path: string) => `import { Worker } from 'node:worker_threads';
+  export default (name) => ${answer(`new Worker(new URL(${path}, import.meta.url), { workerData: name })`)};`;
+
+const PACKAGES: Record<string, [code: string, manifest?: object]> = {
+  dep: ["module.exports = 'dep';"],
+  host: ['exports.load = (name) => require(name); exports.later = (name) => import(name);'],
+  state: ['module.exports = [];'],
+  plugin: ["require('state').push(require('inner'));", { dependencies: { state: '1', inner: '1' } }],
+  inner: ["module.exports = 'inner';"],
+  modern: ["export default 'modern';", { type: 'module', exports: { import: './index.js' } }],
+  old: ['module.exports = () => (total = 3);'],
+  unused: ["module.exports = 'STAYS-HOME';"],
+};
+
+const FILES = {
+  'package.json': JSON.stringify({
+    name: 'site',
+    dependencies: Object.fromEntries(Object.keys(PACKAGES).map((name) => [name, '1'])),
+  }),
+  '.meteignore': 'private*',
+  'keys.json': '"STAYS-HOME"',
+  'private.json': '"STAYS-HOME"',
+  'formats/private.js': "module.exports = 'STAYS-HOME';",
+  'formats/README.md': '# Formats',
+  'formats/csv.js': "require('../list.js').push('csv'); module.exports = require('dep');",
+  'list.js': "'use strict'; module.exports = [];",
+  'lib/inner.mjs': `import { parentPort } from 'node:worker_threads'; import dep from 'dep'; import list from '../list.js';
+    parentPort.postMessage([dep, list]);`,
+  'lib/asks.mjs': `import { parentPort, workerData } from 'node:worker_threads';
+    parentPort.postMessage((await import(workerData)).default);`,
+  'lib/child.js': "process.send(require('dep'), () => process.disconnect());",
+  'sent/uses.mjs': "export { default } from 'modern';",
+  'assets/views/a.html': 'page',
+  'data/rows.csv': 'rows',
+};
+
+/** By file: its code, and the argument, the option `files` and the working directory of its call. */
+const WORKERS: Record<string, [code: string, argument?: string, files?: string[], directory?: string]> = {
+  'manifest.mjs': [`${REQUIRE} const { name } = require('./package.json'); export default () => name;`],
+  'thread.mjs': [thread("'./lib/inner.mjs'")],
+  'thread-with-files.mjs': [thread("'./lib/inner.mjs'"), '', ['lib']],
+  'thread-on-demand.mjs': [thread("'./lib/asks.mjs'"), 'modern'],
+  'itself.cjs': [
+    `const { Worker, workerData, parentPort } = require('worker_threads');
+    if (workerData === 'deep') parentPort.postMessage(7);
+    module.exports = () => ${answer("new Worker(__filename, { workerData: 'deep' })")};`,
+  ],
+  'fork.cjs': [
+    `module.exports = () => ${answer("require('child_process').fork(require('path').join(__dirname, 'lib', 'child'))")};`,
+  ],
+  'promise.cjs': ['let n; module.exports = (async () => { n = await 7; return () => n; })();'],
+  'promise.mjs': ['let n; export default new Promise((ok) => setTimeout(() => { n = 7; ok(() => n); }, 5));'],
+  'move.cjs': ["module.exports = () => require('piscina').move(Uint8Array.of(7));"],
+  'sloppy.cjs': [
+    `module.exports = async function (a) {
+      with (Math) n = max(010, 1);
+      arguments[0] = Object.freeze({}).x = 'alias';
+      return [n, a, (function () { return typeof this; })(), (await import('./list.js')).default, "require(a)"];
+    };`,
+  ],
+  'sloppy-package.mjs': ["import old from 'old'; export default () => old();"],
+  'pattern.cjs': ["'use strict'; module.exports = (name) => [require(`./formats/${name}`), require('./list')];", 'csv'],
+  'computed.cjs': [
+    "const list = require('./list'); module.exports = (path) => [require(path), list];",
+    './formats/csv',
+    ['../formats', '../list.js', 'rows.csv'],
+    'data',
+  ],
+  'computed.mjs': ['export default async (path) => (await import(path)).default;', './sent/uses.mjs', ['sent']],
+  'src/view.mjs': [
+    `${READ} export default () => read(new URL('../assets/views/a.html', import.meta.url)) + read('rows.csv');`,
+    '',
+    ['../assets/views', 'rows.csv'],
+    'data',
+  ],
+  'require-on-demand.mjs': [
+    `import host from 'host'; import state from 'state';
+    export default (name) => { state.push('once'); host.load(name); return state; };`,
+    'plugin',
+  ],
+  'import-on-demand.mjs': [
+    "import host from 'host'; export default async (name) => (await host.later(name)).default;",
+    'modern',
+  ],
+};
+
+/** Workers that lack a file on the agent, and its name. */
+const MISSING: typeof WORKERS = {
+  'data.mjs': [
+    `${READ} ${REQUIRE} /* require('./keys.json') */ export default () => read(new URL('./keys.json', import.meta.url));`,
+    'keys.json',
+  ],
+  'ignored.mjs': [`${REQUIRE} const key = require('./private.json'); export default () => key;`, 'private.json'],
+  'unsent.cjs': ["module.exports = (name) => require('./formats/' + name);", 'private.js'],
+};
+
+const MAIN = `import { connect } from 'mete'; import { Piscina } from 'piscina';
+  const [file, argument, files, directory] = JSON.parse(process.argv[2]), filename = process.cwd() + '/' + file;
+  process.chdir(directory ?? '.');
+  const pool = new Piscina({ filename, maxThreads: 1 }), cluster = await connect();
+  const work = await (await import(filename)).default;
+  const there = await cluster.run(work, argument, { files }).catch((error) => error.message);
+  console.log(JSON.stringify({ here: await pool.run(argument), there }));
+  await Promise.all([pool.destroy(), cluster.close()]);`;
+
+function resultOf({ code, stdout, stderr }: Ended) {
+  assert.equal(code, 0, stderr);
+  return JSON.parse(stdout);
+}
+
+let project: Project;
+before(async () => {
+  project = await openProject();
+  project.linkMete();
+  for (const name of ['piscina', 'typescript']) {
+    symlinkSync(join(packageFolder(), 'node_modules', name), join(project.directory, 'node_modules', name));
+  }
+
+  project.write({ ...FILES, 'main.mjs': MAIN });
+  for (const [file, [code]] of Object.entries({ ...WORKERS, ...MISSING })) project.write({ [file]: code });
+  for (const [name, [code, manifest]] of Object.entries(PACKAGES)) {
+    const folder = `node_modules/${name}`;
+    project.write({ [`${folder}/index.js`]: code, [`${folder}/package.json`]: JSON.stringify({ name, ...manifest }) });
+  }
+});
+after(() => project.ground.close());
+
+async function compare(file: string, [, ...call]: readonly unknown[]) {
+  return resultOf(await project.node('main.mjs', JSON.stringify([file, ...call])));
+}
+
+for (const [file, worker] of Object.entries(WORKERS)) {
+  test(`${file} gives the result that it gives under Piscina`, async () => {
+    const { here, there } = await compare(file, worker);
+    assert.ok(here);
+    assert.deepEqual(there, here);
+  });
+}
+
+const skip = !canHide && 'hiding the project from the agent needs root and unshare';
+
+test('data, ignored files and unused packages stay at home, and errors name the option files', { skip }, async () => {
+  for (const [file, worker] of Object.entries(MISSING)) {
+    assert.match((await compare(file, worker)).there, new RegExp(`${worker[1]!}.*option "files"`));
+  }
+
+  const options = { cwd: project.ground.directory, encoding: 'utf8' } as const;
+  const paths = execFileSync('grep', ['-rls', '-D', 'skip', 'STAYS-HOME', '.'], options).trimEnd().split('\n');
+  assert.deepEqual(
+    paths.filter((path) => !path.startsWith('./project/')),
+    [],
+  );
+});
+
+test('a module has named code, packages and the folders of its inputs, also with a driver', async () => {
+  const imports = `import name from './manifest.mjs'; import thread from './thread.mjs'; import sloppy from './sloppy.cjs';
+    import later from './import-on-demand.mjs'; import { relative } from 'node:path'; ${READ} const home = process.cwd();`;
+  const parts = `split: ([{ path }]) =>
+      ({ units: 1, unit: 'items', piece: () => [path, path.split('/').at(-3), relative(home, path), read(path)] }),
+    run: async (piece) => [...piece, name(), await thread(), (await sloppy(0))[0], await later('mod' + 'ern')],`;
+  project.write({ 'mine.mjs': moduleText(parts, imports) });
+
+  const path = join(project.directory, 'data/rows.csv');
+  for (const flags of [[], ['--retries', '1']]) {
+    const result = resultOf(await project.mete('run', ...flags, './mine.mjs', '--input', 'data'));
+    assert.deepEqual(result, [path, 'project', 'data/rows.csv', 'rows', 'site', ['dep', []], 8, 'modern']);
+  }
+});
+
+test('decorators get the metadata that they get in the program, and in a module that of the project', async () => {
+  project.write({
+    'typed/base.json': '{ "compilerOptions": { "emitDecoratorMetadata": true, "experimentalDecorators": true } }',
+    'typed/tsconfig.json': `{ // "emitDecoratorMetadata": false
+      "extends": "./base", "compilerOptions": { "lib": ["es5"], "types": [], "noEmit": true }, }`,
+    'typed/kind.ts': 'export enum Kind { A }',
+    'typed/work.ts': `import { Kind } from './kind'; const types: string[] = [];
+      (Reflect as any).metadata = (_: string, type: any) => () => void types.push(type.name);
+      function field(_target: object, _name: string) {}
+      export class Row { @field name!: string; @field kind!: Kind; }
+      export const work = () => types;`,
+    'typed/main.cjs': `require.extensions['.ts'] = (module, file) => module._compile(
+        require('typescript').transpileModule(require('fs').readFileSync(file, 'utf8'), require('./base.json')).outputText, file);
+      const { work } = require('./work.ts');
+      import('mete').then(({ connect }) => connect()).then(async (cluster) => {
+        console.log(JSON.stringify([work(), await cluster.run(work)]));
+        await cluster.close();
+      });`,
+    'mine.mjs': moduleText('run: work,', "import { work } from './typed/work.ts';"),
+  });
+
+  const [here, there] = resultOf(await project.node('typed/main.cjs'));
+  assert.deepEqual([here[0], there], ['String', here]);
+  assert.deepEqual(resultOf(await project.mete('run', './mine.mjs')), ['String', 'Number']);
+});
