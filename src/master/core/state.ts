@@ -1,8 +1,8 @@
 /**
- * The master's state: frameworks, agents, tasks, executors and offers. Records refer to each other; only the file of
- * each noun changes these references, so that both directions stay consistent.
+ * The master's state: frameworks, agents, tasks, executors and offers. The records refer to each other. Only one module
+ * changes each kind of reference (tasks/tasks.ts those of tasks, and so on), so that both directions stay consistent.
  *
- * Frameworks and agents are connected while they have a link, and active while they can get offers or be offered. A
+ * Frameworks and agents are connected while they have a `link`, and active while they can get offers or be offered. A
  * task is in `framework.tasks` and `agent.tasks` until its terminal status is acknowledged.
  */
 import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
@@ -49,13 +49,13 @@ export interface Framework {
   capabilities: ReadonlySet<string>;
   suppressedRoles: ReadonlySet<string>;
   offerConstraints: OfferConstraintsMessage | null;
-  /** Roles in which it has stated what it waits for. */
+  /** The roles in which the framework has stated its demand. */
   readonly demandRoles: Set<string>;
-  /** Whether it has ever sent changes of a queue. */
+  /** Whether the framework submits its work as a queue of requests, as job controllers do. */
   usesQueue: boolean;
-  /** By the name of a job: the time limit that replaces those with which its tasks were launched. */
+  /** The time limits of jobs that were changed after their tasks had started, by job name. */
   readonly movedLimits: Map<string, number>;
-  /** Null: it is disconnected, so it is not active and has no offers. */
+  /** The framework's connection. Null while it is disconnected; it is then inactive and has no offers. */
   link: LinkId | null;
   /** Whether it has a link, is not silent (offers/silence.ts) and is not being removed. Only frameworks/frameworks.ts changes this. */
   active: boolean;
@@ -63,11 +63,11 @@ export interface Framework {
   recovered: boolean;
   registeredMs: number;
   reregisteredMs: number;
-  /** Null until it is removed. */
+  /** When the framework was removed; null until then. */
   unregisteredMs: number | null;
   /** Known only from completed tasks that agents reported. It is listed as completed, but may still subscribe. */
   isPresumedCompleted: boolean;
-  /** A task id is in one of these maps at most. */
+  /** The framework's tasks by id. No id is in both `tasks` and `unreachableTasks`. */
   readonly tasks: Map<TaskId, Task>;
   readonly unreachableTasks: Map<TaskId, Task>;
   readonly completedTasks: History<Task>;
@@ -84,7 +84,9 @@ export interface Framework {
   /** Time of its latest call, and the number of its calls that wait for its rate limit. */
   lastCallMs: number;
   delayedCalls: number;
-  /** When its silence is checked next; Infinity: there is no timer. */
+  /**
+   * When the master next checks whether the framework has stopped answering offers; Infinity: no check is scheduled.
+   */
   silenceAtMs: number;
   readonly inverseOffers: Set<InverseOffer>;
   /** Operations with an id whose terminal status is not acknowledged. */
@@ -104,7 +106,7 @@ export interface Agent {
   version: string;
   /** Its release of mete; undefined for other agents and older releases. */
   release: string | undefined;
-  /** As it has reported them since its latest registration. */
+  /** The devices, such as GPUs, that the agent has reported since it last registered. */
   devices?: readonly DeviceReport[] | undefined;
   capabilities: ReadonlySet<string>;
   /** Total resources, including dynamic reservations and persistent volumes. */
@@ -112,7 +114,7 @@ export interface Agent {
   /** Dynamic reservations and persistent volumes. */
   checkpointed: Resources;
   resourceVersion: string | undefined;
-  /** Users that run tasks in place of root, the best first. */
+  /** The users that run tasks in place of root on this agent, in order of preference. */
   defaultUsers: readonly string[];
   /** Its disk is nearly full. */
   hasDiskPressure: boolean;
@@ -136,9 +138,9 @@ export interface Agent {
   pinged: boolean;
   /** Unanswered pings on its connection. */
   openPings: number;
-  /** Agents before 0.4.0 have none. */
+  /** Whether the agent identifies its work directory with tokens (agents/identity.ts). Agents before 0.4.0 do not. */
   hasTokens: boolean;
-  /** For its offers; computed on first use. */
+  /** The agent's URL as it appears in offers; computed on first use. */
   url: NonNullable<OfferMessage['url']> | null;
 }
 
@@ -158,7 +160,7 @@ export interface FeedbackOperation {
 export interface Executor {
   /** Includes the framework id. */
   readonly info: ExecutorInfo;
-  /** As sent by the framework. */
+  /** The ExecutorInfo exactly as the framework sent it. */
   readonly given: ExecutorInfo;
   readonly framework: Framework;
   readonly agent: Agent;
@@ -183,16 +185,16 @@ export interface Offer {
   readonly isForDemand: boolean;
   /** Whether its resources are also offered to others. It is then in `optimisticOffers`, and not in `offers`. */
   isOptimistic: boolean;
-  /** Null: it can be accepted alone. */
+  /** The gang to which the offer belongs; null if it can be accepted alone. */
   readonly gang: Gang | null;
-  /** Only if it is for a request with a duration. */
+  /** Set if the scheduler has made the offer, for a job or a request with a duration. */
   readonly planned?: PlannedOffer | undefined;
 }
 
 /** Offers that are accepted, declined and rescinded together. */
 export interface Gang {
   readonly id: string;
-  /** The outstanding ones. */
+  /** The gang's offers that are still unanswered. */
   readonly offers: Set<Offer>;
 }
 
@@ -204,11 +206,14 @@ export interface InverseOffer {
   readonly agent: Agent;
   readonly unavailability: UnavailabilityMessage;
   readonly madeMs: number;
-  /** Set if it announces a preemption, not maintenance; the allocator does not know it then. */
+  /** Set if this is a preemption notice. The allocator knows only the inverse offers for maintenance. */
   readonly notice?: { readonly resources: Resources; isAccepted: boolean };
 }
 
-/** A status without data and uuid, which would keep whole frames in memory, and without the id: tasks share it. */
+/**
+ * A status as the master keeps it. `data` and `uuid` are dropped, because they would pin the whole network buffer. The
+ * task id is dropped so that equal tasks can share one object.
+ */
 export type RecordedStatus = Omit<TaskStatus, 'data' | 'uuid' | 'taskId'>;
 
 /** Fields of a task that only views use. */
@@ -228,25 +233,30 @@ export interface Task extends Listed<Task>, UpdateUuid {
   readonly extras: TaskExtras;
   /** When it was launched. */
   startedMs: number;
-  /** When it released its resources. Null until then: with 0, the first end makes V8 convert all task records. */
+  /**
+   * When the task released its resources. Null until then; starting with 0 would make V8 migrate all task objects
+   * later.
+   */
   endedMs: number | null;
-  /** Of a job's task that an agent has reported: its launch by a master's clock, while `startedMs` is by the agent's. */
+  /**
+   * For a job's task recovered from an agent: the launch time by a master's clock. `startedMs` is by the agent's then.
+   */
   launchedMs: number | null;
-  /** Null once the history has it. */
+  /** How this master learned of the task. Set to null once the task has been passed to the history. */
   origin: TaskOrigin | null;
   /** The latest known state; the framework may not have received it yet. */
   state: TaskState;
-  /** One for each change of state, bounded. */
+  /** The task's status for each change of state. Beyond a limit, the oldest are dropped. */
   statuses: readonly RecordedStatus[];
   /** State of the last forwarded status, if it needs an acknowledgement. */
   updateState: TaskState | null;
   /** Set when a framework kills the task, to resend the kill when the agent reregisters. */
   kill: { readonly policy: KillPolicy | undefined; readonly preemption?: string; readonly isOfDrain?: boolean } | null;
-  /** When its `max_completion_time` is over, while it holds resources. */
+  /** When the task's `max_completion_time` expires. Set only while the task holds resources. */
   latestEndMs?: number | undefined;
 }
 
-/** How this master learned of a task. The history may have those that an agent reported already. */
+/** How this master learned of a task. One that an agent has reported may already be in the history. */
 export type TaskOrigin = 'launched' | 'reportedRunning' | 'reportedEnded';
 
 export interface EndedTask {
@@ -262,7 +272,9 @@ export interface Reports {
   readonly requested: Set<AgentId>;
   /** Tasks that are not in `completedTasks` of their frameworks yet. */
   readonly received: Map<FrameworkId, { readonly framework: Framework; readonly tasks: Task[] }>;
-  /** After a restore: the received tasks of jobs, until the driver of the job controllers takes them. Else null. */
+  /**
+   * After a restore from a backup: the reported tasks of jobs, until the job controllers fetch them. Otherwise null.
+   */
   ofJobs: Task[] | null;
   isTimerSet: boolean;
 }
@@ -298,12 +310,12 @@ export interface StateRecords {
 
 export interface MasterState {
   readonly settings: MasterSettings;
-  /** Reading it passes on what waits in `batches`. */
+  /** The allocator. This getter first flushes the changes that are buffered in `batches`. */
   readonly allocator: HierarchicalAllocator;
   readonly batches: AllocatorBatches;
-  /** Null: everything is allowed. */
+  /** The ACLs in force; null if there are none, and everything is allowed. */
   readonly authorizer: LiveAuthorizer | null;
-  /** Ids of certificates, which agents reject, too. */
+  /** The ids of revoked certificates. They are sent to the agents, which reject them, too. */
   readonly revokedCertificates: Set<string>;
   /** Time of the current event. */
   nowMs: number;
@@ -315,7 +327,7 @@ export interface MasterState {
   hasExited: boolean;
   readonly links: Map<LinkId, LinkRecord>;
   readonly frameworks: Map<FrameworkId, Framework>;
-  /** The latest removed frameworks. Whether one is removed, only frameworks/removed.ts can tell. */
+  /** The most recently removed frameworks. The list is bounded, so use `isRemovedFramework` to test for removal. */
   readonly completedFrameworks: Map<FrameworkId, Framework>;
   /** Ids of removed frameworks from other masters, bounded. Ids of this master are recognized by their number. */
   readonly removedFrameworkIds: Set<FrameworkId>;
@@ -351,7 +363,7 @@ export interface MasterState {
   readonly weights: Map<string, number>;
   readonly quotas: Map<string, QuotaEntry>;
   maintenance: Maintenance;
-  /** Whether its driver takes equal launches as columns (src/protocol/codec/columns.ts); the meaning is the same. */
+  /** Whether equal launches may be batched into one message with columns (src/protocol/codec/columns.ts). */
   sendsColumns: boolean;
   /** Operator events of the current core event; null without subscribers. */
   changes: OperatorEvent[] | null;
@@ -397,7 +409,7 @@ export interface MasterState {
   /** Time of the last allocation. */
   allocatedMs: number;
   offersAtMs: number;
-  /** When the first offer of a lent gap may end, and when the plan may get new estimates of the ends of tasks. */
+  /** The scheduler's deadlines: when the first backfill offer expires, and when task ends are next estimated. */
   readonly scheduled: {
     gapsEndMs: number;
     expectEndsAtMs: number;

@@ -13,7 +13,7 @@ const RELEASED_SHARE = 0.1;
 /** Agents may need this long to reconnect, however short the ping timeout is. */
 const MIN_RETURN_MS = 20_000;
 
-/** `held`: the instances of the agent wait for it. `released`: their replacements may start. */
+/** `held`: the agent's service instances are not replaced yet. `released`: their replacements may start. */
 export type OutageStage = 'held' | 'released';
 
 /** The time that agents get to find a new leader, or to notice that the network has healed. */
@@ -49,7 +49,10 @@ export class OutageWatch {
 
   constructor(private readonly master: MasterState) {}
 
-  /** Takes the time, since that of an idle master stands still. REQUIRES: the master has loaded its registry. */
+  /**
+   * Updates the outage. The caller passes the time, because `master.nowMs` advances only with events. REQUIRES: the
+   * master has loaded its registry.
+   */
   update(nowMs: number): void {
     const { agents, recoveredAgents, unreachableAgents, removals, draining, electedMs } = this.master;
     if (!this.hasBegun) this.inherit(nowMs);
@@ -88,7 +91,9 @@ export class OutageWatch {
     return 2 * totalPingTimeoutMs(this.master);
   }
 
-  /** Finds the outages of former leaders by the times in the registry. */
+  /**
+   * Detects outages that began under previous leaders, from the times at which the registry marked agents unreachable.
+   */
   private inherit(nowMs: number): void {
     const { agents, recoveredAgents, unreachableAgents, draining } = this.master;
     const marks = [...unreachableAgents].filter(([id]) => !draining.has(id)).sort(([, a], [, b]) => a - b);
@@ -106,7 +111,10 @@ export class OutageWatch {
     }
   }
 
-  /** The first release comes one interval after an agent answers, since the others may be about to follow it. */
+  /**
+   * Releases the next batch of agents for replacement. The first batch waits for one ping interval after any agent
+   * responds, because the others may be about to return, too.
+   */
   private release(nowMs: number, isAnyAnswering: boolean): void {
     const { agents, settings } = this.master;
     if (isAnyAnswering && nowMs < this.nextReleaseMs) return;

@@ -14,7 +14,7 @@ import type { PreemptionState, Victim } from './model.js';
 import type { Outlook } from './outlook.js';
 import type { Protection } from './records.js';
 import {
-  formerClaimants,
+  formerPreemptors,
   gangOf,
   inheritedMs,
   isLent,
@@ -260,7 +260,7 @@ export class Candidates {
     const runtimeMs = state.nowMs - progressOf(preemption, task, state.nowMs).startedMs;
     const leastMs = minRuntimeMs(preemption, task);
     if (leastMs === Infinity) return 'not preemptible';
-    if (formerClaimants(task).length >= MAX_PREEMPTIONS) return 'preempted too often';
+    if (formerPreemptors(task).length >= MAX_PREEMPTIONS) return 'preempted too often';
     if (runtimeMs < leastMs) return 'too young';
     if (runtimeMs < respiteMs(preemption, task)) return 'just restarted';
 

@@ -10,7 +10,7 @@ import type { TaskInfo } from '../../../protocol/messages/task.js';
 import { tasksOf } from '../offers/accept.js';
 import type { Framework, MasterState, Offer, Task } from '../state.js';
 import type { Cause, Inheritance, PreemptionState } from './model.js';
-import { claimantLabel, formerClaimants, inheritedMs } from './task-facts.js';
+import { preemptorLabel, formerPreemptors, inheritedMs } from './task-facts.js';
 import { findOffer } from '../offers/offer-table.js';
 
 /** The most preempted tasks of a framework that are remembered until their relaunch. The oldest is dropped. */
@@ -23,7 +23,7 @@ const OF_MASTER: ReadonlySet<string> = new Set([PREEMPTION_LABELS.preemptedFor, 
 export function bequeath({ inheritances }: PreemptionState, task: Task, cause: Cause, lostMs: number): void {
   const { framework, name, role, resources } = task;
   const list = inheritances.get(framework) ?? [];
-  const preemptors = [...formerClaimants(task), claimantLabel(cause)];
+  const preemptors = [...formerPreemptors(task), preemptorLabel(cause)];
   list.push({ name, role, resources, preemptors, lostMs: lostMs + inheritedMs(task), isShared: false });
   if (list.length > MAX_INHERITANCES) list.shift();
   inheritances.set(framework, list);

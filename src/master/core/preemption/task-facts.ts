@@ -53,20 +53,20 @@ export function inheritedMs(task: Task): number {
 }
 
 /** The preemptors for which earlier runs of the task were preempted. */
-export function formerClaimants(task: Task): string[] {
+export function formerPreemptors(task: Task): string[] {
   return labelOf(task, 'preemptedFor')?.split(' ') ?? [];
 }
 
 /**
  * The entry for a preemptor in the label `preemptedFor`. The text is for people; the master only counts the entries.
  */
-export function claimantLabel({ frameworkId, role, request, name }: Cause): string {
+export function preemptorLabel({ frameworkId, role, request, name }: Cause): string {
   return `${frameworkId}:${role}:${request.priority ?? 0}${name === undefined ? '' : `:${name}`}`.replaceAll(' ', '_');
 }
 
 /** How long a relaunched task is safe: `waitMs` for each earlier preemption. This prevents loops (invariant P5). */
 export function respiteMs({ settings }: PreemptionState, task: Task): number {
-  return formerClaimants(task).length * settings.waitMs;
+  return formerPreemptors(task).length * settings.waitMs;
 }
 
 /** How long a task must run before it can be preempted; Infinity: never. An invalid label also means never. */

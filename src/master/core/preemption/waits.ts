@@ -9,7 +9,7 @@ import { amountsFor } from '../../../resources/task-resources.js';
 import type { MasterState, Task } from '../state.js';
 import { MAX_PREEMPTIONS, type Search } from './candidates.js';
 import { type Entitlement, priorityEntitlement, quotaEntitlement, shareEntitlement } from './entitlements.js';
-import { formerClaimants, isLive, minRuntimeMs, priorityOf, sumOf } from './task-facts.js';
+import { formerPreemptors, isLive, minRuntimeMs, priorityOf, sumOf } from './task-facts.js';
 
 /** The key for a client and priority. It is unambiguous, because role names contain no spaces. */
 export function waitKey({ frameworkId, role, request }: Shortage): string {
@@ -100,7 +100,7 @@ export function rightsOf(search: Search, shortage: Shortage): Rights | null {
   if (all.length === 0) return null;
 
   const mayBeVictim = (task: Task): boolean => {
-    const isProtected = minRuntimeMs(own, task) === Infinity || formerClaimants(task).length >= MAX_PREEMPTIONS;
+    const isProtected = minRuntimeMs(own, task) === Infinity || formerPreemptors(task).length >= MAX_PREEMPTIONS;
     const isCovered = (one: Entitlement): boolean => one.concerns(task.role, priorityOf(state, task));
     // Current victims always count. The ledger has subtracted them, so their role may no longer seem preemptible.
     return isLive(task) && (own.endings.has(task) || (!isProtected && all.some(isCovered)));
