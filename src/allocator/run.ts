@@ -14,7 +14,7 @@ import { OfferColumns } from './offers/offer-rows.js';
 import type { Allocation } from './model.js';
 import { addOpenOffers, type OpenOffers } from './scheduler/pass/open-offers.js';
 import { type PassResult, runPass } from './scheduler/pass/pass.js';
-import type { Moment } from './scheduler/pass/round.js';
+import type { Phase } from './scheduler/pass/scan.js';
 import { sendRanks } from './demand/priorities.js';
 import { compactIfWorthwhile } from './program/rebuild.js';
 import { sendTotals } from './program/send.js';
@@ -200,8 +200,8 @@ function leaveRest(state: AllocatorState, hadAllAgents: boolean, offered: readon
 }
 
 /** Runs a pass of the scheduler, and adds its offers. */
-function offerPlanned(state: AllocatorState, offers: OfferColumns, moment: Moment): PassResult['end'] {
-  const pass = runPass(state, moment);
+function offerPlanned(state: AllocatorState, offers: OfferColumns, phase: Phase): PassResult['end'] {
+  const pass = runPass(state, phase);
   offers.addAll(pass.offers);
   state.scheduler.unfit = pass.unfit;
   if (pass.end === 'cut') state.needsAnotherRun = true;

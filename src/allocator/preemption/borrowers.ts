@@ -1,8 +1,8 @@
 /** Decides who may use the resources of claims that may preempt (../scheduler/claims/lending.ts). */
 import type { Quantities } from '../../resources/quantities.js';
 import { isBlocked } from '../scheduler/claims/lending.js';
-import type { Board, Claim, Lane } from '../scheduler/model.js';
-import { classOf } from '../scheduler/order.js';
+import type { SchedulerCache, Claim, TaskClass } from '../scheduler/model.js';
+import { priorityClassOf } from '../scheduler/order.js';
 import { entryOf } from '../scheduler/views/view.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
@@ -17,7 +17,7 @@ export interface Rights {
 }
 
 /** A claim behind work that it cannot preempt may wait for weeks, like any other. */
-function gainsByPreemption(board: Board, { owner, parts, lacksQuota }: Claim, rights: Rights): boolean {
+function gainsByPreemption(board: SchedulerCache, { owner, parts, lacksQuota }: Claim, rights: Rights): boolean {
   const victims = parts.map(({ row }) => rights.endlessVictimsOn(row.agent.id));
   const isOpen = parts.map((part, at) => !isBlocked(board, part, victims[at] ?? undefined));
   if (owner.shape.together > 1 && isOpen.includes(false)) return false;
@@ -46,21 +46,21 @@ export function limitBorrowers(
   const { board } = scheduler;
   const withoutRights = new Set<string>();
   scheduler.mayPreempt = (shape) =>
-    !withoutRights.has(classOf(shape)) && mayGetRights(shape.client.role.name, shape.sample.priority ?? 0);
+    !withoutRights.has(priorityClassOf(shape)) && mayGetRights(shape.client.role.name, shape.sample.priority ?? 0);
   if (board === null || board.claims.size === 0) return;
 
-  const byLane = new Map(shortages.map((shortage) => [entryOf(state, shortage.record)?.lane, shortage]));
+  const byClass = new Map(shortages.map((shortage) => [entryOf(state, shortage.record)?.lane, shortage]));
   const waiting = [...board.queues.values()].map(({ lanes }) => lanes[0]!);
   for (const claim of board.claims) {
-    const shortage = byLane.get(claim.owner.lane);
+    const shortage = byClass.get(claim.owner.lane);
     const rights = shortage === undefined ? null : rightsOf(shortage);
-    if (shortage !== undefined && rights === null) withoutRights.add(classOf(claim.owner.shape));
+    if (shortage !== undefined && rights === null) withoutRights.add(priorityClassOf(claim.owner.shape));
 
-    const isCovered = ({ client, sample }: Lane): boolean =>
+    const isCovered = ({ client, sample }: TaskClass): boolean =>
       rights!.coversNewTask(client.role.name, sample.priority ?? 0);
     const borrowers =
       rights !== null && gainsByPreemption(board, claim, rights)
-        ? new Set(waiting.filter(isCovered).map(classOf))
+        ? new Set(waiting.filter(isCovered).map(priorityClassOf))
         : 'any';
     if (isWider(borrowers, claim.borrowers)) {
       for (const { row } of claim.parts) board.opened.add(row);

@@ -26,7 +26,7 @@ import {
   tierOf,
 } from '../scheduler/requests/records.js';
 import type { Quota } from '../roles/role-tree.js';
-import { updateBoard } from '../scheduler/update.js';
+import { updateCache } from '../scheduler/update.js';
 import { entryOf } from '../scheduler/views/view.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
@@ -121,7 +121,7 @@ export class PreemptionCalls {
 
   /** Rooms take resources before the pass. Call this first, so that the places of services have them already. */
   updatePlaces(): void {
-    if ([...this.state.scheduler.queues.changed].some(keepsPlace)) updateBoard(this.state);
+    if ([...this.state.scheduler.queues.changed].some(keepsPlace)) updateCache(this.state);
   }
 
   searchKeyOf(shortage: Shortage): string {

@@ -3,7 +3,7 @@ import { groupBy } from '../../base/group-by.js';
 import type { UserQueue } from '../scheduler/model.js';
 import { isBefore } from '../scheduler/order.js';
 import { dominantShare } from '../scheduler/pass/shares.js';
-import { Turns } from '../scheduler/pass/turns.js';
+import { FairQueue } from '../scheduler/pass/fair-queue.js';
 import type { AllocatorState } from '../state.js';
 import { openStated, recordsOf, type Shortage, wantedOf } from './shortages.js';
 
@@ -19,10 +19,10 @@ interface WaitingPortion extends Portion {
 }
 
 /**
- * Each portion costs a search for victims. So users alternate task by task only at first: a turn grows by this part of
+ * Each portion costs a search for victims. So users alternate task by task only at first: a portion grows by this part of
  * the tasks that its user has had.
  */
-const TURN_GROWTH = 1 / 8;
+const PORTION_GROWTH = 1 / 8;
 
 function append<T extends Portion>(portions: T[], next: T): void {
   const last = portions.at(-1);
@@ -41,14 +41,14 @@ function portionsOf({ client, user }: UserQueue, shortages: readonly Shortage[],
     });
   }
 
-  const byLane = new Map(shortages.map((shortage) => [shortage.lane!, shortage]));
-  const entries = [...byLane.keys()].flatMap((lane) => lane.entries);
+  const byClass = new Map(shortages.map((shortage) => [shortage.lane!, shortage]));
+  const entries = [...byClass.keys()].flatMap((lane) => lane.entries);
   entries.sort((a, b) => (isBefore(a, b) ? -1 : 1));
 
   const portions: WaitingPortion[] = [];
   for (const { lane, record, sinceMs, serial } of entries) {
     if (record.wanted === 0 || sinceMs > byMs) continue;
-    append(portions, { shortage: byLane.get(lane!)!, tasks: record.wanted, sinceMs, serial });
+    append(portions, { shortage: byClass.get(lane!)!, tasks: record.wanted, sinceMs, serial });
   }
   return portions;
 }
@@ -60,19 +60,19 @@ export function inOrder(state: AllocatorState, shortages: readonly Shortage[], b
   const byRole = groupBy([...byQueue.keys()], ({ client }) => client.role);
   const queuesOf = new Map([...byRole].map(([role, queues]) => [role, new Set(queues)]));
 
-  const turns = new Turns(state, { queuesOf }, ({ queue, at }) => waiting.get(queue)![at] ?? null);
+  const fairQueue = new FairQueue(state, { queuesOf }, ({ queue, at }) => waiting.get(queue)![at] ?? null);
   const served = new Map<UserQueue, number>();
   const ordered: Portion[] = [];
-  for (let turn = turns.next(); turn !== null; turn = turns.next()) {
-    const { cursor, entry: portion } = turn;
+  for (let attempt = fairQueue.next(); attempt !== null; attempt = fairQueue.next()) {
+    const { cursor, entry: portion } = attempt;
     const { shortage } = portion;
     const { gang, wanted, resources } = shortage.request;
     const before = served.get(cursor.queue) ?? 0;
-    const tasks = Math.min(portion.tasks, gang === true ? wanted : 1 + Math.floor(before * TURN_GROWTH));
+    const tasks = Math.min(portion.tasks, gang === true ? wanted : 1 + Math.floor(before * PORTION_GROWTH));
 
     append(ordered, { shortage, tasks });
     served.set(cursor.queue, before + tasks);
-    turns.charge({ isService: shortage.lane?.isService ?? false }, tasks * dominantShare(state, resources));
+    fairQueue.charge({ isService: shortage.lane?.isService ?? false }, tasks * dominantShare(state, resources));
 
     portion.tasks -= tasks;
     if (portion.tasks === 0) cursor.at++;

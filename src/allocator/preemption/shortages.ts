@@ -9,7 +9,7 @@ import { NodeState } from '../engine/opcodes.js';
 import type { Client, DemandState, RequestRecord } from '../model.js';
 import { claimOf } from '../scheduler/claims/claims.js';
 import { visitSlots } from '../scheduler/claims/soonest.js';
-import type { Lane, UserQueue } from '../scheduler/model.js';
+import type { TaskClass, UserQueue } from '../scheduler/model.js';
 import { isUnique } from '../scheduler/requests/entries.js';
 import { isQueued, type QueuedRecord, tierOf } from '../scheduler/requests/records.js';
 import { claimedStartOf, entryOf } from '../scheduler/views/view.js';
@@ -32,7 +32,7 @@ export interface Shortage {
   readonly key: string;
   readonly queue: UserQueue;
   /** Null for a stated demand. */
-  readonly lane: Lane | null;
+  readonly lane: TaskClass | null;
   /** The first of its requests. */
   readonly record: RequestRecord;
   readonly request: WaitingRequest;
@@ -87,16 +87,16 @@ export function openStated(client: Client): RequestRecord[] {
   return waiting.filter((record) => !behind.has(record));
 }
 
-function shortageOf(state: AllocatorState, queue: UserQueue, lane: Lane | null, record: RequestRecord): Shortage {
+function shortageOf(state: AllocatorState, queue: UserQueue, lane: TaskClass | null, record: RequestRecord): Shortage {
   const { client } = queue;
   const key = lane?.key ?? statedKeyOf(client, record);
   const request = waitingRequestOf(state, client, record);
   return { frameworkId: client.framework.id, role: client.role.name, key, queue, lane, record, request };
 }
 
-function ofLane(state: AllocatorState, lane: Lane | null | undefined): Shortage | null {
+function ofClass(state: AllocatorState, lane: TaskClass | null | undefined): Shortage | null {
   const head = lane?.entries.find(({ record }) => record.wanted > 0);
-  return head === undefined ? null : shortageOf(state, lane!.line.queue, lane!, head.record);
+  return head === undefined ? null : shortageOf(state, lane!.claimGroup.queue, lane!, head.record);
 }
 
 /** A framework with a stated demand is one user, with a queue in each tier. */
@@ -109,13 +109,13 @@ function ofStated(state: AllocatorState, client: Client): Shortage[] {
   });
 }
 
-/** The jobs among the lanes that the pass has returned. Those that no agent could run are left out. */
-function ofUnfit(state: AllocatorState, unfit: readonly Lane[]): Shortage[] {
+/** The jobs among the task classes that the pass has returned. Those that no agent could run are left out. */
+function ofUnfit(state: AllocatorState, unfit: readonly TaskClass[]): Shortage[] {
   const { board } = state.scheduler;
-  const mayRun = (lane: Lane): boolean =>
+  const mayRun = (lane: TaskClass): boolean =>
     board?.lanes.get(lane.key) === lane && isQueued(lane.sample) && isActive(lane.client) && isFeasible(board, lane);
 
-  return unfit.filter(mayRun).flatMap((lane) => ofLane(state, lane) ?? []);
+  return unfit.filter(mayRun).flatMap((lane) => ofClass(state, lane) ?? []);
 }
 
 /** What the last run has left waiting: the jobs that its pass has returned, and stated demand that is not met. */
@@ -132,7 +132,7 @@ export function shortagesOf(state: AllocatorState, client: Client, aboveTier = -
   const { unfit, queues } = state.scheduler;
   if (!queues.byClient.has(client)) return ofStated(state, client).filter(({ queue }) => queue.tier > aboveTier);
 
-  const own = unfit.filter((lane) => lane.client === client && lane.line.queue.tier > aboveTier);
+  const own = unfit.filter((lane) => lane.client === client && lane.claimGroup.queue.tier > aboveTier);
   return ofUnfit(state, own);
 }
 
@@ -141,9 +141,9 @@ export function renewed(state: AllocatorState, shortage: Shortage): Shortage | n
   const { frameworkId, role, key, queue, lane, record } = shortage;
   if (state.frameworks.get(frameworkId)?.clients.get(role) !== queue.client || !isActive(queue.client)) return null;
 
-  // A request moves to another lane when it begins or ceases to have rules for single agents.
+  // A request moves to another task class when it begins or ceases to have rules for single agents.
   if (lane !== null)
-    return ofLane(state, state.scheduler.board?.lanes.get(key)) ?? ofLane(state, entryOf(state, record)?.lane);
+    return ofClass(state, state.scheduler.board?.lanes.get(key)) ?? ofClass(state, entryOf(state, record)?.lane);
 
   const [first] = recordsOf(shortage, Infinity);
   return first === undefined ? null : shortageOf(state, queue, null, first);

@@ -7,7 +7,7 @@ import { freeGpusOfModel, usesSomeGpus } from '../scheduler/cluster/gpus.js';
 import { needOn } from '../scheduler/cluster/needs.js';
 import { leavePorts } from '../scheduler/cluster/ports.js';
 import { startAmounts } from '../scheduler/cluster/quotas.js';
-import type { Board, Row, Shape } from '../scheduler/model.js';
+import type { SchedulerCache, Row, Shape } from '../scheduler/model.js';
 import { isQueued } from '../scheduler/requests/records.js';
 import { shapeOf } from '../scheduler/requests/shapes.js';
 import { entryOf } from '../scheduler/views/view.js';
@@ -40,7 +40,7 @@ function resolvedShapeOf(state: AllocatorState, record: RequestRecord): Shape | 
   return shape.kinds === null ? null : shape;
 }
 
-function named({ names }: Board, { kinds }: Shape, amounts: readonly number[]): Quantities {
+function named({ names }: SchedulerCache, { kinds }: Shape, amounts: readonly number[]): Quantities {
   return new Map(amounts.flatMap((amount, at) => (amount > 0 ? [[names[kinds![at]!]!, amount] as const] : [])));
 }
 

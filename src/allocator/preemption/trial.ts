@@ -78,7 +78,7 @@ function offersOnFork(
 ): TrialResult['offers'] {
   const waiting = { clients: [client], agents, atMs: state.clockMs, load };
   const freeOf = ({ id }: AgentRecord): Resources => trial.usable.get(id)!;
-  // The turns of the agents depend on the trial alone, so that the same trial has the same result later.
+  // The order of the agents depends on the trial alone, so that the same trial has the same result later.
   const fork = forkFor(state, waiting, { engine: state.settings.engine, freeOf, ordinalOf: (_, at) => at + 1 });
   const { program, encoding } = fork;
   const granted = new Map<AgentRecord, Resources>();

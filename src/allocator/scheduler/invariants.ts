@@ -1,7 +1,7 @@
-/** Checks what the comments of model.ts and requests/records.ts state. For tests and simulations. */
+/** Checks the invariants that model.ts and requests/records.ts document. Used by tests and simulations. */
 import { MeteError } from '../../base/errors.js';
 import type { AllocatorState } from '../state.js';
-import type { Board } from './model.js';
+import type { SchedulerCache } from './model.js';
 import { isBefore } from './order.js';
 
 function check(holds: boolean, reason: string): void {
@@ -9,7 +9,7 @@ function check(holds: boolean, reason: string): void {
   throw new MeteError('INTERNAL', { field: 'scheduler', value: 'its state', reason, hint: 'report this as a bug' });
 }
 
-/** Throws MeteError (INTERNAL). */
+/** Throws MeteError (INTERNAL) if the scheduler's records contradict each other. */
 export function checkSchedulerInvariants({ scheduler, agents }: AllocatorState): void {
   for (const { byId, bySerial, users } of scheduler.queues.byClient.values()) {
     check(byId.size === bySerial.size, 'a queue has different requests by id and by serial number');
@@ -29,40 +29,43 @@ export function checkSchedulerInvariants({ scheduler, agents }: AllocatorState):
   }
 
   if (scheduler.board === null) return;
-  checkLanes(scheduler.board);
+  checkClasses(scheduler.board);
   checkRows(scheduler.board);
 }
 
-function checkLanes({ queues, lanes, claims, entries }: Board): void {
+function checkClasses({ queues, lanes, claims, entries }: SchedulerCache): void {
   const inQueues = [...queues.values()].flatMap((queue) => queue.lanes);
-  check(inQueues.length === lanes.size, 'a lane is in no queue');
+  check(inQueues.length === lanes.size, 'a task class is in no queue');
 
   for (const queue of queues.values()) {
     const heads = queue.lanes.map((lane) => lane.entries[0]!);
     check(
       heads.length > 0 && heads.every((head, at) => at === 0 || isBefore(heads[at - 1]!, head)),
-      'lanes are not in order',
+      'task classes are not in order',
     );
   }
 
   for (const lane of lanes.values()) {
-    const sorted = lane.entries.filter((entry) => entry !== lane.line.claim?.owner);
+    const sorted = lane.entries.filter((entry) => entry !== lane.claimGroup.claim?.owner);
     check(
       sorted.every((entry, at) => at === 0 || isBefore(sorted[at - 1]!, entry)),
-      'a lane is not in order',
+      'a task class is not in order',
     );
 
     const isOwn = lane.entries.every((entry) => entry.lane === lane && entry.left > 0 && entries.has(entry.serial));
-    check(isOwn, 'a lane has a request that does not wait there');
+    check(isOwn, 'a task class has a request that does not wait there');
   }
 
   for (const claim of claims) {
     const { lane } = claim.owner;
-    check(lane?.line.claim === claim && lane.entries[0] === claim.owner, 'a claim is not for the head of a lane');
+    check(
+      lane?.claimGroup.claim === claim && lane.entries[0] === claim.owner,
+      'a claim is not for the head of a task class',
+    );
   }
 }
 
-function checkRows({ rows, rowOf, free, names, claims }: Board): void {
+function checkRows({ rows, rowOf, free, names, claims }: SchedulerCache): void {
   check(
     rows.length === rowOf.size && rows.every((row, at) => at === 0 || rows[at - 1]!.rank < row.rank),
     'rows are not in order',

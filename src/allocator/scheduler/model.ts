@@ -1,6 +1,8 @@
 /**
- * The data of the scheduler (docs/internals/scheduler.md). Amounts are thousandths. A **kind** is the number of a
- * resource's name; a vector of a row has one amount for each of its pools and each kind.
+ * The data model of the scheduler. docs/internals/scheduler.md has an example, and glossary.md beside it the terms.
+ *
+ * Amounts are in thousandths. A **kind** is the index of a resource name, such as `cpus`. A **row vector** has one
+ * amount for each pool and kind of an agent, at the index `pool * number of kinds + kind`.
  */
 import type { AgentProfile, AgentRecord } from '../agents/agent-record.js';
 import type { Client, RequestRecord, RoleClients, Unavailability } from '../model.js';
@@ -9,19 +11,19 @@ import type { Client, RequestRecord, RoleClients, Unavailability } from '../mode
 export const PLAN_ORDERS = ['fair', 'short-first', 'fifo'] as const;
 export type PlanOrder = (typeof PLAN_ORDERS)[number];
 
-/** A start is promised for this time after the last end that it waits for: tasks take a while to be killed. */
+/** Safety margin of a promised start. The tasks in its way need some time to exit after their time limit. */
 export const START_MARGIN_MS = 10_000;
 
-/** The longest duration of a job to which a claim lends its resources. */
+/** A claim lends its idle resources only to jobs with at most this duration (claims/lending.ts). */
 export const LONGEST_LOAN_MS = 3_600_000;
 
 /** Resources of an agent that become free at a known time. */
 export interface RowEnd {
   readonly endMs: number;
-  /** No limit enforces it. */
+  /** True if `endMs` is a guess, false if a time limit enforces it. */
   readonly isEstimate: boolean;
   readonly amounts: readonly number[];
-  /** The quota that they count against. */
+  /** The quota that these resources count against; null if their role has none. */
   readonly quota: QuotaUse | null;
 }
 
@@ -31,186 +33,195 @@ export interface Gpu {
   readonly isFree: boolean;
 }
 
-/** An agent. Its row lasts as long as it is registered. */
+/** The scheduler's cached view of one registered agent, like NodeInfo in kube-scheduler. */
 export interface Row {
   readonly agent: AgentRecord;
-  /** Its position in `Board.rows`, the order in which rows are tried (cluster/ranks.ts). */
+  /** The row's index in `SchedulerCache.rows`. Agents are tried in this order (cluster/ranks.ts). */
   rank: number;
-  /** What the row was read from; a change of these can change who may use it. */
+  /** The agent's properties when the row was last read. If they change, other requests may become eligible. */
   profile: AgentProfile;
   hostname: string;
-  /** It orders rows that are equally scarce. */
+  /** Breaks ties between agents of equal scarcity. */
   sortKey: string;
   maintenance: Unavailability | null;
   isOfferable: boolean;
-  /** The capabilities that it requires of frameworks. */
+  /** The capabilities that a framework needs to use the agent, as `AgentBar` bits. */
   bars: number;
-  /** The unreserved pool comes first. */
+  /** The names of the agent's resource pools (cluster/pools.ts). The unreserved pool comes first. */
   pools: readonly string[];
   total: readonly number[];
-  /** What services use, by kind. */
+  /** The resources that running services use on the agent, by kind. */
   services: readonly number[];
-  /** Null unless it has GPUs of several models. */
+  /** The agent's GPUs; null unless they are of several models. */
   gpus: readonly Gpu[] | null;
   free: number[];
-  /** The earliest first. */
+  /** When the resources in use become free, earliest first. */
   ends: RowEnd[];
-  /** What counts against quotas, by kind. */
+  /** The resources in use on the agent that count against a quota, by kind. */
   uses: readonly { readonly quota: QuotaUse; readonly amounts: number[] }[];
   parts: ClaimPart[];
 }
 
-/** The quota of a top-level role, without its reservations; by kind. */
+/** The quota of a top-level role and its use, by kind. The role's reservations are already subtracted. */
 export interface QuotaUse {
   guarantees: readonly number[];
   limits: readonly number[];
   readonly used: number[];
 }
 
-/** How tasks take agents if their amounts do not say it all (cluster/needs.ts). */
+/** Per-agent requirements of a request, as with Slurm's `--nodes` and `--exclusive` (cluster/needs.ts). */
 export interface Layout {
-  /** By the kinds of the shape: they take all of it that services leave. */
+  /** For each of `Shape.kinds`: whether the tasks take the agent's whole amount, except what services use. */
   readonly isWhole: readonly boolean[];
   /** The number of agents that the tasks of a gang share. Null: each task has an agent to itself. */
   readonly agents: { readonly min: number; readonly max: number } | null;
-  /** What a start takes at least, as computed in a round (cluster/quotas.ts). */
-  start: { readonly round: number; readonly amounts: readonly number[] } | null;
+  /** The result of `startAmounts` (cluster/quotas.ts), cached for one scan. */
+  start: { readonly scan: number; readonly amounts: readonly number[] } | null;
 }
 
-/** So many tasks on an agent. */
+/** A number of tasks assigned to one agent. */
 export interface Placement {
   readonly row: Row;
   readonly tasks: number;
 }
 
-/** What each of some equal tasks needs. */
+/** The requirements of a task: resources, constraints and duration. All tasks of a request have the same shape. */
 export interface Shape {
   readonly client: Client;
-  /** One of the requests; it has the constraints. */
+  /** Any request with this shape; the constraints and the priority are read from it. */
   readonly sample: RequestRecord;
   /** The kinds that a task needs, and its amount of each. Null if no agent has ever had one of its resources. */
   readonly kinds: readonly number[] | null;
   readonly amounts: readonly number[];
-  /** The least that its tasks take on an agent. Without a layout these are the `amounts`; with one, either may be 0. */
+  /**
+   * The minimum that the tasks take on one agent. Without a layout it equals `amounts`. With a layout, an element of
+   * either list may be 0.
+   */
   readonly least: readonly number[];
   readonly layout: Layout | null;
-  /** Only GPUs of this model count. */
+  /** The required GPU model; null: any. */
   readonly gpuModel: string | null;
-  /** The numbers that some of its ports must have. */
+  /** The fixed port numbers that each task needs. */
   readonly ports: readonly number[];
-  /** Infinity: a task may run for ever. */
+  /** The time limit of a task; Infinity if it has none. */
   readonly durationMs: number;
-  /** The tasks that must start together; 1 unless it is a gang. */
+  /** The number of tasks that must start together; 1 unless the request is a gang. */
   readonly together: number;
   readonly maxPerAgent: number;
   readonly isService: boolean;
-  /** Its tasks may not be preemptible from their start on. */
+  /** Whether the tasks may be protected from preemption when they start. */
   readonly isProtected: boolean;
-  /** The capabilities that its framework lacks. */
+  /** The capabilities that the request's framework lacks, as `AgentBar` bits. */
   readonly lacks: number;
-  /** The top-level role. */
+  /** The top-level role whose quota applies. */
   readonly quotaRole: string;
 }
 
-/** Waiting requests of one user and tier with equal shapes, in their order. Only the first, its head, is examined. */
-export interface Lane extends Shape {
+/**
+ * An equivalence class of waiting requests: same user, tier and shape. If the first request (the head) does not fit,
+ * neither do the others, so a scan examines only the head.
+ */
+export interface TaskClass extends Shape {
   readonly key: string;
-  /** The cache key of `kinds` and `least`. Lanes of different users can share it. */
+  /** The cache key of `kinds` and `least`. Task classes of different users can share it. */
   readonly sizeKey: string;
-  readonly line: Line;
-  /** Never empty. */
+  readonly claimGroup: ClaimGroup;
+  /** The requests in scheduling order. Never empty. */
   readonly entries: Entry[];
-  /** The ids of agents that it must not use, and of those that it uses only if no other could run it. */
+  /** Agent ids. The tasks never use an `excluded` agent, and an `avoided` one only if no other could run them. */
   excluded: ReadonlySet<string>;
   avoided: ReadonlySet<string>;
-  /** Which agents it avoids depends on the rest of the cluster. */
+  /** Whether `avoided` depends on the other agents, and so must be recomputed when they change. */
   mayAvoid: boolean;
-  /** Its tasks by the id of their agent, for a service or with `maxPerAgent`; otherwise null. */
+  /** The number of running or offered tasks by agent id. Null unless it is a service or has `maxPerAgent`. */
   running: Map<string, number> | null;
-  /** Whether agents could run it beside their services; null until that is needed. */
+  /** Whether the head would fit once all batch work has ended. Computed on demand; null until then. */
   hasRoom: boolean | null;
-  /** It may fit on any agent. Other lanes can fit only on agents that have changed. */
-  isFresh: boolean;
-  /** Where its search of this round continues. `extend` adds a row, if there are more. */
-  search: { readonly round: number; readonly rows: readonly Row[]; at: number; extend(): boolean } | null;
+  /** Whether the next scan must try all agents. Otherwise it tries only those in `SchedulerCache.opened`. */
+  needsFullSearch: boolean;
+  /** Where the search for an agent resumes within a scan. `extend` appends the next candidate to `rows`, if any. */
+  search: { readonly scan: number; readonly rows: readonly Row[]; at: number; extend(): boolean } | null;
 }
 
-/** The lanes of a user and tier that compete for the same agents. One of their requests at a time has a claim. */
-export interface Line {
+/** The task classes of one user and tier that compete for the same agents. They have at most one claim at a time. */
+export interface ClaimGroup {
   readonly key: string;
   readonly queue: UserQueue;
   lanes: number;
   claim: Claim | null;
 }
 
-/** The lanes of one user and tier, in the order of their heads. */
+/** The task classes of one user and tier, sorted by their first requests. */
 export interface UserQueue {
   readonly key: string;
   readonly client: Client;
-  /** Null: the requests are those of a stated demand. */
+  /** The user who submitted the jobs; null for the stated demand of a framework. */
   readonly user: string | null;
-  /** The key of its client and user. */
+  /** Identifies the client and user. It is the same for all tiers of that user. */
   readonly owner: string;
   readonly tier: number;
-  /** Never empty. */
-  readonly lanes: Lane[];
+  /** Never empty: a queue is removed with its last task class. */
+  readonly lanes: TaskClass[];
 }
 
-/** A request that waits, or keeps a place. */
+/**
+ * The scheduler's record of a request that waits to start tasks, or for which resources are kept after a task ended.
+ */
 export interface Entry {
   readonly serial: number;
   readonly client: Client;
   readonly tier: number;
   readonly sinceMs: number;
   readonly nice: number;
-  /** How much later than its arrival it counts in the order, because of its duration. */
+  /** The penalty for long or large requests: it is added to `sinceMs` when requests are sorted (order.ts). */
   readonly delayMs: number;
   record: RequestRecord;
   shape: Shape;
-  /** Those of the framework when the entry was last updated. */
+  /** The framework's capabilities when the entry was last updated. */
   capabilities: ReadonlySet<string>;
-  /** The tasks that still have to start. */
+  /** The number of tasks that have yet to start. */
   left: number;
-  /** Null if `left` is 0. */
-  lane: Lane | null;
-  /** Its claims of the kinds `place` and `turn`. */
+  /** The class in which the request waits; null if `left` is 0. */
+  lane: TaskClass | null;
+  /** The request's claims of the kinds `place` and `successor`. */
   places: readonly Claim[];
 }
 
 /**
- * Resources that are kept free for a request.
+ * Resources that are kept free for a request, like a backfill reservation in Slurm. There are three kinds:
  *
- * - `start`: for its next start. It has no parts while older claims have all agents that it could use.
- * - `place`: where an instance of a service will start again.
- * - `turn`: where an instance has ended, until the next one waits. It binds its own request, too.
+ * - `start`: for the request's next task or gang. It has no `parts` while older claims hold all suitable agents.
+ * - `place`: for an instance of a service that has ended and will restart.
+ * - `successor`: for the task that may start because another has ended, until the job controller has requested it.
+ *   Until then, not even the claim's own request may use the resources.
  */
 export interface Claim {
-  readonly kind: 'start' | 'place' | 'turn';
+  readonly kind: 'start' | 'place' | 'successor';
   readonly owner: Entry;
   readonly sinceMs: number;
   parts: readonly ClaimPart[];
-  /** When the resources are free at the latest; Infinity: unknown. Tasks that end by then may use them. */
+  /** When all claimed resources will be free; Infinity: unknown. Tasks that end by then may backfill them. */
   fromMs: number;
-  /** Limits enforce all ends that `fromMs` relies on. */
+  /** Whether `fromMs` relies only on enforced time limits, and on no estimate. */
   isPromised: boolean;
-  /** The quota of its role leaves too little for it now. */
+  /** Whether quota currently keeps the request from starting. */
   lacksQuota: boolean;
-  /** Short jobs may use its resources, since a task without a known end is in its way (claims/lending.ts). */
+  /** Whether short jobs may borrow the resources, because the claim waits for a task without a known end. */
   isLending: boolean;
   /**
-   * Who may use its resources before its start: `any` work, or unprotected work with one of these `classOf`. Null until
-   * `updateLending` has seen the claim.
+   * The work that may use the resources before the claim's start: `any`, or only preemptible work whose
+   * `priorityClassOf` is in the set. Null until `updateLending` has seen the claim.
    */
   borrowers: 'any' | ReadonlySet<string> | null;
-  /** It is a promise of the former leader, and some of its agents are not back (claims/promises.ts). */
+  /** Whether the claim was recovered after a failover, and some of its agents have yet to reregister. */
   awaitsAgents: boolean;
-  /** When its agents were last chosen. */
+  /** When the claim's agents were last chosen. */
   revisedMs: number;
 }
 
 export interface ClaimPart extends Placement {
   readonly claim: Claim;
-  /** The part of the row's free amounts that it keeps. */
+  /** The free resources of the agent that the claim keeps from other work, as a row vector. */
   kept: readonly number[];
 }
 
@@ -219,17 +230,20 @@ export interface Estimate {
   readonly startMs: number;
   readonly tasks: number;
   readonly rows: readonly Row[];
-  /** Other requests start on these agents before it. */
+  /** Whether other waiting requests are expected to start on these agents first. */
   readonly isAfterOthers: boolean;
 }
 
-/** The cluster and its waiting requests. Except for the claims, it can be made again from the allocator's records. */
-export interface Board {
-  /** The names of the kinds. */
+/**
+ * The scheduler's view of the agents and the waiting requests, which is updated incrementally. Everything except the
+ * claims can be rebuilt from the allocator's state.
+ */
+export interface SchedulerCache {
+  /** The resource name of each kind. */
   readonly names: readonly string[];
-  /** The kinds that not every task needs, such as GPUs and ports. */
+  /** For each kind: whether only some tasks need it, as with GPUs and ports. False for cpus and memory. */
   readonly isSpecial: readonly boolean[];
-  /** In ascending rank; and by the index of the agent. */
+  /** All rows in the order in which agents are tried. `rowOf` has the same rows by agent index. */
   rows: readonly Row[];
   readonly rowOf: Map<number, Row>;
   /** The number of rows with reservations. */
@@ -237,26 +251,26 @@ export interface Board {
   /** The unreserved amounts of all rows, by kind. */
   readonly total: number[];
   readonly free: number[];
-  /** By top-level role. */
+  /** The quotas by the name of their top-level role. */
   readonly quotas: Map<string, QuotaUse>;
   readonly entries: Map<number, Entry>;
-  /** The entries of stated demands. */
+  /** The entries that come from the stated demand of frameworks, as opposed to queued jobs. */
   readonly stated: Map<Client, readonly Entry[]>;
-  readonly lanes: Map<string, Lane>;
-  readonly lines: Map<string, Line>;
+  readonly lanes: Map<string, TaskClass>;
+  readonly claimGroups: Map<string, ClaimGroup>;
   readonly queues: Map<string, UserQueue>;
   readonly queuesOf: Map<RoleClients, Set<UserQueue>>;
   /** The claims of the kind `start`, in the order in which they choose their agents. */
   readonly claims: Set<Claim>;
-  /** Those of them that must choose their agents before the next round. */
-  readonly unchosen: Set<Claim>;
-  /** Rows on which a lane that is not fresh may fit. */
+  /** The claims that must choose their agents, again or for the first time, before the next scan. */
+  readonly unassigned: Set<Claim>;
+  /** The agents on which something has become free since the last scan. Requests that did not fit retry only these. */
   opened: Set<Row>;
-  /** Rows whose free amounts must be divided among their claims again. It is empty after an update. */
-  readonly undivided: Set<Row>;
-  /** Rows of which the withheld resources must be computed again. */
-  readonly unsettled: Set<Row>;
-  round: number;
-  /** The estimates that were last asked for, by serial number. */
-  estimates: { readonly atMs: number; readonly round: number; readonly starts: ReadonlyMap<number, Estimate> } | null;
+  /** The rows whose `ClaimPart.kept` must be recomputed. Empty after `updateCache`. */
+  readonly staleKept: Set<Row>;
+  /** The rows whose withheld resources must be recomputed (pass/withheld.ts). */
+  readonly staleWithheld: Set<Row>;
+  scan: number;
+  /** The latest estimated starts, by the serial number of their request (views/estimates.ts). */
+  estimates: { readonly atMs: number; readonly scan: number; readonly starts: ReadonlyMap<number, Estimate> } | null;
 }

@@ -8,9 +8,9 @@ const DAY_MS = 24 * HOUR_MS;
 const OVERDUE_MS = 2 * DAY_MS;
 
 interface Policy {
-  /** A request counts as this much younger for each doubling of its duration; for one of its cpus, 3/4 of it. */
+  /** The penalty on a request's arrival time for each doubling of its duration. Doubling its cpus costs 3/4 of this. */
   readonly doublingMs: number;
-  /** How long a request with a duration waits before it gets a claim against its own tier. */
+  /** How long requests of the same tier may overtake a request with a duration before it can get a claim. */
   readonly claimAfterMs: number;
 }
 
@@ -20,12 +20,15 @@ const POLICIES: Readonly<Record<PlanOrder, Policy>> = {
   fifo: { doublingMs: 0, claimAfterMs: 0 },
 };
 
-/** How much later than its arrival a request counts. All without a duration count as a task of one cpu for a day. */
+/**
+ * The penalty that is added to a request's arrival time, so that short and small requests come first. A request without
+ * a duration counts as one cpu for a day.
+ */
 export function delayOf(order: PlanOrder, { durationMs, resources }: DemandState, tasks: number): number {
   const cpus = durationMs === undefined ? 1 : Math.max(1, (tasks * (resources.get('cpus') ?? 0)) / 1000);
   const doublings = Math.log2(1 + (durationMs ?? DAY_MS) / 1000) + 0.75 * Math.log2(cpus);
 
-  // Whole milliseconds, so that the last bits of a logarithm decide nothing.
+  // Round to milliseconds, so that floating-point differences between platforms cannot change the order.
   return Math.round(POLICIES[order].doublingMs * doublings);
 }
 
@@ -44,26 +47,26 @@ export function isBefore(a: Entry, b: Entry): boolean {
   return (a.nice - b.nice || a.sinceMs + a.delayMs - (b.sinceMs + b.delayMs) || a.serial - b.serial) < 0;
 }
 
-/** What roles, tiers and users are compared by, each with its siblings. */
+/** The sort key of a role, tier or user among its siblings. */
 export interface Standing {
   /** The share of a role or user. For a tier it is the negated tier, so that the highest comes first. */
   readonly share: number;
-  /** Since when the request that would start has waited. The wait begins anew when its user is served. */
+  /** When the next request began to wait, or when its user was last served if that is later. */
   readonly waitsSinceMs: number;
   readonly serial: number;
 }
 
-/** The comparator of the scheduler. */
+/** Fair-share order: the smallest share comes first, then the longest wait, then the request that arrived first. */
 export function comesFirst(a: Standing, b: Standing): boolean {
   return (a.share - b.share || a.waitsSinceMs - b.waitsSinceMs || a.serial - b.serial) < 0;
 }
 
-/** Whether work may preempt other work depends only on the priority and role of both. */
-export function classOf({ sample, client }: Shape): string {
+/** Priority and role as one key. These two decide whether work may preempt other work. */
+export function priorityClassOf({ sample, client }: Shape): string {
   return `${sample.priority ?? 0} ${client.role.name}`;
 }
 
-/** A request may use what is claimed for lower tiers of its role. */
+/** Whether `a` has a higher tier than `b` in the same role. Then `a` may use resources that `b` has claimed. */
 export function outranks(a: Pick<Entry, 'tier' | 'client'>, b: Entry): boolean {
   return a.tier > b.tier && a.client.role === b.client.role;
 }

@@ -30,8 +30,9 @@ export class QueueCalls {
   }
 
   /**
-   * Adds or replaces a request, whose `count` may be 0; `open` are its unanswered offers. Returns false if they are for other tasks, and must
-   * be withdrawn. Throws MeteError if it is invalid. REQUIRES: the client has stated an empty demand.
+   * Adds or replaces a request, whose `count` may be 0. `open` lists its unanswered offers. Returns false if the
+   * request's tasks have changed, so that those offers must be rescinded. Throws MeteError if the request is invalid.
+   * REQUIRES: the client has stated an empty demand.
    */
   put(
     name: ClientName,
@@ -44,7 +45,7 @@ export class QueueCalls {
     return isSame;
   }
 
-  /** The demand of a client; of a queue only the request with this id. */
+  /** The demand of a client. If the client has a queue, `id` selects one of its requests. */
   demand(name: ClientName, id: string | undefined): StatedDemand {
     return demandIn(this.state, this.clientOf(name)!, id);
   }
@@ -55,7 +56,7 @@ export class QueueCalls {
     return client === undefined ? null : wantedTasksOf(this.state, client);
   }
 
-  /** The number that the offers for a request have. */
+  /** The serial number of a request, which its offers carry in `planned.serial`. */
   serialOf(name: ClientName, id: string): number | undefined {
     return this.find(name)?.byId.get(id)?.identity.serial;
   }
@@ -98,7 +99,7 @@ export class QueueCalls {
     if (scheduler.queues.waiting.size > 0) triggerAll(this.state);
   }
 
-  /** `taskId` is null if the task leaves no place. */
+  /** Records the end of a task. `taskId` is null if its resources should not be kept for a restart. */
   taskEnded(name: ClientName, taskName: string, agentId: string, taskId: string | null = null): void {
     const record = this.find(name)?.byId.get(requestOfTask(taskName));
     if (record !== undefined) noteTaskEnd(this.state, record, agentId, taskId);
@@ -128,7 +129,7 @@ export class QueueCalls {
     return promisesOf(this.state);
   }
 
-  /** Takes over those of the former leader. Their agents are awaited for this long. */
+  /** Restores the promised starts of the previous leader. Their agents have `waitMs` to reregister. */
   recoverPromises(promises: readonly PromisedStart[], waitMs: number): void {
     recoverPromises(this.state, promises, waitMs);
   }
@@ -149,8 +150,8 @@ export class QueueCalls {
   }
 
   /**
-   * Null if the empty cluster, or its agents `among`, could run a task of the request in this role. Throws MeteError if
-   * the request is invalid.
+   * Why an idle cluster could not run a task of the request in this role; null if it could. `among` restricts the check
+   * to these agent ids. Throws MeteError if the request is invalid.
    */
   compare(role: string, request: DemandRequest, maxPerAgent?: number, among?: Set<string>): UnmetRequest | null {
     const record = checkRequest('request', request, constraintCompiler(this.state.settings.offerConstraintLimits));
@@ -159,7 +160,7 @@ export class QueueCalls {
     return compareRequest(this.state, role, { ...record, excludes }, maxPerAgent);
   }
 
-  /** What the empty cluster has for a request with a layout. Throws MeteError if the request is invalid. */
+  /** How much of a request with a layout an idle cluster could run. Throws MeteError if the request is invalid. */
   compareLayout(role: string, request: DemandRequest, layout: LayoutFields): LayoutRoom {
     const record = checkRequest('request', request, constraintCompiler(this.state.settings.offerConstraintLimits));
     return roomForLayout(this.state, role, record, layout);

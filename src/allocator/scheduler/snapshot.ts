@@ -1,4 +1,4 @@
-/** Takes the scheduler into snapshots, and restores it. Identities are part of the requests. */
+/** Saves the scheduler's state in allocator snapshots, and restores it. Identities are saved with their requests. */
 import { invalid } from '../../base/errors.js';
 import { quantitiesFromRecord, quantitiesToRecord } from '../../resources/quantities.js';
 import type { AgentRecord } from '../agents/agent-record.js';
@@ -8,7 +8,7 @@ import { saveClaims } from './claims/saved-claims.js';
 import { addEnd, trimEnds } from './cluster/ends.js';
 import { restoreQueue, takeQueues } from './requests/queue-snapshot.js';
 
-/** Undefined if there was no request with a duration yet, and no end is known. */
+/** The scheduler's part of a snapshot; undefined if the scheduler has never been used. */
 export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
   const { nextSerial, passedMs, renewedMs, searchesLeft, isStale, cooldowns, ends, queues, gpus } = state.scheduler;
   if (nextSerial === 1 && ends.size + gpus.size === 0) return undefined;
@@ -33,7 +33,9 @@ export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
   };
 }
 
-/** Snapshots of 0.1 have promised starts and holds instead of claims. These choose their agents in the first pass. */
+/**
+ * Converts the promised starts and holds in snapshots of 0.1 to claims, which choose their agents in the first pass.
+ */
 function claimsOfRelease({ starts, queues = [] }: PlanSnapshot, nowMs: number): ClaimSnapshot[] {
   const unplaced = { parts: [], fromMs: null, isPromised: false, lacksQuota: false, revisedMs: null };
   const promised = starts
@@ -46,7 +48,7 @@ function claimsOfRelease({ starts, queues = [] }: PlanSnapshot, nowMs: number): 
   ];
 }
 
-/** REQUIRES: frameworks with their demand, agents with what is held on them. */
+/** Restores the scheduler. REQUIRES: frameworks, their demand, agents and their holdings are already restored. */
 export function restorePlan(state: AllocatorState, snapshot: PlanSnapshot): void {
   const { scheduler, agents, frameworks } = state;
   const unknown = (id: string): never => {

@@ -7,20 +7,20 @@ import type { Resources } from '../../resources/resources.js';
 import type { Client } from '../model.js';
 import type { TreeNode } from '../roles/sorter-tree.js';
 import type { ClaimSnapshot } from '../snapshot/snapshot-format.js';
-import type { Board, Gpu, Lane, Shape } from './model.js';
+import type { SchedulerCache, Gpu, TaskClass, Shape } from './model.js';
 import { QueueTable } from './requests/records.js';
 
-/** A part of a client's holding on an agent that ends at a known time. */
+/** Resources that a client holds on an agent, and that become free at a known time. */
 export interface KnownEnd {
   readonly client: Client;
   readonly endMs: number;
-  /** It is only expected: no limit enforces it. */
+  /** True if `endMs` is a guess, false if a time limit enforces it. */
   readonly isEstimate: boolean;
-  /** By pool and name (pools.ts). */
+  /** The amounts by pool and resource name (`keyOf` in cluster/pools.ts). */
   amounts: Quantities;
 }
 
-/** A promised start of a request in a queue, in terms that outlast the master. */
+/** A promised start of a queued request as it is stored. It has only ids that stay valid after a failover. */
 export interface PromisedStart {
   readonly frameworkId: string;
   readonly role: string;
@@ -33,7 +33,7 @@ export interface PromisedStart {
 
 export interface RecoveredPromise {
   readonly promise: PromisedStart;
-  /** Until when its request, and its agents, are waited for. */
+  /** The deadlines for the request to be submitted again, and for its agents to reregister. */
   readonly requestByMs: number;
   readonly agentsByMs: number;
   hasClaim: boolean;
@@ -42,34 +42,36 @@ export interface RecoveredPromise {
 export class SchedulerTable {
   /** Clients with a request that states a duration, or with a queue. */
   readonly clients = new Set<Client>();
-  /** Those of them whose stated requests all have a duration. */
+  /** The `clients` whose stated requests all have a duration. The allocation cycle offers them nothing. */
   readonly onlyPlanned = new Set<Client>();
-  /** Those of them that have changed since the last pass, or have offer filters, which may end. */
+  /** The `clients` that the next pass must read again: they have changed, or have offer filters that may expire. */
   readonly changedClients = new Set<Client>();
-  /** The indexes of agents that have changed since the last pass; empty without a board. */
+  /** The indexes of agents that have changed since the last pass; empty without a cache. */
   readonly changedAgents = new Set<number>();
-  /** By the index of a registered agent. No list is empty, and each end is finite and has amounts. */
+  /** When resources in use become free, by agent index. No list is empty, and each end is finite and has amounts. */
   readonly ends = new Map<number, KnownEnd[]>();
   /** Free resources that the engine does not see because claims keep them, by the index of the agent; never empty. */
   readonly withheld = new Map<number, Resources>();
   /** The GPUs of the agents that have several models, by the index of the agent. */
   readonly gpus = new Map<number, readonly Gpu[]>();
-  /** Roles that get no new promise before a time, by name. */
+  /** By role name: the time until which the role gets no new promise, because its last claim overtook a framework. */
   readonly cooldowns = new Map<string, number>();
-  /** The agents on which clients have launched tasks with offers of the cycle, since the last complete pass. */
+  /**
+   * The agents on which each client has launched tasks on offers of the allocation cycle since the last complete pass.
+   */
   readonly launches = new Map<Client, Set<number>>();
   readonly queues = new QueueTable();
-  /** Null until a request waits, and again some time after the last one. */
-  board: Board | null = null;
-  /** What the last pass has returned as not fitting. Passes are far more frequent than checks for preemption. */
-  unfit: readonly Lane[] = [];
-  /** Whether the next check could find that such work may preempt; null without preemption. */
+  /** Built when the first request waits, and dropped a minute after the last one. */
+  board: SchedulerCache | null = null;
+  /** The task classes that did not fit in the last pass. They are kept for preemption, which runs less often. */
+  unfit: readonly TaskClass[] = [];
+  /** Whether tasks of this shape might be allowed to preempt others; null if preemption is off. */
   mayPreempt: ((shape: Shape) => boolean) | null = null;
-  /** During a master's run: the amounts of the open offers of each node of the sorters (pass/open-offers.ts). */
+  /** The amounts in unanswered offers for each sorter node (pass/open-offers.ts). Set only while a master allocates. */
   openOffers: Map<TreeNode, Map<string, number>> | null = null;
-  /** The claims while there is no board. */
+  /** The claims to restore when the cache is next built. */
   savedClaims: readonly ClaimSnapshot[] = [];
-  /** The promises of the former leader that are no ordinary claims yet. */
+  /** The previous leader's promised starts that still wait for their request or their agents. */
   readonly recovered = new Set<RecoveredPromise>();
   /** Whether quotas, reservations or failing agents have changed since the last pass. */
   isOutdated = false;
@@ -78,17 +80,17 @@ export class SchedulerTable {
   /** The time of the last pass, and of the last one that renewed `searchesLeft`; null: there was none. */
   passedMs: number | null = null;
   renewedMs: number | null = null;
-  /** How many more requests are tried for a promise in this allocation interval. */
+  /** How many more searches for a promised start may run in this allocation interval. This bounds their CPU time. */
   searchesLeft = 0;
   nextSerial = 1;
 
-  /** An agent has changed, was added or was removed. */
+  /** Records that an agent has changed, was added or was removed. */
   touchAgent(index: number): void {
     this.isStale = true;
     if (this.board !== null) this.changedAgents.add(index);
   }
 
-  /** As `touchAgent` for the agents in a part of a list. */
+  /** Calls `touchAgent` for `indexes[start]` to `indexes[end - 1]`. */
   touchAgents(indexes: ArrayLike<number>, start: number, end: number): void {
     if (start < end) this.isStale = true;
     if (this.board === null) return;
@@ -96,7 +98,7 @@ export class SchedulerTable {
     for (let at = start; at < end; at++) this.changedAgents.add(indexes[at]!);
   }
 
-  /** Demand, activity or filters of a client have changed. */
+  /** Records that a client's demand or offer filters have changed, or that it became active or inactive. */
   touchClient(client: Client): void {
     if (!this.clients.has(client)) return;
 
@@ -104,7 +106,7 @@ export class SchedulerTable {
     this.changedClients.add(client);
   }
 
-  /** A client has launched a task, which may have overtaken waiting requests. */
+  /** Records that a client has launched a task on an agent. The task may have overtaken waiting requests. */
   noteLaunch(client: Client, index: number): void {
     if (this.queues.byClient.has(client) || this.onlyPlanned.has(client)) return;
 
@@ -112,7 +114,7 @@ export class SchedulerTable {
     this.launches.set(client, (this.launches.get(client) ?? new Set<number>()).add(index));
   }
 
-  /** An agent is removed. */
+  /** Drops all records of an agent that was removed. */
   forget(index: number): void {
     this.touchAgent(index);
     this.ends.delete(index);

@@ -1,4 +1,4 @@
-/** Brings the board up to date before a pass. The work follows what has changed since the last one. */
+/** Brings the scheduler's cache up to date before a pass. It reads only what has changed since the last pass. */
 import { isPlanned } from '../demand/demand.js';
 import type { Client } from '../model.js';
 import type { AllocatorState } from '../state.js';
@@ -8,18 +8,18 @@ import { roomOn } from './cluster/filters.js';
 import { readQuotas } from './cluster/quotas.js';
 import { rankRows } from './cluster/ranks.js';
 import { addRow, readRow, removeRow } from './cluster/rows.js';
-import type { Board, Row } from './model.js';
-import { putEntry, removeEntry, reviewLane, statedRequests } from './requests/entries.js';
+import type { SchedulerCache, Row } from './model.js';
+import { putEntry, removeEntry, reviewClass, statedRequests } from './requests/entries.js';
 import { keepsPlace, type QueuedRecord } from './requests/records.js';
 
-/** Every task needs these. */
+/** The resources that every task needs. */
 const COMMON_RESOURCES = ['cpus', 'mem'];
 
-/** The board is kept for this time after the last request, so that the next job does not read all agents again. */
+/** The cache is kept for this time after the last request, so that the next job does not read all agents again. */
 const KEEP_MS = 60_000;
 
-/** The current board; null if no request has waited lately. */
-export function updateBoard(state: AllocatorState): Board | null {
+/** Updates the cache, or builds it, and returns it. Returns null if no request has waited recently. */
+export function updateCache(state: AllocatorState): SchedulerCache | null {
   const { scheduler, encoding, settings, clockMs } = state;
   const clients = takeClients(state);
   const records = takeRecords(state);
@@ -33,12 +33,12 @@ export function updateBoard(state: AllocatorState): Board | null {
     names.length === encoding.kindCount && names.every((name) => encoding.kindIfKnown(name) !== undefined);
   if (scheduler.board !== null && !(hasSameKinds && settings.incremental)) {
     scheduler.savedClaims = saveClaims(state);
-    scheduler.board = newBoard(state);
+    scheduler.board = newCache(state);
   } else if (scheduler.board !== null) applyChanges(state, scheduler.board, clients, records);
-  else if (isWaiting) scheduler.board = newBoard(state);
+  else if (isWaiting) scheduler.board = newCache(state);
 
-  for (const row of scheduler.board?.undivided ?? []) updateKept(scheduler.board!, row);
-  scheduler.board?.undivided.clear();
+  for (const row of scheduler.board?.staleKept ?? []) updateKept(scheduler.board!, row);
+  scheduler.board?.staleKept.clear();
 
   scheduler.savedClaims = [];
   scheduler.changedAgents.clear();
@@ -46,7 +46,7 @@ export function updateBoard(state: AllocatorState): Board | null {
   return scheduler.board;
 }
 
-/** The clients that have changed. One with filters stays among them, since the end of a filter is not reported. */
+/** Drains the set of changed clients. A client with offer filters stays in it, since their expiry is not reported. */
 function takeClients(state: AllocatorState): Client[] {
   const { scheduler } = state;
   const clients = [...scheduler.changedClients];
@@ -63,7 +63,7 @@ function takeClients(state: AllocatorState): Client[] {
   return clients;
 }
 
-/** The records of queues that have changed, also through their framework. */
+/** Drains the set of changed queue records. All records of a framework count as changed if its state has. */
 function takeRecords({ scheduler: { queues } }: AllocatorState): QueuedRecord[] {
   for (const [{ role, framework }, queue] of queues.byClient) {
     const isActive = role.frameworks.isActive(framework.id);
@@ -87,10 +87,10 @@ function takeRecords({ scheduler: { queues } }: AllocatorState): QueuedRecord[] 
   return records;
 }
 
-function newBoard(state: AllocatorState): Board {
+function newCache(state: AllocatorState): SchedulerCache {
   const { scheduler, agents, encoding } = state;
   const names = encoding.kindNames();
-  const board: Board = {
+  const board: SchedulerCache = {
     names,
     isSpecial: names.map((name) => !COMMON_RESOURCES.includes(name)),
     rows: [],
@@ -102,22 +102,22 @@ function newBoard(state: AllocatorState): Board {
     entries: new Map(),
     stated: new Map(),
     lanes: new Map(),
-    lines: new Map(),
+    claimGroups: new Map(),
     queues: new Map(),
     queuesOf: new Map(),
     claims: new Set(),
-    unchosen: new Set(),
+    unassigned: new Set(),
     opened: new Set(),
-    undivided: new Set(),
-    unsettled: new Set(),
-    round: 1,
+    staleKept: new Set(),
+    staleWithheld: new Set(),
+    scan: 1,
     estimates: null,
   };
 
   readQuotas(state, board);
   for (const agent of agents.values()) readRow(state, board, addRow(board, agent));
   rankRows(board);
-  for (const index of scheduler.withheld.keys()) board.unsettled.add(board.rowOf.get(index)!);
+  for (const index of scheduler.withheld.keys()) board.staleWithheld.add(board.rowOf.get(index)!);
 
   for (const client of scheduler.clients) updateStated(state, board, client);
   for (const record of scheduler.queues.waiting) putEntry(state, board, record.client, record);
@@ -125,7 +125,7 @@ function newBoard(state: AllocatorState): Board {
   return board;
 }
 
-function applyChanges(state: AllocatorState, board: Board, clients: Client[], records: QueuedRecord[]): void {
+function applyChanges(state: AllocatorState, board: SchedulerCache, clients: Client[], records: QueuedRecord[]): void {
   const { scheduler } = state;
   if (scheduler.isOutdated && readQuotas(state, board))
     for (const index of board.rowOf.keys()) scheduler.changedAgents.add(index);
@@ -134,7 +134,7 @@ function applyChanges(state: AllocatorState, board: Board, clients: Client[], re
   if (changedIds.size > 0) rankRows(board);
   for (const client of clients) updateStated(state, board, client);
 
-  // Places follow the agents that come and go.
+  // If an agent was added, removed or changed, the requests that keep resources on it must update their claims.
   const keepers =
     changedIds.size === 0
       ? []
@@ -146,15 +146,15 @@ function applyChanges(state: AllocatorState, board: Board, clients: Client[], re
     else removeEntry(board, record.identity.serial);
   }
 
-  if (reshaped.length > 0 || scheduler.isOutdated) reviewLanes(state, board, reshaped);
+  if (reshaped.length > 0 || scheduler.isOutdated) reviewClasses(state, board, reshaped);
   openAfterMaintenance(state, board);
 }
 
 /**
- * `reshaped` are the rows that other requests than before could use. `changedIds` are those of them that have not only
- * got other services.
+ * Reads the changed agents. `reshaped` lists the rows whose capacity for batch work may have changed. `changedIds`
+ * names those where the agent itself has changed, and not just its services.
  */
-function updateRows(state: AllocatorState, board: Board): { reshaped: Row[]; changedIds: Set<string> } {
+function updateRows(state: AllocatorState, board: SchedulerCache): { reshaped: Row[]; changedIds: Set<string> } {
   const { agents, scheduler } = state;
   const reshaped: Row[] = [];
   const changedIds = new Set<string>();
@@ -176,12 +176,12 @@ function updateRows(state: AllocatorState, board: Board): { reshaped: Row[]; cha
     if (row.parts.length === 0) continue;
 
     board.opened.add(row);
-    board.undivided.add(row);
+    board.staleKept.add(row);
   }
   return { reshaped, changedIds };
 }
 
-function updateStated(state: AllocatorState, board: Board, client: Client): void {
+function updateStated(state: AllocatorState, board: SchedulerCache, client: Client): void {
   const requests = statedRequests(client);
   const serials = new Set(requests.map(({ identity }) => identity!.serial));
   for (const { serial } of board.stated.get(client) ?? []) if (!serials.has(serial)) removeEntry(board, serial);
@@ -191,14 +191,14 @@ function updateStated(state: AllocatorState, board: Board, client: Client): void
   else board.stated.delete(client);
 }
 
-function reviewLanes(state: AllocatorState, board: Board, reshaped: readonly Row[]): void {
+function reviewClasses(state: AllocatorState, board: SchedulerCache, reshaped: readonly Row[]): void {
   for (const lane of board.lanes.values()) {
-    if (state.scheduler.isOutdated || lane.mayAvoid) reviewLane(state, board, lane);
+    if (state.scheduler.isOutdated || lane.mayAvoid) reviewClass(state, board, lane);
     else if (lane.hasRoom !== false || reshaped.some((row) => roomOn(board, lane, row) > 0)) lane.hasRoom = null;
   }
 }
 
-function openAfterMaintenance({ inMaintenance, scheduler, clockMs }: AllocatorState, board: Board): void {
+function openAfterMaintenance({ inMaintenance, scheduler, clockMs }: AllocatorState, board: SchedulerCache): void {
   for (const { index, maintenance } of inMaintenance) {
     const { startMs, durationMs = Infinity } = maintenance!.unavailability;
     const endMs = startMs + durationMs;

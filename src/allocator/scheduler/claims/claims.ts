@@ -1,4 +1,4 @@
-/** Claims on rows: what they keep free, and how they begin and end. choice.ts decides on their agents. */
+/** The life cycle of claims, and the resources that each keeps free on its agents. choice.ts chooses the agents. */
 import { groupBy } from '../../../base/group-by.js';
 import type { AllocatorState } from '../../state.js';
 import { lacksSpecial, suits, tasksOnEmpty } from '../cluster/filters.js';
@@ -6,15 +6,15 @@ import { freeGpusOfModel, usesSomeGpus } from '../cluster/gpus.js';
 import { needOn } from '../cluster/needs.js';
 import { poolsFor } from '../cluster/pools.js';
 import { freeAfterLimits } from '../cluster/rows.js';
-import type { Board, Claim, ClaimPart, Entry, Placement, Row } from '../model.js';
+import type { SchedulerCache, Claim, ClaimPart, Entry, Placement, Row } from '../model.js';
 import { outranks } from '../order.js';
-import { reorder } from '../requests/lanes.js';
+import { reorder } from '../requests/task-classes.js';
 import { openPlaces } from '../requests/places.js';
 import type { QueuedRecord } from '../requests/records.js';
 
-/** The claim for the next start of a request. */
+/** The request's claim of the kind `start`; null if it has none. */
 export function claimOf(entry: Entry): Claim | null {
-  const claim = entry.lane?.line.claim ?? null;
+  const claim = entry.lane?.claimGroup.claim ?? null;
   return claim?.owner === entry ? claim : null;
 }
 
@@ -34,32 +34,36 @@ export function newClaim(kind: Claim['kind'], owner: Entry, sinceMs: number): Cl
   };
 }
 
-/** Claims are in the order in which their requests began to wait. An array begins anew with each claim. */
+/**
+ * The age by which claims are sorted: that of the request, or that of the claim if tasks of it have already started.
+ */
 function waitsSinceMs({ owner, sinceMs }: Claim): number {
   return owner.record.identity!.servedUntilMs === null ? owner.sinceMs : sinceMs;
 }
 
-/** REQUIRES: its owner is the head of a lane, and its line has no claim. */
-export function addClaim(board: Board, claim: Claim): void {
-  claim.owner.lane!.line.claim = claim;
+/**
+ * Inserts a `start` claim by age. REQUIRES: its request is the first of its class, and the claim group has no claim.
+ */
+export function addClaim(board: SchedulerCache, claim: Claim): void {
+  claim.owner.lane!.claimGroup.claim = claim;
 
   const later = [...board.claims].filter((other) => waitsSinceMs(other) > waitsSinceMs(claim));
   board.claims.add(claim);
-  board.unchosen.add(claim);
+  board.unassigned.add(claim);
   for (const other of later) board.claims.delete(other);
   for (const other of later) board.claims.add(other);
 }
 
-export function endClaim(board: Board, claim: Claim): void {
+export function endClaim(board: SchedulerCache, claim: Claim): void {
   setParts(board, claim, []);
   if (!board.claims.delete(claim)) return;
 
-  board.unchosen.delete(claim);
-  claim.owner.lane!.line.claim = null;
+  board.unassigned.delete(claim);
+  claim.owner.lane!.claimGroup.claim = null;
   reorder(claim.owner);
 
-  // Claims that wait for agents or quota may get those of this one.
-  for (const other of board.claims) if (other.parts.length === 0) board.unchosen.add(other);
+  // Claims that are waiting for agents or quota may now get what this claim has released.
+  for (const other of board.claims) if (other.parts.length === 0) board.unassigned.add(other);
 }
 
 export function hasParts({ parts }: Claim, placements: readonly Placement[]): boolean {
@@ -70,12 +74,12 @@ export function hasParts({ parts }: Claim, placements: readonly Placement[]): bo
 }
 
 /** Gives a claim these agents. REQUIRES: its `fromMs` is set. */
-export function setParts(board: Board, claim: Claim, placements: readonly Placement[]): void {
+export function setParts(board: SchedulerCache, claim: Claim, placements: readonly Placement[]): void {
   for (const row of replaceParts(board, claim, placements)) updateKept(board, row);
 }
 
-/** Gives a claim for a start these agents. Other such claims there lose all their agents, which are returned. */
-export function takeAgents(board: Board, claim: Claim, placements: readonly Placement[]): Row[] {
+/** Gives a `start` claim these agents. Other `start` claims on them lose all their agents; returns those rows. */
+export function takeAgents(board: SchedulerCache, claim: Claim, placements: readonly Placement[]): Row[] {
   const there = new Set(placements.flatMap(({ row }) => row.parts.map((part) => part.claim)));
   const others = [...there].filter((other) => other.kind === 'start' && other !== claim);
   const lost = others.flatMap(({ parts }) => parts.map(({ row }) => row));
@@ -83,7 +87,7 @@ export function takeAgents(board: Board, claim: Claim, placements: readonly Plac
   for (const other of others) {
     other.fromMs = Infinity;
     other.isPromised = false;
-    board.unchosen.add(other);
+    board.unassigned.add(other);
     setParts(board, other, []);
   }
 
@@ -91,9 +95,10 @@ export function takeAgents(board: Board, claim: Claim, placements: readonly Plac
   return lost;
 }
 
-/** Returns the rows whose parts have changed. */
-function replaceParts(board: Board, claim: Claim, placements: readonly Placement[]): Row[] {
-  // A place has no time, so its parts that stay keep what they have. An agent may have the places of many services.
+/** Replaces the parts of a claim, without recomputing `kept`. Returns the rows that are affected. */
+function replaceParts(board: SchedulerCache, claim: Claim, placements: readonly Placement[]): Row[] {
+  // Reuse the unchanged parts of a place: what they keep does not depend on a start time, and recomputing is costly on
+  // an agent with many services.
   const before = claim.parts;
   const byRow = new Map(claim.kind === 'start' ? [] : before.map((part) => [part.row, part]));
   const staying = ({ row, tasks }: Placement): ClaimPart | undefined => {
@@ -115,10 +120,10 @@ function replaceParts(board: Board, claim: Claim, placements: readonly Placement
 }
 
 /**
- * The places of a request follow from its fields. It has none on agents that are away, or could not run it. What they
- * keep is computed later, once for each row of `Board.undivided`.
+ * Derives a request's `place` and `successor` claims from its queue fields. Skips agents that are gone or unsuitable.
+ * What the claims keep is computed later, once for each row in `SchedulerCache.staleKept`.
  */
-export function setPlaces(state: AllocatorState, board: Board, entry: Entry, record: QueuedRecord): void {
+export function setPlaces(state: AllocatorState, board: SchedulerCache, entry: Entry, record: QueuedRecord): void {
   const { keptOn, endedOn } = record.queued;
   if (entry.places.length + keptOn.length + endedOn.length === 0) return;
 
@@ -129,22 +134,24 @@ export function setPlaces(state: AllocatorState, board: Board, entry: Entry, rec
 
     const claim = entry.places.find((place) => place.kind === kind) ?? newClaim(kind, entry, entry.sinceMs);
     for (const row of hasParts(claim, placements) ? [] : replaceParts(board, claim, placements))
-      board.undivided.add(row);
+      board.staleKept.add(row);
     return claim;
   };
-  const places = [claimOn('place', openPlaces(record)), claimOn('turn', endedOn)];
+  const places = [claimOn('place', openPlaces(record)), claimOn('successor', endedOn)];
   entry.places = keptOn.length + endedOn.length === 0 ? [] : places;
 }
 
-/** Places come before the claim for a start, unless that has a higher tier. */
+/**
+ * The order in which claims get an agent's free resources: places first, unless the `start` claim has a higher tier.
+ */
 function precedence({ claim }: ClaimPart, start: Claim | undefined): number {
   if (claim.kind === 'start') return 1;
   return start !== undefined && outranks(start.owner, claim.owner) ? 2 : 0;
 }
 
-/** Divides the free amounts of a row among its claims. Call it after every change of either. */
-export function updateKept(board: Board, row: Row): void {
-  board.unsettled.add(row);
+/** Divides the free resources of an agent among its claims. Call it whenever the resources or the claims change. */
+export function updateKept(board: SchedulerCache, row: Row): void {
+  board.staleWithheld.add(row);
   if (row.parts.length === 0) return;
 
   const start = row.parts.find(({ claim }) => claim.kind === 'start')?.claim;
@@ -157,14 +164,14 @@ export function updateKept(board: Board, row: Row): void {
   }
 }
 
-/** A claim keeps what its tasks need beyond the resources that become free by its time. */
-function keptBy(board: Board, { claim, row, tasks }: ClaimPart, left: readonly number[]): number[] {
+/** What a claim must keep of the free amounts `left`: its need, minus the resources that become free by its start. */
+function keptBy(board: SchedulerCache, { claim, row, tasks }: ClaimPart, left: readonly number[]): number[] {
   const { shape } = claim.owner;
   const { fromMs, isPromised } = claim;
   const pools = poolsFor(board, shape, row);
   const kept = left.map(() => 0);
 
-  // While a GPU is missing for an unknown time, the cpus are not kept. One that the claim has lent will return.
+  // Do not keep cpus idle while the claim waits indefinitely for a GPU. A GPU that was lent counts as free: it returns.
   const isOnlySpecial =
     claim.kind === 'start' &&
     fromMs === Infinity &&

@@ -1,9 +1,9 @@
 /**
  * A claim that waits for a task without a known end may wait for weeks. Meanwhile it lends its resources to short jobs.
- * It stops when only tasks with time limits are in its way, so borrowers delay it by one loan at most.
+ * It stops lending when only tasks with time limits are in its way, so borrowers delay it by one loan at most.
  *
- * A claim that may preempt would wait only for a notice. So only work that it could preempt at once may use its
- * resources. The master knows the tasks, and says at each check which work that is (../../preemption/borrowers.ts).
+ * A claim that may preempt could start as soon as its victims' notice is over. So it lends only to work that it could
+ * preempt, too. The master knows the tasks, and reports which work that is (../../preemption/borrowers.ts).
  */
 import type { Quantities } from '../../../resources/quantities.js';
 import type { AllocatorState } from '../../state.js';
@@ -11,12 +11,14 @@ import { tasksWith } from '../cluster/needs.js';
 import { poolsFor, sumOf } from '../cluster/pools.js';
 import { isShortOf, quotaRoomOf } from '../cluster/quotas.js';
 import { freeAfterLimits } from '../cluster/rows.js';
-import type { Board, Claim, ClaimPart } from '../model.js';
+import type { SchedulerCache, Claim, ClaimPart } from '../model.js';
 
 const NO_BORROWERS: ReadonlySet<string> = new Set();
 
-/** Whether its tasks would not fit on the agent even after all tasks with a time limit, and with `more` amounts. */
-export function isBlocked(board: Board, { claim, row, tasks }: ClaimPart, more?: Quantities): boolean {
+/**
+ * Whether the claim's tasks would not fit on the agent even if all tasks with a time limit ended and `more` were free.
+ */
+export function isBlocked(board: SchedulerCache, { claim, row, tasks }: ClaimPart, more?: Quantities): boolean {
   const { shape } = claim.owner;
   const pools = poolsFor(board, shape, row);
   const free = freeAfterLimits(row);
@@ -24,8 +26,8 @@ export function isBlocked(board: Board, { claim, row, tasks }: ClaimPart, more?:
   return shape.kinds!.some((kind, at) => tasksWith(board, shape, row, at, amountOf(kind)) < tasks);
 }
 
-/** The board with the use of quotas that remains when all tasks with a time limit have ended. */
-function afterLimits(board: Board): Board {
+/** A copy of the cache with the free amounts and quota use after all tasks with a time limit have ended. */
+function afterLimits(board: SchedulerCache): SchedulerCache {
   const free = [...board.free];
   const later = new Map([...board.quotas.values()].map((quota) => [quota, { ...quota, used: [...quota.used] }]));
 
@@ -42,12 +44,12 @@ function afterLimits(board: Board): Board {
 }
 
 /** Decides for these claims whether they lend. A service comes before batch work, so its claim never does. */
-export function updateLending({ scheduler }: AllocatorState, board: Board, claims: Iterable<Claim>): void {
-  let later: Board | undefined;
+export function updateLending({ scheduler }: AllocatorState, board: SchedulerCache, claims: Iterable<Claim>): void {
+  let later: SchedulerCache | undefined;
   const waitsForUnknownEnd = ({ owner, parts, lacksQuota }: Claim): boolean => {
     const lane = owner.lane!;
 
-    // A gang needs all its agents. A single task may have two to choose from.
+    // One blocked agent blocks a gang. A single task is blocked only if both of its alternative agents are.
     const blocked = parts.filter((part) => isBlocked(board, part)).length;
     if (blocked > 0 && (lane.together > 1 || blocked === parts.length)) return true;
 

@@ -1,15 +1,15 @@
 /**
- * Promises across a change of the leader. The master stores them, and the next one makes them claims again. Agents
- * return one by one, so such a claim keeps its time and its part of each agent that is back, until all are.
+ * Keeps promised starts across a failover. The master stores them, and the next leader turns them into claims again.
+ * Agents reregister one by one, so such a claim keeps its time and holds each agent as it returns.
  */
 import type { AllocatorState } from '../../state.js';
-import type { Board, Claim, Entry, Placement, Row } from '../model.js';
-import { reorder } from '../requests/lanes.js';
+import type { SchedulerCache, Claim, Entry, Placement, Row } from '../model.js';
+import { reorder } from '../requests/task-classes.js';
 import { isQueued, type QueuedRecord } from '../requests/records.js';
 import type { PromisedStart } from '../table.js';
 import { addClaim, claimOf, endClaim, hasParts, newClaim, takeAgents } from './claims.js';
 
-/** The queues of a new leader are stated one by one, within about this time. */
+/** After a failover, the job controller submits its requests again within about this time. */
 const RESTATE_MS = 5000;
 
 const REPORT_LAG_MS = 1000;
@@ -20,7 +20,7 @@ export function hasPromises({ scheduler }: AllocatorState): boolean {
   return false;
 }
 
-/** What the next leader must keep. */
+/** The promised starts to store for the next leader, including recovered ones that are still pending. */
 export function promisesOf({ scheduler, clockMs }: AllocatorState): PromisedStart[] {
   const recovered = [...scheduler.recovered].filter(({ agentsByMs }) => agentsByMs > clockMs);
   const promises = recovered.map(({ promise }) => promise);
@@ -41,7 +41,7 @@ export function promisesOf({ scheduler, clockMs }: AllocatorState): PromisedStar
   return promises;
 }
 
-/** Takes over the promises of the former leader. Their agents are awaited for this long. */
+/** Restores the promised starts of the previous leader. Their agents have `waitMs` to reregister. */
 export function recoverPromises(
   { scheduler, clockMs }: AllocatorState,
   promises: readonly PromisedStart[],
@@ -58,10 +58,10 @@ export function recoverPromises(
 }
 
 /**
- * Gives the recovered promises their claims, on the agents that are back. Returns the rows of those whose request has not
- * been stated yet: it is not known how much of them is needed, so the pass leaves them alone.
+ * Turns recovered promises into claims on the agents that have reregistered. Returns the rows of promises whose request
+ * has not been submitted again yet. Its size is unknown, so the pass must start nothing there.
  */
-export function keepRecoveredPromises(state: AllocatorState, board: Board): Row[] {
+export function keepRecoveredPromises(state: AllocatorState, board: SchedulerCache): Row[] {
   const { scheduler, clockMs } = state;
   const undecided: Row[] = [];
 
@@ -85,7 +85,7 @@ export function keepRecoveredPromises(state: AllocatorState, board: Board): Row[
     if (claim.awaitsAgents) continue;
 
     scheduler.recovered.delete(recovered);
-    board.unchosen.add(claim);
+    board.unassigned.add(claim);
   }
   return undecided;
 }
@@ -95,18 +95,20 @@ function recordOf({ frameworks, scheduler }: AllocatorState, promise: PromisedSt
   return client && scheduler.queues.byClient.get(client)?.byId.get(promise.request);
 }
 
-function placementsOf({ agents }: AllocatorState, { rowOf }: Board, { parts }: PromisedStart): Placement[] {
+function placementsOf({ agents }: AllocatorState, { rowOf }: SchedulerCache, { parts }: PromisedStart): Placement[] {
   return parts.flatMap(({ agentId, tasks }) => {
     const row = rowOf.get(agents.indexOf(agentId));
     return row?.isOfferable === true ? [{ row, tasks }] : [];
   });
 }
 
-/** Null if the request does not wait, or needs a resource that none of the agents that are back has. */
-function beginClaimOf(board: Board, owner: Entry, nowMs: number): Claim | null {
+/**
+ * Gives the request its group's claim. Null if it does not wait, or needs a resource that no registered agent has yet.
+ */
+function beginClaimOf(board: SchedulerCache, owner: Entry, nowMs: number): Claim | null {
   const { lane, shape } = owner;
   if (lane === null || shape.kinds === null) return null;
-  if (lane.line.claim !== null) endClaim(board, lane.line.claim);
+  if (lane.claimGroup.claim !== null) endClaim(board, lane.claimGroup.claim);
 
   const claim = newClaim('start', owner, nowMs);
   addClaim(board, claim);
@@ -114,7 +116,7 @@ function beginClaimOf(board: Board, owner: Entry, nowMs: number): Claim | null {
   return claim;
 }
 
-function keepOn(board: Board, claim: Claim, placements: readonly Placement[], promisedMs: number): void {
+function keepOn(board: SchedulerCache, claim: Claim, placements: readonly Placement[], promisedMs: number): void {
   // A new leader counts time limits from the starts that agents report, which are a moment after the launches.
   const ends = placements.flatMap(({ row }) => row.ends).filter(({ endMs }) => endMs < promisedMs + REPORT_LAG_MS);
   const fromMs = ends.reduce((latest, { endMs }) => Math.max(latest, endMs), promisedMs);

@@ -1,11 +1,11 @@
-/** Claims outlive a board: in snapshots, and while it is made again, they name their requests and agents. */
+/** Saves and restores claims by the ids of their requests and agents, for snapshots and for rebuilding the cache. */
 import type { ClaimSnapshot } from '../../snapshot/snapshot-format.js';
 import type { AllocatorState } from '../../state.js';
-import type { Board } from '../model.js';
-import { reorder } from '../requests/lanes.js';
+import type { SchedulerCache } from '../model.js';
+import { reorder } from '../requests/task-classes.js';
 import { newClaim, setParts } from './claims.js';
 
-/** The claims for starts, in their order. Places follow from their requests. */
+/** Saves the `start` claims in order. The other kinds can be derived from their requests. */
 export function saveClaims({ scheduler }: AllocatorState): readonly ClaimSnapshot[] {
   const { board, savedClaims } = scheduler;
   if (board === null) return savedClaims;
@@ -17,16 +17,20 @@ export function saveClaims({ scheduler }: AllocatorState): readonly ClaimSnapsho
     fromMs: claim.fromMs === Infinity ? null : claim.fromMs,
     isPromised: claim.isPromised,
     lacksQuota: claim.lacksQuota,
-    revisedMs: board.unchosen.has(claim) ? null : claim.revisedMs,
+    revisedMs: board.unassigned.has(claim) ? null : claim.revisedMs,
   }));
 }
 
 /** A claim whose request no longer waits is dropped. One whose agents are gone or taken chooses again. */
-export function restoreClaims({ agents }: AllocatorState, board: Board, saved: readonly ClaimSnapshot[]): void {
+export function restoreClaims(
+  { agents }: AllocatorState,
+  board: SchedulerCache,
+  saved: readonly ClaimSnapshot[],
+): void {
   let isAnyDropped = false;
   for (const { serial, sinceMs, parts, fromMs, isPromised, lacksQuota, revisedMs } of saved) {
     const owner = board.entries.get(serial);
-    if (owner?.lane?.line.claim !== null || owner.shape.kinds === null) {
+    if (owner?.lane?.claimGroup.claim !== null || owner.shape.kinds === null) {
       isAnyDropped = true;
       continue;
     }
@@ -36,7 +40,7 @@ export function restoreClaims({ agents }: AllocatorState, board: Board, saved: r
       isPromised,
       lacksQuota,
     });
-    owner.lane.line.claim = claim;
+    owner.lane.claimGroup.claim = claim;
     board.claims.add(claim);
     reorder(owner);
 
@@ -45,9 +49,9 @@ export function restoreClaims({ agents }: AllocatorState, board: Board, saved: r
       return row === undefined || row.parts.some((part) => part.claim.kind === 'start') ? [] : [{ row, tasks }];
     });
     if (placements.length === parts.length && revisedMs !== null) claim.revisedMs = revisedMs;
-    else board.unchosen.add(claim);
+    else board.unassigned.add(claim);
     setParts(board, claim, placements);
   }
 
-  for (const claim of isAnyDropped ? board.claims : []) if (claim.parts.length === 0) board.unchosen.add(claim);
+  for (const claim of isAnyDropped ? board.claims : []) if (claim.parts.length === 0) board.unassigned.add(claim);
 }

@@ -6,55 +6,55 @@ import { freeGpusOfModel, tasksWithGpus, usesSomeGpus } from '../cluster/gpus.js
 import { tasksWith } from '../cluster/needs.js';
 import { countsAgents, pack } from '../cluster/packing.js';
 import { poolsFor, sumOf } from '../cluster/pools.js';
-import type { Board, Lane, Placement, Row } from '../model.js';
+import type { SchedulerCache, TaskClass, Placement, Row } from '../model.js';
 import { outranks } from '../order.js';
 
-/** A task that has outlived its end by this time counts as one without a known end. */
+/** If a task runs this long past its expected end, that end counts as unknown. */
 export const LATE_MS = 60_000;
 
-/** Further tasks that fit on an agent from some time on. */
-export interface Slot {
+/** A time slot: from `startMs` on, `tasks` more tasks fit on an agent. */
+export interface TimeSlot {
   readonly row: Row;
   readonly tasks: number;
-  /** 0: they fit now. Infinity: only after tasks with unknown ends. */
+  /** 0 if the tasks fit now; Infinity if they must wait for tasks without a known end. */
   readonly startMs: number;
-  /** With an unknown start: the part of their scarcest resource that tasks without a known end hold. */
+  /** If `startMs` is unknown: the fraction of the need that is still missing after all known ends. Less is better. */
   readonly missing: number;
-  /** It relies on an estimated end. */
+  /** Whether `startMs` relies on an estimated end. */
   readonly isEstimate: boolean;
   readonly isPreferred: boolean;
 }
 
 export interface Search {
-  readonly lane: Lane;
+  readonly lane: TaskClass;
   readonly nowMs: number;
   readonly rows: readonly Row[];
-  /** The number of tasks. */
+  /** The number of tasks to place. */
   readonly count: number;
   readonly usesEstimates: boolean;
   readonly isAllowed: (row: Row) => boolean;
-  /** Among equal agents, these are chosen. */
+  /** Breaks ties between agents with equal start times. */
   readonly isPreferred: (row: Row) => boolean;
 }
 
-function isSooner(a: Slot, b: Slot): boolean {
+function isSooner(a: TimeSlot, b: TimeSlot): boolean {
   if (a.startMs !== b.startMs) return a.startMs < b.startMs;
   return (a.missing - b.missing || Number(b.isPreferred) - Number(a.isPreferred) || a.row.rank - b.row.rank) < 0;
 }
 
-/** The soonest slots of a group of agents that together have enough tasks. */
+/** Collects the earliest time slots that together hold `count` tasks. */
 class Selection {
-  readonly slots: Slot[] = [];
+  readonly slots: TimeSlot[] = [];
   tasks = 0;
 
   constructor(private readonly count: number) {}
 
-  /** A slot that starts later is of no use. */
+  /** The latest start time that could still improve the selection. */
   get boundMs(): number {
     return this.tasks >= this.count ? this.slots.at(-1)!.startMs : Infinity;
   }
 
-  readonly add = (slot: Slot): void => {
+  readonly add = (slot: TimeSlot): void => {
     const { slots } = this;
     if (this.tasks >= this.count && !isSooner(slot, slots.at(-1)!)) return;
 
@@ -65,8 +65,8 @@ class Selection {
   };
 }
 
-/** What is free for the lane, by its kinds. The places of services will not be. */
-function freeFor(lane: Lane, row: Row, pools: readonly number[]): number[] {
+/** The agent's free amounts of `Shape.kinds`, minus what is kept for restarting services. */
+function freeFor(lane: TaskClass, row: Row, pools: readonly number[]): number[] {
   const head = lane.entries[0]!;
   const free = lane.kinds!.map((kind) => sumOf(row.free, pools, kind));
 
@@ -77,16 +77,21 @@ function freeFor(lane: Lane, row: Row, pools: readonly number[]): number[] {
   return free;
 }
 
-/** It is not known which GPUs an end frees. So of a model only those count that are free now. */
-function tasksIn(board: Board, lane: Lane, row: Row, free: readonly number[]): number {
+/** How many tasks fit into `free`. Which GPUs a task will release is unknown, so a required model must be free now. */
+function tasksIn(board: SchedulerCache, lane: TaskClass, row: Row, free: readonly number[]): number {
   const isOfModel = usesSomeGpus(lane, row) && lane.layout?.isWhole.includes(true) !== true;
   let tasks = isOfModel ? tasksWithGpus(board, lane, freeGpusOfModel(board, lane, row)) : Infinity;
   for (let i = 0; i < free.length; i++) tasks = Math.min(tasks, tasksWith(board, lane, row, i, free[i]!));
   return tasks;
 }
 
-/** A quick test that rules out most rows of a large cluster: whether one task fits if all ends come in time. */
-function mayFitBy({ kinds, least }: Lane, { free, ends }: Row, pools: readonly number[], boundMs: number): boolean {
+/** Whether one task could fit on the agent by `boundMs`. This quick test rules out most agents of a large cluster. */
+function mayFitBy(
+  { kinds, least }: TaskClass,
+  { free, ends }: Row,
+  pools: readonly number[],
+  boundMs: number,
+): boolean {
   for (let i = 0; i < least.length; i++) {
     let sum = sumOf(free, pools, kinds![i]!);
     for (let at = 0; at < ends.length && ends[at]!.endMs <= boundMs; at++)
@@ -96,8 +101,14 @@ function mayFitBy({ kinds, least }: Lane, { free, ends }: Row, pools: readonly n
   return true;
 }
 
-/** Calls `add` with the slots of a row, in their order, up to the time `boundMs`. */
-export function visitSlots(board: Board, search: Search, row: Row, boundMs: number, add: (slot: Slot) => void): void {
+/** Calls `add` for each time slot of an agent, earliest first, up to `boundMs`. */
+export function visitSlots(
+  board: SchedulerCache,
+  search: Search,
+  row: Row,
+  boundMs: number,
+  add: (slot: TimeSlot) => void,
+): void {
   const { lane, nowMs, usesEstimates } = search;
   const pools = poolsFor(board, lane, row);
   if (boundMs < Infinity && !mayFitBy(lane, row, pools, boundMs)) return;
@@ -135,8 +146,8 @@ export function visitSlots(board: Board, search: Search, row: Row, boundMs: numb
     addFitting(Infinity, most, 1 - Math.min(1, tasksIn(board, lane, row, free) / most));
 }
 
-/** The tasks of these slots by agent, at most `count` in all. */
-export function placementsOf(slots: readonly Slot[], count: number): Placement[] {
+/** Sums the tasks of these time slots by agent, up to `count` tasks in total. */
+export function placementsOf(slots: readonly TimeSlot[], count: number): Placement[] {
   const byRow = new Map<Row, number>();
   let left = count;
   for (const { row, tasks } of slots) {
@@ -148,8 +159,8 @@ export function placementsOf(slots: readonly Slot[], count: number): Placement[]
   return [...byRow].map(([row, tasks]) => ({ row, tasks }));
 }
 
-/** The soonest slots on as many agents as the lane may use; empty if there are none. REQUIRES: they are in order. */
-function soonestPacked(lane: Lane, slots: readonly Slot[]): Slot[] {
+/** The earliest time slots that satisfy the layout's range of agents; empty if none do. REQUIRES: `slots` is sorted. */
+function soonestPacked(lane: TaskClass, slots: readonly TimeSlot[]): TimeSlot[] {
   const packFirst = (count: number): Placement[] | null => pack(lane, placementsOf(slots.slice(0, count), Infinity));
   const enough = 1 + insertionPoint([...slots.keys()], (at) => packFirst(at + 1) === null);
   const left = new Map(packFirst(enough)?.map(({ row, tasks }) => [row, tasks]));
@@ -161,14 +172,14 @@ function soonestPacked(lane: Lane, slots: readonly Slot[]): Slot[] {
   });
 }
 
-/** As `soonestSlots` for a lane that counts agents. Its soonest slots may be on too few or too many of them. */
-function soonestOnCountedAgents(board: Board, search: Search): readonly Slot[] {
+/** `soonestSlots` for a layout with a range of agents. The earliest slots alone may span too few or too many agents. */
+function soonestOnCountedAgents(board: SchedulerCache, search: Search): readonly TimeSlot[] {
   const { lane, rows } = search;
-  const slots: Slot[] = [];
+  const slots: TimeSlot[] = [];
   for (const row of rows) visitSlots(board, search, row, Infinity, (slot) => slots.push(slot));
   slots.sort((a, b) => Number(isSooner(b, a)) - Number(isSooner(a, b)));
 
-  let best: readonly Slot[] = [];
+  let best: readonly TimeSlot[] = [];
   for (const ofGroup of groupBy(slots, ({ row }) => groupOf(lane, row)).values()) {
     const packed = soonestPacked(lane, ofGroup);
     if (packed.length > 0 && (best.length === 0 || isSooner(packed.at(-1)!, best.at(-1)!))) best = packed;
@@ -176,8 +187,10 @@ function soonestOnCountedAgents(board: Board, search: Search): readonly Slot[] {
   return best;
 }
 
-/** The slots of the soonest start, the last one last; they may have more tasks than needed. Empty if there is none. */
-export function soonestSlots(board: Board, search: Search): readonly Slot[] {
+/**
+ * The time slots for the earliest start, sorted by time; they may hold more tasks than needed. Empty if there is none.
+ */
+export function soonestSlots(board: SchedulerCache, search: Search): readonly TimeSlot[] {
   const { lane, count } = search;
   if (lane.kinds === null) return [];
   if (countsAgents(lane)) return soonestOnCountedAgents(board, search);

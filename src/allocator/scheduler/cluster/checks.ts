@@ -1,4 +1,4 @@
-/** Checks of the arguments that tell the plan when held resources end. */
+/** Validates the arguments of `moveEnd` and `expectEnds`, which tell the scheduler when resources become free. */
 import { checkId, checkTime } from '../../checks/basic-checks.js';
 import { type Check, checkFields, checkList, checkResourcesOf, checkText } from '../../checks/input-checks.js';
 
@@ -11,7 +11,7 @@ export function checkHeld(field: string, held: unknown): void {
   checkFields(field, held, HELD, HELD_FIELDS);
 }
 
-/** A time, or Infinity. */
+/** Accepts a time, or Infinity for an unknown end. */
 export function checkEnd(field: string, endMs: number): void {
   if (endMs !== Infinity) checkTime(field, endMs);
 }

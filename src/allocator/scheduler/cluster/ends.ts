@@ -1,6 +1,6 @@
 /**
- * Known ends: when parts of holdings are free again. They come from planned offers, from the limits of tasks, and from
- * estimates. The rest of a holding may last for ever.
+ * Tracks when resources in use become free. These ends come from the scheduler's offers, from time limits of tasks, and
+ * from estimates. Resources without an end may be held for ever.
  */
 import { addQuantities, NO_QUANTITIES, subtractQuantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
@@ -22,7 +22,7 @@ export function addEnd(scheduler: SchedulerTable, { index }: AgentRecord, end: K
   else ends.push(end);
 }
 
-/** The end of these resources is no longer `endMs`. */
+/** Forgets that these resources become free at `endMs`. */
 export function removeEnd(
   scheduler: SchedulerTable,
   agent: AgentRecord,
@@ -45,8 +45,8 @@ function keepEnds(scheduler: SchedulerTable, index: number, isKept: (end: KnownE
 }
 
 /**
- * Cuts the known ends of a client on an agent to what it holds. Estimates go first, then the earliest ends: if it is
- * not known which task has ended, no end becomes earlier than it is.
+ * Reduces the known ends of a client on an agent to what it still holds. Which task has ended is unknown, so this drops
+ * estimates first, then the earliest ends. That way no resources are expected back too early.
  */
 export function trimEnds(scheduler: SchedulerTable, agent: AgentRecord, client: Client): void {
   const own = scheduler.ends.get(agent.index)?.filter((end) => end.client === client) ?? [];
@@ -72,7 +72,7 @@ function partiesOf(state: AllocatorState, held: HeldResources): readonly [AgentR
   return agent === undefined || client === undefined ? null : [agent, client];
 }
 
-/** Changes the latest end of held resources; Infinity: unknown. Ignores frameworks and agents that are gone. */
+/** Changes when held resources become free; Infinity: unknown. Ignores frameworks and agents that are gone. */
 export function moveEnd(state: AllocatorState, held: HeldResources, fromMs: number, toMs: number): void {
   const parties = partiesOf(state, held);
   if (parties === null) return;
@@ -84,7 +84,7 @@ export function moveEnd(state: AllocatorState, held: HeldResources, fromMs: numb
   trimEnds(scheduler, agent, client);
 }
 
-/** Replaces all estimates. */
+/** Replaces all estimated ends. Ends that time limits enforce are kept. */
 export function expectEnds(state: AllocatorState, expected: readonly ExpectedEnd[]): void {
   const { scheduler } = state;
   for (const [index, ends] of scheduler.ends) {

@@ -1,14 +1,24 @@
-/** The placement rules: which agents a lane may use, how many of its tasks fit there, and which agent it prefers. */
+/**
+ * Filtering and scoring: which agents a request may use, how many of its tasks fit there, and which agent it prefers.
+ */
 import { hasPort } from '../../../resources/task-resources.js';
 import { attributeValue, isExcluded } from '../../filters/constraint-rows.js';
-import { type Board, type Claim, type Lane, LONGEST_LOAN_MS, type Placement, type Row, type Shape } from '../model.js';
-import { classOf, outranks } from '../order.js';
+import {
+  type SchedulerCache,
+  type Claim,
+  type TaskClass,
+  LONGEST_LOAN_MS,
+  type Placement,
+  type Row,
+  type Shape,
+} from '../model.js';
+import { priorityClassOf, outranks } from '../order.js';
 import { freeGpusOfModel, gpusOfModel, shareGpus, tasksWithGpus, usesSomeGpus } from './gpus.js';
 import { needOn, tasksWith } from './needs.js';
 import { countsAgents, pack } from './packing.js';
 import { poolsFor, sumOf } from './pools.js';
 
-/** Whether the agent is one for these tasks, whatever runs there. */
+/** Whether the agent is active and meets the shape's constraints and capabilities. Ignores free resources. */
 export function suits({ lacks, sample, client }: Shape, row: Row): boolean {
   if (!row.isOfferable || (row.bars & lacks) !== 0 || sample.excludes?.(row.agent) === true) return false;
   if (sample.near !== undefined && attributeValue(row.agent, sample.near) === null) return false;
@@ -16,26 +26,26 @@ export function suits({ lacks, sample, client }: Shape, row: Row): boolean {
   return client.framework.constraints?.roles.includes(client.role.name) !== true || !isExcluded(client, row.agent);
 }
 
-/** Whether the agent has the fixed ports of a shape, whatever runs there. */
+/** Whether the agent's port ranges include the shape's fixed ports, free or not. */
 export function hasPorts({ ports }: Shape, { profile }: Row): boolean {
   return ports.length === 0 || ports.every((port) => hasPort(profile.total, port));
 }
 
 /**
- * Whether the fixed ports of a lane are free, and not part of the place of a service that restarts. It is not known when
- * a port will be free, so nothing waits for one.
+ * Whether the class's fixed ports are free on the agent, and not kept for a restarting service. The scheduler does not
+ * know when a port becomes free, so it never claims an agent to wait for one.
  */
-export function hasFreePorts({ ports, entries }: Lane, { agent, parts }: Row): boolean {
+export function hasFreePorts({ ports, entries }: TaskClass, { agent, parts }: Row): boolean {
   const places = parts.filter(({ claim }) => claim.kind === 'place' && !outranks(entries[0]!, claim.owner));
   const isKept = (port: number): boolean => places.some(({ claim }) => claim.owner.shape.ports.includes(port));
 
-  // Of two services that have the same port in their places, either may start.
+  // If two restarting services keep the same port, let either start. Otherwise they would block each other.
   const hasPlace = parts.some(({ claim }) => claim.kind === 'place' && claim.owner === entries[0]);
   return ports.every((port) => hasPort(agent.available, port) && (hasPlace || !isKept(port)));
 }
 
-/** How many more tasks the lane may have on an agent; 0 if it does not use the agent. */
-export function allowedOn(lane: Lane, row: Row): number {
+/** How many more tasks the class's placement rules allow on an agent, regardless of free resources. */
+export function allowedOn(lane: TaskClass, row: Row): number {
   const { id } = row.agent;
   if (lane.excluded.size > 0 && lane.excluded.has(id)) return 0;
   if (lane.avoided.size > 0 && !lane.isService && lane.avoided.has(id)) return 0;
@@ -55,42 +65,42 @@ export function afterMaintenance({ durationMs }: Shape, { maintenance }: Row, st
     : Math.max(startMs, maintenance.startMs + (maintenance.durationMs ?? Infinity));
 }
 
-/** The tasks of a gang with `near` run on agents with the same value. */
+/** The agent's value of the attribute `near`, such as its rack. All tasks of a gang must run in one such group. */
 export function groupOf({ sample: { near } }: Shape, row: Row): string {
   return near === undefined ? '' : (attributeValue(row.agent, near) ?? '');
 }
 
-/** A claim that may preempt leaves its resources only to work that it could preempt (claims/lending.ts). */
+/** Whether tasks of this shape may borrow from the claim. A claim that may preempt admits only possible victims. */
 export function admits({ borrowers }: Claim, shape: Shape): boolean {
-  return borrowers === null || borrowers === 'any' || (!shape.isProtected && borrowers.has(classOf(shape)));
+  return borrowers === null || borrowers === 'any' || (!shape.isProtected && borrowers.has(priorityClassOf(shape)));
 }
 
-/** Whether a task of this duration may use the resources of a claim: it ends in time, or they are lent to it. */
+/** Whether a task may use claimed resources: it ends before the claim's start (backfill), or the claim lends to it. */
 export function mayBorrow(claim: Claim, shape: Shape, nowMs: number, durationMs: number): boolean {
   const { fromMs, isLending } = claim;
   const isShort = fromMs < Infinity ? nowMs + durationMs <= fromMs : isLending && durationMs <= LONGEST_LOAN_MS;
   return isShort && admits(claim, shape);
 }
 
-/** Whether a claim keeps a task of the lane's head that starts now off its resources. */
-export function binds(claim: Claim, { entries, durationMs }: Lane, nowMs: number): boolean {
+/** Whether the claim forbids the class's first request to use the claimed resources now. */
+export function binds(claim: Claim, { entries, durationMs }: TaskClass, nowMs: number): boolean {
   const head = entries[0]!;
-  if (claim.owner === head) return claim.kind === 'turn';
+  if (claim.owner === head) return claim.kind === 'successor';
 
   return !mayBorrow(claim, head.shape, nowMs, durationMs) && !outranks(head, claim.owner);
 }
 
-/** The free amount at a position of the row's vectors that no claim keeps from a request. */
-export function usableAt(row: Row, at: number, lane: Lane, nowMs: number): number {
+/** The free amount at index `at` of the row vector, minus what claims keep from this class. */
+export function usableAt(row: Row, at: number, lane: TaskClass, nowMs: number): number {
   let amount = row.free[at]!;
   for (const { claim, kept } of row.parts) if (kept[at]! > 0 && binds(claim, lane, nowMs)) amount -= kept[at]!;
   return amount;
 }
 
-/** How many tasks of the lane's head can start on an agent now. `quotaRoom` is by the kinds of the lane. */
+/** How many tasks of the class's first request can start on an agent now. `quotaRoom` follows `Shape.kinds`. */
 export function tasksNow(
-  board: Board,
-  lane: Lane,
+  board: SchedulerCache,
+  lane: TaskClass,
   row: Row,
   nowMs: number,
   quotaRoom: readonly number[] | null,
@@ -118,8 +128,8 @@ export function tasksNow(
   return Math.max(0, Math.min(tasks, allowedOn(lane, row)));
 }
 
-/** The free GPUs of the lane's model that no claim keeps from its head. REQUIRES: `usesSomeGpus`. */
-function usableGpus(board: Board, lane: Lane, row: Row, nowMs: number): number {
+/** The free GPUs of the required model, minus those that claims keep from this class. REQUIRES: `usesSomeGpus`. */
+function usableGpus(board: SchedulerCache, lane: TaskClass, row: Row, nowMs: number): number {
   const pools = poolsFor(board, lane, row);
   let gpus = freeGpusOfModel(board, lane, row);
   for (const { claim, kept } of row.parts) {
@@ -129,8 +139,8 @@ function usableGpus(board: Board, lane: Lane, row: Row, nowMs: number): number {
   return gpus;
 }
 
-/** Whether the tasks would take more of an agent than the limit of their role, whatever else runs. */
-export function isAboveLimit(board: Board, shape: Shape, row: Row): boolean {
+/** Whether taking this agent whole would by itself exceed the role's quota limit. REQUIRES: the shape has a layout. */
+export function isAboveLimit(board: SchedulerCache, shape: Shape, row: Row): boolean {
   const limits = board.quotas.get(shape.quotaRole)?.limits;
   if (limits === undefined || poolsFor(board, shape, row).length > 1) return false;
 
@@ -139,8 +149,8 @@ export function isAboveLimit(board: Board, shape: Shape, row: Row): boolean {
   );
 }
 
-/** How many tasks fit into the whole agent; with `besideServices`, into what its services leave. */
-export function tasksOnEmpty(board: Board, shape: Shape, row: Row, besideServices: boolean): number {
+/** How many tasks fit on the agent if it is idle. With `besideServices`, its services are assumed to keep running. */
+export function tasksOnEmpty(board: SchedulerCache, shape: Shape, row: Row, besideServices: boolean): number {
   const { kinds, layout } = shape;
   if (kinds === null || !hasPorts(shape, row) || (layout !== null && isAboveLimit(board, shape, row))) return 0;
 
@@ -153,13 +163,13 @@ export function tasksOnEmpty(board: Board, shape: Shape, row: Row, besideService
   return Math.max(0, tasks);
 }
 
-/** How many more tasks of a lane an agent could run once all its batch work has ended. */
-export function roomOn(board: Board, lane: Lane, row: Row): number {
+/** How many more tasks of the class the agent could run once all batch work there has ended. */
+export function roomOn(board: SchedulerCache, lane: TaskClass, row: Row): number {
   const tasks = tasksOnEmpty(board, lane, row, true);
   return tasks === 0 ? 0 : Math.max(0, Math.min(tasks, allowedOn(lane, row)));
 }
 
-/** The rows with room for some tasks, by their group. */
+/** The agents on which tasks fit, each with the number of tasks, grouped by `groupOf`. */
 export function roomsOf(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) => number): Placement[][] {
   const groups = new Map<string, Placement[]>();
   for (const row of rows) {
@@ -173,7 +183,7 @@ export function roomsOf(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) =
   return [...groups.values()];
 }
 
-/** Whether the rows together have room for one start of the shape. */
+/** Whether these agents can hold one task of the shape, or its whole gang. */
 export function isEnough(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) => number): boolean {
   if (countsAgents(shape)) return roomsOf(shape, rows, tasksOn).some((rooms) => pack(shape, rooms) !== null);
 
@@ -191,16 +201,16 @@ export function isEnough(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) 
   return false;
 }
 
-/** Whether the lane can start once the batch work of the cluster has ended. */
-export function hasRoom(board: Board, lane: Lane): boolean {
-  // Ports become free without a change of their agent's services.
+/** Whether the class's first request would fit once all batch work in the cluster has ended. The result is cached. */
+export function hasRoom(board: SchedulerCache, lane: TaskClass): boolean {
+  // Nothing invalidates the cached result when a port becomes free, so do not use it with fixed ports.
   if (lane.ports.length > 0) lane.hasRoom = null;
 
   return (lane.hasRoom ??= isEnough(lane, board.rows, (row) => roomOn(board, lane, row)));
 }
 
-/** Whether a special resource, such as a GPU, is missing for so many tasks; those in `except` do not count. */
-export function lacksSpecial(board: Board, shape: Shape, row: Row, tasks: number, except?: Shape): boolean {
+/** Whether the agent has too little free of a special resource, such as GPUs. Ignores resources that `except` needs. */
+export function lacksSpecial(board: SchedulerCache, shape: Shape, row: Row, tasks: number, except?: Shape): boolean {
   const pools = poolsFor(board, shape, row);
   return shape.kinds!.some((kind, at) => {
     if (!board.isSpecial[kind]! || except?.kinds?.includes(kind) === true) return false;
@@ -208,17 +218,19 @@ export function lacksSpecial(board: Board, shape: Shape, row: Row, tasks: number
     const isOfModel = board.names[kind] === 'gpus' && usesSomeGpus(shape, row);
     const free = isOfModel ? freeGpusOfModel(board, shape, row) : sumOf(row.free, pools, kind);
 
-    // A job that takes whole agents waits for their cpus as much as for their GPUs.
+    // Compare with the tasks' own needs, not with a whole agent: a job that takes whole agents also waits for the cpus.
     return free < Math.max(shape.least[at]!, tasks * shape.amounts[at]!);
   });
 }
 
-/** Whether `first` waits for what `second` would take on an agent. A job that lacks a GPU waits for no cpus. */
-export function competes(board: Board, first: Lane, second: Shape, row: Row): boolean {
+/**
+ * Whether starting `second` on the agent could delay `first`. Taking cpus does not delay a job that lacks a GPU there.
+ */
+export function competes(board: SchedulerCache, first: TaskClass, second: Shape, row: Row): boolean {
   return roomOn(board, first, row) > 0 && !lacksSpecial(board, first, row, 1, second);
 }
 
 /** The score of an agent for a service; the lowest is best. Agents that it avoids come last. */
-export function spreadScore(lane: Lane, { agent: { id } }: Row): number {
+export function spreadScore(lane: TaskClass, { agent: { id } }: Row): number {
   return (lane.avoided.has(id) ? 2 ** 30 : 0) + (lane.running!.get(id) ?? 0);
 }

@@ -1,9 +1,9 @@
 /**
- * GPUs by model, on agents that have several models. The agent chooses the GPUs of a task, and reports them later. Until
- * then, and for ends in the future, the scheduler assumes the worst: that GPUs of the wanted model are the busy ones.
+ * Counts GPUs by model on agents that have several models. The agent chooses the GPUs of a task, and reports them
+ * later. Until then the scheduler assumes the worst: that the task got GPUs of the wanted model.
  */
 import { hasModel } from '../../../resources/devices.js';
-import type { Board, Gpu, Row, Shape } from '../model.js';
+import type { SchedulerCache, Gpu, Row, Shape } from '../model.js';
 
 const MATCHES = new WeakMap<readonly Gpu[], Map<string, readonly Gpu[]>>();
 
@@ -19,13 +19,13 @@ export function usesSomeGpus({ gpuModel }: Shape, { gpus }: Row): boolean {
   return gpuModel !== null && gpus !== null && matching(gpus, gpuModel).length < gpus.length;
 }
 
-/** All GPUs of the shape's model, in thousandths. REQUIRES: `usesSomeGpus`. */
+/** The agent's total of GPUs with the required model, in thousandths. REQUIRES: `usesSomeGpus`. */
 export function gpusOfModel({ gpuModel }: Shape, { gpus }: Row): number {
   return 1000 * matching(gpus!, gpuModel!).length;
 }
 
-/** Those that are free for certain. REQUIRES: `usesSomeGpus`. */
-export function freeGpusOfModel({ names }: Board, { gpuModel }: Shape, { gpus, total, free }: Row): number {
+/** The GPUs of the required model that are certainly free, in thousandths. REQUIRES: `usesSomeGpus`. */
+export function freeGpusOfModel({ names }: SchedulerCache, { gpuModel }: Shape, { gpus, total, free }: Row): number {
   let allocated = 0;
   for (let at = names.indexOf('gpus'); at < total.length; at += names.length) allocated += total[at]! - free[at]!;
 
@@ -34,7 +34,7 @@ export function freeGpusOfModel({ names }: Board, { gpuModel }: Shape, { gpus, t
   return Math.max(0, reported - Math.max(0, unreported));
 }
 
-/** Whether both shapes name a model, and a GPU of the agent has both. REQUIRES: `usesSomeGpus` for the first. */
+/** Whether a GPU of the agent matches the models of both shapes. REQUIRES: `usesSomeGpus` for the first. */
 export function shareGpus(first: Shape, second: Shape, { gpus }: Row): boolean {
   if (second.gpuModel === null) return false;
 
@@ -42,8 +42,8 @@ export function shareGpus(first: Shape, second: Shape, { gpus }: Row): boolean {
   return matching(gpus!, second.gpuModel).some((gpu) => own.includes(gpu));
 }
 
-/** For how many tasks on one agent so many GPUs of their model are enough. */
-export function tasksWithGpus({ names }: Board, { kinds, amounts, least }: Shape, gpus: number): number {
+/** How many tasks can run on one agent with this amount of matching GPUs. */
+export function tasksWithGpus({ names }: SchedulerCache, { kinds, amounts, least }: Shape, gpus: number): number {
   const at = kinds!.indexOf(names.indexOf('gpus'));
   if (gpus < least[at]!) return 0;
 

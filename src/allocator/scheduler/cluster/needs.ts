@@ -1,12 +1,12 @@
 /**
- * What tasks take of an agent. Most take their amounts, times their number. With a layout they take at least a minimum,
- * which for a whole agent depends on the row.
+ * Computes how much of an agent some tasks take. Usually that is their size times their number. A layout adds a minimum
+ * for each agent, which may be the whole agent.
  */
-import type { Board, Row, Shape } from '../model.js';
+import type { SchedulerCache, Row, Shape } from '../model.js';
 import { poolsFor, sumOf } from './pools.js';
 
-/** The least that tasks take on an agent of the kind at this position among those of their shape. */
-function minimumOn(board: Board, shape: Shape, row: Row, at: number): number {
+/** The layout's minimum on this agent for the resource `shape.kinds[at]`. */
+function minimumOn(board: SchedulerCache, shape: Shape, row: Row, at: number): number {
   const least = shape.least[at]!;
   if (!shape.layout!.isWhole[at]!) return least;
 
@@ -14,21 +14,21 @@ function minimumOn(board: Board, shape: Shape, row: Row, at: number): number {
   return Math.max(least, sumOf(row.total, poolsFor(board, shape, row), kind) - row.services[kind]!);
 }
 
-/** What so many tasks take on an agent of the kind at this position among those of their shape. */
-export function needOn(board: Board, shape: Shape, row: Row, at: number, tasks: number): number {
+/** The amount of the resource `shape.kinds[at]` that this number of tasks takes on the agent. */
+export function needOn(board: SchedulerCache, shape: Shape, row: Row, at: number, tasks: number): number {
   const ofTasks = tasks * shape.amounts[at]!;
   return shape.layout === null || tasks === 0 ? ofTasks : Math.max(ofTasks, minimumOn(board, shape, row, at));
 }
 
-/** The reverse of `needOn`: for how many tasks an amount is enough. It is not rounded. */
-export function tasksWith(board: Board, shape: Shape, row: Row, at: number, amount: number): number {
+/** The inverse of `needOn`: how many tasks fit into `amount`. The result may be fractional. */
+export function tasksWith(board: SchedulerCache, shape: Shape, row: Row, at: number, amount: number): number {
   const each = shape.amounts[at]!;
   if (shape.layout === null) return amount / each;
 
   const minimum = minimumOn(board, shape, row, at);
   if (minimum > 0 && amount < minimum) return amount / minimum;
 
-  // Unless the tasks share agents, the minimum is that of one task.
+  // This layout gives each task its own agent.
   if (shape.layout.agents === null) return 1;
   return each === 0 ? shape.together : amount / each;
 }

@@ -1,6 +1,6 @@
 /**
- * Pools: the resources of an agent that the same clients may use. One has the unreserved resources. Each role with
- * reservations has another, and a further one for refined reservations, which need a capability.
+ * A pool is the part of an agent's resources that the same clients may use. There is one for unreserved resources, and
+ * one for each role with reservations. A role's refined reservations are a separate pool: they need a capability.
  */
 import { cached } from '../../../base/cached.js';
 import type { Descriptor } from '../../../resources/descriptor.js';
@@ -10,9 +10,9 @@ import { Resources } from '../../../resources/resources.js';
 import { isSelfOrAncestor } from '../../../resources/role-name.js';
 import { amountOf, isPlain } from '../../../resources/task-resources.js';
 import type { Client } from '../../model.js';
-import type { Board, Row, Shape } from '../model.js';
+import type { SchedulerCache, Row, Shape } from '../model.js';
 
-/** The name of a pool is its role; with this end, which no role has, that of refined reservations. */
+/** A pool is named after its role. Pools of refined reservations add this suffix, which no role name can have. */
 const REFINED = '/.';
 
 export const UNRESERVED = '';
@@ -43,8 +43,8 @@ function mayUse({ role, framework }: Client, pool: string): boolean {
 
 const FIRST_POOL: readonly number[] = [0];
 
-/** Where the pools that a shape may use begin in the vectors of a row. Reserved ones are used first. */
-export function poolsFor({ names }: Board, { client }: Shape, { pools }: Row): readonly number[] {
+/** The offsets in a row vector of the pools that a shape may use, in the order of use: reserved pools first. */
+export function poolsFor({ names }: SchedulerCache, { client }: Shape, { pools }: Row): readonly number[] {
   if (pools.length === 1) return FIRST_POOL;
 
   const reserved = pools.flatMap((pool, at) => (at > 0 && mayUse(client, pool) ? [at * names.length] : []));
@@ -70,12 +70,12 @@ export function keyOf(pool: string, name: string): string {
   return pool === UNRESERVED && !name.startsWith('(') ? name : `(${pool}) ${name}`;
 }
 
-/** The key of a lot; null if the scheduler does not use it. */
+/** The `keyOf` for a lot's pool and name; null for resources that the scheduler does not place, such as volumes. */
 export function keyOfLot(lot: Lot): string | null {
   return isPlain(lot) ? keyOf(poolOf(lot.descriptor), lot.descriptor.name) : null;
 }
 
-/** The amount with a key. */
+/** The total amount of the resource that `key` names (see `keyOf`). */
 export function amountAt({ lots }: Resources, key: string): number {
   let sum = 0;
   for (const lot of lots) if (keyOfLot(lot) === key) sum += amountOf(lot);
@@ -92,7 +92,7 @@ export const plannedAmounts = cached(({ lots }: Resources): Quantities => {
   return amounts;
 });
 
-/** The last parts of the lots that have these amounts, by pool and name. */
+/** Takes `amounts` (by `keyOf`) out of the lots, from the end: of ranges and sets, it takes the last items. */
 export function lastOf(lots: readonly Lot[], amounts: Quantities): Resources {
   if (amounts.size === 0) return Resources.EMPTY;
   const missing = new Map(amounts);

@@ -1,6 +1,6 @@
 /**
- * Which ports go into an offer. Rows only count ports, but some requests need certain numbers: their fixed ports. Other
- * jobs get these last, since a service could not start again while another task listens on its port.
+ * Chooses the ports of an offer. The scheduler only counts ports, but some requests need fixed port numbers. Other jobs
+ * get those numbers last, since a service cannot restart while another task listens on its port.
  */
 import { ranges } from '../../../resources/lot.js';
 import { Resources } from '../../../resources/resources.js';
@@ -15,7 +15,7 @@ export function countPorts(resources: Resources): number {
   return (amountsFor(resources).get('ports') ?? 0) / 1000;
 }
 
-/** The first of these numbers that are among the ports, at most `most`. */
+/** Selects the given port numbers from `ports`, in order, up to `most`. Skips numbers that are absent. */
 export function numberedPorts(ports: Resources, numbers: Iterable<number>, most = Infinity): Resources {
   const found = [...new Set(numbers)].filter((port) => hasPort(ports, port)).slice(0, Math.max(0, most));
   if (found.length === 0) return Resources.EMPTY;
@@ -24,7 +24,7 @@ export function numberedPorts(ports: Resources, numbers: Iterable<number>, most 
   return takeForTask(ports, Resources.of([ranges('ports', pairs)])) ?? Resources.EMPTY;
 }
 
-/** At most so many of the ports, the highest of each pool. */
+/** Selects up to `count` ports, the highest numbers of each pool. */
 export function lastPorts(ports: Resources, count: number): Resources {
   const amounts = new Map<string, number>();
   let left = 1000 * count;
@@ -35,13 +35,13 @@ export function lastPorts(ports: Resources, count: number): Resources {
   return lastOf(ports.lots, amounts);
 }
 
-/** So many ports of any number, and these fixed ones, the most important first. */
+/** A need for `any` arbitrary ports, and for the `fixed` numbers, the most important first. */
 export interface PortNeed {
   readonly any: number;
   readonly fixed: readonly number[];
 }
 
-/** The resources without the ports that others need, as far as enough remain for `own`. */
+/** Removes the ports that `others` need from the resources, but always leaves enough for `own`. */
 export function leavePorts(resources: Resources, own: PortNeed, others: PortNeed): Resources {
   const all = portsIn(resources);
   const open = all.minus(numberedPorts(all, own.fixed));

@@ -1,17 +1,20 @@
-/** What quota limits and the guarantees of other roles leave for a request. They concern unreserved resources. */
+/**
+ * Computes how much a request may take under its role's quota limit and the guarantees of other roles. Quota restricts
+ * only unreserved resources.
+ */
 import type { Quantities } from '../../../resources/quantities.js';
 import { topLevelRole } from '../../../resources/role-name.js';
 import { isDefaultQuota } from '../../roles/role-tree.js';
 import type { AllocatorState } from '../../state.js';
-import type { Board, Claim, Entry, Lane, Placement, Row, Shape } from '../model.js';
+import type { SchedulerCache, Claim, Entry, TaskClass, Placement, Row, Shape } from '../model.js';
 import { outranks } from '../order.js';
 import { mayBorrow, roomsOf, suits, tasksOnEmpty } from './filters.js';
 import { needOn } from './needs.js';
 import { pack, packFirst } from './packing.js';
 import { poolsFor, sumOf } from './pools.js';
 
-/** Reads the quotas. Returns whether other roles have one than before. */
-export function readQuotas({ roleTree }: AllocatorState, { quotas, names }: Board): boolean {
+/** Copies the quotas into the cache. Returns whether the set of roles with a quota has changed. */
+export function readQuotas({ roleTree }: AllocatorState, { quotas, names }: SchedulerCache): boolean {
   const gone = new Set(quotas.keys());
   let isAdded = false;
 
@@ -35,8 +38,8 @@ export function readQuotas({ roleTree }: AllocatorState, { quotas, names }: Boar
   return isAdded || gone.size > 0;
 }
 
-/** What unmet guarantees need of the free resources, without the guarantee of the role `except`. */
-export function headroomOf({ quotas }: Board, kind: number, except?: string): number {
+/** The amount that must stay free for the unmet guarantees of all roles but `except`. */
+export function headroomOf({ quotas }: SchedulerCache, kind: number, except?: string): number {
   let headroom = 0;
   for (const [role, { guarantees, used }] of quotas) {
     if (role !== except) headroom += Math.max(0, guarantees[kind]! - used[kind]!);
@@ -44,25 +47,25 @@ export function headroomOf({ quotas }: Board, kind: number, except?: string): nu
   return headroom;
 }
 
-/** What tasks take on these agents together, by the kinds of their shape. */
-export function amountsOn(board: Board, shape: Shape, placements: readonly Placement[]): number[] {
+/** The total resources that these placements take. The result follows `Shape.kinds`. */
+export function amountsOn(board: SchedulerCache, shape: Shape, placements: readonly Placement[]): number[] {
   return shape.amounts.map((_, at) => {
     return placements.reduce((sum, { row, tasks }) => sum + needOn(board, shape, row, at, tasks), 0);
   });
 }
 
-/** The smallest agents first. Tasks that take whole agents then need the least of a quota. */
-export function smallestFirst(board: Board, shape: Shape, rooms: readonly Placement[]): Placement[] {
+/** Sorts agents by size, smallest first. Tasks that take whole agents use the least quota in this order. */
+export function smallestFirst(board: SchedulerCache, shape: Shape, rooms: readonly Placement[]): Placement[] {
   const sized = rooms.map((room) => ({ room, sizes: amountsOn(board, shape, [{ row: room.row, tasks: 1 }]) }));
   sized.sort((a, b) => a.sizes.reduce((order, size, at) => order || size - b.sizes[at]!, 0));
   return sized.map(({ room }) => room);
 }
 
-/** What one start needs, by the kinds of its shape. With a layout, that is on the smallest agents that could run it. */
-export function startAmounts(board: Board, shape: Shape): readonly number[] {
+/** The resources of one task or one gang, following `Shape.kinds`. A layout is assumed to get the smallest agents. */
+export function startAmounts(board: SchedulerCache, shape: Shape): readonly number[] {
   const { layout, amounts, least, together } = shape;
   if (layout === null) return together === 1 ? amounts : amounts.map((amount) => amount * together);
-  if (layout.start?.round === board.round) return layout.start.amounts;
+  if (layout.start?.scan === board.scan) return layout.start.amounts;
 
   const tasksOn = (row: Row): number => (suits(shape, row) ? tasksOnEmpty(board, shape, row, true) : 0);
   const packed = roomsOf(shape, board.rows, tasksOn).map((rooms) => {
@@ -72,28 +75,28 @@ export function startAmounts(board: Board, shape: Shape): readonly number[] {
 
   const placements = packed.find((some) => some !== null);
   const fallback = amounts.map((amount, at) => Math.max(amount * together, least[at]!));
-  layout.start = { round: board.round, amounts: placements ? amountsOn(board, shape, placements) : fallback };
+  layout.start = { scan: board.scan, amounts: placements ? amountsOn(board, shape, placements) : fallback };
   return layout.start.amounts;
 }
 
-/** What the tasks of a claim need of a kind. */
-function claimedOf(board: Board, { owner, parts }: Claim, kind: number): number {
+/** The amount of one resource that the claim's tasks will take. */
+function claimedOf(board: SchedulerCache, { owner, parts }: Claim, kind: number): number {
   const shape = owner.lane ?? owner.shape;
   const at = shape.kinds?.indexOf(kind) ?? -1;
   if (at < 0) return 0;
   if (shape.layout === null) return shape.together * shape.amounts[at]!;
 
-  // A single task may have a second agent to choose from.
+  // The claim of a single task may hold a second agent as an alternative. Do not count that one.
   const onParts = amountsOn(board, shape, parts.slice(0, shape.together))[at]!;
   return parts.length === 0 ? startAmounts(board, shape)[at]! : onParts;
 }
 
 /**
- * The claims whose part of quota and headroom a request must leave, if it starts at a time: those with a time, and
- * those without one that wait for quota and come before its own claim.
+ * The claims for which a request must leave quota if it starts at `startMs`: all with a known start time, and those
+ * that wait for quota and precede the request's own claim. Claims that it may backfill or outranks are left out.
  */
-export function claimsOnQuota(board: Board, entry: Entry, startMs = 0, durationMs = Infinity): Claim[] {
-  const own = entry.lane?.line.claim;
+export function claimsOnQuota(board: SchedulerCache, entry: Entry, startMs = 0, durationMs = Infinity): Claim[] {
+  const own = entry.lane?.claimGroup.claim;
   let isBefore = !(own?.owner === entry && own.fromMs < Infinity);
 
   return [...board.claims].filter((claim) => {
@@ -106,8 +109,8 @@ export function claimsOnQuota(board: Board, entry: Entry, startMs = 0, durationM
   });
 }
 
-/** How much a shape may take of each of its kinds, beside these claims; null: no quota concerns it. */
-export function quotaRoomOf(board: Board, shape: Shape, claims: readonly Claim[]): number[] | null {
+/** How much quota allows of each of `shape.kinds`, after subtracting these claims; null if no quota restricts them. */
+export function quotaRoomOf(board: SchedulerCache, shape: Shape, claims: readonly Claim[]): number[] | null {
   const { quotaRole, kinds } = shape;
   const quota = board.quotas.get(quotaRole);
 
@@ -127,23 +130,23 @@ export function quotaRoomOf(board: Board, shape: Shape, claims: readonly Claim[]
   return room.every((amount) => amount === Infinity) ? null : room;
 }
 
-/** The same for a request that starts now. */
-export function quotaRoomNow(board: Board, entry: Entry, shape: Shape, nowMs: number): number[] | null {
+/** `quotaRoomOf` for a request that starts now, with the claims that it must respect. */
+export function quotaRoomNow(board: SchedulerCache, entry: Entry, shape: Shape, nowMs: number): number[] | null {
   if (board.quotas.size === 0) return null;
 
-  // All other starts have left room for a claim that is due.
-  const own = entry.lane?.line.claim;
+  // Once its own claim is due, the request ignores other claims: all starts since have left quota for it.
+  const own = entry.lane?.claimGroup.claim;
   const isDue = own?.owner === entry && own.fromMs <= nowMs;
   return quotaRoomOf(board, shape, isDue ? [] : claimsOnQuota(board, entry, nowMs, shape.durationMs));
 }
 
-/** Whether the room is too small for the next start of a shape, if it uses no reservations. */
-export function isShortOf(board: Board, room: readonly number[] | null, shape: Shape): boolean {
+/** Whether the remaining quota `room` is too small for the shape's next task or gang. Ignores reservations. */
+export function isShortOf(board: SchedulerCache, room: readonly number[] | null, shape: Shape): boolean {
   return room !== null && startAmounts(board, shape).some((amount, at) => amount > room[at]!);
 }
 
-/** Whether a task of `second` would use limit or headroom that the head of `first` lacks. */
-export function competesForQuota(board: Board, first: Lane, second: Shape, nowMs: number): boolean {
+/** Whether a task of `second` would use up quota that the first request of `first` is waiting for. */
+export function competesForQuota(board: SchedulerCache, first: TaskClass, second: Shape, nowMs: number): boolean {
   const room = quotaRoomNow(board, first.entries[0]!, first, nowMs);
   if (room === null) return false;
 
@@ -155,17 +158,21 @@ export function competesForQuota(board: Board, first: Lane, second: Shape, nowMs
 }
 
 /**
- * When the known ends of its role leave enough of the limit for a start, beside these claims. 0: the quota has room
- * now. Infinity: unknown, as if guarantees of other roles are in its way.
+ * When enough tasks of the role will have ended for quota to allow a start beside these claims. Returns 0 if it does
+ * now, and Infinity if the time is unknown, for example because guarantees of other roles are in the way.
  */
-export function quotaStartMs(board: Board, shape: Shape, claims: readonly Claim[], firstMs: number): number {
+export function quotaStartMs(board: SchedulerCache, shape: Shape, claims: readonly Claim[], firstMs: number): number {
   if (board.quotas.size === 0 || !isShortOf(board, quotaRoomOf(board, shape, claims), shape)) return 0;
 
   const quota = board.quotas.get(shape.quotaRole);
   if (quota === undefined) return Infinity;
 
   const later = { ...quota, used: [...quota.used] };
-  const future: Board = { ...board, free: [...board.free], quotas: new Map(board.quotas).set(shape.quotaRole, later) };
+  const future: SchedulerCache = {
+    ...board,
+    free: [...board.free],
+    quotas: new Map(board.quotas).set(shape.quotaRole, later),
+  };
   const ends = board.rows.flatMap((row) => row.ends.filter((end) => end.quota === quota && !end.isEstimate));
   for (const { endMs, amounts } of ends.filter((end) => end.endMs >= firstMs).sort((a, b) => a.endMs - b.endMs)) {
     for (const kind of shape.kinds!) {
@@ -177,8 +184,8 @@ export function quotaStartMs(board: Board, shape: Shape, claims: readonly Claim[
   return Infinity;
 }
 
-/** Whether a start needs more than the limit of its role, whatever else runs. */
-export function exceedsLimit(board: Board, shape: Shape): boolean {
+/** Whether one task or gang of the shape by itself exceeds its role's quota limit. */
+export function exceedsLimit(board: SchedulerCache, shape: Shape): boolean {
   const limits = board.quotas.get(shape.quotaRole)?.limits;
   if (limits === undefined || shape.kinds === null) return false;
 
@@ -186,8 +193,8 @@ export function exceedsLimit(board: Board, shape: Shape): boolean {
   return shape.kinds.some((kind, at) => needs[at]! > limits[kind]!);
 }
 
-/** The reservations that a shape may use. */
-function reservedFor(board: Board, shape: Shape, kind: number): number {
+/** The cluster's total of one resource in the reservations that the shape may use. */
+function reservedFor(board: SchedulerCache, shape: Shape, kind: number): number {
   if (board.reservedRows === 0) return 0;
 
   let sum = 0;
@@ -198,8 +205,8 @@ function reservedFor(board: Board, shape: Shape, kind: number): number {
   return sum;
 }
 
-/** Whether limit and guarantees leave enough for a start when all work has ended, except services. */
-export function fitsQuotaBesideServices({ scheduler }: AllocatorState, board: Board, shape: Shape): boolean {
+/** Whether quota would allow a start once all batch work has ended and only services run. */
+export function fitsQuotaBesideServices({ scheduler }: AllocatorState, board: SchedulerCache, shape: Shape): boolean {
   const { quotaRole, kinds } = shape;
   if (board.quotas.size === 0 || kinds === null) return true;
 

@@ -4,16 +4,16 @@
  */
 import { naturalKey } from '../../../base/natural-order.js';
 import type { AgentRecord } from '../../agents/agent-record.js';
-import type { Board, Row } from '../model.js';
+import type { SchedulerCache, Row } from '../model.js';
 import { sumOfPools } from './pools.js';
 
-/** How much a resource counts, if not 1. Disks differ widely between machines, although few jobs ask for disk. */
+/** The weight of a resource in an agent's scarcity; default: 1. Disks differ widely, but few jobs ask for disk. */
 const WEIGHTS: ReadonlyMap<string, number> = new Map([
   ['ports', 0],
   ['disk', 0.1],
 ]);
 
-/** Fractions are added as whole numbers of this many parts, so that their sum does not depend on their order. */
+/** Scale for fixed-point fractions. Unlike floating-point sums, integer sums do not depend on the order of terms. */
 const PARTS = 2 ** 40;
 
 /** The id is the last tie-breaker, because it depends on the order of registration. */
@@ -21,8 +21,10 @@ export function sortKeyOf({ hostname, total, attributes, id }: AgentRecord): str
   return [naturalKey(hostname), total.toString(), JSON.stringify(attributes), naturalKey(id)].join(' ');
 }
 
-/** Call it after agents have been added, removed or changed: each of these changes what is scarce. */
-export function rankRows(board: Board): void {
+/**
+ * Sorts the rows by scarcity. Call it after agents are added, removed or changed, since scarcity depends on all agents.
+ */
+export function rankRows(board: SchedulerCache): void {
   const { names, rowOf } = board;
   const amountOn = (row: Row, kind: number): number => sumOfPools(row.total, kind, names.length);
 

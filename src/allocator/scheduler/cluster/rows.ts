@@ -1,4 +1,4 @@
-/** Reads agents into rows. Only agents that have changed are read again. */
+/** Copies the state of agents into the rows of the scheduler's cache. Only agents that have changed are read again. */
 import { insertionPoint } from '../../../base/insertion-point.js';
 import type { Quantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
@@ -7,12 +7,12 @@ import type { AgentRecord } from '../../agents/agent-record.js';
 import type { Client } from '../../model.js';
 import { barsOf, isOfferable } from '../../program/send.js';
 import type { AllocatorState } from '../../state.js';
-import type { Board, QuotaUse, Row, RowEnd } from '../model.js';
+import type { SchedulerCache, QuotaUse, Row, RowEnd } from '../model.js';
 import { amountAt, keyOf, poolsIn } from './pools.js';
 import { sortKeyOf } from './ranks.js';
 
-/** A row that `readRow` has yet to fill. */
-export function addRow(board: Board, agent: AgentRecord): Row {
+/** Adds an empty row for an agent. `readRow` fills it. */
+export function addRow(board: SchedulerCache, agent: AgentRecord): Row {
   const none = board.names.map(() => 0);
   const row: Row = {
     agent,
@@ -36,18 +36,18 @@ export function addRow(board: Board, agent: AgentRecord): Row {
   return row;
 }
 
-export function removeRow(board: Board, row: Row): void {
+export function removeRow(board: SchedulerCache, row: Row): void {
   addToSums(board, row, -1);
   row.isOfferable = false;
   board.rowOf.delete(row.agent.index);
   board.opened.delete(row);
-  board.unsettled.delete(row);
+  board.staleWithheld.delete(row);
 }
 
-/** What has changed of a row: at most its free amounts and ends, also its services, or the agent itself. */
+/** The largest change found in a row: only free amounts and ends, the services on it, or the agent's own properties. */
 export type RowChange = 'amounts' | 'services' | 'agent';
 
-export function readRow(state: AllocatorState, board: Board, row: Row): RowChange {
+export function readRow(state: AllocatorState, board: SchedulerCache, row: Row): RowChange {
   const { agent, free: before, gpus: gpusBefore } = row;
   addToSums(board, row, -1);
 
@@ -57,13 +57,13 @@ export function readRow(state: AllocatorState, board: Board, row: Row): RowChang
   if (board.quotas.size > 0 || row.uses.length > 0) row.uses = usesOf(board, agent);
   addToSums(board, row, 1);
 
-  // A whole agent is smaller beside a new service, so it may be free now.
+  // Even a new service can let a request fit: "the whole agent" means all that services leave, which is now less.
   const isOpened = change !== 'amounts' || row.free.some((amount, at) => amount > before[at]!);
   if (isOpened || row.gpus !== gpusBefore) board.opened.add(row);
   return change;
 }
 
-function readShape(state: AllocatorState, board: Board, row: Row): RowChange {
+function readShape(state: AllocatorState, board: SchedulerCache, row: Row): RowChange {
   const { agent } = row;
   const profile = state.agents.profiles[agent.index]!;
   const maintenance = agent.maintenance?.unavailability ?? null;
@@ -93,7 +93,7 @@ function modelsOf(gpus: Row['gpus']): string | undefined {
   return gpus?.map(({ model }) => model).join();
 }
 
-function addToSums(board: Board, row: Row, sign: 1 | -1): void {
+function addToSums(board: SchedulerCache, row: Row, sign: 1 | -1): void {
   if (row.pools.length > 1) board.reservedRows += sign;
 
   for (let kind = 0; kind < board.names.length; kind++) {
@@ -103,24 +103,24 @@ function addToSums(board: Board, row: Row, sign: 1 | -1): void {
   }
 }
 
-function vectorOf({ names }: Board, { pools }: Row, resources: Resources): number[] {
+function vectorOf({ names }: SchedulerCache, { pools }: Row, resources: Resources): number[] {
   const vector: number[] = [];
   for (const pool of pools) for (const name of names) vector.push(amountAt(resources, keyOf(pool, name)));
   return vector;
 }
 
-function vectorOfAmounts({ names }: Board, { pools }: Row, amounts: Quantities): number[] {
+function vectorOfAmounts({ names }: SchedulerCache, { pools }: Row, amounts: Quantities): number[] {
   const vector: number[] = [];
   for (const pool of pools) for (const name of names) vector.push(amounts.get(keyOf(pool, name)) ?? 0);
   return vector;
 }
 
-function quotaOf({ quotas }: Board, { role }: Client): QuotaUse | null {
+function quotaOf({ quotas }: SchedulerCache, { role }: Client): QuotaUse | null {
   return quotas.size === 0 ? null : (quotas.get(topLevelRole(role.name)) ?? null);
 }
 
-function endsOf({ scheduler }: AllocatorState, board: Board, row: Row): RowEnd[] {
-  // On an agent that has shrunk, what ends may not become free.
+function endsOf({ scheduler }: AllocatorState, board: SchedulerCache, row: Row): RowEnd[] {
+  // On an agent that has shrunk below what its tasks hold, the end of a task may free nothing.
   const known = row.agent.overcommitted ? undefined : scheduler.ends.get(row.agent.index);
   if (known === undefined) return [];
 
@@ -131,7 +131,7 @@ function endsOf({ scheduler }: AllocatorState, board: Board, row: Row): RowEnd[]
 }
 
 /** Reserved resources count against a quota whether they are used or not, so only unreserved ones are added up. */
-function usesOf(board: Board, { holders, holdings }: AgentRecord): Row['uses'] {
+function usesOf(board: SchedulerCache, { holders, holdings }: AgentRecord): Row['uses'] {
   return holders.flatMap((client, at) => {
     const quota = quotaOf(board, client);
     if (quota === null) return [];
@@ -141,14 +141,14 @@ function usesOf(board: Board, { holders, holdings }: AgentRecord): Row['uses'] {
   });
 }
 
-/** What is free once all tasks with a time limit have ended, as a vector of the row. */
+/** The resources that are free once all tasks with a time limit have ended, as a row vector. */
 export function freeAfterLimits({ free, ends }: Row): number[] {
   if (ends.length === 0) return free;
   return free.map((amount, at) => ends.reduce((sum, end) => sum + (end.isEstimate ? 0 : end.amounts[at]!), amount));
 }
 
-/** Books tasks that start. `amounts` is a vector of the row. */
-export function takeFrom(board: Board, row: Row, end: RowEnd): void {
+/** Subtracts the resources of starting tasks from a row, and records when they end. */
+export function takeFrom(board: SchedulerCache, row: Row, end: RowEnd): void {
   const { amounts, endMs, quota } = end;
   addToSums(board, row, -1);
 

@@ -1,16 +1,16 @@
-/** The rows that the searches of one round look at. Within a round nothing becomes free. */
+/** The candidate agents of one scan. No resources become free during a scan, so the lists stay valid until its end. */
 import { sumOfPools } from '../cluster/pools.js';
-import type { Lane, Row } from '../model.js';
+import type { TaskClass, Row } from '../model.js';
 
 /**
- * Rows in ascending rank, with an upper bound of what one of them has free. The bound rules out most lanes at once. Rows
- * are selected on demand, since on a cluster with room the first one fits.
+ * A lazily filtered list of rows in ascending rank. It is lazy because the first row usually fits on a cluster with
+ * free capacity. On a full cluster, the largest free amount of any row rules out most requests without a search.
  */
 export class Candidates {
-  /** Those that have been selected so far. */
+  /** The rows that have passed the filter so far. */
   readonly known: Row[] = [];
   private examined = 0;
-  /** Null: no bound yet. */
+  /** By kind: an upper bound of the free amount on any of the rows. Null until `tighten` is called. */
   private most: number[] | null = null;
   private starts = -1;
   private bySize: Map<string, Candidates> | null = null;
@@ -19,7 +19,7 @@ export class Candidates {
     private readonly kinds: number,
     private readonly source: readonly Row[],
     private readonly isSelected: (row: Row) => boolean,
-    /** It adds to `source` on demand. */
+    /** The list whose `known` rows are `source`. It is extended when `source` is exhausted. */
     private readonly parent: Candidates | null = null,
   ) {}
 
@@ -40,8 +40,8 @@ export class Candidates {
     return false;
   }
 
-  /** Those with enough free for a task of the lane. Lanes of one size share them, so a full row is skipped once. */
-  withRoomFor({ sizeKey, kinds, least }: Lane): Candidates {
+  /** The rows with enough free resources for one task. Classes with equal task sizes share the result. */
+  withRoomFor({ sizeKey, kinds, least }: TaskClass): Candidates {
     this.bySize ??= new Map();
     const known = this.bySize.get(sizeKey);
     if (known !== undefined) return known;
@@ -53,7 +53,7 @@ export class Candidates {
     return selected;
   }
 
-  /** Computes the bound again if there were starts since. */
+  /** Recomputes the bound `most`, unless no task has started since the last call. */
   tighten(starts: number): void {
     if (starts === this.starts) return;
 
@@ -65,7 +65,7 @@ export class Candidates {
     }
   }
 
-  mayFit({ kinds, least }: Lane): boolean {
+  mayFit({ kinds, least }: TaskClass): boolean {
     if (this.most === null) return true;
 
     for (let i = 0; i < least.length; i++) if (least[i]! > this.most[kinds![i]!]!) return false;

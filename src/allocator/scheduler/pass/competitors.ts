@@ -1,9 +1,10 @@
 /**
- * Competitors: clients that wait for offers of the engine. The pass runs first, so it leaves them their fair share: a
- * start waits for the engine's cycle unless enough stays free for competitors without a higher share to catch up with it.
+ * Fair sharing between the scheduler's requests and their competitors: the clients that wait for offers of the
+ * allocation cycle. The scheduler runs first and could take everything. So it defers a start until after the cycle,
+ * unless enough stays free for all competitors with a lower or equal share to catch up.
  *
- * Progress: a competitor that uses no offers keeps its low share for ever. What is left for it must not go to
- * competitors with a higher share than the waiting request again and again.
+ * A competitor that never uses its offers keeps a low share for ever. The resources left for it must not keep going to
+ * competitors with a higher share than the waiting request; `haveOvertaken` detects that.
  */
 import { topLevelRole } from '../../../resources/role-name.js';
 import { isPlanned } from '../../demand/demand.js';
@@ -13,20 +14,20 @@ import type { TreeNode } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
 import { withoutRank } from '../../demand/priorities.js';
 import { roomOn } from '../cluster/filters.js';
-import type { Board, Entry, Lane, Placement, Row } from '../model.js';
+import type { SchedulerCache, Entry, TaskClass, Placement, Row } from '../model.js';
 import { isQueued } from '../requests/records.js';
 import { NEEDED_BY_TASKS, pathOf } from './open-offers.js';
 import { heldByNode, shareOfNode, shareOfStart, weightOf } from './shares.js';
 
 const NO_NODES: ReadonlySet<TreeNode> = new Set();
 
-/** A node of either sorter. */
+/** A role or a client with its current share. */
 interface Party {
   readonly node: TreeNode;
-  /** It includes the starts of this round, which the engine does not know yet. */
+  /** Includes the starts of this scan, which the engine has not counted yet. */
   share: number;
   readonly weight: number;
-  /** Null for a role. */
+  /** The client of a leaf in a framework sorter; null for a role. */
   readonly client: Client | null;
   /** Its siblings that are or contain a competitor; null until they are needed. */
   rivals: Party[] | null;
@@ -40,7 +41,7 @@ export class Competitors {
 
   constructor(
     private readonly state: AllocatorState,
-    private readonly board: Board,
+    private readonly board: SchedulerCache,
   ) {}
 
   /** Most rounds need no competitors, so they are looked for on demand. */
@@ -65,7 +66,9 @@ export class Competitors {
     return this.nodes.size === 0;
   }
 
-  /** Whether a start with these amounts, by the kinds of its shape, would leave too little for competitors to catch up. */
+  /**
+   * Whether starting these tasks would leave too little for competitors to catch up. `amounts` follows `Shape.kinds`.
+   */
   comeBefore(entry: Entry, amounts: readonly number[], placements: readonly Placement[]): boolean {
     if (this.isEmpty) return false;
 
@@ -80,8 +83,10 @@ export class Competitors {
     return leavesLessThan(this.deficitAfter(entry, share, this.nodesRefusing(placements)));
   }
 
-  /** Whether a client that comes after the lane's head has just launched a task on an agent that the head waits for. */
-  haveOvertaken(lane: Lane): boolean {
+  /**
+   * Whether a client that ranks behind the class's first request has just launched a task on an agent that suits it.
+   */
+  haveOvertaken(lane: TaskClass): boolean {
     const { state, board } = this;
     for (const [client, agents] of state.scheduler.launches) {
       if (state.clients.records[client.index] !== client || !this.comesAfter(client, lane.entries[0]!)) continue;
@@ -155,7 +160,7 @@ export class Competitors {
     return siblings.map((sibling) => this.partyOf(sibling, null));
   }
 
-  /** The node of a client must first be asked for with that client. */
+  /** The cached share of a node. REQUIRES: the first call for a client's leaf passes that client as `owner`. */
   private partyOf(node: TreeNode, owner: Client | null): Party {
     let party = this.parties.get(node);
     if (party === undefined) {
@@ -177,7 +182,10 @@ function isAtLimit(state: AllocatorState, client: Client): boolean {
   return NEEDED_BY_TASKS.some((name) => (held.get(name) ?? 0) >= (quota.limits.get(name) ?? Infinity));
 }
 
-/** `growth` is what the start adds to the share of `own`. The requests of a queue have priorities of their own. */
+/**
+ * The fraction of the cluster that `rival` needs to catch up with `own`, whose share is about to rise by `growth`.
+ * Within a role, the priority of a queued request counts before shares.
+ */
 function deficitOf(rival: Party, own: Party, { client, record }: Entry, growth: number): number {
   const deficitAt = (lead: number): number => (lead < 0 ? 0 : (lead + growth) * rival.weight);
   if (rival.client === null || !isQueued(record)) return deficitAt(own.share - rival.share);

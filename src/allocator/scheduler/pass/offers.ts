@@ -1,4 +1,4 @@
-/** Books the starts of a pass. Each becomes an offer for one request; its resources are held as after a grant. */
+/** Turns the placements of a pass into offers. Each offer is for one request, and its client holds the resources. */
 import type { Resources } from '../../../resources/resources.js';
 import { isPlanned, sendDemand } from '../../demand/demand.js';
 import { refreshGang } from '../../demand/gangs.js';
@@ -8,34 +8,34 @@ import { addHeld, countHeld, setAvailable } from '../../offers/holdings.js';
 import type { AllocatorState } from '../../state.js';
 import { addEnd } from '../cluster/ends.js';
 import { amountAt, keyOf, keyOfLot, lastOf, plannedAmounts, sumOfPools } from '../cluster/pools.js';
-import { type Board, type Claim, type Entry, type Placement, type Row, START_MARGIN_MS } from '../model.js';
+import { type SchedulerCache, type Claim, type Entry, type Placement, type Row, START_MARGIN_MS } from '../model.js';
 import { noteServed } from '../requests/changes.js';
 import { isQueued } from '../requests/records.js';
 import { leavePorts, type PortNeed } from '../cluster/ports.js';
 
-/** An offer takes the master about as long as so many further tasks in it, and so does a job that starts. */
+/** The master's cost of an offer, and of starting a job, in units of the cost of one task. They limit a pass. */
 const TASKS_PER_OFFER = 4;
 const TASKS_PER_REQUEST = 6;
 
-/** The time that users are told for a start that is possible at `fromMs`. */
+/** The start time that users see: `fromMs` plus the safety margin. */
 export function withMargin({ fromMs }: Pick<Claim, 'fromMs'>): number {
   return fromMs + START_MARGIN_MS;
 }
 
-/** The tasks of one request that start on one agent in one round. */
+/** The tasks of one request that start on one agent in one scan. */
 interface Start {
   readonly entry: Entry;
   readonly row: Row;
   tasks: number;
-  /** A vector of the row. */
+  /** The resources that the tasks take, as a row vector. */
   readonly amounts: number[];
 }
 
 export class Starts {
   readonly offers: Offer[] = [];
-  /** Some tasks got no offer: an earlier offer has all ports of their agent until its framework responds. */
+  /** Whether some placed tasks got no offer, because an earlier, unanswered offer has all ports of their agent. */
   isAnyLeft = false;
-  /** What all starts will cost the master, counted in tasks. */
+  /** The estimated cost of all starts for the master, in units of one task. */
   work = 0;
   private readonly byEntry = new Map<Entry, Start[]>();
   private readonly byRow = new Map<Row, Start[]>();
@@ -43,7 +43,7 @@ export class Starts {
 
   constructor(
     private readonly state: AllocatorState,
-    private readonly board: Board,
+    private readonly board: SchedulerCache,
   ) {}
 
   add(entry: Entry, { row, tasks }: Placement, amounts: readonly number[]): void {
@@ -105,14 +105,14 @@ export class Starts {
     });
   }
 
-  /** After the last offer: the engine learns what the clients with a stated demand still want. */
+  /** Sends the remaining stated demand of the served clients to the engine. Call it after the last offer of a pass. */
   finish(): void {
     const { state } = this;
     for (const client of this.clients) {
       if (state.scheduler.queues.byClient.has(client)) continue;
 
       if (state.scheduler.onlyPlanned.has(client)) {
-        // The engine has nothing to offer it, before and after.
+        // The engine serves none of this client's requests, so it needs no new demand.
         updatePriority(state, client);
         state.scheduler.touchClient(client);
         continue;
@@ -146,7 +146,8 @@ export class Starts {
       taken.set(key, isScalar ? needed : free);
       if (isScalar || names[at % names.length] === 'ports') continue;
 
-      // Tasks may need certain items of a set or range, so an offer has all, except as many as other starts and claims need.
+      // A task may need particular items of a set or range. So the offer has all free items, minus the number that
+      // other starts and claims need.
       const wanted = [...others.map((other) => other.amounts[at]!), ...row.parts.map(({ kept }) => kept[at]!)];
       const sum = wanted.reduce((a, b) => a + b, 0);
       if (sum > 0) spared.set(key, Math.min(sum, free - 1000 * Math.ceil(needed / 1000)));
@@ -180,7 +181,9 @@ export class Starts {
   }
 }
 
-/** Tasks in the gap before a claim must end by its time, however late they are launched. */
+/**
+ * Builds an offer. If it backfills a claim, its tasks must end by the claim's start, however late they are launched.
+ */
 function offerOf({ serial, client, record, shape }: Entry, row: Row, resources: Resources, endMs: number): Offer {
   const claim = row.parts.find((part) => part.claim.fromMs < Infinity && part.claim.fromMs >= endMs)?.claim;
   const untilMs = claim === undefined ? Infinity : withMargin(claim);

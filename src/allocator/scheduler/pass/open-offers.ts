@@ -1,7 +1,9 @@
 /**
- * Offers that frameworks without stated demand have not responded to. The engine counts them in full, as Mesos does. But
- * such an offer has all that is free on its agent. If the cpus are busy, the spare memory goes from one framework to the
- * next, and their role would seem to hold most of the cluster. Jobs of other roles would then take all cpus from it.
+ * Discounts unanswered offers when the scheduler compares shares.
+ *
+ * The engine counts an offer in full, as Mesos does. But a framework without stated demand is offered all that is free
+ * on an agent. If the cpus are busy, the spare memory is always on offer to some framework, whose role then seems to
+ * hold most of the cluster. Without the discount, jobs of other roles would take all cpus from that role.
  */
 import type { Quantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
@@ -12,14 +14,14 @@ import { addTimes } from '../requests/records.js';
 
 export const NEEDED_BY_TASKS = ['cpus', 'mem'];
 
-/** The amounts of some open offers of a client. */
+/** The summed resources of some unanswered offers to a client. */
 export interface OpenOffers {
   readonly frameworkId: string;
   readonly role: string;
   readonly amounts: Quantities;
 }
 
-/** Whether resources have some of all that every task needs. */
+/** Whether the resources include both cpus and memory. Otherwise no task can run on them. */
 export function isUsable({ lots }: Resources): boolean {
   return NEEDED_BY_TASKS.every((name) => lots.some(({ descriptor }) => descriptor.name === name));
 }
@@ -53,8 +55,8 @@ export function addOpenOffers(state: AllocatorState, offers: Iterable<OpenOffers
 }
 
 /**
- * What counts of held amounts. Offered ones count with their smallest fraction of a resource that tasks need: cpus,
- * memory, and whatever the running tasks use, such as GPUs.
+ * The part of `held` that counts for a share. Its `offered` part counts only as far as tasks could use it: with its
+ * smallest fraction of cpus, memory and any other resource that the running tasks use, such as GPUs.
  */
 export function countedPart({ totals }: AllocatorState, held: Quantities, offered: Quantities): Quantities {
   const counted = new Map([...held].map(([name, amount]) => [name, amount - (offered.get(name) ?? 0)]));

@@ -1,32 +1,32 @@
 /**
- * The pass of the scheduler (docs/internals/scheduler.md). It runs before the engine's cycle, and again after it if it
- * has left resources to frameworks. Its stages:
+ * One pass of the scheduler (docs/internals/scheduler.md). It runs before the allocation cycle, and again after it if
+ * it has deferred requests in favour of frameworks. Its steps:
  *
- * 1. Update: read what has changed (update.ts), and revise the claims (claims/choice.ts).
- * 2. Go through the order (round.ts): start each request that fits, and pass over the others, which may get claims.
- * 3. Hand over: book the starts (offers.ts), and hide what claims keep from the engine (withheld.ts).
+ * 1. Update the cache (update.ts), and revise the claims (claims/choice.ts).
+ * 2. Scan the requests in fair-share order (scan.ts). Those that fit start; the others may get claims.
+ * 3. Turn the starts into offers (offers.ts), and hide the claimed resources from the engine (withheld.ts).
  *
- * Invariant: after a complete pass, no waiting request fits. So the next one examines old lanes only on opened rows.
- * The pass returns what does not fit, which is the input of preemption (../../preemption/shortages.ts).
+ * Invariant: after a complete pass, no waiting request fits. So the next pass retries them only on agents where
+ * something has become free. The requests that do not fit are the input of preemption (../../preemption/shortages.ts).
  */
 import type { Offer } from '../../model.js';
 import type { AllocatorState } from '../../state.js';
 import { reviseClaims, spareSearches } from '../claims/choice.js';
 import { keepRecoveredPromises } from '../claims/promises.js';
-import type { Board, Lane } from '../model.js';
-import { updateBoard } from '../update.js';
+import type { SchedulerCache, TaskClass } from '../model.js';
+import { updateCache } from '../update.js';
 import { Starts } from './offers.js';
-import { type Moment, Round, type RoundEnd, type RoundResult } from './round.js';
+import { type Phase, Scan, type ScanEnd, type ScanResult } from './scan.js';
 import { withhold, withholdNothing } from './withheld.js';
 
-export interface PassResult extends RoundResult {
+export interface PassResult extends ScanResult {
   readonly offers: readonly Offer[];
-  readonly end: Exclude<RoundEnd, 'reopened'>;
+  readonly end: Exclude<ScanEnd, 'reopened'>;
 }
 
 const NOTHING: PassResult = { offers: [], end: 'complete', unfit: [] };
 
-export function runPass(state: AllocatorState, moment: Moment): PassResult {
+export function runPass(state: AllocatorState, phase: Phase): PassResult {
   const { scheduler, clockMs, settings } = state;
   const isIntervalOver = clockMs - (scheduler.renewedMs ?? -Infinity) >= settings.allocationIntervalMs;
   const isDue = scheduler.isStale || isIntervalOver;
@@ -34,7 +34,7 @@ export function runPass(state: AllocatorState, moment: Moment): PassResult {
     return { offers: [], end: 'complete', unfit: scheduler.unfit };
   }
 
-  const board = updateBoard(state);
+  const board = updateCache(state);
   if (board === null || board.entries.size === 0) {
     withholdNothing(state);
     scheduler.launches.clear();
@@ -42,7 +42,7 @@ export function runPass(state: AllocatorState, moment: Moment): PassResult {
     return NOTHING;
   }
 
-  // An allocator that was restored has no board, and has withheld nothing yet.
+  // No scan is due. But an allocator that was just restored from a snapshot has yet to withhold the claimed resources.
   if (!isDue) {
     withhold(state, board);
     return { offers: [], end: 'complete', unfit: [...board.lanes.values()] };
@@ -56,7 +56,7 @@ export function runPass(state: AllocatorState, moment: Moment): PassResult {
   }
 
   const starts = new Starts(state, board);
-  const { end, unfit } = runRounds(state, board, starts, moment);
+  const { end, unfit } = runScans(state, board, starts, phase);
   starts.finish();
   withhold(state, board);
 
@@ -66,19 +66,28 @@ export function runPass(state: AllocatorState, moment: Moment): PassResult {
   return { offers: starts.offers, end, unfit: end === 'complete' ? unfit : withEarlier(board, unfit, scheduler.unfit) };
 }
 
-/** A pass that ends early has not reached all lanes. For the others, the result of the pass before still stands. */
-function withEarlier({ lanes }: Board, unfit: readonly Lane[], earlier: readonly Lane[]): Lane[] {
+/** Adds the classes that did not fit in the previous pass, since a pass that ends early has not examined them all. */
+function withEarlier(
+  { lanes }: SchedulerCache,
+  unfit: readonly TaskClass[],
+  earlier: readonly TaskClass[],
+): TaskClass[] {
   return [...new Set([...unfit, ...earlier.filter((lane) => lanes.get(lane.key) === lane)])];
 }
 
-function runRounds(state: AllocatorState, board: Board, starts: Starts, moment: Moment): Omit<PassResult, 'offers'> {
+function runScans(
+  state: AllocatorState,
+  board: SchedulerCache,
+  starts: Starts,
+  phase: Phase,
+): Omit<PassResult, 'offers'> {
   const closed = keepRecoveredPromises(state, board);
   for (;;) {
     reviseClaims(state, board);
-    const { end, unfit } = new Round(state, board, starts, moment).run(closed);
+    const { end, unfit } = new Scan(state, board, starts, phase).run(closed);
     starts.book();
     if (end !== 'reopened') return { end, unfit };
 
-    for (const claim of board.claims) if (claim.parts.length === 0) board.unchosen.add(claim);
+    for (const claim of board.claims) if (claim.parts.length === 0) board.unassigned.add(claim);
   }
 }

@@ -1,50 +1,53 @@
-/** The requests of a round that did not fit, and when they get their claims (docs/run/queue.md, "Claims"). */
+/** Tracks the requests that did not fit in a scan, and decides when they get a claim (docs/run/queue.md, "Claims"). */
 import type { AllocatorState } from '../../state.js';
 import { beginClaim, beginPromise, findPromise, mayClaim } from '../claims/choice.js';
 import { claimOf } from '../claims/claims.js';
 import { competes } from '../cluster/filters.js';
 import { competesForQuota } from '../cluster/quotas.js';
-import type { Board, Entry, Lane, Line, Placement } from '../model.js';
+import type { SchedulerCache, Entry, TaskClass, ClaimGroup, Placement } from '../model.js';
 import { isOldEnough, outranks } from '../order.js';
 import type { Competitors } from './competitors.js';
 import type { AgentSearch } from './search.js';
 
-/** Requests of its own tier, or of other roles, may overtake a request until it has waited this long. */
+/** Until a request has waited this long, requests of its own tier or of other roles may overtake it. */
 const OVERTAKE_MS = 10_000;
 
 export class PassedOver {
-  private readonly lines = new Set<Line>();
-  /** The lanes whose head has no claim, in their order. */
-  private unclaimed: Lane[] = [];
+  private readonly claimGroups = new Set<ClaimGroup>();
+  /** The classes that were passed over and have no claim, in scheduling order. */
+  private unclaimed: TaskClass[] = [];
 
   constructor(
     private readonly state: AllocatorState,
-    private readonly board: Board,
+    private readonly board: SchedulerCache,
     private readonly search: AgentSearch,
   ) {}
 
-  /** Whether the head of a lane is the request of its line that has the claim, or would get it. */
-  isFirstInLine(lane: Lane): boolean {
-    const { line } = lane;
-    if (this.lines.has(line)) return false;
+  /** Whether the class's first request holds the claim of its claim group, or is the next to get it. */
+  isFirstInGroup(lane: TaskClass): boolean {
+    const { claimGroup } = lane;
+    if (this.claimGroups.has(claimGroup)) return false;
 
-    return line.claim === null ? mayClaim(this.state, this.board, lane) : line.claim.owner.lane === lane;
+    return claimGroup.claim === null ? mayClaim(this.state, this.board, lane) : claimGroup.claim.owner.lane === lane;
   }
 
-  /** The first request of a line does not fit. `isBehind`: neither does one of a user or role with a smaller share. */
-  add(lane: Lane, isBehind: boolean): void {
-    this.lines.add(lane.line);
-    if (lane.line.claim !== null) return;
+  /**
+   * Records that the first request of a claim group does not fit, and tries to promise it a start. It gets no promise
+   * if `isBehind`: a user or role with a smaller share is waiting, too.
+   */
+  add(lane: TaskClass, isBehind: boolean): void {
+    this.claimGroups.add(lane.claimGroup);
+    if (lane.claimGroup.claim !== null) return;
 
     const isPromised = !isBehind && this.mayGetPromise(lane) && this.promise(lane);
     if (!isPromised) this.unclaimed.push(lane);
   }
 
   /**
-   * Gives claims to the requests that a start would overtake, and returns whether there are any. A request that has a
-   * claim itself has had its turn, so only higher tiers count as overtaken by it.
+   * Gives claims to the passed-over requests that this start would overtake, and returns whether any got one. If the
+   * starting request has a claim itself, it yields only to higher tiers.
    */
-  claimBefore(lane: Lane, placements: readonly Placement[]): boolean {
+  claimBefore(lane: TaskClass, placements: readonly Placement[]): boolean {
     const { state, board } = this;
     const later = lane.entries[0]!;
     const hasClaim = claimOf(later) !== null || later.places.length > 0;
@@ -59,8 +62,9 @@ export class PassedOver {
   }
 
   /**
-   * The cycle takes what becomes free piece by piece. So a request gets a claim if no competitor comes before it, or if
-   * one that comes after it has launched a task: then those before it had no use for the resources.
+   * Protects passed-over requests from the allocation cycle, which would hand out freed resources piece by piece. A
+   * request gets a claim if no competitor ranks before it. It also gets one if a competitor behind it has launched a
+   * task, which shows that those before it had no use for the resources.
    */
   claimBeforeCycle(competitors: Competitors): void {
     this.claimFor((lane) => {
@@ -69,7 +73,7 @@ export class PassedOver {
     });
   }
 
-  private mayGetPromise({ entries, sample, client }: Lane): boolean {
+  private mayGetPromise({ entries, sample, client }: TaskClass): boolean {
     const { scheduler, inMaintenance, settings, clockMs } = this.state;
     const head = entries[0]!;
     const isRunning = sample.gang !== true && (head.record.identity!.servedUntilMs ?? 0) > clockMs;
@@ -80,14 +84,14 @@ export class PassedOver {
     return mayBeKnown && scheduler.searchesLeft > 0;
   }
 
-  /** Promises the head of a lane its start if that is known, and returns whether it is. */
-  private promise(lane: Lane): boolean {
+  /** Gives the class's first request a claim if its start time can be computed. Returns whether it got one. */
+  private promise(lane: TaskClass): boolean {
     const { state, board } = this;
     state.scheduler.searchesLeft--;
     const first = findPromise(state, board, lane);
     if (first === null) return false;
 
-    // A promise overtakes earlier requests as a start does, so they choose their agents before it.
+    // Like a start, a promise overtakes the requests that were passed over. So these may claim their agents first.
     const hasOthers = this.claimFor((other) => this.isProtected(other, lane.entries[0]!));
     const promise = hasOthers ? findPromise(state, board, lane) : first;
     if (promise !== null) this.search.close(beginPromise(state, board, lane, promise));
@@ -95,7 +99,7 @@ export class PassedOver {
   }
 
   /** Whether a request that was passed over gets a claim before `later` takes or claims resources. */
-  private isProtected({ entries }: Lane, later: Entry | null): boolean {
+  private isProtected({ entries }: TaskClass, later: Entry | null): boolean {
     const { settings, clockMs } = this.state;
     const head = entries[0]!;
     if (later !== null && outranks(head, later)) return true;
@@ -103,8 +107,8 @@ export class PassedOver {
     return clockMs - head.sinceMs >= OVERTAKE_MS && isOldEnough(settings.planOrder, head, clockMs);
   }
 
-  /** Returns whether any request has got a claim. */
-  private claimFor(isChosen: (lane: Lane) => boolean): boolean {
+  /** Gives a claim to each passed-over class that satisfies `isChosen`. Returns whether there was any. */
+  private claimFor(isChosen: (lane: TaskClass) => boolean): boolean {
     const { state, board, search, unclaimed } = this;
     if (unclaimed.length === 0) return false;
 

@@ -1,4 +1,4 @@
-/** The keys of roles under a custom sorter, as they change with the starts of a pass. */
+/** Computes the sort key of a role under a custom sorter, including the tasks that the current pass has started. */
 import { KeyArguments } from '../../engine/key-arguments.js';
 import { checkedKey } from '../../roles/custom-sorter.js';
 import type { TreeNode } from '../../roles/sorter-tree.js';
@@ -9,7 +9,7 @@ import { heldByNode } from './shares.js';
 /** Adds amounts of these kinds to what a role holds, and returns its key. */
 export type RoleKey = (kinds: readonly number[], amounts: readonly number[]) => number;
 
-/** Null with a built-in sorter. `names` are those of the board's kinds. */
+/** The key function of a role; null with a built-in sorter. `names` has the resource name of each kind. */
 export function roleKeyOf(
   state: AllocatorState,
   names: readonly string[],

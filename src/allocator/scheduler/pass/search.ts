@@ -1,29 +1,31 @@
-/** Finds agents on which the head of a lane can start now. It looks only where something may have changed. */
+/** Finds the agents on which a request can start now. A request that did not fit before retries only changed agents. */
 import { groupOf, roomsOf, spreadScore, tasksNow, usableAt } from '../cluster/filters.js';
 import { needOn } from '../cluster/needs.js';
 import { pack, packFirst } from '../cluster/packing.js';
 import { poolsFor, sumOfPools } from '../cluster/pools.js';
 import { isShortOf, quotaRoomNow, smallestFirst } from '../cluster/quotas.js';
-import type { Board, Lane, Placement, Row } from '../model.js';
+import type { SchedulerCache, TaskClass, Placement, Row } from '../model.js';
 import { Candidates } from './candidates.js';
 
 const NOWHERE: readonly Placement[] = [];
 
-/** Below this part of all rows, sorting them is cheaper than selecting them from the sorted rows of the board. */
+/** If less than this fraction of the rows is opened, sorting them is cheaper than filtering the sorted list of all. */
 const FEW_ROWS = 0.1;
 
-/** The searches of one round. Within a round nothing becomes free, so a lane never looks at a row twice in vain. */
+/**
+ * The agent searches of one scan. Nothing becomes free during a scan, so a class never retries an agent that failed.
+ */
 export class AgentSearch {
-  /** The number of starts so far; the caller counts them. */
+  /** The number of starts in this scan. The caller increments it. */
   starts = 0;
-  /** The lanes for which a quota had too little room in this round. */
-  readonly limited = new Set<Lane>();
+  /** The classes that quota has restricted in this scan. */
+  readonly limited = new Set<TaskClass>();
   private readonly closed = new Set<Row>();
   private readonly opened: Candidates;
   private readonly withFree = new Map<number, Candidates>();
 
   constructor(
-    private readonly board: Board,
+    private readonly board: SchedulerCache,
     private readonly nowMs: number,
     opened: ReadonlySet<Row>,
   ) {
@@ -33,8 +35,8 @@ export class AgentSearch {
   }
 
   /**
-   * Leaves rows to the next round. When a claim frees them in the middle of the order, the requests that were passed
-   * over must get them before those that follow.
+   * Blocks these agents until the next scan. If a claim releases them in the middle of a scan, the requests that were
+   * already passed over must get them before later requests do.
    */
   close(rows: readonly Row[]): void {
     for (const row of rows) {
@@ -43,17 +45,17 @@ export class AgentSearch {
     }
   }
 
-  private tasksOn(lane: Lane, row: Row, quotaRoom: readonly number[] | null): number {
+  private tasksOn(lane: TaskClass, row: Row, quotaRoom: readonly number[] | null): number {
     const tasks = tasksNow(this.board, lane, row, this.nowMs, quotaRoom);
     return tasks > 0 && this.closed.has(row) ? 0 : tasks;
   }
 
-  /** The rows on which some of the lane's scarcest resource is free. */
-  rowsFor(lane: Lane): readonly Row[] {
+  /** The rows with a free amount of the resource that is scarcest for this class. */
+  rowsFor(lane: TaskClass): readonly Row[] {
     return this.allFor(lane).rows;
   }
 
-  private allFor({ kinds, least }: Lane): Candidates {
+  private allFor({ kinds, least }: TaskClass): Candidates {
     const { rows, names, free } = this.board;
     const tasksOf = (i: number): number => (least[i] === 0 ? Infinity : free[kinds![i]!]! / least[i]!);
     let scarcest = 0;
@@ -67,13 +69,13 @@ export class AgentSearch {
     return this.withFree.get(kind)!;
   }
 
-  /** The agents for the next start of a lane: one task, or all tasks of a gang. Empty if it does not fit. */
-  find(lane: Lane): readonly Placement[] {
+  /** The placements for the class's next start: one task, or all tasks of a gang. Empty if it does not fit. */
+  find(lane: TaskClass): readonly Placement[] {
     const { board, nowMs } = this;
-    if (lane.kinds === null || !(lane.isFresh || this.opened.mayFit(lane))) return NOWHERE;
+    if (lane.kinds === null || !(lane.needsFullSearch || this.opened.mayFit(lane))) return NOWHERE;
 
     const quotaRoom = quotaRoomNow(board, lane.entries[0]!, lane, nowMs);
-    // Quota can become free anywhere, so a lane that it limits is examined on all agents again.
+    // A task that ends on any agent frees quota. So a class that quota restricts must retry all agents next time.
     const isShort = isShortOf(board, quotaRoom, lane);
     if (isShort || (quotaRoom !== null && lane.layout !== null)) this.limited.add(lane);
     if (isShort && board.reservedRows === 0) return NOWHERE;
@@ -85,22 +87,22 @@ export class AgentSearch {
 
     const placements = lane.layout === null ? this.placeGang(lane, quotaRoom) : this.packGang(lane, quotaRoom);
 
-    // Nothing becomes free in this round, so a gang that does not fit is not tried again.
+    // Nothing becomes free in this scan, so a gang that does not fit is not tried again.
     if (placements.length === 0) lane.search!.at = lane.search!.rows.length;
     return placements;
   }
 
-  private firstFit(lane: Lane, quotaRoom: readonly number[] | null): Row | null {
+  private firstFit(lane: TaskClass, quotaRoom: readonly number[] | null): Row | null {
     const { board } = this;
-    const candidates = lane.isFresh ? this.allFor(lane) : this.opened;
+    const candidates = lane.needsFullSearch ? this.allFor(lane) : this.opened;
     if (!candidates.mayFit(lane)) return null;
 
-    const isNew = lane.search?.round !== board.round;
+    const isNew = lane.search?.scan !== board.scan;
     if (isNew) {
       const needsOneRow = lane.together === 1 && !lane.isService && board.reservedRows === 0;
       const own = needsOneRow ? candidates.withRoomFor(lane) : candidates;
       const rows = needsOneRow ? own.known : this.inOrder(lane, own);
-      lane.search = { round: board.round, rows, at: 0, extend: () => own.extend() };
+      lane.search = { scan: board.scan, rows, at: 0, extend: () => own.extend() };
     }
 
     const search = lane.search!;
@@ -115,16 +117,16 @@ export class AgentSearch {
     return null;
   }
 
-  /** Agents with reservations for the lane come first, since other roles cannot use those. */
-  private inOrder(lane: Lane, { rows }: Candidates): readonly Row[] {
+  /** Moves agents with reservations for the class's role to the front, since other roles cannot use those resources. */
+  private inOrder(lane: TaskClass, { rows }: Candidates): readonly Row[] {
     if (this.board.reservedRows === 0) return rows;
 
     const isReserved = (row: Row): boolean => poolsFor(this.board, lane, row).length > 1;
     return [...rows.filter(isReserved), ...rows.filter((row) => !isReserved(row))];
   }
 
-  /** An instance of a service returns to its place. A new one goes to the first agent with the fewest instances. */
-  private bestSpread(lane: Lane, first: Row, quotaRoom: readonly number[] | null): Row {
+  /** Chooses the agent for an instance of a service: the one with the fewest instances. Its former place wins a tie. */
+  private bestSpread(lane: TaskClass, first: Row, quotaRoom: readonly number[] | null): Row {
     const fits = (row: Row): boolean => this.tasksOn(lane, row, quotaRoom) > 0;
 
     const places = lane.entries[0]!.places.flatMap(({ kind, parts }) => (kind === 'place' ? parts : []));
@@ -142,8 +144,10 @@ export class AgentSearch {
     return best;
   }
 
-  /** A gang fills agents in their order. With `near`, it takes the first group that has room for all its tasks. */
-  private placeGang(lane: Lane, quotaRoom: readonly number[] | null): readonly Placement[] {
+  /**
+   * Places a gang by first fit. With `near`, it takes the first group of agents, such as a rack, that holds all tasks.
+   */
+  private placeGang(lane: TaskClass, quotaRoom: readonly number[] | null): readonly Placement[] {
     const { board, nowMs } = this;
     const groups = new Map<string, { left: number; placements: Placement[]; quotaRoom: number[] | null }>();
 
@@ -167,8 +171,10 @@ export class AgentSearch {
     return NOWHERE;
   }
 
-  /** A gang with a layout takes few agents; smaller ones if its quota has no room for these. */
-  private packGang(lane: Lane, quotaRoom: readonly number[] | null): readonly Placement[] {
+  /**
+   * Places a gang with a layout on as few agents as possible. If that exceeds its quota, it tries the smallest agents.
+   */
+  private packGang(lane: TaskClass, quotaRoom: readonly number[] | null): readonly Placement[] {
     const { board, nowMs } = this;
     const tasksOn = (row: Row): number => this.tasksOn(lane, row, quotaRoom);
     const fitsQuota = (placements: readonly Placement[]): boolean => {
@@ -188,8 +194,8 @@ export class AgentSearch {
   }
 }
 
-/** What tasks of the lane's head take on an agent, as a vector of its row. REQUIRES: they fit. */
-export function amountsFor(board: Board, lane: Lane, { row, tasks }: Placement, nowMs: number): number[] {
+/** The resources that a placement takes from each pool of its agent, as a row vector. REQUIRES: the tasks fit. */
+export function amountsFor(board: SchedulerCache, lane: TaskClass, { row, tasks }: Placement, nowMs: number): number[] {
   const taken = row.free.map(() => 0);
   const pools = poolsFor(board, lane, row);
 

@@ -1,14 +1,17 @@
-/** The shares of roles, frameworks and users. The engine has the first two, so jobs and frameworks share by one DRF. */
+/**
+ * The dominant shares of roles, frameworks and users. Those of roles and frameworks are read from the engine, so jobs
+ * and frameworks are subject to the same DRF.
+ */
 import type { Quantities } from '../../../resources/quantities.js';
 import { withoutRank } from '../../demand/priorities.js';
 import { type TreeNode, VIRTUAL_LEAF } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
-import type { Board, Entry, UserQueue } from '../model.js';
+import type { SchedulerCache, Entry, UserQueue } from '../model.js';
 import { countedPart } from './open-offers.js';
 
 let nodeRow = new Float64Array(0);
 
-/** Share, grants and amounts of a node; valid until the next call. */
+/** Reads a sorter node from the engine as `[share, grants, ...amounts]`. The next call overwrites the array. */
 function readNode({ program }: AllocatorState, node: TreeNode): Float64Array {
   program.flush();
 
@@ -18,13 +21,13 @@ function readNode({ program }: AllocatorState, node: TreeNode): Float64Array {
   return nodeRow;
 }
 
-/** What a sorter counts for a node: tasks and open offers. */
+/** The resources that count for a sorter node: those of tasks and of unanswered offers. */
 export function heldByNode(state: AllocatorState, node: TreeNode): Quantities {
   const row = readNode(state, node);
   return new Map(state.encoding.kindNames().map((name, kind) => [name, row[2 + kind]!]));
 }
 
-/** The share of a node of a sorter, past use and weight included. Open offers count only in part. */
+/** The weighted share of a sorter node, including past use. Unanswered offers are discounted (open-offers.ts). */
 export function shareOfNode(state: AllocatorState, node: TreeNode, weight = 1): number {
   const share = readNode(state, node)[0]!;
   const offered = state.scheduler.openOffers?.get(node);
@@ -44,7 +47,7 @@ export function weightOf({ roleTree }: AllocatorState, node: TreeNode): number {
   return roleTree.get(path)?.weight ?? 1;
 }
 
-/** The largest part of the cluster that these amounts are. */
+/** The dominant share of these amounts: their largest fraction of any resource of the cluster. */
 export function dominantShare(
   { totals, settings }: AllocatorState,
   amounts: Iterable<readonly [string, number]>,
@@ -58,10 +61,10 @@ export function dominantShare(
   return share;
 }
 
-/** The share of a start with these amounts, by the kinds of its shape. */
+/** The dominant share of the tasks that start. `amounts` follows `Shape.kinds`. */
 export function shareOfStart(
   state: AllocatorState,
-  { names }: Board,
+  { names }: SchedulerCache,
   { shape }: Entry,
   amounts: readonly number[],
 ): number {

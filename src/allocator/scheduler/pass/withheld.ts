@@ -1,6 +1,6 @@
 /**
- * Withheld resources: what claims keep of the free ones. The engine makes offers without an end, so it does not see
- * them. Guarantees come first: nothing is withheld that they need.
+ * Hides the free resources that claims keep from the engine: a framework could hold an offer of them indefinitely.
+ * Quota guarantees come first, so resources that they need are never withheld.
  */
 import { subtractQuantities } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
@@ -9,24 +9,32 @@ import { sendOfferable } from '../../program/send.js';
 import type { AllocatorState } from '../../state.js';
 import { keyOf, lastOf, plannedAmounts } from '../cluster/pools.js';
 import { headroomOf } from '../cluster/quotas.js';
-import type { Board, ClaimPart, Row } from '../model.js';
+import type { SchedulerCache, ClaimPart, Row } from '../model.js';
 import { numberedPorts } from '../cluster/ports.js';
 
-/** Updates what is withheld on the rows that have changed. With guarantees, all rows with claims share the surplus. */
-export function withhold(state: AllocatorState, board: Board): void {
-  const { names, unsettled, free } = board;
+/**
+ * Recomputes the withheld resources of changed rows. With guarantees it recomputes all claimed rows, because together
+ * they may withhold only what the guarantees leave.
+ */
+export function withhold(state: AllocatorState, board: SchedulerCache): void {
+  const { names, staleWithheld, free } = board;
   const headroom = names.map((_, kind) => headroomOf(board, kind));
   const surplus = headroom.map((amount, kind) => (amount === 0 ? Infinity : Math.max(0, free[kind]! - amount)));
 
   const hasGuarantees = [...board.quotas.values()].some(({ guarantees }) => guarantees.some((amount) => amount > 0));
-  const rows = hasGuarantees ? board.rows.filter((row) => row.parts.length > 0 || unsettled.has(row)) : unsettled;
+  const rows = hasGuarantees
+    ? board.rows.filter((row) => row.parts.length > 0 || staleWithheld.has(row))
+    : staleWithheld;
   for (const row of rows) setWithheld(state, row.agent, keptBy(board, row, row.parts, surplus));
-  unsettled.clear();
+  staleWithheld.clear();
 }
 
-/** The free resources that these parts of a row keep. Of unreserved ones they take at most `surplus`, which shrinks. */
+/**
+ * The free resources that these claim parts keep on an agent. Unreserved amounts are capped by `surplus`, and
+ * subtracted from it.
+ */
 export function keptBy(
-  { names }: Board,
+  { names }: SchedulerCache,
   { pools, agent }: Row,
   parts: readonly ClaimPart[],
   surplus = names.map(() => Infinity),

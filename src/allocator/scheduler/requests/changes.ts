@@ -1,4 +1,4 @@
-/** Changes of a queue: requests that are stated or removed, and tasks that are offered, come back or end. */
+/** Updates a client's queue when requests are submitted or removed, and when tasks are offered, declined or end. */
 import { invalid } from '../../../base/errors.js';
 import { withFields } from '../../../base/with-fields.js';
 import { modelPattern } from '../../../resources/devices.js';
@@ -45,7 +45,7 @@ export function queueOf({ scheduler }: AllocatorState, client: Client): Queue {
   return queue;
 }
 
-/** Throws MeteError. */
+/** Validates the queue fields of a request. Throws MeteError. */
 function checkFields({ gang, resources }: RequestRecord, fields: QueueFields): void {
   const { layout, surplus, gpuModel, ports = [], isService } = fields;
   if (ports.length > 0 && !resources.has('ports') && layout?.perAgent?.['ports'] === undefined) {
@@ -69,8 +69,8 @@ function checkFields({ gang, resources }: RequestRecord, fields: QueueFields): v
 }
 
 /**
- * Adds or replaces a request. Returns whether its tasks are as before; if not, its open offers must be withdrawn.
- * Throws MeteError before anything changes.
+ * Adds or replaces a request. Returns false if it is new or its tasks have changed; its unanswered offers must then be
+ * rescinded. Throws MeteError before anything changes.
  */
 export function putRequest(
   state: AllocatorState,
@@ -121,7 +121,7 @@ export function putRequest(
     addTimes(launched, record.offered, -1);
     record.queued = withFields(queued, placesAfterRequest(former, queued, launched));
   }
-  // The framework has not yet learned of the latest ends if it counts more tasks than there are.
+  // If the framework counts more running tasks than the scheduler, it has not seen the latest ends. Apply those again.
   const unknown = Math.min(endedOn.length, queued.running, queued.running + count - record.wanted - charged);
   if (queued.isLimited && unknown > 0) {
     record.queued = afterEnds(record.queued, unknown, { endedOn: endedOn.slice(-unknown) });
@@ -130,7 +130,7 @@ export function putRequest(
   return isSame;
 }
 
-/** Makes a checked request a record of the queue. Its services do not count until `setFields`. */
+/** Adds a validated request to the client's queue. Its running service instances are counted later, by `setFields`. */
 export function addRecord(
   state: AllocatorState,
   client: Client,
@@ -182,7 +182,7 @@ export function removeRecord(state: AllocatorState, record: QueuedRecord): void 
   if (--user.records === 0) users.delete(record.queued.user);
 }
 
-/** A client that states another demand, or is removed, has no queue. */
+/** Removes the queue of a client, because the client is removed or now states an ordinary demand. */
 export function dropQueue(state: AllocatorState, client: Client): void {
   const { byClient } = state.scheduler.queues;
   for (const record of byClient.get(client)?.byId.values() ?? []) removeRecord(state, record);
@@ -209,7 +209,7 @@ export function setFields(state: AllocatorState, record: QueuedRecord, fields: Q
   record.queued = fields;
 }
 
-/** Counts tasks as offered; a negative number as wanted again. */
+/** Moves tasks from wanted to offered. A negative number moves them back. */
 export function countOffer(state: AllocatorState, record: QueuedRecord, agentId: string, tasks: number): void {
   record.wanted -= tasks;
   const offered = (record.offered.get(agentId) ?? 0) + tasks;
@@ -218,7 +218,7 @@ export function countOffer(state: AllocatorState, record: QueuedRecord, agentId:
   recount(state, record);
 }
 
-/** Tasks of the request have got an offer. */
+/** Records that tasks of the request were offered, and charges them to their user. */
 export function noteServed(state: AllocatorState, record: QueuedRecord, offer: OpenOffer, tasks: number): void {
   const { agentId } = offer;
   if (record.queued.layout !== undefined) {
@@ -235,8 +235,8 @@ export function noteServed(state: AllocatorState, record: QueuedRecord, offer: O
 }
 
 /**
- * A task has ended. Its framework learns that only after the next run. So if the end lets another task of the request
- * start, the place is held until the framework has learned it.
+ * Records the end of a task. The framework learns of it only after the next allocation run. So if the end allows
+ * another task of the request to start, the freed resources are kept for that task until the framework asks.
  */
 export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId: string, taskId: string | null): void {
   const { isService, isLimited, endedOn } = record.queued;
@@ -249,8 +249,8 @@ export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId
 }
 
 /**
- * The fields after the end of some tasks, with these changes. It is not known which ones have ended, so they take an
- * equal part of the surplus. This runs for each task, and spreads are slow in Node 20.
+ * A copy of the fields with `changes` applied, and `ended` fewer running tasks. Which tasks have ended is unknown, so
+ * `surplus` shrinks in proportion. Uses `Object.assign` since this runs for each task, and spreads are slow in Node 20.
  */
 function afterEnds(queued: QueueFields, ended: number, changes: Partial<QueueFields>): QueueFields {
   const running = Math.max(0, queued.running - ended);
@@ -262,7 +262,7 @@ function afterEnds(queued: QueueFields, ended: number, changes: Partial<QueueFie
   return Object.assign(fields, { surplus: Object.fromEntries(surplus) });
 }
 
-/** Call it after every change of a record. */
+/** Updates what the record's user is charged, and marks the record as changed. Call it after every change. */
 export function recount(state: AllocatorState, record: QueuedRecord): void {
   const { queued, count, wanted, client, resources } = record;
   const charged = queued.isService ? 0 : queued.running + count - wanted;

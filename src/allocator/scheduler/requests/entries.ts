@@ -1,6 +1,6 @@
 /**
- * The adapter from requests to entries. Requests of a queue and stated requests with a duration become the same
- * entries; the scheduler knows no other difference between them.
+ * Keeps the cache's entries in step with the requests. Queued jobs and stated requests with a duration become the same
+ * kind of entry, so the rest of the scheduler treats them alike.
  */
 import { containsQuantities } from '../../../resources/quantities.js';
 import { amountsFor } from '../../../resources/task-resources.js';
@@ -9,9 +9,9 @@ import type { Client, RequestRecord } from '../../model.js';
 import type { AllocatorState } from '../../state.js';
 import { claimOf, endClaim, setPlaces } from '../claims/claims.js';
 import { isEnough, roomOn } from '../cluster/filters.js';
-import type { Board, Entry, Lane, Shape } from '../model.js';
+import type { SchedulerCache, Entry, TaskClass, Shape } from '../model.js';
 import { delayOf } from '../order.js';
-import { joinLane, type LaneKeys, leaveLane } from './lanes.js';
+import { joinClass, type ClassKeys, leaveClass } from './task-classes.js';
 import { isQueued, tasksByAgent, tierOf } from './records.js';
 import { shapeOf } from './shapes.js';
 
@@ -21,7 +21,7 @@ export function statedRequests({ demand, role, framework }: Client): RequestReco
   return waiting.length > 0 && role.frameworks.isActive(framework.id) ? waiting : [];
 }
 
-/** Whether the request has rules for single agents, which no other request shares. */
+/** Whether the request needs a task class of its own, because it has per-agent state such as excluded agents. */
 export function isUnique(record: RequestRecord): boolean {
   if (!isQueued(record)) return true;
 
@@ -30,20 +30,20 @@ export function isUnique(record: RequestRecord): boolean {
   return isService || maxPerAgent !== null || listed > 0 || record.queued.ports !== undefined;
 }
 
-function keysOf(board: Board, { record, shape, client, tier, serial }: Entry): LaneKeys {
+function keysOf(board: SchedulerCache, { record, shape, client, tier, serial }: Entry): ClassKeys {
   const { constraints, agentId, near } = record;
   const user = isQueued(record) ? record.queued.user : null;
   const special = shape.kinds?.filter((kind, at) => board.isSpecial[kind]! && shape.least[at]! > 0);
 
   const queue = JSON.stringify([client.index, tier, user]);
-  const line = queue + JSON.stringify([constraints, agentId, special]);
+  const claimGroup = queue + JSON.stringify([constraints, agentId, special]);
   const own = isUnique(record) ? serial : null;
   const { kinds, amounts, together, lacks, gpuModel, isProtected } = shape;
   const layout = isQueued(record) ? record.queued.layout : null;
   const lane =
-    line +
+    claimGroup +
     JSON.stringify([kinds, amounts, record.durationMs, together, near, lacks, own, layout, gpuModel, isProtected]);
-  return { user, queue, line, lane };
+  return { user, queue, claimGroup, lane };
 }
 
 function niceOf(record: RequestRecord): number {
@@ -68,12 +68,12 @@ function newEntry({ settings }: AllocatorState, client: Client, record: RequestR
   };
 }
 
-/** Adds or updates the entry of a request that waits, or keeps a place. */
-export function putEntry(state: AllocatorState, board: Board, client: Client, record: RequestRecord): Entry {
+/** Adds or updates the entry of a request that waits, or for which resources are kept. */
+export function putEntry(state: AllocatorState, board: SchedulerCache, client: Client, record: RequestRecord): Entry {
   const { serial, sinceMs } = record.identity!;
   const shape = shapeOf(board, client, record);
 
-  // A request with another age or nice value, or a gang of another size, has another place in the order.
+  // Age, nice value and gang size determine the sort order. If one has changed, the entry is created again.
   const known = board.entries.get(serial);
   const keepsOrder =
     known?.sinceMs === sinceMs && known.nice === niceOf(record) && known.shape.together === shape.together;
@@ -93,36 +93,36 @@ export function putEntry(state: AllocatorState, board: Board, client: Client, re
     return entry;
   }
 
-  const lane = moveToLane(board, entry);
-  if (isUpdatedFramework || isUnique(record) || lane.hasRoom === null) reviewLane(state, board, lane);
+  const lane = moveToClass(board, entry);
+  if (isUpdatedFramework || isUnique(record) || lane.hasRoom === null) reviewClass(state, board, lane);
   return entry;
 }
 
-/** A request keeps its claim when it moves to another lane of its line. */
-function moveToLane(board: Board, entry: Entry): Lane {
+/** Moves an entry to the task class that matches its current shape. It keeps its claim if it is the first there. */
+function moveToClass(board: SchedulerCache, entry: Entry): TaskClass {
   const keys = keysOf(board, entry);
   if (entry.lane?.key === keys.lane) return entry.lane;
 
   const claim = claimOf(entry);
-  if (entry.lane !== null) leaveLane(board, entry);
+  if (entry.lane !== null) leaveClass(board, entry);
 
-  const lane = joinLane(board, entry, keys);
+  const lane = joinClass(board, entry, keys);
   if (claim === null) return lane;
 
-  // The claim is for the head of a lane. Behind an equal request, it would keep that one from starting.
-  lane.line.claim = claim;
-  board.unchosen.add(claim);
+  // Only the first request of a class may hold a claim. Otherwise the claim would block the equal request before it.
+  lane.claimGroup.claim = claim;
+  board.unassigned.add(claim);
   if (lane.entries[0] !== entry) endClaim(board, claim);
   return lane;
 }
 
-function stopWaiting(board: Board, entry: Entry): void {
+function stopWaiting(board: SchedulerCache, entry: Entry): void {
   const claim = claimOf(entry);
   if (entry.lane !== null && claim !== null) endClaim(board, claim);
-  if (entry.lane !== null) leaveLane(board, entry);
+  if (entry.lane !== null) leaveClass(board, entry);
 }
 
-export function removeEntry(board: Board, serial: number): void {
+export function removeEntry(board: SchedulerCache, serial: number): void {
   const entry = board.entries.get(serial);
   if (entry === undefined) return;
 
@@ -131,10 +131,10 @@ export function removeEntry(board: Board, serial: number): void {
   board.entries.delete(serial);
 }
 
-/** Works out which agents a lane excludes and avoids. It is then examined on all agents. */
-export function reviewLane(state: AllocatorState, board: Board, lane: Lane): void {
+/** Recomputes which agents a class excludes and avoids. The next scan then tries it on all agents. */
+export function reviewClass(state: AllocatorState, board: SchedulerCache, lane: TaskClass): void {
   const { record, client } = lane.entries[0]!;
-  lane.isFresh = true;
+  lane.needsFullSearch = true;
   lane.hasRoom = null;
   if (!isQueued(record)) {
     lane.excluded = declinedAgents(state, client, record);
@@ -150,7 +150,7 @@ export function reviewLane(state: AllocatorState, board: Board, lane: Lane): voi
   lane.mayAvoid = hasFailures && !isService;
   if (!hasFailures && lane.avoided.size === 0) return;
 
-  // A service only prefers other agents: it must not lose its place to wait for one.
+  // For a service, avoidance is only a preference: it must not stay down while it waits for a better agent.
   lane.avoided = new Set(isService ? [...failing, ...avoided] : []);
   if (isService) return;
 

@@ -6,10 +6,13 @@ import { equalQuantities } from '../../../resources/quantities.js';
 import type { Client, RequestRecord } from '../../model.js';
 import type { AllocatorState } from '../../state.js';
 
-/** Gives each request with a duration an identity: that of the request before with its id, or with equal tasks. */
+/**
+ * Gives each request with a duration the identity of its match in the previous demand (same id and tasks), or a new
+ * one.
+ */
 export function assignIdentities(state: AllocatorState, client: Client, demand: readonly RequestRecord[]): void {
   const { scheduler, clockMs } = state;
-  /** By id; '' has those without one. */
+  /** The previous requests by id. Those without an id are under ''. */
   let before: Map<string, RequestRecord[]> | undefined;
   for (const request of demand) {
     if (request.durationMs === undefined || request.identity !== undefined) continue;
@@ -21,7 +24,7 @@ export function assignIdentities(state: AllocatorState, client: Client, demand: 
       const sinceMs = (request.id === undefined ? undefined : candidates[0]?.identity!.sinceMs) ?? clockMs;
       request.identity = { serial: scheduler.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
     } else {
-      // Without an id, a request that was met stands for other tasks now.
+      // If a request without an id was already satisfied, an equal one is for new tasks, and its wait starts now.
       const isAgain = request.id === undefined && same.wanted === 0;
       request.identity = { ...same.identity!, ...(isAgain ? { sinceMs: clockMs, servedUntilMs: null } : {}) };
     }

@@ -1,15 +1,16 @@
 /**
- * The places of services (law 8 of docs/run/queue.md). Only this file changes them; claims and preemption read them.
+ * Places: the resources that are kept for an ended instance of a service until it restarts (docs/run/queue.md, law 8).
+ * Only this file changes them; claims and preemption read them.
  *
- * A place belongs to an instance, which its latest task identifies. It begins when that task ends, and lasts as long as
- * the framework names the task. It does not matter whether the framework knows of the end, so a request that crosses an
- * end loses nothing. An open offer stands in for a place on its agent.
+ * A place is identified by the instance's latest task. It begins when that task ends, and lasts as long as the
+ * framework lists the task, as running or as ended. So an update of the request that races with the end loses no place.
+ * While an offer on the same agent is unanswered, that offer holds the resources instead.
  */
 import type { QueuedRecord, QueueFields } from './records.js';
 
 type Places = Pick<QueueFields, 'keptOn' | 'keptFor'>;
 
-/** Returns false if the agent has none left. */
+/** Decrements the count of an agent. Returns false if it was not positive. */
 function takeOne(counts: Map<string, number>, agentId: string): boolean {
   const left = counts.get(agentId) ?? 0;
   counts.set(agentId, left - 1);
@@ -24,7 +25,10 @@ export function openPlaces({ queued: { keptOn }, offered }: QueuedRecord): reado
   return keptOn.filter((agentId) => !takeOne(left, agentId));
 }
 
-/** `taskId` is null if the task leaves no place. A framework that names no tasks states its places itself. */
+/**
+ * The places after a task has ended. `taskId` is null if nothing should be kept for it. Without `keptFor`, every end
+ * adds a place, and the framework's next request replaces the list.
+ */
 export function placesAfterEnd(
   { keptOn, keptFor, runningTasks }: QueueFields,
   taskId: string | null,
@@ -37,8 +41,9 @@ export function placesAfterEnd(
 }
 
 /**
- * The places when a request is stated again. Those of the framework count only for ends that the scheduler has missed,
- * as before a failover. `launched`: the tasks that were launched since the last request, by agent.
+ * Merges the scheduler's places with those in an updated request. The framework's count only for ends that the
+ * scheduler has not seen, such as those before a failover. `launched` counts the launches since the last update, by
+ * agent.
  */
 export function placesAfterRequest(former: Places, stated: QueueFields, launched: Map<string, number>): Places {
   const { keptOn, keptFor = [], runningTasks = [] } = stated;
@@ -52,7 +57,7 @@ export function placesAfterRequest(former: Places, stated: QueueFields, launched
     else if (!takeOne(launched, agentId)) unused.push(agentId);
   }
 
-  // An offer is for any instance. One that has started in the place of another leaves its own to that one.
+  // Any instance may use an offer. If instance A has started in the place of B, then B inherits the place of A.
   for (const [taskId, agentId] of places) {
     if (unused.length > 0 && takeOne(launched, agentId)) places.set(taskId, unused.pop()!);
   }

@@ -1,4 +1,4 @@
-/** Takes the queues into snapshots, and restores them. */
+/** Saves the queues in allocator snapshots, and restores them. */
 import { quantitiesFromRecord, quantitiesToRecord } from '../../../resources/quantities.js';
 import { checkRequest } from '../../demand/demand-checks.js';
 import { stateOf } from '../../demand/demand.js';

@@ -4,53 +4,61 @@
  */
 import type { Client, RequestRecord, RequestIdentity } from '../../model.js';
 
-/** How tasks take agents if their amounts do not say it all. */
+/** Per-agent requirements of a request, as with Slurm's `--nodes` and `--exclusive`. */
 export interface LayoutFields {
-  /** They take at least this of each of their agents. */
+  /** The minimum amounts that the tasks take on each agent that they use. */
   readonly perAgent?: Readonly<Record<string, number>>;
-  /** The resources of which they take all that services leave. */
+  /** The resources of which the tasks take an agent's whole amount, except what services use. */
   readonly whole?: readonly string[];
-  /** With `minAgents`, the tasks of a gang share so many agents. Otherwise each has one to itself. */
+  /** The range for the number of agents that a gang spans. Without `minAgents`, each task gets its own agent. */
   readonly minAgents?: number;
   readonly maxAgents?: number;
 }
 
 /** What a queued request has in addition to its tasks. Agents are given by id. */
 export interface QueueFields {
-  /** The users of a role share it fairly. */
+  /** The owner of the job. Users within a role are ordered by their dominant shares. */
   readonly user: string;
   readonly sinceMs: number;
   /** Launched tasks that have not ended. */
   readonly running: number;
-  /** Its tasks never end. They come before others of their priority, and are spread over the agents. */
+  /** A service runs indefinitely. It comes before batch work of its priority, and is spread over the agents. */
   readonly isService: boolean;
-  /** Further tasks wait for the end of a running one. */
+  /** Whether further tasks become ready when a running one ends, as with a limit on parallelism. */
   readonly isLimited: boolean;
   readonly maxPerAgent: number | null;
   /** The agent of each running task, for a service or with `maxPerAgent`. */
   readonly runningOn: readonly string[];
-  /** The places of a service (places.ts): the agent of each, and the task that has left it. */
+  /** The places of a service (places.ts) as parallel lists: the agent id, and the id of the task that ended there. */
   readonly keptOn: readonly string[];
   readonly keptFor?: readonly string[];
-  /** With `keptFor`: the tasks that leave a place when they end. */
+  /** With `keptFor`: the ids of the running tasks whose resources are kept for a restart when they end. */
   readonly runningTasks?: readonly string[];
   /** Among the requests of its user and tier, a lower value comes first; default: 0. */
   readonly nice?: number;
-  /** Its tasks cannot be preempted from their start on. */
+  /** Whether the tasks are protected from preemption when they start. */
   readonly isProtected?: boolean;
-  /** With `isLimited`: the agents of ended tasks that the framework still counts as running. Their places are held. */
+  /**
+   * With `isLimited`: the agents of ended tasks that the framework still counts as running. The freed resources are
+   * kept for the next tasks.
+   */
   readonly endedOn: readonly string[];
-  /** Not used if another agent could run a task. */
+  /** Agents that are used only if no other agent could run a task. */
   readonly avoided: readonly string[];
-  /** Like `avoided`, oldest first. If no other agent could run a task, the older ones are used. */
+  /**
+   * Agents on which tasks have failed, oldest failure first. They are avoided; if none else is left, the oldest is
+   * used.
+   */
   readonly failedOn: readonly string[];
   readonly excluded: readonly string[];
   readonly layout?: LayoutFields;
-  /** With a layout: what its tasks that run or are offered hold together beyond their amounts. */
+  /**
+   * With a layout: the total that running and offered tasks hold beyond their own needs, such as the rest of an agent.
+   */
   readonly surplus?: Readonly<Record<string, number>>;
-  /** Only GPUs of this model count. */
+  /** The required GPU model; absent: any. */
   readonly gpuModel?: string;
-  /** The numbers that some ports of each task must have. */
+  /** The fixed port numbers that each task needs. */
   readonly ports?: readonly number[];
 }
 
@@ -58,51 +66,51 @@ export interface QueuedRecord extends RequestRecord {
   readonly id: string;
   readonly client: Client;
   readonly identity: RequestIdentity;
-  /** 0 <= wanted <= count; the difference is the sum of `offered`. */
+  /** The requested number of tasks. It equals `wanted` plus the sum of `offered`. */
   count: number;
   queued: QueueFields;
   /** Tasks in unanswered offers, or launched since the request was last stated, by agent. */
   readonly offered: Map<string, number>;
-  /** The number of its tasks in `QueueUser.held`: those that run or are offered; 0 for a service. */
+  /** The number of running or offered tasks that are counted in `QueueUser.held`; 0 for a service. */
   charged: number;
-  /** Its `surplus` as that is counted in `QueueUser.held`. */
+  /** The value of `queued.surplus` that is currently counted in `QueueUser.held`. */
   chargedSurplus: ReadonlyMap<string, number> | null;
 }
 
 export interface QueueUser {
-  /** The number of its records, at least 1. */
+  /** The number of the user's requests in the queue, at least 1. */
   records: number;
-  /** What its tasks hold, except services, in thousandths by name. */
+  /** The resources that the user's batch tasks hold, in thousandths by name. */
   readonly held: Map<string, number>;
-  /** When one of its tasks was last offered, or has ended. */
+  /** When a task of the user was last offered or ended. */
   servedMs: number;
 }
 
 export interface Queue {
-  /** The same records, by id and by serial number. */
+  /** All requests of the queue, indexed by id and by serial number. */
   readonly byId: Map<string, QueuedRecord>;
   readonly bySerial: Map<number, QueuedRecord>;
   readonly users: Map<string, QueueUser>;
-  /** What the running tasks of its services use, by name. */
+  /** The resources that the queue's running services use, by name. */
   readonly services: Map<string, number>;
   /** Agents that all requests avoid, each with the reason. */
   failing: ReadonlyMap<string, string>;
-  /** The client as the entries of the scheduler assume it. */
+  /** The client's state at the last pass. If it changes, all entries of the queue are updated. */
   isActive: boolean;
   capabilities: ReadonlySet<string>;
 }
 
 export class QueueTable {
   readonly byClient = new Map<Client, Queue>();
-  /** Records that want tasks or keep a place, of active clients. Complete when `changed` is empty. */
+  /** The requests of active clients that want tasks or have resources kept. Up to date only when `changed` is empty. */
   readonly waiting = new Set<QueuedRecord>();
   /** Records that were added, changed or removed since the last run. */
   readonly changed = new Set<QueuedRecord>();
-  /** Those of `waiting` that keep a place. */
+  /** The `waiting` requests for which resources are kept after a task has ended. */
   readonly keepers = new Set<QueuedRecord>();
   /** What the running tasks of services use, by agent and name. */
   readonly services = new Map<string, Map<string, number>>();
-  /** For each fixed port, the number of records that name it. */
+  /** For each fixed port, the number of requests that need it. */
   readonly fixedPorts = new Map<number, number>();
 }
 
@@ -114,24 +122,24 @@ export function keepsPlace({ queued }: QueuedRecord): boolean {
   return queued.keptOn.length + queued.endedOn.length > 0;
 }
 
-/** Higher tiers come first in a role: by priority, then services. */
+/** The tier of a request; higher tiers come first in a role. Each priority has two: services above batch work. */
 export function tierOf(record: RequestRecord): number {
   return 2 * (record.priority ?? 0) + Number(isQueued(record) && record.queued.isService);
 }
 
-/** The numbers of its tasks that run or are offered, for a service or with `maxPerAgent`. */
+/** The request's running or offered tasks by agent id. Tracked only for a service or with `maxPerAgent`. */
 export function tasksByAgent({ offered, queued }: QueuedRecord): Map<string, number> {
   const tasks = new Map(offered);
   for (const agentId of queued.runningOn) tasks.set(agentId, (tasks.get(agentId) ?? 0) + 1);
   return tasks;
 }
 
-/** The request of a task. Tasks are named after it: `ID.N`. */
+/** The id of a task's request. Tasks are named `ID.N`. */
 export function requestOfTask(taskName: string): string {
   return taskName.slice(0, taskName.lastIndexOf('.'));
 }
 
-/** Adds amounts so many times. Names with a sum of 0 are removed. */
+/** Adds `times * amounts` to `sum`. Names with a sum of 0 are removed. */
 export function addTimes(sum: Map<string, number>, amounts: ReadonlyMap<string, number>, times: number): void {
   for (const [name, amount] of amounts) {
     const total = (sum.get(name) ?? 0) + times * amount;

@@ -1,16 +1,16 @@
-/** The shape of a request: what its tasks need, by the kinds of a board. */
+/** Converts a request to its shape: the requirements of one task, with resource names replaced by their indexes. */
 import { quantitiesFromRecord } from '../../../resources/quantities.js';
 import { topLevelRole } from '../../../resources/role-name.js';
 import type { Client, RequestRecord } from '../../model.js';
 import { lacksOf } from '../../program/send.js';
-import type { Board, Shape } from '../model.js';
+import type { SchedulerCache, Shape } from '../model.js';
 import { isQueued, type LayoutFields } from './records.js';
 
 type Needs = Pick<Shape, 'kinds' | 'amounts' | 'least' | 'layout'>;
 
 const NO_PORTS: readonly number[] = [];
 
-function plainNeeds({ names }: Board, { resources }: RequestRecord): Needs {
+function plainNeeds({ names }: SchedulerCache, { resources }: RequestRecord): Needs {
   const needs = [...resources].map(([name, amount]) => ({ kind: names.indexOf(name), amount }));
   needs.sort((a, b) => a.kind - b.kind);
 
@@ -19,7 +19,7 @@ function plainNeeds({ names }: Board, { resources }: RequestRecord): Needs {
   return { kinds, amounts, least: amounts, layout: null };
 }
 
-function needsWithLayout({ names }: Board, { resources, wanted }: RequestRecord, fields: LayoutFields): Needs {
+function needsWithLayout({ names }: SchedulerCache, { resources, wanted }: RequestRecord, fields: LayoutFields): Needs {
   const { whole = [], minAgents, maxAgents = Infinity } = fields;
   const perAgent = quantitiesFromRecord(fields.perAgent ?? {});
   const needed = [...resources.keys(), ...[...perAgent].flatMap(([name, amount]) => (amount > 0 ? [name] : []))];
@@ -37,7 +37,7 @@ function needsWithLayout({ names }: Board, { resources, wanted }: RequestRecord,
   };
 }
 
-export function shapeOf(board: Board, client: Client, record: RequestRecord): Shape {
+export function shapeOf(board: SchedulerCache, client: Client, record: RequestRecord): Shape {
   const queued = isQueued(record) ? record.queued : null;
   const needs =
     queued?.layout === undefined ? plainNeeds(board, record) : needsWithLayout(board, record, queued.layout);
@@ -56,7 +56,7 @@ export function shapeOf(board: Board, client: Client, record: RequestRecord): Sh
     together: record.gang === true ? record.wanted : 1,
     maxPerAgent: queued?.maxPerAgent ?? Infinity,
     isService: queued?.isService ?? false,
-    // A stated demand does not say which labels its tasks will have.
+    // A stated demand does not say whether its tasks will have labels against preemption, so assume that they do.
     isProtected: queued === null || queued.isProtected === true,
     lacks: lacksOf(client.framework, client.role.name),
     quotaRole: topLevelRole(client.role.name),

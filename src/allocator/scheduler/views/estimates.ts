@@ -1,6 +1,6 @@
 /**
- * Estimated starts. They are computed on request and decide nothing: the waiting requests are booked in their order on
- * a copy of the rows, each behind all that are booked before it. Starts in gaps are not foreseen.
+ * Estimates when waiting requests will start. Estimates are computed on demand, and affect no decision. The requests
+ * are placed in scheduling order on a copy of the rows, each after those before it. Backfill is not predicted.
  */
 import type { AllocatorState } from '../../state.js';
 import { claimOf } from '../claims/claims.js';
@@ -8,27 +8,27 @@ import { LATE_MS, placementsOf, soonestSlots } from '../claims/soonest.js';
 import { hasRoom } from '../cluster/filters.js';
 import { needOn } from '../cluster/needs.js';
 import { amountsOn, claimsOnQuota, quotaStartMs } from '../cluster/quotas.js';
-import type { Board, Entry, Estimate, Lane, Placement, Row, UserQueue } from '../model.js';
+import type { SchedulerCache, Entry, Estimate, TaskClass, Placement, Row, UserQueue } from '../model.js';
 import { isBefore } from '../order.js';
 import { shareOfStart } from '../pass/shares.js';
-import { Turns } from '../pass/turns.js';
+import { FairQueue } from '../pass/fair-queue.js';
 
-/** An estimate visits at most so many rows, in at most so many turns. Requests after these have no estimate. */
+/** Work limits of one estimation: rows read, and requests attempted. Requests beyond them get no estimate. */
 const MOST_ROWS = 100_000;
-const MOST_TURNS = 1000;
+const MAX_ATTEMPTS = 1000;
 
-/** The tasks of an array that are booked in one turn. */
-const TASKS_PER_TURN = 64;
+/** The most tasks of an array that one attempt places. */
+const TASKS_PER_ATTEMPT = 64;
 
-/** The rows, with the starts that are booked so far. */
+/** A copy of the rows on which future starts are booked. */
 export class Forecast {
   private readonly rows: Row[];
   private readonly positions = new Map<Row, number>();
   private readonly booked = new Set<Row>();
 
-  /** `more` are rows of agents that do not exist. */
+  /** `more` adds hypothetical agents, for what-if questions. */
   constructor(
-    private readonly board: Board,
+    private readonly board: SchedulerCache,
     private readonly nowMs: number,
     more: readonly Row[] = [],
   ) {
@@ -37,7 +37,7 @@ export class Forecast {
   }
 
   /** Books the first tasks of a request; null if no time is known at which they fit. */
-  place(entry: Entry, lane: Lane, count: number): (Estimate & { readonly booked: readonly Placement[] }) | null {
+  place(entry: Entry, lane: TaskClass, count: number): (Estimate & { readonly booked: readonly Placement[] }) | null {
     const { board, nowMs, rows } = this;
     const any = (): boolean => true;
     const search = { lane, nowMs, rows, count, usesEstimates: true, isAllowed: any, isPreferred: any };
@@ -66,8 +66,8 @@ export class Forecast {
     return { startMs, tasks, rows: first.map(({ row }) => row), isAfterOthers, booked };
   }
 
-  /** The tasks count as running from now until their end, so that nothing is booked before them. */
-  book(lane: Lane, { row, tasks }: Placement, startMs: number): void {
+  /** Books tasks as if they ran from now until their end, so that later requests cannot be placed before them. */
+  book(lane: TaskClass, { row, tasks }: Placement, startMs: number): void {
     const position = this.positions.get(row) ?? row.rank;
     const before = this.rows[position]!;
     const amounts = before.free.map(() => 0);
@@ -83,7 +83,7 @@ export class Forecast {
     this.booked.add(after);
   }
 
-  /** Books the claims for starts that are chosen. */
+  /** Books the `start` claims whose request satisfies `isChosen`. */
   bookClaims(isChosen: (owner: Entry) => boolean): void {
     for (const { owner, parts, fromMs } of this.board.claims) {
       if (isChosen(owner)) for (const part of parts) this.book(owner.lane!, part, Math.max(fromMs, this.nowMs));
@@ -91,39 +91,39 @@ export class Forecast {
   }
 }
 
-function mostTurns({ rows }: Board): number {
-  return Math.min(MOST_TURNS, Math.ceil(MOST_ROWS / Math.max(1, rows.length)));
+function maxAttempts({ rows }: SchedulerCache): number {
+  return Math.min(MAX_ATTEMPTS, Math.ceil(MOST_ROWS / Math.max(1, rows.length)));
 }
 
-/** A quick test for a waiting request: so many of its user come first that `bookInOrder` ends before it. */
-export function isOutOfReach(board: Board, entry: Entry): boolean {
-  const { entries, line } = entry.lane!;
-  const most = mostTurns(board);
-  const beyond = [entries[most], line.queue.lanes[most]?.entries[0]];
+/** Whether the request is so far back in its user's queue that `bookInOrder` would hit its work limit first. */
+export function isOutOfReach(board: SchedulerCache, entry: Entry): boolean {
+  const { entries, claimGroup } = entry.lane!;
+  const most = maxAttempts(board);
+  const beyond = [entries[most], claimGroup.queue.lanes[most]?.entries[0]];
   return claimOf(entry) === null && beyond.some((other) => other !== undefined && isBefore(other, entry));
 }
 
-/** The requests of a user and tier in their order, at most so many. */
+/** The first `most` requests of a user's queue, in scheduling order. */
 export function firstOfQueue({ lanes }: UserQueue, most: number): Entry[] {
   const entries = lanes.slice(0, most).flatMap((lane) => lane.entries.slice(0, most));
   return entries.sort((a, b) => (isBefore(a, b) ? -1 : 1)).slice(0, most);
 }
 
 /**
- * Books the waiting requests without a claim, in their order, until `isDone` says so for the next one. Returns their
- * estimates, and whether it has come that far.
+ * Books the waiting requests without a claim in scheduling order, and stops before the first that satisfies `isDone`.
+ * Returns their estimates, and whether that request was reached within the work limit.
  */
 export function bookInOrder(
   state: AllocatorState,
-  board: Board,
+  board: SchedulerCache,
   forecast: Forecast,
   isDone: (next: Entry) => boolean,
 ): { readonly starts: Map<number, Estimate>; readonly isReached: boolean } {
-  const most = mostTurns(board);
+  const most = maxAttempts(board);
   const lists = new Map<UserQueue, Entry[]>();
-  const turns = new Turns(state, board, (cursor) => {
+  const fairQueue = new FairQueue(state, board, (cursor) => {
     const { queue, at } = cursor;
-    // Most users get no turn, so only their first request is looked up.
+    // Most users are never reached, so sort a user's requests only when the second one is needed.
     if (at === 0) return queue.lanes[0]!.entries[0]!;
     if (!lists.has(queue)) lists.set(queue, firstOfQueue(queue, most));
     return lists.get(queue)![at] ?? null;
@@ -131,20 +131,24 @@ export function bookInOrder(
 
   const starts = new Map<number, Estimate>();
   const left = new Map<Entry, number>();
-  for (let count = 0, turn = turns.next(); turn !== null && count < most; count++, turn = turns.next()) {
-    const { entry, cursor } = turn;
+  for (
+    let count = 0, attempt = fairQueue.next();
+    attempt !== null && count < most;
+    count++, attempt = fairQueue.next()
+  ) {
+    const { entry, cursor } = attempt;
     if (isDone(entry)) return { starts, isReached: true };
 
     const lane = entry.lane!;
     const isClaimed = (claimOf(entry)?.parts.length ?? 0) > 0;
     const wanted = left.get(entry) ?? entry.left - (isClaimed ? lane.together : 0);
-    const tasks = lane.together > 1 ? wanted : Math.min(wanted, TASKS_PER_TURN);
+    const tasks = lane.together > 1 ? wanted : Math.min(wanted, TASKS_PER_ATTEMPT);
     const estimate = tasks > 0 && hasRoom(board, lane) ? forecast.place(entry, lane, tasks) : null;
     if (estimate !== null && !isClaimed && !starts.has(entry.serial)) starts.set(entry.serial, estimate);
 
     if (estimate !== null) {
       const amounts = amountsOn(board, lane, estimate.booked);
-      turns.charge(entry.shape, shareOfStart(state, board, entry, amounts), amounts);
+      fairQueue.charge(entry.shape, shareOfStart(state, board, entry, amounts), amounts);
     }
     left.set(entry, estimate?.booked.reduce((rest, one) => rest - one.tasks, wanted) ?? 0);
     if (left.get(entry) === 0) cursor.at++;
@@ -153,17 +157,17 @@ export function bookInOrder(
 }
 
 /** The estimates of the requests without a claim, by serial number. They are kept for an allocation interval. */
-export function estimatesOf(state: AllocatorState, board: Board): ReadonlyMap<number, Estimate> {
+export function estimatesOf(state: AllocatorState, board: SchedulerCache): ReadonlyMap<number, Estimate> {
   const { clockMs, settings } = state;
   const known = board.estimates;
-  const isCheap = board.rows.length * board.entries.size <= MOST_TURNS;
+  const isCheap = board.rows.length * board.entries.size <= MAX_ATTEMPTS;
   const isRecent = known !== null && !isCheap && clockMs - known.atMs < settings.allocationIntervalMs;
-  if (known !== null && (known.round === board.round || isRecent)) return known.starts;
+  if (known !== null && (known.scan === board.scan || isRecent)) return known.starts;
 
   const forecast = new Forecast(board, clockMs);
   forecast.bookClaims(() => true);
 
   const { starts } = bookInOrder(state, board, forecast, () => false);
-  board.estimates = { atMs: clockMs, round: board.round, starts };
+  board.estimates = { atMs: clockMs, scan: board.scan, starts };
   return starts;
 }

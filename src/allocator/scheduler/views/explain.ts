@@ -1,4 +1,4 @@
-/** What keeps one queued request from starting. It reads what the last pass has left, and plans nothing. */
+/** Explains why a queued request has not started, for `mete why`. It reads the result of the last pass. */
 import { compareRequest } from '../../demand/stated-demand.js';
 import type { AllocatorState } from '../../state.js';
 import { hasReservations } from '../claims/choice.js';
@@ -20,14 +20,14 @@ import { freeGpusOfModel, gpusOfModel, tasksWithGpus, usesSomeGpus } from '../cl
 import { needOn } from '../cluster/needs.js';
 import { poolsFor, sumOf } from '../cluster/pools.js';
 import { claimsOnQuota, exceedsLimit, isShortOf, quotaRoomNow, quotaRoomOf } from '../cluster/quotas.js';
-import type { Board, Entry, Lane, Row } from '../model.js';
+import type { SchedulerCache, Entry, TaskClass, Row } from '../model.js';
 import { shareOfUser } from '../pass/shares.js';
 import type { QueuedRecord } from '../requests/records.js';
 import { entryOf, startsBefore } from './view.js';
 import { isFeasible } from './what-if.js';
 import { jobOfRequest } from '../../../base/request-id.js';
 
-/** Another request, and whose it is. */
+/** Identifies a request and its client. */
 export interface RequestName {
   readonly frameworkId: string;
   readonly role: string;
@@ -37,43 +37,43 @@ export interface RequestName {
 export interface QueueExplanation {
   /** The request is for more than the quota limit of its role. */
   readonly exceedsLimit: boolean;
-  /** That limit leaves too little for it now. */
+  /** The unused part of the quota limit is too small for the request. */
   readonly lacksQuota: boolean;
-  /** The request for which the rest of that limit is held. */
+  /** The other request that has claimed the unused part of the quota limit. */
   readonly quotaHeldFor: RequestName | null;
-  /** No suitable agent has its fixed ports, or enough GPUs of its model. */
+  /** No suitable agent has the request's fixed ports; or none has enough GPUs of its model. */
   readonly lacksPorts: boolean;
   readonly lacksModel: boolean;
-  /** It is a gang, and `maxPerAgent` allows too few tasks on the agents that it may use. */
+  /** The request is a gang, and `maxPerAgent` allows too few tasks on the suitable agents. */
   readonly lacksAgents: boolean;
-  /** It has `maxPerAgent` tasks on some agent. The scheduler does not count on their ends for its next tasks. */
+  /** The request has reached `maxPerAgent` on some agent. The scheduler does not plan with the ends of those tasks. */
   readonly isCapped: boolean;
-  /** It would fit on an empty agent, but on none beside the services that run there. */
+  /** The request would fit on an idle agent, but on none beside the services that run there. */
   readonly isBlockedByServices: boolean;
   /**
-   * Agents with enough free resources that it does not use: tasks have failed there, it could not use their last offer,
-   * or it has `maxPerAgent` tasks there.
+   * Agents with enough free resources that the request skips: its tasks have failed there (`avoided`), it could not use
+   * their last offer (`unusable`), or it has reached `maxPerAgent` there (`atMaximum`).
    */
   readonly avoided: readonly string[];
   readonly unusable: readonly string[];
   readonly atMaximum: readonly string[];
-  /** Agents with enough free resources on which it would run into a maintenance window. */
+  /** Agents with enough free resources on which a task would run into a maintenance window. */
   readonly inMaintenance: readonly string[];
-  /** Agents with enough free resources for a task that are not free as a whole, as it needs them. */
+  /** Agents with enough free resources for a task, but partly in use, while the request needs whole agents. */
   readonly partlyUsed: readonly string[];
-  /** Agents with enough free resources on which one of its fixed ports is not. */
+  /** Agents with enough free resources on which one of the request's fixed ports is taken. */
   readonly takenPorts: readonly string[];
-  /** Agents with enough free GPUs, but not of its model. */
+  /** Agents with enough free GPUs, but not of the required model. */
   readonly otherGpus: readonly string[];
   /** Agents with enough free resources that are held for other requests. */
   readonly heldForOthers: readonly { readonly agentId: string; readonly by: RequestName }[];
-  /** A claim there would lend to it if it were short. */
+  /** Whether a claim in `heldForOthers` would lend its resources if the request had a short duration. */
   readonly couldBorrow: boolean;
-  /** The agents on which its own claim, or else that one, waits for tasks without a time limit. */
+  /** The agents on which the request's claim, or else the lending claim, waits for tasks without a time limit. */
   readonly blocked: readonly string[];
-  /** Agents that are held for it. */
+  /** The agents that the request has claimed. */
   readonly held: readonly string[];
-  /** Other jobs of its role that come first and wait for the same agents. */
+  /** The numbers of jobs in the same role that come first and wait for the same agents. */
   readonly before: { readonly higher: number; readonly own: number; readonly otherUsers: number };
 }
 
@@ -94,7 +94,7 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   const possible = (row: Row): boolean => withModel(row) && (lane.layout === null || !isAboveLimit(board, lane, row));
   const leastAt = (at: number): number => lane.least[at]!;
 
-  // Each agent with enough free resources has the first of these causes that applies.
+  // Assign each agent with enough free resources to the first of the following causes that applies.
   let rest = rows.filter((row) => hasFree(board, lane, row, leastAt) && possible(row));
   const take = (applies: (id: string, row: Row) => boolean): string[] => {
     const taken = new Set(rest.filter((row) => applies(row.agent.id, row)));
@@ -153,7 +153,7 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   };
 }
 
-function hasFree(board: Board, lane: Lane, row: Row, needAt: (at: number) => number): boolean {
+function hasFree(board: SchedulerCache, lane: TaskClass, row: Row, needAt: (at: number) => number): boolean {
   const pools = poolsFor(board, lane, row);
   return lane.kinds?.every((kind, at) => sumOf(row.free, pools, kind) >= needAt(at)) ?? false;
 }
@@ -162,12 +162,12 @@ function nameOf({ client, record }: Entry): RequestName {
   return { frameworkId: client.framework.id, role: client.role.name, id: record.id };
 }
 
-/** The number of agents with which each other lane is compared. */
+/** Whether another job competes with the request is tested on a sample of this many agents. */
 const SAMPLED_AGENTS = 8;
 
-function countBefore(state: AllocatorState, board: Board, entry: Entry): QueueExplanation['before'] {
+function countBefore(state: AllocatorState, board: SchedulerCache, entry: Entry): QueueExplanation['before'] {
   const lane = entry.lane!;
-  const own = lane.line.queue;
+  const own = lane.claimGroup.queue;
   const rows: Row[] = [];
   for (const row of board.rows) if (roomOn(board, lane, row) > 0 && rows.push(row) === SAMPLED_AGENTS) break;
 

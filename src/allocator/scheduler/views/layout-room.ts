@@ -1,4 +1,4 @@
-/** What the empty cluster has for tasks with a layout. It needs no board, so a job can be told before it waits. */
+/** Checks whether an idle cluster could run a request with a layout. It needs no cache, so it works at submission. */
 import { groupBy } from '../../../base/group-by.js';
 import { containsQuantities, type Quantities, quantitiesFromRecord } from '../../../resources/quantities.js';
 import { amountsFor } from '../../../resources/task-resources.js';
@@ -9,9 +9,9 @@ import type { AllocatorState } from '../../state.js';
 import type { LayoutFields } from '../requests/records.js';
 
 export interface LayoutRoom {
-  /** The number of agents that could run a task. With `near`, these and the room are of one group. */
+  /** The number of agents that could run a task. With `near`, this and `room` describe the best group of agents. */
   readonly agents: number;
-  /** How many tasks fit on as many of them as the layout allows. */
+  /** How many tasks fit on the largest of those agents, up to the layout's `maxAgents`. */
   readonly room: number;
   /** A lower bound of what all tasks take together; null if they do not fit. */
   readonly least: Quantities | null;

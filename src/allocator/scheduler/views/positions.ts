@@ -1,12 +1,12 @@
-/** The order of the queue, for lists. It is the order of a pass in which every request fits. */
+/** The positions of waiting requests for `mete jobs --queue`: the order in which they would start if all fitted. */
 import type { AllocatorState } from '../../state.js';
 import { claimOf } from '../claims/claims.js';
 import type { Entry, UserQueue } from '../model.js';
 import { shareOfStart } from '../pass/shares.js';
-import { Turns } from '../pass/turns.js';
+import { FairQueue } from '../pass/fair-queue.js';
 import { firstOfQueue } from './estimates.js';
 
-/** A request with a claim keeps it against later ones of its user that the order prefers, so it is listed first. */
+/** A user's requests in scheduling order, but those with a claim first: the others cannot overtake them. */
 function inOrder(queue: UserQueue): Entry[] {
   const entries = firstOfQueue(queue, Infinity);
   return [...entries.filter((one) => claimOf(one) !== null), ...entries.filter((one) => claimOf(one) === null)];
@@ -19,19 +19,19 @@ export function positionsOf(state: AllocatorState): Map<Entry, number> {
   if (board === null) return positions;
 
   const lists = new Map<UserQueue, Entry[]>();
-  const turns = new Turns(state, board, ({ queue, at }) => {
+  const fairQueue = new FairQueue(state, board, ({ queue, at }) => {
     if (!lists.has(queue)) lists.set(queue, inOrder(queue));
     return lists.get(queue)![at] ?? null;
   });
 
-  for (let turn = turns.next(); turn !== null; turn = turns.next()) {
-    const { entry, cursor } = turn;
+  for (let attempt = fairQueue.next(); attempt !== null; attempt = fairQueue.next()) {
+    const { entry, cursor } = attempt;
     const { kinds, amounts } = entry.shape;
     positions.set(entry, positions.size + 1);
 
     if (kinds !== null) {
       const all = amounts.map((amount) => entry.left * amount);
-      turns.charge(entry.shape, entry.left * shareOfStart(state, board, entry, amounts), all);
+      fairQueue.charge(entry.shape, entry.left * shareOfStart(state, board, entry, amounts), all);
     }
     cursor.at++;
   }

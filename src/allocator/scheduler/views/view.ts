@@ -13,7 +13,7 @@ import { estimatesOf, isOutOfReach } from './estimates.js';
 export interface PlannedStartView {
   /** When the first tasks start at the latest, on the allocator's clock. */
   readonly startMs: number;
-  /** No later plan delays it; otherwise it is an estimate. */
+  /** True if later requests cannot delay the start; false if it is an estimate. */
   readonly isPromised: boolean;
 }
 
@@ -30,19 +30,19 @@ export function entryOf({ scheduler }: AllocatorState, record: RequestRecord | u
   return entry === undefined || entry.lane === null ? null : entry;
 }
 
-/** The order that users are told for waiting requests of one user and tier: the one with the claim leads its line. */
+/** The displayed order of two requests of one user and tier. Within a claim group, the holder of the claim is first. */
 export function startsBefore(a: Entry, b: Entry): boolean {
-  const { line } = a.lane!;
-  const first = line === b.lane!.line ? line.claim?.owner : undefined;
+  const { claimGroup } = a.lane!;
+  const first = claimGroup === b.lane!.claimGroup ? claimGroup.claim?.owner : undefined;
   return b !== first && (a === first || isBefore(a, b));
 }
 
-/** An agent may have been lost or deactivated since the last pass. */
+/** Whether all these agents are still active. One may have been lost or deactivated since the last pass. */
 function isUsable(state: AllocatorState, { rows }: Pick<Estimate, 'rows'>): boolean {
   return rows.every(({ agent }) => state.agents.get(agent.id) === agent && isOfferable(state, agent));
 }
 
-/** The start that the claim of a request has; null if it has none, or if its time is unknown. */
+/** The start time and agents of a request's claim; null if it has no claim, or the time is unknown. */
 export function claimedStartOf(state: AllocatorState, entry: Entry): (Estimate & PlannedStartView) | null {
   const claim = claimOf(entry);
   if (claim === null || claim.fromMs === Infinity) return null;
@@ -50,7 +50,7 @@ export function claimedStartOf(state: AllocatorState, entry: Entry): (Estimate &
   const startMs = withMargin(claim);
   const start = {
     startMs,
-    // A task that is late may delay it.
+    // Once the time has passed, a task in the way is overdue, and the start is only an estimate.
     isPromised: claim.isPromised && startMs >= state.clockMs,
     tasks: entry.shape.together,
     rows: claim.parts.map(({ row }) => row).sort((a, b) => a.rank - b.rank),

@@ -9,7 +9,7 @@ import type { AllocatorState } from '../../state.js';
 import { claimOf } from '../claims/claims.js';
 import { isEnough, suits, tasksNow, tasksOnEmpty } from '../cluster/filters.js';
 import { exceedsLimit, isShortOf, quotaRoomNow } from '../cluster/quotas.js';
-import type { Board, Entry, Lane, Row } from '../model.js';
+import type { SchedulerCache, Entry, TaskClass, Row } from '../model.js';
 import { isBefore } from '../order.js';
 import { withMargin } from '../pass/offers.js';
 import { isQueued } from '../requests/records.js';
@@ -19,36 +19,39 @@ import { entryOf, startOf, startsBefore } from './view.js';
 export interface PlanExplanation {
   /** The position of the request in the demand. */
   readonly index: number;
-  /** Null: there is none, because the ends of running tasks are unknown or too late. */
+  /** The planned start; null if the ends of the running tasks are unknown or too late. */
   readonly start: ExplainedStart | null;
-  /** Number of requests of its role that come first. */
+  /** The number of requests of the same user and tier that come first. */
   readonly behind: number;
-  /** When it would start with so many more agents like this one, with this duration, or as the first of its role. */
+  /**
+   * What-ifs that give an earlier start: `count` more agents of the size `total`, a shorter duration, a higher
+   * priority.
+   */
   readonly withAgents: { readonly count: number; readonly total: Resources; readonly startMs: number } | null;
   readonly withDuration: { readonly durationMs: number; readonly startMs: number } | null;
   readonly withPriority: { readonly priority: number; readonly startMs: number } | null;
 }
 
-/** The first tasks of a request. */
+/** When and where the first tasks of a request start, and what they wait for. */
 export interface ExplainedStart {
   readonly startMs: number;
   readonly isPromised: boolean;
   readonly tasks: number;
   readonly agentIds: readonly string[];
-  /** The frameworks with tasks that end before it on these agents, the last one first. */
+  /** The frameworks whose tasks must first end on these agents, latest end first. */
   readonly waitsFor: readonly { readonly frameworkId: string; readonly endMs: number; readonly isEstimate: boolean }[];
-  /** Whether other requests are planned on these agents before it. */
+  /** Whether other requests are planned to start on these agents first. */
   readonly isAfterOthers: boolean;
-  /** Whether the quota of its role, or guarantees of others, would not allow it now. */
+  /** Whether the role's quota limit, or the guarantees of other roles, would forbid a start now. */
   readonly isOverQuota: boolean;
 }
 
 const MORE_AGENTS = [1, 2, 3, 4, 6, 8, 16, 32, 64];
 
-/** The number of gaps that are tried with a shorter duration. */
+/** How many backfill gaps are tried as shorter durations. */
 const GAPS = 5;
 
-/** The request with a duration that has this id, or the client's first one in the order. */
+/** The request to explain: the one with this id, or else the client's first. It must have a duration. */
 function subjectOf(state: AllocatorState, client: Client, id: string | undefined): Entry | null {
   let first: Entry | null = null;
   for (const record of requestsOf(state, client, id) ?? []) {
@@ -60,8 +63,8 @@ function subjectOf(state: AllocatorState, client: Client, id: string | undefined
   return first !== null && (!isQueued(first.record) || isFeasible(state.scheduler.board!, first.lane!)) ? first : null;
 }
 
-/** Whether the empty cluster could run it. */
-export function isFeasible(board: Board, lane: Lane): boolean {
+/** Whether an idle cluster could run the class's first request. */
+export function isFeasible(board: SchedulerCache, lane: TaskClass): boolean {
   if (exceedsLimit(board, lane) && board.reservedRows === 0) return false;
 
   const tasksOn = (row: Row): number => Math.min(lane.maxPerAgent, tasksOnEmpty(board, lane, row, false));
@@ -84,7 +87,9 @@ export function* explainPlan(
   const { behind, highest } = standingOf(board, subject);
   const model = isOutOfReach(board, subject) ? undefined : modelFor(board, subject.lane!);
 
-  /** The first value with which it starts earlier. The request may have started in a pause. */
+  /**
+   * Finds the first value that gives an earlier start. It yields between trials, so the request may start meanwhile.
+   */
   function* search<T>(
     values: readonly T[],
     trial: (value: T, now: Trial) => number,
@@ -114,8 +119,10 @@ export function* explainPlan(
   };
 }
 
-/** The longest gaps before claims or maintenance that have room for a task, but are too short for it. */
-function gapsFor(board: Board, lane: Lane, nowMs: number): number[] {
+/**
+ * The lengths of the longest backfill gaps, before claims or maintenance, that the task would fit if it were shorter.
+ */
+function gapsFor(board: SchedulerCache, lane: TaskClass, nowMs: number): number[] {
   const gaps = new Set<number>();
   for (const row of board.rows) {
     if (row.parts.length === 0 && row.maintenance === null) continue;
@@ -130,7 +137,7 @@ function gapsFor(board: Board, lane: Lane, nowMs: number): number[] {
   return [...gaps].sort((a, b) => b - a).slice(0, GAPS);
 }
 
-/** Whole seconds; from two minutes on whole minutes. */
+/** Rounds down to whole seconds, or to whole minutes from two minutes on. */
 function roundDown(ms: number): number {
   const unit = ms >= 120_000 ? 60_000 : 1000;
   return Math.floor(ms / unit) * unit;
@@ -138,10 +145,10 @@ function roundDown(ms: number): number {
 
 interface Trial {
   readonly state: AllocatorState;
-  readonly board: Board;
+  readonly board: SchedulerCache;
   readonly entry: Entry;
-  /** A lane of which the request is the head. */
-  readonly lane: Lane;
+  /** A copy of the request's task class that contains only this request. */
+  readonly lane: TaskClass;
 }
 
 function trialOf(state: AllocatorState, record: RequestRecord): Trial | null {
@@ -149,14 +156,14 @@ function trialOf(state: AllocatorState, record: RequestRecord): Trial | null {
   return entry && { state, board: state.scheduler.board!, entry, lane: { ...entry.lane!, entries: [entry] } };
 }
 
-/** A shorter request may fit into the gap before a claim. */
+/** The start time with a shorter duration: now if the request then fits into a backfill gap, else Infinity. */
 function startWithDuration(durationMs: number, { state: { clockMs }, board, entry, lane }: Trial): number {
   const shorter = { ...lane, durationMs };
   const quotaRoom = quotaRoomNow(board, entry, shorter, clockMs);
   return isEnough(shorter, board.rows, (row) => tasksNow(board, shorter, row, clockMs, quotaRoom)) ? clockMs : Infinity;
 }
 
-/** The first request of a role waits only for the claims of other roles. */
+/** The start time with the highest priority in the role. The request then waits only for the claims of other roles. */
 function startAsFirst(_priority: number, { state, board, entry, lane }: Trial): number {
   const forecast = new Forecast(board, state.clockMs);
   forecast.bookClaims((owner) => owner.client.role !== entry.client.role);
@@ -177,9 +184,9 @@ function startWithAgents({ state, board, entry, lane }: Trial, model: Row, count
   return (isNext ? forecast.place(entry, { ...lane, running: null }, lane.together)?.startMs : undefined) ?? Infinity;
 }
 
-/** The suitable agent with room for the most tasks. */
-function modelFor(board: Board, lane: Lane): Row | undefined {
-  // Another agent would have another id.
+/** The template for hypothetical agents: the suitable agent that holds the most tasks. */
+function modelFor(board: SchedulerCache, lane: TaskClass): Row | undefined {
+  // More agents cannot help a request that is pinned to one agent id.
   if (lane.sample.agentId !== undefined) return undefined;
 
   let best: Row | undefined;
@@ -194,10 +201,10 @@ function modelFor(board: Board, lane: Lane): Row | undefined {
   return best;
 }
 
-/** How many requests of its user and tier come first, and the highest priority in its role. */
-function standingOf(board: Board, entry: Entry): { behind: number; highest: number } {
+/** How many requests of the same user and tier come first, and the highest priority that waits in the role. */
+function standingOf(board: SchedulerCache, entry: Entry): { behind: number; highest: number } {
   let behind = 0;
-  for (const { entries } of entry.lane!.line.queue.lanes)
+  for (const { entries } of entry.lane!.claimGroup.queue.lanes)
     for (const other of entries) behind += Number(startsBefore(other, entry));
 
   const queues = [...board.queuesOf.get(entry.client.role)!];
@@ -205,7 +212,7 @@ function standingOf(board: Board, entry: Entry): { behind: number; highest: numb
   return { behind, highest };
 }
 
-function explainStart(state: AllocatorState, board: Board, entry: Entry): ExplainedStart | null {
+function explainStart(state: AllocatorState, board: SchedulerCache, entry: Entry): ExplainedStart | null {
   const start = startOf(state, entry);
   if (start === null) return null;
 

@@ -1,56 +1,59 @@
-/** Whose turn it is: a tree of roles, tiers and users, in which the comparator orders the children of each node. */
+/**
+ * Yields the waiting requests in fair-share order. It is a tree of heaps: roles, then tiers, then users. Each start
+ * raises shares along its path, so the order changes during the iteration.
+ */
 import { groupBy } from '../../../base/group-by.js';
 import { Heap } from '../../../base/heap.js';
 import type { TreeNode } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
-import type { Board, Entry, Lane, Shape, UserQueue } from '../model.js';
+import type { SchedulerCache, Entry, TaskClass, Shape, UserQueue } from '../model.js';
 import { comesFirst } from '../order.js';
 import { type RoleKey, roleKeyOf } from './role-keys.js';
 import { servedMsOf, shareOfNode, shareOfUser, weightOf } from './shares.js';
 
-/** The position of a user in its queue. The caller moves it. */
+/** The index of the next item to examine in a user's queue. The caller advances it. */
 export interface Cursor {
   readonly queue: UserQueue;
   at: number;
 }
 
-interface TurnNode {
-  readonly parent: TurnNode | null;
-  /** Null for a user, who has a cursor instead. */
-  readonly children: Heap<TurnNode> | null;
+interface QueueNode {
+  readonly parent: QueueNode | null;
+  /** The children that still have requests. Null for a user's node, which has a cursor instead. */
+  readonly children: Heap<QueueNode> | null;
   readonly cursor: Cursor | null;
-  /** What a start adds to `share`, for each unit of its dominant share: 1 / weight. It is 0 for a tier. */
+  /** The factor by which the dominant share of a start is added to `share`: 1 / weight, or 0 for a tier. */
   readonly growth: number;
   readonly servedMs: number;
   share: number;
-  /** Of a role under a custom sorter: it gives `share`. */
+  /** Computes `share` for a role under a custom sorter; otherwise null. */
   key: RoleKey | null;
   waitsSinceMs: number;
   serial: number;
   /** The smallest share of a child with a request that did not fit. */
   leastPassed: number;
-  /** Of a tier: shares of its users have grown by starts in a higher tier. */
+  /** For a tier: its heap must be rebuilt, because starts in a higher tier have raised the shares of its users. */
   isUnsorted: boolean;
-  /** Of a user: its nodes in all tiers of the role. */
-  namesakes: TurnNode[];
+  /** For a user: that user's nodes in all tiers of the role. */
+  sameUser: QueueNode[];
 }
 
-/** What the order needs to know of a waiting request. */
+/** The fields of a waiting request that break ties between equal shares. */
 type Waiting = Pick<Entry, 'sinceMs' | 'serial'>;
 
-export interface Turn<T = Entry> {
+export interface Attempt<T = Entry> {
   readonly cursor: Cursor;
   readonly entry: T;
 }
 
 function newNode(
-  parent: TurnNode | null,
+  parent: QueueNode | null,
   share: number,
   growth: number,
   cursor: Cursor | null,
   servedMs = 0,
-): TurnNode {
-  const children = cursor === null ? new Heap<TurnNode>(comesFirst) : null;
+): QueueNode {
+  const children = cursor === null ? new Heap<QueueNode>(comesFirst) : null;
   return {
     parent,
     children,
@@ -63,11 +66,11 @@ function newNode(
     serial: 0,
     leastPassed: Infinity,
     isUnsorted: false,
-    namesakes: [],
+    sameUser: [],
   };
 }
 
-function sortAgain(tier: TurnNode): void {
+function sortAgain(tier: QueueNode): void {
   const users = tier.children!;
   users.reset([...users.values()]);
   tier.isUnsorted = false;
@@ -75,25 +78,25 @@ function sortAgain(tier: TurnNode): void {
   tier.serial = users.first()!.serial;
 }
 
-export class Turns<T extends Waiting = Entry> {
+export class FairQueue<T extends Waiting = Entry> {
   private readonly root = newNode(null, 0, 0, null);
-  private readonly heads = new Map<TurnNode, T>();
+  private readonly heads = new Map<QueueNode, T>();
   private readonly cursors: Cursor[] = [];
-  private current: TurnNode | null = null;
+  private current: QueueNode | null = null;
 
-  /** `advance` moves a cursor to the user's next request that needs a turn, and returns it; null if there is none. */
+  /** `advance` moves a cursor to the user's next request to attempt, and returns it; null if there is none. */
   constructor(
     state: AllocatorState,
-    board: Pick<Board, 'queuesOf'> & Partial<Pick<Board, 'names'>>,
+    board: Pick<SchedulerCache, 'queuesOf'> & Partial<Pick<SchedulerCache, 'names'>>,
     private readonly advance: (cursor: Cursor) => T | null,
   ) {
-    const roles = new Map<TreeNode, TurnNode>();
-    const nodeOf = (node: TreeNode): TurnNode => {
+    const roles = new Map<TreeNode, QueueNode>();
+    const nodeOf = (node: TreeNode): QueueNode => {
       if (node.parent === null) return this.root;
       if (!roles.has(node)) {
         const weight = weightOf(state, node);
         const role = newNode(nodeOf(node.parent), 0, 1 / weight, null);
-        // Preemption gives no names: it restores dominant shares under any sorter.
+        // Preemption passes no `names`: it always works with dominant shares, even under a custom sorter.
         if (board.names !== undefined) role.key = roleKeyOf(state, board.names, node, weight);
         role.share = role.key?.([], []) ?? shareOfNode(state, node, weight);
         roles.set(node, role);
@@ -103,14 +106,14 @@ export class Turns<T extends Waiting = Entry> {
 
     for (const [role, queues] of board.queuesOf) {
       const parent = nodeOf(state.roleSorter.leafOf(role.name));
-      const users = new Map<string, TurnNode[]>();
+      const users = new Map<string, QueueNode[]>();
       for (const [tier, ofTier] of groupBy([...queues], (queue) => queue.tier)) {
         const node = newNode(parent, -tier, 0, null);
         for (const queue of ofTier) {
           const user = newNode(node, shareOfUser(state, queue), 1, { queue, at: 0 }, servedMsOf(state, queue));
-          user.namesakes = users.get(queue.owner) ?? user.namesakes;
-          user.namesakes.push(user);
-          users.set(queue.owner, user.namesakes);
+          user.sameUser = users.get(queue.owner) ?? user.sameUser;
+          user.sameUser.push(user);
+          users.set(queue.owner, user.sameUser);
           this.cursors.push(user.cursor!);
           this.enter(user);
         }
@@ -118,12 +121,12 @@ export class Turns<T extends Waiting = Entry> {
       }
     }
 
-    // A role was added after the roles above it.
+    // Parents were added before their children, so the reverse order fills the heaps bottom-up.
     for (const node of [...roles.values()].reverse()) this.enter(node);
   }
 
-  /** Puts a node among the children of its parent, unless nothing below it needs a turn. */
-  private enter(node: TurnNode): void {
+  /** Pushes a node onto its parent's heap, unless no request is left below it. */
+  private enter(node: QueueNode): void {
     if (node.cursor === null) {
       const first = node.children!.first();
       if (first === undefined) return;
@@ -142,18 +145,18 @@ export class Turns<T extends Waiting = Entry> {
     node.parent!.children!.push(node);
   }
 
-  /** Ends the current turn, and begins the next one; null if no request is left to examine. */
-  next(): Turn<T> | null {
+  /** Ends the current attempt, and returns the next one; null if no request is left to examine. */
+  next(): Attempt<T> | null {
     for (let node = this.current; node !== null && node.parent !== null; node = node.parent) this.enter(node);
 
-    let node: TurnNode | undefined = this.root;
+    let node: QueueNode | undefined = this.root;
     while (node !== undefined && node.cursor === null) node = node.children!.pop();
 
     this.current = node ?? null;
     return node === undefined ? null : { cursor: node.cursor!, entry: this.heads.get(node)! };
   }
 
-  /** Tasks of the current turn start, so its user and roles have larger shares. Services do not count for a user. */
+  /** Adds started tasks to the shares of the current user and its roles. Services do not count for a user's share. */
   charge(
     { isService, kinds }: Pick<Shape, 'isService'> & Partial<Shape>,
     share: number,
@@ -165,13 +168,15 @@ export class Turns<T extends Waiting = Entry> {
     }
     if (isService) return;
 
-    for (const user of current.namesakes) {
+    for (const user of current.sameUser) {
       user.share += share;
       user.parent!.isUnsorted ||= user !== current;
     }
   }
 
-  /** The request of the current turn does not fit. Returns whether a user or role with a smaller share waits, too. */
+  /**
+   * Records that the current request does not fit. Returns whether a user or role with a smaller share is blocked, too.
+   */
   pass(): boolean {
     let isBehind = false;
     for (let node = this.current!; node.parent !== null; node = node.parent) {
@@ -181,16 +186,16 @@ export class Turns<T extends Waiting = Entry> {
     return isBehind;
   }
 
-  /** The lanes that the cursors have moved past. */
-  passedLanes(): Lane[] {
-    const lanes: Lane[] = [];
+  /** The task classes that the cursors have moved past. */
+  passedClasses(): TaskClass[] {
+    const lanes: TaskClass[] = [];
     for (const { queue, at } of this.cursors) {
       for (let i = 0; i < at; i++) lanes.push(queue.lanes[i]!);
     }
     return lanes;
   }
 
-  /** The role of the current turn gets no further one. */
+  /** Skips all remaining requests of the current role. */
   skipRole(): void {
     const role = this.current!.parent!.parent!;
     role.children!.reset();

@@ -1,27 +1,27 @@
-/** Sorts waiting requests into lanes, lines and the queues of their users. A change of one request touches no other. */
+/** Groups waiting requests into task classes, claim groups and user queues, and keeps these sorted incrementally. */
 import { insertionPoint } from '../../../base/insertion-point.js';
-import type { Board, Entry, Lane, Line, Shape, UserQueue } from '../model.js';
+import type { SchedulerCache, Entry, TaskClass, ClaimGroup, Shape, UserQueue } from '../model.js';
 import { isBefore } from '../order.js';
 
 const NO_AGENTS: ReadonlySet<string> = new Set();
 
-/** Where a request waits. */
-export interface LaneKeys {
+/** The keys of the user queue, claim group and task class to which a request belongs. */
+export interface ClassKeys {
   readonly user: string | null;
   readonly queue: string;
-  readonly line: string;
+  readonly claimGroup: string;
   readonly lane: string;
 }
 
-function positionOf(lane: Lane): number {
+function positionOf(lane: TaskClass): number {
   const head = lane.entries[0]!;
-  return insertionPoint(lane.line.queue.lanes, (other) => isBefore(other.entries[0]!, head));
+  return insertionPoint(lane.claimGroup.queue.lanes, (other) => isBefore(other.entries[0]!, head));
 }
 
-/** Changes the entries of a lane, and keeps its queue in order. Returns its new position there. */
-function changeEntries(lane: Lane, change: (entries: Entry[]) => void): number {
-  const { entries, line } = lane;
-  const { lanes } = line.queue;
+/** Applies `change` to the entries of a class, and re-sorts the class in its user's queue. Returns its new index. */
+function changeEntries(lane: TaskClass, change: (entries: Entry[]) => void): number {
+  const { entries, claimGroup } = lane;
+  const { lanes } = claimGroup.queue;
   if (entries.length > 0) lanes.splice(positionOf(lane), 1);
 
   change(entries);
@@ -32,8 +32,8 @@ function changeEntries(lane: Lane, change: (entries: Entry[]) => void): number {
   return position;
 }
 
-/** A head with a claim stays first, so that an equal request cannot take its start. */
-function insert({ line: { claim } }: Lane, entries: Entry[], entry: Entry): void {
+/** Inserts an entry in sort order. The holder of the claim stays first, so an equal request cannot take its start. */
+function insert({ claimGroup: { claim } }: TaskClass, entries: Entry[], entry: Entry): void {
   const position = insertionPoint(entries, (other) => other === claim?.owner || isBefore(other, entry));
   entries.splice(claim?.owner === entry ? 0 : position, 0, entry);
 }
@@ -44,7 +44,7 @@ function remove(entries: Entry[], entry: Entry): void {
   entries.splice(position, 1);
 }
 
-function queueFor(board: Board, { client, tier }: Entry, keys: LaneKeys): UserQueue {
+function queueFor(board: SchedulerCache, { client, tier }: Entry, keys: ClassKeys): UserQueue {
   const known = board.queues.get(keys.queue);
   if (known !== undefined) return known;
 
@@ -61,17 +61,17 @@ function queueFor(board: Board, { client, tier }: Entry, keys: LaneKeys): UserQu
   return queue;
 }
 
-function lineFor(board: Board, entry: Entry, keys: LaneKeys): Line {
-  const known = board.lines.get(keys.line);
+function claimGroupFor(board: SchedulerCache, entry: Entry, keys: ClassKeys): ClaimGroup {
+  const known = board.claimGroups.get(keys.claimGroup);
   if (known !== undefined) return known;
 
-  const line = { key: keys.line, queue: queueFor(board, entry, keys), lanes: 0, claim: null };
-  board.lines.set(line.key, line);
-  return line;
+  const claimGroup = { key: keys.claimGroup, queue: queueFor(board, entry, keys), lanes: 0, claim: null };
+  board.claimGroups.set(claimGroup.key, claimGroup);
+  return claimGroup;
 }
 
-/** Each field is named: V8 gives objects made by a spread a slow form, and lanes are read in the inner loop. */
-function newLane(key: string, line: Line, shape: Shape): Lane {
+/** Copies the fields one by one: objects made by a spread are slow to read in V8, and the inner loop reads these. */
+function newClass(key: string, claimGroup: ClaimGroup, shape: Shape): TaskClass {
   return {
     client: shape.client,
     sample: shape.sample,
@@ -90,24 +90,24 @@ function newLane(key: string, line: Line, shape: Shape): Lane {
     quotaRole: shape.quotaRole,
     key,
     sizeKey: JSON.stringify([shape.kinds, shape.least]),
-    line,
+    claimGroup,
     entries: [],
     excluded: NO_AGENTS,
     avoided: NO_AGENTS,
     mayAvoid: false,
     running: null,
     hasRoom: null,
-    isFresh: true,
+    needsFullSearch: true,
     search: null,
   };
 }
 
-/** REQUIRES: the entry is in no lane. */
-export function joinLane(board: Board, entry: Entry, keys: LaneKeys): Lane {
-  const lane = board.lanes.get(keys.lane) ?? newLane(keys.lane, lineFor(board, entry, keys), entry.shape);
+/** Adds an entry to its task class, which is created if needed. REQUIRES: the entry is in no class. */
+export function joinClass(board: SchedulerCache, entry: Entry, keys: ClassKeys): TaskClass {
+  const lane = board.lanes.get(keys.lane) ?? newClass(keys.lane, claimGroupFor(board, entry, keys), entry.shape);
   if (lane.entries.length === 0) {
     board.lanes.set(lane.key, lane);
-    lane.line.lanes++;
+    lane.claimGroup.lanes++;
   }
 
   entry.lane = lane;
@@ -115,7 +115,7 @@ export function joinLane(board: Board, entry: Entry, keys: LaneKeys): Lane {
   return lane;
 }
 
-/** Puts a request that has got or lost a claim where it belongs in its lane. Returns the position of the lane. */
+/** Re-sorts a request that has gained or lost a claim. Returns the index of its class in the user's queue. */
 export function reorder(entry: Entry): number {
   const lane = entry.lane!;
   return changeEntries(lane, (entries) => {
@@ -124,17 +124,17 @@ export function reorder(entry: Entry): number {
   });
 }
 
-/** Returns the position of the lane in its queue afterwards. */
-export function leaveLane(board: Board, entry: Entry): number {
+/** Removes an entry from its class, and drops groups that become empty. Returns the class's new index in its queue. */
+export function leaveClass(board: SchedulerCache, entry: Entry): number {
   const lane = entry.lane!;
   entry.lane = null;
   const position = changeEntries(lane, (entries) => remove(entries, entry));
   if (lane.entries.length > 0) return position;
 
-  const { line } = lane;
-  const { queue } = line;
+  const { claimGroup } = lane;
+  const { queue } = claimGroup;
   board.lanes.delete(lane.key);
-  if (--line.lanes === 0) board.lines.delete(line.key);
+  if (--claimGroup.lanes === 0) board.claimGroups.delete(claimGroup.key);
   if (queue.lanes.length > 0) return position;
 
   const ofRole = board.queuesOf.get(queue.client.role)!;

@@ -1,44 +1,48 @@
-/** A round: one walk through the order. In its turn (turns.ts), a request starts if it fits (search.ts). */
+/**
+ * A scan: one walk over the waiting requests in fair-share order (fair-queue.ts). Each starts if it fits (search.ts).
+ */
 import type { AllocatorState } from '../../state.js';
 import { mayClaim } from '../claims/choice.js';
 import { addClaim, claimOf, endClaim, newClaim, setParts, updateKept } from '../claims/claims.js';
 import { amountsOn } from '../cluster/quotas.js';
 import { takeFrom } from '../cluster/rows.js';
-import type { Board, Claim, Entry, Lane, Line, Placement, Row } from '../model.js';
+import type { SchedulerCache, Claim, Entry, TaskClass, ClaimGroup, Placement, Row } from '../model.js';
 import { isOverdue, outranks } from '../order.js';
-import { leaveLane } from '../requests/lanes.js';
+import { leaveClass } from '../requests/task-classes.js';
 import { Competitors } from './competitors.js';
 import type { Starts } from './offers.js';
 import { PassedOver } from './passed-over.js';
 import { AgentSearch, amountsFor } from './search.js';
 import { shareOfStart } from './shares.js';
-import { type Cursor, type Turn, Turns } from './turns.js';
-
-/** Only before the engine's cycle do requests leave resources to its frameworks. */
-export type Moment = 'before cycle' | 'after cycle';
+import { type Cursor, type Attempt, FairQueue } from './fair-queue.js';
 
 /**
- * How a round or a turn ends. A round ends with the last of these that any of its turns had.
+ * When a pass runs, relative to the allocation cycle. Only a pass before it defers requests in favour of frameworks.
+ */
+export type Phase = 'before cycle' | 'after cycle';
+
+/**
+ * The outcome of an attempt or a scan, in ascending precedence. A scan has the highest outcome of its attempts.
  *
  * - `complete`: nothing is left to do.
- * - `reopened`: a claim has ended or lost resources, so requests that were passed over may fit. Another round follows.
- * - `deferred`: a role has left its turn to frameworks with no larger share. Another pass follows after the cycle.
- * - `cut`: the pass has done as much work as a run may. Another run follows.
+ * - `reopened`: a claim has ended or lost resources, so requests that were passed over may fit. Another scan follows.
+ * - `deferred`: a role has yielded to frameworks with a lower or equal share. Another pass follows after the cycle.
+ * - `cut`: the pass has reached the work limit `offersPerRun`. Another allocation run follows.
  */
 const ENDS = ['complete', 'reopened', 'deferred', 'cut'] as const;
-export type RoundEnd = (typeof ENDS)[number];
+export type ScanEnd = (typeof ENDS)[number];
 
-export interface RoundResult {
-  readonly end: RoundEnd;
-  /** The lanes that were examined and do not fit, user by user, each user's in their order. */
-  readonly unfit: readonly Lane[];
+export interface ScanResult {
+  readonly end: ScanEnd;
+  /** The classes that were examined and do not fit, grouped by user and in each user's order. */
+  readonly unfit: readonly TaskClass[];
 }
 
-function combined(a: RoundEnd, b: RoundEnd): RoundEnd {
+function combined(a: ScanEnd, b: ScanEnd): ScanEnd {
   return ENDS.indexOf(a) < ENDS.indexOf(b) ? b : a;
 }
 
-export class Round {
+export class Scan {
   private readonly opened: Set<Row>;
   private readonly competitors: Competitors;
   private readonly search: AgentSearch;
@@ -46,9 +50,9 @@ export class Round {
 
   constructor(
     private readonly state: AllocatorState,
-    private readonly board: Board,
+    private readonly board: SchedulerCache,
     private readonly starts: Starts,
-    private readonly moment: Moment,
+    private readonly phase: Phase,
   ) {
     this.opened = board.opened;
     this.competitors = new Competitors(state, board);
@@ -56,70 +60,71 @@ export class Round {
     this.passed = new PassedOver(state, board, this.search);
   }
 
-  /** Nothing starts on the rows that are `closed`. */
-  run(closed: readonly Row[]): RoundResult {
+  /** Runs the scan. No task starts on the `closed` rows. */
+  run(closed: readonly Row[]): ScanResult {
     const { state, board, search, opened } = this;
-    board.round++;
+    board.scan++;
     board.opened = new Set();
     search.close(closed);
 
-    const turns = new Turns(state, board, (cursor) => this.advance(cursor));
-    let end: RoundEnd = 'complete';
-    for (let turn = turns.next(); turn !== null && end !== 'cut'; turn = turns.next()) {
-      end = combined(end, this.take(turns, turn));
+    const fairQueue = new FairQueue(state, board, (cursor) => this.advance(cursor));
+    let end: ScanEnd = 'complete';
+    for (let attempt = fairQueue.next(); attempt !== null && end !== 'cut'; attempt = fairQueue.next()) {
+      end = combined(end, this.take(fairQueue, attempt));
     }
     this.passed.claimBeforeCycle(this.competitors);
 
-    // Lanes that have not had their turn must see the same rows in the next round.
+    // If the scan has skipped some classes, the next scan must still try them on the agents that were opened.
     const hasSkipped = end === 'cut' || end === 'deferred';
     if (hasSkipped) {
       for (const row of board.opened) opened.add(row);
       board.opened = opened;
     }
-    for (const lane of board.lanes.values()) lane.isFresh = (lane.isFresh && hasSkipped) || search.limited.has(lane);
+    for (const lane of board.lanes.values())
+      lane.needsFullSearch = (lane.needsFullSearch && hasSkipped) || search.limited.has(lane);
 
-    return { end: board.unchosen.size > 0 ? combined(end, 'reopened') : end, unfit: turns.passedLanes() };
+    return { end: board.unassigned.size > 0 ? combined(end, 'reopened') : end, unfit: fairQueue.passedClasses() };
   }
 
-  /** Moves a user's cursor to the next lane that fits, or that is first in its line. */
+  /** Moves a user's cursor to the next class that fits or may get a claim, and returns its first request. */
   private advance(cursor: Cursor): Entry | null {
     const { lanes } = cursor.queue;
     for (; cursor.at < lanes.length; cursor.at++) {
       const lane = lanes[cursor.at]!;
-      if (this.passed.isFirstInLine(lane) || this.search.find(lane).length > 0) return lane.entries[0]!;
+      if (this.passed.isFirstInGroup(lane) || this.search.find(lane).length > 0) return lane.entries[0]!;
     }
     return null;
   }
 
-  private take(turns: Turns, turn: Turn): RoundEnd {
+  private take(fairQueue: FairQueue, attempt: Attempt): ScanEnd {
     const { state, board, passed } = this;
-    const { cursor, entry } = turn;
+    const { cursor, entry } = attempt;
     const lane = entry.lane!;
 
     const placements = this.search.find(lane);
     if (placements.length === 0) {
       cursor.at++;
-      if (passed.isFirstInLine(lane)) passed.add(lane, turns.pass());
+      if (passed.isFirstInGroup(lane)) passed.add(lane, fairQueue.pass());
       return 'complete';
     }
 
     const amounts = amountsOn(board, lane, placements);
-    const mayWait = this.moment === 'before cycle' && claimOf(entry) === null;
+    const mayWait = this.phase === 'before cycle' && claimOf(entry) === null;
     if (mayWait && this.competitors.comeBefore(entry, amounts, placements)) {
-      turns.skipRole();
+      fairQueue.skipRole();
       return 'deferred';
     }
 
-    // A new claim may keep what this request would have taken. The cursor stays, so it gets its turn again.
+    // A new claim may hold the resources that were just found. The cursor stays, so this request is attempted again.
     if (passed.claimBefore(lane, placements)) return 'complete';
 
     const share = shareOfStart(state, board, entry, amounts);
-    turns.charge(lane, share, amounts);
-    const end = this.start(turn, placements, share);
+    fairQueue.charge(lane, share, amounts);
+    const end = this.start(attempt, placements, share);
     return this.starts.work >= state.settings.offersPerRun ? 'cut' : end;
   }
 
-  private start({ cursor, entry }: Turn, placements: readonly Placement[], share: number): RoundEnd {
+  private start({ cursor, entry }: Attempt, placements: readonly Placement[], share: number): ScanEnd {
     const lane = entry.lane!;
     const end = placements.map((placement) => this.occupy(entry, placement)).reduce(combined);
     entry.left -= lane.together;
@@ -130,17 +135,17 @@ export class Round {
     if (claim !== null) this.fulfil(claim, share);
     this.competitors.charge(entry, share);
 
-    if (entry.left === 0) cursor.at = Math.min(cursor.at, leaveLane(this.board, entry));
+    if (entry.left === 0) cursor.at = Math.min(cursor.at, leaveClass(this.board, entry));
     if (claim === null) return end;
 
-    // Without the claim, an earlier request of the user may be the first in this line.
+    // The claim has ended, so an earlier request of this user may now get one. Start again at the front of the queue.
     cursor.at = 0;
-    if (entry.left === 0) this.passClaimOn(lane.line);
+    if (entry.left === 0) this.passClaimOn(lane.claimGroup);
     return 'reopened';
   }
 
-  /** Books tasks on an agent. That reopens the order if it affects another claim. */
-  private occupy(entry: Entry, placement: Placement): RoundEnd {
+  /** Books tasks on an agent. Returns `reopened` if they take resources from another request's claim. */
+  private occupy(entry: Entry, placement: Placement): ScanEnd {
     const { state, board, search } = this;
     const { row, tasks } = placement;
     const lane = entry.lane!;
@@ -154,8 +159,8 @@ export class Round {
     this.usePlace(entry, row);
     if (row.parts.length > 0) updateKept(board, row);
 
-    // A claim that has lost a GPU to this task no longer keeps cpus. They go by the order, as when a claim ends.
-    // The place of a service comes before the claims of other roles, too.
+    // A claim that loses a GPU to this task releases its cpus, and the next scan hands them out in fair-share order.
+    // That happens if the task has a higher tier, or is a service: its place also precedes the claims of other roles.
     const takesSpecial = lane.kinds!.some((kind) => board.isSpecial[kind]);
     const affectsClaim = row.parts.some(
       ({ claim }) => claim.kind === 'start' && (outranks(entry, claim.owner) || (lane.isService && takesSpecial)),
@@ -165,7 +170,10 @@ export class Round {
     return affectsClaim ? 'reopened' : 'complete';
   }
 
-  /** The offer for an instance of a service stands in for a place on this row. Other places last until its launch. */
+  /**
+   * Releases one of the service's places on this agent, since the new offer holds those resources. Places on other
+   * agents are kept until the instance is launched.
+   */
   private usePlace({ places }: Entry, row: Row): void {
     const used = places.find(({ kind }) => kind === 'place')?.parts.find((part) => part.row === row);
     if (used === undefined) return;
@@ -194,12 +202,14 @@ export class Round {
   }
 
   /**
-   * After a start on a claim, the user's next request must earn its own, which lets other users claim the agents first.
-   * A long line of large jobs would advance too slowly that way, so a request that has waited for days gets it at once.
+   * Hands a fulfilled claim to the user's next request if that has waited for days. Normally the next request must
+   * qualify by itself, so that other users can claim the agents first. But a long backlog of large jobs would then
+   * advance too slowly.
    */
-  private passClaimOn(line: Line): void {
+  private passClaimOn(claimGroup: ClaimGroup): void {
     const { state, board } = this;
-    const next = line.queue.lanes.find((lane) => lane.line === line && mayClaim(state, board, lane))?.entries[0];
+    const next = claimGroup.queue.lanes.find((lane) => lane.claimGroup === claimGroup && mayClaim(state, board, lane))
+      ?.entries[0];
     if (next !== undefined && isOverdue(state.settings.planOrder, next, state.clockMs)) {
       addClaim(board, newClaim('start', next, state.clockMs));
     }
