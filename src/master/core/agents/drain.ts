@@ -80,7 +80,7 @@ export function continueDrain(state: MasterState, agent: Agent, effects: MasterE
   if (draining === undefined) return;
   const { state: stage, config } = draining.info;
   if (stage === 'DRAINED' && runsJobs(agent)) {
-    // Only a registry that was rolled back lacks the reactivation that these tasks have needed.
+    // These tasks prove that the agent was reactivated. A rollback of the registry has lost that change.
     return warn(effects, 'a drained agent runs newer tasks of jobs; drain or undrain it', { agent: agent.id });
   }
 

@@ -20,7 +20,7 @@ function absenceOf({ agents, recoveredAgents }: MasterState, id: AgentId, host: 
   return { reason: 'unreachable', text: `${waits} is unreachable` };
 }
 
-/** Null if the request has a choice of agents. */
+/** The only agent that can run the request; null if it has a choice of agents. */
 export function homeOf(state: MasterState, request: DemandState | null): Home | null {
   if (request?.agentId === undefined) return null;
 
