@@ -60,6 +60,8 @@ export class SorterTree {
   readonly root: TreeNode;
   /** Changes with the nodes and their weights. */
   version = 0;
+  /** The largest weight that a node has ever had. */
+  largestWeight = 1;
   private readonly leaves = new Map<string, TreeNode>();
   private lastAdded: TreeNode | null = null;
   private readonly weights = new Map<string, number>();
@@ -209,6 +211,7 @@ export class SorterTree {
 
   /** Sets the weight of a path relative to its siblings; the path need not exist yet. */
   setWeight(path: string, weight: number): void {
+    this.largestWeight = Math.max(this.largestWeight, weight);
     this.version++;
     if (weight === 1) this.weights.delete(path);
     else this.weights.set(path, weight);

@@ -17,9 +17,11 @@ import { roomOn } from '../cluster/filters.js';
 import type { SchedulerCache, Entry, TaskClass, Placement, Row } from '../model.js';
 import { isQueued } from '../requests/records.js';
 import { NEEDED_BY_TASKS, pathOf } from './open-offers.js';
-import { heldByNode, shareOfNode, shareOfStart, weightOf } from './shares.js';
+import { heldByNode, roleOfNode, shareOfNode, shareOfStart, weightOf } from './shares.js';
 
-const NO_NODES: ReadonlySet<TreeNode> = new Set();
+type ClientTest = (client: Client) => boolean;
+
+const ANY_CLIENT: ClientTest = () => true;
 
 /** A role or a client with its current share. */
 interface Party {
@@ -29,14 +31,14 @@ interface Party {
   readonly weight: number;
   /** The client of a leaf in a framework sorter; null for a role. */
   readonly client: Client | null;
-  /** Its siblings that are or contain a competitor; null until they are needed. */
-  rivals: Party[] | null;
+  /** Those of its first `examined` siblings that are or contain a competitor. */
+  readonly rivals: Party[];
+  examined: number;
 }
 
-/** Valid for one round. */
+/** Valid for one round. There may be thousands of competitors, so it reads only as many as an answer needs. */
 export class Competitors {
-  /** The nodes of competitors and those above them, each with the number of its competitors. */
-  private found: Map<TreeNode, number> | null = null;
+  private isAny: boolean | null = null;
   private readonly parties = new Map<TreeNode, Party>();
 
   constructor(
@@ -44,26 +46,9 @@ export class Competitors {
     private readonly board: SchedulerCache,
   ) {}
 
-  /** Most rounds need no competitors, so they are looked for on demand. */
-  private get nodes(): Map<TreeNode, number> {
-    if (this.found !== null) return this.found;
-
-    const { state } = this;
-    this.found = new Map();
-    for (const client of state.clients.records) {
-      if (client === undefined || client.node.state !== NodeState.ACTIVE) continue;
-      if (state.scheduler.onlyPlanned.has(client)) continue;
-      if (client.demand?.some((request) => request.wanted > 0 && !isPlanned(request)) === false) continue;
-      if (state.steer !== null && (state.steer.isShutOut(client) || isAtLimit(state, client))) continue;
-
-      this.partyOf(client.node, client);
-      for (const node of pathOf(this.state, client)) this.found.set(node, (this.found.get(node) ?? 0) + 1);
-    }
-    return this.found;
-  }
-
   get isEmpty(): boolean {
-    return this.nodes.size === 0;
+    this.isAny ??= this.state.clients.records.some((client) => client !== undefined && competes(this.state, client));
+    return !this.isAny;
   }
 
   /**
@@ -78,9 +63,13 @@ export class Competitors {
       deficit > 0 &&
       entry.shape.kinds!.some((kind, at) => amounts[at]! + Math.round(deficit * total[kind]!) > free[kind]!);
 
-    // Filters are read only for a start that would wait otherwise.
-    if (!leavesLessThan(this.deficitAfter(entry, share))) return false;
-    return leavesLessThan(this.deficitAfter(entry, share, this.nodesRefusing(placements)));
+    if (!leavesLessThan(this.deficitAtMost(entry, share))) return false;
+    if (!this.hasDeficit(entry, share, leavesLessThan)) return false;
+
+    // Filters are read only for a start that would wait otherwise. The cycle skips clients that have declined the agents.
+    const refusing = placements.map(({ row }) => this.clientsRefusing(row));
+    const mayAccept: ClientTest = ({ index }) => !refusing.every((clients) => clients.has(index));
+    return this.hasDeficit(entry, share, leavesLessThan, mayAccept);
   }
 
   /**
@@ -99,19 +88,9 @@ export class Competitors {
     return false;
   }
 
-  /** The part of the cluster that competitors need to catch up after a start of this share, which may be 0. */
-  deficitAfter(entry: Entry, share: number, ignored: ReadonlySet<TreeNode> = NO_NODES): number {
-    if (this.isEmpty) return 0;
-
-    let deficit = 0;
-    for (const node of pathOf(this.state, entry.client)) {
-      const own = this.partyOf(node, entry.client);
-      own.rivals ??= this.rivalsOf(node);
-      for (const rival of own.rivals) {
-        if (!ignored.has(rival.node)) deficit += deficitOf(rival, own, entry, share / own.weight);
-      }
-    }
-    return deficit;
+  /** Whether a competitor needs anything to catch up after a start of this share, which may be 0. */
+  areBehind(entry: Entry, share: number): boolean {
+    return !this.isEmpty && this.hasDeficit(entry, share, (deficit) => deficit > 0);
   }
 
   /** Tasks of this share start. */
@@ -122,6 +101,43 @@ export class Competitors {
       const party = this.partyOf(node, client);
       party.share += share / party.weight;
     }
+  }
+
+  /**
+   * Adds up the deficit until it `isLarge`: the part of the cluster that competitors need to catch up after a start of
+   * this share. A rival is left out unless one of its competitors `counts`.
+   */
+  private hasDeficit(entry: Entry, share: number, isLarge: (deficit: number) => boolean, counts?: ClientTest): boolean {
+    let deficit = 0;
+    for (const node of pathOf(this.state, entry.client)) {
+      const own = this.partyOf(node, entry.client);
+      for (let at = 0; at < own.rivals.length || this.findRival(own); at++) {
+        const rival = own.rivals[at]!;
+        const part = deficitOf(rival, own, entry, share / own.weight);
+        if (part === 0 || (counts !== undefined && !this.hasCompetitor(rival.node, rival.client, counts))) continue;
+
+        deficit += part;
+        if (isLarge(deficit)) return true;
+      }
+    }
+    return false;
+  }
+
+  /** An upper bound of the deficit, which reads no rival: all siblings compete, and have the share 0. */
+  private deficitAtMost({ client, record }: Entry, share: number): number {
+    const { rerankedRoles, roleSorter, settings } = this.state;
+    const { role } = client;
+    const mayBeOutranked = role.hasPriorities || rerankedRoles.has(role) || (record.priority ?? 0) < 0;
+    // Under H-DRF, a share without its open offers can be negative.
+    if (mayBeOutranked || settings.roleSorter === 'hdrf') return Infinity;
+
+    let deficit = 0;
+    for (const node of pathOf(this.state, client)) {
+      const own = this.partyOf(node, client);
+      const weights = node.parent!.children.length * (own.client === null ? roleSorter.largestWeight : 1);
+      deficit += weights * (own.share + share / own.weight);
+    }
+    return deficit;
   }
 
   /** Compares a client and a request at the level of the sorters at which their paths part. */
@@ -135,29 +151,38 @@ export class Competitors {
     });
   }
 
-  /** The nodes whose competitors have all declined these agents, so that the cycle would skip them. */
-  private nodesRefusing(placements: readonly Placement[]): Set<TreeNode> {
-    const refusing = placements.map(({ row }) => this.clientsRefusing(row));
-    const counts = new Map<TreeNode, number>();
-    for (const index of refusing[0]!) {
-      const client = this.state.clients.records[index]!;
-      if (!this.nodes.has(client.node) || !refusing.every((clients) => clients.has(index))) continue;
-
-      for (const node of pathOf(this.state, client)) counts.set(node, (counts.get(node) ?? 0) + 1);
-    }
-    return new Set([...counts.keys()].filter((node) => counts.get(node) === this.nodes.get(node)));
-  }
-
   private clientsRefusing({ agent }: Row): Set<number> {
     const { filters, scheduler } = this.state;
     const withheld = scheduler.withheld.get(agent.index);
     return filters.clientsRefusing(agent, withheld === undefined ? agent.available : agent.available.minus(withheld));
   }
 
-  /** In the order of names: a sum over them must not depend on the numbers of clients. */
-  private rivalsOf(node: TreeNode): Party[] {
-    const siblings = node.parent!.children.filter((sibling) => sibling !== node && this.nodes.has(sibling));
-    return siblings.map((sibling) => this.partyOf(sibling, null));
+  /** Adds the next rival, if any. They are in the order of names: a sum must not depend on the numbers of clients. */
+  private findRival(own: Party): boolean {
+    const siblings = own.node.parent!.children;
+    while (own.examined < siblings.length) {
+      const node = siblings[own.examined++]!;
+      if (node === own.node || node.state === NodeState.INACTIVE) continue;
+
+      const client = own.client && this.state.frameworks.get(node.name)!.clients.get(own.client.role.name)!;
+      if (!this.hasCompetitor(node, client, ANY_CLIENT)) continue;
+
+      own.rivals.push(this.partyOf(node, client));
+      return true;
+    }
+    return false;
+  }
+
+  /** Whether a node is, or contains, a competitor that `counts`. `owner` is null for a role. */
+  private hasCompetitor(node: TreeNode, owner: Client | null, counts: ClientTest): boolean {
+    if (owner !== null) return competes(this.state, owner) && counts(owner);
+    if (node.state === NodeState.INTERNAL)
+      return node.children.some((child) => this.hasCompetitor(child, null, counts));
+
+    for (const client of this.state.roles.get(roleOfNode(node))!.clients) {
+      if (this.hasCompetitor(client.node, client, counts)) return true;
+    }
+    return false;
   }
 
   /** The cached share of a node. REQUIRES: the first call for a client's leaf passes that client as `owner`. */
@@ -166,11 +191,17 @@ export class Competitors {
     if (party === undefined) {
       const client = owner?.node === node ? owner : null;
       const weight = client === null ? weightOf(this.state, node) : 1;
-      party = { node, share: shareOfNode(this.state, node, weight), weight, client, rivals: null };
+      party = { node, share: shareOfNode(this.state, node, weight), weight, client, rivals: [], examined: 0 };
       this.parties.set(node, party);
     }
     return party;
   }
+}
+
+function competes(state: AllocatorState, client: Client): boolean {
+  if (client.node.state !== NodeState.ACTIVE || state.scheduler.onlyPlanned.has(client)) return false;
+  if (client.demand?.some((request) => request.wanted > 0 && !isPlanned(request)) === false) return false;
+  return state.steer === null || !(state.steer.isShutOut(client) || isAtLimit(state, client));
 }
 
 /** Whether the quota limit of a client's role leaves nothing of a resource that every task needs. */

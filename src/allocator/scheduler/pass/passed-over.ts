@@ -69,7 +69,7 @@ export class PassedOver {
   claimBeforeCycle(competitors: Competitors): void {
     this.claimFor((lane) => {
       if (!this.isProtected(lane, null) || competitors.isEmpty) return false;
-      return competitors.deficitAfter(lane.entries[0]!, 0) === 0 || competitors.haveOvertaken(lane);
+      return !competitors.areBehind(lane.entries[0]!, 0) || competitors.haveOvertaken(lane);
     });
   }
 

@@ -193,7 +193,7 @@ export class Scan {
     const { owner, sinceMs, parts } = claim;
 
     // The claim has come before a framework with no larger share. The role gets no promise for as long as it has held.
-    if (this.competitors.deficitAfter(owner, share) > 0) {
+    if (this.competitors.areBehind(owner, share)) {
       scheduler.cooldowns.set(owner.client.role.name, clockMs + (clockMs - sinceMs));
     }
 

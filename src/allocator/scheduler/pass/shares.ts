@@ -40,11 +40,16 @@ export function shareOfNode(state: AllocatorState, node: TreeNode, weight = 1): 
 
 /** The weight of a node of the role sorter. */
 export function weightOf({ roleTree }: AllocatorState, node: TreeNode): number {
-  if (node.name === VIRTUAL_LEAF) return 1;
+  return node.name === VIRTUAL_LEAF ? 1 : (roleTree.get(roleOfNode(node))?.weight ?? 1);
+}
+
+/** The name of the role that a node of the role sorter stands for. */
+export function roleOfNode(node: TreeNode): string {
+  if (node.name === VIRTUAL_LEAF) return roleOfNode(node.parent!);
 
   let path = node.name;
   for (let at = node.parent!; at.parent !== null; at = at.parent) path = `${at.name}/${path}`;
-  return roleTree.get(path)?.weight ?? 1;
+  return path;
 }
 
 /** The dominant share of these amounts: their largest fraction of any resource of the cluster. */
