@@ -20,6 +20,7 @@ import overview from './allocator/overview/scenario.js';
 import persistentVolumes from './allocator/persistent-volumes/scenario.js';
 import resourceLabels from './allocator/resource-labels/scenario.js';
 import resources from './allocator/resources/scenario.js';
+import smallCycles from './allocator/small-cycles/scenario.js';
 import suppressOffers from './allocator/suppress-offers/scenario.js';
 import updateAllocation from './allocator/update-allocation/scenario.js';
 import type { Problem } from './harness/problem.js';
@@ -67,6 +68,7 @@ export const PROBLEMS: readonly Problem[] = [
   resources,
   idleCycle,
   oneDirtyAgent,
+  smallCycles,
   statedDemand,
   offerFlow,
   placeRequests,

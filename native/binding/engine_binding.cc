@@ -173,16 +173,11 @@ struct Entry {
 };
 
 constexpr Entry METHODS[] = {
-    {"apply", guarded<apply>},
-    {"cycle", guarded<cycle>},
-    {"fetch", guarded<fetch>},
-    {"amountCount", guarded<amountCount>},
-    {"sort", guarded<sort>},
-    {"shuffle", guarded<shuffle>},
-    {"readNode", guarded<readNode>},
-    {"readQuota", guarded<readQuota>},
-    {"counters", guarded<counters>},
-    {"close", close},
+    {"apply", guarded<apply>},       {"cycle", guarded<cycle>},
+    {"fetch", guarded<fetch>},       {"amountCount", guarded<amountCount>},
+    {"sort", guarded<sort>},         {"shuffle", guarded<shuffle>},
+    {"readNode", guarded<readNode>}, {"readQuota", guarded<readQuota>},
+    {"counters", guarded<counters>}, {"close", close},
 };
 
 /** Adds a function that shares ownership of the slot; false if the environment is shutting down. */

@@ -12,11 +12,13 @@ namespace {
 /** Reading one amount of all agents takes about as long as testing one in so many agents. */
 constexpr size_t SCAN_GAIN = 16;
 
+/** The reach of all clients costs as much as a visit that asks them all. It does not pay for so few open agents. */
+constexpr size_t FEW_OPEN = 2;
+
 }  // namespace
 
-Candidates::Candidates(EngineTables& tables, Visit& visit)
+Candidates::Candidates(EngineTables& tables)
     : tables_(tables),
-      visit_(visit),
       open_(&tables.agents.open),
       least_(tables.roles.kinds, 0.0),
       reachOfAll_(tables),
@@ -24,7 +26,7 @@ Candidates::Candidates(EngineTables& tables, Visit& visit)
 
 void Candidates::beginCycle(bool allAgents) {
   allAgents_ = allAgents;
-  countFresh();
+  findLeast();
   beginStage(2);
 }
 
@@ -60,33 +62,34 @@ METE_FLATTEN std::span<const int32_t> Candidates::list() {
 }
 
 METE_NOINLINE void Candidates::narrow() {
-  countFresh();
+  ReadyClients& ready = tables_.ready;
+  findLeast();
   reachOfFresh_.clear();
-  for (const int32_t client : tables_.demands.fresh) reachOfFresh_.addClient(client, stage_);
-  if (open_->size() == 0) return;
+  for (const int32_t client : ready.fresh()) {
+    ready.checks++;
+    reachOfFresh_.addClient(client, stage_);
+    if (reachOfFresh_.isEverywhere) break;
+  }
+  if (open_->size() <= FEW_OPEN) return;
 
   reachOfAll_.clear();
-  for (int client = 0; client < tables_.roles.clientCapacity() && !reachOfAll_.isEverywhere; client++) {
-    if (isWanting(client)) reachOfAll_.addClient(client, stage_);
+  ready.forEachWhile([this](int client) {
+    reachOfAll_.addClient(client, stage_);
+    return !reachOfAll_.isEverywhere;
+  });
+}
+
+void Candidates::findLeast() {
+  const std::span<const int32_t> fresh = tables_.ready.fresh();
+  for (size_t i = 0; i < fresh.size(); i++) {
+    tables_.ready.checks++;
+    tables_.demands.keepLeast(fresh[i], least_, i == 0);
+    if (!tables_.demands.states(fresh[i])) return;
   }
 }
 
-/** A client that can get no grant stops being fresh; it becomes so again when it can. */
-void Candidates::countFresh() {
-  DemandTable& demands = tables_.demands;
-  demands.filterFresh([this](int client) { return isWanting(client); });
-  for (size_t i = 0; i < demands.fresh.size(); i++) demands.keepLeast(demands.fresh[i], least_, i == 0);
-  visit_.newWaiting = static_cast<int>(demands.fresh.size());
-}
-
-bool Candidates::isWanting(int client) const {
-  const Client& c = tables_.roles.clients[client];
-  if (!c.known || c.node < 0 || tables_.forest.state(c.node) != NodeState::ACTIVE) return false;
-  return tables_.roles.hasRoom(client) && tables_.demands.isWaiting(client);
-}
-
 size_t Candidates::closedAtMost() const {
-  if (visit_.newWaiting == 0) return 0;
+  if (tables_.ready.fresh().empty()) return 0;
   const AgentSet& stocked = tables_.agents.stocked;
   return std::min(stocked.size() - open_->size(), smallest(stocked, reachOfFresh_).size());
 }

@@ -18,7 +18,7 @@ namespace mete {
 
 class Candidates {
  public:
-  Candidates(EngineTables& tables, Visit& visit);
+  explicit Candidates(EngineTables& tables);
 
   /** Until `beginStage`, the candidates are those of stage 2, which include those of stage 1. */
   void beginCycle(bool allAgents);
@@ -32,7 +32,7 @@ class Candidates {
     if (!allAgents_ && !agents.named.has(agent)) return false;
     if (open_->has(agent)) return reachOfAll_.has(agent);
 
-    if (visit_.newWaiting == 0 || !agents.stocked.has(agent)) return false;
+    if (tables_.ready.fresh().empty() || !agents.stocked.has(agent)) return false;
     return reachOfFresh_.has(agent) && agents.hasAtLeast(agent, least_);
   }
 
@@ -46,13 +46,11 @@ class Candidates {
   void narrow();
 
  private:
-  void countFresh();
-  bool isWanting(int client) const;
+  void findLeast();
   size_t closedAtMost() const;
   const AgentSet& smallest(const AgentSet& set, const Reach& reach) const;
 
   EngineTables& tables_;
-  Visit& visit_;
   AgentSet* open_;
   bool allAgents_ = true;
   int stage_ = 2;

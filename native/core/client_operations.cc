@@ -23,12 +23,19 @@ void setRole(Operands& p) {
   if (roleNode >= 0) p.existing(forest.exists(roleNode), "role node");
   if (frameworkRoot >= 0) p.existing(frameworkRoot > 0 && forest.isRoot(frameworkRoot), "framework root");
   if (parentRole >= 0) p.existing(roles.roleExists(parentRole) && !roles.mayUse(parentRole, role), "parent role");
+
+  const int oldNode = roles.roleExists(role) ? roles.roles[role].roleNode : -1;
   roles.setRole(role, roleNode, frameworkRoot, parentRole, treeSalt);
+  p.tables.ready.updateNode(oldNode);
+  p.tables.ready.updateNode(roleNode);
   p.cycle.relaxed = true;
 }
 
 void removeRole(Operands& p) {
-  p.tables.roles.removeRole(p.role());
+  const int role = p.role();
+  const int node = p.tables.roles.roles[role].roleNode;
+  p.tables.roles.removeRole(role);
+  p.tables.ready.updateNode(node);
   p.cycle.quotaMoved = true;
   p.cycle.relaxed = true;
 }
@@ -66,14 +73,23 @@ void setClient(Operands& p) {
   const int can = p.smallInteger(0, 256);
   const int minimum = p.smallInteger(0, static_cast<int>(roles.minimums.size()));
   const int constraint = p.idOrNone();
+
+  const int oldNode = roles.clientExists(client) ? roles.clients[client].node : -1;
+  const int oldOwner = roles.clientAt(node);
   roles.setClient(client, node, role, lacks, can, minimum, constraint);
+  p.tables.ready.updateNode(oldNode);
+  p.tables.ready.updateClient(oldOwner);
+  p.tables.ready.updateClient(client);
   p.cycle.relaxed = true;
 }
 
 void removeClient(Operands& p) {
   const int client = p.client();
+  const int node = p.tables.roles.clients[client].node;
   p.tables.roles.removeClient(client);
   p.tables.demands.drop(client);
+  p.tables.ready.updateNode(node);
+  p.tables.ready.updateClient(client);
 }
 
 void setDemand(Operands& p) {
@@ -96,6 +112,8 @@ void setDemand(Operands& p) {
   } else {
     p.tables.demands.set(client, std::move(requests));
   }
+  p.tables.ready.updateClient(client);
+  p.tables.ready.makeFresh(client);
 }
 
 void markGang(Operands& p) {
@@ -105,17 +123,18 @@ void markGang(Operands& p) {
 void setRoom(Operands& p) {
   const int client = p.client();
   const int room = p.idOrNone();
-  if (p.tables.roles.clients[client].room == 0) p.tables.demands.addFresh(client);
   p.tables.roles.setRoom(client, room);
+  p.tables.ready.updateClient(client);
 }
 
 void setOverdraft(Operands& p) {
   const int client = p.client();
   p.tables.roles.clients[client].overdraft = p.count();
+  p.tables.ready.updateClient(client);
 }
 
 void allowOverdraft(Operands& p) {
-  p.tables.roles.allowsOverdraft = true;
+  p.tables.ready.allowOverdraft(true);
 }
 
 void setMostGrants(Operands& p) {

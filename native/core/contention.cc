@@ -40,16 +40,12 @@ METE_NOINLINE bool Contention::mustDivide(int agent) {
   return supply_ == Supply::CONTENDED;
 }
 
-bool Contention::isWaiting(int client) const {
-  return tables_.roles.hasRoom(client) && tables_.demands.isWaiting(client);
-}
-
 /** Drops satisfied clients from the end of the list until its last two wait. */
 bool Contention::areSeveralWaiting() {
   while (waiting.size() >= 2) {
-    if (!isWaiting(waiting.back())) {
+    if (!tables_.ready.has(waiting.back())) {
       waiting.pop_back();
-    } else if (!isWaiting(waiting[waiting.size() - 2])) {
+    } else if (!tables_.ready.has(waiting[waiting.size() - 2])) {
       waiting.erase(waiting.end() - 2);
     } else {
       return true;
@@ -73,7 +69,7 @@ bool Contention::admitCompetitors() {
 
 Contention::Supply Contention::assessSupply() {
   const AgentTable& agents = tables_.agents;
-  std::erase_if(competitors_, [this](int32_t client) { return !isWaiting(client); });
+  std::erase_if(competitors_, [this](int32_t client) { return !tables_.ready.has(client); });
   if (competitors_.size() < 2) return Supply::ENOUGH;
 
   double tasks = 0;

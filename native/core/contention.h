@@ -46,7 +46,6 @@ class Contention {
     double guaranteedTasks = 0;
   };
 
-  bool isWaiting(int client) const;
   bool areSeveralWaiting();
   bool admitCompetitors();
   Supply assessSupply();

@@ -13,9 +13,6 @@ constexpr size_t FAR = 12;
 constexpr size_t MIDDLE = 8;
 constexpr size_t NEAR = 4;
 
-/** `wanting` until the clients are counted. */
-constexpr int UNCOUNTED = -1;
-
 /** The candidates are narrowed after so many visits in a row without a grant, then after twice as many. */
 constexpr size_t VAIN_VISITS = 8;
 /** Narrowing reads all agents, 32 at a time. It does not pay if fewer than one in so many are candidates. */
@@ -28,28 +25,30 @@ Cycle::Cycle(EngineTables& tables, const EngineOptions& options, EngineCounters&
       options_(options),
       counters_(counters),
       visit_(tables, options, counters),
-      candidates_(tables, visit_),
+      candidates_(tables),
       order_(tables.agents, candidates_) {}
 
 void Cycle::start(double run, bool allAgents) {
   AgentTable& agents = tables_.agents;
+  ReadyClients& ready = tables_.ready;
   counters_.cycles++;
   tables_.grants.clear();
-  if (tables_.roles.allowsOverdraft) openCandidates(allAgents);
+  if (ready.allowsOverdraft()) openCandidates(allAgents);
   reopen();
+  refreshRelaxed(allAgents);
   candidates_.beginCycle(allAgents);
 
-  if (candidates_.atMost() > 0) runStages(run);
+  if (ready.isAny && candidates_.atMost() > 0) runStages(run);
 
   // Unless `mostGrants` has ended the cycle, the agents that it skipped have nothing for any client.
   if (allAgents && !isFull()) {
     agents.closeAll();
-    tables_.demands.clearFresh();
+    ready.clearFresh();
   }
   for (const int32_t agent : reopened_) agents.openAgent(agent);
   reopened_.clear();
   agents.named.clear();
-  tables_.roles.allowsOverdraft = false;
+  if (ready.allowsOverdraft()) ready.allowOverdraft(false);
 }
 
 /** A closed agent has nothing for the clients with room, but may have something for those with an overdraft. */
@@ -62,7 +61,7 @@ void Cycle::openCandidates(bool allAgents) {
   }
 }
 
-/** Opens agents, or makes clients fresh, for the changes since the last cycle. */
+/** Opens agents for the changes since the last cycle. */
 void Cycle::reopen() {
   AgentTable& agents = tables_.agents;
   QuotaLedger& ledger = tables_.ledger;
@@ -78,34 +77,39 @@ void Cycle::reopen() {
   if (relaxed || !options_.incremental) {
     agents.openAll();
     ledger.forgetHeld();
-    tables_.demands.clearFresh();
+    tables_.ready.clearFresh();
     relaxed = false;
-  } else if (tables_.roles.isAnyRelaxed && agents.hasSkipped()) {
-    refreshRelaxed();
   }
-  tables_.roles.forgetRelaxed();
 }
 
-/** Makes the clients fresh whose roles were activated or consume less of their quota. Others can only get less. */
-void Cycle::refreshRelaxed() {
-  SorterForest& forest = tables_.forest;
-  const RoleTable& roles = tables_.roles;
-  for (const Role& role : roles.roles) {
-    if (!role.known || !roles.roles[role.topRole].relaxed || !forest.isRoot(role.frameworkRoot)) continue;
+/**
+ * Makes the clients fresh whose roles were activated or consume less of their quota. Others can only get less. That
+ * can wait until a cycle has a closed candidate.
+ */
+void Cycle::refreshRelaxed(bool allAgents) {
+  RoleTable& roles = tables_.roles;
+  if (roles.relaxed.empty()) return;
 
-    for (const int32_t node : forest.children(role.frameworkRoot)) {
-      const int client = roles.clientAt(node);
-      if (client >= 0) tables_.demands.addFresh(client);
-    }
+  if (tables_.agents.hasSkipped()) {
+    if (!allAgents && !isAnyNamedClosed()) return;
+    for (const int32_t top : roles.relaxed) tables_.ready.makeFreshBelow(top);
   }
+  roles.forgetRelaxed();
+}
+
+bool Cycle::isAnyNamedClosed() const {
+  const AgentTable& agents = tables_.agents;
+  bool isAny = false;
+  agents.named.forEach([&](int agent) {
+    if (agents.stocked.has(agent) && !agents.openInStage1.has(agent)) isAny = true;
+  });
+  return isAny;
 }
 
 void Cycle::runStages(double run) {
   QuotaLedger& ledger = tables_.ledger;
   ledger.begin();
-  // In a full cluster, a new demand often finds no candidate. Then the other clients need not be counted.
-  visit_.wanting = tables_.agents.open.size() > 0 || ledger.requiredAny ? countWanting() : UNCOUNTED;
-  if (visit_.wanting == 0) return;
+  hasReadDemands_ = false;
 
   if (ledger.requiredAny) runStage(run, 1);
   runStage(run, 2);
@@ -114,34 +118,19 @@ void Cycle::runStages(double run) {
   quotaMoved = ledger.heldBack > 0;
 }
 
-/** The number of clients that can be offered something. */
-METE_NOINLINE int Cycle::countWanting() {
-  SorterForest& forest = tables_.forest;
-  const RoleTable& roles = tables_.roles;
+/** Precedes the first visit: in a full cluster, a new demand often finds no candidate. */
+METE_NOINLINE void Cycle::readDemands() {
   const DemandTable& demands = tables_.demands;
-  int wanting = 0;
-  bool isFirst = true;
-  visit_.isAllStated = demands.count > 0 && options_.incremental;
+  hasReadDemands_ = true;
+  visit_.isAllStated = options_.incremental && tables_.ready.areAllStated();
   visit_.contention.waiting.clear();
-  visit_.waitingOf.assign(demands.count > 0 ? roles.roles.size() : 0, 0);
-  for (size_t r = 0; r < roles.roles.size(); r++) {
-    const Role& role = roles.roles[r];
-    if (!role.known || !forest.isRoot(role.frameworkRoot)) continue;
-    const auto children = forest.children(role.frameworkRoot);
-    // Without limits on grants, only whether there is a client matters.
-    if (!children.empty() && roles.boundedCount == 0 && demands.count == 0) return 1;
-    for (const int32_t node : children) {
-      const int client = roles.clientAt(node);
-      if (client < 0 || !demands.isWaiting(client)) continue;
-      if (demands.count > 0) visit_.waitingOf[r]++;
-      if (roles.hasRoom(client)) wanting++;
-      if (demands.isDivisible(client)) visit_.contention.waiting.push_back(client);
-      if (!demands.states(client)) visit_.isAllStated = false;
-      if (visit_.isAllStated) demands.keepLeast(client, visit_.leastNeeded, isFirst);
-      isFirst = false;
-    }
-  }
-  return wanting;
+
+  bool isFirst = true;
+  tables_.ready.forEachStated([&](int client) {
+    if (demands.isDivisible(client)) visit_.contention.waiting.push_back(client);
+    if (visit_.isAllStated) demands.keepLeast(client, visit_.leastNeeded, isFirst);
+    isFirst = false;
+  });
 }
 
 METE_NOINLINE METE_FLATTEN void Cycle::runStage(double run, int stage) {
@@ -157,7 +146,7 @@ METE_NOINLINE METE_FLATTEN void Cycle::runStage(double run, int stage) {
   while (!isOver(stage)) {
     const int agent = order_.next();
     if (agent < 0) return;
-    if (visit_.wanting == UNCOUNTED) visit_.wanting = countWanting();
+    if (!hasReadDemands_) readDemands();
 
     prefetchLater();
     vainVisits = visitAgent(agent, run, stage) ? 0 : vainVisits + 1;
@@ -191,7 +180,7 @@ bool Cycle::isPermuted() const {
 }
 
 bool Cycle::isOver(int stage) const {
-  return visit_.wanting == 0 || isFull() || (stage == 1 && !tables_.ledger.requiredAny);
+  return !tables_.ready.isAny || isFull() || (stage == 1 && !tables_.ledger.requiredAny);
 }
 
 /** Agents are visited in random order: without this, each visit would wait for memory. */

@@ -33,10 +33,11 @@ class Cycle {
   void start(double run, bool allAgents);
 
  private:
-  int countWanting();
+  void readDemands();
   void openCandidates(bool allAgents);
   void reopen();
-  void refreshRelaxed();
+  void refreshRelaxed(bool allAgents);
+  bool isAnyNamedClosed() const;
   void runStages(double run);
   void runStage(double run, int stage);
   bool visitAgent(int agent, double run, int stage);
@@ -54,6 +55,7 @@ class Cycle {
   VisitOrder order_;
   /** Visited agents that are opened again after the cycle. */
   std::vector<int32_t> reopened_;
+  bool hasReadDemands_ = false;
 };
 
 }  // namespace mete

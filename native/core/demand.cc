@@ -23,13 +23,11 @@ void DemandTable::set(int client, std::vector<TaskRequest> requests) {
   rows_[client].isStated = true;
   rows_[client].isGang = false;
   rows_[client].requests = std::move(requests);
-  addFresh(client);
 }
 
 void DemandTable::drop(int client) {
   if (static_cast<size_t>(client) >= rows_.size()) return;
   if (states(client)) count--;
-  if (rows_[client].isFresh) std::erase(fresh, client);
   rows_[client] = {};
 }
 

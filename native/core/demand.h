@@ -57,36 +57,6 @@ class DemandTable {
 
   void set(int client, std::vector<TaskRequest> requests);
 
-  /**
-   * Clients that may now accept agents that are closed: their demand or their room grew, they became active, or their
-   * role consumes less of its quota. They remain fresh until a complete cycle over all agents.
-   */
-  std::vector<int32_t> fresh;
-
-  void addFresh(int client) {
-    if (static_cast<size_t>(client) >= rows_.size()) rows_.resize(client + 1);
-    if (rows_[client].isFresh) return;
-    rows_[client].isFresh = true;
-    fresh.push_back(client);
-  }
-
-  bool isFresh(int client) const { return static_cast<size_t>(client) < rows_.size() && rows_[client].isFresh; }
-
-  /** Keeps those clients fresh that satisfy `isWanting`. */
-  template <typename Predicate>
-  void filterFresh(Predicate isWanting) {
-    std::erase_if(fresh, [&](int32_t client) {
-      if (isWanting(client)) return false;
-      rows_[client].isFresh = false;
-      return true;
-    });
-  }
-
-  void clearFresh() {
-    for (const int32_t client : fresh) rows_[client].isFresh = false;
-    fresh.clear();
-  }
-
   /** Reduces `least` to what the wanted tasks of the client need at least; `isFirst`: starts it. */
   void keepLeast(int client, std::vector<double>& least, bool isFirst) const;
 
@@ -119,7 +89,6 @@ class DemandTable {
  private:
   struct Row {
     bool isStated = false;
-    bool isFresh = false;
     /** A part of a gang's tasks is of no use, so its demand is not divided. */
     bool isGang = false;
     std::vector<TaskRequest> requests;

@@ -104,6 +104,7 @@ std::span<const double> Engine::readQuota(double role) {
 
 EngineCounters Engine::counters() const {
   EngineCounters counters = work_;
+  counters.clientChecks += tables_.ready.checks;
   counters.sorts = tables_.forest.sorts();
   return counters;
 }

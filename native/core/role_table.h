@@ -29,8 +29,7 @@ struct Role {
   bool known = false;
   bool hasGuarantees = false;
   bool hasLimits = false;
-  /** Of a top-level role: `relax` was called since the last cycle. */
-  bool relaxed = false;
+  bool isRelaxed = false;
 };
 
 struct Client {
@@ -71,12 +70,11 @@ class RoleTable {
   /** Roles with guarantees, in no particular order. */
   std::vector<int32_t> guaranteed;
   int limitedCount = 0;
-  bool isAnyRelaxed = false;
+  /** Top-level roles for which `relax` was called since `forgetRelaxed`. */
+  std::vector<int32_t> relaxed;
   std::vector<Client> clients;
   /** Number of clients with a limit on grants. */
   int boundedCount = 0;
-  /** Whether the next or the current cycle uses overdrafts. */
-  bool allowsOverdraft = false;
   std::vector<Minimum> minimums;
 
   /** Capacity for roles; their ids are below it. */
@@ -100,14 +98,14 @@ class RoleTable {
 
   /** The clients below the role's top-level role may accept more than in the last cycle. */
   void relax(int role) {
-    roles[roles[role].topRole].relaxed = true;
-    isAnyRelaxed = true;
+    const int top = roles[role].topRole;
+    if (!roles[top].isRelaxed) relaxed.push_back(top);
+    roles[top].isRelaxed = true;
   }
 
   void forgetRelaxed() {
-    if (!isAnyRelaxed) return;
-    for (Role& role : roles) role.relaxed = false;
-    isAnyRelaxed = false;
+    for (const int32_t top : relaxed) roles[top].isRelaxed = false;
+    relaxed.clear();
   }
 
   /** Clears the owner of a removed node. */
@@ -125,12 +123,7 @@ class RoleTable {
   void setRoom(int client, int room);
   void removeClient(int client);
 
-  /** Whether the client's room, or its overdraft, allows a grant in this cycle. */
-  bool hasRoom(int client) const {
-    return clients[client].room != 0 || (allowsOverdraft && clients[client].overdraft > 0);
-  }
-
-  /** Counts a grant. REQUIRES: `hasRoom`. */
+  /** Counts a grant. REQUIRES: the client is ready. */
   void useRoom(int client) {
     Client& c = clients[client];
     if (c.room > 0) {

@@ -50,7 +50,7 @@ class SorterForest {
 
   bool isRoot(int node) const { return exists(node) && nodes_[node].parent < 0; }
 
-  // The accessors below REQUIRE exists(node).
+  // The accessors below REQUIRE exists(node); `parent` and `state` also take a node that was just removed.
 
   int parent(int node) const { return nodes_[node].parent; }
   /** 0 for a root. */
@@ -117,6 +117,12 @@ class SorterForest {
     refresh(parent);
     return std::as_const(families_[parent].order).nodes();
   }
+
+  /** Whether `a` comes before `b`, by stored keys. */
+  bool before(int a, int b) const { return precedes(a, keys_[a], b, keys_[b]); }
+
+  /** The position of an ordered child. */
+  size_t placeOf(int parent, int node) const { return placeOf(families_[parent].order, node); }
 
   /** Appends the active leaves below `root` in order. */
   void listLeaves(int root, std::vector<int32_t>& out);
@@ -190,9 +196,6 @@ class SorterForest {
     const bool byGrants = (x.grants < y.grants) | ((x.grants == y.grants) & byLabel);
     return (x.share < y.share) | ((x.share == y.share) & byGrants);
   }
-
-  /** Whether `a` comes before `b`, by stored keys. */
-  bool before(int a, int b) const { return precedes(a, keys_[a], b, keys_[b]); }
 
   /** As `before`, with branches: faster if the result can be predicted. */
   bool isUsuallyBefore(int a, int b) const {

@@ -39,22 +39,29 @@ void addNode(Operands& p) {
 void removeNode(Operands& p) {
   const int node = p.node();
   if (p.tables.forest.childrenOf(node) > 0) p.fail("removes a node that has children");
+
+  const int client = p.tables.roles.clientAt(node);
   p.tables.holds.dropNode(node);
   p.tables.roles.dropNode(node);
   p.tables.forest.removeNode(node);
+  p.tables.ready.updateNode(node);
+  p.tables.ready.updateClient(client);
 }
 
 void setNodeState(Operands& p) {
   const int node = p.node();
   const uint8_t state = readState(p);
   if (state != NodeState::INTERNAL && p.tables.forest.childrenOf(node) > 0) p.fail("makes a leaf of a parent");
-  p.tables.forest.setState(node, state);
-  if (state == NodeState::INACTIVE) return;
+
   const int client = p.tables.roles.clientAt(node);
+  p.tables.forest.setState(node, state);
+  if (client >= 0) return p.tables.ready.updateClient(client);
+
+  p.tables.ready.updateNode(node);
+  if (state == NodeState::INACTIVE) return;
+
   const int role = p.tables.roles.roleAt(node);
-  if (client >= 0) {
-    p.tables.demands.addFresh(client);
-  } else if (role >= 0) {
+  if (role >= 0) {
     p.tables.roles.relax(role);
   } else {
     p.cycle.relaxed = true;

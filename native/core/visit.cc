@@ -44,7 +44,8 @@ bool Visit::findUnmetNodes() {
   bool any = false;
   for (const int32_t role : roles.guaranteed) {
     const int leaf = roles.roles[role].roleNode;
-    if (leaf < 0 || forest.state(leaf) != NodeState::ACTIVE || isMet(role) || !roles.isUnmet(role)) continue;
+    if (leaf < 0 || forest.state(leaf) != NodeState::ACTIVE || tables_.ready.maySkip(leaf) || !roles.isUnmet(role))
+      continue;
 
     any = true;
     for (int node = leaf; node >= 0; node = forest.parent(node)) unmetNodes_[node] = 1;
@@ -57,14 +58,25 @@ bool Visit::hasAnythingWanted() const {
   return tables_.agents.hasAnything(agent_) && (!isAllStated || tables_.agents.hasAtLeast(agent_, leastNeeded));
 }
 
+/** Whether the rest of the agent is wanted, and reaches the minimum of any client. */
+bool Visit::isWorthOffering() {
+  if (!hasAnythingWanted()) return false;
+  if (!options_.incremental) return true;
+
+  for (size_t minimum = 0; minimum < tables_.roles.minimums.size(); minimum++) {
+    if (wholeReaches(static_cast<int>(minimum))) return true;
+  }
+  return false;
+}
+
 METE_FLATTEN void Visit::visit(int agent, bool isClosed) {
   QuotaLedger& ledger = tables_.ledger;
   agent_ = agent;
-  anythingLeft_ = hasAnythingWanted();
+  remainder_++;
+  anythingLeft_ = isWorthOffering();
   if (!anythingLeft_ || !tables_.forest.exists(0)) return;
 
   counters_.visits++;
-  remainder_++;
   const bool mayBeSpent = stage_ == 2 && options_.incremental;
   if (mayBeSpent && ledger.isAllSpent(agent)) return;
 
@@ -130,14 +142,14 @@ bool Visit::isInVain(bool isClosed) {
 
   const bool isGoverned = stage_ == 2 && tables_.ledger.requiredAny && !tables_.agents.agents[agent_].indivisible;
   if (isGoverned && offering_.isWithheld(agent_, isAllStated ? leastNeeded.data() : nullptr)) return true;
-  if (!isClosed || static_cast<double>(tables_.demands.fresh.size()) > FEW_FRESH * tables_.roles.clientCapacity())
+  if (!isClosed || static_cast<double>(tables_.ready.fresh().size()) > FEW_FRESH * tables_.roles.clientCapacity())
     return false;
 
   return !wouldFreshTake();
 }
 
 METE_NOINLINE bool Visit::wouldFreshTake() {
-  return std::ranges::any_of(tables_.demands.fresh, [this](int32_t client) { return wouldTake(client, stage_); });
+  return std::ranges::any_of(tables_.ready.fresh(), [this](int32_t client) { return wouldTake(client, stage_); });
 }
 
 bool Visit::wouldTake(int client, int stage) {
@@ -150,20 +162,23 @@ METE_NOINLINE void Visit::shuffleRoles() {
   const uint32_t ordinal = tables_.agents.agents[agent_].ordinal;
   Shuffle& shuffle = shuffles_.start(tables_.forest, 0, drawSalt(salt_, ordinal, 0));
   for (int node = shuffle.next(); node >= 0 && anythingLeft_; node = shuffle.next()) {
-    visitRole(tables_.roles.roleAt(node));
+    if (!tables_.ready.maySkip(node)) visitRole(tables_.roles.roleAt(node));
   }
 }
 
 void Visit::walkRoles(int parent) {
   const SorterForest& forest = tables_.forest;
-  for (const int32_t node : tables_.forest.children(parent)) {
-    if (!anythingLeft_) return;
+  ReadyClients& ready = tables_.ready;
+  const std::span<const int32_t> children = tables_.forest.children(parent);
+  for (size_t i = ready.next(parent, children, 0); i < children.size(); i = ready.next(parent, children, i + 1)) {
+    const int node = children[i];
     if (stage_ == 1 && unmetNodes_[node] == 0) continue;
     if (forest.state(node) == NodeState::ACTIVE) {
       visitRole(tables_.roles.roleAt(node));
     } else {
       walkSubroles(node);
     }
+    if (!anythingLeft_) return;
   }
 }
 
@@ -173,7 +188,7 @@ METE_NOINLINE void Visit::walkSubroles(int parent) {
 }
 
 void Visit::visitRole(int role) {
-  if (role < 0 || isMet(role)) return;
+  if (role < 0) return;
   const RoleTable& roles = tables_.roles;
   const Role& r = roles.roles[role];
   const bool isUniform = tables_.agents.agents[agent_].uniform;
@@ -199,8 +214,14 @@ void Visit::walkClientsForWhole(int role) {
   const int root = roles.roles[role].frameworkRoot;
   if (!forest.isRoot(root)) return;
   if (options_.randomFrameworks) return shuffleClientsForWhole(role, root);
-  for (const int32_t node : forest.children(root)) {
-    if (takesWhole(roles.clientAt(node))) return;
+
+  ReadyClients& ready = tables_.ready;
+  const std::span<const int32_t> children = forest.children(root);
+  for (size_t i = 0; i < children.size();) {
+    const int client = roles.clientAt(children[i]);
+    const bool isReady = client >= 0 && ready.has(client);
+    if (takesWhole(client)) return;
+    i = isReady ? i + 1 : ready.next(root, children, i + 1);
   }
 }
 
@@ -282,8 +303,14 @@ METE_NOINLINE METE_FLATTEN void Visit::walkClients(int role) {
     }
     return;
   }
-  for (const int32_t node : forest.children(root)) {
-    if (!offerTo(role, roles.clientAt(node))) return;
+
+  ReadyClients& ready = tables_.ready;
+  const std::span<const int32_t> children = forest.children(root);
+  for (size_t i = 0; i < children.size();) {
+    const int client = roles.clientAt(children[i]);
+    const bool isReady = client >= 0 && ready.has(client);
+    if (!offerTo(role, client)) return;
+    i = isReady ? i + 1 : ready.next(root, children, i + 1);
   }
 }
 
@@ -292,15 +319,16 @@ bool Visit::offerTo(int role, int client) {
   if (cutMode_ == CutMode::STEP) return !takesStep(role, client);
   if (client < 0 || !isEligible(client) || !shapeFor(role, client, stage_)) return true;
   grant(client);
+  if (!anythingLeft_) return false;
   return (stage_ == 2 || tables_.roles.isUnmet(role)) && offering_.beginRole(agent_, role, run_);
 }
 
-/** Whether the client waits, and may use the agent. */
+/** Whether the client is ready, and may use the agent. */
 bool Visit::isEligible(int client) {
   counters_.clientChecks++;
   if ((tables_.agents.agents[agent_].bars & tables_.roles.clients[client].lacks) != 0 || isExcluded(client))
     return false;
-  return tables_.roles.hasRoom(client) && tables_.demands.isWaiting(client);
+  return tables_.ready.has(client);
 }
 
 /** Shapes the offer for a client; false if it gets none. REQUIRES: `beginRole`. */
@@ -344,8 +372,8 @@ bool Visit::isExcluded(int client) const {
   return isExcludedBy(tables_.excluded, tables_.roles.clients[client].constraint, agent_);
 }
 
-/** Counts a grant in the client's window and demand; returns whether it can get no more. */
-bool Visit::usesUp(int client) {
+/** Counts a grant in the client's window and demand. */
+void Visit::useUp(int client) {
   const Client& c = tables_.roles.clients[client];
   tables_.roles.useRoom(client);
   if (tables_.demands.states(client)) {
@@ -353,12 +381,7 @@ bool Visit::usesUp(int client) {
     for (size_t r = 0; r < requests.size(); r++) requests[r].wanted -= taskCut_.tasks[r];
   }
 
-  const bool isWaiting = tables_.demands.isWaiting(client);
-  if (isWaiting && tables_.roles.hasRoom(client)) return false;
-
-  if (tables_.demands.isFresh(client)) newWaiting--;
-  if (!isWaiting) waitingOf[c.role]--;
-  return true;
+  if (c.room == 0 || !tables_.demands.isWaiting(client)) tables_.ready.updateClient(client);
 }
 
 /** Counts a grant of `offering_.allocated` in both sorters, and in the client's window and demand. */
@@ -366,7 +389,7 @@ void Visit::count(int client) {
   const Client& c = tables_.roles.clients[client];
   counters_.grants++;
   hasGranted_ = true;
-  if (usesUp(client)) wanting--;
+  useUp(client);
   tables_.agents.agents[agent_].grantedRun = run_;
   remainder_++;
   tables_.forest.allocate(c.node, offering_.allocated.data(), 1);
@@ -405,7 +428,7 @@ METE_NOINLINE METE_FLATTEN void Visit::grant(int client) {
     tables_.holds.change(c.node, agent_, lot.descriptor, lot.kind, lot.amount, 1);
     tables_.holds.change(role.roleNode, agent_, lot.descriptor, lot.kind, lot.amount, 1);
   }
-  anythingLeft_ = hasAnythingWanted();
+  anythingLeft_ = isWorthOffering();
 }
 
 }  // namespace mete

@@ -17,6 +17,7 @@
 #include "core/grants.h"
 #include "core/offering.h"
 #include "core/quota_ledger.h"
+#include "core/ready_clients.h"
 #include "core/refusals.h"
 #include "core/role_table.h"
 #include "core/shared_holds.h"
@@ -53,6 +54,7 @@ struct EngineTables {
       : forest(options.kinds, options.incremental, options.hierarchicalRoles),
         roles(options.kinds),
         agents(options.kinds),
+        ready(forest, roles, demands),
         refusals(options.kinds, values),
         holds(forest),
         ledger(roles, agents) {}
@@ -61,6 +63,7 @@ struct EngineTables {
   RoleTable roles;
   AgentTable agents;
   DemandTable demands;
+  ReadyClients ready;
   ValueTable values;
   RefusalTable refusals;
   SharedHolds holds;
@@ -73,13 +76,7 @@ class Visit {
  public:
   Visit(EngineTables& tables, const EngineOptions& options, EngineCounters& counters);
 
-  /** Number of active clients that can get a grant. At 0 the cycle ends. */
-  int wanting = 0;
-  /** Number of fresh clients that can get a grant. At 0 only open agents are visited. */
-  int newWaiting = 0;
-  /** For each role, the number of active clients whose demand is not met. Empty if no client states one. */
-  std::vector<int32_t> waitingOf;
-  /** Whether all waiting clients state their demand; then each of their tasks needs at least `leastNeeded`. */
+  /** Whether all ready clients state their demand; then each of their tasks needs at least `leastNeeded`. */
   bool isAllStated = false;
   std::vector<double> leastNeeded;
   Contention contention;
@@ -100,8 +97,8 @@ class Visit {
   void walk();
   void divide();
   bool takesStep(int role, int client);
-  bool isMet(int role) const { return static_cast<size_t>(role) < waitingOf.size() && waitingOf[role] == 0; }
   bool hasAnythingWanted() const;
+  bool isWorthOffering();
   void shuffleRoles();
   void walkRoles(int parent);
   void walkSubroles(int parent);
@@ -121,7 +118,7 @@ class Visit {
   bool fitsDemand(int client);
   bool isRefused(int client) const;
   bool isExcluded(int client) const;
-  bool usesUp(int client);
+  void useUp(int client);
   void grant(int client);
   void grantAll(int client);
   void count(int client);

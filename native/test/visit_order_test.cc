@@ -57,7 +57,6 @@ TEST(Permutation, RankAtUndoesPositionOf) {
 /** One in `step` agents has resources, and one in seven has GPUs. */
 void checkOrder(int count, int step, bool isPermuted) {
   const EngineOptions options{.kinds = 1};
-  EngineCounters counters;
   EngineTables tables(options);
   AgentTable& agents = tables.agents;
   const double plain[] = {1};
@@ -77,8 +76,7 @@ void checkOrder(int count, int step, bool isPermuted) {
     return std::pair(agents.groupOf(agent), isPermuted ? permutation.positionOf(ranks.rankOf[agent]) : hash);
   });
 
-  Visit visit(tables, options, counters);
-  Candidates candidates(tables, visit);
+  Candidates candidates(tables);
   VisitOrder order(agents, candidates);
   order.start(SALT, isPermuted);
   std::vector<int> actual;

@@ -1,6 +1,6 @@
 /** Jobs and a framework share by one DRF, also if all their tasks end together, so that their shares are equal. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
 import { Resources } from '../../src/resources/resources.js';
 import { ENGINES } from './engines.js';
@@ -43,7 +43,37 @@ function play(engine, { agents, cpus, role, durationMs }) {
   return runs;
 }
 
+/** The number of shares that the scheduler reads from the engine for one job on an agent with a million cpus. */
+function sharesRead(factory, { frameworks, roleOf, cpus }) {
+  let readNode;
+  const engine = (options) => {
+    const made = factory(options);
+    readNode = mock.method(made, 'readNode');
+    return made;
+  };
+  const allocator = new HierarchicalAllocator({ engine });
+  allocator.addFramework({ id: 'jobs', roles: ['a'], demand: { a: [] } });
+  for (let n = 0; n < frameworks; n++) allocator.addFramework({ id: `f${n}`, roles: [roleOf(n)] });
+  allocator.addAgent({ id: 's', total: Resources.fromScalars({ cpus: 1e6, mem: 1e9 }) });
+
+  const request = { id: 'job', count: 1, resources: quantities({ cpus, mem: 64 }) };
+  allocator.queue.put({ frameworkId: 'jobs', role: 'a' }, request, FIELDS, []);
+  allocator.allocate(1000);
+  allocator.close();
+  return readNode.mock.callCount();
+}
+
 for (const { name, factory } of ENGINES) {
+  test(`a small and a large job read as many shares beside 2,000 frameworks as beside 20 (${name})`, () => {
+    for (const roleOf of [() => 'a', () => 'b', (n) => `r${n}`]) {
+      for (const cpus of [1, 200_000]) {
+        const [few, many] = [20, 2000].map((frameworks) => sharesRead(factory, { frameworks, roleOf, cpus }));
+        assert.ok(few > 0);
+        assert.equal(many, few, `${cpus} cpus beside role ${roleOf(0)}`);
+      }
+    }
+  });
+
   test(`small jobs leave a framework its half of an idle cluster (${name})`, () => {
     for (const role of ['a', 'b']) {
       const runs = play(factory, { agents: 10, cpus: 1, role });

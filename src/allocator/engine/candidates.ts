@@ -5,12 +5,14 @@
  * Invariant: no agent becomes a candidate during a stage.
  */
 import type { AgentSet } from './agent-set.js';
-import { NodeState } from './opcodes.js';
 import { Reach } from './reach.js';
-import type { EngineTables, Visit } from './visit.js';
+import type { EngineTables } from './visit.js';
 
 /** Reading one amount of all agents takes about as long as testing one in so many agents. */
 const SCAN_GAIN = 16;
+
+/** The reach of all clients costs as much as a visit that asks them all. It does not pay for so few open agents. */
+const FEW_OPEN = 2;
 
 export class Candidates {
   /** The result of `list`. */
@@ -24,10 +26,7 @@ export class Candidates {
   private readonly reachOfAll: Reach;
   private readonly reachOfFresh: Reach;
 
-  constructor(
-    private readonly tables: EngineTables,
-    private readonly visit: Visit,
-  ) {
+  constructor(private readonly tables: EngineTables) {
     this.open = tables.agents.open;
     this.least = new Float64Array(tables.roles.kinds);
     this.reachOfAll = new Reach(tables);
@@ -37,7 +36,7 @@ export class Candidates {
   /** Until `beginStage`, the candidates are those of stage 2, which include those of stage 1. */
   beginCycle(allAgents: boolean): void {
     this.allAgents = allAgents;
-    this.countFresh();
+    this.findLeast();
     this.beginStage(2);
   }
 
@@ -54,7 +53,7 @@ export class Candidates {
     if (this.open.has(agent)) return this.reachOfAll.has(agent);
 
     const { agents } = this.tables;
-    if (this.visit.newWaiting === 0 || !agents.stocked.has(agent)) return false;
+    if (this.tables.ready.fresh.length === 0 || !agents.stocked.has(agent)) return false;
     return this.reachOfFresh.has(agent) && agents.hasAtLeast(agent, this.least);
   }
 
@@ -80,39 +79,36 @@ export class Candidates {
 
   /** Drops the agents that are out of the reach of the clients that still wait. */
   narrow(): void {
-    const { demands, roles } = this.tables;
+    const { ready } = this.tables;
     const { reachOfAll, reachOfFresh, stage } = this;
-    this.countFresh();
+    this.findLeast();
     reachOfFresh.clear();
-    for (const client of demands.fresh) reachOfFresh.addClient(client, stage);
-    if (this.open.size === 0) return;
+    for (const client of ready.fresh) {
+      ready.checks++;
+      reachOfFresh.addClient(client, stage);
+      if (reachOfFresh.isEverywhere) break;
+    }
+    if (this.open.size <= FEW_OPEN) return;
 
     reachOfAll.clear();
-    for (let client = 0; client < roles.clientCapacity && !reachOfAll.isEverywhere; client++) {
-      if (this.isWanting(client)) reachOfAll.addClient(client, stage);
-    }
+    ready.forEachWhile((client) => {
+      reachOfAll.addClient(client, stage);
+      return !reachOfAll.isEverywhere;
+    });
   }
 
-  /** A client that can get no grant stops being fresh; it becomes so again when it can. */
-  private countFresh(): void {
-    const { demands } = this.tables;
-    let waiting = 0;
-    for (const client of demands.fresh) {
-      if (this.isWanting(client)) demands.keepLeast(client, this.least, waiting++ === 0);
-      else demands.fresh.delete(client);
+  private findLeast(): void {
+    const { demands, ready } = this.tables;
+    const { fresh } = ready;
+    for (let i = 0; i < fresh.length; i++) {
+      ready.checks++;
+      demands.keepLeast(fresh[i]!, this.least, i === 0);
+      if (!demands.states(fresh[i]!)) return;
     }
-    this.visit.newWaiting = waiting;
-  }
-
-  private isWanting(client: number): boolean {
-    const { demands, forest, roles } = this.tables;
-    const node = roles.clientNode[client]!;
-    if (!roles.clientExists(client) || node < 0 || forest.state[node] !== NodeState.ACTIVE) return false;
-    return roles.hasRoom(client) && demands.isWaiting(client);
   }
 
   private closedAtMost(): number {
-    if (this.visit.newWaiting === 0) return 0;
+    if (this.tables.ready.fresh.length === 0) return 0;
     const { stocked } = this.tables.agents;
     return Math.min(stocked.size - this.open.size, this.smallest(stocked, this.reachOfFresh).size);
   }

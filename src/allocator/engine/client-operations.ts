@@ -13,12 +13,19 @@ function setRole(p: Operands): void {
   if (roleNode >= 0) p.existing(forest.exists(roleNode), 'role node');
   if (frameworkRoot >= 0) p.existing(frameworkRoot > 0 && forest.isRoot(frameworkRoot), 'framework root');
   if (parentRole >= 0) p.existing(roles.roleExists(parentRole) && !roles.mayUse(parentRole, role), 'parent role');
+
+  const oldNode = roles.roleExists(role) ? roles.roleNode[role]! : -1;
   roles.setRole(role, roleNode, frameworkRoot, parentRole, treeSalt);
+  p.tables.ready.updateNode(oldNode);
+  p.tables.ready.updateNode(roleNode);
   p.cycle.relaxed = true;
 }
 
 function removeRole(p: Operands): void {
-  p.tables.roles.removeRole(p.role());
+  const role = p.role();
+  const node = p.tables.roles.roleNode[role]!;
+  p.tables.roles.removeRole(role);
+  p.tables.ready.updateNode(node);
   p.cycle.quotaMoved = true;
   p.cycle.relaxed = true;
 }
@@ -58,14 +65,23 @@ function setClient(p: Operands): void {
   const can = p.integer(0, 256);
   const minimum = p.integer(0, roles.minimums.length);
   const constraint = p.idOrNone();
+
+  const oldNode = roles.clientExists(client) ? roles.clientNode[client]! : -1;
+  const oldOwner = roles.clientAt(node);
   roles.setClient(client, node, role, lacks, can, minimum, constraint);
+  p.tables.ready.updateNode(oldNode);
+  p.tables.ready.updateClient(oldOwner);
+  p.tables.ready.updateClient(client);
   p.cycle.relaxed = true;
 }
 
 function removeClient(p: Operands): void {
   const client = p.client();
+  const node = p.tables.roles.clientNode[client]!;
   p.tables.roles.removeClient(client);
   p.tables.demands.set(client, undefined);
+  p.tables.ready.updateNode(node);
+  p.tables.ready.updateClient(client);
 }
 
 function setDemand(p: Operands): void {
@@ -81,6 +97,8 @@ function setDemand(p: Operands): void {
   }
   p.tables.demands.set(client, count < 0 ? undefined : requests);
   if (count < 0) p.cycle.relaxed = true;
+  p.tables.ready.updateClient(client);
+  p.tables.ready.makeFresh(client);
 }
 
 function markGang(p: Operands): void {
@@ -90,17 +108,18 @@ function markGang(p: Operands): void {
 function setRoom(p: Operands): void {
   const client = p.client();
   const room = p.idOrNone();
-  if (p.tables.roles.clientRoom[client] === 0) p.tables.demands.fresh.add(client);
   p.tables.roles.setRoom(client, room);
+  p.tables.ready.updateClient(client);
 }
 
 function setOverdraft(p: Operands): void {
   const client = p.client();
   p.tables.roles.clientOverdraft[client] = p.count();
+  p.tables.ready.updateClient(client);
 }
 
 function allowOverdraft(p: Operands): void {
-  p.tables.roles.allowsOverdraft = true;
+  p.tables.ready.allowOverdraft(true);
 }
 
 function setMostGrants(p: Operands): void {

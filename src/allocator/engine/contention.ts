@@ -66,16 +66,12 @@ export class Contention {
     return this.supply === 'contended';
   }
 
-  private isWaiting(client: number): boolean {
-    return this.tables.roles.hasRoom(client) && this.tables.demands.isWaiting(client);
-  }
-
   /** Drops satisfied clients from the end of the list until its last two wait. */
   private areSeveralWaiting(): boolean {
     const { waiting } = this;
     while (waiting.length >= 2) {
-      if (!this.isWaiting(waiting.at(-1)!)) waiting.pop();
-      else if (!this.isWaiting(waiting.at(-2)!)) waiting.splice(-2, 1);
+      if (!this.tables.ready.has(waiting.at(-1)!)) waiting.pop();
+      else if (!this.tables.ready.has(waiting.at(-2)!)) waiting.splice(-2, 1);
       else return true;
     }
     return false;
@@ -98,7 +94,7 @@ export class Contention {
   private assessSupply(): typeof this.supply {
     const { agents, demands } = this.tables;
     const { slot } = this;
-    this.competitors = this.competitors.filter((client) => this.isWaiting(client));
+    this.competitors = this.competitors.filter((client) => this.tables.ready.has(client));
     if (this.competitors.length < 2) return 'enough';
 
     let tasks = 0;

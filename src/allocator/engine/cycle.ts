@@ -11,9 +11,6 @@ import type { EngineCounters, EngineOptions } from './engine.js';
 import { VisitOrder } from './visit-order.js';
 import type { EngineTables, Visit, VisitMaker } from './visit.js';
 
-/** `wanting` until the clients are counted. */
-const UNCOUNTED = -1;
-
 /** The candidates are narrowed after so many visits in a row without a grant, then after twice as many. */
 const VAIN_VISITS = 8;
 /** Narrowing reads all agents, 32 at a time. It does not pay if fewer than one in so many are candidates. */
@@ -33,6 +30,7 @@ export class Cycle {
   private readonly order: VisitOrder;
   /** Visited agents that are opened again after the cycle. */
   private readonly reopened: number[] = [];
+  private hasReadDemands = false;
 
   constructor(
     private readonly tables: EngineTables,
@@ -41,29 +39,30 @@ export class Cycle {
     makeVisit: VisitMaker,
   ) {
     this.visit = makeVisit(tables, options, counters);
-    this.candidates = new Candidates(tables, this.visit);
+    this.candidates = new Candidates(tables);
     this.order = new VisitOrder(tables.agents, this.candidates);
   }
 
   /** Runs the cycle numbered `run`; the grants are in the grant list afterwards. */
   start(run: number, allAgents: boolean): void {
-    const { agents, demands, grants, roles } = this.tables;
+    const { agents, grants, ready } = this.tables;
     this.counters.cycles++;
     grants.clear();
-    if (roles.allowsOverdraft) this.openCandidates(allAgents);
+    if (ready.allowsOverdraft) this.openCandidates(allAgents);
     this.reopen();
+    this.refreshRelaxed(allAgents);
     this.candidates.beginCycle(allAgents);
 
-    if (this.candidates.atMost() > 0) this.runStages(run);
+    if (ready.isAny && this.candidates.atMost() > 0) this.runStages(run);
 
     // Unless `mostGrants` has ended the cycle, the agents that it skipped have nothing for any client.
     if (allAgents && !this.isFull()) {
       agents.closeAll();
-      if (demands.fresh.size > 0) demands.fresh.clear();
+      ready.clearFresh();
     }
     while (this.reopened.length > 0) agents.openAgent(this.reopened.pop()!);
     agents.named.clear();
-    roles.allowsOverdraft = false;
+    if (ready.allowsOverdraft) ready.allowOverdraft(false);
   }
 
   /** A closed agent has nothing for the clients with room, but may have something for those with an overdraft. */
@@ -73,9 +72,9 @@ export class Cycle {
     else for (const agent of agents.named.members()) agents.openAgent(agent);
   }
 
-  /** Opens agents, or makes clients fresh, for the changes since the last cycle. */
+  /** Opens agents for the changes since the last cycle. */
   private reopen(): void {
-    const { agents, demands, ledger, roles } = this.tables;
+    const { agents, ledger, ready } = this.tables;
     if (this.quotaMoved) {
       ledger.begin();
       if (ledger.hasRelaxed()) {
@@ -88,36 +87,35 @@ export class Cycle {
     if (this.relaxed || !this.options.incremental) {
       agents.openAll();
       ledger.forgetHeld();
-      demands.fresh.clear();
+      ready.clearFresh();
       this.relaxed = false;
-    } else if (roles.isAnyRelaxed && agents.hasSkipped()) {
-      this.refreshRelaxed();
+    }
+  }
+
+  /**
+   * Makes the clients fresh whose roles were activated or consume less of their quota. Others can only get less. That
+   * can wait until a cycle has a closed candidate.
+   */
+  private refreshRelaxed(allAgents: boolean): void {
+    const { agents, ready, roles } = this.tables;
+    if (roles.relaxed.length === 0) return;
+
+    if (agents.hasSkipped()) {
+      if (!allAgents && !this.isAnyNamedClosed()) return;
+      for (const top of roles.relaxed) ready.makeFreshBelow(top);
     }
     roles.forgetRelaxed();
   }
 
-  /** Makes the clients fresh whose roles were activated or consume less of their quota. Others can only get less. */
-  private refreshRelaxed(): void {
-    const { demands, forest, roles } = this.tables;
-    for (let role = 0; role < roles.capacity; role++) {
-      const root = roles.frameworkRoot[role]!;
-      if (!roles.roleExists(role) || roles.relaxed[roles.topRole[role]!] === 0 || !forest.isRoot(root)) continue;
-
-      const children = forest.children(root);
-      const count = forest.childCount(root);
-      for (let i = 0; i < count; i++) {
-        const client = roles.clientAt(children[i]!);
-        if (client >= 0) demands.fresh.add(client);
-      }
-    }
+  private isAnyNamedClosed(): boolean {
+    const { named, openInStage1, stocked } = this.tables.agents;
+    return named.members().some((agent) => stocked.has(agent) && !openInStage1.has(agent));
   }
 
   private runStages(run: number): void {
-    const { agents, ledger } = this.tables;
+    const { ledger } = this.tables;
     ledger.begin();
-    // In a full cluster, a new demand often finds no candidate. Then the other clients need not be counted.
-    this.visit.wanting = agents.open.size > 0 || ledger.requiredAny ? this.countWanting() : UNCOUNTED;
-    if (this.visit.wanting === 0) return;
+    this.hasReadDemands = false;
 
     if (ledger.requiredAny) this.runStage(run, 1);
     this.runStage(run, 2);
@@ -126,36 +124,20 @@ export class Cycle {
     this.quotaMoved = ledger.heldBack > 0;
   }
 
-  /** The number of clients that can be offered something. */
-  private countWanting(): number {
-    const { forest, roles, demands } = this.tables;
+  /** Precedes the first visit: in a full cluster, a new demand often finds no candidate. */
+  private readDemands(): void {
+    const { demands, ready } = this.tables;
     const { visit } = this;
-    const { waitingOf } = visit;
-    let wanting = 0;
-    let isFirst = true;
-    visit.isAllStated = demands.count > 0 && this.options.incremental;
-    waitingOf.length = 0;
+    this.hasReadDemands = true;
+    visit.isAllStated = this.options.incremental && ready.areAllStated();
     visit.contention.waiting.length = 0;
-    for (let role = 0; role < roles.capacity; role++) {
-      if (demands.count > 0) waitingOf.push(0);
-      const root = roles.frameworkRoot[role]!;
-      if (!roles.roleExists(role) || !forest.isRoot(root)) continue;
-      const children = forest.children(root);
-      const count = forest.childCount(root);
-      // Without limits on grants, only whether there is a client matters.
-      if (count > 0 && roles.boundedCount === 0 && demands.count === 0) return Infinity;
-      for (let i = 0; i < count; i++) {
-        const client = roles.clientAt(children[i]!);
-        if (client < 0 || !demands.isWaiting(client)) continue;
-        if (demands.count > 0) waitingOf[role]!++;
-        if (roles.hasRoom(client)) wanting++;
-        if (demands.isDivisible(client)) visit.contention.waiting.push(client);
-        if (!demands.states(client)) visit.isAllStated = false;
-        if (visit.isAllStated) demands.keepLeast(client, visit.leastNeeded, isFirst);
-        isFirst = false;
-      }
-    }
-    return wanting;
+
+    let isFirst = true;
+    ready.forEachStated((client) => {
+      if (demands.isDivisible(client)) visit.contention.waiting.push(client);
+      if (visit.isAllStated) demands.keepLeast(client, visit.leastNeeded, isFirst);
+      isFirst = false;
+    });
   }
 
   private runStage(run: number, stage: number): void {
@@ -170,7 +152,7 @@ export class Cycle {
     while (!this.isOver(stage)) {
       const agent = order.next();
       if (agent < 0) return;
-      if (visit.wanting === UNCOUNTED) visit.wanting = this.countWanting();
+      if (!this.hasReadDemands) this.readDemands();
 
       vainVisits = this.visitAgent(agent, run, stage) ? 0 : vainVisits + 1;
       if (vainVisits < narrowAt || !this.options.incremental) continue;
@@ -201,7 +183,7 @@ export class Cycle {
   }
 
   private isOver(stage: number): boolean {
-    return this.visit.wanting === 0 || this.isFull() || (stage === 1 && !this.tables.ledger.requiredAny);
+    return !this.tables.ready.isAny || this.isFull() || (stage === 1 && !this.tables.ledger.requiredAny);
   }
 
   private isFull(): boolean {

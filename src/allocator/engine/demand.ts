@@ -36,11 +36,6 @@ export class DemandTable {
   private readonly requests: (readonly EngineRequest[] | undefined)[] = [];
   /** Number of clients that state a demand. */
   count = 0;
-  /**
-   * Clients that may now accept agents that are closed: their demand or their room grew, they became active, or their
-   * role consumes less of its quota. They remain fresh until a complete cycle over all agents.
-   */
-  readonly fresh = new Set<number>();
   /** Clients whose demand is a gang. A part of its tasks is of no use, so it is not divided. */
   private readonly gangs = new Set<number>();
 
@@ -59,8 +54,6 @@ export class DemandTable {
     while (this.requests.length < client) this.requests.push(undefined);
     this.requests[client] = requests;
     this.gangs.delete(client);
-    if (requests === undefined) this.fresh.delete(client);
-    else this.fresh.add(client);
   }
 
   /** Marks the current demand of the client as a gang. */

@@ -42,19 +42,23 @@ export class ExplainingVisit extends Visit {
   }
 
   protected override visitRole(role: number): void {
+    const { demands } = this.tables;
+    const clients = this.activeClientsOf(role);
     const before = this.verdicts.length;
-    super.visitRole(role);
-    if (role < 0 || this.cutMode === 'step' || this.stage === 1 || this.verdicts.length > before) return;
-    // No client was evaluated: there are no resources for this role.
+    if (clients.some((client) => demands.isWaiting(client))) super.visitRole(role);
+    if (this.cutMode === 'step' || this.stage === 1 || this.verdicts.length > before) return;
+
+    // No client was evaluated: there are no resources for this role, or its demand is met.
+    for (const client of clients) this.note(client, demands.isWaiting(client) ? 'nothing' : 'met');
+  }
+
+  private activeClientsOf(role: number): Int32Array {
     const { forest, roles } = this.tables;
-    const root = roles.frameworkRoot[role]!;
-    if (!forest.isRoot(root)) return;
-    const children = forest.children(root);
-    const count = forest.childCount(root);
-    for (let i = 0; i < count; i++) {
-      const client = roles.clientAt(children[i]!);
-      this.note(client, this.tables.demands.isWaiting(client) ? 'nothing' : 'met');
-    }
+    const root = role < 0 ? -1 : roles.frameworkRoot[role]!;
+    if (!forest.isRoot(root)) return new Int32Array(0);
+
+    const nodes = forest.children(root).subarray(0, forest.childCount(root));
+    return nodes.map((node) => roles.clientAt(node));
   }
 
   protected override takesWhole(client: number): boolean {
@@ -106,6 +110,6 @@ export class ExplainingVisit extends Visit {
     if ((agents.bars[this.agent]! & roles.clientLacks[client]!) !== 0) return 'capabilities';
     if (this.isExcluded(client)) return 'constraints';
     if (!this.tables.demands.isWaiting(client)) return 'met';
-    return roles.hasRoom(client) ? null : 'later';
+    return this.tables.ready.has(client) ? null : 'later';
   }
 }

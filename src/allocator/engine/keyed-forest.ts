@@ -45,7 +45,7 @@ export class KeyedForest extends SorterForest {
     }
   }
 
-  protected override before(a: number, b: number): boolean {
+  override before(a: number, b: number): boolean {
     const { keyRank } = this;
     return keyRank[a] === keyRank[b] ? super.before(a, b) : keyRank[a]! < keyRank[b]!;
   }

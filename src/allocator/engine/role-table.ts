@@ -30,9 +30,9 @@ export class RoleTable {
   /** Roles with guarantees, in no particular order. */
   readonly guaranteed: number[] = [];
   limitedCount = 0;
-  /** Top-level roles for which `relax` was called since the last cycle, and whether there are any. */
-  relaxed = new Uint8Array(0);
-  isAnyRelaxed = false;
+  /** Top-level roles for which `relax` was called since `forgetRelaxed`. */
+  readonly relaxed: number[] = [];
+  private isRelaxed = new Uint8Array(0);
 
   private clientKnown = new Uint8Array(0);
   /** Leaf of the client below its role's framework root; -1 after its removal. */
@@ -46,8 +46,6 @@ export class RoleTable {
   clientRoom = new Int32Array(0);
   /** Grants that the client may get without room, in cycles that allow it. */
   clientOverdraft = new Int32Array(0);
-  /** Whether the next or the current cycle uses overdrafts. */
-  allowsOverdraft = false;
   /** Number of clients with a limit on grants. */
   boundedCount = 0;
   private clientOfNode = new Int32Array(0);
@@ -70,7 +68,7 @@ export class RoleTable {
     this.known = grown(Uint8Array, this.known, size);
     this.hasGuarantees = grown(Uint8Array, this.hasGuarantees, size);
     this.hasLimits = grown(Uint8Array, this.hasLimits, size);
-    this.relaxed = grown(Uint8Array, this.relaxed, size);
+    this.isRelaxed = grown(Uint8Array, this.isRelaxed, size);
     this.guarantees = grown(Float64Array, this.guarantees, size * this.kinds);
     this.limits = grown(Float64Array, this.limits, size * this.kinds);
     this.consumed = grown(Float64Array, this.consumed, size * this.kinds);
@@ -155,13 +153,13 @@ export class RoleTable {
 
   /** The clients below the role's top-level role may accept more than in the last cycle. */
   relax(role: number): void {
-    this.relaxed[this.topRole[role]!] = 1;
-    this.isAnyRelaxed = true;
+    const top = this.topRole[role]!;
+    if (this.isRelaxed[top] === 0) this.relaxed.push(top);
+    this.isRelaxed[top] = 1;
   }
 
   forgetRelaxed(): void {
-    if (this.isAnyRelaxed) this.relaxed.fill(0);
-    this.isAnyRelaxed = false;
+    while (this.relaxed.length > 0) this.isRelaxed[this.relaxed.pop()!] = 0;
   }
 
   removeRole(role: number): void {
@@ -229,12 +227,7 @@ export class RoleTable {
     this.clientRoom[client] = room;
   }
 
-  /** Whether the client's room, or its overdraft, allows a grant in this cycle. */
-  hasRoom(client: number): boolean {
-    return this.clientRoom[client] !== 0 || (this.allowsOverdraft && this.clientOverdraft[client]! > 0);
-  }
-
-  /** Counts a grant. REQUIRES: `hasRoom`. */
+  /** Counts a grant. REQUIRES: the client is ready. */
   useRoom(client: number): void {
     if (this.clientRoom[client]! > 0) this.clientRoom[client]!--;
     else if (this.clientRoom[client] === 0) this.clientOverdraft[client]!--;

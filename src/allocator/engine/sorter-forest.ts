@@ -263,7 +263,7 @@ export class SorterForest {
   }
 
   /** Whether `a` comes before `b`, by stored keys. */
-  protected before(a: number, b: number): boolean {
+  before(a: number, b: number): boolean {
     const { share, keyGrants, keyLabel } = this;
     const order = compareSiblings(share[a]!, keyGrants[a]!, share[b]!, keyGrants[b]!);
     if (order !== 0) return order < 0;
@@ -284,7 +284,7 @@ export class SorterForest {
   }
 
   /** The position of an ordered child. Most changes are those of the first. */
-  private placeOf(parent: number, node: number): number {
+  placeOf(parent: number, node: number): number {
     const order = this.order[parent]!;
     return order[0] === node ? 0 : this.lowerBound(order, 1, this.orderLength[parent]!, node);
   }

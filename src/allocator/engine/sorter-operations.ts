@@ -35,24 +35,32 @@ function addNode(p: Operands): void {
 
 function removeNode(p: Operands): void {
   const node = p.node();
-  const { forest, holds, roles } = p.tables;
+  const { forest, holds, ready, roles } = p.tables;
   if (forest.childrenOf(node) > 0) p.fail('removes a node that has children');
+
+  const client = roles.clientAt(node);
   holds.dropNode(node);
   roles.dropNode(node);
   forest.removeNode(node);
+  ready.updateNode(node);
+  ready.updateClient(client);
 }
 
 function setNodeState(p: Operands): void {
   const node = p.node();
   const state = p.integer(NodeState.INTERNAL, NodeState.INACTIVE + 1);
   if (state !== NodeState.INTERNAL && p.tables.forest.childrenOf(node) > 0) p.fail('makes a leaf of a parent');
-  const { demands, forest, roles } = p.tables;
-  forest.setState(node, state);
-  if (state === NodeState.INACTIVE) return;
+
+  const { forest, ready, roles } = p.tables;
   const client = roles.clientAt(node);
+  forest.setState(node, state);
+  if (client >= 0) return ready.updateClient(client);
+
+  ready.updateNode(node);
+  if (state === NodeState.INACTIVE) return;
+
   const role = roles.roleAt(node);
-  if (client >= 0) demands.fresh.add(client);
-  else if (role >= 0) roles.relax(role);
+  if (role >= 0) roles.relax(role);
   else p.cycle.relaxed = true;
 }
 

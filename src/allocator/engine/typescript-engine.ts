@@ -16,6 +16,7 @@ import { GrantList } from './grants.js';
 import { Interpreter } from './interpreter.js';
 import { KeyedForest } from './keyed-forest.js';
 import { QuotaLedger } from './quota-ledger.js';
+import { ReadyClients } from './ready-clients.js';
 import { RefusalTable } from './refusals.js';
 import { RoleTable } from './role-table.js';
 import { SharedHolds } from './shared-holds.js';
@@ -51,6 +52,7 @@ export class TypeScriptEngine implements AllocationEngine {
       agents,
       demands,
       values,
+      ready: new ReadyClients(forest, roles, demands),
       refusals: new RefusalTable(options.kinds, values),
       holds: new SharedHolds(forest),
       ledger: new QuotaLedger(roles, agents),
@@ -136,7 +138,8 @@ export class TypeScriptEngine implements AllocationEngine {
 
   counters(): EngineCounters {
     this.mustBeOpen();
-    return { ...this.work, sorts: this.tables.forest.sorts };
+    const { forest, ready } = this.tables;
+    return { ...this.work, clientChecks: this.work.clientChecks + ready.checks, sorts: forest.sorts };
   }
 
   close(): void {

@@ -16,6 +16,7 @@ import type { GrantList } from './grants.js';
 import { Offering } from './offering.js';
 import { LotFlag, NodeState } from './opcodes.js';
 import type { QuotaLedger } from './quota-ledger.js';
+import type { ReadyClients } from './ready-clients.js';
 import type { RefusalTable } from './refusals.js';
 import type { RoleTable } from './role-table.js';
 import type { SharedHolds } from './shared-holds.js';
@@ -28,6 +29,7 @@ export interface EngineTables {
   readonly roles: RoleTable;
   readonly agents: AgentTable;
   readonly demands: DemandTable;
+  readonly ready: ReadyClients;
   readonly refusals: RefusalTable;
   readonly values: ValueTable;
   readonly holds: SharedHolds;
@@ -49,13 +51,7 @@ export class Visit {
   private salt = 0;
   protected agent = 0;
   private anythingLeft = false;
-  /** Number of active clients that can get a grant. At 0 the cycle ends. */
-  wanting = Infinity;
-  /** Number of fresh clients that can get a grant. At 0 only open agents are visited. */
-  newWaiting = 0;
-  /** For each role, the number of active clients whose demand is not met. Empty if no client states one. */
-  readonly waitingOf: number[] = [];
-  /** Whether all waiting clients state their demand; then each of their tasks needs at least `leastNeeded`. */
+  /** Whether all ready clients state their demand; then each of their tasks needs at least `leastNeeded`. */
   isAllStated = false;
   readonly leastNeeded: Float64Array;
   /**
@@ -105,15 +101,14 @@ export class Visit {
 
   /** Returns whether an active role with an unmet guarantee waits. */
   private findUnmetNodes(): boolean {
-    const { forest, roles } = this.tables;
+    const { forest, ready, roles } = this.tables;
     if (this.unmetNodes.length < forest.capacity) this.unmetNodes = new Uint8Array(forest.capacity);
     else this.unmetNodes.fill(0);
 
     let any = false;
     for (const role of roles.guaranteed) {
       const leaf = roles.roleNode[role]!;
-      if (leaf < 0 || forest.state[leaf] !== NodeState.ACTIVE || this.waitingOf[role] === 0 || !roles.isUnmet(role))
-        continue;
+      if (leaf < 0 || forest.state[leaf] !== NodeState.ACTIVE || ready.maySkip(leaf) || !roles.isUnmet(role)) continue;
 
       any = true;
       for (let node = leaf; node >= 0; node = forest.parent[node]!) this.unmetNodes[node] = 1;
@@ -127,15 +122,25 @@ export class Visit {
     return agents.hasAnything(this.agent) && (!this.isAllStated || agents.hasAtLeast(this.agent, this.leastNeeded));
   }
 
+  /** Whether the rest of the agent is wanted, and reaches the minimum of any client. */
+  private isWorthOffering(): boolean {
+    if (!this.hasAnythingWanted()) return false;
+    if (!this.options.incremental) return true;
+
+    const count = this.tables.roles.minimums.length;
+    for (let minimum = 0; minimum < count; minimum++) if (this.wholeReaches(minimum)) return true;
+    return false;
+  }
+
   /** Visits one agent; grants go to the grant list. `isClosed`: only fresh clients can get something. */
   visit(agent: number, isClosed: boolean): void {
     const { agents, forest, ledger } = this.tables;
     this.agent = agent;
-    this.anythingLeft = this.hasAnythingWanted();
+    this.remainder++;
+    this.anythingLeft = this.isWorthOffering();
     if (!this.anythingLeft || !forest.exists(0)) return;
 
     this.counters.visits++;
-    this.remainder++;
     const mayBeSpent = this.stage === 2 && this.options.incremental;
     if (mayBeSpent && ledger.isAllSpent(agent)) return;
 
@@ -198,13 +203,13 @@ export class Visit {
   private isInVain(isClosed: boolean): boolean {
     if (this.hasGranted || !this.options.incremental) return false;
 
-    const { agents, demands, ledger, roles } = this.tables;
+    const { agents, ledger, ready, roles } = this.tables;
     const { agent } = this;
     const isGoverned = this.stage === 2 && ledger.requiredAny && agents.indivisible[agent] === 0;
     if (isGoverned && this.offering.isWithheld(agent, this.isAllStated ? this.leastNeeded : null)) return true;
-    if (!isClosed || demands.fresh.size > FEW_FRESH * roles.clientCapacity) return false;
+    if (!isClosed || ready.fresh.length > FEW_FRESH * roles.clientCapacity) return false;
 
-    for (const client of demands.fresh) if (this.wouldTake(client, this.stage)) return false;
+    for (const client of ready.fresh) if (this.wouldTake(client, this.stage)) return false;
     return true;
   }
 
@@ -224,24 +229,25 @@ export class Visit {
     const { forest, roles, agents } = this.tables;
     const shuffle = this.shuffles.start(forest, 0, drawSalt(this.salt, agents.ordinal[this.agent]!, 0));
     for (let node = shuffle.next(); node >= 0 && this.anythingLeft; node = shuffle.next()) {
-      this.visitRole(roles.roleAt(node));
+      if (!this.tables.ready.maySkip(node)) this.visitRole(roles.roleAt(node));
     }
   }
 
   private walkRoles(parent: number): void {
-    const { forest, roles } = this.tables;
+    const { forest, ready, roles } = this.tables;
     const children = forest.children(parent);
     const count = forest.childCount(parent);
-    for (let i = 0; i < count && this.anythingLeft; i++) {
+    for (let i = ready.next(parent, children, 0); i < count; i = ready.next(parent, children, i + 1)) {
       const node = children[i]!;
       if (this.stage === 1 && this.unmetNodes[node] === 0) continue;
       if (forest.state[node] === NodeState.ACTIVE) this.visitRole(roles.roleAt(node));
       else this.walkRoles(node);
+      if (!this.anythingLeft) return;
     }
   }
 
   protected visitRole(role: number): void {
-    if (role < 0 || this.waitingOf[role] === 0) return;
+    if (role < 0) return;
     const { roles, agents, ledger } = this.tables;
     if (this.stage === 1) {
       if (roles.hasGuarantees[role] === 1 && roles.isUnmet(role)) this.walkClients(role);
@@ -260,7 +266,7 @@ export class Visit {
    */
   private walkClientsForWhole(role: number): void {
     this.isAnyRoleWalked = true;
-    const { forest, roles } = this.tables;
+    const { forest, ready, roles } = this.tables;
     const root = roles.frameworkRoot[role]!;
     if (!forest.isRoot(root)) return;
     if (this.options.randomFrameworks) {
@@ -272,7 +278,12 @@ export class Visit {
     }
     const children = forest.children(root);
     const count = forest.childCount(root);
-    for (let i = 0; i < count; i++) if (this.takesWhole(roles.clientAt(children[i]!))) return;
+    for (let i = 0; i < count;) {
+      const client = roles.clientAt(children[i]!);
+      const isReady = client >= 0 && ready.has(client);
+      if (this.takesWhole(client)) return;
+      i = isReady ? i + 1 : ready.next(root, children, i + 1);
+    }
   }
 
   /** Offers all that is left to the client, or the part for its demand; returns whether nothing is left then. */
@@ -338,7 +349,7 @@ export class Visit {
   /** The general path: the offer depends on the role, the client, quota and headroom. */
   private walkClients(role: number): void {
     this.isAnyRoleWalked = true;
-    const { forest, roles } = this.tables;
+    const { forest, ready, roles } = this.tables;
     const root = roles.frameworkRoot[role]!;
     if (!forest.isRoot(root) || !this.offering.beginRole(this.agent, role, this.run)) return;
     if (this.options.randomFrameworks) {
@@ -350,7 +361,12 @@ export class Visit {
     }
     const children = forest.children(root);
     const count = forest.childCount(root);
-    for (let i = 0; i < count; i++) if (!this.offerTo(role, roles.clientAt(children[i]!))) return;
+    for (let i = 0; i < count;) {
+      const client = roles.clientAt(children[i]!);
+      const isReady = client >= 0 && ready.has(client);
+      if (!this.offerTo(role, client)) return;
+      i = isReady ? i + 1 : ready.next(root, children, i + 1);
+    }
   }
 
   /** Makes an offer to the client; false when nothing is left for the role. */
@@ -358,15 +374,16 @@ export class Visit {
     if (this.cutMode === 'step') return !this.takesStep(role, client);
     if (client < 0 || !this.isEligible(client) || !this.shapeFor(role, client, this.stage)) return true;
     this.grant(client);
+    if (!this.anythingLeft) return false;
     return (this.stage === 2 || this.tables.roles.isUnmet(role)) && this.offering.beginRole(this.agent, role, this.run);
   }
 
-  /** Whether the client waits, and may use the agent. */
+  /** Whether the client is ready, and may use the agent. */
   private isEligible(client: number): boolean {
-    const { agents, roles, demands } = this.tables;
+    const { agents, ready, roles } = this.tables;
     this.counters.clientChecks++;
     if ((agents.bars[this.agent]! & roles.clientLacks[client]!) !== 0 || this.isExcluded(client)) return false;
-    return roles.hasRoom(client) && demands.isWaiting(client);
+    return ready.has(client);
   }
 
   /** Shapes the offer for a client; false if it gets none. REQUIRES: `beginRole`. */
@@ -414,19 +431,14 @@ export class Visit {
     return this.tables.excluded[constraint]?.has(this.agent) === true;
   }
 
-  /** Counts a grant in the client's window and demand; returns whether it can get no more. */
-  private usesUp(client: number): boolean {
-    const { roles, demands } = this.tables;
+  /** Counts a grant in the client's window and demand. */
+  private useUp(client: number): void {
+    const { demands, ready, roles } = this.tables;
     roles.useRoom(client);
     const requests = demands.of(client);
     for (let r = 0; r < requests.length; r++) requests[r]!.wanted -= this.taskCut.tasks[r]!;
 
-    const isWaiting = demands.isWaiting(client);
-    if (isWaiting && roles.hasRoom(client)) return false;
-
-    if (demands.fresh.has(client)) this.newWaiting--;
-    if (!isWaiting) this.waitingOf[roles.clientRole[client]!]!--;
-    return true;
+    if (roles.clientRoom[client] === 0 || !demands.isWaiting(client)) ready.updateClient(client);
   }
 
   /** Counts a grant of `offering.allocated` in both sorters, and in the client's window and demand. */
@@ -435,7 +447,7 @@ export class Visit {
     const { allocated } = this.offering;
     this.counters.grants++;
     this.hasGranted = true;
-    if (this.usesUp(client)) this.wanting--;
+    this.useUp(client);
     agents.grantedRun[this.agent] = this.run;
     this.remainder++;
     forest.allocate(roles.clientNode[client]!, allocated, 0, 1);
@@ -474,6 +486,6 @@ export class Visit {
       holds.change(clientNode, agent, lot.descriptor, lot.kind, lot.amount, 1);
       holds.change(roleNode, agent, lot.descriptor, lot.kind, lot.amount, 1);
     }
-    this.anythingLeft = this.hasAnythingWanted();
+    this.anythingLeft = this.isWorthOffering();
   }
 }

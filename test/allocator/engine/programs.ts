@@ -81,6 +81,39 @@ export function crowdSteps(size: number, seed: number): Step[] {
   return steps;
 }
 
+/** Steps with many clients in a tree of roles, of which few have room. Their agents are refilled for each cycle. */
+export function sparseSteps(kinds: number, seed: number): Step[] {
+  const choices = new Choices(numbersOf(seed, 5000));
+  const world = new World(kinds, choices);
+  for (let i = choices.one([1, 4, 30]); i > 0; i--) {
+    world.addRole();
+    if (choices.chance(15)) world.splitRole(choices.one([...world.roles.values()]));
+  }
+  for (let i = 0; i < 20; i++) world.addAgent();
+  for (let client = 0; client < 60; client++) {
+    world.addClient();
+    world.write(Op.SET_ROOM, client, 0);
+  }
+
+  const steps: Step[] = [];
+  for (let run = 1; !choices.exhausted && world.agents.size > 0; run++) {
+    const calm = choices.chance(70);
+    for (let i = choices.below(4); i > 0; i--) {
+      const agent = choices.one([...world.agents]);
+      world.setAvailable(agent);
+      world.write(Op.NAME_AGENT, agent);
+      world.write(
+        choices.one([Op.SET_ROOM, Op.SET_OVERDRAFT]),
+        choices.one([...world.clients.keys()]),
+        choices.below(3),
+      );
+    }
+    for (let i = choices.below(8); i > 0; i--) writeOperation(world, calm);
+    steps.push({ kind: 'apply', program: world.takeProgram() }, { kind: 'cycle', run, all: choices.chance(40) });
+  }
+  return steps;
+}
+
 /** Random numbers: mostly plausible opcodes, ids and amounts, some never valid. */
 export const noise = fc.oneof(
   { weight: 4, arbitrary: fc.integer({ min: 0, max: 30 }) },

@@ -8,7 +8,7 @@ import { loadAddon } from '../../../src/allocator/native/load-addon.js';
 import { NativeEngine } from '../../../src/allocator/native/native-engine.js';
 import { seedCount } from '../../seeds.js';
 import { playAll, type Step } from './play.js';
-import { crowdSteps, noise, numbers, options, prologue, stepsOf } from './programs.js';
+import { crowdSteps, noise, numbers, options, prologue, sparseSteps, stepsOf } from './programs.js';
 
 const loaded = loadAddon();
 const skip = 'addon' in loaded ? false : `no addon on this machine: ${loaded.reasons.join('; ')}`;
@@ -64,6 +64,19 @@ test('incremental and complete cycles make the same grants', () => {
       assert.deepEqual(incremental.slice(0, -1), naive.slice(0, -1));
     }),
     { numRuns: RUNS },
+  );
+});
+
+test('walks that skip most clients make the grants of complete cycles, in both engines', () => {
+  fc.assert(
+    fc.property(options(fc.constant(true)), fc.nat(), (engineOptions, seed) => {
+      const steps = sparseSteps(engineOptions.kinds, seed);
+      const incremental = playAll(typescript, engineOptions, steps);
+      const naive = playAll(typescript, { ...engineOptions, incremental: false }, steps);
+      assert.deepEqual(incremental.slice(0, -1), naive.slice(0, -1));
+      if (skip === false) assert.deepEqual(playAll(native, engineOptions, steps), incremental);
+    }),
+    { numRuns: Math.ceil(RUNS / 5) },
   );
 });
 

@@ -36,7 +36,7 @@ interface Party {
   examined: number;
 }
 
-/** Valid for one round. There may be thousands of competitors, so it reads only as many as an answer needs. */
+/** Valid for one scan. There may be thousands of competitors, so it reads only as many as an answer needs. */
 export class Competitors {
   private isAny: boolean | null = null;
   private readonly parties = new Map<TreeNode, Party>();
@@ -66,7 +66,7 @@ export class Competitors {
     if (!leavesLessThan(this.deficitAtMost(entry, share))) return false;
     if (!this.hasDeficit(entry, share, leavesLessThan)) return false;
 
-    // Filters are read only for a start that would wait otherwise. The cycle skips clients that have declined the agents.
+    // Filters are read only for a start that would wait otherwise. The cycle skips clients that decline the agents.
     const refusing = placements.map(({ row }) => this.clientsRefusing(row));
     const mayAccept: ClientTest = ({ index }) => !refusing.every((clients) => clients.has(index));
     return this.hasDeficit(entry, share, leavesLessThan, mayAccept);

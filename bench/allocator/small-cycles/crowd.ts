@@ -1,0 +1,93 @@
+/** An engine with many clients, of which the last in the order asks for offers. */
+import { type EngineFactory, GRANT_STRIDE } from '../../../src/allocator/engine/engine.js';
+import { NodeState } from '../../../src/allocator/engine/opcodes.js';
+import { EngineProgram } from '../../../src/allocator/program/program.js';
+
+/** The state of the other clients. In a full cluster they have room, and all agents but one are below the minimum. */
+export const SITUATIONS = ['no room', 'full cluster', 'met demand', 'suppressed'] as const;
+export type Situation = (typeof SITUATIONS)[number];
+
+/** The asking client gets room for 8 grants, room for a named agent, or an overdraft for it. */
+export const CYCLES = ['8 grants', 'named', 'overdraft'] as const;
+export type SmallCycle = (typeof CYCLES)[number];
+
+export type CrowdSize = Readonly<Record<'agents' | 'frameworks' | 'roles', number>>;
+
+const SORTERS = { randomRoles: false, randomFrameworks: false, hierarchicalRoles: false };
+const ASKING = 0;
+const FREE_AGENT = 0;
+const ROOM = 8;
+
+/** Cpus and memory. */
+const WHOLE = [16_000, 64_000];
+const REST = [0, 10];
+const TASK = [[0, 1000]] as const;
+
+export class Crowd {
+  readonly program: EngineProgram;
+  private run = 0;
+  private readonly clients = new Int32Array(ROOM);
+  private readonly agents = new Int32Array(ROOM);
+  private readonly noRefusals = new Int32Array(ROOM).fill(-1);
+
+  constructor(factory: EngineFactory, size: CrowdSize, situation: Situation) {
+    const program = new EngineProgram(factory({ kinds: 2, seed: 1, incremental: true, ...SORTERS }));
+    this.program = program;
+    program.setTotals(WHOLE.map((amount) => amount * size.agents));
+    program.setMinimum(0, [TASK]);
+    program.setMaxHashed(64);
+    this.addClients(size, situation);
+
+    for (let agent = 0; agent < size.agents; agent++) {
+      program.setAgent(agent, agent + 1, true, 0);
+      program.setAvailable(agent, situation === 'full cluster' && agent !== FREE_AGENT ? REST : WHOLE, []);
+    }
+    this.cycle('8 grants');
+  }
+
+  /** Runs a cycle, and returns its offers to the engine. The result is their number. */
+  cycle(kind: SmallCycle): number {
+    const { program } = this;
+    const { engine } = program;
+    if (kind === 'overdraft') {
+      program.setOverdraft(ASKING, 1);
+      program.allowOverdraft();
+    } else {
+      program.setRoom(ASKING, ROOM);
+    }
+    if (kind !== '8 grants') program.nameAgent(FREE_AGENT);
+    program.flush();
+
+    const count = engine.cycle(++this.run, kind === '8 grants');
+    for (let grant = 0; grant < count; grant++) {
+      this.clients[grant] = engine.grants[grant * GRANT_STRIDE]!;
+      this.agents[grant] = engine.grants[grant * GRANT_STRIDE + 1]!;
+    }
+    program.recoverAll(this.clients, this.agents, this.noRefusals, count);
+    program.setRoom(ASKING, 0);
+    return count;
+  }
+
+  private addClients({ frameworks, roles }: CrowdSize, situation: Situation): void {
+    const { program } = this;
+    const leafOf = (role: number): number => 1 + 2 * role;
+    const rootOf = (role: number): number => 2 + 2 * role;
+    program.addNode(0, -1, 0, NodeState.INTERNAL, 1);
+    for (let role = 0; role < roles; role++) {
+      program.addNode(leafOf(role), 0, role, NodeState.ACTIVE, 1);
+      program.addNode(rootOf(role), -1, 0, NodeState.INTERNAL, 1);
+      program.setRole(role, leafOf(role), rootOf(role), -1, role);
+    }
+
+    for (let client = 0; client < frameworks; client++) {
+      const node = 1 + 2 * roles + client;
+      program.addNode(node, rootOf(client % roles), client, NodeState.ACTIVE, 1);
+      program.setClient(client, node, client % roles, 0, 0, 0, -1);
+
+      if (client === ASKING) program.hold(client, 1, 1, WHOLE, WHOLE);
+      else if (situation === 'no room') program.setRoom(client, 0);
+      else if (situation === 'met demand') program.setDemand(client, [{ constraint: -1, wanted: 0, entries: TASK }]);
+      else if (situation === 'suppressed') program.setNodeState(node, NodeState.INACTIVE);
+    }
+  }
+}

@@ -1,0 +1,141 @@
+/**
+ * An index of the ready clients, so that a cycle reads no others. Twin of src/allocator/engine/ready-clients.ts. A
+ * client is ready if it is active, its demand is not met, and its room or its overdraft allows a grant. A sorter node
+ * is ready if it leads to a ready client.
+ *
+ * Invariants, which operations and grants keep by calling `updateClient` and `updateNode`:
+ *   - a ready node is in its parent's order after a refresh;
+ *   - a fresh client is ready and has room.
+ */
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "core/demand.h"
+#include "core/groups.h"
+#include "core/role_table.h"
+#include "core/sorter_forest.h"
+
+namespace mete {
+
+class ReadyClients {
+ public:
+  ReadyClients(const SorterForest& forest, const RoleTable& roles, const DemandTable& demands)
+      : forest_(forest), roles_(roles), demands_(demands) {}
+
+  /** The clients and nodes that searches have read; a part of the counter `clientChecks`. */
+  uint64_t checks = 0;
+  /** Whether any client is ready. */
+  bool isAny = false;
+
+  bool allowsOverdraft() const { return maxLevel_ == WITH_OVERDRAFT; }
+
+  void allowOverdraft(bool isAllowed) {
+    maxLevel_ = isAllowed ? WITH_OVERDRAFT : WITH_ROOM;
+    recount();
+  }
+
+  /** REQUIRES: the client exists. */
+  bool has(int client) const { return levels_[client] <= maxLevel_; }
+
+  /** Whether a walk may leave out a node. An engine that is not incremental leaves out none. */
+  bool maySkip(int node) const { return !isReady(nodes_.groupOf(node)) && forest_.incremental; }
+
+  /** Whether all ready clients state their demand. */
+  bool areAllStated() const { return count(clients_, UNSTATED) == 0; }
+
+  /** Calls `use` for the ready clients until it returns false. */
+  template <typename Use>
+  void forEachWhile(Use use) {
+    if (every(clients_, UNSTATED, use)) every(clients_, STATED, use);
+  }
+
+  template <typename Use>
+  void forEachStated(Use use) {
+    every(clients_, STATED, [&use](int client) {
+      use(client);
+      return true;
+    });
+  }
+
+  /**
+   * The first position from `from` on that a walk may not skip, or the end of the order.
+   * REQUIRES: `order` is the result of the last `forest.children(parent)`.
+   */
+  size_t next(int parent, std::span<const int32_t> order, size_t from) {
+    return from < order.size() && maySkip(order[from]) ? skip(parent, order, from) : from;
+  }
+
+  /**
+   * Clients that may now accept agents that are closed: they became ready, their demand changed, or their role consumes
+   * less of its quota. They remain fresh until a complete cycle over all agents.
+   */
+  std::span<const int32_t> fresh() const { return freshClients_.members(FRESH); }
+
+  /** Has no effect on a client that is not ready, or has no room: it becomes fresh when that changes. */
+  void makeFresh(int client);
+  void makeFreshBelow(int topRole);
+  void clearFresh() { freshClients_.clear(FRESH); }
+
+  /** Call it after a change of the client's (-1: none) node, state, demand, room or overdraft. */
+  void updateClient(int client);
+
+  /** Call it after a change of the node's (-1: none) state or owner, and after its removal. */
+  void updateNode(int changed);
+
+ private:
+  /** Levels: ready in every cycle, only in those that allow overdrafts, or in none. */
+  static constexpr int WITH_ROOM = 0;
+  static constexpr int WITH_OVERDRAFT = 1;
+  static constexpr int NOT_READY = 2;
+
+  /** Keys of clients. */
+  static constexpr int UNSTATED = 0;
+  static constexpr int STATED = 1;
+
+  /** The only group of `freshClients_`. */
+  static constexpr int FRESH = 0;
+
+  /** Each key has a group for each of the two ready levels. */
+  static int groupFor(int key, int level) { return level == NOT_READY ? NO_GROUP : 2 * key + level; }
+
+  int levelOfClient(int client) const;
+  int levelOfNode(int node) const;
+  int levelBelow(int parent) const;
+  size_t skip(int parent, std::span<const int32_t> order, size_t skipped);
+  bool isReady(int group) const { return group != NO_GROUP && (group & 1) <= maxLevel_; }
+  void recount() { isAny = count(clients_, UNSTATED) > 0 || count(clients_, STATED) > 0; }
+  size_t count(const Groups& groups, int key) const;
+
+  /** Whether `test` is true for all ready items with this key. */
+  template <typename Test>
+  bool every(const Groups& groups, int key, Test test) {
+    for (int level = 0; level <= maxLevel_; level++) {
+      for (const int32_t item : groups.members(groupFor(key, level))) {
+        checks++;
+        if (!test(item)) return false;
+      }
+    }
+    return true;
+  }
+
+  const SorterForest& forest_;
+  const RoleTable& roles_;
+  const DemandTable& demands_;
+  /** The highest level that is ready in the next or the current cycle. */
+  int maxLevel_ = WITH_ROOM;
+  /** The level of each client. */
+  std::vector<uint8_t> levels_;
+  /** By whether they state a demand, and by level. */
+  Groups clients_;
+  /** By parent and level. */
+  Groups nodes_;
+  /** The clients with room, by top-level role. */
+  Groups byTopRole_;
+  Groups freshClients_;
+};
+
+}  // namespace mete
