@@ -29,6 +29,7 @@ const CHANGES: Record<string, (on: ControlledCluster) => unknown> = {
   'a new database': (on) => on.apply({ ...DB, name: 'other' }),
   'a new batch job': (on) => on.apply({ name: 'work', command: 'x' }),
   'a restarted database': (on) => on.call({ type: 'RESTART', name: 'db' }),
+  'a database that has crashed': (on) => on.cluster.killExecutor([...on.cluster.executors.values()][0], 9),
   'an upgraded database': (on) => on.apply(LATER),
   'a database with more instances': (on) => on.call({ type: 'SCALE', name: 'db', count: 3 }),
 };

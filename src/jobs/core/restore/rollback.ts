@@ -44,10 +44,16 @@ function keepsInstance(job: Job, index: number): boolean {
   return isService(spec) || (isBatch(spec) && (spec.after === undefined || spec.afterOnce === true));
 }
 
-function isLaterLaunch(job: Job, index: number, { id, extras: { labels = [] } }: Task): boolean {
+function isLaterLaunch({ agents }: MasterState, job: Job, index: number, task: Task): boolean {
+  const { labels = [] } = task.extras;
   if (job.stored.spec.schedule !== undefined) return (runIn(labels)?.beginMs ?? 0) > runBeginMs(job.stored);
 
-  return keepsInstance(job, index) && launchMsIn(id) > lastLaunchOf(job.instances.get(index));
+  // An instance may have returned to its former task, and given up the replacement.
+  const instance = job.instances.get(index);
+  const own = instance?.task ?? null;
+  if (own !== null && (!agents.has(own.agentId) || task.framework.tasks.has(own.id))) return false;
+
+  return keepsInstance(job, index) && launchMsIn(task.id) > Math.max(lastLaunchOf(instance), job.stored.changedMs);
 }
 
 function completedTasksOf({ frameworks, completedFrameworks, reports }: MasterState): Task[] {
@@ -138,11 +144,11 @@ export class RollbackWatch {
 
     const job = this.present.find(name);
     if (job === undefined) return false;
-    if (stamp === null) return launchMsIn(task.id) > job.stored.changedMs && isLaterLaunch(job, index, task);
+    if (stamp === null) return isLaterLaunch(this.master, job, index, task);
 
     const { number, version, revision } = stampOf(job.stored);
     const isCurrent = stamp.number === number && (stamp.version === version || stamp.revision === revision);
-    return isCurrent && isLaterLaunch(job, index, task);
+    return isCurrent && isLaterLaunch(this.master, job, index, task);
   }
 
   /** This leader may have launched a completed task, and one of a former cluster has another framework. */
