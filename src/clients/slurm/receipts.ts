@@ -6,7 +6,9 @@ import { appendFileSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { orElse } from '../../base/or-else.js';
 import { namesIn, readOrEmpty } from '../../platform/system/files.js';
-import type { Environment } from './environment.js';
+import type { CommandContext } from '../cli/context.js';
+
+type Environment = CommandContext['environment'];
 
 const KEPT_DAYS = 30;
 

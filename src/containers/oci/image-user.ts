@@ -2,14 +2,10 @@
  * Looks up the user of an image in the image's own /etc/passwd and /etc/group. Images are not trusted: their links lead
  * only to files of the image.
  */
-import { join } from 'node:path';
 import { invalid, type MeteError } from '../../base/errors.js';
-import { replaceFile } from '../../base/replace-file.js';
 import { readUntrusted } from '../../platform/system/files.js';
-import { ACCOUNT_FILES, withAccount } from '../account-files.js';
 import { ImageFiles } from '../images/layers/image-files.js';
 import type { User } from '../launch/users.js';
-import type { Mount } from './spec.js';
 
 export interface ContainerUser {
   readonly uid: number;
@@ -31,7 +27,7 @@ function invalidUser(user: string, reason: string): MeteError {
 }
 
 /** Reads a small file of an image; '' if there is none. */
-function read(files: ImageFiles, path: string): string {
+export function readImageFile(files: ImageFiles, path: string): string {
   const { found } = files.find(path);
   if (found?.stats.isFile() !== true) return '';
   return readUntrusted(found.file, Math.min(found.stats.size, MAX_BYTES)).toString();
@@ -53,11 +49,11 @@ export function findImageUser(user: string, layers: readonly string[]): Containe
   const [name = '', group] = user.split(':', 2);
   const wantedUid = idOf(name);
   const files = new ImageFiles(layers);
-  const accounts = entriesOf(read(files, 'etc/passwd'));
+  const accounts = entriesOf(readImageFile(files, 'etc/passwd'));
   const account = accounts.find(([known, , uid]) => (wantedUid === null ? known === name : idOf(uid) === wantedUid));
   const uid = wantedUid ?? idOf(account?.[2]);
   if (uid === null) throw invalidUser(user, `/etc/passwd of the image has no user ${name}`);
-  const groups = entriesOf(read(files, 'etc/group'));
+  const groups = entriesOf(readImageFile(files, 'etc/group'));
   if (group !== undefined) {
     const gid = idOf(group) ?? idOf(groups.find(([known]) => known === group)?.[2]);
     if (gid === null) throw invalidUser(user, `/etc/group of the image has no group ${group}`);
@@ -75,19 +71,6 @@ export function findImageUser(user: string, layers: readonly string[]): Containe
 /** Whether the image has an account with this uid, and its home directory. */
 export function hasHomeIn(layers: readonly string[], uid: number): boolean {
   const files = new ImageFiles(layers);
-  const home = entriesOf(read(files, 'etc/passwd')).find(([, , id]) => idOf(id) === uid)?.[5] ?? '/';
+  const home = entriesOf(readImageFile(files, 'etc/passwd')).find(([, , id]) => idOf(id) === uid)?.[5] ?? '/';
   return home !== '/' && home.startsWith('/') && files.find(home.slice(1)).found?.stats.isDirectory() === true;
-}
-
-/** For a task user: writes copies of the image's account files with its entry to the bundle, and returns their mounts. */
-export function accountMounts(user: User | null, layers: readonly string[], bundle: string, home: string): Mount[] {
-  if (user?.login === undefined) return [];
-
-  const files = new ImageFiles(layers);
-  return ACCOUNT_FILES.map((name) => {
-    const source = join(bundle, name);
-    const text = withAccount(name, read(files, `etc/${name}`), user, home);
-    replaceFile(source, text, { survives: 'process-crash', mode: 0o644 });
-    return { destination: `/etc/${name}`, source, options: ['bind', 'ro'] };
-  });
 }
