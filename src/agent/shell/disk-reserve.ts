@@ -60,7 +60,9 @@ export function keepLeastReserve(workDir: string): boolean {
 
 /** Creates the whole reserves if there is room for them. Rejects with file system errors. */
 export async function keepReserve(workDir: string): Promise<void> {
-  if (keepLeastReserve(workDir) && diskSpace(workDir).freeBytes >= 4 * RESERVE_BYTES) await keepBytes(workDir);
+  if (!keepLeastReserve(workDir)) return;
+
+  if (diskSpace(workDir).freeBytes + reservedBytes(workDir) >= 4 * RESERVE_BYTES) await keepBytes(workDir);
 }
 
 function keepInodes(folder: string): void {
