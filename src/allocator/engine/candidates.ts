@@ -6,7 +6,7 @@
  */
 import type { AgentSet } from './agent-set.js';
 import { Reach } from './reach.js';
-import type { EngineTables } from './visit.js';
+import type { EngineTables } from './tables.js';
 
 /** Reading one amount of all agents takes about as long as testing one in so many agents. */
 const SCAN_GAIN = 16;

@@ -6,7 +6,12 @@
  */
 import { NOT_FOR_TASKS } from './demand.js';
 import { LotFlag } from './opcodes.js';
-import type { EngineTables, Visit } from './visit.js';
+import type { EngineTables } from './tables.js';
+
+/** The part of a visit used here. */
+interface Visit {
+  wouldTake(client: number, stage: number): boolean;
+}
 
 /** Allows for rounding errors when two increments of a share are compared. */
 const ALMOST_ALL = 0.999999;

@@ -9,7 +9,8 @@ import { stageSalt } from '../../base/mix32.js';
 import { Candidates } from './candidates.js';
 import type { EngineCounters, EngineOptions } from './engine.js';
 import { VisitOrder } from './visit-order.js';
-import type { EngineTables, Visit, VisitMaker } from './visit.js';
+import type { EngineTables } from './tables.js';
+import type { Visit, VisitMaker } from './visit.js';
 
 /** The candidates are narrowed after so many visits in a row without a grant, then after twice as many. */
 const VAIN_VISITS = 8;

@@ -6,7 +6,7 @@
  */
 import { copyOfLot, type EngineLot } from './agent-table.js';
 import type { Offering } from './offering.js';
-import type { EngineTables } from './visit.js';
+import type { EngineTables } from './tables.js';
 
 /** What the dry run has booked for a client. */
 interface Booking {

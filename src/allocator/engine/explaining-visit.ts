@@ -3,7 +3,8 @@
  * cost otherwise; the decisions are those of `Visit`, and the reason is determined after each.
  */
 import type { EngineCounters, EngineOptions } from './engine.js';
-import { type EngineTables, Visit } from './visit.js';
+import type { EngineTables } from './tables.js';
+import { Visit } from './visit.js';
 
 /**
  * - `offered`: it gets an offer.

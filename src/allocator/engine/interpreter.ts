@@ -7,7 +7,7 @@ import { CLIENT_OPERATIONS } from './client-operations.js';
 import type { Cycle } from './cycle.js';
 import { type Handler, Operands } from './operands.js';
 import { SORTER_OPERATIONS } from './sorter-operations.js';
-import type { EngineTables } from './visit.js';
+import type { EngineTables } from './tables.js';
 
 const HANDLERS: Handler[] = [];
 for (const [opcode, handler] of [...SORTER_OPERATIONS, ...CLIENT_OPERATIONS, ...AGENT_OPERATIONS]) {

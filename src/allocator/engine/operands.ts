@@ -6,7 +6,7 @@
  * limits may be infinite.
  */
 import type { Cycle } from './cycle.js';
-import type { EngineTables } from './visit.js';
+import type { EngineTables } from './tables.js';
 
 const MAX_ID = 1 << 24;
 const FRESH_IDS = 4096;

@@ -7,7 +7,7 @@
  */
 import { AgentSet } from './agent-set.js';
 import type { EngineRequest } from './demand.js';
-import type { EngineTables } from './visit.js';
+import type { EngineTables } from './tables.js';
 
 export class Reach {
   isEverywhere = true;

@@ -23,7 +23,8 @@ import { SharedHolds } from './shared-holds.js';
 import { Shuffles } from './shuffle.js';
 import { SorterForest } from './sorter-forest.js';
 import { ValueTable } from './value-table.js';
-import { type EngineTables, Visit, type VisitMaker } from './visit.js';
+import type { EngineTables } from './tables.js';
+import { Visit, type VisitMaker } from './visit.js';
 
 export class TypeScriptEngine implements AllocationEngine {
   readonly name = 'typescript';

@@ -6,38 +6,14 @@
  * the order. If clients with stated demand compete for the agent, a dry run first divides it among them task by task.
  */
 import { drawSalt } from '../../base/mix32.js';
-import type { AgentSet } from './agent-set.js';
-import type { AgentTable } from './agent-table.js';
 import { Contention } from './contention.js';
-import { type CutMode, type DemandTable, TaskCut } from './demand.js';
+import { type CutMode, TaskCut } from './demand.js';
 import { Division } from './division.js';
 import type { EngineCounters, EngineOptions } from './engine.js';
-import type { GrantList } from './grants.js';
 import { Offering } from './offering.js';
 import { LotFlag, NodeState } from './opcodes.js';
-import type { QuotaLedger } from './quota-ledger.js';
-import type { ReadyClients } from './ready-clients.js';
-import type { RefusalTable } from './refusals.js';
-import type { RoleTable } from './role-table.js';
-import type { SharedHolds } from './shared-holds.js';
 import { type Shuffle, Shuffles } from './shuffle.js';
-import type { SorterForest } from './sorter-forest.js';
-import type { ValueTable } from './value-table.js';
-
-export interface EngineTables {
-  readonly forest: SorterForest;
-  readonly roles: RoleTable;
-  readonly agents: AgentTable;
-  readonly demands: DemandTable;
-  readonly ready: ReadyClients;
-  readonly refusals: RefusalTable;
-  readonly values: ValueTable;
-  readonly holds: SharedHolds;
-  readonly ledger: QuotaLedger;
-  readonly grants: GrantList;
-  /** For each constraint, the agents that it excludes. */
-  readonly excluded: AgentSet[];
-}
+import type { EngineTables } from './tables.js';
 
 /** Creates the visits of an engine; explaining-visit.ts creates those for explanations. */
 export type VisitMaker = (tables: EngineTables, options: EngineOptions, counters: EngineCounters) => Visit;

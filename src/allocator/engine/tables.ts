@@ -1,0 +1,27 @@
+/** The tables that hold the state of an engine. Their twin is in native/core/visit. */
+import type { AgentSet } from './agent-set.js';
+import type { AgentTable } from './agent-table.js';
+import type { DemandTable } from './demand.js';
+import type { GrantList } from './grants.js';
+import type { QuotaLedger } from './quota-ledger.js';
+import type { ReadyClients } from './ready-clients.js';
+import type { RefusalTable } from './refusals.js';
+import type { RoleTable } from './role-table.js';
+import type { SharedHolds } from './shared-holds.js';
+import type { SorterForest } from './sorter-forest.js';
+import type { ValueTable } from './value-table.js';
+
+export interface EngineTables {
+  readonly forest: SorterForest;
+  readonly roles: RoleTable;
+  readonly agents: AgentTable;
+  readonly demands: DemandTable;
+  readonly ready: ReadyClients;
+  readonly refusals: RefusalTable;
+  readonly values: ValueTable;
+  readonly holds: SharedHolds;
+  readonly ledger: QuotaLedger;
+  readonly grants: GrantList;
+  /** For each constraint, the agents that it excludes. */
+  readonly excluded: AgentSet[];
+}
