@@ -31,7 +31,7 @@ interface Party {
   readonly weight: number;
   /** The client of a leaf in a framework sorter; null for a role. */
   readonly client: Client | null;
-  /** Those of its first `examined` siblings that are or contain a competitor. */
+  /** The siblings that are or contain a competitor, among the first `examined` ones. */
   readonly rivals: Party[];
   examined: number;
 }
@@ -88,12 +88,12 @@ export class Competitors {
     return false;
   }
 
-  /** Whether a competitor needs anything to catch up after a start of this share, which may be 0. */
+  /** Whether any competitor has a deficit once the request's share has grown by `share`, which may be 0. */
   areBehind(entry: Entry, share: number): boolean {
     return !this.isEmpty && this.hasDeficit(entry, share, (deficit) => deficit > 0);
   }
 
-  /** Tasks of this share start. */
+  /** Adds the share of started tasks to their client and its roles. */
   charge({ client }: Entry, share: number): void {
     if (this.isEmpty) return;
 
@@ -140,7 +140,7 @@ export class Competitors {
     return deficit;
   }
 
-  /** Compares a client and a request at the level of the sorters at which their paths part. */
+  /** Whether the client ranks behind the request. They are compared where their paths in the sorter tree diverge. */
   private comesAfter(client: Client, entry: Entry): boolean {
     const path = pathOf(this.state, client);
     return pathOf(this.state, entry.client).some((node) => {

@@ -192,7 +192,8 @@ export class Scan {
     const { scheduler, clockMs } = this.state;
     const { owner, sinceMs, parts } = claim;
 
-    // The claim has come before a framework with no larger share. The role gets no promise for as long as it has held.
+    // The claim has overtaken a framework with a lower or equal share. To let that one catch up, the role gets no new
+    // promise for as long as the claim has lasted.
     if (this.competitors.areBehind(owner, share)) {
       scheduler.cooldowns.set(owner.client.role.name, clockMs + (clockMs - sinceMs));
     }
