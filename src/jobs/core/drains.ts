@@ -1,6 +1,7 @@
 /** Instances stay where they are if the drain of their agent is cancelled. Only the list of agents shows that. */
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { ControllerEffects } from './events.js';
+import { requestAgentList } from './lost-agents.js';
 import type { ControllerState } from './state.js';
 import { continueUpdateSoon } from './update.js';
 
@@ -11,10 +12,7 @@ export function expectDraining(
   isDraining: boolean,
   effects: ControllerEffects,
 ): void {
-  if ((state.agents?.get(agentId)?.status === 'draining') === isDraining || state.isListRequested) return;
-
-  state.isListRequested = true;
-  effects.push({ type: 'ListAgents' });
+  if ((state.agents?.get(agentId)?.status === 'draining') !== isDraining) requestAgentList(state, effects);
 }
 
 export function cancelMoves(state: ControllerState, effects: ControllerEffects): void {
