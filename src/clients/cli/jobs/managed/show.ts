@@ -182,8 +182,10 @@ export async function showJobs(words: readonly string[], flags: ShowJobFlags, co
     context.err(wrapWords(text, context.terminal.columns, '  '));
   }
 
-  // After a failover, the state of running instances is unknown at first.
-  const isUnknown = response.jobs.some(({ state }) => state === 'STARTING' || state === 'UPDATING');
+  // After a failover, the state of running instances is unknown at first. Older masters count them as healthy.
+  const isUnknown = response.jobs.some(
+    ({ state, healthy, running }) => state === 'STARTING' || state === 'UPDATING' || healthy > running,
+  );
   const missing = isUnknown ? await missingTasks(request) : null;
   if (missing !== null) context.err(`mete: ${missing}`);
 }
