@@ -86,7 +86,7 @@ type Named = Pick<Setting<unknown>, 'mesos' | 'form'>;
 /** The documented name of a setting: Mesos' if there is one; otherwise the key without the unit of its values. */
 export function publicName(name: string, { mesos, form }: Named): string {
   if (mesos !== undefined) return mesos;
-  return form === '<duration>' || form === '<bytes>' ? name.replace(/(Ms|Bytes)$/, '') : name;
+  return form.startsWith('<duration') || form === '<bytes>' ? name.replace(/(Ms|Bytes)$/, '') : name;
 }
 
 /** Accepted names of a setting in flags and files: its key, and the public name as `aB`, `a_b` and `a-b`. */

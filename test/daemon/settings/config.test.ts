@@ -154,6 +154,13 @@ test('[B32] limits ping settings', () => {
   assert.throws(() => load({ maxAgentPingTimeouts: 0 }), /--max-agent-ping-timeouts 0: .*out of range/);
 });
 
+test('the listing timeout of outages is a duration, or unlimited', () => {
+  const read = (text: string) => loadConfig(MASTER_SETTINGS, {}, { METE_OUTAGE_LISTING_TIMEOUT: text }, undefined);
+  assert.equal(read('5mins').outageListingTimeoutMs, 300_000);
+  assert.equal(read('unlimited').outageListingTimeoutMs, 'unlimited');
+  assert.throws(() => read('never'), /give unlimited/);
+});
+
 test('master and agent have the defaults of Mesos', () => {
   const master = loadConfig(MASTER_SETTINGS, {}, {}, undefined);
   assert.equal(master.port, 5050);
