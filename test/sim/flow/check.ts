@@ -19,6 +19,7 @@ export const BREACHES = {
   'long-wait': "a job waits much longer than under Mesos' flow",
   'slow-on-average': "the mean or median wait of many jobs is longer than under Mesos' flow",
   'rare-events': "a framework has no offer for much longer than under Mesos' flow",
+  'filter-ignored': 'a framework gets resources that it has declined, before its filter ends',
   'small-event': 'an event has fewer than --first-offers agents, although more are free',
   'reserved-last': 'a framework gets other agents before its reserved one',
   'split-events': "a framework never sees as many agents together as under Mesos' flow",

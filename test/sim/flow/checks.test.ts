@@ -69,6 +69,13 @@ const CASES: Record<BreachName, () => Verdict> = {
   'long-wait': () => judge(ONE_JOB, allocatingEvery(30_000)),
   'slow-on-average': () => judge(MANY_JOBS, allocatingEvery(3000)),
   'rare-events': () => judge(IDLE, allocatingEvery(15_000)),
+  'filter-ignored': () =>
+    scripted((master) => {
+      const offer = master.offer('a');
+      master.wait(1);
+      master.decline(offer);
+      master.offer('a', 2);
+    }),
   'small-event': () => scripted((master) => master.offer('a'), { agents: 2, firstOffers: 2 }),
   'reserved-last': () => scripted((master) => master.offer('a'), { reservedFor: 'a' }),
   'split-events': () =>

@@ -39,6 +39,8 @@ interface Refusal {
   /** The end of the client's filters on the agent, and of those that are large enough to hide a task's resources. */
   readonly untilMs: number;
   readonly hidesTaskUntilMs: number;
+  /** Null if it has used the offer. */
+  readonly declined: Amount | null;
 }
 
 export class Client {
@@ -281,11 +283,17 @@ export class Ledger {
 
     const seconds = filters?.refuseSeconds ?? 5;
     const untilMs = nowMs + 1000 * seconds;
-    for (const { agent, cpus } of offers) {
+    for (const offer of offers) {
+      const { agent, cpus } = offer;
       const leftCpus = type === 'ACCEPT' ? total(offers).cpus - needed.cpus : cpus;
       const hidesTaskUntilMs =
         leftCpus >= client.task.cpus ? untilMs : (client.refusals.get(agent)?.hidesTaskUntilMs ?? 0);
-      client.refusals.set(agent, { atMs: nowMs, untilMs, hidesTaskUntilMs });
+      client.refusals.set(agent, {
+        atMs: nowMs,
+        untilMs,
+        hidesTaskUntilMs,
+        declined: type === 'DECLINE' ? offer : null,
+      });
     }
     this.log?.(nowMs, `${client.member.name} ${type} ${namesOf(offers)}, filter ${seconds} s`);
     if (tasks.length === 0) return;
@@ -358,6 +366,6 @@ export class Ledger {
 }
 
 function namesOf(parts: readonly Task[]): string {
-  const names = parts.slice(0, 12).map(({ agent, cpus }) => `${agent.name}:${cpus}`);
+  const names = parts.slice(0, 12).map(({ agent, cpus, gpus }) => `${agent.name}:${cpus}${'+gpu'.repeat(gpus)}`);
   return `${names.join(' ')}${parts.length > names.length ? ` … ${parts.length} in all` : ''}`;
 }

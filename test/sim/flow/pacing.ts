@@ -1,5 +1,5 @@
 /** Checks of the number and size of events. */
-import { sum } from './amount.js';
+import { fits, sum } from './amount.js';
 import {
   budgetOf,
   earnedOffers,
@@ -46,6 +46,20 @@ function agentsFor(ledger: Ledger, client: Client): Agent[] {
     return refusal === undefined || Math.max(refusal.untilMs, refusal.atMs + turnMs) < nowMs;
   });
 }
+
+/** The allocator dates a filter from its latest run, which may be an interval before the DECLINE. */
+const filtersHold: Check = ({ ledger, report }) => {
+  function check(offer: Offer): void {
+    const { client, agent } = offer;
+    const refusal = client.refusals.get(agent);
+    if (!refusal?.declined || refusal.untilMs - INTERVAL_MS <= ledger.nowMs || !fits(offer, refusal.declined)) return;
+
+    if (!client.statesDemand)
+      report('filter-ignored', client, `gets ${agent.name}, which it declined at ${refusal.atMs}`);
+  }
+
+  return { step: ({ events }) => events.forEach((event) => event.forEach(check)) };
+};
 
 /** An event may be small if it only hands on what has just come back. */
 const eventsAreWhole: Check = ({ ledger, report, exempt }) => {
@@ -176,4 +190,11 @@ const smallClustersAreUnpaced: Check = ({ ledger, report, underMesos }) => ({
   },
 });
 
-export const PACING_CHECKS = [eventsAreWhole, eventsGrow, eventsKeepComing, budgetHolds, smallClustersAreUnpaced];
+export const PACING_CHECKS = [
+  filtersHold,
+  eventsAreWhole,
+  eventsGrow,
+  eventsKeepComing,
+  budgetHolds,
+  smallClustersAreUnpaced,
+];

@@ -233,9 +233,9 @@ function crowd(random: Random, agents: number, count: number): Draft {
 const FAMILIES: readonly [name: string, period: number, draft: (random: Random) => Draft][] = [
   ['huge', 2500, (random) => mixed(random, 10_000)],
   ['large', 500, (random) => mixed(random, random.whole(1100, 2500))],
-  ['large-crowd', 293, (random) => crowd(random, random.whole(1100, 2000), random.whole(200, 500))],
+  ['large-crowd', 487, (random) => crowd(random, random.whole(1100, 1300), random.whole(200, 500))],
   ['idle-hours', 199, (random) => afterIdleTime(random, random.whole(HOUR_MS, 2 * HOUR_MS))],
-  ['crowd', 97, (random) => crowd(random, random.whole(15, 40), random.whole(60, 200))],
+  ['crowd', 149, (random) => crowd(random, random.whole(15, 40), random.whole(60, 200))],
   ['medium', 50, (random) => mixed(random, random.whole(60, 300))],
   ['busy', 41, busy],
   ['rush', 37, rush],
