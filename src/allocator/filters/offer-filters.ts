@@ -63,12 +63,14 @@ export class OfferFilters {
   }
 
   /** The numbers of the clients with a filter that covers these resources of an agent. */
-  clientsRefusing({ index }: AgentRef, resources: Resources): Set<number> {
+  clientsRefusing({ index }: AgentRef, resources: Resources, kind: 'declined' | 'any' = 'any'): Set<number> {
     const { pool, refusals } = this;
     const clients = new Set<number>();
     for (const refusal of refusals.listOf(index)) {
       if (!refusals.resources(refusal).contains(resources)) continue;
-      for (const row of pool.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) clients.add(pool.clientOf(row));
+      for (const row of pool.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) {
+        if (kind === 'any' || !this.isHeld(row)) clients.add(pool.clientOf(row));
+      }
     }
     return clients;
   }

@@ -51,6 +51,16 @@ export class OptimisticCalls {
     state.filters.add(client, agentOf(state, agentId), resources, deadlineMs, state.generation);
   }
 
+  /** If a filter covers this part of a grant, filters the whole grant for an interval. Returns whether one does. */
+  widenFilter(grant: ReturnedOffer, part: Resources): boolean {
+    const state = this.currentState();
+    const client = frameworkOf(state, grant.frameworkId).clients.get(grant.role)!;
+    if (!state.filters.clientsRefusing(agentOf(state, grant.agentId), part, 'declined').has(client.index)) return false;
+
+    this.refuse(grant, { refuseSeconds: state.settings.allocationIntervalMs / 1000 });
+    return true;
+  }
+
   /**
    * By how much these amounts would exceed a role's limits, or take what the guarantees of other roles need, once the
    * `returned` offers are free. `quotaRoles` are the roles that have a quota.

@@ -40,6 +40,7 @@ export const EXEMPTIONS = {
   gathering: 'another framework gathers its fair share',
   'taken-by-gathering': 'the offer overlaps one that another framework gathers',
   'many-clients': 'the small event has an equal part of the agents and of the budget',
+  holding: 'the client keeps earlier offers, and its small event has an equal part of the agents',
   'kept-for-demand': 'a part of an agent is kept for stated demand',
 };
 

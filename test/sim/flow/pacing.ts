@@ -75,6 +75,12 @@ const eventsAreWhole: Check = ({ ledger, report, exempt }) => {
     if (isSmall && left.length > 0) {
       const hasAsked = client.revives.at(-1) > (client.events.at(-2)?.atMs ?? 0);
       if (!hasAsked && event.length >= equalPart(ledger.play)) exempt('many-clients', client);
+      else if (
+        !hasAsked &&
+        client.offers.size > event.length &&
+        event.length >= ledger.agents.length / ledger.clients.length
+      )
+        exempt('holding', client);
       else report('small-event', client, `gets ${event.length} agents, although ${left[0].name} is free, too`);
     }
     if (left.some((agent) => agent.reservedFor !== undefined)) {

@@ -6,15 +6,17 @@
  *      ▲                                                   │
  *      └──────────── it has the tokens for an event ───────┘
  *
+ * A client that sits on exclusive offers is `holding` instead of open, and gets further ones at ticks, as in Mesos.
  * `paused` (whole-events.ts) and `at-quota` (optimistic/overlaps.ts) interrupt any state until their timeout, or until
  * the client uses an offer. A REVIVE ends every state.
  */
 import { GROW_MS, GROWTH, WINDOW_END } from '../../../allocator/filters/windows.js';
+import { fitsTask } from '../offers/offer-table.js';
 import type { MasterState } from '../state.js';
-import { isBusy, type Recipient, wantsMore } from './records.js';
+import { isBusy, RECENT_MS, type Recipient, wantsMore } from './records.js';
 
 /** The master awaits the response to an event for this time. */
-const RESPONSE_MS = 1000;
+export const RESPONSE_MS = 1000;
 
 /** `changed`: its tokens or its history have changed. `filled`: an event had as many offers as were allowed. */
 type Input = 'changed' | 'filled' | 'answered' | 'used' | 'revived' | 'timeout' | 'paused' | 'at-quota' | 'removed';
@@ -37,15 +39,28 @@ export function transition(state: MasterState, recipient: Recipient, input: Inpu
 
   if (input === 'paused' || input === 'at-quota' || input === 'removed') {
     enter(state, recipient, input, untilMs);
-  } else if (input === 'filled' && !recipient.isLate) {
+  } else if (input === 'filled' && !recipient.isLate && recipient.state !== 'holding') {
     if (recipient.state !== 'awaiting') enter(state, recipient, 'awaiting', nowMs + RESPONSE_MS);
   } else if (ENDED_BY[recipient.state]?.includes(input) !== false) {
     const readyMs = input === 'revived' ? nowMs : readyMsOf(state, recipient, tokens);
-    if (readyMs > nowMs) enter(state, recipient, 'throttled', readyMs);
+    if (isHolding(state, recipient)) enter(state, recipient, 'holding', Infinity);
+    else if (readyMs > nowMs) enter(state, recipient, 'throttled', readyMs);
     else open(state, recipient);
   }
 
   updateLimits(state, recipient, tokens);
+}
+
+/** Such a client would lock every agent that rotates to it. In a cluster beyond the budget, its tokens prevent that. */
+function isHolding({ flow, frameworks, nowMs }: MasterState, recipient: Recipient): boolean {
+  const hasAsked = recipient.hasRevived && nowMs < recipient.revivedMs + RECENT_MS;
+  if (hasAsked || flow.first === Infinity || !flow.passesOn || !flow.budget.coversCluster) return false;
+
+  const { offers, holding } = frameworks.get(recipient.frameworkId)!;
+  const [oldest] = offers;
+  if (oldest === undefined || holding.keptMs !== null || flow.recipients.size === 1) return false;
+
+  return (!recipient.history.declinesPromptly || nowMs >= oldest.madeMs + RESPONSE_MS) && fitsTask(oldest);
 }
 
 /** The delay after a filled event leaves time for a SUPPRESS to arrive. Clients that wait for tokens share cycles. */
@@ -85,7 +100,7 @@ function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: Recipie
 
 /** Whether only the budget, or a pending response, can keep offers from a client. */
 export function isEligible({ state }: Recipient): boolean {
-  return state === 'open' || state === 'awaiting' || state === 'throttled';
+  return state === 'open' || state === 'awaiting' || state === 'throttled' || state === 'holding';
 }
 
 /**

@@ -42,6 +42,7 @@ function addRecipient(state: MasterState, framework: Framework, role: string): v
     filledMs: null,
     isLate: false,
     revivedMs: nowMs,
+    hasRevived: false,
     usedMs: -Infinity,
     wantedMs: nowMs,
     skipped: new Set(),
@@ -107,6 +108,7 @@ function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean
   if (startsSmall) recipient.filledMs = null;
   recipient.maxEvent = Math.max(startsSmall ? first : recipient.maxEvent, leastEvent);
   recipient.revivedMs = nowMs;
+  recipient.hasRevived = true;
   recipient.wantedMs = nowMs;
   recipient.skipped.clear();
 

@@ -15,6 +15,7 @@ export interface OfferHistory {
   /** Its latest launch or REVIVE. A task that an agent reports counts as a launch. */
   askedMs: number;
   declinedMs: number;
+  declinesPromptly: boolean;
   /** The length of the filter of its latest decline; null before the first. */
   refuseMs: number | null;
   /** What each of its tasks has needed at least, and the resources of the latest one; null before the first. */
@@ -30,7 +31,7 @@ export interface Recipient {
   readonly sinceMs: number;
   readonly bucket: Bucket;
   /** Only client-state.ts changes the state, and the time at which it ends. */
-  state: 'open' | 'awaiting' | 'throttled' | 'paused' | 'at-quota' | 'removed';
+  state: 'open' | 'awaiting' | 'throttled' | 'holding' | 'paused' | 'at-quota' | 'removed';
   untilMs: number;
   /** The largest event. After a REVIVE it starts small, and grows to Infinity, as in TCP's slow start. */
   maxEvent: number;
@@ -38,7 +39,9 @@ export interface Recipient {
   filledMs: number | null;
   /** Whether a response is overdue. The master then awaits no further ones. */
   isLate: boolean;
+  /** `sinceMs` until its first REVIVE. */
   revivedMs: number;
+  hasRevived: boolean;
   usedMs: number;
   /** When it last subscribed, revived or used an offer; -Infinity once it has left an offer that its tasks fit. */
   wantedMs: number;
@@ -116,7 +119,14 @@ export interface Flow {
 }
 
 export function newOfferHistory(): OfferHistory {
-  return { askedMs: -Infinity, declinedMs: -Infinity, refuseMs: null, smallestTask: null, latestTask: null };
+  return {
+    askedMs: -Infinity,
+    declinedMs: -Infinity,
+    declinesPromptly: false,
+    refuseMs: null,
+    smallestTask: null,
+    latestTask: null,
+  };
 }
 
 export function newFlow(settings: MasterSettings, intervalMs: number): Flow {

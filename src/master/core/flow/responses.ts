@@ -6,8 +6,9 @@ import { groupBy } from '../../../base/group-by.js';
 import type { AgentId, FrameworkId } from '../../../protocol/schema/schema.js';
 import { containsQuantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
+import { fitsTask } from '../offers/offer-table.js';
 import type { Framework, MasterState, Offer } from '../state.js';
-import { transition } from './client-state.js';
+import { RESPONSE_MS, transition } from './client-state.js';
 import { passOn } from './rotations.js';
 import { noteFilter } from './whole-events.js';
 
@@ -31,19 +32,20 @@ export function noteTask({ nowMs }: MasterState, { offerHistory: history }: Fram
   history.smallestTask = new Map(common.map(([name, amount]) => [name, Math.min(amount, own.get(name)!)]));
 }
 
-/** Whether an offer may be large enough for a task of its framework. */
-export function fitsTask({ framework, resources }: Offer): boolean {
-  const { smallestTask } = framework.offerHistory;
-  return smallestTask === null ? isUsable(resources) : containsQuantities(resources.scalarQuantities(), smallestTask);
-}
-
 /** Call it when an offer stops being exclusive. A response to the latest event shows that all offers have arrived. */
 export function noteAnswered(state: MasterState, { framework, role, madeMs }: Offer): void {
   const recipient = framework.recipients.get(role);
+  if (recipient?.state === 'holding') transition(state, recipient, 'changed');
   if (recipient === undefined || (recipient.state !== 'awaiting' && !recipient.isLate)) return;
 
   if (madeMs >= (recipient.filledMs ?? Infinity) || framework.offers.size === 0)
     transition(state, recipient, 'answered');
+}
+
+/** Call it when offers were sent to a framework. */
+export function noteSent(state: MasterState, { offerHistory, recipients }: Framework): void {
+  if (offerHistory.declinesPromptly) return;
+  for (const recipient of recipients.values()) transition(state, recipient, 'changed');
 }
 
 /** Call it when the master has not sent an offer that the allocator has made: there may be no response to await. */
@@ -93,6 +95,7 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
   const { offerHistory, recipients } = offers[0]!.framework;
   const untilMs = state.allocator.steering.filterDeadlineMs(filters);
   offerHistory.declinedMs = nowMs;
+  offerHistory.declinesPromptly = nowMs < offers[0]!.madeMs + RESPONSE_MS;
   offerHistory.refuseMs = refuseMs(filters);
 
   for (const offer of offers) {

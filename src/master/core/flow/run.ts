@@ -115,10 +115,11 @@ function direct(state: MasterState, events: Events, cycle: SteeredCycle, isTick:
   flow.opened.clear();
 }
 
-/** Makes the cycle that of Mesos. */
-function liftLimits({ flow }: MasterState, events: Events): void {
+/** Makes the cycle that of Mesos. A `holding` client gets only an equal part of the agents. */
+function liftLimits({ flow, agents }: MasterState, events: Events): void {
   for (const recipient of flow.recipients.values()) {
-    if (isEligible(recipient) && recipient.maxEvent === Infinity) events.allow(recipient, Infinity);
+    if (recipient.state === 'holding') events.allow(recipient, Math.ceil(agents.size / flow.recipients.size));
+    else if (isEligible(recipient) && recipient.maxEvent === Infinity) events.allow(recipient, Infinity);
   }
 }
 

@@ -69,7 +69,7 @@ export function pauseIfSplit(state: MasterState, recipient: Recipient): void {
 
   // The pause begins only when the next small event would come. Without filters, rotations divide the agents.
   const { steering } = state.allocator;
-  const nextEventMs = recipient.state === 'open' ? steering.firstFilterEndMs(client) : nowMs;
+  const nextEventMs = steering.firstFilterEndMs(client);
   const isSplitByFilters = nextEventMs < sweep.refusesUntilMs && nextEventMs <= nowMs + steering.intervalMs;
   const isSplitByRotations = sweep.refusesUntilMs === 0 && skipped.size > 0 && flow.rotations.size > skipped.size;
   if (!isSplitByFilters && !isSplitByRotations) return;

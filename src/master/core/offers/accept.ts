@@ -164,6 +164,6 @@ export function recoverRemaining(state: MasterState, acceptance: Acceptance, fil
   if (!declined.isEmpty) allocator.recoverResources(framework.id, agent.id, role, declined, filters);
   if (acceptance.limited.length > 0) reportEnds(state, acceptance);
 
-  state.optimistic.isAnyUsed = true;
+  state.optimistic.mayExceedQuota = true;
   if (agent.optimisticOffers.size > 0) state.optimistic.changedAgents.add(agent);
 }

@@ -2,8 +2,9 @@
  * The tables of open offers. The allocator counts an exclusive offer as allocated to its framework. It counts the
  * resources of an optimistic offer as free, and only keeps them from the framework that has that offer.
  */
-import type { OpenOffers } from '../../../allocator/scheduler/pass/open-offers.js';
+import { isUsable, type OpenOffers } from '../../../allocator/scheduler/pass/open-offers.js';
 import type { OfferId } from '../../../protocol/schema/schema.js';
+import { containsQuantities } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
 import type { AmountsByRole } from '../optimistic/records.js';
 import type { Agent, Framework, MasterState, Offer } from '../state.js';
@@ -25,6 +26,12 @@ export function disjointOffersOf(of: Agent | Framework | MasterState): Offer[] {
     return [oldest!, ...agent.offers].every((other) => other.framework === framework && !other.isForDemand);
   });
   return [...disjoint, ...of.offers.values()];
+}
+
+/** Whether an offer may be large enough for a task of its framework. */
+export function fitsTask({ framework, resources }: Pick<Offer, 'framework' | 'resources'>): boolean {
+  const { smallestTask } = framework.offerHistory;
+  return smallestTask === null ? isUsable(resources) : containsQuantities(resources.scalarQuantities(), smallestTask);
 }
 
 export function resourcesIn(offers: Iterable<Offer>): Resources {

@@ -13,11 +13,11 @@ import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
 import type { Resources } from '../../../resources/resources.js';
 import type { MasterEffect } from '../events.js';
-import { noteAnswered, noteDeclined, noteUnsent } from '../flow/responses.js';
+import { noteAnswered, noteDeclined, noteSent, noteUnsent } from '../flow/responses.js';
 import { runFlow } from '../flow/run.js';
 import { renewExpectedEnds } from '../forecast/expected-ends.js';
 import { noteAge, noteResponse, watchAge } from '../optimistic/exclusivity.js';
-import { trimGrant } from '../optimistic/overlaps.js';
+import { fragmentsIn, trimGrant } from '../optimistic/overlaps.js';
 import { toFramework, warn } from '../send.js';
 import type { Agent, Framework, Gang, InverseOffer, MasterState, Offer } from '../state.js';
 import { validateInverseOffers } from '../validation/index.js';
@@ -70,15 +70,19 @@ function sendRows(state: MasterState, rows: OfferRows, effects: MasterEffect[]):
   if (unsent.length > 0) state.allocator.recoverRows(rows, unsent);
 
   for (const [parties, row] of ofHolders) {
+    for (const fragment of fragmentsIn(parties, rows.resources(row))) rescindOffer(state, fragment, effects);
+
     const resources = trimGrant(state, parties, rows.resources(row));
     if (resources.isEmpty) unsent.push(row);
     else add(parties, resources, row);
   }
+  if (ofHolders.length > 1) state.optimistic.mayExceedQuota = true;
   for (const row of unsent) noteUnsent(state, rows.frameworkId(row), rows.role(row));
 
   for (const [framework, offers] of byFramework) {
     framework.counters.offersSent += offers.length;
     framework.lastOfferMs = state.nowMs;
+    noteSent(state, framework);
     watchSilence(state, framework, effects);
     if (state.offered.has(framework)) watchAge(state, framework, state.nowMs, effects);
     toFramework(framework, { type: 'OFFERS', offers }, effects);

@@ -2,7 +2,7 @@
 import { PROMPT_RESPONSES } from '../../../protocol/messages/scheduler.js';
 import type { MasterEffect } from '../events.js';
 import { RECENT_MS } from '../flow/records.js';
-import { fitsTask } from '../flow/responses.js';
+import { fitsTask } from '../offers/offer-table.js';
 import type { Framework, MasterState, Offer } from '../state.js';
 import { EXCLUSIVE_MS } from './records.js';
 

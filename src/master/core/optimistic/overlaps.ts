@@ -7,7 +7,7 @@ import { Resources } from '../../../resources/resources.js';
 import { topLevelRole } from '../../../resources/role-name.js';
 import { intersection } from '../../../resources/transform.js';
 import { transition } from '../flow/client-state.js';
-import { exclusiveAmounts, heldOptimistically, resourcesIn } from '../offers/offer-table.js';
+import { exclusiveAmounts, fitsTask, heldOptimistically, resourcesIn } from '../offers/offer-table.js';
 import { reoffer } from '../send.js';
 import type { Agent, Framework, MasterState, Offer } from '../state.js';
 
@@ -82,6 +82,18 @@ export function* offersBeyondQuota(state: MasterState): Generator<Offer> {
   }
 }
 
+/**
+ * The optimistic offers that a grant replaces, because each is too small for a task. The tasks of others cut an agent
+ * into such pieces, and many frameworks do not combine offers.
+ */
+export function fragmentsIn({ framework, agent }: Pick<Offer, 'framework' | 'agent'>, granted: Resources): Offer[] {
+  const own = [...agent.optimisticOffers].filter((offer) => offer.framework === framework);
+  const merged = granted.minus(resourcesIn(own.filter(fitsTask)));
+  if (!granted.contains(resourcesIn(own)) || !fitsTask({ framework, resources: merged })) return [];
+
+  return own.filter((offer) => !fitsTask(offer));
+}
+
 /** The part of a grant that a framework can use beside its optimistic offers. Recovers the rest. */
 export function trimGrant(
   state: MasterState,
@@ -104,13 +116,19 @@ export function trimGrant(
   if (disjoint.isEmpty) allocator.optimistic.filterHeld(framework.id, agent.id, held);
 
   const excess = heldBeyondQuota(state, framework, role);
-  if (excess.size === 0) return disjoint;
-
-  const trimmed = disjoint.minus(Resources.fromScalars(quantitiesToRecord(excess)));
+  const trimmed = excess.size === 0 ? disjoint : disjoint.minus(Resources.fromScalars(quantitiesToRecord(excess)));
   recover(disjoint.minus(trimmed));
 
   // The engine would grant the same again at once.
   const recipient = framework.recipients.get(role);
-  if (recipient !== undefined) transition(state, recipient, 'at-quota', nowMs + allocator.steering.intervalMs);
-  return trimmed;
+  if (excess.size > 0 && recipient !== undefined) {
+    transition(state, recipient, 'at-quota', nowMs + allocator.steering.intervalMs);
+  }
+
+  // The engine has compared the framework's filters with the whole grant.
+  const grant = { frameworkId: framework.id, role, agentId: agent.id, resources: granted };
+  if (trimmed.isEmpty || trimmed.equals(granted) || !allocator.optimistic.widenFilter(grant, trimmed)) return trimmed;
+
+  recover(trimmed);
+  return Resources.EMPTY;
 }

@@ -70,9 +70,9 @@ export interface OptimisticState<Agent, Framework, Offer> {
   readonly awaitingQuota: Set<Agent>;
   /** The agents whose optimistic offers and waiting calls are checked at the end of the current event. */
   readonly changedAgents: Set<Agent>;
-  /** Whether the current event has removed an exclusive offer, and whether it has used an offer. */
+  /** Whether the current event has removed an exclusive offer, and whether it may have taken a holder's quota. */
   isAnyAnswered: boolean;
-  isAnyUsed: boolean;
+  mayExceedQuota: boolean;
   /** The time of the timer `optimistic`, and of the next review of all kept offers. */
   timerMs: number;
   reviewMs: number;
@@ -104,7 +104,7 @@ export function newOptimisticState<A, F, O>(settings: MasterSettings): Optimisti
     awaitingQuota: new Set(),
     changedAgents: new Set(),
     isAnyAnswered: false,
-    isAnyUsed: false,
+    mayExceedQuota: false,
     timerMs: Infinity,
     reviewMs: -Infinity,
     isPostponed: false,

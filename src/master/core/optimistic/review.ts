@@ -51,7 +51,7 @@ function review(state: MasterState, expired: readonly Offer[]): void {
   for (const offer of gathered) if (!gather(state, offer)) makeOptimistic(state, offer);
   if (holders.size === 0) return;
 
-  optimistic.isAnyUsed = true;
+  optimistic.mayExceedQuota = true;
   for (const id of allocator.optimistic.agentsWithPlans()) changedAgents.add(agents.get(id as AgentId)!);
   for (const { rooms } of state.preemption?.running ?? []) for (const { agent } of rooms) changedAgents.add(agent);
 }
@@ -82,6 +82,6 @@ export function settleOptimistic(state: MasterState, handle: CallHandler, effect
     for (const offer of takenOffers(state, agent)) rescind(offer);
   }
 
-  if (optimistic.isAnyUsed) for (const offer of offersBeyondQuota(state)) rescind(offer);
-  optimistic.isAnyUsed = false;
+  if (optimistic.mayExceedQuota) for (const offer of offersBeyondQuota(state)) rescind(offer);
+  optimistic.mayExceedQuota = false;
 }

@@ -22,7 +22,7 @@ function pacingIn({ flow: { budget } }: MasterState, { state, maxEvent }: Recipi
     return { cause, remedy: 'to get other agents, it can decline unused offers' };
   }
 
-  if (state === 'open' || maxEvent !== Infinity || budget.total === Infinity) return null;
+  if (state === 'open' || state === 'holding' || maxEvent !== Infinity || budget.total === Infinity) return null;
 
   const cause = `its offers are paced: frameworks share ${Math.round(budget.total)} unasked offers a second (--offer-budget)`;
   return { cause, remedy: `to get more at once, it can ${ASK}` };
