@@ -160,7 +160,7 @@ function cycle(state: AllocatorState, visits: CycleVisits, due: Due): void {
   if (state.rerankedRoles.size > 0) sendRanks(state);
   if (state.awaitingKinds.size > 0) sendAwaiting(state);
   const { scheduler } = state;
-  const hasRequests = scheduler.clients.size > 0 || scheduler.board !== null;
+  const hasRequests = scheduler.clients.size > 0 || scheduler.cache !== null;
   const passEnd = hasRequests ? offerPlanned(state, offers, 'before cycle') : 'complete';
   // Planned offers may have met the requests of a priority.
   if (state.rerankedRoles.size > 0) sendRanks(state);

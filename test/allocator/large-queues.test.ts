@@ -55,10 +55,10 @@ for (const [kind, stepMs] of [
     allocator.allocate(2000);
 
     assert.equal(queue.plannedStart(CLIENT, `j${JOBS - 1}`), null);
-    assert.equal(state.scheduler.board.estimates, null);
+    assert.equal(state.scheduler.cache.estimates, null);
 
     // The first job has a promise instead.
-    const estimates = estimatesOf(state, state.scheduler.board);
+    const estimates = estimatesOf(state, state.scheduler.cache);
     assert.ok(estimates.size > 10);
     for (let at = 1; at < JOBS; at++) {
       const id = `j${at}`;

@@ -1,6 +1,6 @@
 /**
  * The scheduler inside the allocator, on random clusters with frameworks that state durations and others that do not. Both
- * engines, a board that is made again in each pass, and an allocator that is restored from snapshots make the same
+ * engines, a cache that is made again in each pass, and an allocator that is restored from snapshots make the same
  * offers; and the promises of docs/run/plan.md hold.
  */
 import assert from 'node:assert/strict';

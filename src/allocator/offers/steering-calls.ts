@@ -105,7 +105,7 @@ export class SteeringCalls {
   /** Reports a launch to the scheduler. An agent may report a task before the allocator knows it or the framework. */
   noteLaunch(frameworkId: string, role: string, agentId: string): void {
     const { scheduler, frameworks, agents } = this.currentState();
-    if (scheduler.board === null || scheduler.board.entries.size === 0) return;
+    if (scheduler.cache === null || scheduler.cache.entries.size === 0) return;
 
     const client = frameworks.get(frameworkId)?.clients.get(role);
     const agent = agents.get(agentId);
@@ -116,8 +116,8 @@ export class SteeringCalls {
   steer<T>(open: Iterable<OpenOffers>, steer: Steer, run: () => T): T {
     const state = this.currentState();
     const { scheduler } = state;
-    const { board, queues, changedClients } = scheduler;
-    if ((board?.lanes.size ?? 0) + queues.changed.size + changedClients.size > 0) addOpenOffers(state, open);
+    const { cache, queues, changedClients } = scheduler;
+    if ((cache?.classes.size ?? 0) + queues.changed.size + changedClients.size > 0) addOpenOffers(state, open);
 
     state.steer = steer;
     const result = run();

@@ -38,8 +38,8 @@ export function isUnmet({ wanted }: RequestRecord): boolean {
 }
 
 export function hasQueued({ scheduler }: AllocatorState, client: Client): boolean {
-  for (const queue of scheduler.board?.queuesOf.get(client.role) ?? []) {
-    if (queue.client === client && queue.lanes.length > 0) return true;
+  for (const queue of scheduler.cache?.queuesOf.get(client.role) ?? []) {
+    if (queue.client === client && queue.classes.length > 0) return true;
   }
   return false;
 }
@@ -58,10 +58,10 @@ function waitingRequests({ scheduler }: AllocatorState, client: Client): Request
   if (!scheduler.queues.byClient.has(client)) return client.demand?.filter(isUnmet) ?? null;
 
   const requests: RequestRecord[] = [];
-  for (const queue of scheduler.board?.queuesOf.get(client.role) ?? []) {
+  for (const queue of scheduler.cache?.queuesOf.get(client.role) ?? []) {
     if (queue.client !== client) continue;
 
-    for (const lane of queue.lanes) if (lane.hasRoom !== false) requests.push(lane.sample);
+    for (const taskClass of queue.classes) if (taskClass.hasRoom !== false) requests.push(taskClass.sample);
   }
   return requests;
 }

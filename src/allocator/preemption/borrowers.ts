@@ -17,10 +17,10 @@ export interface Rights {
 }
 
 /** A claim behind work that it cannot preempt may wait for weeks, like any other. */
-function gainsByPreemption(board: SchedulerCache, { owner, parts, lacksQuota }: Claim, rights: Rights): boolean {
+function gainsByPreemption(cache: SchedulerCache, { owner, parts, lacksQuota }: Claim, rights: Rights): boolean {
   const victims = parts.map(({ row }) => rights.endlessVictimsOn(row.agent.id));
-  const isOpen = parts.map((part, at) => !isBlocked(board, part, victims[at] ?? undefined));
-  if (owner.shape.together > 1 && isOpen.includes(false)) return false;
+  const isOpen = parts.map((part, at) => !isBlocked(cache, part, victims[at] ?? undefined));
+  if (owner.shape.gangSize > 1 && isOpen.includes(false)) return false;
 
   return lacksQuota || parts.length === 0 || victims.some((amounts, at) => amounts !== null && isOpen[at]!);
 }
@@ -43,27 +43,27 @@ export function limitBorrowers(
   { rightsOf, mayGetRights }: RightsOfWork,
 ): void {
   const { scheduler } = state;
-  const { board } = scheduler;
+  const { cache } = scheduler;
   const withoutRights = new Set<string>();
   scheduler.mayPreempt = (shape) =>
     !withoutRights.has(priorityClassOf(shape)) && mayGetRights(shape.client.role.name, shape.sample.priority ?? 0);
-  if (board === null || board.claims.size === 0) return;
+  if (cache === null || cache.claims.size === 0) return;
 
-  const byClass = new Map(shortages.map((shortage) => [entryOf(state, shortage.record)?.lane, shortage]));
-  const waiting = [...board.queues.values()].map(({ lanes }) => lanes[0]!);
-  for (const claim of board.claims) {
-    const shortage = byClass.get(claim.owner.lane);
+  const byClass = new Map(shortages.map((shortage) => [entryOf(state, shortage.record)?.taskClass, shortage]));
+  const waiting = [...cache.queues.values()].map(({ classes }) => classes[0]!);
+  for (const claim of cache.claims) {
+    const shortage = byClass.get(claim.owner.taskClass);
     const rights = shortage === undefined ? null : rightsOf(shortage);
     if (shortage !== undefined && rights === null) withoutRights.add(priorityClassOf(claim.owner.shape));
 
     const isCovered = ({ client, sample }: TaskClass): boolean =>
       rights!.coversNewTask(client.role.name, sample.priority ?? 0);
     const borrowers =
-      rights !== null && gainsByPreemption(board, claim, rights)
+      rights !== null && gainsByPreemption(cache, claim, rights)
         ? new Set(waiting.filter(isCovered).map(priorityClassOf))
         : 'any';
     if (isWider(borrowers, claim.borrowers)) {
-      for (const { row } of claim.parts) board.opened.add(row);
+      for (const { row } of claim.parts) cache.opened.add(row);
       scheduler.isStale = true;
       triggerAll(state);
     }

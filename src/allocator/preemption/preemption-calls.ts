@@ -137,8 +137,8 @@ export class PreemptionCalls {
     const byRole = new Map(shortages.map(({ role }) => [role, new Map<string, number>()]));
     const stating = new Set<Client>();
     for (const shortage of shortages) {
-      const { role, lane, queue, request } = shortage;
-      if (lane === null) stating.add(queue.client);
+      const { role, taskClass, queue, request } = shortage;
+      if (taskClass === null) stating.add(queue.client);
       else addTimes(byRole.get(role)!, request.resources, this.countWaiting(shortage, Infinity, Infinity));
     }
 
@@ -186,7 +186,7 @@ export class PreemptionCalls {
     const { state } = this;
     const client = this.clientOf(name);
     const request = requestAt(state, client, index);
-    const lane = entryOf(state, request)?.lane;
+    const taskClass = entryOf(state, request)?.taskClass;
     const waiting = viewWaitingClient(state, client.framework, name.role);
     const declined = new Set<number>();
     for (const { agent, resources } of state.filters.ofClient(client)) {
@@ -202,11 +202,12 @@ export class PreemptionCalls {
         if (!waiting.suits(agentId) || allowedOn(agentId) <= 0) return null;
         const agent = state.agents.get(agentId)!;
         if (request.excludes?.(agent) === true) return null;
-        if (lane && (lane.excluded.has(agentId) || (!lane.isService && lane.avoided.has(agentId)))) return null;
+        if (taskClass && (taskClass.excluded.has(agentId) || (!taskClass.isService && taskClass.avoided.has(agentId))))
+          return null;
         if (declined.has(agent.index)) return null;
 
-        const row = state.scheduler.board?.rowOf.get(agent.index);
-        if (lane && row && afterMaintenance(lane, row, state.clockMs) > state.clockMs) return null;
+        const row = state.scheduler.cache?.rowOf.get(agent.index);
+        if (taskClass && row && afterMaintenance(taskClass, row, state.clockMs) > state.clockMs) return null;
 
         return request.near === undefined ? '' : attributeValue(agent, request.near);
       },
@@ -222,10 +223,10 @@ export class PreemptionCalls {
   /** What is available, without the places that restarting services keep from a shortage. */
   availableTo({ queue }: { readonly queue: Pick<UserQueue, 'client' | 'tier'> }, agentId: string): Resources {
     const { scheduler, agents } = this.state;
-    const row = scheduler.board?.rowOf.get(agents.indexOf(agentId));
+    const row = scheduler.cache?.rowOf.get(agents.indexOf(agentId));
     const places = row?.parts.filter(({ claim }) => claim.kind === 'place' && !outranks(queue, claim.owner)) ?? [];
     const available = this.available(agentId);
-    return places.length === 0 ? available : available.minus(keptBy(scheduler.board!, row!, places));
+    return places.length === 0 ? available : available.minus(keptBy(scheduler.cache!, row!, places));
   }
 
   /** What the client would be offered; this allocator stays unchanged. */

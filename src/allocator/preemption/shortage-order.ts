@@ -41,14 +41,14 @@ function portionsOf({ client, user }: UserQueue, shortages: readonly Shortage[],
     });
   }
 
-  const byClass = new Map(shortages.map((shortage) => [shortage.lane!, shortage]));
-  const entries = [...byClass.keys()].flatMap((lane) => lane.entries);
+  const byClass = new Map(shortages.map((shortage) => [shortage.taskClass!, shortage]));
+  const entries = [...byClass.keys()].flatMap((taskClass) => taskClass.entries);
   entries.sort((a, b) => (isBefore(a, b) ? -1 : 1));
 
   const portions: WaitingPortion[] = [];
-  for (const { lane, record, sinceMs, serial } of entries) {
+  for (const { taskClass, record, sinceMs, serial } of entries) {
     if (record.wanted === 0 || sinceMs > byMs) continue;
-    append(portions, { shortage: byClass.get(lane!)!, tasks: record.wanted, sinceMs, serial });
+    append(portions, { shortage: byClass.get(taskClass!)!, tasks: record.wanted, sinceMs, serial });
   }
   return portions;
 }
@@ -72,7 +72,7 @@ export function inOrder(state: AllocatorState, shortages: readonly Shortage[], b
 
     append(ordered, { shortage, tasks });
     served.set(cursor.queue, before + tasks);
-    fairQueue.charge({ isService: shortage.lane?.isService ?? false }, tasks * dominantShare(state, resources));
+    fairQueue.charge({ isService: shortage.taskClass?.isService ?? false }, tasks * dominantShare(state, resources));
 
     portion.tasks -= tasks;
     if (portion.tasks === 0) cursor.at++;

@@ -32,7 +32,7 @@ export interface Shortage {
   readonly key: string;
   readonly queue: UserQueue;
   /** Null for a stated demand. */
-  readonly lane: TaskClass | null;
+  readonly taskClass: TaskClass | null;
   /** The first of its requests. */
   readonly record: RequestRecord;
   readonly request: WaitingRequest;
@@ -44,16 +44,16 @@ const needKeyOf = cached(({ resources, constraints, agentId, near, priority = 0 
 });
 
 function statedKeyOf(client: Client, record: RequestRecord): string {
-  const together = record.gang === true ? wantedOf(client, record) : 0;
-  return `${client.role.name} ${client.framework.id} ${needKeyOf(record)} ${together} ${record.durationMs}`;
+  const gangSize = record.gang === true ? wantedOf(client, record) : 0;
+  return `${client.role.name} ${client.framework.id} ${needKeyOf(record)} ${gangSize} ${record.durationMs}`;
 }
 
 /** Shortages with the same key have the same victims, so a search in vain need not be repeated for each. */
-export function searchKeyOf({ inMaintenance }: AllocatorState, { key, lane, record, queue }: Shortage): string {
-  if (lane === null || isUnique(record) || inMaintenance.size > 0) return key;
+export function searchKeyOf({ inMaintenance }: AllocatorState, { key, taskClass, record, queue }: Shortage): string {
+  if (taskClass === null || isUnique(record) || inMaintenance.size > 0) return key;
 
   const { layout, gpuModel } = (record as QueuedRecord).queued;
-  return needKeyOf(record) + JSON.stringify([queue.client.index, lane.together, layout, gpuModel]);
+  return needKeyOf(record) + JSON.stringify([queue.client.index, taskClass.gangSize, layout, gpuModel]);
 }
 
 /** What a gang has gathered goes back before it gets room. A gang that was launched in part wants only the rest. */
@@ -87,23 +87,28 @@ export function openStated(client: Client): RequestRecord[] {
   return waiting.filter((record) => !behind.has(record));
 }
 
-function shortageOf(state: AllocatorState, queue: UserQueue, lane: TaskClass | null, record: RequestRecord): Shortage {
+function shortageOf(
+  state: AllocatorState,
+  queue: UserQueue,
+  taskClass: TaskClass | null,
+  record: RequestRecord,
+): Shortage {
   const { client } = queue;
-  const key = lane?.key ?? statedKeyOf(client, record);
+  const key = taskClass?.key ?? statedKeyOf(client, record);
   const request = waitingRequestOf(state, client, record);
-  return { frameworkId: client.framework.id, role: client.role.name, key, queue, lane, record, request };
+  return { frameworkId: client.framework.id, role: client.role.name, key, queue, taskClass, record, request };
 }
 
-function ofClass(state: AllocatorState, lane: TaskClass | null | undefined): Shortage | null {
-  const head = lane?.entries.find(({ record }) => record.wanted > 0);
-  return head === undefined ? null : shortageOf(state, lane!.claimGroup.queue, lane!, head.record);
+function ofClass(state: AllocatorState, taskClass: TaskClass | null | undefined): Shortage | null {
+  const head = taskClass?.entries.find(({ record }) => record.wanted > 0);
+  return head === undefined ? null : shortageOf(state, taskClass!.claimGroup.queue, taskClass!, head.record);
 }
 
 /** A framework with a stated demand is one user, with a queue in each tier. */
 function ofStated(state: AllocatorState, client: Client): Shortage[] {
   return [...groupBy(openStated(client), tierOf)].flatMap(([tier, records]) => {
     const owner = client.framework.id;
-    const queue = { key: `${owner} ${tier}`, client, user: null, owner, tier, lanes: [] };
+    const queue = { key: `${owner} ${tier}`, client, user: null, owner, tier, classes: [] };
     const equal = groupBy(records, (record) => statedKeyOf(client, record));
     return [...equal.values()].map(([first]) => shortageOf(state, queue, null, first!));
   });
@@ -111,11 +116,14 @@ function ofStated(state: AllocatorState, client: Client): Shortage[] {
 
 /** The jobs among the task classes that the pass has returned. Those that no agent could run are left out. */
 function ofUnfit(state: AllocatorState, unfit: readonly TaskClass[]): Shortage[] {
-  const { board } = state.scheduler;
-  const mayRun = (lane: TaskClass): boolean =>
-    board?.lanes.get(lane.key) === lane && isQueued(lane.sample) && isActive(lane.client) && isFeasible(board, lane);
+  const { cache } = state.scheduler;
+  const mayRun = (taskClass: TaskClass): boolean =>
+    cache?.classes.get(taskClass.key) === taskClass &&
+    isQueued(taskClass.sample) &&
+    isActive(taskClass.client) &&
+    isFeasible(cache, taskClass);
 
-  return unfit.filter(mayRun).flatMap((lane) => ofClass(state, lane) ?? []);
+  return unfit.filter(mayRun).flatMap((taskClass) => ofClass(state, taskClass) ?? []);
 }
 
 /** What the last run has left waiting: the jobs that its pass has returned, and stated demand that is not met. */
@@ -132,31 +140,31 @@ export function shortagesOf(state: AllocatorState, client: Client, aboveTier = -
   const { unfit, queues } = state.scheduler;
   if (!queues.byClient.has(client)) return ofStated(state, client).filter(({ queue }) => queue.tier > aboveTier);
 
-  const own = unfit.filter((lane) => lane.client === client && lane.claimGroup.queue.tier > aboveTier);
+  const own = unfit.filter((taskClass) => taskClass.client === client && taskClass.claimGroup.queue.tier > aboveTier);
   return ofUnfit(state, own);
 }
 
 /** A shortage of an earlier run as it is now; null if none of its tasks waits. */
 export function renewed(state: AllocatorState, shortage: Shortage): Shortage | null {
-  const { frameworkId, role, key, queue, lane, record } = shortage;
+  const { frameworkId, role, key, queue, taskClass, record } = shortage;
   if (state.frameworks.get(frameworkId)?.clients.get(role) !== queue.client || !isActive(queue.client)) return null;
 
   // A request moves to another task class when it begins or ceases to have rules for single agents.
-  if (lane !== null)
-    return ofClass(state, state.scheduler.board?.lanes.get(key)) ?? ofClass(state, entryOf(state, record)?.lane);
+  if (taskClass !== null)
+    return ofClass(state, state.scheduler.cache?.classes.get(key)) ?? ofClass(state, entryOf(state, record)?.taskClass);
 
   const [first] = recordsOf(shortage, Infinity);
   return first === undefined ? null : shortageOf(state, queue, null, first);
 }
 
 /** Its requests in their order; of a queue only those that were submitted by a time. */
-export function* recordsOf({ key, queue: { client }, lane }: Shortage, byMs: number): Generator<RequestRecord> {
-  if (lane === null) {
+export function* recordsOf({ key, queue: { client }, taskClass }: Shortage, byMs: number): Generator<RequestRecord> {
+  if (taskClass === null) {
     yield* waitingStated(client).filter((record) => statedKeyOf(client, record) === key);
     return;
   }
 
-  for (const { record, sinceMs } of lane.entries) if (record.wanted > 0 && sinceMs <= byMs) yield record;
+  for (const { record, sinceMs } of taskClass.entries) if (record.wanted > 0 && sinceMs <= byMs) yield record;
 }
 
 /**
@@ -168,17 +176,25 @@ export function tasksStartingBy(state: AllocatorState, { record }: Shortage, byM
   if (entry === null) return 0;
 
   const { clockMs: nowMs, scheduler } = state;
-  const lane = entry.lane!;
+  const taskClass = entry.taskClass!;
   const claim = claimOf(entry);
   const isPromised = claim !== null && claimedStartOf(state, entry)?.isPromised === true && claim.fromMs <= byMs;
-  if (record.gang === true) return isPromised ? lane.together : 0;
+  if (record.gang === true) return isPromised ? taskClass.gangSize : 0;
   if (!isPromised && (claim !== null || (record.identity!.servedUntilMs ?? 0) <= nowMs)) return 0;
 
   const any = (): boolean => true;
-  const search = { lane, nowMs, rows: [], count: Infinity, usesEstimates: false, isAllowed: any, isPreferred: any };
+  const search = {
+    taskClass,
+    nowMs,
+    rows: [],
+    count: Infinity,
+    usesEstimates: false,
+    isAllowed: any,
+    isPreferred: any,
+  };
   let tasks = 0;
-  for (const row of scheduler.board!.rows) {
-    visitSlots(scheduler.board!, search, row, byMs, (slot) => {
+  for (const row of scheduler.cache!.rows) {
+    visitSlots(scheduler.cache!, search, row, byMs, (slot) => {
       if (slot.startMs > 0 && slot.startMs <= byMs) tasks += slot.tasks;
     });
   }

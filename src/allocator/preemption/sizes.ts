@@ -32,11 +32,11 @@ const ANY_AGENTS = { min: 1, max: Infinity };
 
 /** Null unless the request has a layout or a model of GPUs, and agents have all its resources. */
 function resolvedShapeOf(state: AllocatorState, record: RequestRecord): Shape | null {
-  const { board } = state.scheduler;
-  if (board === null || !isQueued(record) || (record.queued.layout ?? record.queued.gpuModel) === undefined)
+  const { cache } = state.scheduler;
+  if (cache === null || !isQueued(record) || (record.queued.layout ?? record.queued.gpuModel) === undefined)
     return null;
 
-  const shape = entryOf(state, record)?.lane ?? shapeOf(board, record.client, record);
+  const shape = entryOf(state, record)?.taskClass ?? shapeOf(cache, record.client, record);
   return shape.kinds === null ? null : shape;
 }
 
@@ -49,9 +49,9 @@ export function averageOf(state: AllocatorState, record: RequestRecord): Quantit
   const shape = resolvedShapeOf(state, record);
   if (shape === null || shape.layout === null) return record.resources;
 
-  const board = state.scheduler.board!;
-  const amounts = startAmounts(board, shape).map((amount) => Math.ceil(amount / shape.together));
-  return named(board, shape, amounts);
+  const cache = state.scheduler.cache!;
+  const amounts = startAmounts(cache, shape).map((amount) => Math.ceil(amount / shape.gangSize));
+  return named(cache, shape, amounts);
 }
 
 export function sizesOf(state: AllocatorState, record: RequestRecord): Sizes {
@@ -67,26 +67,26 @@ export function sizesOf(state: AllocatorState, record: RequestRecord): Sizes {
   if (shape === null) return { ...plain, gpusOn: () => null };
 
   // An agent that has joined since the last pass has no row yet.
-  const board = state.scheduler.board!;
-  const rowOf = (agentId: string): Row | undefined => board.rowOf.get(state.agents.indexOf(agentId));
+  const cache = state.scheduler.cache!;
+  const rowOf = (agentId: string): Row | undefined => cache.rowOf.get(state.agents.indexOf(agentId));
   const { layout, gpuModel, amounts, least } = shape;
 
   const gpusOn: Sizes['gpusOn'] = (agentId) => {
     const row = rowOf(agentId);
     if (row === undefined || !usesSomeGpus(shape, row) || layout?.isWhole.includes(true) === true) return null;
-    return { model: gpuModel!, free: freeGpusOfModel(board, shape, row) };
+    return { model: gpuModel!, free: freeGpusOfModel(cache, shape, row) };
   };
   if (layout === null) return { ...plain, gpusOn };
 
   return {
-    names: shape.kinds!.map((kind) => board.names[kind]!),
+    names: shape.kinds!.map((kind) => cache.names[kind]!),
     ports,
     needOn(agentId, tasks) {
       const row = rowOf(agentId);
       const needs = amounts.map((amount, at) => {
-        return row === undefined ? Math.max(least[at]!, tasks * amount) : needOn(board, shape, row, at, tasks);
+        return row === undefined ? Math.max(least[at]!, tasks * amount) : needOn(cache, shape, row, at, tasks);
       });
-      return named(board, shape, needs);
+      return named(cache, shape, needs);
     },
     agents: layout.agents ?? ANY_AGENTS,
     mostPerAgent: layout.agents === null ? 1 : Infinity,

@@ -28,38 +28,40 @@ export function checkSchedulerInvariants({ scheduler, agents }: AllocatorState):
     check(isValid && agents.has(agents.ids[index]!), 'a known end is empty, or on an agent that is gone');
   }
 
-  if (scheduler.board === null) return;
-  checkClasses(scheduler.board);
-  checkRows(scheduler.board);
+  if (scheduler.cache === null) return;
+  checkClasses(scheduler.cache);
+  checkRows(scheduler.cache);
 }
 
-function checkClasses({ queues, lanes, claims, entries }: SchedulerCache): void {
-  const inQueues = [...queues.values()].flatMap((queue) => queue.lanes);
-  check(inQueues.length === lanes.size, 'a task class is in no queue');
+function checkClasses({ queues, classes, claims, entries }: SchedulerCache): void {
+  const inQueues = [...queues.values()].flatMap((queue) => queue.classes);
+  check(inQueues.length === classes.size, 'a task class is in no queue');
 
   for (const queue of queues.values()) {
-    const heads = queue.lanes.map((lane) => lane.entries[0]!);
+    const heads = queue.classes.map((taskClass) => taskClass.entries[0]!);
     check(
       heads.length > 0 && heads.every((head, at) => at === 0 || isBefore(heads[at - 1]!, head)),
       'task classes are not in order',
     );
   }
 
-  for (const lane of lanes.values()) {
-    const sorted = lane.entries.filter((entry) => entry !== lane.claimGroup.claim?.owner);
+  for (const taskClass of classes.values()) {
+    const sorted = taskClass.entries.filter((entry) => entry !== taskClass.claimGroup.claim?.owner);
     check(
       sorted.every((entry, at) => at === 0 || isBefore(sorted[at - 1]!, entry)),
       'a task class is not in order',
     );
 
-    const isOwn = lane.entries.every((entry) => entry.lane === lane && entry.left > 0 && entries.has(entry.serial));
+    const isOwn = taskClass.entries.every(
+      (entry) => entry.taskClass === taskClass && entry.left > 0 && entries.has(entry.serial),
+    );
     check(isOwn, 'a task class has a request that does not wait there');
   }
 
   for (const claim of claims) {
-    const { lane } = claim.owner;
+    const { taskClass } = claim.owner;
     check(
-      lane?.claimGroup.claim === claim && lane.entries[0] === claim.owner,
+      taskClass?.claimGroup.claim === claim && taskClass.entries[0] === claim.owner,
       'a claim is not for the head of a task class',
     );
   }

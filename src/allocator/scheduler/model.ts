@@ -106,7 +106,7 @@ export interface Shape {
   /** The time limit of a task; Infinity if it has none. */
   readonly durationMs: number;
   /** The number of tasks that must start together; 1 unless the request is a gang. */
-  readonly together: number;
+  readonly gangSize: number;
   readonly maxPerAgent: number;
   readonly isService: boolean;
   /** Whether the tasks may be protected from preemption when they start. */
@@ -147,7 +147,7 @@ export interface TaskClass extends Shape {
 export interface ClaimGroup {
   readonly key: string;
   readonly queue: UserQueue;
-  lanes: number;
+  classes: number;
   claim: Claim | null;
 }
 
@@ -161,7 +161,7 @@ export interface UserQueue {
   readonly owner: string;
   readonly tier: number;
   /** Never empty: a queue is removed with its last task class. */
-  readonly lanes: TaskClass[];
+  readonly classes: TaskClass[];
 }
 
 /**
@@ -182,7 +182,7 @@ export interface Entry {
   /** The number of tasks that have yet to start. */
   left: number;
   /** The class in which the request waits; null if `left` is 0. */
-  lane: TaskClass | null;
+  taskClass: TaskClass | null;
   /** The request's claims of the kinds `place` and `successor`. */
   places: readonly Claim[];
 }
@@ -256,7 +256,7 @@ export interface SchedulerCache {
   readonly entries: Map<number, Entry>;
   /** The entries that come from the stated demand of frameworks, as opposed to queued jobs. */
   readonly stated: Map<Client, readonly Entry[]>;
-  readonly lanes: Map<string, TaskClass>;
+  readonly classes: Map<string, TaskClass>;
   readonly claimGroups: Map<string, ClaimGroup>;
   readonly queues: Map<string, UserQueue>;
   readonly queuesOf: Map<RoleClients, Set<UserQueue>>;

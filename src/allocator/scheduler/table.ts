@@ -62,7 +62,7 @@ export class SchedulerTable {
   readonly launches = new Map<Client, Set<number>>();
   readonly queues = new QueueTable();
   /** Built when the first request waits, and dropped a minute after the last one. */
-  board: SchedulerCache | null = null;
+  cache: SchedulerCache | null = null;
   /** The task classes that did not fit in the last pass. They are kept for preemption, which runs less often. */
   unfit: readonly TaskClass[] = [];
   /** Whether tasks of this shape might be allowed to preempt others; null if preemption is off. */
@@ -87,13 +87,13 @@ export class SchedulerTable {
   /** Records that an agent has changed, was added or was removed. */
   touchAgent(index: number): void {
     this.isStale = true;
-    if (this.board !== null) this.changedAgents.add(index);
+    if (this.cache !== null) this.changedAgents.add(index);
   }
 
   /** Calls `touchAgent` for `indexes[start]` to `indexes[end - 1]`. */
   touchAgents(indexes: ArrayLike<number>, start: number, end: number): void {
     if (start < end) this.isStale = true;
-    if (this.board === null) return;
+    if (this.cache === null) return;
 
     for (let at = start; at < end; at++) this.changedAgents.add(indexes[at]!);
   }

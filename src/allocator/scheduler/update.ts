@@ -25,25 +25,25 @@ export function updateCache(state: AllocatorState): SchedulerCache | null {
   const records = takeRecords(state);
   const isWaiting = scheduler.queues.waiting.size > 0 || clients.some((client) => statedRequests(client).length > 0);
 
-  if (scheduler.board?.entries.size === 0 && !isWaiting && clockMs - (scheduler.passedMs ?? 0) > KEEP_MS)
-    scheduler.board = null;
+  if (scheduler.cache?.entries.size === 0 && !isWaiting && clockMs - (scheduler.passedMs ?? 0) > KEEP_MS)
+    scheduler.cache = null;
 
-  const names = scheduler.board?.names ?? [];
+  const names = scheduler.cache?.names ?? [];
   const hasSameKinds =
     names.length === encoding.kindCount && names.every((name) => encoding.kindIfKnown(name) !== undefined);
-  if (scheduler.board !== null && !(hasSameKinds && settings.incremental)) {
+  if (scheduler.cache !== null && !(hasSameKinds && settings.incremental)) {
     scheduler.savedClaims = saveClaims(state);
-    scheduler.board = newCache(state);
-  } else if (scheduler.board !== null) applyChanges(state, scheduler.board, clients, records);
-  else if (isWaiting) scheduler.board = newCache(state);
+    scheduler.cache = newCache(state);
+  } else if (scheduler.cache !== null) applyChanges(state, scheduler.cache, clients, records);
+  else if (isWaiting) scheduler.cache = newCache(state);
 
-  for (const row of scheduler.board?.staleKept ?? []) updateKept(scheduler.board!, row);
-  scheduler.board?.staleKept.clear();
+  for (const row of scheduler.cache?.staleKept ?? []) updateKept(scheduler.cache!, row);
+  scheduler.cache?.staleKept.clear();
 
   scheduler.savedClaims = [];
   scheduler.changedAgents.clear();
   scheduler.isOutdated = false;
-  return scheduler.board;
+  return scheduler.cache;
 }
 
 /** Drains the set of changed clients. A client with offer filters stays in it, since their expiry is not reported. */
@@ -90,7 +90,7 @@ function takeRecords({ scheduler: { queues } }: AllocatorState): QueuedRecord[] 
 function newCache(state: AllocatorState): SchedulerCache {
   const { scheduler, agents, encoding } = state;
   const names = encoding.kindNames();
-  const board: SchedulerCache = {
+  const cache: SchedulerCache = {
     names,
     isSpecial: names.map((name) => !COMMON_RESOURCES.includes(name)),
     rows: [],
@@ -101,7 +101,7 @@ function newCache(state: AllocatorState): SchedulerCache {
     quotas: new Map(),
     entries: new Map(),
     stated: new Map(),
-    lanes: new Map(),
+    classes: new Map(),
     claimGroups: new Map(),
     queues: new Map(),
     queuesOf: new Map(),
@@ -114,25 +114,25 @@ function newCache(state: AllocatorState): SchedulerCache {
     estimates: null,
   };
 
-  readQuotas(state, board);
-  for (const agent of agents.values()) readRow(state, board, addRow(board, agent));
-  rankRows(board);
-  for (const index of scheduler.withheld.keys()) board.staleWithheld.add(board.rowOf.get(index)!);
+  readQuotas(state, cache);
+  for (const agent of agents.values()) readRow(state, cache, addRow(cache, agent));
+  rankRows(cache);
+  for (const index of scheduler.withheld.keys()) cache.staleWithheld.add(cache.rowOf.get(index)!);
 
-  for (const client of scheduler.clients) updateStated(state, board, client);
-  for (const record of scheduler.queues.waiting) putEntry(state, board, record.client, record);
-  restoreClaims(state, board, scheduler.savedClaims);
-  return board;
+  for (const client of scheduler.clients) updateStated(state, cache, client);
+  for (const record of scheduler.queues.waiting) putEntry(state, cache, record.client, record);
+  restoreClaims(state, cache, scheduler.savedClaims);
+  return cache;
 }
 
-function applyChanges(state: AllocatorState, board: SchedulerCache, clients: Client[], records: QueuedRecord[]): void {
+function applyChanges(state: AllocatorState, cache: SchedulerCache, clients: Client[], records: QueuedRecord[]): void {
   const { scheduler } = state;
-  if (scheduler.isOutdated && readQuotas(state, board))
-    for (const index of board.rowOf.keys()) scheduler.changedAgents.add(index);
+  if (scheduler.isOutdated && readQuotas(state, cache))
+    for (const index of cache.rowOf.keys()) scheduler.changedAgents.add(index);
 
-  const { reshaped, changedIds } = updateRows(state, board);
-  if (changedIds.size > 0) rankRows(board);
-  for (const client of clients) updateStated(state, board, client);
+  const { reshaped, changedIds } = updateRows(state, cache);
+  if (changedIds.size > 0) rankRows(cache);
+  for (const client of clients) updateStated(state, cache, client);
 
   // If an agent was added, removed or changed, the requests that keep resources on it must update their claims.
   const keepers =
@@ -142,66 +142,67 @@ function applyChanges(state: AllocatorState, board: SchedulerCache, clients: Cli
           [...queued.keptOn, ...queued.endedOn].some((id) => changedIds.has(id)),
         );
   for (const record of new Set([...records, ...keepers])) {
-    if (scheduler.queues.waiting.has(record)) putEntry(state, board, record.client, record);
-    else removeEntry(board, record.identity.serial);
+    if (scheduler.queues.waiting.has(record)) putEntry(state, cache, record.client, record);
+    else removeEntry(cache, record.identity.serial);
   }
 
-  if (reshaped.length > 0 || scheduler.isOutdated) reviewClasses(state, board, reshaped);
-  openAfterMaintenance(state, board);
+  if (reshaped.length > 0 || scheduler.isOutdated) reviewClasses(state, cache, reshaped);
+  openAfterMaintenance(state, cache);
 }
 
 /**
  * Reads the changed agents. `reshaped` lists the rows whose capacity for batch work may have changed. `changedIds`
  * names those where the agent itself has changed, and not just its services.
  */
-function updateRows(state: AllocatorState, board: SchedulerCache): { reshaped: Row[]; changedIds: Set<string> } {
+function updateRows(state: AllocatorState, cache: SchedulerCache): { reshaped: Row[]; changedIds: Set<string> } {
   const { agents, scheduler } = state;
   const reshaped: Row[] = [];
   const changedIds = new Set<string>();
 
   for (const index of scheduler.changedAgents) {
     const agent = agents.get(agents.ids[index]!);
-    const known = board.rowOf.get(index);
+    const known = cache.rowOf.get(index);
     if (known !== undefined && known.agent !== agent) {
-      removeRow(board, known);
+      removeRow(cache, known);
       reshaped.push(known);
       changedIds.add(known.agent.id);
     }
     if (agent === undefined) continue;
 
-    const row = board.rowOf.get(index) ?? addRow(board, agent);
-    const change = readRow(state, board, row);
+    const row = cache.rowOf.get(index) ?? addRow(cache, agent);
+    const change = readRow(state, cache, row);
     if (change !== 'amounts') reshaped.push(row);
     if (change === 'agent') changedIds.add(agent.id);
     if (row.parts.length === 0) continue;
 
-    board.opened.add(row);
-    board.staleKept.add(row);
+    cache.opened.add(row);
+    cache.staleKept.add(row);
   }
   return { reshaped, changedIds };
 }
 
-function updateStated(state: AllocatorState, board: SchedulerCache, client: Client): void {
+function updateStated(state: AllocatorState, cache: SchedulerCache, client: Client): void {
   const requests = statedRequests(client);
   const serials = new Set(requests.map(({ identity }) => identity!.serial));
-  for (const { serial } of board.stated.get(client) ?? []) if (!serials.has(serial)) removeEntry(board, serial);
+  for (const { serial } of cache.stated.get(client) ?? []) if (!serials.has(serial)) removeEntry(cache, serial);
 
-  const entries = requests.map((request) => putEntry(state, board, client, request));
-  if (entries.length > 0) board.stated.set(client, entries);
-  else board.stated.delete(client);
+  const entries = requests.map((request) => putEntry(state, cache, client, request));
+  if (entries.length > 0) cache.stated.set(client, entries);
+  else cache.stated.delete(client);
 }
 
-function reviewClasses(state: AllocatorState, board: SchedulerCache, reshaped: readonly Row[]): void {
-  for (const lane of board.lanes.values()) {
-    if (state.scheduler.isOutdated || lane.mayAvoid) reviewClass(state, board, lane);
-    else if (lane.hasRoom !== false || reshaped.some((row) => roomOn(board, lane, row) > 0)) lane.hasRoom = null;
+function reviewClasses(state: AllocatorState, cache: SchedulerCache, reshaped: readonly Row[]): void {
+  for (const taskClass of cache.classes.values()) {
+    if (state.scheduler.isOutdated || taskClass.mayAvoid) reviewClass(state, cache, taskClass);
+    else if (taskClass.hasRoom !== false || reshaped.some((row) => roomOn(cache, taskClass, row) > 0))
+      taskClass.hasRoom = null;
   }
 }
 
-function openAfterMaintenance({ inMaintenance, scheduler, clockMs }: AllocatorState, board: SchedulerCache): void {
+function openAfterMaintenance({ inMaintenance, scheduler, clockMs }: AllocatorState, cache: SchedulerCache): void {
   for (const { index, maintenance } of inMaintenance) {
     const { startMs, durationMs = Infinity } = maintenance!.unavailability;
     const endMs = startMs + durationMs;
-    if (endMs <= clockMs && endMs > (scheduler.passedMs ?? 0)) board.opened.add(board.rowOf.get(index)!);
+    if (endMs <= clockMs && endMs > (scheduler.passedMs ?? 0)) cache.opened.add(cache.rowOf.get(index)!);
   }
 }

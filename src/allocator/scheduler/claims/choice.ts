@@ -31,26 +31,26 @@ export function spareSearches({ rows }: SchedulerCache): number {
 }
 
 /** Whether a claim could ever lead to a start: agents and quota have room once all batch work has ended. */
-export function mayClaim(state: AllocatorState, board: SchedulerCache, lane: TaskClass): boolean {
-  return hasRoom(board, lane) && fitsQuotaBesideServices(state, board, lane);
+export function mayClaim(state: AllocatorState, cache: SchedulerCache, taskClass: TaskClass): boolean {
+  return hasRoom(cache, taskClass) && fitsQuotaBesideServices(state, cache, taskClass);
 }
 
 /** Whether the task class may use reserved resources, which quota limits count whether they are used or not. */
-export function hasReservations(board: SchedulerCache, lane: TaskClass): boolean {
-  return board.reservedRows > 0 && board.rows.some((row) => poolsFor(board, lane, row).length > 1);
+export function hasReservations(cache: SchedulerCache, taskClass: TaskClass): boolean {
+  return cache.reservedRows > 0 && cache.rows.some((row) => poolsFor(cache, taskClass, row).length > 1);
 }
 
-function searchFor({ clockMs }: AllocatorState, board: SchedulerCache, claim: Claim, rows: readonly Row[]): Search {
+function searchFor({ clockMs }: AllocatorState, cache: SchedulerCache, claim: Claim, rows: readonly Row[]): Search {
   const { owner } = claim;
-  const lane = owner.lane!;
+  const taskClass = owner.taskClass!;
 
   const waiting: TaskClass[] = [];
   let isOlder = true;
-  for (const other of board.claims) {
+  for (const other of cache.claims) {
     isOlder &&= other !== claim;
     const comesFirst = isOlder ? !outranks(owner, other.owner) : outranks(other.owner, owner);
     if (comesFirst && other.parts.length === 0 && !other.lacksQuota && !other.awaitsAgents)
-      waiting.push(other.owner.lane!);
+      waiting.push(other.owner.taskClass!);
   }
 
   const holderOf = (row: Row): Claim | undefined => row.parts.find((part) => part.claim.kind === 'start')?.claim;
@@ -59,20 +59,28 @@ function searchFor({ clockMs }: AllocatorState, board: SchedulerCache, claim: Cl
     if (holder === claim) return true;
     if (holder !== undefined && (holder.awaitsAgents || !outranks(owner, holder.owner))) return false;
 
-    return !waiting.some((other) => roomOn(board, other, row) > 0);
+    return !waiting.some((other) => roomOn(cache, other, row) > 0);
   };
   const isPreferred = (row: Row): boolean => row.parts.length > 0 && holderOf(row) === claim;
-  return { lane, nowMs: clockMs, rows, count: lane.together, usesEstimates: !claim.isPromised, isAllowed, isPreferred };
+  return {
+    taskClass,
+    nowMs: clockMs,
+    rows,
+    count: taskClass.gangSize,
+    usesEstimates: !claim.isPromised,
+    isAllowed,
+    isPreferred,
+  };
 }
 
 /** The time slots that are free by the gang's start, latest first. Claiming the latest leaves idle agents to others. */
-function latestSlots(board: SchedulerCache, search: Search, last: TimeSlot, fromMs: number): TimeSlot[] {
-  const group = groupOf(search.lane, last.row);
+function latestSlots(cache: SchedulerCache, search: Search, last: TimeSlot, fromMs: number): TimeSlot[] {
+  const group = groupOf(search.taskClass, last.row);
   const slots: TimeSlot[] = [];
   for (const row of search.rows) {
-    if (groupOf(search.lane, row) !== group) continue;
+    if (groupOf(search.taskClass, row) !== group) continue;
 
-    visitSlots(board, search, row, fromMs, (slot) => {
+    visitSlots(cache, search, row, fromMs, (slot) => {
       if (slot.startMs <= fromMs) slots.push(slot);
     });
   }
@@ -80,81 +88,82 @@ function latestSlots(board: SchedulerCache, search: Search, last: TimeSlot, from
 }
 
 /** An alternative agent for an old claim. The task that it waits for has no time limit, and may never end. */
-function secondAgent(board: SchedulerCache, search: Search, { sinceMs }: Claim, first: Row): Placement[] {
+function secondAgent(cache: SchedulerCache, search: Search, { sinceMs }: Claim, first: Row): Placement[] {
   const doublings = Math.floor(Math.log2((search.nowMs - sinceMs) / SECOND_AGENT_MS));
   if (!(doublings >= 0) || search.count > 1) return [];
 
-  const others = board.rows.filter(
-    (row) => row !== first && roomOn(board, search.lane, row) > 0 && search.isAllowed(row),
+  const others = cache.rows.filter(
+    (row) => row !== first && roomOn(cache, search.taskClass, row) > 0 && search.isAllowed(row),
   );
   return others.length === 0 ? [] : [{ row: others[doublings % others.length]!, tasks: 1 }];
 }
 
 /** When quota allows the claim's start. Claims made after its promise cannot delay it: they have left quota for it. */
-function quotaStartOf(board: SchedulerCache, { owner, fromMs }: Claim, shape: Shape, nowMs: number): number {
-  if (board.quotas.size === 0) return 0;
+function quotaStartOf(cache: SchedulerCache, { owner, fromMs }: Claim, shape: Shape, nowMs: number): number {
+  if (cache.quotas.size === 0) return 0;
 
-  const startBeside = (claims: readonly Claim[]): number => quotaStartMs(board, shape, claims, nowMs - LATE_MS);
-  const startMs = startBeside(claimsOnQuota(board, owner));
+  const startBeside = (claims: readonly Claim[]): number => quotaStartMs(cache, shape, claims, nowMs - LATE_MS);
+  const startMs = startBeside(claimsOnQuota(cache, owner));
   return startMs <= fromMs ? startMs : Math.max(fromMs, startBeside([]));
 }
 
 /** A shape whose single task needs the total of these placements, for checks of quota. */
-function shapeOn(board: SchedulerCache, lane: TaskClass, placements: readonly Placement[]): Shape {
-  const amounts = amountsOn(board, lane, placements);
-  return { ...lane, amounts, least: amounts, layout: null, together: 1 };
+function shapeOn(cache: SchedulerCache, taskClass: TaskClass, placements: readonly Placement[]): Shape {
+  const amounts = amountsOn(cache, taskClass, placements);
+  return { ...taskClass, amounts, least: amounts, layout: null, gangSize: 1 };
 }
 
-function choose(state: AllocatorState, board: SchedulerCache, claim: Claim, rows: readonly Row[]): Choice {
-  const search = searchFor(state, board, claim, rows);
-  const { lane, nowMs, count } = search;
-  const leastMs = quotaStartOf(board, claim, lane, nowMs);
+function choose(state: AllocatorState, cache: SchedulerCache, claim: Claim, rows: readonly Row[]): Choice {
+  const search = searchFor(state, cache, claim, rows);
+  const { taskClass, nowMs, count } = search;
+  const leastMs = quotaStartOf(cache, claim, taskClass, nowMs);
 
   // Reserved resources may cover what quota does not allow. That is known only when the tasks start.
-  const isUncertain = leastMs === Infinity && hasReservations(board, lane);
-  const soonest = leastMs === Infinity && !isUncertain ? [] : soonestSlots(board, search);
+  const isUncertain = leastMs === Infinity && hasReservations(cache, taskClass);
+  const soonest = leastMs === Infinity && !isUncertain ? [] : soonestSlots(cache, search);
   const last = soonest.at(-1);
   const unplaced = { placements: [], fromMs: Infinity, isPromised: false };
   if (last === undefined) return { ...unplaced, lacksQuota: leastMs > 0 && !isUncertain };
 
   // With a layout, the quota needed depends on the size of the chosen agents, so check it again.
-  const sized = lane.layout === null || isUncertain ? null : shapeOn(board, lane, placementsOf(soonest, count));
-  if (sized !== null && exceedsLimit(board, sized)) return { ...unplaced, lacksQuota: true };
+  const sized =
+    taskClass.layout === null || isUncertain ? null : shapeOn(cache, taskClass, placementsOf(soonest, count));
+  if (sized !== null && exceedsLimit(cache, sized)) return { ...unplaced, lacksQuota: true };
 
-  const quotaMs = isUncertain ? 0 : sized === null ? leastMs : quotaStartOf(board, claim, sized, nowMs);
+  const quotaMs = isUncertain ? 0 : sized === null ? leastMs : quotaStartOf(cache, claim, sized, nowMs);
   const lacksQuota = quotaMs > 0;
 
   // Both times are 0 if the request fits now. The claim is then due, and the request starts in this pass.
   const fromMs = Math.max(last.startMs, quotaMs) || Math.min(claim.fromMs, nowMs);
   if (fromMs === Infinity || isUncertain) {
-    const placements = [...placementsOf(soonest, count), ...secondAgent(board, search, claim, last.row)];
+    const placements = [...placementsOf(soonest, count), ...secondAgent(cache, search, claim, last.row)];
     return { placements, fromMs: Infinity, isPromised: false, lacksQuota };
   }
 
   const isPromised = soonest.every(({ isEstimate }) => !isEstimate);
-  const isChosen = count === 1 || lane.layout !== null;
-  const slots = isChosen ? soonest : latestSlots(board, { ...search, usesEstimates: !isPromised }, last, fromMs);
+  const isChosen = count === 1 || taskClass.layout !== null;
+  const slots = isChosen ? soonest : latestSlots(cache, { ...search, usesEstimates: !isPromised }, last, fromMs);
   return { placements: placementsOf(slots, count), fromMs, isPromised, lacksQuota };
 }
 
 /** Gives a claim the chosen agents and start time. Returns the rows that claims of lower tiers lose as a result. */
 function apply(
   { clockMs }: AllocatorState,
-  board: SchedulerCache,
+  cache: SchedulerCache,
   claim: Claim,
   { placements, ...facts }: Choice,
 ): readonly Row[] {
   const isSame = facts.fromMs === claim.fromMs && facts.isPromised === claim.isPromised && hasParts(claim, placements);
   Object.assign(claim, facts);
   claim.revisedMs = clockMs;
-  board.unassigned.delete(claim);
-  return isSame ? [] : takeAgents(board, claim, placements);
+  cache.unassigned.delete(claim);
+  return isSame ? [] : takeAgents(cache, claim, placements);
 }
 
 /** The rows that have something free of each resource that the task class needs. */
-function rowsWithSomething(board: SchedulerCache, lane: TaskClass, rows: readonly Row[]): Row[] {
-  const needed = lane.kinds!.filter((_, at) => lane.least[at]! > 0);
-  return rows.filter((row) => needed.every((kind) => sumOf(row.free, poolsFor(board, lane, row), kind) > 0));
+function rowsWithSomething(cache: SchedulerCache, taskClass: TaskClass, rows: readonly Row[]): Row[] {
+  const needed = taskClass.kinds!.filter((_, at) => taskClass.least[at]! > 0);
+  return rows.filter((row) => needed.every((kind) => sumOf(row.free, poolsFor(cache, taskClass, row), kind) > 0));
 }
 
 /**
@@ -163,50 +172,50 @@ function rowsWithSomething(board: SchedulerCache, lane: TaskClass, rows: readonl
  */
 export function beginClaim(
   state: AllocatorState,
-  board: SchedulerCache,
-  lane: TaskClass,
+  cache: SchedulerCache,
+  taskClass: TaskClass,
   likely: readonly Row[],
 ): readonly Row[] {
-  const claim = newClaim('start', lane.entries[0]!, state.clockMs);
-  addClaim(board, claim);
+  const claim = newClaim('start', taskClass.entries[0]!, state.clockMs);
+  addClaim(cache, claim);
 
-  const isLarge = board.rows.length * board.claims.size > ROWS_PER_PASS;
-  const quick = isLarge ? choose(state, board, claim, rowsWithSomething(board, lane, likely)) : null;
-  const choice = quick !== null && quick.placements.length > 0 ? quick : choose(state, board, claim, board.rows);
-  const lost = apply(state, board, claim, choice);
-  updateLending(state, board, [claim]);
+  const isLarge = cache.rows.length * cache.claims.size > ROWS_PER_PASS;
+  const quick = isLarge ? choose(state, cache, claim, rowsWithSomething(cache, taskClass, likely)) : null;
+  const choice = quick !== null && quick.placements.length > 0 ? quick : choose(state, cache, claim, cache.rows);
+  const lost = apply(state, cache, claim, choice);
+  updateLending(state, cache, [claim]);
   return lost;
 }
 
 /** The agents and start time that a claim for the class's first request would get; null if the time is unknown. */
-export function findPromise(state: AllocatorState, board: SchedulerCache, lane: TaskClass): Choice | null {
-  const choice = choose(state, board, newClaim('start', lane.entries[0]!, state.clockMs), board.rows);
+export function findPromise(state: AllocatorState, cache: SchedulerCache, taskClass: TaskClass): Choice | null {
+  const choice = choose(state, cache, newClaim('start', taskClass.entries[0]!, state.clockMs), cache.rows);
   return choice.fromMs === Infinity ? null : choice;
 }
 
 /** Creates the claim that `findPromise` has found. Returns the rows that claims of lower tiers lose. */
 export function beginPromise(
   state: AllocatorState,
-  board: SchedulerCache,
-  lane: TaskClass,
+  cache: SchedulerCache,
+  taskClass: TaskClass,
   promise: Choice,
 ): readonly Row[] {
-  const claim = newClaim('start', lane.entries[0]!, state.clockMs);
-  addClaim(board, claim);
-  return apply(state, board, claim, promise);
+  const claim = newClaim('start', taskClass.entries[0]!, state.clockMs);
+  addClaim(cache, claim);
+  return apply(state, cache, claim, promise);
 }
 
 /** Whether the claim's tasks will still fit on its agents by `byMs`. A lost agent or a higher tier can prevent that. */
 function fitsBy(
   state: AllocatorState,
-  board: SchedulerCache,
+  cache: SchedulerCache,
   { parts, owner, isPromised }: Claim,
   byMs: number,
 ): boolean {
-  const lane = owner.lane!;
+  const taskClass = owner.taskClass!;
   const any = (): boolean => true;
   const search = {
-    lane,
+    taskClass,
     nowMs: state.clockMs,
     rows: [],
     count: 0,
@@ -216,11 +225,11 @@ function fitsBy(
   };
 
   return parts.every(({ row, tasks }) => {
-    if (byMs === Infinity) return roomOn(board, lane, row) >= tasks;
+    if (byMs === Infinity) return roomOn(cache, taskClass, row) >= tasks;
 
     let inTime = 0;
     search.count = tasks;
-    visitSlots(board, search, row, byMs, (slot) => {
+    visitSlots(cache, search, row, byMs, (slot) => {
       if (slot.startMs <= byMs) inTime += slot.tasks;
     });
     return inTime >= tasks;
@@ -231,14 +240,14 @@ function fitsBy(
  * Moves a claim's start earlier if tasks on its agents have ended early. Otherwise other jobs would backfill those
  * agents until the old time. Does not search other agents.
  */
-function moveUp(state: AllocatorState, board: SchedulerCache, claim: Claim): void {
+function moveUp(state: AllocatorState, cache: SchedulerCache, claim: Claim): void {
   const { fromMs, revisedMs, parts } = claim;
   const hasGap = fromMs > state.clockMs && fromMs < Infinity;
-  if (!hasGap || revisedMs === state.clockMs || !fitsBy(state, board, claim, fromMs - 1)) return;
+  if (!hasGap || revisedMs === state.clockMs || !fitsBy(state, cache, claim, fromMs - 1)) return;
 
   const rows = parts.map(({ row }) => row);
-  const choice = choose(state, board, claim, rows);
-  if (choice.fromMs < fromMs) apply(state, board, claim, choice);
+  const choice = choose(state, cache, claim, rows);
+  if (choice.fromMs < fromMs) apply(state, cache, claim, choice);
   claim.revisedMs = revisedMs;
 }
 
@@ -246,25 +255,25 @@ function moveUp(state: AllocatorState, board: SchedulerCache, claim: Claim): voi
  * Lets claims choose their agents again. A claim whose agents no longer suffice does so at once. The others look for
  * better agents at least once in an allocation interval, within the work limit, least recently revised first.
  */
-export function reviseClaims(state: AllocatorState, board: SchedulerCache): void {
-  const periodMs = state.settings.allocationIntervalMs * Math.min(1, board.claims.size / spareSearches(board));
-  const due = [...board.claims].filter(
-    (claim) => !board.unassigned.has(claim) && state.clockMs - claim.revisedMs >= periodMs,
+export function reviseClaims(state: AllocatorState, cache: SchedulerCache): void {
+  const periodMs = state.settings.allocationIntervalMs * Math.min(1, cache.claims.size / spareSearches(cache));
+  const due = [...cache.claims].filter(
+    (claim) => !cache.unassigned.has(claim) && state.clockMs - claim.revisedMs >= periodMs,
   );
-  const chosen = new Set(due.sort((a, b) => a.revisedMs - b.revisedMs).slice(0, spareSearches(board)));
+  const chosen = new Set(due.sort((a, b) => a.revisedMs - b.revisedMs).slice(0, spareSearches(cache)));
 
-  for (const claim of [...board.claims]) {
+  for (const claim of [...cache.claims]) {
     if (claim.awaitsAgents) {
-      board.unassigned.delete(claim);
+      cache.unassigned.delete(claim);
       continue;
     }
 
-    const keepsAgents = !board.unassigned.has(claim) && !chosen.has(claim) && fitsBy(state, board, claim, claim.fromMs);
-    if (keepsAgents) moveUp(state, board, claim);
-    else if (mayClaim(state, board, claim.owner.lane!))
-      apply(state, board, claim, choose(state, board, claim, board.rows));
-    else endClaim(board, claim);
+    const keepsAgents = !cache.unassigned.has(claim) && !chosen.has(claim) && fitsBy(state, cache, claim, claim.fromMs);
+    if (keepsAgents) moveUp(state, cache, claim);
+    else if (mayClaim(state, cache, claim.owner.taskClass!))
+      apply(state, cache, claim, choose(state, cache, claim, cache.rows));
+    else endClaim(cache, claim);
   }
 
-  updateLending(state, board, board.claims);
+  updateLending(state, cache, cache.claims);
 }

@@ -14,7 +14,7 @@ import type { QueuedRecord } from '../requests/records.js';
 
 /** The request's claim of the kind `start`; null if it has none. */
 export function claimOf(entry: Entry): Claim | null {
-  const claim = entry.lane?.claimGroup.claim ?? null;
+  const claim = entry.taskClass?.claimGroup.claim ?? null;
   return claim?.owner === entry ? claim : null;
 }
 
@@ -44,26 +44,26 @@ function waitsSinceMs({ owner, sinceMs }: Claim): number {
 /**
  * Inserts a `start` claim by age. REQUIRES: its request is the first of its class, and the claim group has no claim.
  */
-export function addClaim(board: SchedulerCache, claim: Claim): void {
-  claim.owner.lane!.claimGroup.claim = claim;
+export function addClaim(cache: SchedulerCache, claim: Claim): void {
+  claim.owner.taskClass!.claimGroup.claim = claim;
 
-  const later = [...board.claims].filter((other) => waitsSinceMs(other) > waitsSinceMs(claim));
-  board.claims.add(claim);
-  board.unassigned.add(claim);
-  for (const other of later) board.claims.delete(other);
-  for (const other of later) board.claims.add(other);
+  const later = [...cache.claims].filter((other) => waitsSinceMs(other) > waitsSinceMs(claim));
+  cache.claims.add(claim);
+  cache.unassigned.add(claim);
+  for (const other of later) cache.claims.delete(other);
+  for (const other of later) cache.claims.add(other);
 }
 
-export function endClaim(board: SchedulerCache, claim: Claim): void {
-  setParts(board, claim, []);
-  if (!board.claims.delete(claim)) return;
+export function endClaim(cache: SchedulerCache, claim: Claim): void {
+  setParts(cache, claim, []);
+  if (!cache.claims.delete(claim)) return;
 
-  board.unassigned.delete(claim);
-  claim.owner.lane!.claimGroup.claim = null;
+  cache.unassigned.delete(claim);
+  claim.owner.taskClass!.claimGroup.claim = null;
   reorder(claim.owner);
 
   // Claims that are waiting for agents or quota may now get what this claim has released.
-  for (const other of board.claims) if (other.parts.length === 0) board.unassigned.add(other);
+  for (const other of cache.claims) if (other.parts.length === 0) cache.unassigned.add(other);
 }
 
 export function hasParts({ parts }: Claim, placements: readonly Placement[]): boolean {
@@ -74,12 +74,12 @@ export function hasParts({ parts }: Claim, placements: readonly Placement[]): bo
 }
 
 /** Gives a claim these agents. REQUIRES: its `fromMs` is set. */
-export function setParts(board: SchedulerCache, claim: Claim, placements: readonly Placement[]): void {
-  for (const row of replaceParts(board, claim, placements)) updateKept(board, row);
+export function setParts(cache: SchedulerCache, claim: Claim, placements: readonly Placement[]): void {
+  for (const row of replaceParts(cache, claim, placements)) updateKept(cache, row);
 }
 
 /** Gives a `start` claim these agents. Other `start` claims on them lose all their agents; returns those rows. */
-export function takeAgents(board: SchedulerCache, claim: Claim, placements: readonly Placement[]): Row[] {
+export function takeAgents(cache: SchedulerCache, claim: Claim, placements: readonly Placement[]): Row[] {
   const there = new Set(placements.flatMap(({ row }) => row.parts.map((part) => part.claim)));
   const others = [...there].filter((other) => other.kind === 'start' && other !== claim);
   const lost = others.flatMap(({ parts }) => parts.map(({ row }) => row));
@@ -87,16 +87,16 @@ export function takeAgents(board: SchedulerCache, claim: Claim, placements: read
   for (const other of others) {
     other.fromMs = Infinity;
     other.isPromised = false;
-    board.unassigned.add(other);
-    setParts(board, other, []);
+    cache.unassigned.add(other);
+    setParts(cache, other, []);
   }
 
-  setParts(board, claim, placements);
+  setParts(cache, claim, placements);
   return lost;
 }
 
 /** Replaces the parts of a claim, without recomputing `kept`. Returns the rows that are affected. */
-function replaceParts(board: SchedulerCache, claim: Claim, placements: readonly Placement[]): Row[] {
+function replaceParts(cache: SchedulerCache, claim: Claim, placements: readonly Placement[]): Row[] {
   // Reuse the unchanged parts of a place: what they keep does not depend on a start time, and recomputing is costly on
   // an agent with many services.
   const before = claim.parts;
@@ -114,8 +114,8 @@ function replaceParts(board: SchedulerCache, claim: Claim, placements: readonly 
   for (const part of added) part.row.parts.push(part);
 
   const changed = new Set([...removed, ...added].map((part) => part.row));
-  const rows = [...changed].filter((row) => board.rowOf.get(row.agent.index) === row);
-  for (const row of rows) board.opened.add(row);
+  const rows = [...changed].filter((row) => cache.rowOf.get(row.agent.index) === row);
+  for (const row of rows) cache.opened.add(row);
   return rows;
 }
 
@@ -123,18 +123,18 @@ function replaceParts(board: SchedulerCache, claim: Claim, placements: readonly 
  * Derives a request's `place` and `successor` claims from its queue fields. Skips agents that are gone or unsuitable.
  * What the claims keep is computed later, once for each row in `SchedulerCache.staleKept`.
  */
-export function setPlaces(state: AllocatorState, board: SchedulerCache, entry: Entry, record: QueuedRecord): void {
+export function setPlaces(state: AllocatorState, cache: SchedulerCache, entry: Entry, record: QueuedRecord): void {
   const { keptOn, endedOn } = record.queued;
   if (entry.places.length + keptOn.length + endedOn.length === 0) return;
 
   const claimOn = (kind: Claim['kind'], ids: readonly string[]): Claim => {
-    const rows = ids.flatMap((id) => board.rowOf.get(state.agents.indexOf(id)) ?? []);
-    const usable = rows.filter((row) => tasksOnEmpty(board, entry.shape, row, false) > 0 && suits(entry.shape, row));
+    const rows = ids.flatMap((id) => cache.rowOf.get(state.agents.indexOf(id)) ?? []);
+    const usable = rows.filter((row) => tasksOnEmpty(cache, entry.shape, row, false) > 0 && suits(entry.shape, row));
     const placements = [...groupBy(usable, (row) => row)].map(([row, { length }]) => ({ row, tasks: length }));
 
     const claim = entry.places.find((place) => place.kind === kind) ?? newClaim(kind, entry, entry.sinceMs);
-    for (const row of hasParts(claim, placements) ? [] : replaceParts(board, claim, placements))
-      board.staleKept.add(row);
+    for (const row of hasParts(claim, placements) ? [] : replaceParts(cache, claim, placements))
+      cache.staleKept.add(row);
     return claim;
   };
   const places = [claimOn('place', openPlaces(record)), claimOn('successor', endedOn)];
@@ -150,8 +150,8 @@ function precedence({ claim }: ClaimPart, start: Claim | undefined): number {
 }
 
 /** Divides the free resources of an agent among its claims. Call it whenever the resources or the claims change. */
-export function updateKept(board: SchedulerCache, row: Row): void {
-  board.staleWithheld.add(row);
+export function updateKept(cache: SchedulerCache, row: Row): void {
+  cache.staleWithheld.add(row);
   if (row.parts.length === 0) return;
 
   const start = row.parts.find(({ claim }) => claim.kind === 'start')?.claim;
@@ -159,32 +159,32 @@ export function updateKept(board: SchedulerCache, row: Row): void {
 
   const left = [...row.free];
   for (const part of row.parts) {
-    part.kept = keptBy(board, part, left);
+    part.kept = keptBy(cache, part, left);
     part.kept.forEach((amount, at) => (left[at]! -= amount));
   }
 }
 
 /** What a claim must keep of the free amounts `left`: its need, minus the resources that become free by its start. */
-function keptBy(board: SchedulerCache, { claim, row, tasks }: ClaimPart, left: readonly number[]): number[] {
+function keptBy(cache: SchedulerCache, { claim, row, tasks }: ClaimPart, left: readonly number[]): number[] {
   const { shape } = claim.owner;
   const { fromMs, isPromised } = claim;
-  const pools = poolsFor(board, shape, row);
+  const pools = poolsFor(cache, shape, row);
   const kept = left.map(() => 0);
 
   // Do not keep cpus idle while the claim waits indefinitely for a GPU. A GPU that was lent counts as free: it returns.
   const isOnlySpecial =
     claim.kind === 'start' &&
     fromMs === Infinity &&
-    lacksSpecial(board, shape, { ...row, free: freeAfterLimits(row) }, tasks);
+    lacksSpecial(cache, shape, { ...row, free: freeAfterLimits(row) }, tasks);
   const ends =
     fromMs === Infinity ? [] : row.ends.filter((end) => end.endMs <= fromMs && !(isPromised && end.isEstimate));
 
   shape.kinds!.forEach((kind, i) => {
-    if (isOnlySpecial && !board.isSpecial[kind]!) return;
+    if (isOnlySpecial && !cache.isSpecial[kind]!) return;
 
-    let missing = needOn(board, shape, row, i, tasks);
-    const isOfModel = board.names[kind] === 'gpus' && usesSomeGpus(shape, row) && shape.layout?.isWhole[i] !== true;
-    if (isOfModel) missing = Math.min(missing, freeGpusOfModel(board, shape, row));
+    let missing = needOn(cache, shape, row, i, tasks);
+    const isOfModel = cache.names[kind] === 'gpus' && usesSomeGpus(shape, row) && shape.layout?.isWhole[i] !== true;
+    if (isOfModel) missing = Math.min(missing, freeGpusOfModel(cache, shape, row));
     else for (const { amounts } of ends) for (const pool of pools) missing -= amounts[pool + kind]!;
 
     for (const pool of pools) {

@@ -18,20 +18,20 @@ const NO_BORROWERS: ReadonlySet<string> = new Set();
 /**
  * Whether the claim's tasks would not fit on the agent even if all tasks with a time limit ended and `more` were free.
  */
-export function isBlocked(board: SchedulerCache, { claim, row, tasks }: ClaimPart, more?: Quantities): boolean {
+export function isBlocked(cache: SchedulerCache, { claim, row, tasks }: ClaimPart, more?: Quantities): boolean {
   const { shape } = claim.owner;
-  const pools = poolsFor(board, shape, row);
+  const pools = poolsFor(cache, shape, row);
   const free = freeAfterLimits(row);
-  const amountOf = (kind: number): number => sumOf(free, pools, kind) + (more?.get(board.names[kind]!) ?? 0);
-  return shape.kinds!.some((kind, at) => tasksWith(board, shape, row, at, amountOf(kind)) < tasks);
+  const amountOf = (kind: number): number => sumOf(free, pools, kind) + (more?.get(cache.names[kind]!) ?? 0);
+  return shape.kinds!.some((kind, at) => tasksWith(cache, shape, row, at, amountOf(kind)) < tasks);
 }
 
 /** A copy of the cache with the free amounts and quota use after all tasks with a time limit have ended. */
-function afterLimits(board: SchedulerCache): SchedulerCache {
-  const free = [...board.free];
-  const later = new Map([...board.quotas.values()].map((quota) => [quota, { ...quota, used: [...quota.used] }]));
+function afterLimits(cache: SchedulerCache): SchedulerCache {
+  const free = [...cache.free];
+  const later = new Map([...cache.quotas.values()].map((quota) => [quota, { ...quota, used: [...quota.used] }]));
 
-  for (const { ends } of board.rows) {
+  for (const { ends } of cache.rows) {
     for (const { amounts, quota, isEstimate } of ends) {
       const used = quota === null ? undefined : later.get(quota)?.used;
       for (let kind = 0; kind < free.length && !isEstimate; kind++) {
@@ -40,20 +40,20 @@ function afterLimits(board: SchedulerCache): SchedulerCache {
       }
     }
   }
-  return { ...board, free, quotas: new Map([...board.quotas].map(([role, quota]) => [role, later.get(quota)!])) };
+  return { ...cache, free, quotas: new Map([...cache.quotas].map(([role, quota]) => [role, later.get(quota)!])) };
 }
 
 /** Decides for these claims whether they lend. A service comes before batch work, so its claim never does. */
-export function updateLending({ scheduler }: AllocatorState, board: SchedulerCache, claims: Iterable<Claim>): void {
+export function updateLending({ scheduler }: AllocatorState, cache: SchedulerCache, claims: Iterable<Claim>): void {
   let later: SchedulerCache | undefined;
   const waitsForUnknownEnd = ({ owner, parts, lacksQuota }: Claim): boolean => {
-    const lane = owner.lane!;
+    const taskClass = owner.taskClass!;
 
     // One blocked agent blocks a gang. A single task is blocked only if both of its alternative agents are.
-    const blocked = parts.filter((part) => isBlocked(board, part)).length;
-    if (blocked > 0 && (lane.together > 1 || blocked === parts.length)) return true;
+    const blocked = parts.filter((part) => isBlocked(cache, part)).length;
+    if (blocked > 0 && (taskClass.gangSize > 1 || blocked === parts.length)) return true;
 
-    return lacksQuota && isShortOf(board, quotaRoomOf((later ??= afterLimits(board)), lane, []), lane);
+    return lacksQuota && isShortOf(cache, quotaRoomOf((later ??= afterLimits(cache)), taskClass, []), taskClass);
   };
 
   for (const claim of claims) {
@@ -61,7 +61,7 @@ export function updateLending({ scheduler }: AllocatorState, board: SchedulerCac
     claim.borrowers ??= scheduler.mayPreempt?.(shape) === true ? NO_BORROWERS : 'any';
 
     const isLending = !shape.isService && claim.fromMs === Infinity && waitsForUnknownEnd(claim);
-    if (isLending && !claim.isLending) for (const { row } of claim.parts) board.opened.add(row);
+    if (isLending && !claim.isLending) for (const { row } of claim.parts) cache.opened.add(row);
     claim.isLending = isLending;
   }
 }

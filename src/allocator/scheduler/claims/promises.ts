@@ -15,7 +15,7 @@ const RESTATE_MS = 5000;
 const REPORT_LAG_MS = 1000;
 
 export function hasPromises({ scheduler }: AllocatorState): boolean {
-  for (const { isPromised, owner } of scheduler.board?.claims ?? [])
+  for (const { isPromised, owner } of scheduler.cache?.claims ?? [])
     if (isPromised && isQueued(owner.record)) return true;
   return false;
 }
@@ -25,7 +25,7 @@ export function promisesOf({ scheduler, clockMs }: AllocatorState): PromisedStar
   const recovered = [...scheduler.recovered].filter(({ agentsByMs }) => agentsByMs > clockMs);
   const promises = recovered.map(({ promise }) => promise);
 
-  for (const { owner, parts, fromMs, isPromised, awaitsAgents } of scheduler.board?.claims ?? []) {
+  for (const { owner, parts, fromMs, isPromised, awaitsAgents } of scheduler.cache?.claims ?? []) {
     const { client, record, sinceMs } = owner;
     if (!isPromised || awaitsAgents || !isQueued(record)) continue;
 
@@ -61,31 +61,31 @@ export function recoverPromises(
  * Turns recovered promises into claims on the agents that have reregistered. Returns the rows of promises whose request
  * has not been submitted again yet. Its size is unknown, so the pass must start nothing there.
  */
-export function keepRecoveredPromises(state: AllocatorState, board: SchedulerCache): Row[] {
+export function keepRecoveredPromises(state: AllocatorState, cache: SchedulerCache): Row[] {
   const { scheduler, clockMs } = state;
   const undecided: Row[] = [];
 
   for (const recovered of scheduler.recovered) {
     const { promise, requestByMs, agentsByMs } = recovered;
-    const back = placementsOf(state, board, promise);
+    const back = placementsOf(state, cache, promise);
     const record = recordOf(state, promise);
     if (record === undefined && clockMs < requestByMs) for (const { row } of back) undecided.push(row);
 
-    const owner = record?.identity.sinceMs === promise.sinceMs ? board.entries.get(record.identity.serial) : undefined;
+    const owner = record?.identity.sinceMs === promise.sinceMs ? cache.entries.get(record.identity.serial) : undefined;
     const claim =
-      owner === undefined ? null : recovered.hasClaim ? claimOf(owner) : beginClaimOf(board, owner, clockMs);
+      owner === undefined ? null : recovered.hasClaim ? claimOf(owner) : beginClaimOf(cache, owner, clockMs);
     if (claim === null) {
       if (recovered.hasClaim || clockMs >= agentsByMs) scheduler.recovered.delete(recovered);
       continue;
     }
 
-    keepOn(board, claim, back, promise.fromMs);
+    keepOn(cache, claim, back, promise.fromMs);
     recovered.hasClaim = true;
     claim.awaitsAgents = back.length < promise.parts.length && clockMs < agentsByMs;
     if (claim.awaitsAgents) continue;
 
     scheduler.recovered.delete(recovered);
-    board.unassigned.add(claim);
+    cache.unassigned.add(claim);
   }
   return undecided;
 }
@@ -105,18 +105,18 @@ function placementsOf({ agents }: AllocatorState, { rowOf }: SchedulerCache, { p
 /**
  * Gives the request its group's claim. Null if it does not wait, or needs a resource that no registered agent has yet.
  */
-function beginClaimOf(board: SchedulerCache, owner: Entry, nowMs: number): Claim | null {
-  const { lane, shape } = owner;
-  if (lane === null || shape.kinds === null) return null;
-  if (lane.claimGroup.claim !== null) endClaim(board, lane.claimGroup.claim);
+function beginClaimOf(cache: SchedulerCache, owner: Entry, nowMs: number): Claim | null {
+  const { taskClass, shape } = owner;
+  if (taskClass === null || shape.kinds === null) return null;
+  if (taskClass.claimGroup.claim !== null) endClaim(cache, taskClass.claimGroup.claim);
 
   const claim = newClaim('start', owner, nowMs);
-  addClaim(board, claim);
+  addClaim(cache, claim);
   reorder(owner);
   return claim;
 }
 
-function keepOn(board: SchedulerCache, claim: Claim, placements: readonly Placement[], promisedMs: number): void {
+function keepOn(cache: SchedulerCache, claim: Claim, placements: readonly Placement[], promisedMs: number): void {
   // A new leader counts time limits from the starts that agents report, which are a moment after the launches.
   const ends = placements.flatMap(({ row }) => row.ends).filter(({ endMs }) => endMs < promisedMs + REPORT_LAG_MS);
   const fromMs = ends.reduce((latest, { endMs }) => Math.max(latest, endMs), promisedMs);
@@ -124,5 +124,5 @@ function keepOn(board: SchedulerCache, claim: Claim, placements: readonly Placem
 
   claim.fromMs = fromMs;
   claim.isPromised = true;
-  takeAgents(board, claim, placements);
+  takeAgents(cache, claim, placements);
 }

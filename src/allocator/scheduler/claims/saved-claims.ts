@@ -7,30 +7,30 @@ import { newClaim, setParts } from './claims.js';
 
 /** Saves the `start` claims in order. The other kinds can be derived from their requests. */
 export function saveClaims({ scheduler }: AllocatorState): readonly ClaimSnapshot[] {
-  const { board, savedClaims } = scheduler;
-  if (board === null) return savedClaims;
+  const { cache, savedClaims } = scheduler;
+  if (cache === null) return savedClaims;
 
-  return [...board.claims].map((claim) => ({
+  return [...cache.claims].map((claim) => ({
     serial: claim.owner.serial,
     sinceMs: claim.sinceMs,
     parts: claim.parts.map(({ row, tasks }) => ({ agentId: row.agent.id, tasks })),
     fromMs: claim.fromMs === Infinity ? null : claim.fromMs,
     isPromised: claim.isPromised,
     lacksQuota: claim.lacksQuota,
-    revisedMs: board.unassigned.has(claim) ? null : claim.revisedMs,
+    revisedMs: cache.unassigned.has(claim) ? null : claim.revisedMs,
   }));
 }
 
 /** A claim whose request no longer waits is dropped. One whose agents are gone or taken chooses again. */
 export function restoreClaims(
   { agents }: AllocatorState,
-  board: SchedulerCache,
+  cache: SchedulerCache,
   saved: readonly ClaimSnapshot[],
 ): void {
   let isAnyDropped = false;
   for (const { serial, sinceMs, parts, fromMs, isPromised, lacksQuota, revisedMs } of saved) {
-    const owner = board.entries.get(serial);
-    if (owner?.lane?.claimGroup.claim !== null || owner.shape.kinds === null) {
+    const owner = cache.entries.get(serial);
+    if (owner?.taskClass?.claimGroup.claim !== null || owner.shape.kinds === null) {
       isAnyDropped = true;
       continue;
     }
@@ -40,18 +40,18 @@ export function restoreClaims(
       isPromised,
       lacksQuota,
     });
-    owner.lane.claimGroup.claim = claim;
-    board.claims.add(claim);
+    owner.taskClass.claimGroup.claim = claim;
+    cache.claims.add(claim);
     reorder(owner);
 
     const placements = parts.flatMap(({ agentId, tasks }) => {
-      const row = board.rowOf.get(agents.indexOf(agentId));
+      const row = cache.rowOf.get(agents.indexOf(agentId));
       return row === undefined || row.parts.some((part) => part.claim.kind === 'start') ? [] : [{ row, tasks }];
     });
     if (placements.length === parts.length && revisedMs !== null) claim.revisedMs = revisedMs;
-    else board.unassigned.add(claim);
-    setParts(board, claim, placements);
+    else cache.unassigned.add(claim);
+    setParts(cache, claim, placements);
   }
 
-  for (const claim of isAnyDropped ? board.claims : []) if (claim.parts.length === 0) board.unassigned.add(claim);
+  for (const claim of isAnyDropped ? cache.claims : []) if (claim.parts.length === 0) cache.unassigned.add(claim);
 }

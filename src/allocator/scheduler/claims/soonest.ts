@@ -26,7 +26,7 @@ export interface TimeSlot {
 }
 
 export interface Search {
-  readonly lane: TaskClass;
+  readonly taskClass: TaskClass;
   readonly nowMs: number;
   readonly rows: readonly Row[];
   /** The number of tasks to place. */
@@ -66,22 +66,22 @@ class Selection {
 }
 
 /** The agent's free amounts of `Shape.kinds`, minus what is kept for restarting services. */
-function freeFor(lane: TaskClass, row: Row, pools: readonly number[]): number[] {
-  const head = lane.entries[0]!;
-  const free = lane.kinds!.map((kind) => sumOf(row.free, pools, kind));
+function freeFor(taskClass: TaskClass, row: Row, pools: readonly number[]): number[] {
+  const head = taskClass.entries[0]!;
+  const free = taskClass.kinds!.map((kind) => sumOf(row.free, pools, kind));
 
   for (const { claim, kept } of row.parts) {
     if (claim.kind !== 'place' || claim.owner === head || outranks(head, claim.owner)) continue;
-    lane.kinds!.forEach((kind, i) => (free[i]! -= sumOf(kept, pools, kind)));
+    taskClass.kinds!.forEach((kind, i) => (free[i]! -= sumOf(kept, pools, kind)));
   }
   return free;
 }
 
 /** How many tasks fit into `free`. Which GPUs a task will release is unknown, so a required model must be free now. */
-function tasksIn(board: SchedulerCache, lane: TaskClass, row: Row, free: readonly number[]): number {
-  const isOfModel = usesSomeGpus(lane, row) && lane.layout?.isWhole.includes(true) !== true;
-  let tasks = isOfModel ? tasksWithGpus(board, lane, freeGpusOfModel(board, lane, row)) : Infinity;
-  for (let i = 0; i < free.length; i++) tasks = Math.min(tasks, tasksWith(board, lane, row, i, free[i]!));
+function tasksIn(cache: SchedulerCache, taskClass: TaskClass, row: Row, free: readonly number[]): number {
+  const isOfModel = usesSomeGpus(taskClass, row) && taskClass.layout?.isWhole.includes(true) !== true;
+  let tasks = isOfModel ? tasksWithGpus(cache, taskClass, freeGpusOfModel(cache, taskClass, row)) : Infinity;
+  for (let i = 0; i < free.length; i++) tasks = Math.min(tasks, tasksWith(cache, taskClass, row, i, free[i]!));
   return tasks;
 }
 
@@ -103,26 +103,26 @@ function mayFitBy(
 
 /** Calls `add` for each time slot of an agent, earliest first, up to `boundMs`. */
 export function visitSlots(
-  board: SchedulerCache,
+  cache: SchedulerCache,
   search: Search,
   row: Row,
   boundMs: number,
   add: (slot: TimeSlot) => void,
 ): void {
-  const { lane, nowMs, usesEstimates } = search;
-  const pools = poolsFor(board, lane, row);
-  if (boundMs < Infinity && !mayFitBy(lane, row, pools, boundMs)) return;
+  const { taskClass, nowMs, usesEstimates } = search;
+  const pools = poolsFor(cache, taskClass, row);
+  if (boundMs < Infinity && !mayFitBy(taskClass, row, pools, boundMs)) return;
 
-  const most = Math.min(search.count, roomOn(board, lane, row));
+  const most = Math.min(search.count, roomOn(cache, taskClass, row));
   if (most === 0 || !search.isAllowed(row)) return;
 
-  const free = freeFor(lane, row, pools);
-  const freeNow = tasksIn(board, lane, row, free);
+  const free = freeFor(taskClass, row, pools);
+  const freeNow = tasksIn(cache, taskClass, row, free);
   let found = 0;
   let isEstimate = false;
 
   const addFitting = (fromMs: number, tasks: number, missing: number): void => {
-    const allowedMs = afterMaintenance(lane, row, Math.max(fromMs, nowMs));
+    const allowedMs = afterMaintenance(taskClass, row, Math.max(fromMs, nowMs));
     if (tasks <= found || (allowedMs === Infinity && row.maintenance !== null && fromMs < Infinity)) return;
 
     const startMs = allowedMs > Math.max(fromMs, nowMs) ? allowedMs : fromMs;
@@ -130,7 +130,7 @@ export function visitSlots(
     found = tasks;
   };
 
-  if (afterMaintenance(lane, row, nowMs) === Infinity) return;
+  if (afterMaintenance(taskClass, row, nowMs) === Infinity) return;
   addFitting(0, Math.min(most, Math.floor(freeNow)), 0);
 
   for (const end of row.ends) {
@@ -138,12 +138,12 @@ export function visitSlots(
     if (end.endMs < nowMs - LATE_MS || (end.isEstimate && !usesEstimates)) continue;
 
     isEstimate ||= end.isEstimate;
-    lane.kinds!.forEach((kind, i) => (free[i]! += sumOf(end.amounts, pools, kind)));
-    addFitting(end.endMs, Math.min(most, Math.floor(tasksIn(board, lane, row, free))), 0);
+    taskClass.kinds!.forEach((kind, i) => (free[i]! += sumOf(end.amounts, pools, kind)));
+    addFitting(end.endMs, Math.min(most, Math.floor(tasksIn(cache, taskClass, row, free))), 0);
   }
 
   if (found < most && boundMs === Infinity)
-    addFitting(Infinity, most, 1 - Math.min(1, tasksIn(board, lane, row, free) / most));
+    addFitting(Infinity, most, 1 - Math.min(1, tasksIn(cache, taskClass, row, free) / most));
 }
 
 /** Sums the tasks of these time slots by agent, up to `count` tasks in total. */
@@ -160,8 +160,9 @@ export function placementsOf(slots: readonly TimeSlot[], count: number): Placeme
 }
 
 /** The earliest time slots that satisfy the layout's range of agents; empty if none do. REQUIRES: `slots` is sorted. */
-function soonestPacked(lane: TaskClass, slots: readonly TimeSlot[]): TimeSlot[] {
-  const packFirst = (count: number): Placement[] | null => pack(lane, placementsOf(slots.slice(0, count), Infinity));
+function soonestPacked(taskClass: TaskClass, slots: readonly TimeSlot[]): TimeSlot[] {
+  const packFirst = (count: number): Placement[] | null =>
+    pack(taskClass, placementsOf(slots.slice(0, count), Infinity));
   const enough = 1 + insertionPoint([...slots.keys()], (at) => packFirst(at + 1) === null);
   const left = new Map(packFirst(enough)?.map(({ row, tasks }) => [row, tasks]));
 
@@ -173,15 +174,15 @@ function soonestPacked(lane: TaskClass, slots: readonly TimeSlot[]): TimeSlot[] 
 }
 
 /** `soonestSlots` for a layout with a range of agents. The earliest slots alone may span too few or too many agents. */
-function soonestOnCountedAgents(board: SchedulerCache, search: Search): readonly TimeSlot[] {
-  const { lane, rows } = search;
+function soonestOnCountedAgents(cache: SchedulerCache, search: Search): readonly TimeSlot[] {
+  const { taskClass, rows } = search;
   const slots: TimeSlot[] = [];
-  for (const row of rows) visitSlots(board, search, row, Infinity, (slot) => slots.push(slot));
+  for (const row of rows) visitSlots(cache, search, row, Infinity, (slot) => slots.push(slot));
   slots.sort((a, b) => Number(isSooner(b, a)) - Number(isSooner(a, b)));
 
   let best: readonly TimeSlot[] = [];
-  for (const ofGroup of groupBy(slots, ({ row }) => groupOf(lane, row)).values()) {
-    const packed = soonestPacked(lane, ofGroup);
+  for (const ofGroup of groupBy(slots, ({ row }) => groupOf(taskClass, row)).values()) {
+    const packed = soonestPacked(taskClass, ofGroup);
     if (packed.length > 0 && (best.length === 0 || isSooner(packed.at(-1)!, best.at(-1)!))) best = packed;
   }
   return best;
@@ -190,24 +191,24 @@ function soonestOnCountedAgents(board: SchedulerCache, search: Search): readonly
 /**
  * The time slots for the earliest start, sorted by time; they may hold more tasks than needed. Empty if there is none.
  */
-export function soonestSlots(board: SchedulerCache, search: Search): readonly TimeSlot[] {
-  const { lane, count } = search;
-  if (lane.kinds === null) return [];
-  if (countsAgents(lane)) return soonestOnCountedAgents(board, search);
+export function soonestSlots(cache: SchedulerCache, search: Search): readonly TimeSlot[] {
+  const { taskClass, count } = search;
+  if (taskClass.kinds === null) return [];
+  if (countsAgents(taskClass)) return soonestOnCountedAgents(cache, search);
 
   const groups = new Map<string, Selection>();
   for (const row of search.rows) {
     // A row without the attribute `near` has no group, and no slots.
-    const group = groupOf(lane, row);
+    const group = groupOf(taskClass, row);
     let selection = groups.get(group);
     if (selection === undefined) groups.set(group, (selection = new Selection(count)));
 
-    visitSlots(board, search, row, selection.boundMs, selection.add);
+    visitSlots(cache, search, row, selection.boundMs, selection.add);
   }
 
   let best: Selection | undefined;
   for (const selection of groups.values()) {
-    if (selection.tasks < lane.together) continue;
+    if (selection.tasks < taskClass.gangSize) continue;
     if (best === undefined || isSooner(selection.slots.at(-1)!, best.slots.at(-1)!)) best = selection;
   }
   return best?.slots ?? [];

@@ -45,13 +45,13 @@ export function hasFreePorts({ ports, entries }: TaskClass, { agent, parts }: Ro
 }
 
 /** How many more tasks the class's placement rules allow on an agent, regardless of free resources. */
-export function allowedOn(lane: TaskClass, row: Row): number {
+export function allowedOn(taskClass: TaskClass, row: Row): number {
   const { id } = row.agent;
-  if (lane.excluded.size > 0 && lane.excluded.has(id)) return 0;
-  if (lane.avoided.size > 0 && !lane.isService && lane.avoided.has(id)) return 0;
-  if (lane.ports.length > 0 && !hasFreePorts(lane, row)) return 0;
+  if (taskClass.excluded.size > 0 && taskClass.excluded.has(id)) return 0;
+  if (taskClass.avoided.size > 0 && !taskClass.isService && taskClass.avoided.has(id)) return 0;
+  if (taskClass.ports.length > 0 && !hasFreePorts(taskClass, row)) return 0;
 
-  return suits(lane, row) ? lane.maxPerAgent - (lane.running?.get(id) ?? 0) : 0;
+  return suits(taskClass, row) ? taskClass.maxPerAgent - (taskClass.running?.get(id) ?? 0) : 0;
 }
 
 /** The first time from `startMs` on at which a task would not run into the agent's maintenance; maybe Infinity. */
@@ -91,82 +91,82 @@ export function binds(claim: Claim, { entries, durationMs }: TaskClass, nowMs: n
 }
 
 /** The free amount at index `at` of the row vector, minus what claims keep from this class. */
-export function usableAt(row: Row, at: number, lane: TaskClass, nowMs: number): number {
+export function usableAt(row: Row, at: number, taskClass: TaskClass, nowMs: number): number {
   let amount = row.free[at]!;
-  for (const { claim, kept } of row.parts) if (kept[at]! > 0 && binds(claim, lane, nowMs)) amount -= kept[at]!;
+  for (const { claim, kept } of row.parts) if (kept[at]! > 0 && binds(claim, taskClass, nowMs)) amount -= kept[at]!;
   return amount;
 }
 
 /** How many tasks of the class's first request can start on an agent now. `quotaRoom` follows `Shape.kinds`. */
 export function tasksNow(
-  board: SchedulerCache,
-  lane: TaskClass,
+  cache: SchedulerCache,
+  taskClass: TaskClass,
   row: Row,
   nowMs: number,
   quotaRoom: readonly number[] | null,
 ): number {
-  const { kinds, least } = lane;
-  const pools = poolsFor(board, lane, row);
+  const { kinds, least } = taskClass;
+  const pools = poolsFor(cache, taskClass, row);
 
   let tasks = Infinity;
   for (let i = 0; i < least.length; i++) {
     let sum = 0;
     for (const pool of pools) {
-      const usable = usableAt(row, pool + kinds![i]!, lane, nowMs);
+      const usable = usableAt(row, pool + kinds![i]!, taskClass, nowMs);
       sum += pool === 0 && quotaRoom !== null ? Math.min(usable, quotaRoom[i]!) : usable;
     }
     if (sum < least[i]!) return 0;
 
-    tasks = Math.min(tasks, Math.floor(tasksWith(board, lane, row, i, sum)));
+    tasks = Math.min(tasks, Math.floor(tasksWith(cache, taskClass, row, i, sum)));
   }
 
-  if (usesSomeGpus(lane, row)) {
-    tasks = Math.min(tasks, tasksWithGpus(board, lane, usableGpus(board, lane, row, nowMs)));
+  if (usesSomeGpus(taskClass, row)) {
+    tasks = Math.min(tasks, tasksWithGpus(cache, taskClass, usableGpus(cache, taskClass, row, nowMs)));
   }
 
-  if (afterMaintenance(lane, row, nowMs) > nowMs) return 0;
-  return Math.max(0, Math.min(tasks, allowedOn(lane, row)));
+  if (afterMaintenance(taskClass, row, nowMs) > nowMs) return 0;
+  return Math.max(0, Math.min(tasks, allowedOn(taskClass, row)));
 }
 
 /** The free GPUs of the required model, minus those that claims keep from this class. REQUIRES: `usesSomeGpus`. */
-function usableGpus(board: SchedulerCache, lane: TaskClass, row: Row, nowMs: number): number {
-  const pools = poolsFor(board, lane, row);
-  let gpus = freeGpusOfModel(board, lane, row);
+function usableGpus(cache: SchedulerCache, taskClass: TaskClass, row: Row, nowMs: number): number {
+  const pools = poolsFor(cache, taskClass, row);
+  let gpus = freeGpusOfModel(cache, taskClass, row);
   for (const { claim, kept } of row.parts) {
-    const isKept = binds(claim, lane, nowMs) && shareGpus(lane, claim.owner.shape, row);
-    if (isKept) gpus -= sumOf(kept, pools, board.names.indexOf('gpus'));
+    const isKept = binds(claim, taskClass, nowMs) && shareGpus(taskClass, claim.owner.shape, row);
+    if (isKept) gpus -= sumOf(kept, pools, cache.names.indexOf('gpus'));
   }
   return gpus;
 }
 
 /** Whether taking this agent whole would by itself exceed the role's quota limit. REQUIRES: the shape has a layout. */
-export function isAboveLimit(board: SchedulerCache, shape: Shape, row: Row): boolean {
-  const limits = board.quotas.get(shape.quotaRole)?.limits;
-  if (limits === undefined || poolsFor(board, shape, row).length > 1) return false;
+export function isAboveLimit(cache: SchedulerCache, shape: Shape, row: Row): boolean {
+  const limits = cache.quotas.get(shape.quotaRole)?.limits;
+  if (limits === undefined || poolsFor(cache, shape, row).length > 1) return false;
 
   return shape.kinds!.some(
-    (kind, at) => shape.layout!.isWhole[at]! && needOn(board, shape, row, at, 1) > limits[kind]!,
+    (kind, at) => shape.layout!.isWhole[at]! && needOn(cache, shape, row, at, 1) > limits[kind]!,
   );
 }
 
 /** How many tasks fit on the agent if it is idle. With `besideServices`, its services are assumed to keep running. */
-export function tasksOnEmpty(board: SchedulerCache, shape: Shape, row: Row, besideServices: boolean): number {
+export function tasksOnEmpty(cache: SchedulerCache, shape: Shape, row: Row, besideServices: boolean): number {
   const { kinds, layout } = shape;
-  if (kinds === null || !hasPorts(shape, row) || (layout !== null && isAboveLimit(board, shape, row))) return 0;
+  if (kinds === null || !hasPorts(shape, row) || (layout !== null && isAboveLimit(cache, shape, row))) return 0;
 
-  const pools = poolsFor(board, shape, row);
-  let tasks = usesSomeGpus(shape, row) ? tasksWithGpus(board, shape, gpusOfModel(shape, row)) : Infinity;
+  const pools = poolsFor(cache, shape, row);
+  let tasks = usesSomeGpus(shape, row) ? tasksWithGpus(cache, shape, gpusOfModel(shape, row)) : Infinity;
   for (let i = 0; i < kinds.length; i++) {
     const amount = sumOf(row.total, pools, kinds[i]!) - (besideServices ? row.services[kinds[i]!]! : 0);
-    tasks = Math.min(tasks, Math.floor(tasksWith(board, shape, row, i, amount)));
+    tasks = Math.min(tasks, Math.floor(tasksWith(cache, shape, row, i, amount)));
   }
   return Math.max(0, tasks);
 }
 
 /** How many more tasks of the class the agent could run once all batch work there has ended. */
-export function roomOn(board: SchedulerCache, lane: TaskClass, row: Row): number {
-  const tasks = tasksOnEmpty(board, lane, row, true);
-  return tasks === 0 ? 0 : Math.max(0, Math.min(tasks, allowedOn(lane, row)));
+export function roomOn(cache: SchedulerCache, taskClass: TaskClass, row: Row): number {
+  const tasks = tasksOnEmpty(cache, taskClass, row, true);
+  return tasks === 0 ? 0 : Math.max(0, Math.min(tasks, allowedOn(taskClass, row)));
 }
 
 /** The agents on which tasks fit, each with the number of tasks, grouped by `groupOf`. */
@@ -194,7 +194,7 @@ export function isEnough(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) 
 
     const group = groupOf(shape, row);
     const sum = (sums.get(group) ?? 0) + tasks;
-    if (sum >= shape.together) return true;
+    if (sum >= shape.gangSize) return true;
 
     sums.set(group, sum);
   }
@@ -202,21 +202,21 @@ export function isEnough(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) 
 }
 
 /** Whether the class's first request would fit once all batch work in the cluster has ended. The result is cached. */
-export function hasRoom(board: SchedulerCache, lane: TaskClass): boolean {
+export function hasRoom(cache: SchedulerCache, taskClass: TaskClass): boolean {
   // Nothing invalidates the cached result when a port becomes free, so do not use it with fixed ports.
-  if (lane.ports.length > 0) lane.hasRoom = null;
+  if (taskClass.ports.length > 0) taskClass.hasRoom = null;
 
-  return (lane.hasRoom ??= isEnough(lane, board.rows, (row) => roomOn(board, lane, row)));
+  return (taskClass.hasRoom ??= isEnough(taskClass, cache.rows, (row) => roomOn(cache, taskClass, row)));
 }
 
 /** Whether the agent has too little free of a special resource, such as GPUs. Ignores resources that `except` needs. */
-export function lacksSpecial(board: SchedulerCache, shape: Shape, row: Row, tasks: number, except?: Shape): boolean {
-  const pools = poolsFor(board, shape, row);
+export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, tasks: number, except?: Shape): boolean {
+  const pools = poolsFor(cache, shape, row);
   return shape.kinds!.some((kind, at) => {
-    if (!board.isSpecial[kind]! || except?.kinds?.includes(kind) === true) return false;
+    if (!cache.isSpecial[kind]! || except?.kinds?.includes(kind) === true) return false;
 
-    const isOfModel = board.names[kind] === 'gpus' && usesSomeGpus(shape, row);
-    const free = isOfModel ? freeGpusOfModel(board, shape, row) : sumOf(row.free, pools, kind);
+    const isOfModel = cache.names[kind] === 'gpus' && usesSomeGpus(shape, row);
+    const free = isOfModel ? freeGpusOfModel(cache, shape, row) : sumOf(row.free, pools, kind);
 
     // Compare with the tasks' own needs, not with a whole agent: a job that takes whole agents also waits for the cpus.
     return free < Math.max(shape.least[at]!, tasks * shape.amounts[at]!);
@@ -226,11 +226,11 @@ export function lacksSpecial(board: SchedulerCache, shape: Shape, row: Row, task
 /**
  * Whether starting `second` on the agent could delay `first`. Taking cpus does not delay a job that lacks a GPU there.
  */
-export function competes(board: SchedulerCache, first: TaskClass, second: Shape, row: Row): boolean {
-  return roomOn(board, first, row) > 0 && !lacksSpecial(board, first, row, 1, second);
+export function competes(cache: SchedulerCache, first: TaskClass, second: Shape, row: Row): boolean {
+  return roomOn(cache, first, row) > 0 && !lacksSpecial(cache, first, row, 1, second);
 }
 
 /** The score of an agent for a service; the lowest is best. Agents that it avoids come last. */
-export function spreadScore(lane: TaskClass, { agent: { id } }: Row): number {
-  return (lane.avoided.has(id) ? 2 ** 30 : 0) + (lane.running!.get(id) ?? 0);
+export function spreadScore(taskClass: TaskClass, { agent: { id } }: Row): number {
+  return (taskClass.avoided.has(id) ? 2 ** 30 : 0) + (taskClass.running!.get(id) ?? 0);
 }

@@ -6,29 +6,29 @@ import type { SchedulerCache, Row, Shape } from '../model.js';
 import { poolsFor, sumOf } from './pools.js';
 
 /** The layout's minimum on this agent for the resource `shape.kinds[at]`. */
-function minimumOn(board: SchedulerCache, shape: Shape, row: Row, at: number): number {
+function minimumOn(cache: SchedulerCache, shape: Shape, row: Row, at: number): number {
   const least = shape.least[at]!;
   if (!shape.layout!.isWhole[at]!) return least;
 
   const kind = shape.kinds![at]!;
-  return Math.max(least, sumOf(row.total, poolsFor(board, shape, row), kind) - row.services[kind]!);
+  return Math.max(least, sumOf(row.total, poolsFor(cache, shape, row), kind) - row.services[kind]!);
 }
 
 /** The amount of the resource `shape.kinds[at]` that this number of tasks takes on the agent. */
-export function needOn(board: SchedulerCache, shape: Shape, row: Row, at: number, tasks: number): number {
+export function needOn(cache: SchedulerCache, shape: Shape, row: Row, at: number, tasks: number): number {
   const ofTasks = tasks * shape.amounts[at]!;
-  return shape.layout === null || tasks === 0 ? ofTasks : Math.max(ofTasks, minimumOn(board, shape, row, at));
+  return shape.layout === null || tasks === 0 ? ofTasks : Math.max(ofTasks, minimumOn(cache, shape, row, at));
 }
 
 /** The inverse of `needOn`: how many tasks fit into `amount`. The result may be fractional. */
-export function tasksWith(board: SchedulerCache, shape: Shape, row: Row, at: number, amount: number): number {
+export function tasksWith(cache: SchedulerCache, shape: Shape, row: Row, at: number, amount: number): number {
   const each = shape.amounts[at]!;
   if (shape.layout === null) return amount / each;
 
-  const minimum = minimumOn(board, shape, row, at);
+  const minimum = minimumOn(cache, shape, row, at);
   if (minimum > 0 && amount < minimum) return amount / minimum;
 
   // This layout gives each task its own agent.
   if (shape.layout.agents === null) return 1;
-  return each === 0 ? shape.together : amount / each;
+  return each === 0 ? shape.gangSize : amount / each;
 }

@@ -4,25 +4,25 @@ import { spreadOver } from '../../../base/spread-over.js';
 import type { Placement, Shape } from '../model.js';
 
 /** Whether the layout restricts the number of agents that the gang spans. */
-export function countsAgents({ layout, together }: Shape): boolean {
+export function countsAgents({ layout, gangSize }: Shape): boolean {
   const agents = layout?.agents ?? null;
-  return agents !== null && (agents.min > 1 || agents.max < together);
+  return agents !== null && (agents.min > 1 || agents.max < gangSize);
 }
 
 /**
  * Spreads the gang over the shortest prefix of `rooms` that holds it; null if that breaks the layout's range of agents.
  */
-export function packFirst({ layout, together }: Shape, rooms: readonly Placement[]): Placement[] | null {
+export function packFirst({ layout, gangSize }: Shape, rooms: readonly Placement[]): Placement[] | null {
   const { min = 1, max = Infinity } = layout?.agents ?? {};
   let count = 0;
   let sum = 0;
-  while (count < rooms.length && (sum < together || count < min)) sum += rooms[count++]!.tasks;
-  if (sum < together || count < min || count > max) return null;
+  while (count < rooms.length && (sum < gangSize || count < min)) sum += rooms[count++]!.tasks;
+  if (sum < gangSize || count < min || count > max) return null;
 
   // This must match how the job controller later distributes the tasks over the offered agents.
   const chosen = sortedNaturally(rooms.slice(0, count), ({ row }) => row.hostname);
   const limits = chosen.map(({ tasks }) => tasks);
-  return spreadOver(together, limits).map((tasks, at) => ({ row: chosen[at]!.row, tasks }));
+  return spreadOver(gangSize, limits).map((tasks, at) => ({ row: chosen[at]!.row, tasks }));
 }
 
 /**
@@ -30,7 +30,7 @@ export function packFirst({ layout, together }: Shape, rooms: readonly Placement
  * falls back to the largest ones, so it finds a placement if one exists. REQUIRES: each of `rooms` fits a task.
  */
 export function pack(shape: Shape, rooms: readonly Placement[]): Placement[] | null {
-  const part = Math.ceil(shape.together / (shape.layout?.agents?.min ?? 1));
+  const part = Math.ceil(shape.gangSize / (shape.layout?.agents?.min ?? 1));
   const roomy = rooms.filter(({ tasks }) => tasks >= part);
   const largestFirst = (): Placement[] => rooms.toSorted((a, b) => b.tasks - a.tasks);
 

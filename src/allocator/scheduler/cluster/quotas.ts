@@ -48,58 +48,58 @@ export function headroomOf({ quotas }: SchedulerCache, kind: number, except?: st
 }
 
 /** The total resources that these placements take. The result follows `Shape.kinds`. */
-export function amountsOn(board: SchedulerCache, shape: Shape, placements: readonly Placement[]): number[] {
+export function amountsOn(cache: SchedulerCache, shape: Shape, placements: readonly Placement[]): number[] {
   return shape.amounts.map((_, at) => {
-    return placements.reduce((sum, { row, tasks }) => sum + needOn(board, shape, row, at, tasks), 0);
+    return placements.reduce((sum, { row, tasks }) => sum + needOn(cache, shape, row, at, tasks), 0);
   });
 }
 
 /** Sorts agents by size, smallest first. Tasks that take whole agents use the least quota in this order. */
-export function smallestFirst(board: SchedulerCache, shape: Shape, rooms: readonly Placement[]): Placement[] {
-  const sized = rooms.map((room) => ({ room, sizes: amountsOn(board, shape, [{ row: room.row, tasks: 1 }]) }));
+export function smallestFirst(cache: SchedulerCache, shape: Shape, rooms: readonly Placement[]): Placement[] {
+  const sized = rooms.map((room) => ({ room, sizes: amountsOn(cache, shape, [{ row: room.row, tasks: 1 }]) }));
   sized.sort((a, b) => a.sizes.reduce((order, size, at) => order || size - b.sizes[at]!, 0));
   return sized.map(({ room }) => room);
 }
 
 /** The resources of one task or one gang, following `Shape.kinds`. A layout is assumed to get the smallest agents. */
-export function startAmounts(board: SchedulerCache, shape: Shape): readonly number[] {
-  const { layout, amounts, least, together } = shape;
-  if (layout === null) return together === 1 ? amounts : amounts.map((amount) => amount * together);
-  if (layout.start?.scan === board.scan) return layout.start.amounts;
+export function startAmounts(cache: SchedulerCache, shape: Shape): readonly number[] {
+  const { layout, amounts, least, gangSize } = shape;
+  if (layout === null) return gangSize === 1 ? amounts : amounts.map((amount) => amount * gangSize);
+  if (layout.start?.scan === cache.scan) return layout.start.amounts;
 
-  const tasksOn = (row: Row): number => (suits(shape, row) ? tasksOnEmpty(board, shape, row, true) : 0);
-  const packed = roomsOf(shape, board.rows, tasksOn).map((rooms) => {
-    const smallest = layout.isWhole.includes(true) ? packFirst(shape, smallestFirst(board, shape, rooms)) : null;
+  const tasksOn = (row: Row): number => (suits(shape, row) ? tasksOnEmpty(cache, shape, row, true) : 0);
+  const packed = roomsOf(shape, cache.rows, tasksOn).map((rooms) => {
+    const smallest = layout.isWhole.includes(true) ? packFirst(shape, smallestFirst(cache, shape, rooms)) : null;
     return smallest ?? pack(shape, rooms);
   });
 
   const placements = packed.find((some) => some !== null);
-  const fallback = amounts.map((amount, at) => Math.max(amount * together, least[at]!));
-  layout.start = { scan: board.scan, amounts: placements ? amountsOn(board, shape, placements) : fallback };
+  const fallback = amounts.map((amount, at) => Math.max(amount * gangSize, least[at]!));
+  layout.start = { scan: cache.scan, amounts: placements ? amountsOn(cache, shape, placements) : fallback };
   return layout.start.amounts;
 }
 
 /** The amount of one resource that the claim's tasks will take. */
-function claimedOf(board: SchedulerCache, { owner, parts }: Claim, kind: number): number {
-  const shape = owner.lane ?? owner.shape;
+function claimedOf(cache: SchedulerCache, { owner, parts }: Claim, kind: number): number {
+  const shape = owner.taskClass ?? owner.shape;
   const at = shape.kinds?.indexOf(kind) ?? -1;
   if (at < 0) return 0;
-  if (shape.layout === null) return shape.together * shape.amounts[at]!;
+  if (shape.layout === null) return shape.gangSize * shape.amounts[at]!;
 
   // The claim of a single task may hold a second agent as an alternative. Do not count that one.
-  const onParts = amountsOn(board, shape, parts.slice(0, shape.together))[at]!;
-  return parts.length === 0 ? startAmounts(board, shape)[at]! : onParts;
+  const onParts = amountsOn(cache, shape, parts.slice(0, shape.gangSize))[at]!;
+  return parts.length === 0 ? startAmounts(cache, shape)[at]! : onParts;
 }
 
 /**
  * The claims for which a request must leave quota if it starts at `startMs`: all with a known start time, and those
  * that wait for quota and precede the request's own claim. Claims that it may backfill or outranks are left out.
  */
-export function claimsOnQuota(board: SchedulerCache, entry: Entry, startMs = 0, durationMs = Infinity): Claim[] {
-  const own = entry.lane?.claimGroup.claim;
+export function claimsOnQuota(cache: SchedulerCache, entry: Entry, startMs = 0, durationMs = Infinity): Claim[] {
+  const own = entry.taskClass?.claimGroup.claim;
   let isBefore = !(own?.owner === entry && own.fromMs < Infinity);
 
-  return [...board.claims].filter((claim) => {
+  return [...cache.claims].filter((claim) => {
     isBefore &&= claim.owner !== entry;
     if (claim.owner === entry || outranks(entry, claim.owner)) return false;
 
@@ -110,16 +110,16 @@ export function claimsOnQuota(board: SchedulerCache, entry: Entry, startMs = 0, 
 }
 
 /** How much quota allows of each of `shape.kinds`, after subtracting these claims; null if no quota restricts them. */
-export function quotaRoomOf(board: SchedulerCache, shape: Shape, claims: readonly Claim[]): number[] | null {
+export function quotaRoomOf(cache: SchedulerCache, shape: Shape, claims: readonly Claim[]): number[] | null {
   const { quotaRole, kinds } = shape;
-  const quota = board.quotas.get(quotaRole);
+  const quota = cache.quotas.get(quotaRole);
 
   const room = (kinds ?? []).map((kind) => {
-    const headroom = headroomOf(board, kind, quotaRole);
+    const headroom = headroomOf(cache, kind, quotaRole);
     let belowLimit = quota === undefined ? Infinity : quota.limits[kind]! - quota.used[kind]!;
-    let surplus = headroom === 0 ? Infinity : board.free[kind]! - headroom;
+    let surplus = headroom === 0 ? Infinity : cache.free[kind]! - headroom;
     for (const claim of claims) {
-      const claimed = claimedOf(board, claim, kind);
+      const claimed = claimedOf(cache, claim, kind);
       surplus -= claimed;
       if (claim.owner.shape.quotaRole === quotaRole) belowLimit -= claimed;
     }
@@ -131,29 +131,29 @@ export function quotaRoomOf(board: SchedulerCache, shape: Shape, claims: readonl
 }
 
 /** `quotaRoomOf` for a request that starts now, with the claims that it must respect. */
-export function quotaRoomNow(board: SchedulerCache, entry: Entry, shape: Shape, nowMs: number): number[] | null {
-  if (board.quotas.size === 0) return null;
+export function quotaRoomNow(cache: SchedulerCache, entry: Entry, shape: Shape, nowMs: number): number[] | null {
+  if (cache.quotas.size === 0) return null;
 
   // Once its own claim is due, the request ignores other claims: all starts since have left quota for it.
-  const own = entry.lane?.claimGroup.claim;
+  const own = entry.taskClass?.claimGroup.claim;
   const isDue = own?.owner === entry && own.fromMs <= nowMs;
-  return quotaRoomOf(board, shape, isDue ? [] : claimsOnQuota(board, entry, nowMs, shape.durationMs));
+  return quotaRoomOf(cache, shape, isDue ? [] : claimsOnQuota(cache, entry, nowMs, shape.durationMs));
 }
 
 /** Whether the remaining quota `room` is too small for the shape's next task or gang. Ignores reservations. */
-export function isShortOf(board: SchedulerCache, room: readonly number[] | null, shape: Shape): boolean {
-  return room !== null && startAmounts(board, shape).some((amount, at) => amount > room[at]!);
+export function isShortOf(cache: SchedulerCache, room: readonly number[] | null, shape: Shape): boolean {
+  return room !== null && startAmounts(cache, shape).some((amount, at) => amount > room[at]!);
 }
 
 /** Whether a task of `second` would use up quota that the first request of `first` is waiting for. */
-export function competesForQuota(board: SchedulerCache, first: TaskClass, second: Shape, nowMs: number): boolean {
-  const room = quotaRoomNow(board, first.entries[0]!, first, nowMs);
+export function competesForQuota(cache: SchedulerCache, first: TaskClass, second: Shape, nowMs: number): boolean {
+  const room = quotaRoomNow(cache, first.entries[0]!, first, nowMs);
   if (room === null) return false;
 
-  const needs = startAmounts(board, first);
+  const needs = startAmounts(cache, first);
   return first.kinds!.some((kind, at) => {
     const isLacking = needs[at]! > room[at]! && second.kinds!.includes(kind);
-    return isLacking && (first.quotaRole === second.quotaRole || headroomOf(board, kind, first.quotaRole) > 0);
+    return isLacking && (first.quotaRole === second.quotaRole || headroomOf(cache, kind, first.quotaRole) > 0);
   });
 }
 
@@ -161,65 +161,65 @@ export function competesForQuota(board: SchedulerCache, first: TaskClass, second
  * When enough tasks of the role will have ended for quota to allow a start beside these claims. Returns 0 if it does
  * now, and Infinity if the time is unknown, for example because guarantees of other roles are in the way.
  */
-export function quotaStartMs(board: SchedulerCache, shape: Shape, claims: readonly Claim[], firstMs: number): number {
-  if (board.quotas.size === 0 || !isShortOf(board, quotaRoomOf(board, shape, claims), shape)) return 0;
+export function quotaStartMs(cache: SchedulerCache, shape: Shape, claims: readonly Claim[], firstMs: number): number {
+  if (cache.quotas.size === 0 || !isShortOf(cache, quotaRoomOf(cache, shape, claims), shape)) return 0;
 
-  const quota = board.quotas.get(shape.quotaRole);
+  const quota = cache.quotas.get(shape.quotaRole);
   if (quota === undefined) return Infinity;
 
   const later = { ...quota, used: [...quota.used] };
   const future: SchedulerCache = {
-    ...board,
-    free: [...board.free],
-    quotas: new Map(board.quotas).set(shape.quotaRole, later),
+    ...cache,
+    free: [...cache.free],
+    quotas: new Map(cache.quotas).set(shape.quotaRole, later),
   };
-  const ends = board.rows.flatMap((row) => row.ends.filter((end) => end.quota === quota && !end.isEstimate));
+  const ends = cache.rows.flatMap((row) => row.ends.filter((end) => end.quota === quota && !end.isEstimate));
   for (const { endMs, amounts } of ends.filter((end) => end.endMs >= firstMs).sort((a, b) => a.endMs - b.endMs)) {
     for (const kind of shape.kinds!) {
       later.used[kind]! -= amounts[kind]!;
       future.free[kind]! += amounts[kind]!;
     }
-    if (!isShortOf(board, quotaRoomOf(future, shape, claims), shape)) return endMs;
+    if (!isShortOf(cache, quotaRoomOf(future, shape, claims), shape)) return endMs;
   }
   return Infinity;
 }
 
 /** Whether one task or gang of the shape by itself exceeds its role's quota limit. */
-export function exceedsLimit(board: SchedulerCache, shape: Shape): boolean {
-  const limits = board.quotas.get(shape.quotaRole)?.limits;
+export function exceedsLimit(cache: SchedulerCache, shape: Shape): boolean {
+  const limits = cache.quotas.get(shape.quotaRole)?.limits;
   if (limits === undefined || shape.kinds === null) return false;
 
-  const needs = startAmounts(board, shape);
+  const needs = startAmounts(cache, shape);
   return shape.kinds.some((kind, at) => needs[at]! > limits[kind]!);
 }
 
 /** The cluster's total of one resource in the reservations that the shape may use. */
-function reservedFor(board: SchedulerCache, shape: Shape, kind: number): number {
-  if (board.reservedRows === 0) return 0;
+function reservedFor(cache: SchedulerCache, shape: Shape, kind: number): number {
+  if (cache.reservedRows === 0) return 0;
 
   let sum = 0;
-  for (const row of board.rows) {
+  for (const row of cache.rows) {
     if (row.pools.length > 1 && suits(shape, row))
-      sum += sumOf(row.total, poolsFor(board, shape, row), kind) - row.total[kind]!;
+      sum += sumOf(row.total, poolsFor(cache, shape, row), kind) - row.total[kind]!;
   }
   return sum;
 }
 
 /** Whether quota would allow a start once all batch work has ended and only services run. */
-export function fitsQuotaBesideServices({ scheduler }: AllocatorState, board: SchedulerCache, shape: Shape): boolean {
+export function fitsQuotaBesideServices({ scheduler }: AllocatorState, cache: SchedulerCache, shape: Shape): boolean {
   const { quotaRole, kinds } = shape;
-  if (board.quotas.size === 0 || kinds === null) return true;
+  if (cache.quotas.size === 0 || kinds === null) return true;
 
-  const needs = startAmounts(board, shape);
+  const needs = startAmounts(cache, shape);
   const queues = [...scheduler.queues.byClient].filter(([{ role }]) => topLevelRole(role.name) === quotaRole);
   return kinds.every((kind, at) => {
-    const services = queues.reduce((sum, [, queue]) => sum + (queue.services.get(board.names[kind]!) ?? 0), 0);
-    const limit = board.quotas.get(quotaRole)?.limits[kind] ?? Infinity;
+    const services = queues.reduce((sum, [, queue]) => sum + (queue.services.get(cache.names[kind]!) ?? 0), 0);
+    const limit = cache.quotas.get(quotaRole)?.limits[kind] ?? Infinity;
 
     let guaranteed = 0;
-    for (const [role, { guarantees }] of board.quotas) if (role !== quotaRole) guaranteed += guarantees[kind]!;
+    for (const [role, { guarantees }] of cache.quotas) if (role !== quotaRole) guaranteed += guarantees[kind]!;
 
-    const most = Math.min(limit, guaranteed === 0 ? Infinity : board.total[kind]! - guaranteed);
-    return needs[at]! <= most - services + reservedFor(board, shape, kind);
+    const most = Math.min(limit, guaranteed === 0 ? Infinity : cache.total[kind]! - guaranteed);
+    return needs[at]! <= most - services + reservedFor(cache, shape, kind);
   });
 }

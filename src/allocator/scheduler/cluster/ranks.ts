@@ -24,12 +24,12 @@ export function sortKeyOf({ hostname, total, attributes, id }: AgentRecord): str
 /**
  * Sorts the rows by scarcity. Call it after agents are added, removed or changed, since scarcity depends on all agents.
  */
-export function rankRows(board: SchedulerCache): void {
-  const { names, rowOf } = board;
+export function rankRows(cache: SchedulerCache): void {
+  const { names, rowOf } = cache;
   const amountOn = (row: Row, kind: number): number => sumOfPools(row.total, kind, names.length);
 
   // The former order is nearly right, which makes the sort fast.
-  const kept = board.rows.filter((row) => rowOf.get(row.agent.index) === row);
+  const kept = cache.rows.filter((row) => rowOf.get(row.agent.index) === row);
   const rows = kept.concat([...rowOf.values()].filter(({ rank }) => Number.isNaN(rank)));
   const factors = names.map((name, kind) => {
     const total = rows.reduce((sum, row) => sum + amountOn(row, kind), 0);
@@ -44,6 +44,6 @@ export function rankRows(board: SchedulerCache): void {
   }));
   scored.sort((a, b) => a.hasGpus - b.hasGpus || a.scarcity - b.scarcity || (a.row.sortKey < b.row.sortKey ? -1 : 1));
 
-  board.rows = scored.map(({ row }) => row);
-  board.rows.forEach((row, at) => (row.rank = at));
+  cache.rows = scored.map(({ row }) => row);
+  cache.rows.forEach((row, at) => (row.rank = at));
 }

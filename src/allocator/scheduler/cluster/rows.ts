@@ -12,8 +12,8 @@ import { amountAt, keyOf, poolsIn } from './pools.js';
 import { sortKeyOf } from './ranks.js';
 
 /** Adds an empty row for an agent. `readRow` fills it. */
-export function addRow(board: SchedulerCache, agent: AgentRecord): Row {
-  const none = board.names.map(() => 0);
+export function addRow(cache: SchedulerCache, agent: AgentRecord): Row {
+  const none = cache.names.map(() => 0);
   const row: Row = {
     agent,
     rank: NaN,
@@ -32,38 +32,38 @@ export function addRow(board: SchedulerCache, agent: AgentRecord): Row {
     uses: [],
     parts: [],
   };
-  board.rowOf.set(agent.index, row);
+  cache.rowOf.set(agent.index, row);
   return row;
 }
 
-export function removeRow(board: SchedulerCache, row: Row): void {
-  addToSums(board, row, -1);
+export function removeRow(cache: SchedulerCache, row: Row): void {
+  addToSums(cache, row, -1);
   row.isOfferable = false;
-  board.rowOf.delete(row.agent.index);
-  board.opened.delete(row);
-  board.staleWithheld.delete(row);
+  cache.rowOf.delete(row.agent.index);
+  cache.opened.delete(row);
+  cache.staleWithheld.delete(row);
 }
 
 /** The largest change found in a row: only free amounts and ends, the services on it, or the agent's own properties. */
 export type RowChange = 'amounts' | 'services' | 'agent';
 
-export function readRow(state: AllocatorState, board: SchedulerCache, row: Row): RowChange {
+export function readRow(state: AllocatorState, cache: SchedulerCache, row: Row): RowChange {
   const { agent, free: before, gpus: gpusBefore } = row;
-  addToSums(board, row, -1);
+  addToSums(cache, row, -1);
 
-  const change = readShape(state, board, row);
-  row.free = vectorOf(board, row, agent.available);
-  row.ends = endsOf(state, board, row);
-  if (board.quotas.size > 0 || row.uses.length > 0) row.uses = usesOf(board, agent);
-  addToSums(board, row, 1);
+  const change = readShape(state, cache, row);
+  row.free = vectorOf(cache, row, agent.available);
+  row.ends = endsOf(state, cache, row);
+  if (cache.quotas.size > 0 || row.uses.length > 0) row.uses = usesOf(cache, agent);
+  addToSums(cache, row, 1);
 
   // Even a new service can let a request fit: "the whole agent" means all that services leave, which is now less.
   const isOpened = change !== 'amounts' || row.free.some((amount, at) => amount > before[at]!);
-  if (isOpened || row.gpus !== gpusBefore) board.opened.add(row);
+  if (isOpened || row.gpus !== gpusBefore) cache.opened.add(row);
   return change;
 }
 
-function readShape(state: AllocatorState, board: SchedulerCache, row: Row): RowChange {
+function readShape(state: AllocatorState, cache: SchedulerCache, row: Row): RowChange {
   const { agent } = row;
   const profile = state.agents.profiles[agent.index]!;
   const maintenance = agent.maintenance?.unavailability ?? null;
@@ -71,11 +71,11 @@ function readShape(state: AllocatorState, board: SchedulerCache, row: Row): RowC
   const services = state.scheduler.queues.services.get(agent.id);
 
   const isSameAgent = profile === row.profile && agent.hostname === row.hostname && mayBeOffered === row.isOfferable;
-  const hasSameServices = board.names.every((name, kind) => (services?.get(name) ?? 0) === row.services[kind]);
+  const hasSameServices = cache.names.every((name, kind) => (services?.get(name) ?? 0) === row.services[kind]);
   const gpus = state.scheduler.gpus.get(agent.index) ?? null;
   const hasSameModels = gpus === row.gpus || modelsOf(gpus) === modelsOf(row.gpus);
   row.gpus = gpus;
-  if (!hasSameServices) row.services = board.names.map((name) => services?.get(name) ?? 0);
+  if (!hasSameServices) row.services = cache.names.map((name) => services?.get(name) ?? 0);
   if (isSameAgent && hasSameModels && maintenance === row.maintenance) return hasSameServices ? 'amounts' : 'services';
 
   row.profile = profile;
@@ -84,7 +84,7 @@ function readShape(state: AllocatorState, board: SchedulerCache, row: Row): RowC
   row.isOfferable = mayBeOffered;
   row.bars = barsOf(state, profile);
   row.pools = poolsIn(profile.total);
-  row.total = vectorOf(board, row, profile.total);
+  row.total = vectorOf(cache, row, profile.total);
   row.sortKey = sortKeyOf(agent);
   return 'agent';
 }
@@ -93,12 +93,12 @@ function modelsOf(gpus: Row['gpus']): string | undefined {
   return gpus?.map(({ model }) => model).join();
 }
 
-function addToSums(board: SchedulerCache, row: Row, sign: 1 | -1): void {
-  if (row.pools.length > 1) board.reservedRows += sign;
+function addToSums(cache: SchedulerCache, row: Row, sign: 1 | -1): void {
+  if (row.pools.length > 1) cache.reservedRows += sign;
 
-  for (let kind = 0; kind < board.names.length; kind++) {
-    board.total[kind]! += sign * row.total[kind]!;
-    board.free[kind]! += sign * row.free[kind]!;
+  for (let kind = 0; kind < cache.names.length; kind++) {
+    cache.total[kind]! += sign * row.total[kind]!;
+    cache.free[kind]! += sign * row.free[kind]!;
     for (const { quota, amounts } of row.uses) quota.used[kind]! += sign * amounts[kind]!;
   }
 }
@@ -119,25 +119,25 @@ function quotaOf({ quotas }: SchedulerCache, { role }: Client): QuotaUse | null 
   return quotas.size === 0 ? null : (quotas.get(topLevelRole(role.name)) ?? null);
 }
 
-function endsOf({ scheduler }: AllocatorState, board: SchedulerCache, row: Row): RowEnd[] {
+function endsOf({ scheduler }: AllocatorState, cache: SchedulerCache, row: Row): RowEnd[] {
   // On an agent that has shrunk below what its tasks hold, the end of a task may free nothing.
   const known = row.agent.overcommitted ? undefined : scheduler.ends.get(row.agent.index);
   if (known === undefined) return [];
 
   const ends = known.map(({ endMs, isEstimate, amounts, client }) => {
-    return { endMs, isEstimate, amounts: vectorOfAmounts(board, row, amounts), quota: quotaOf(board, client) };
+    return { endMs, isEstimate, amounts: vectorOfAmounts(cache, row, amounts), quota: quotaOf(cache, client) };
   });
   return ends.sort((a, b) => a.endMs - b.endMs);
 }
 
 /** Reserved resources count against a quota whether they are used or not, so only unreserved ones are added up. */
-function usesOf(board: SchedulerCache, { holders, holdings }: AgentRecord): Row['uses'] {
+function usesOf(cache: SchedulerCache, { holders, holdings }: AgentRecord): Row['uses'] {
   return holders.flatMap((client, at) => {
-    const quota = quotaOf(board, client);
+    const quota = quotaOf(cache, client);
     if (quota === null) return [];
 
     const held = holdings[at]!.unreserved().nonRevocable().scalarQuantities();
-    return [{ quota, amounts: board.names.map((name) => held.get(name) ?? 0) }];
+    return [{ quota, amounts: cache.names.map((name) => held.get(name) ?? 0) }];
   });
 }
 
@@ -148,13 +148,13 @@ export function freeAfterLimits({ free, ends }: Row): number[] {
 }
 
 /** Subtracts the resources of starting tasks from a row, and records when they end. */
-export function takeFrom(board: SchedulerCache, row: Row, end: RowEnd): void {
+export function takeFrom(cache: SchedulerCache, row: Row, end: RowEnd): void {
   const { amounts, endMs, quota } = end;
-  addToSums(board, row, -1);
+  addToSums(cache, row, -1);
 
   for (let at = 0; at < amounts.length; at++) row.free[at]! -= amounts[at]!;
-  if (quota !== null) row.uses = [...row.uses, { quota, amounts: amounts.slice(0, board.names.length) }];
-  addToSums(board, row, 1);
+  if (quota !== null) row.uses = [...row.uses, { quota, amounts: amounts.slice(0, cache.names.length) }];
+  addToSums(cache, row, 1);
 
   if (endMs === Infinity) return;
 

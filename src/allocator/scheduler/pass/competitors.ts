@@ -43,7 +43,7 @@ export class Competitors {
 
   constructor(
     private readonly state: AllocatorState,
-    private readonly board: SchedulerCache,
+    private readonly cache: SchedulerCache,
   ) {}
 
   get isEmpty(): boolean {
@@ -57,8 +57,8 @@ export class Competitors {
   comeBefore(entry: Entry, amounts: readonly number[], placements: readonly Placement[]): boolean {
     if (this.isEmpty) return false;
 
-    const { free, total } = this.board;
-    const share = shareOfStart(this.state, this.board, entry, amounts);
+    const { free, total } = this.cache;
+    const share = shareOfStart(this.state, this.cache, entry, amounts);
     const leavesLessThan = (deficit: number): boolean =>
       deficit > 0 &&
       entry.shape.kinds!.some((kind, at) => amounts[at]! + Math.round(deficit * total[kind]!) > free[kind]!);
@@ -75,14 +75,14 @@ export class Competitors {
   /**
    * Whether a client that ranks behind the class's first request has just launched a task on an agent that suits it.
    */
-  haveOvertaken(lane: TaskClass): boolean {
-    const { state, board } = this;
+  haveOvertaken(taskClass: TaskClass): boolean {
+    const { state, cache } = this;
     for (const [client, agents] of state.scheduler.launches) {
-      if (state.clients.records[client.index] !== client || !this.comesAfter(client, lane.entries[0]!)) continue;
+      if (state.clients.records[client.index] !== client || !this.comesAfter(client, taskClass.entries[0]!)) continue;
 
       for (const index of agents) {
-        const row = board.rowOf.get(index);
-        if (row !== undefined && roomOn(board, lane, row) > 0) return true;
+        const row = cache.rowOf.get(index);
+        if (row !== undefined && roomOn(cache, taskClass, row) > 0) return true;
       }
     }
     return false;

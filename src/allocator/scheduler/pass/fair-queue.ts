@@ -87,7 +87,7 @@ export class FairQueue<T extends Waiting = Entry> {
   /** `advance` moves a cursor to the user's next request to attempt, and returns it; null if there is none. */
   constructor(
     state: AllocatorState,
-    board: Pick<SchedulerCache, 'queuesOf'> & Partial<Pick<SchedulerCache, 'names'>>,
+    cache: Pick<SchedulerCache, 'queuesOf'> & Partial<Pick<SchedulerCache, 'names'>>,
     private readonly advance: (cursor: Cursor) => T | null,
   ) {
     const roles = new Map<TreeNode, QueueNode>();
@@ -97,14 +97,14 @@ export class FairQueue<T extends Waiting = Entry> {
         const weight = weightOf(state, node);
         const role = newNode(nodeOf(node.parent), 0, 1 / weight, null);
         // Preemption passes no `names`: it always works with dominant shares, even under a custom sorter.
-        if (board.names !== undefined) role.key = roleKeyOf(state, board.names, node, weight);
+        if (cache.names !== undefined) role.key = roleKeyOf(state, cache.names, node, weight);
         role.share = role.key?.([], []) ?? shareOfNode(state, node, weight);
         roles.set(node, role);
       }
       return roles.get(node)!;
     };
 
-    for (const [role, queues] of board.queuesOf) {
+    for (const [role, queues] of cache.queuesOf) {
       const parent = nodeOf(state.roleSorter.leafOf(role.name));
       const users = new Map<string, QueueNode[]>();
       for (const [tier, ofTier] of groupBy([...queues], (queue) => queue.tier)) {
@@ -188,11 +188,11 @@ export class FairQueue<T extends Waiting = Entry> {
 
   /** The task classes that the cursors have moved past. */
   passedClasses(): TaskClass[] {
-    const lanes: TaskClass[] = [];
+    const classes: TaskClass[] = [];
     for (const { queue, at } of this.cursors) {
-      for (let i = 0; i < at; i++) lanes.push(queue.lanes[i]!);
+      for (let i = 0; i < at; i++) classes.push(queue.classes[i]!);
     }
-    return lanes;
+    return classes;
   }
 
   /** Skips all remaining requests of the current role. */

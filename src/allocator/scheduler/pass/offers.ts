@@ -43,7 +43,7 @@ export class Starts {
 
   constructor(
     private readonly state: AllocatorState,
-    private readonly board: SchedulerCache,
+    private readonly cache: SchedulerCache,
   ) {}
 
   add(entry: Entry, { row, tasks }: Placement, amounts: readonly number[]): void {
@@ -127,7 +127,7 @@ export class Starts {
   /** The resources of a start; null if they are not free. */
   private resourcesFor(start: Start): Resources | null {
     const { row, amounts } = start;
-    const { names } = this.board;
+    const { names } = this.cache;
     const { available } = row.agent;
     const others = this.byRow.get(row)!;
     others.splice(others.indexOf(start), 1);
@@ -160,7 +160,7 @@ export class Starts {
   /** An offer has all free ports, except those that other starts and claims need, and the fixed ports of other jobs. */
   private withoutPortsOfOthers(resources: Resources, start: Start, others: readonly Start[]): Resources {
     const { entry, row } = start;
-    const { names } = this.board;
+    const { names } = this.cache;
     const kind = names.indexOf('ports');
     if (!entry.shape.kinds!.includes(kind)) return resources;
 

@@ -34,8 +34,8 @@ export function runPass(state: AllocatorState, phase: Phase): PassResult {
     return { offers: [], end: 'complete', unfit: scheduler.unfit };
   }
 
-  const board = updateCache(state);
-  if (board === null || board.entries.size === 0) {
+  const cache = updateCache(state);
+  if (cache === null || cache.entries.size === 0) {
     withholdNothing(state);
     scheduler.launches.clear();
     scheduler.isStale = false;
@@ -44,50 +44,50 @@ export function runPass(state: AllocatorState, phase: Phase): PassResult {
 
   // No scan is due. But an allocator that was just restored from a snapshot has yet to withhold the claimed resources.
   if (!isDue) {
-    withhold(state, board);
-    return { offers: [], end: 'complete', unfit: [...board.lanes.values()] };
+    withhold(state, cache);
+    return { offers: [], end: 'complete', unfit: [...cache.classes.values()] };
   }
 
   for (const [role, untilMs] of scheduler.cooldowns) if (untilMs <= clockMs) scheduler.cooldowns.delete(role);
 
   if (isIntervalOver) {
     scheduler.renewedMs = clockMs;
-    scheduler.searchesLeft = spareSearches(board);
+    scheduler.searchesLeft = spareSearches(cache);
   }
 
-  const starts = new Starts(state, board);
-  const { end, unfit } = runScans(state, board, starts, phase);
+  const starts = new Starts(state, cache);
+  const { end, unfit } = runScans(state, cache, starts, phase);
   starts.finish();
-  withhold(state, board);
+  withhold(state, cache);
 
   if (end === 'complete') scheduler.launches.clear();
   scheduler.passedMs = clockMs;
   scheduler.isStale = end !== 'complete' || starts.isAnyLeft;
-  return { offers: starts.offers, end, unfit: end === 'complete' ? unfit : withEarlier(board, unfit, scheduler.unfit) };
+  return { offers: starts.offers, end, unfit: end === 'complete' ? unfit : withEarlier(cache, unfit, scheduler.unfit) };
 }
 
 /** Adds the classes that did not fit in the previous pass, since a pass that ends early has not examined them all. */
 function withEarlier(
-  { lanes }: SchedulerCache,
+  { classes }: SchedulerCache,
   unfit: readonly TaskClass[],
   earlier: readonly TaskClass[],
 ): TaskClass[] {
-  return [...new Set([...unfit, ...earlier.filter((lane) => lanes.get(lane.key) === lane)])];
+  return [...new Set([...unfit, ...earlier.filter((taskClass) => classes.get(taskClass.key) === taskClass)])];
 }
 
 function runScans(
   state: AllocatorState,
-  board: SchedulerCache,
+  cache: SchedulerCache,
   starts: Starts,
   phase: Phase,
 ): Omit<PassResult, 'offers'> {
-  const closed = keepRecoveredPromises(state, board);
+  const closed = keepRecoveredPromises(state, cache);
   for (;;) {
-    reviseClaims(state, board);
-    const { end, unfit } = new Scan(state, board, starts, phase).run(closed);
+    reviseClaims(state, cache);
+    const { end, unfit } = new Scan(state, cache, starts, phase).run(closed);
     starts.book();
     if (end !== 'reopened') return { end, unfit };
 
-    for (const claim of board.claims) if (claim.parts.length === 0) board.unassigned.add(claim);
+    for (const claim of cache.claims) if (claim.parts.length === 0) cache.unassigned.add(claim);
   }
 }

@@ -19,44 +19,46 @@ export class PassedOver {
 
   constructor(
     private readonly state: AllocatorState,
-    private readonly board: SchedulerCache,
+    private readonly cache: SchedulerCache,
     private readonly search: AgentSearch,
   ) {}
 
   /** Whether the class's first request holds the claim of its claim group, or is the next to get it. */
-  isFirstInGroup(lane: TaskClass): boolean {
-    const { claimGroup } = lane;
+  isFirstInGroup(taskClass: TaskClass): boolean {
+    const { claimGroup } = taskClass;
     if (this.claimGroups.has(claimGroup)) return false;
 
-    return claimGroup.claim === null ? mayClaim(this.state, this.board, lane) : claimGroup.claim.owner.lane === lane;
+    return claimGroup.claim === null
+      ? mayClaim(this.state, this.cache, taskClass)
+      : claimGroup.claim.owner.taskClass === taskClass;
   }
 
   /**
    * Records that the first request of a claim group does not fit, and tries to promise it a start. It gets no promise
    * if `isBehind`: a user or role with a smaller share is waiting, too.
    */
-  add(lane: TaskClass, isBehind: boolean): void {
-    this.claimGroups.add(lane.claimGroup);
-    if (lane.claimGroup.claim !== null) return;
+  add(taskClass: TaskClass, isBehind: boolean): void {
+    this.claimGroups.add(taskClass.claimGroup);
+    if (taskClass.claimGroup.claim !== null) return;
 
-    const isPromised = !isBehind && this.mayGetPromise(lane) && this.promise(lane);
-    if (!isPromised) this.unclaimed.push(lane);
+    const isPromised = !isBehind && this.mayGetPromise(taskClass) && this.promise(taskClass);
+    if (!isPromised) this.unclaimed.push(taskClass);
   }
 
   /**
    * Gives claims to the passed-over requests that this start would overtake, and returns whether any got one. If the
    * starting request has a claim itself, it yields only to higher tiers.
    */
-  claimBefore(lane: TaskClass, placements: readonly Placement[]): boolean {
-    const { state, board } = this;
-    const later = lane.entries[0]!;
+  claimBefore(taskClass: TaskClass, placements: readonly Placement[]): boolean {
+    const { state, cache } = this;
+    const later = taskClass.entries[0]!;
     const hasClaim = claimOf(later) !== null || later.places.length > 0;
 
     return this.claimFor((other) => {
       if (hasClaim ? !outranks(other.entries[0]!, later) : !this.isProtected(other, later)) return false;
       return (
-        competesForQuota(board, other, lane, state.clockMs) ||
-        placements.some(({ row }) => competes(board, other, lane, row))
+        competesForQuota(cache, other, taskClass, state.clockMs) ||
+        placements.some(({ row }) => competes(cache, other, taskClass, row))
       );
     });
   }
@@ -67,9 +69,9 @@ export class PassedOver {
    * task, which shows that those before it had no use for the resources.
    */
   claimBeforeCycle(competitors: Competitors): void {
-    this.claimFor((lane) => {
-      if (!this.isProtected(lane, null) || competitors.isEmpty) return false;
-      return !competitors.areBehind(lane.entries[0]!, 0) || competitors.haveOvertaken(lane);
+    this.claimFor((taskClass) => {
+      if (!this.isProtected(taskClass, null) || competitors.isEmpty) return false;
+      return !competitors.areBehind(taskClass.entries[0]!, 0) || competitors.haveOvertaken(taskClass);
     });
   }
 
@@ -85,16 +87,16 @@ export class PassedOver {
   }
 
   /** Gives the class's first request a claim if its start time can be computed. Returns whether it got one. */
-  private promise(lane: TaskClass): boolean {
-    const { state, board } = this;
+  private promise(taskClass: TaskClass): boolean {
+    const { state, cache } = this;
     state.scheduler.searchesLeft--;
-    const first = findPromise(state, board, lane);
+    const first = findPromise(state, cache, taskClass);
     if (first === null) return false;
 
     // Like a start, a promise overtakes the requests that were passed over. So these may claim their agents first.
-    const hasOthers = this.claimFor((other) => this.isProtected(other, lane.entries[0]!));
-    const promise = hasOthers ? findPromise(state, board, lane) : first;
-    if (promise !== null) this.search.close(beginPromise(state, board, lane, promise));
+    const hasOthers = this.claimFor((other) => this.isProtected(other, taskClass.entries[0]!));
+    const promise = hasOthers ? findPromise(state, cache, taskClass) : first;
+    if (promise !== null) this.search.close(beginPromise(state, cache, taskClass, promise));
     return promise !== null;
   }
 
@@ -108,14 +110,14 @@ export class PassedOver {
   }
 
   /** Gives a claim to each passed-over class that satisfies `isChosen`. Returns whether there was any. */
-  private claimFor(isChosen: (lane: TaskClass) => boolean): boolean {
-    const { state, board, search, unclaimed } = this;
+  private claimFor(isChosen: (taskClass: TaskClass) => boolean): boolean {
+    const { state, cache, search, unclaimed } = this;
     if (unclaimed.length === 0) return false;
 
     this.unclaimed = [];
-    for (const lane of unclaimed) {
-      if (isChosen(lane)) search.close(beginClaim(state, board, lane, search.rowsFor(lane)));
-      else this.unclaimed.push(lane);
+    for (const taskClass of unclaimed) {
+      if (isChosen(taskClass)) search.close(beginClaim(state, cache, taskClass, search.rowsFor(taskClass)));
+      else this.unclaimed.push(taskClass);
     }
     return this.unclaimed.length < unclaimed.length;
   }

@@ -50,24 +50,24 @@ export class Scan {
 
   constructor(
     private readonly state: AllocatorState,
-    private readonly board: SchedulerCache,
+    private readonly cache: SchedulerCache,
     private readonly starts: Starts,
     private readonly phase: Phase,
   ) {
-    this.opened = board.opened;
-    this.competitors = new Competitors(state, board);
-    this.search = new AgentSearch(board, state.clockMs, this.opened);
-    this.passed = new PassedOver(state, board, this.search);
+    this.opened = cache.opened;
+    this.competitors = new Competitors(state, cache);
+    this.search = new AgentSearch(cache, state.clockMs, this.opened);
+    this.passed = new PassedOver(state, cache, this.search);
   }
 
   /** Runs the scan. No task starts on the `closed` rows. */
   run(closed: readonly Row[]): ScanResult {
-    const { state, board, search, opened } = this;
-    board.scan++;
-    board.opened = new Set();
+    const { state, cache, search, opened } = this;
+    cache.scan++;
+    cache.opened = new Set();
     search.close(closed);
 
-    const fairQueue = new FairQueue(state, board, (cursor) => this.advance(cursor));
+    const fairQueue = new FairQueue(state, cache, (cursor) => this.advance(cursor));
     let end: ScanEnd = 'complete';
     for (let attempt = fairQueue.next(); attempt !== null && end !== 'cut'; attempt = fairQueue.next()) {
       end = combined(end, this.take(fairQueue, attempt));
@@ -77,38 +77,38 @@ export class Scan {
     // If the scan has skipped some classes, the next scan must still try them on the agents that were opened.
     const hasSkipped = end === 'cut' || end === 'deferred';
     if (hasSkipped) {
-      for (const row of board.opened) opened.add(row);
-      board.opened = opened;
+      for (const row of cache.opened) opened.add(row);
+      cache.opened = opened;
     }
-    for (const lane of board.lanes.values())
-      lane.needsFullSearch = (lane.needsFullSearch && hasSkipped) || search.limited.has(lane);
+    for (const taskClass of cache.classes.values())
+      taskClass.needsFullSearch = (taskClass.needsFullSearch && hasSkipped) || search.limited.has(taskClass);
 
-    return { end: board.unassigned.size > 0 ? combined(end, 'reopened') : end, unfit: fairQueue.passedClasses() };
+    return { end: cache.unassigned.size > 0 ? combined(end, 'reopened') : end, unfit: fairQueue.passedClasses() };
   }
 
   /** Moves a user's cursor to the next class that fits or may get a claim, and returns its first request. */
   private advance(cursor: Cursor): Entry | null {
-    const { lanes } = cursor.queue;
-    for (; cursor.at < lanes.length; cursor.at++) {
-      const lane = lanes[cursor.at]!;
-      if (this.passed.isFirstInGroup(lane) || this.search.find(lane).length > 0) return lane.entries[0]!;
+    const { classes } = cursor.queue;
+    for (; cursor.at < classes.length; cursor.at++) {
+      const taskClass = classes[cursor.at]!;
+      if (this.passed.isFirstInGroup(taskClass) || this.search.find(taskClass).length > 0) return taskClass.entries[0]!;
     }
     return null;
   }
 
   private take(fairQueue: FairQueue, attempt: Attempt): ScanEnd {
-    const { state, board, passed } = this;
+    const { state, cache, passed } = this;
     const { cursor, entry } = attempt;
-    const lane = entry.lane!;
+    const taskClass = entry.taskClass!;
 
-    const placements = this.search.find(lane);
+    const placements = this.search.find(taskClass);
     if (placements.length === 0) {
       cursor.at++;
-      if (passed.isFirstInGroup(lane)) passed.add(lane, fairQueue.pass());
+      if (passed.isFirstInGroup(taskClass)) passed.add(taskClass, fairQueue.pass());
       return 'complete';
     }
 
-    const amounts = amountsOn(board, lane, placements);
+    const amounts = amountsOn(cache, taskClass, placements);
     const mayWait = this.phase === 'before cycle' && claimOf(entry) === null;
     if (mayWait && this.competitors.comeBefore(entry, amounts, placements)) {
       fairQueue.skipRole();
@@ -116,54 +116,54 @@ export class Scan {
     }
 
     // A new claim may hold the resources that were just found. The cursor stays, so this request is attempted again.
-    if (passed.claimBefore(lane, placements)) return 'complete';
+    if (passed.claimBefore(taskClass, placements)) return 'complete';
 
-    const share = shareOfStart(state, board, entry, amounts);
-    fairQueue.charge(lane, share, amounts);
+    const share = shareOfStart(state, cache, entry, amounts);
+    fairQueue.charge(taskClass, share, amounts);
     const end = this.start(attempt, placements, share);
     return this.starts.work >= state.settings.offersPerRun ? 'cut' : end;
   }
 
   private start({ cursor, entry }: Attempt, placements: readonly Placement[], share: number): ScanEnd {
-    const lane = entry.lane!;
+    const taskClass = entry.taskClass!;
     const end = placements.map((placement) => this.occupy(entry, placement)).reduce(combined);
-    entry.left -= lane.together;
+    entry.left -= taskClass.gangSize;
     this.search.starts++;
-    if (lane.maxPerAgent < Infinity) lane.hasRoom = null;
+    if (taskClass.maxPerAgent < Infinity) taskClass.hasRoom = null;
 
     const claim = claimOf(entry);
     if (claim !== null) this.fulfil(claim, share);
     this.competitors.charge(entry, share);
 
-    if (entry.left === 0) cursor.at = Math.min(cursor.at, leaveClass(this.board, entry));
+    if (entry.left === 0) cursor.at = Math.min(cursor.at, leaveClass(this.cache, entry));
     if (claim === null) return end;
 
     // The claim has ended, so an earlier request of this user may now get one. Start again at the front of the queue.
     cursor.at = 0;
-    if (entry.left === 0) this.passClaimOn(lane.claimGroup);
+    if (entry.left === 0) this.passClaimOn(taskClass.claimGroup);
     return 'reopened';
   }
 
   /** Books tasks on an agent. Returns `reopened` if they take resources from another request's claim. */
   private occupy(entry: Entry, placement: Placement): ScanEnd {
-    const { state, board, search } = this;
+    const { state, cache, search } = this;
     const { row, tasks } = placement;
-    const lane = entry.lane!;
-    const quota = board.quotas.get(lane.quotaRole) ?? null;
+    const taskClass = entry.taskClass!;
+    const quota = cache.quotas.get(taskClass.quotaRole) ?? null;
 
-    const amounts = amountsFor(board, lane, placement, state.clockMs);
-    takeFrom(board, row, { endMs: state.clockMs + lane.durationMs, isEstimate: false, amounts, quota });
-    lane.running?.set(row.agent.id, (lane.running.get(row.agent.id) ?? 0) + tasks);
+    const amounts = amountsFor(cache, taskClass, placement, state.clockMs);
+    takeFrom(cache, row, { endMs: state.clockMs + taskClass.durationMs, isEstimate: false, amounts, quota });
+    taskClass.running?.set(row.agent.id, (taskClass.running.get(row.agent.id) ?? 0) + tasks);
     this.starts.add(entry, placement, amounts);
 
     this.usePlace(entry, row);
-    if (row.parts.length > 0) updateKept(board, row);
+    if (row.parts.length > 0) updateKept(cache, row);
 
     // A claim that loses a GPU to this task releases its cpus, and the next scan hands them out in fair-share order.
     // That happens if the task has a higher tier, or is a service: its place also precedes the claims of other roles.
-    const takesSpecial = lane.kinds!.some((kind) => board.isSpecial[kind]);
+    const takesSpecial = taskClass.kinds!.some((kind) => cache.isSpecial[kind]);
     const affectsClaim = row.parts.some(
-      ({ claim }) => claim.kind === 'start' && (outranks(entry, claim.owner) || (lane.isService && takesSpecial)),
+      ({ claim }) => claim.kind === 'start' && (outranks(entry, claim.owner) || (taskClass.isService && takesSpecial)),
     );
     if (affectsClaim && takesSpecial) search.close([row]);
 
@@ -181,7 +181,7 @@ export class Scan {
     const { claim } = used;
     const rest = claim.parts.map((part) => ({ row: part.row, tasks: part.tasks - Number(part === used) }));
     setParts(
-      this.board,
+      this.cache,
       claim,
       rest.filter(({ tasks }) => tasks > 0),
     );
@@ -199,7 +199,7 @@ export class Scan {
     }
 
     this.search.close(parts.map(({ row }) => row));
-    endClaim(this.board, claim);
+    endClaim(this.cache, claim);
   }
 
   /**
@@ -208,11 +208,12 @@ export class Scan {
    * advance too slowly.
    */
   private passClaimOn(claimGroup: ClaimGroup): void {
-    const { state, board } = this;
-    const next = claimGroup.queue.lanes.find((lane) => lane.claimGroup === claimGroup && mayClaim(state, board, lane))
-      ?.entries[0];
+    const { state, cache } = this;
+    const next = claimGroup.queue.classes.find(
+      (taskClass) => taskClass.claimGroup === claimGroup && mayClaim(state, cache, taskClass),
+    )?.entries[0];
     if (next !== undefined && isOverdue(state.settings.planOrder, next, state.clockMs)) {
-      addClaim(board, newClaim('start', next, state.clockMs));
+      addClaim(cache, newClaim('start', next, state.clockMs));
     }
   }
 }

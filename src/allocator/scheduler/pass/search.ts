@@ -25,13 +25,13 @@ export class AgentSearch {
   private readonly withFree = new Map<number, Candidates>();
 
   constructor(
-    private readonly board: SchedulerCache,
+    private readonly cache: SchedulerCache,
     private readonly nowMs: number,
     opened: ReadonlySet<Row>,
   ) {
-    const isFew = opened.size < FEW_ROWS * board.rows.length;
-    const rows = isFew ? [...opened].sort((a, b) => a.rank - b.rank) : board.rows;
-    this.opened = new Candidates(board.names.length, rows, (row) => opened.has(row));
+    const isFew = opened.size < FEW_ROWS * cache.rows.length;
+    const rows = isFew ? [...opened].sort((a, b) => a.rank - b.rank) : cache.rows;
+    this.opened = new Candidates(cache.names.length, rows, (row) => opened.has(row));
   }
 
   /**
@@ -41,22 +41,22 @@ export class AgentSearch {
   close(rows: readonly Row[]): void {
     for (const row of rows) {
       this.closed.add(row);
-      if (this.board.rowOf.get(row.agent.index) === row) this.board.opened.add(row);
+      if (this.cache.rowOf.get(row.agent.index) === row) this.cache.opened.add(row);
     }
   }
 
-  private tasksOn(lane: TaskClass, row: Row, quotaRoom: readonly number[] | null): number {
-    const tasks = tasksNow(this.board, lane, row, this.nowMs, quotaRoom);
+  private tasksOn(taskClass: TaskClass, row: Row, quotaRoom: readonly number[] | null): number {
+    const tasks = tasksNow(this.cache, taskClass, row, this.nowMs, quotaRoom);
     return tasks > 0 && this.closed.has(row) ? 0 : tasks;
   }
 
   /** The rows with a free amount of the resource that is scarcest for this class. */
-  rowsFor(lane: TaskClass): readonly Row[] {
-    return this.allFor(lane).rows;
+  rowsFor(taskClass: TaskClass): readonly Row[] {
+    return this.allFor(taskClass).rows;
   }
 
   private allFor({ kinds, least }: TaskClass): Candidates {
-    const { rows, names, free } = this.board;
+    const { rows, names, free } = this.cache;
     const tasksOf = (i: number): number => (least[i] === 0 ? Infinity : free[kinds![i]!]! / least[i]!);
     let scarcest = 0;
     for (let i = 1; i < least.length; i++) if (tasksOf(i) < tasksOf(scarcest)) scarcest = i;
@@ -70,47 +70,48 @@ export class AgentSearch {
   }
 
   /** The placements for the class's next start: one task, or all tasks of a gang. Empty if it does not fit. */
-  find(lane: TaskClass): readonly Placement[] {
-    const { board, nowMs } = this;
-    if (lane.kinds === null || !(lane.needsFullSearch || this.opened.mayFit(lane))) return NOWHERE;
+  find(taskClass: TaskClass): readonly Placement[] {
+    const { cache, nowMs } = this;
+    if (taskClass.kinds === null || !(taskClass.needsFullSearch || this.opened.mayFit(taskClass))) return NOWHERE;
 
-    const quotaRoom = quotaRoomNow(board, lane.entries[0]!, lane, nowMs);
+    const quotaRoom = quotaRoomNow(cache, taskClass.entries[0]!, taskClass, nowMs);
     // A task that ends on any agent frees quota. So a class that quota restricts must retry all agents next time.
-    const isShort = isShortOf(board, quotaRoom, lane);
-    if (isShort || (quotaRoom !== null && lane.layout !== null)) this.limited.add(lane);
-    if (isShort && board.reservedRows === 0) return NOWHERE;
+    const isShort = isShortOf(cache, quotaRoom, taskClass);
+    if (isShort || (quotaRoom !== null && taskClass.layout !== null)) this.limited.add(taskClass);
+    if (isShort && cache.reservedRows === 0) return NOWHERE;
 
-    const first = this.firstFit(lane, quotaRoom);
+    const first = this.firstFit(taskClass, quotaRoom);
     if (first === null) return NOWHERE;
-    if (lane.together === 1)
-      return [{ row: lane.isService ? this.bestSpread(lane, first, quotaRoom) : first, tasks: 1 }];
+    if (taskClass.gangSize === 1)
+      return [{ row: taskClass.isService ? this.bestSpread(taskClass, first, quotaRoom) : first, tasks: 1 }];
 
-    const placements = lane.layout === null ? this.placeGang(lane, quotaRoom) : this.packGang(lane, quotaRoom);
+    const placements =
+      taskClass.layout === null ? this.placeGang(taskClass, quotaRoom) : this.packGang(taskClass, quotaRoom);
 
     // Nothing becomes free in this scan, so a gang that does not fit is not tried again.
-    if (placements.length === 0) lane.search!.at = lane.search!.rows.length;
+    if (placements.length === 0) taskClass.search!.at = taskClass.search!.rows.length;
     return placements;
   }
 
-  private firstFit(lane: TaskClass, quotaRoom: readonly number[] | null): Row | null {
-    const { board } = this;
-    const candidates = lane.needsFullSearch ? this.allFor(lane) : this.opened;
-    if (!candidates.mayFit(lane)) return null;
+  private firstFit(taskClass: TaskClass, quotaRoom: readonly number[] | null): Row | null {
+    const { cache } = this;
+    const candidates = taskClass.needsFullSearch ? this.allFor(taskClass) : this.opened;
+    if (!candidates.mayFit(taskClass)) return null;
 
-    const isNew = lane.search?.scan !== board.scan;
+    const isNew = taskClass.search?.scan !== cache.scan;
     if (isNew) {
-      const needsOneRow = lane.together === 1 && !lane.isService && board.reservedRows === 0;
-      const own = needsOneRow ? candidates.withRoomFor(lane) : candidates;
-      const rows = needsOneRow ? own.known : this.inOrder(lane, own);
-      lane.search = { scan: board.scan, rows, at: 0, extend: () => own.extend() };
+      const needsOneRow = taskClass.gangSize === 1 && !taskClass.isService && cache.reservedRows === 0;
+      const own = needsOneRow ? candidates.withRoomFor(taskClass) : candidates;
+      const rows = needsOneRow ? own.known : this.inOrder(taskClass, own);
+      taskClass.search = { scan: cache.scan, rows, at: 0, extend: () => own.extend() };
     }
 
-    const search = lane.search!;
+    const search = taskClass.search!;
     const hasNext = (): boolean => search.at < search.rows.length || search.extend();
     const from = search.at;
     for (; hasNext(); search.at++) {
       const row = search.rows[search.at]!;
-      if (this.tasksOn(lane, row, quotaRoom) > 0) return row;
+      if (this.tasksOn(taskClass, row, quotaRoom) > 0) return row;
     }
 
     if (isNew || search.at > from) candidates.tighten(this.starts);
@@ -118,24 +119,24 @@ export class AgentSearch {
   }
 
   /** Moves agents with reservations for the class's role to the front, since other roles cannot use those resources. */
-  private inOrder(lane: TaskClass, { rows }: Candidates): readonly Row[] {
-    if (this.board.reservedRows === 0) return rows;
+  private inOrder(taskClass: TaskClass, { rows }: Candidates): readonly Row[] {
+    if (this.cache.reservedRows === 0) return rows;
 
-    const isReserved = (row: Row): boolean => poolsFor(this.board, lane, row).length > 1;
+    const isReserved = (row: Row): boolean => poolsFor(this.cache, taskClass, row).length > 1;
     return [...rows.filter(isReserved), ...rows.filter((row) => !isReserved(row))];
   }
 
   /** Chooses the agent for an instance of a service: the one with the fewest instances. Its former place wins a tie. */
-  private bestSpread(lane: TaskClass, first: Row, quotaRoom: readonly number[] | null): Row {
-    const fits = (row: Row): boolean => this.tasksOn(lane, row, quotaRoom) > 0;
+  private bestSpread(taskClass: TaskClass, first: Row, quotaRoom: readonly number[] | null): Row {
+    const fits = (row: Row): boolean => this.tasksOn(taskClass, row, quotaRoom) > 0;
 
-    const places = lane.entries[0]!.places.flatMap(({ kind, parts }) => (kind === 'place' ? parts : []));
+    const places = taskClass.entries[0]!.places.flatMap(({ kind, parts }) => (kind === 'place' ? parts : []));
     let best = places.find(({ row }) => fits(row))?.row ?? first;
-    let least = spreadScore(lane, best);
+    let least = spreadScore(taskClass, best);
 
-    const { rows, at } = lane.search!;
+    const { rows, at } = taskClass.search!;
     for (let i = at; i < rows.length && least > 0; i++) {
-      const score = spreadScore(lane, rows[i]!);
+      const score = spreadScore(taskClass, rows[i]!);
       if (score >= least || !fits(rows[i]!)) continue;
 
       best = rows[i]!;
@@ -147,26 +148,30 @@ export class AgentSearch {
   /**
    * Places a gang by first fit. With `near`, it takes the first group of agents, such as a rack, that holds all tasks.
    */
-  private placeGang(lane: TaskClass, quotaRoom: readonly number[] | null): readonly Placement[] {
-    const { board, nowMs } = this;
+  private placeGang(taskClass: TaskClass, quotaRoom: readonly number[] | null): readonly Placement[] {
+    const { cache, nowMs } = this;
     const groups = new Map<string, { left: number; placements: Placement[]; quotaRoom: number[] | null }>();
 
-    for (const row of this.inOrder(lane, this.allFor(lane))) {
-      if (this.tasksOn(lane, row, quotaRoom) === 0) continue;
+    for (const row of this.inOrder(taskClass, this.allFor(taskClass))) {
+      if (this.tasksOn(taskClass, row, quotaRoom) === 0) continue;
 
-      const name = groupOf(lane, row);
-      const group = groups.get(name) ?? { left: lane.together, placements: [], quotaRoom: quotaRoom?.slice() ?? null };
+      const name = groupOf(taskClass, row);
+      const group = groups.get(name) ?? {
+        left: taskClass.gangSize,
+        placements: [],
+        quotaRoom: quotaRoom?.slice() ?? null,
+      };
       groups.set(name, group);
 
-      const tasks = Math.min(group.left, this.tasksOn(lane, row, group.quotaRoom));
+      const tasks = Math.min(group.left, this.tasksOn(taskClass, row, group.quotaRoom));
       if (tasks === 0) continue;
 
       group.placements.push({ row, tasks });
       group.left -= tasks;
       if (group.left === 0) return group.placements;
 
-      const taken = group.quotaRoom === null ? [] : amountsFor(board, lane, { row, tasks }, nowMs);
-      group.quotaRoom = group.quotaRoom?.map((room, i) => room - taken[lane.kinds![i]!]!) ?? null;
+      const taken = group.quotaRoom === null ? [] : amountsFor(cache, taskClass, { row, tasks }, nowMs);
+      group.quotaRoom = group.quotaRoom?.map((room, i) => room - taken[taskClass.kinds![i]!]!) ?? null;
     }
     return NOWHERE;
   }
@@ -174,20 +179,20 @@ export class AgentSearch {
   /**
    * Places a gang with a layout on as few agents as possible. If that exceeds its quota, it tries the smallest agents.
    */
-  private packGang(lane: TaskClass, quotaRoom: readonly number[] | null): readonly Placement[] {
-    const { board, nowMs } = this;
-    const tasksOn = (row: Row): number => this.tasksOn(lane, row, quotaRoom);
+  private packGang(taskClass: TaskClass, quotaRoom: readonly number[] | null): readonly Placement[] {
+    const { cache, nowMs } = this;
+    const tasksOn = (row: Row): number => this.tasksOn(taskClass, row, quotaRoom);
     const fitsQuota = (placements: readonly Placement[]): boolean => {
-      const taken = placements.map((placement) => amountsFor(board, lane, placement, nowMs));
-      return lane.kinds!.every((kind, at) => taken.reduce((sum, one) => sum + one[kind]!, 0) <= quotaRoom![at]!);
+      const taken = placements.map((placement) => amountsFor(cache, taskClass, placement, nowMs));
+      return taskClass.kinds!.every((kind, at) => taken.reduce((sum, one) => sum + one[kind]!, 0) <= quotaRoom![at]!);
     };
 
-    for (const rooms of roomsOf(lane, this.inOrder(lane, this.allFor(lane)), tasksOn)) {
-      const packed = pack(lane, rooms);
+    for (const rooms of roomsOf(taskClass, this.inOrder(taskClass, this.allFor(taskClass)), tasksOn)) {
+      const packed = pack(taskClass, rooms);
       if (packed === null) continue;
       if (quotaRoom === null || fitsQuota(packed)) return packed;
 
-      const smallest = packFirst(lane, smallestFirst(board, lane, rooms));
+      const smallest = packFirst(taskClass, smallestFirst(cache, taskClass, rooms));
       if (smallest !== null && fitsQuota(smallest)) return smallest;
     }
     return NOWHERE;
@@ -195,14 +200,19 @@ export class AgentSearch {
 }
 
 /** The resources that a placement takes from each pool of its agent, as a row vector. REQUIRES: the tasks fit. */
-export function amountsFor(board: SchedulerCache, lane: TaskClass, { row, tasks }: Placement, nowMs: number): number[] {
+export function amountsFor(
+  cache: SchedulerCache,
+  taskClass: TaskClass,
+  { row, tasks }: Placement,
+  nowMs: number,
+): number[] {
   const taken = row.free.map(() => 0);
-  const pools = poolsFor(board, lane, row);
+  const pools = poolsFor(cache, taskClass, row);
 
-  lane.kinds!.forEach((kind, i) => {
-    let missing = needOn(board, lane, row, i, tasks);
+  taskClass.kinds!.forEach((kind, i) => {
+    let missing = needOn(cache, taskClass, row, i, tasks);
     for (const pool of pools) {
-      taken[pool + kind] = Math.min(missing, usableAt(row, pool + kind, lane, nowMs));
+      taken[pool + kind] = Math.min(missing, usableAt(row, pool + kind, taskClass, nowMs));
       missing -= taken[pool + kind]!;
     }
   });

@@ -16,16 +16,16 @@ import { numberedPorts } from '../cluster/ports.js';
  * Recomputes the withheld resources of changed rows. With guarantees it recomputes all claimed rows, because together
  * they may withhold only what the guarantees leave.
  */
-export function withhold(state: AllocatorState, board: SchedulerCache): void {
-  const { names, staleWithheld, free } = board;
-  const headroom = names.map((_, kind) => headroomOf(board, kind));
+export function withhold(state: AllocatorState, cache: SchedulerCache): void {
+  const { names, staleWithheld, free } = cache;
+  const headroom = names.map((_, kind) => headroomOf(cache, kind));
   const surplus = headroom.map((amount, kind) => (amount === 0 ? Infinity : Math.max(0, free[kind]! - amount)));
 
-  const hasGuarantees = [...board.quotas.values()].some(({ guarantees }) => guarantees.some((amount) => amount > 0));
+  const hasGuarantees = [...cache.quotas.values()].some(({ guarantees }) => guarantees.some((amount) => amount > 0));
   const rows = hasGuarantees
-    ? board.rows.filter((row) => row.parts.length > 0 || staleWithheld.has(row))
+    ? cache.rows.filter((row) => row.parts.length > 0 || staleWithheld.has(row))
     : staleWithheld;
-  for (const row of rows) setWithheld(state, row.agent, keptBy(board, row, row.parts, surplus));
+  for (const row of rows) setWithheld(state, row.agent, keptBy(cache, row, row.parts, surplus));
   staleWithheld.clear();
 }
 

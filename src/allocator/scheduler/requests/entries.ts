@@ -30,20 +30,20 @@ export function isUnique(record: RequestRecord): boolean {
   return isService || maxPerAgent !== null || listed > 0 || record.queued.ports !== undefined;
 }
 
-function keysOf(board: SchedulerCache, { record, shape, client, tier, serial }: Entry): ClassKeys {
+function keysOf(cache: SchedulerCache, { record, shape, client, tier, serial }: Entry): ClassKeys {
   const { constraints, agentId, near } = record;
   const user = isQueued(record) ? record.queued.user : null;
-  const special = shape.kinds?.filter((kind, at) => board.isSpecial[kind]! && shape.least[at]! > 0);
+  const special = shape.kinds?.filter((kind, at) => cache.isSpecial[kind]! && shape.least[at]! > 0);
 
   const queue = JSON.stringify([client.index, tier, user]);
   const claimGroup = queue + JSON.stringify([constraints, agentId, special]);
   const own = isUnique(record) ? serial : null;
-  const { kinds, amounts, together, lacks, gpuModel, isProtected } = shape;
+  const { kinds, amounts, gangSize, lacks, gpuModel, isProtected } = shape;
   const layout = isQueued(record) ? record.queued.layout : null;
-  const lane =
+  const taskClass =
     claimGroup +
-    JSON.stringify([kinds, amounts, record.durationMs, together, near, lacks, own, layout, gpuModel, isProtected]);
-  return { user, queue, claimGroup, lane };
+    JSON.stringify([kinds, amounts, record.durationMs, gangSize, near, lacks, own, layout, gpuModel, isProtected]);
+  return { user, queue, claimGroup, taskClass };
 }
 
 function niceOf(record: RequestRecord): number {
@@ -58,106 +58,106 @@ function newEntry({ settings }: AllocatorState, client: Client, record: RequestR
     tier: tierOf(record),
     sinceMs,
     nice: niceOf(record),
-    delayMs: delayOf(settings.planOrder, record, shape.together),
+    delayMs: delayOf(settings.planOrder, record, shape.gangSize),
     record,
     shape,
     capabilities: client.framework.capabilities,
     left: 0,
-    lane: null,
+    taskClass: null,
     places: [],
   };
 }
 
 /** Adds or updates the entry of a request that waits, or for which resources are kept. */
-export function putEntry(state: AllocatorState, board: SchedulerCache, client: Client, record: RequestRecord): Entry {
+export function putEntry(state: AllocatorState, cache: SchedulerCache, client: Client, record: RequestRecord): Entry {
   const { serial, sinceMs } = record.identity!;
-  const shape = shapeOf(board, client, record);
+  const shape = shapeOf(cache, client, record);
 
   // Age, nice value and gang size determine the sort order. If one has changed, the entry is created again.
-  const known = board.entries.get(serial);
+  const known = cache.entries.get(serial);
   const keepsOrder =
-    known?.sinceMs === sinceMs && known.nice === niceOf(record) && known.shape.together === shape.together;
-  if (!keepsOrder) removeEntry(board, serial);
+    known?.sinceMs === sinceMs && known.nice === niceOf(record) && known.shape.gangSize === shape.gangSize;
+  if (!keepsOrder) removeEntry(cache, serial);
 
-  const entry = board.entries.get(serial) ?? newEntry(state, client, record, shape);
+  const entry = cache.entries.get(serial) ?? newEntry(state, client, record, shape);
   const isUpdatedFramework = entry.capabilities !== client.framework.capabilities;
-  board.entries.set(serial, entry);
+  cache.entries.set(serial, entry);
   entry.record = record;
   entry.shape = shape;
   entry.capabilities = client.framework.capabilities;
   entry.left = record.wanted;
 
-  if (isQueued(record)) setPlaces(state, board, entry, record);
+  if (isQueued(record)) setPlaces(state, cache, entry, record);
   if (entry.left === 0) {
-    stopWaiting(board, entry);
+    stopWaiting(cache, entry);
     return entry;
   }
 
-  const lane = moveToClass(board, entry);
-  if (isUpdatedFramework || isUnique(record) || lane.hasRoom === null) reviewClass(state, board, lane);
+  const taskClass = moveToClass(cache, entry);
+  if (isUpdatedFramework || isUnique(record) || taskClass.hasRoom === null) reviewClass(state, cache, taskClass);
   return entry;
 }
 
 /** Moves an entry to the task class that matches its current shape. It keeps its claim if it is the first there. */
-function moveToClass(board: SchedulerCache, entry: Entry): TaskClass {
-  const keys = keysOf(board, entry);
-  if (entry.lane?.key === keys.lane) return entry.lane;
+function moveToClass(cache: SchedulerCache, entry: Entry): TaskClass {
+  const keys = keysOf(cache, entry);
+  if (entry.taskClass?.key === keys.taskClass) return entry.taskClass;
 
   const claim = claimOf(entry);
-  if (entry.lane !== null) leaveClass(board, entry);
+  if (entry.taskClass !== null) leaveClass(cache, entry);
 
-  const lane = joinClass(board, entry, keys);
-  if (claim === null) return lane;
+  const taskClass = joinClass(cache, entry, keys);
+  if (claim === null) return taskClass;
 
   // Only the first request of a class may hold a claim. Otherwise the claim would block the equal request before it.
-  lane.claimGroup.claim = claim;
-  board.unassigned.add(claim);
-  if (lane.entries[0] !== entry) endClaim(board, claim);
-  return lane;
+  taskClass.claimGroup.claim = claim;
+  cache.unassigned.add(claim);
+  if (taskClass.entries[0] !== entry) endClaim(cache, claim);
+  return taskClass;
 }
 
-function stopWaiting(board: SchedulerCache, entry: Entry): void {
+function stopWaiting(cache: SchedulerCache, entry: Entry): void {
   const claim = claimOf(entry);
-  if (entry.lane !== null && claim !== null) endClaim(board, claim);
-  if (entry.lane !== null) leaveClass(board, entry);
+  if (entry.taskClass !== null && claim !== null) endClaim(cache, claim);
+  if (entry.taskClass !== null) leaveClass(cache, entry);
 }
 
-export function removeEntry(board: SchedulerCache, serial: number): void {
-  const entry = board.entries.get(serial);
+export function removeEntry(cache: SchedulerCache, serial: number): void {
+  const entry = cache.entries.get(serial);
   if (entry === undefined) return;
 
-  stopWaiting(board, entry);
-  for (const place of entry.places) endClaim(board, place);
-  board.entries.delete(serial);
+  stopWaiting(cache, entry);
+  for (const place of entry.places) endClaim(cache, place);
+  cache.entries.delete(serial);
 }
 
 /** Recomputes which agents a class excludes and avoids. The next scan then tries it on all agents. */
-export function reviewClass(state: AllocatorState, board: SchedulerCache, lane: TaskClass): void {
-  const { record, client } = lane.entries[0]!;
-  lane.needsFullSearch = true;
-  lane.hasRoom = null;
+export function reviewClass(state: AllocatorState, cache: SchedulerCache, taskClass: TaskClass): void {
+  const { record, client } = taskClass.entries[0]!;
+  taskClass.needsFullSearch = true;
+  taskClass.hasRoom = null;
   if (!isQueued(record)) {
-    lane.excluded = declinedAgents(state, client, record);
+    taskClass.excluded = declinedAgents(state, client, record);
     return;
   }
 
   const { excluded, avoided, failedOn, isService, maxPerAgent } = record.queued;
   const failing = [...(state.scheduler.queues.byClient.get(client)?.failing.keys() ?? [])];
-  if (isService || maxPerAgent !== null) lane.running = tasksByAgent(record);
-  if (excluded.length + lane.excluded.size > 0) lane.excluded = new Set(excluded);
+  if (isService || maxPerAgent !== null) taskClass.running = tasksByAgent(record);
+  if (excluded.length + taskClass.excluded.size > 0) taskClass.excluded = new Set(excluded);
 
   const hasFailures = failing.length + avoided.length + failedOn.length > 0;
-  lane.mayAvoid = hasFailures && !isService;
-  if (!hasFailures && lane.avoided.size === 0) return;
+  taskClass.mayAvoid = hasFailures && !isService;
+  if (!hasFailures && taskClass.avoided.size === 0) return;
 
   // For a service, avoidance is only a preference: it must not stay down while it waits for a better agent.
-  lane.avoided = new Set(isService ? [...failing, ...avoided] : []);
+  taskClass.avoided = new Set(isService ? [...failing, ...avoided] : []);
   if (isService) return;
 
   for (const ids of [failing, avoided, ...failedOn.map((id) => [id]).reverse()]) {
-    const before = lane.avoided;
-    lane.avoided = new Set([...before, ...ids]);
-    if (!isEnough(lane, board.rows, (row) => roomOn(board, lane, row))) lane.avoided = before;
+    const before = taskClass.avoided;
+    taskClass.avoided = new Set([...before, ...ids]);
+    if (!isEnough(taskClass, cache.rows, (row) => roomOn(cache, taskClass, row))) taskClass.avoided = before;
   }
 }
 

@@ -37,11 +37,11 @@ function needsWithLayout({ names }: SchedulerCache, { resources, wanted }: Reque
   };
 }
 
-export function shapeOf(board: SchedulerCache, client: Client, record: RequestRecord): Shape {
+export function shapeOf(cache: SchedulerCache, client: Client, record: RequestRecord): Shape {
   const queued = isQueued(record) ? record.queued : null;
   const needs =
-    queued?.layout === undefined ? plainNeeds(board, record) : needsWithLayout(board, record, queued.layout);
-  const hasGpus = needs.kinds !== null && (needs.least[needs.kinds.indexOf(board.names.indexOf('gpus'))] ?? 0) > 0;
+    queued?.layout === undefined ? plainNeeds(cache, record) : needsWithLayout(cache, record, queued.layout);
+  const hasGpus = needs.kinds !== null && (needs.least[needs.kinds.indexOf(cache.names.indexOf('gpus'))] ?? 0) > 0;
 
   return {
     client,
@@ -53,7 +53,7 @@ export function shapeOf(board: SchedulerCache, client: Client, record: RequestRe
     gpuModel: hasGpus ? (queued?.gpuModel ?? null) : null,
     ports: queued?.ports ?? NO_PORTS,
     durationMs: record.durationMs ?? Infinity,
-    together: record.gang === true ? record.wanted : 1,
+    gangSize: record.gang === true ? record.wanted : 1,
     maxPerAgent: queued?.maxPerAgent ?? Infinity,
     isService: queued?.isService ?? false,
     // A stated demand does not say whether its tasks will have labels against preemption, so assume that they do.

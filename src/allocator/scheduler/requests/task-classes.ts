@@ -10,25 +10,25 @@ export interface ClassKeys {
   readonly user: string | null;
   readonly queue: string;
   readonly claimGroup: string;
-  readonly lane: string;
+  readonly taskClass: string;
 }
 
-function positionOf(lane: TaskClass): number {
-  const head = lane.entries[0]!;
-  return insertionPoint(lane.claimGroup.queue.lanes, (other) => isBefore(other.entries[0]!, head));
+function positionOf(taskClass: TaskClass): number {
+  const head = taskClass.entries[0]!;
+  return insertionPoint(taskClass.claimGroup.queue.classes, (other) => isBefore(other.entries[0]!, head));
 }
 
 /** Applies `change` to the entries of a class, and re-sorts the class in its user's queue. Returns its new index. */
-function changeEntries(lane: TaskClass, change: (entries: Entry[]) => void): number {
-  const { entries, claimGroup } = lane;
-  const { lanes } = claimGroup.queue;
-  if (entries.length > 0) lanes.splice(positionOf(lane), 1);
+function changeEntries(taskClass: TaskClass, change: (entries: Entry[]) => void): number {
+  const { entries, claimGroup } = taskClass;
+  const { classes } = claimGroup.queue;
+  if (entries.length > 0) classes.splice(positionOf(taskClass), 1);
 
   change(entries);
-  if (entries.length === 0) return lanes.length;
+  if (entries.length === 0) return classes.length;
 
-  const position = positionOf(lane);
-  lanes.splice(position, 0, lane);
+  const position = positionOf(taskClass);
+  classes.splice(position, 0, taskClass);
   return position;
 }
 
@@ -44,8 +44,8 @@ function remove(entries: Entry[], entry: Entry): void {
   entries.splice(position, 1);
 }
 
-function queueFor(board: SchedulerCache, { client, tier }: Entry, keys: ClassKeys): UserQueue {
-  const known = board.queues.get(keys.queue);
+function queueFor(cache: SchedulerCache, { client, tier }: Entry, keys: ClassKeys): UserQueue {
+  const known = cache.queues.get(keys.queue);
   if (known !== undefined) return known;
 
   const queue = {
@@ -54,19 +54,19 @@ function queueFor(board: SchedulerCache, { client, tier }: Entry, keys: ClassKey
     user: keys.user,
     owner: JSON.stringify([client.index, keys.user]),
     tier,
-    lanes: [],
+    classes: [],
   };
-  board.queues.set(queue.key, queue);
-  board.queuesOf.set(client.role, (board.queuesOf.get(client.role) ?? new Set<UserQueue>()).add(queue));
+  cache.queues.set(queue.key, queue);
+  cache.queuesOf.set(client.role, (cache.queuesOf.get(client.role) ?? new Set<UserQueue>()).add(queue));
   return queue;
 }
 
-function claimGroupFor(board: SchedulerCache, entry: Entry, keys: ClassKeys): ClaimGroup {
-  const known = board.claimGroups.get(keys.claimGroup);
+function claimGroupFor(cache: SchedulerCache, entry: Entry, keys: ClassKeys): ClaimGroup {
+  const known = cache.claimGroups.get(keys.claimGroup);
   if (known !== undefined) return known;
 
-  const claimGroup = { key: keys.claimGroup, queue: queueFor(board, entry, keys), lanes: 0, claim: null };
-  board.claimGroups.set(claimGroup.key, claimGroup);
+  const claimGroup = { key: keys.claimGroup, queue: queueFor(cache, entry, keys), classes: 0, claim: null };
+  cache.claimGroups.set(claimGroup.key, claimGroup);
   return claimGroup;
 }
 
@@ -82,7 +82,7 @@ function newClass(key: string, claimGroup: ClaimGroup, shape: Shape): TaskClass 
     gpuModel: shape.gpuModel,
     ports: shape.ports,
     durationMs: shape.durationMs,
-    together: shape.together,
+    gangSize: shape.gangSize,
     maxPerAgent: shape.maxPerAgent,
     isService: shape.isService,
     isProtected: shape.isProtected,
@@ -103,43 +103,44 @@ function newClass(key: string, claimGroup: ClaimGroup, shape: Shape): TaskClass 
 }
 
 /** Adds an entry to its task class, which is created if needed. REQUIRES: the entry is in no class. */
-export function joinClass(board: SchedulerCache, entry: Entry, keys: ClassKeys): TaskClass {
-  const lane = board.lanes.get(keys.lane) ?? newClass(keys.lane, claimGroupFor(board, entry, keys), entry.shape);
-  if (lane.entries.length === 0) {
-    board.lanes.set(lane.key, lane);
-    lane.claimGroup.lanes++;
+export function joinClass(cache: SchedulerCache, entry: Entry, keys: ClassKeys): TaskClass {
+  const taskClass =
+    cache.classes.get(keys.taskClass) ?? newClass(keys.taskClass, claimGroupFor(cache, entry, keys), entry.shape);
+  if (taskClass.entries.length === 0) {
+    cache.classes.set(taskClass.key, taskClass);
+    taskClass.claimGroup.classes++;
   }
 
-  entry.lane = lane;
-  changeEntries(lane, (entries) => insert(lane, entries, entry));
-  return lane;
+  entry.taskClass = taskClass;
+  changeEntries(taskClass, (entries) => insert(taskClass, entries, entry));
+  return taskClass;
 }
 
 /** Re-sorts a request that has gained or lost a claim. Returns the index of its class in the user's queue. */
 export function reorder(entry: Entry): number {
-  const lane = entry.lane!;
-  return changeEntries(lane, (entries) => {
+  const taskClass = entry.taskClass!;
+  return changeEntries(taskClass, (entries) => {
     remove(entries, entry);
-    insert(lane, entries, entry);
+    insert(taskClass, entries, entry);
   });
 }
 
 /** Removes an entry from its class, and drops groups that become empty. Returns the class's new index in its queue. */
-export function leaveClass(board: SchedulerCache, entry: Entry): number {
-  const lane = entry.lane!;
-  entry.lane = null;
-  const position = changeEntries(lane, (entries) => remove(entries, entry));
-  if (lane.entries.length > 0) return position;
+export function leaveClass(cache: SchedulerCache, entry: Entry): number {
+  const taskClass = entry.taskClass!;
+  entry.taskClass = null;
+  const position = changeEntries(taskClass, (entries) => remove(entries, entry));
+  if (taskClass.entries.length > 0) return position;
 
-  const { claimGroup } = lane;
+  const { claimGroup } = taskClass;
   const { queue } = claimGroup;
-  board.lanes.delete(lane.key);
-  if (--claimGroup.lanes === 0) board.claimGroups.delete(claimGroup.key);
-  if (queue.lanes.length > 0) return position;
+  cache.classes.delete(taskClass.key);
+  if (--claimGroup.classes === 0) cache.claimGroups.delete(claimGroup.key);
+  if (queue.classes.length > 0) return position;
 
-  const ofRole = board.queuesOf.get(queue.client.role)!;
-  board.queues.delete(queue.key);
+  const ofRole = cache.queuesOf.get(queue.client.role)!;
+  cache.queues.delete(queue.key);
   ofRole.delete(queue);
-  if (ofRole.size === 0) board.queuesOf.delete(queue.client.role);
+  if (ofRole.size === 0) cache.queuesOf.delete(queue.client.role);
   return position;
 }

@@ -28,22 +28,26 @@ export class Forecast {
 
   /** `more` adds hypothetical agents, for what-if questions. */
   constructor(
-    private readonly board: SchedulerCache,
+    private readonly cache: SchedulerCache,
     private readonly nowMs: number,
     more: readonly Row[] = [],
   ) {
-    this.rows = [...board.rows, ...more];
-    more.forEach((row, at) => this.positions.set(row, board.rows.length + at));
+    this.rows = [...cache.rows, ...more];
+    more.forEach((row, at) => this.positions.set(row, cache.rows.length + at));
   }
 
   /** Books the first tasks of a request; null if no time is known at which they fit. */
-  place(entry: Entry, lane: TaskClass, count: number): (Estimate & { readonly booked: readonly Placement[] }) | null {
-    const { board, nowMs, rows } = this;
+  place(
+    entry: Entry,
+    taskClass: TaskClass,
+    count: number,
+  ): (Estimate & { readonly booked: readonly Placement[] }) | null {
+    const { cache, nowMs, rows } = this;
     const any = (): boolean => true;
-    const search = { lane, nowMs, rows, count, usesEstimates: true, isAllowed: any, isPreferred: any };
-    const earliestMs = Math.max(nowMs, quotaStartMs(board, lane, claimsOnQuota(board, entry), nowMs - LATE_MS));
-    const slots = soonestSlots(board, search).filter(({ startMs }) => lane.together > 1 || startMs < Infinity);
-    const startMs = Math.max(earliestMs, (lane.together > 1 ? slots.at(-1) : slots[0])?.startMs ?? Infinity);
+    const search = { taskClass, nowMs, rows, count, usesEstimates: true, isAllowed: any, isPreferred: any };
+    const earliestMs = Math.max(nowMs, quotaStartMs(cache, taskClass, claimsOnQuota(cache, entry), nowMs - LATE_MS));
+    const slots = soonestSlots(cache, search).filter(({ startMs }) => taskClass.gangSize > 1 || startMs < Infinity);
+    const startMs = Math.max(earliestMs, (taskClass.gangSize > 1 ? slots.at(-1) : slots[0])?.startMs ?? Infinity);
     if (startMs === Infinity) return null;
 
     const first = placementsOf(
@@ -54,26 +58,26 @@ export class Forecast {
     const tasks = first.reduce((sum, one) => sum + one.tasks, 0);
 
     // The tasks of a gang start together, so each agent is booked once.
-    const booked = lane.together > 1 ? first : [];
-    for (const placement of booked) this.book(lane, placement, startMs);
+    const booked = taskClass.gangSize > 1 ? first : [];
+    for (const placement of booked) this.book(taskClass, placement, startMs);
 
-    let left = lane.together > 1 ? 0 : count;
+    let left = taskClass.gangSize > 1 ? 0 : count;
     for (const { row, tasks: room, startMs: freeMs } of left === 0 ? [] : slots) {
       booked.push({ row, tasks: Math.min(room, left) });
-      this.book(lane, booked.at(-1)!, Math.max(startMs, freeMs));
+      this.book(taskClass, booked.at(-1)!, Math.max(startMs, freeMs));
       left -= Math.min(room, left);
     }
     return { startMs, tasks, rows: first.map(({ row }) => row), isAfterOthers, booked };
   }
 
   /** Books tasks as if they ran from now until their end, so that later requests cannot be placed before them. */
-  book(lane: TaskClass, { row, tasks }: Placement, startMs: number): void {
+  book(taskClass: TaskClass, { row, tasks }: Placement, startMs: number): void {
     const position = this.positions.get(row) ?? row.rank;
     const before = this.rows[position]!;
     const amounts = before.free.map(() => 0);
-    lane.kinds!.forEach((kind, at) => (amounts[kind] = needOn(this.board, lane, row, at, tasks)));
+    taskClass.kinds!.forEach((kind, at) => (amounts[kind] = needOn(this.cache, taskClass, row, at, tasks)));
 
-    const endMs = startMs + lane.durationMs;
+    const endMs = startMs + taskClass.durationMs;
     const ends = endMs === Infinity ? before.ends : [...before.ends, { endMs, isEstimate: true, amounts, quota: null }];
     const after = { ...before, free: before.free.map((free, at) => free - amounts[at]!), ends };
     after.ends = ends.toSorted((a, b) => a.endMs - b.endMs);
@@ -85,8 +89,8 @@ export class Forecast {
 
   /** Books the `start` claims whose request satisfies `isChosen`. */
   bookClaims(isChosen: (owner: Entry) => boolean): void {
-    for (const { owner, parts, fromMs } of this.board.claims) {
-      if (isChosen(owner)) for (const part of parts) this.book(owner.lane!, part, Math.max(fromMs, this.nowMs));
+    for (const { owner, parts, fromMs } of this.cache.claims) {
+      if (isChosen(owner)) for (const part of parts) this.book(owner.taskClass!, part, Math.max(fromMs, this.nowMs));
     }
   }
 }
@@ -96,16 +100,16 @@ function maxAttempts({ rows }: SchedulerCache): number {
 }
 
 /** Whether the request is so far back in its user's queue that `bookInOrder` would hit its work limit first. */
-export function isOutOfReach(board: SchedulerCache, entry: Entry): boolean {
-  const { entries, claimGroup } = entry.lane!;
-  const most = maxAttempts(board);
-  const beyond = [entries[most], claimGroup.queue.lanes[most]?.entries[0]];
+export function isOutOfReach(cache: SchedulerCache, entry: Entry): boolean {
+  const { entries, claimGroup } = entry.taskClass!;
+  const most = maxAttempts(cache);
+  const beyond = [entries[most], claimGroup.queue.classes[most]?.entries[0]];
   return claimOf(entry) === null && beyond.some((other) => other !== undefined && isBefore(other, entry));
 }
 
 /** The first `most` requests of a user's queue, in scheduling order. */
-export function firstOfQueue({ lanes }: UserQueue, most: number): Entry[] {
-  const entries = lanes.slice(0, most).flatMap((lane) => lane.entries.slice(0, most));
+export function firstOfQueue({ classes }: UserQueue, most: number): Entry[] {
+  const entries = classes.slice(0, most).flatMap((taskClass) => taskClass.entries.slice(0, most));
   return entries.sort((a, b) => (isBefore(a, b) ? -1 : 1)).slice(0, most);
 }
 
@@ -115,16 +119,16 @@ export function firstOfQueue({ lanes }: UserQueue, most: number): Entry[] {
  */
 export function bookInOrder(
   state: AllocatorState,
-  board: SchedulerCache,
+  cache: SchedulerCache,
   forecast: Forecast,
   isDone: (next: Entry) => boolean,
 ): { readonly starts: Map<number, Estimate>; readonly isReached: boolean } {
-  const most = maxAttempts(board);
+  const most = maxAttempts(cache);
   const lists = new Map<UserQueue, Entry[]>();
-  const fairQueue = new FairQueue(state, board, (cursor) => {
+  const fairQueue = new FairQueue(state, cache, (cursor) => {
     const { queue, at } = cursor;
     // Most users are never reached, so sort a user's requests only when the second one is needed.
-    if (at === 0) return queue.lanes[0]!.entries[0]!;
+    if (at === 0) return queue.classes[0]!.entries[0]!;
     if (!lists.has(queue)) lists.set(queue, firstOfQueue(queue, most));
     return lists.get(queue)![at] ?? null;
   });
@@ -139,16 +143,16 @@ export function bookInOrder(
     const { entry, cursor } = attempt;
     if (isDone(entry)) return { starts, isReached: true };
 
-    const lane = entry.lane!;
+    const taskClass = entry.taskClass!;
     const isClaimed = (claimOf(entry)?.parts.length ?? 0) > 0;
-    const wanted = left.get(entry) ?? entry.left - (isClaimed ? lane.together : 0);
-    const tasks = lane.together > 1 ? wanted : Math.min(wanted, TASKS_PER_ATTEMPT);
-    const estimate = tasks > 0 && hasRoom(board, lane) ? forecast.place(entry, lane, tasks) : null;
+    const wanted = left.get(entry) ?? entry.left - (isClaimed ? taskClass.gangSize : 0);
+    const tasks = taskClass.gangSize > 1 ? wanted : Math.min(wanted, TASKS_PER_ATTEMPT);
+    const estimate = tasks > 0 && hasRoom(cache, taskClass) ? forecast.place(entry, taskClass, tasks) : null;
     if (estimate !== null && !isClaimed && !starts.has(entry.serial)) starts.set(entry.serial, estimate);
 
     if (estimate !== null) {
-      const amounts = amountsOn(board, lane, estimate.booked);
-      fairQueue.charge(entry.shape, shareOfStart(state, board, entry, amounts), amounts);
+      const amounts = amountsOn(cache, taskClass, estimate.booked);
+      fairQueue.charge(entry.shape, shareOfStart(state, cache, entry, amounts), amounts);
     }
     left.set(entry, estimate?.booked.reduce((rest, one) => rest - one.tasks, wanted) ?? 0);
     if (left.get(entry) === 0) cursor.at++;
@@ -157,17 +161,17 @@ export function bookInOrder(
 }
 
 /** The estimates of the requests without a claim, by serial number. They are kept for an allocation interval. */
-export function estimatesOf(state: AllocatorState, board: SchedulerCache): ReadonlyMap<number, Estimate> {
+export function estimatesOf(state: AllocatorState, cache: SchedulerCache): ReadonlyMap<number, Estimate> {
   const { clockMs, settings } = state;
-  const known = board.estimates;
-  const isCheap = board.rows.length * board.entries.size <= MAX_ATTEMPTS;
+  const known = cache.estimates;
+  const isCheap = cache.rows.length * cache.entries.size <= MAX_ATTEMPTS;
   const isRecent = known !== null && !isCheap && clockMs - known.atMs < settings.allocationIntervalMs;
-  if (known !== null && (known.scan === board.scan || isRecent)) return known.starts;
+  if (known !== null && (known.scan === cache.scan || isRecent)) return known.starts;
 
-  const forecast = new Forecast(board, clockMs);
+  const forecast = new Forecast(cache, clockMs);
   forecast.bookClaims(() => true);
 
-  const { starts } = bookInOrder(state, board, forecast, () => false);
-  board.estimates = { atMs: clockMs, scan: board.scan, starts };
+  const { starts } = bookInOrder(state, cache, forecast, () => false);
+  cache.estimates = { atMs: clockMs, scan: cache.scan, starts };
   return starts;
 }

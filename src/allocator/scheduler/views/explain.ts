@@ -82,51 +82,56 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   if (entry === null) return null;
 
   const { clockMs } = state;
-  const board = state.scheduler.board!;
-  const lane = entry.lane!;
-  const { rows } = board;
-  const { maxPerAgent } = lane;
+  const cache = state.scheduler.cache!;
+  const taskClass = entry.taskClass!;
+  const { rows } = cache;
+  const { maxPerAgent } = taskClass;
 
-  const suitable = (row: Row): boolean => lane.kinds !== null && suits(lane, row);
-  const withPorts = (row: Row): boolean => suitable(row) && hasPorts(lane, row);
+  const suitable = (row: Row): boolean => taskClass.kinds !== null && suits(taskClass, row);
+  const withPorts = (row: Row): boolean => suitable(row) && hasPorts(taskClass, row);
   const withModel = (row: Row): boolean =>
-    withPorts(row) && (!usesSomeGpus(lane, row) || tasksWithGpus(board, lane, gpusOfModel(lane, row)) > 0);
-  const possible = (row: Row): boolean => withModel(row) && (lane.layout === null || !isAboveLimit(board, lane, row));
-  const leastAt = (at: number): number => lane.least[at]!;
+    withPorts(row) &&
+    (!usesSomeGpus(taskClass, row) || tasksWithGpus(cache, taskClass, gpusOfModel(taskClass, row)) > 0);
+  const possible = (row: Row): boolean =>
+    withModel(row) && (taskClass.layout === null || !isAboveLimit(cache, taskClass, row));
+  const leastAt = (at: number): number => taskClass.least[at]!;
 
   // Assign each agent with enough free resources to the first of the following causes that applies.
-  let rest = rows.filter((row) => hasFree(board, lane, row, leastAt) && possible(row));
+  let rest = rows.filter((row) => hasFree(cache, taskClass, row, leastAt) && possible(row));
   const take = (applies: (id: string, row: Row) => boolean): string[] => {
     const taken = new Set(rest.filter((row) => applies(row.agent.id, row)));
     rest = rest.filter((row) => !taken.has(row));
     return [...taken].map(({ agent }) => agent.id);
   };
-  const avoided = take((id) => !lane.isService && lane.avoided.has(id));
-  const partlyUsed = take((_, row) => !hasFree(board, lane, row, (at) => needOn(board, lane, row, at, 1)));
+  const avoided = take((id) => !taskClass.isService && taskClass.avoided.has(id));
+  const partlyUsed = take((_, row) => !hasFree(cache, taskClass, row, (at) => needOn(cache, taskClass, row, at, 1)));
   const otherGpus = take((_, row) => {
-    return usesSomeGpus(lane, row) && tasksWithGpus(board, lane, freeGpusOfModel(board, lane, row)) === 0;
+    return (
+      usesSomeGpus(taskClass, row) && tasksWithGpus(cache, taskClass, freeGpusOfModel(cache, taskClass, row)) === 0
+    );
   });
-  const takenPorts = take((_, row) => !hasFreePorts(lane, row));
-  const unusable = take((id) => lane.excluded.has(id));
-  const atMaximum = take((id) => (lane.running?.get(id) ?? 0) >= maxPerAgent);
-  const inMaintenance = take((_, row) => afterMaintenance(lane, row, clockMs) > clockMs);
+  const takenPorts = take((_, row) => !hasFreePorts(taskClass, row));
+  const unusable = take((id) => taskClass.excluded.has(id));
+  const atMaximum = take((id) => (taskClass.running?.get(id) ?? 0) >= maxPerAgent);
+  const inMaintenance = take((_, row) => afterMaintenance(taskClass, row, clockMs) > clockMs);
 
-  const isCapped = [...(lane.running?.values() ?? [])].some((tasks) => tasks >= maxPerAgent);
+  const isCapped = [...(taskClass.running?.values() ?? [])].some((tasks) => tasks >= maxPerAgent);
   const fitsWith = (most: number): boolean => compareRequest(state, record.client.role.name, record, most) === null;
-  const hasQuota = board.quotas.has(lane.quotaRole) && !hasReservations(board, lane);
-  const lacksQuota = hasQuota && isShortOf(board, quotaRoomOf(board, lane, []), lane);
-  const isQuotaHeld = hasQuota && !lacksQuota && isShortOf(board, quotaRoomNow(board, entry, lane, clockMs), lane);
-  const [quotaClaim] = isQuotaHeld ? claimsOnQuota(board, entry, clockMs, lane.durationMs) : [];
-  const asHead = { ...lane, entries: [entry] };
+  const hasQuota = cache.quotas.has(taskClass.quotaRole) && !hasReservations(cache, taskClass);
+  const lacksQuota = hasQuota && isShortOf(cache, quotaRoomOf(cache, taskClass, []), taskClass);
+  const isQuotaHeld =
+    hasQuota && !lacksQuota && isShortOf(cache, quotaRoomNow(cache, entry, taskClass, clockMs), taskClass);
+  const [quotaClaim] = isQuotaHeld ? claimsOnQuota(cache, entry, clockMs, taskClass.durationMs) : [];
+  const asHead = { ...taskClass, entries: [entry] };
   const lender = rest
     .flatMap(({ parts }) => parts)
-    .find(({ claim }) => claim.isLending && admits(claim, lane) && binds(claim, asHead, clockMs))?.claim;
+    .find(({ claim }) => claim.isLending && admits(claim, taskClass) && binds(claim, asHead, clockMs))?.claim;
   const own = claimOf(entry)?.parts ?? [];
   const claimed = own.length > 0 ? own : (lender?.parts ?? []);
   const ownClaims = [...entry.places, claimOf(entry) ?? []].flat();
 
   return {
-    exceedsLimit: (hasQuota && exceedsLimit(board, lane)) || (!rows.some(possible) && rows.some(withModel)),
+    exceedsLimit: (hasQuota && exceedsLimit(cache, taskClass)) || (!rows.some(possible) && rows.some(withModel)),
     lacksPorts: !rows.some(withPorts) && rows.some(suitable),
     lacksModel: !rows.some(withModel) && rows.some(withPorts),
     lacksQuota,
@@ -134,7 +139,10 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
     lacksAgents: record.gang === true && maxPerAgent < Infinity && fitsWith(Infinity) && !fitsWith(maxPerAgent),
     isCapped,
     isBlockedByServices:
-      !isCapped && lane.excluded.size + lane.ports.length === 0 && !hasRoom(board, lane) && isFeasible(board, lane),
+      !isCapped &&
+      taskClass.excluded.size + taskClass.ports.length === 0 &&
+      !hasRoom(cache, taskClass) &&
+      isFeasible(cache, taskClass),
     avoided,
     unusable,
     atMaximum,
@@ -146,16 +154,16 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
       const part = parts.find(({ claim }) => claim.owner !== entry && binds(claim, asHead, clockMs));
       return part === undefined ? [] : [{ agentId: agent.id, by: nameOf(part.claim.owner) }];
     }),
-    couldBorrow: lender !== undefined && !lane.isService,
-    blocked: claimed.filter((part) => isBlocked(board, part)).map(({ row }) => row.agent.id),
+    couldBorrow: lender !== undefined && !taskClass.isService,
+    blocked: claimed.filter((part) => isBlocked(cache, part)).map(({ row }) => row.agent.id),
     held: ownClaims.flatMap(({ parts }) => parts.map(({ row }) => row.agent.id)),
-    before: countBefore(state, board, entry),
+    before: countBefore(state, cache, entry),
   };
 }
 
-function hasFree(board: SchedulerCache, lane: TaskClass, row: Row, needAt: (at: number) => number): boolean {
-  const pools = poolsFor(board, lane, row);
-  return lane.kinds?.every((kind, at) => sumOf(row.free, pools, kind) >= needAt(at)) ?? false;
+function hasFree(cache: SchedulerCache, taskClass: TaskClass, row: Row, needAt: (at: number) => number): boolean {
+  const pools = poolsFor(cache, taskClass, row);
+  return taskClass.kinds?.every((kind, at) => sumOf(row.free, pools, kind) >= needAt(at)) ?? false;
 }
 
 function nameOf({ client, record }: Entry): RequestName {
@@ -165,24 +173,24 @@ function nameOf({ client, record }: Entry): RequestName {
 /** Whether another job competes with the request is tested on a sample of this many agents. */
 const SAMPLED_AGENTS = 8;
 
-function countBefore(state: AllocatorState, board: SchedulerCache, entry: Entry): QueueExplanation['before'] {
-  const lane = entry.lane!;
-  const own = lane.claimGroup.queue;
+function countBefore(state: AllocatorState, cache: SchedulerCache, entry: Entry): QueueExplanation['before'] {
+  const taskClass = entry.taskClass!;
+  const own = taskClass.claimGroup.queue;
   const rows: Row[] = [];
-  for (const row of board.rows) if (roomOn(board, lane, row) > 0 && rows.push(row) === SAMPLED_AGENTS) break;
+  for (const row of cache.rows) if (roomOn(cache, taskClass, row) > 0 && rows.push(row) === SAMPLED_AGENTS) break;
 
   const jobOf = ({ record }: Entry): string => jobOfRequest(record.id ?? '');
   const counts = { higher: 0, own: 0, otherUsers: 0 };
   const share = shareOfUser(state, own);
 
-  for (const queue of board.queuesOf.get(entry.client.role)!) {
+  for (const queue of cache.queuesOf.get(entry.client.role)!) {
     const isSmaller = queue.tier === own.tier && queue !== own && shareOfUser(state, queue) < share;
     const group = queue === own ? 'own' : queue.tier > own.tier ? 'higher' : isSmaller ? 'otherUsers' : null;
     if (group === null) continue;
 
     const jobs = new Set<string>();
-    for (const other of queue.lanes) {
-      if (!rows.some((row) => competes(board, other, lane, row))) continue;
+    for (const other of queue.classes) {
+      if (!rows.some((row) => competes(cache, other, taskClass, row))) continue;
       for (const one of other.entries) if (queue !== own || startsBefore(one, entry)) jobs.add(jobOf(one));
     }
     if (queue.client === entry.client) jobs.delete(jobOf(entry));

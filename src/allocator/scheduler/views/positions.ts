@@ -14,12 +14,12 @@ function inOrder(queue: UserQueue): Entry[] {
 
 /** The position of each request that waited in the last pass, from 1. */
 export function positionsOf(state: AllocatorState): Map<Entry, number> {
-  const { board } = state.scheduler;
+  const { cache } = state.scheduler;
   const positions = new Map<Entry, number>();
-  if (board === null) return positions;
+  if (cache === null) return positions;
 
   const lists = new Map<UserQueue, Entry[]>();
-  const fairQueue = new FairQueue(state, board, ({ queue, at }) => {
+  const fairQueue = new FairQueue(state, cache, ({ queue, at }) => {
     if (!lists.has(queue)) lists.set(queue, inOrder(queue));
     return lists.get(queue)![at] ?? null;
   });
@@ -31,7 +31,7 @@ export function positionsOf(state: AllocatorState): Map<Entry, number> {
 
     if (kinds !== null) {
       const all = amounts.map((amount) => entry.left * amount);
-      fairQueue.charge(entry.shape, entry.left * shareOfStart(state, board, entry, amounts), all);
+      fairQueue.charge(entry.shape, entry.left * shareOfStart(state, cache, entry, amounts), all);
     }
     cursor.at++;
   }

@@ -19,21 +19,21 @@ export interface PlannedStartView {
 
 /** Whether a request with a duration waits. */
 export function isPlanning({ scheduler }: AllocatorState): boolean {
-  for (const { durationMs } of scheduler.board?.lanes.values() ?? []) if (durationMs < Infinity) return true;
+  for (const { durationMs } of scheduler.cache?.classes.values() ?? []) if (durationMs < Infinity) return true;
   return false;
 }
 
 /** The entry of a request that waited in the last pass, and still does. */
 export function entryOf({ scheduler }: AllocatorState, record: RequestRecord | undefined): Entry | null {
   const entry =
-    record?.identity && record.wanted > 0 ? scheduler.board?.entries.get(record.identity.serial) : undefined;
-  return entry === undefined || entry.lane === null ? null : entry;
+    record?.identity && record.wanted > 0 ? scheduler.cache?.entries.get(record.identity.serial) : undefined;
+  return entry === undefined || entry.taskClass === null ? null : entry;
 }
 
 /** The displayed order of two requests of one user and tier. Within a claim group, the holder of the claim is first. */
 export function startsBefore(a: Entry, b: Entry): boolean {
-  const { claimGroup } = a.lane!;
-  const first = claimGroup === b.lane!.claimGroup ? claimGroup.claim?.owner : undefined;
+  const { claimGroup } = a.taskClass!;
+  const first = claimGroup === b.taskClass!.claimGroup ? claimGroup.claim?.owner : undefined;
   return b !== first && (a === first || isBefore(a, b));
 }
 
@@ -52,7 +52,7 @@ export function claimedStartOf(state: AllocatorState, entry: Entry): (Estimate &
     startMs,
     // Once the time has passed, a task in the way is overdue, and the start is only an estimate.
     isPromised: claim.isPromised && startMs >= state.clockMs,
-    tasks: entry.shape.together,
+    tasks: entry.shape.gangSize,
     rows: claim.parts.map(({ row }) => row).sort((a, b) => a.rank - b.rank),
     isAfterOthers: false,
   };
@@ -61,9 +61,9 @@ export function claimedStartOf(state: AllocatorState, entry: Entry): (Estimate &
 
 export function startOf(state: AllocatorState, entry: Entry): (Estimate & PlannedStartView) | null {
   if ((claimOf(entry)?.parts.length ?? 0) > 0) return claimedStartOf(state, entry);
-  if (isOutOfReach(state.scheduler.board!, entry)) return null;
+  if (isOutOfReach(state.scheduler.cache!, entry)) return null;
 
-  const estimate = estimatesOf(state, state.scheduler.board!).get(entry.serial);
+  const estimate = estimatesOf(state, state.scheduler.cache!).get(entry.serial);
   if (estimate === undefined || !isUsable(state, estimate)) return null;
 
   return { ...estimate, startMs: withMargin({ fromMs: estimate.startMs }), isPromised: false };
@@ -92,7 +92,7 @@ export function plannedStartOf(state: AllocatorState, client: Client, index?: nu
 /** Whether claims keep free resources of an agent from a client. */
 export function heldForPlans({ scheduler }: AllocatorState): (client: Client, agent: AgentRecord) => boolean {
   return (client, { index }) => {
-    const hasClaims = (scheduler.board?.rowOf.get(index)?.parts.length ?? 0) > 0;
+    const hasClaims = (scheduler.cache?.rowOf.get(index)?.parts.length ?? 0) > 0;
     return scheduler.withheld.has(index) || (hasClaims && scheduler.clients.has(client));
   };
 }

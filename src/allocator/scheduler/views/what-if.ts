@@ -60,15 +60,19 @@ function subjectOf(state: AllocatorState, client: Client, id: string | undefined
     if (first === null || entry.tier > first.tier || (entry.tier === first.tier && isBefore(entry, first)))
       first = entry;
   }
-  return first !== null && (!isQueued(first.record) || isFeasible(state.scheduler.board!, first.lane!)) ? first : null;
+  return first !== null && (!isQueued(first.record) || isFeasible(state.scheduler.cache!, first.taskClass!))
+    ? first
+    : null;
 }
 
 /** Whether an idle cluster could run the class's first request. */
-export function isFeasible(board: SchedulerCache, lane: TaskClass): boolean {
-  if (exceedsLimit(board, lane) && board.reservedRows === 0) return false;
+export function isFeasible(cache: SchedulerCache, taskClass: TaskClass): boolean {
+  if (exceedsLimit(cache, taskClass) && cache.reservedRows === 0) return false;
 
-  const tasksOn = (row: Row): number => Math.min(lane.maxPerAgent, tasksOnEmpty(board, lane, row, false));
-  return lane.hasRoom === true || isEnough(lane, board.rows, (row) => (suits(lane, row) ? tasksOn(row) : 0));
+  const tasksOn = (row: Row): number => Math.min(taskClass.maxPerAgent, tasksOnEmpty(cache, taskClass, row, false));
+  return (
+    taskClass.hasRoom === true || isEnough(taskClass, cache.rows, (row) => (suits(taskClass, row) ? tasksOn(row) : 0))
+  );
 }
 
 /** Explains the request with this id, or the client's first in the order; null if none waits. */
@@ -81,11 +85,11 @@ export function* explainPlan(
   if (subject === null) return null;
 
   const { record } = subject;
-  const board = state.scheduler.board!;
+  const cache = state.scheduler.cache!;
   const index = requestsOf(state, client, id)!.indexOf(record);
-  const start = explainStart(state, board, subject);
-  const { behind, highest } = standingOf(board, subject);
-  const model = isOutOfReach(board, subject) ? undefined : modelFor(board, subject.lane!);
+  const start = explainStart(state, cache, subject);
+  const { behind, highest } = standingOf(cache, subject);
+  const model = isOutOfReach(cache, subject) ? undefined : modelFor(cache, subject.taskClass!);
 
   /**
    * Finds the first value that gives an earlier start. It yields between trials, so the request may start meanwhile.
@@ -104,7 +108,7 @@ export function* explainPlan(
     return null;
   }
 
-  const shorter = yield* search(gapsFor(board, subject.lane!, state.clockMs), startWithDuration);
+  const shorter = yield* search(gapsFor(cache, subject.taskClass!, state.clockMs), startWithDuration);
   const higher = yield* search(behind > 0 || highest > (record.priority ?? 0) ? [highest + 1] : [], startAsFirst);
   const more = yield* search(model === undefined ? [] : MORE_AGENTS, (count, now) =>
     startWithAgents(now, model!, count),
@@ -122,15 +126,15 @@ export function* explainPlan(
 /**
  * The lengths of the longest backfill gaps, before claims or maintenance, that the task would fit if it were shorter.
  */
-function gapsFor(board: SchedulerCache, lane: TaskClass, nowMs: number): number[] {
+function gapsFor(cache: SchedulerCache, taskClass: TaskClass, nowMs: number): number[] {
   const gaps = new Set<number>();
-  for (const row of board.rows) {
+  for (const row of cache.rows) {
     if (row.parts.length === 0 && row.maintenance === null) continue;
 
     const endsMs = [...row.parts.map(({ claim }) => claim.fromMs), (row.maintenance?.startMs ?? Infinity) - 1];
     for (const durationMs of endsMs.map((endMs) => roundDown(endMs - nowMs))) {
-      const isShorter = durationMs > 0 && durationMs < lane.durationMs;
-      if (isShorter && lane.kinds !== null && tasksNow(board, { ...lane, durationMs }, row, nowMs, null) > 0)
+      const isShorter = durationMs > 0 && durationMs < taskClass.durationMs;
+      if (isShorter && taskClass.kinds !== null && tasksNow(cache, { ...taskClass, durationMs }, row, nowMs, null) > 0)
         gaps.add(durationMs);
     }
   }
@@ -145,55 +149,58 @@ function roundDown(ms: number): number {
 
 interface Trial {
   readonly state: AllocatorState;
-  readonly board: SchedulerCache;
+  readonly cache: SchedulerCache;
   readonly entry: Entry;
   /** A copy of the request's task class that contains only this request. */
-  readonly lane: TaskClass;
+  readonly taskClass: TaskClass;
 }
 
 function trialOf(state: AllocatorState, record: RequestRecord): Trial | null {
   const entry = entryOf(state, record);
-  return entry && { state, board: state.scheduler.board!, entry, lane: { ...entry.lane!, entries: [entry] } };
+  return entry && { state, cache: state.scheduler.cache!, entry, taskClass: { ...entry.taskClass!, entries: [entry] } };
 }
 
 /** The start time with a shorter duration: now if the request then fits into a backfill gap, else Infinity. */
-function startWithDuration(durationMs: number, { state: { clockMs }, board, entry, lane }: Trial): number {
-  const shorter = { ...lane, durationMs };
-  const quotaRoom = quotaRoomNow(board, entry, shorter, clockMs);
-  return isEnough(shorter, board.rows, (row) => tasksNow(board, shorter, row, clockMs, quotaRoom)) ? clockMs : Infinity;
+function startWithDuration(durationMs: number, { state: { clockMs }, cache, entry, taskClass }: Trial): number {
+  const shorter = { ...taskClass, durationMs };
+  const quotaRoom = quotaRoomNow(cache, entry, shorter, clockMs);
+  return isEnough(shorter, cache.rows, (row) => tasksNow(cache, shorter, row, clockMs, quotaRoom)) ? clockMs : Infinity;
 }
 
 /** The start time with the highest priority in the role. The request then waits only for the claims of other roles. */
-function startAsFirst(_priority: number, { state, board, entry, lane }: Trial): number {
-  const forecast = new Forecast(board, state.clockMs);
+function startAsFirst(_priority: number, { state, cache, entry, taskClass }: Trial): number {
+  const forecast = new Forecast(cache, state.clockMs);
   forecast.bookClaims((owner) => owner.client.role !== entry.client.role);
-  return forecast.place(entry, lane, lane.together)?.startMs ?? Infinity;
+  return forecast.place(entry, taskClass, taskClass.gangSize)?.startMs ?? Infinity;
 }
 
-function startWithAgents({ state, board, entry, lane }: Trial, model: Row, count: number): number {
-  const free = model.total.map((amount, at) => (at < board.names.length ? amount : 0));
-  const services = board.names.map(() => 0);
+function startWithAgents({ state, cache, entry, taskClass }: Trial, model: Row, count: number): number {
+  const free = model.total.map((amount, at) => (at < cache.names.length ? amount : 0));
+  const services = cache.names.map(() => 0);
   const gpus = model.gpus?.map((gpu) => ({ ...gpu, isFree: true })) ?? null;
   const empty = { ...model, free, services, gpus, ends: [], parts: [], maintenance: null };
   const more = Array.from({ length: count }, () => ({ ...empty }));
 
-  const forecast = new Forecast(board, state.clockMs, more);
+  const forecast = new Forecast(cache, state.clockMs, more);
   forecast.bookClaims((owner) => owner !== entry);
 
-  const isNext = claimOf(entry) !== null || bookInOrder(state, board, forecast, (next) => next === entry).isReached;
-  return (isNext ? forecast.place(entry, { ...lane, running: null }, lane.together)?.startMs : undefined) ?? Infinity;
+  const isNext = claimOf(entry) !== null || bookInOrder(state, cache, forecast, (next) => next === entry).isReached;
+  return (
+    (isNext ? forecast.place(entry, { ...taskClass, running: null }, taskClass.gangSize)?.startMs : undefined) ??
+    Infinity
+  );
 }
 
 /** The template for hypothetical agents: the suitable agent that holds the most tasks. */
-function modelFor(board: SchedulerCache, lane: TaskClass): Row | undefined {
+function modelFor(cache: SchedulerCache, taskClass: TaskClass): Row | undefined {
   // More agents cannot help a request that is pinned to one agent id.
-  if (lane.sample.agentId !== undefined) return undefined;
+  if (taskClass.sample.agentId !== undefined) return undefined;
 
   let best: Row | undefined;
   let most = 0;
-  for (const row of board.rows) {
-    const tasks = Math.min(lane.entries[0]!.left, tasksOnEmpty(board, lane, row, false));
-    if (tasks <= most || !suits(lane, row)) continue;
+  for (const row of cache.rows) {
+    const tasks = Math.min(taskClass.entries[0]!.left, tasksOnEmpty(cache, taskClass, row, false));
+    if (tasks <= most || !suits(taskClass, row)) continue;
 
     best = row;
     most = tasks;
@@ -202,17 +209,17 @@ function modelFor(board: SchedulerCache, lane: TaskClass): Row | undefined {
 }
 
 /** How many requests of the same user and tier come first, and the highest priority that waits in the role. */
-function standingOf(board: SchedulerCache, entry: Entry): { behind: number; highest: number } {
+function standingOf(cache: SchedulerCache, entry: Entry): { behind: number; highest: number } {
   let behind = 0;
-  for (const { entries } of entry.lane!.claimGroup.queue.lanes)
+  for (const { entries } of entry.taskClass!.claimGroup.queue.classes)
     for (const other of entries) behind += Number(startsBefore(other, entry));
 
-  const queues = [...board.queuesOf.get(entry.client.role)!];
-  const highest = queues.reduce((most, { lanes }) => Math.max(most, lanes[0]!.sample.priority ?? 0), -Infinity);
+  const queues = [...cache.queuesOf.get(entry.client.role)!];
+  const highest = queues.reduce((most, { classes }) => Math.max(most, classes[0]!.sample.priority ?? 0), -Infinity);
   return { behind, highest };
 }
 
-function explainStart(state: AllocatorState, board: SchedulerCache, entry: Entry): ExplainedStart | null {
+function explainStart(state: AllocatorState, cache: SchedulerCache, entry: Entry): ExplainedStart | null {
   const start = startOf(state, entry);
   if (start === null) return null;
 
@@ -233,6 +240,6 @@ function explainStart(state: AllocatorState, board: SchedulerCache, entry: Entry
     agentIds: rows.map(({ agent }) => agent.id),
     waitsFor: [...last.values()].sort((a, b) => b.endMs - a.endMs),
     isAfterOthers,
-    isOverQuota: isShortOf(board, quotaRoomNow(board, entry, entry.shape, state.clockMs), entry.shape),
+    isOverQuota: isShortOf(cache, quotaRoomNow(cache, entry, entry.shape, state.clockMs), entry.shape),
   };
 }

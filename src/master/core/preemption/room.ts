@@ -98,7 +98,7 @@ export function offerRooms(
   effects: MasterEffect[],
 ): void {
   const { shortage, rooms } = preemption;
-  const { request, lane, queue } = shortage;
+  const { request, taskClass, queue } = shortage;
   const calls = state.allocator.preemption;
 
   if (request.gang === true) {
@@ -110,11 +110,11 @@ export function offerRooms(
   }
 
   const fitsOne = (room: Room): boolean => room.tasks > 1 && countTasks(request, amountsFor(room.held), 1) > 0;
-  const ready = rooms.filter((room) => isComplete(room) || (lane !== null && grown.has(room) && fitsOne(room)));
+  const ready = rooms.filter((room) => isComplete(room) || (taskClass !== null && grown.has(room) && fitsOne(room)));
   if (ready.length === 0) return;
 
   // Waiting jobs of a higher tier get the resources first. Otherwise they would at once preempt the new tasks.
-  const above = lane === null ? [] : calls.inOrder(calls.shortagesOf(shortage, queue.tier), Infinity);
+  const above = taskClass === null ? [] : calls.inOrder(calls.shortagesOf(shortage, queue.tier), Infinity);
   const higher = new Set(above.map((portion) => portion.shortage).filter((one) => one.request.gang !== true));
   for (const room of ready) {
     for (const taker of [...higher, shortage]) fillRoom(state, preemption, room, taker, effects);
@@ -131,7 +131,7 @@ function fillRoom(
 ): void {
   const calls = state.allocator.preemption;
   const isOwn = taker === preemption.shortage;
-  const hasLayout = (taker.lane?.layout ?? null) !== null;
+  const hasLayout = (taker.taskClass?.layout ?? null) !== null;
 
   for (const request of calls.requestsOf(taker)) {
     // With a layout, the size of a task depends on the agent, so leave it to the trial allocation whether it fits.
@@ -141,7 +141,7 @@ function fillRoom(
     const tasks = Math.min(fitting, isOwn ? room.tasks : allowedIn(state, room, taker, request));
     if (tasks === 0) return;
 
-    const isPart = taker.lane !== null && !hasLayout;
+    const isPart = taker.taskClass !== null && !hasLayout;
     const usable = isPart ? calls.partFor(taker, request.index, tasks, room.held) : room.held;
     const offered = offerParts(state, preemption, request, [{ room, tasks, usable }], effects);
     if (offered === 0) return;

@@ -130,7 +130,7 @@ function tasksWithRoomComing(state: MasterState, own: PreemptionState, shortage:
 /** The request's view of the agents. Tasks for which preemptions are already running count against `maxPerAgent`. */
 function viewFor({ state, preemption: own }: Search, shortage: Shortage): RequestView {
   const view = state.allocator.preemption.view(shortage, shortage.request.index);
-  if ((shortage.lane?.maxPerAgent ?? Infinity) === Infinity) return view;
+  if ((shortage.taskClass?.maxPerAgent ?? Infinity) === Infinity) return view;
 
   const rooms = runningFor(own, shortage).flatMap((one) => one.rooms);
   const roomsOn = groupBy(rooms, ({ agent }): string => agent.id);

@@ -137,7 +137,7 @@ export function preemptionReasons(
 
     // A stated request without a shortage waits behind earlier requests. A job without one fits on no agent: say
     // nothing.
-    const behind = shortages[0]?.lane === null ? 'it preempts nothing while another request comes first' : null;
+    const behind = shortages[0]?.taskClass === null ? 'it preempts nothing while another request comes first' : null;
     const text = position === null ? behind : textAt(state, own, framework, position, nowMs);
     return text === null ? [] : [{ reason: 'preemption', role, text }];
   });

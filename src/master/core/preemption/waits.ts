@@ -51,11 +51,11 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
   const starved = new Map([...own.starvedSinceMs].filter(([role]) => preempting.has(role)));
 
   for (const shortage of shortages) {
-    const { role, request, lane } = shortage;
+    const { role, request, taskClass } = shortage;
     const key = waitKey(shortage);
 
     // Do not restart the wait of jobs after a failover: their submission times still apply.
-    waiting.set(key, own.waitingSinceMs.get(key) ?? (isNewLeader && lane !== null ? -Infinity : nowMs));
+    waiting.set(key, own.waitingSinceMs.get(key) ?? (isNewLeader && taskClass !== null ? -Infinity : nowMs));
     if (!starved.has(role) && againstOtherRoles(search, shortage, request).length > 0) {
       starved.set(role, own.starvedSinceMs.get(role) ?? nowMs);
     }
