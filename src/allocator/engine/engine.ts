@@ -106,8 +106,9 @@ export interface AllocationEngine {
   /**
    * Writes two vectors into `out`: the quota consumption of the top-level role of `role`, and the free unreserved,
    * non-revocable resources of the cluster. Throws a RangeError if there is no such role or `out` is too short.
+   * Only a master needs it.
    */
-  readQuota(role: number, out: Float64Array): void;
+  readQuota?(role: number, out: Float64Array): void;
   counters(): EngineCounters;
   /** Frees the engine; every later call throws. */
   close(): void;

@@ -101,7 +101,7 @@ export class OptimisticCalls {
     const number = encoding.role(top);
     const row = new Float64Array(2 * encoding.kinds);
     program.flush();
-    program.engine.readQuota(number, row);
+    program.engine.readQuota!(number, row);
 
     const consumed = new Map(encoding.kindNames().map((name, kind) => [name, row[kind]!]));
     const free = new Map(encoding.kindNames().map((name, kind) => [name, row[encoding.kinds + kind]!]));

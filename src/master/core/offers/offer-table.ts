@@ -58,28 +58,35 @@ function count(byRole: AmountsByRole, role: string, { lots }: Resources, sign: 1
 }
 
 export function addExclusive(state: MasterState, offer: Offer): void {
-  const { framework, agent, role, resources } = offer;
+  const { framework, agent } = offer;
   state.offers.set(offer.id, offer);
   framework.offers.add(offer);
   agent.offers.add(offer);
   if (offer.isForDemand) return;
 
   state.offered.add(framework);
-  count(framework.holding.exclusive, role, resources, 1);
+  countExclusive(offer, 1);
 }
 
 export function deleteExclusive(state: MasterState, offer: Offer): void {
   const { optimistic } = state;
-  const { framework, agent, role, resources } = offer;
+  const { framework, agent } = offer;
   state.offers.delete(offer.id);
   framework.offers.delete(offer);
   agent.offers.delete(offer);
   if (framework.offers.size === 0) state.offered.delete(framework);
-  if (!offer.isForDemand) count(framework.holding.exclusive, role, resources, -1);
+  if (!offer.isForDemand) countExclusive(offer, -1);
 
   optimistic.gathered.delete(offer);
   if (optimistic.accepts.has(agent)) optimistic.changedAgents.add(agent);
   optimistic.isAnyAnswered = true;
+}
+
+function countExclusive({ framework: { holding }, role, resources }: Offer, sign: 1 | -1): void {
+  count(holding.exclusive, role, resources, sign);
+
+  const underQuota = resources.unreserved().nonRevocable();
+  if (underQuota !== resources) count(holding.outsideQuota, role, resources.minus(underQuota), sign);
 }
 
 export function addOptimistic(state: MasterState, offer: Offer): void {

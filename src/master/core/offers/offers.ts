@@ -70,7 +70,7 @@ function sendRows(state: MasterState, rows: OfferRows, effects: MasterEffect[]):
   if (unsent.length > 0) state.allocator.recoverRows(rows, unsent);
 
   for (const [parties, row] of ofHolders) {
-    for (const fragment of fragmentsIn(parties, rows.resources(row))) rescindOffer(state, fragment, effects);
+    for (const fragment of fragmentsIn(state, parties, rows.resources(row))) rescindOffer(state, fragment, effects);
 
     const resources = trimGrant(state, parties, rows.resources(row));
     if (resources.isEmpty) unsent.push(row);

@@ -106,7 +106,7 @@ export function moveLimits(state: MasterState, framework: Framework, job: string
 export function forgetEnd(state: MasterState, task: Task, hasEnded = false): void {
   const { framework, name, role, kill } = task;
   if (framework.usesQueue) {
-    // An unreachable task may return, and the place of a victim goes to its claimant.
+    // An unreachable task may return, and the place of a victim goes to its preemptor.
     const leavesPlace = hasEnded && kill?.preemption === undefined;
     state.allocator.queue.taskEnded(
       { frameworkId: framework.id, role },

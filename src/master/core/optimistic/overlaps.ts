@@ -2,16 +2,24 @@
  * A framework must be able to use all of its offers together: on each agent, and within the quota of its role. The
  * allocator counts optimistic offers as free, so this module trims new offers, and finds those that no longer fit.
  */
-import { NO_QUANTITIES, type Quantities, quantitiesToRecord } from '../../../resources/quantities.js';
+import { governed } from '../../../allocator/preemption/loads.js';
+import {
+  NO_QUANTITIES,
+  type Quantities,
+  quantitiesToRecord,
+  subtractQuantities,
+} from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
 import { topLevelRole } from '../../../resources/role-name.js';
 import { intersection } from '../../../resources/transform.js';
 import { transition } from '../flow/client-state.js';
-import { exclusiveAmounts, fitsTask, heldOptimistically, resourcesIn } from '../offers/offer-table.js';
+import { fitsTask, heldOptimistically, resourcesIn } from '../offers/offer-table.js';
 import { reoffer } from '../send.js';
 import type { Agent, Framework, MasterState, Offer } from '../state.js';
 
-/** What is free on an agent, and is kept neither for a planned start nor for the claimant of a preemption. */
+type Grantee = Pick<Offer, 'framework' | 'agent' | 'role'>;
+
+/** What is free on an agent, and is kept neither for a planned start nor for a preemptor. */
 export function availableOn({ allocator, preemption }: MasterState, agent: Agent): Resources {
   let available = allocator.optimistic.available(agent.id);
   for (const { rooms } of preemption?.running ?? []) {
@@ -49,11 +57,18 @@ export function beyondQuota(
   if (state.quotas.size === 0) return NO_QUANTITIES;
 
   const others = [...state.offered].filter((other) => other !== framework);
-  return state.allocator.optimistic.beyondQuota(role, amounts, state.quotas.keys(), [...exclusiveAmounts(others)]);
+  const returned = others.flatMap(({ id, holding }) => {
+    return [...holding.exclusive].map(([name, offered]) => ({
+      frameworkId: id,
+      role: name,
+      amounts: subtractQuantities(offered, holding.outsideQuota.get(name) ?? NO_QUANTITIES),
+    }));
+  });
+  return state.allocator.optimistic.beyondQuota(role, amounts, state.quotas.keys(), returned);
 }
 
 /** The same for the optimistic offers of a framework in all roles that share the quota of this one. */
-function heldBeyondQuota(state: MasterState, framework: Framework, role: string): Quantities {
+function heldBeyondQuota(state: MasterState, framework: Framework, role: string, except = NO_QUANTITIES): Quantities {
   if (state.quotas.size === 0) return NO_QUANTITIES;
 
   const held = new Map<string, number>();
@@ -61,7 +76,7 @@ function heldBeyondQuota(state: MasterState, framework: Framework, role: string)
     if (topLevelRole(other) !== topLevelRole(role)) continue;
     for (const [name, amount] of amounts) held.set(name, (held.get(name) ?? 0) + amount);
   }
-  return beyondQuota(state, framework, role, held);
+  return beyondQuota(state, framework, role, subtractQuantities(held, except));
 }
 
 /** The optimistic offers whose quota is taken. The caller removes each before it asks for the next. */
@@ -86,20 +101,22 @@ export function* offersBeyondQuota(state: MasterState): Generator<Offer> {
  * The optimistic offers that a grant replaces, because each is too small for a task. The tasks of others cut an agent
  * into such pieces, and many frameworks do not combine offers.
  */
-export function fragmentsIn({ framework, agent }: Pick<Offer, 'framework' | 'agent'>, granted: Resources): Offer[] {
+export function fragmentsIn(state: MasterState, { framework, agent, role }: Grantee, granted: Resources): Offer[] {
   const own = [...agent.optimisticOffers].filter((offer) => offer.framework === framework);
-  const merged = granted.minus(resourcesIn(own.filter(fitsTask)));
-  if (!granted.contains(resourcesIn(own)) || !fitsTask({ framework, resources: merged })) return [];
+  const fragments = own.filter((offer) => !fitsTask(offer));
+  if (fragments.length === 0) return [];
 
-  return own.filter((offer) => !fitsTask(offer));
+  const held = resourcesIn(own);
+  const overlaps = granted.contains(held) && !obtainable(state, agent, framework).contains(held);
+  const merged = granted.minus(held).plus(resourcesIn(fragments));
+  if (!overlaps || !fitsTask({ framework, resources: merged })) return [];
+
+  // A quota would cut the new offer down again.
+  return heldBeyondQuota(state, framework, role, governed(held)).size === 0 ? fragments : [];
 }
 
 /** The part of a grant that a framework can use beside its optimistic offers. Recovers the rest. */
-export function trimGrant(
-  state: MasterState,
-  to: Pick<Offer, 'framework' | 'agent' | 'role'>,
-  granted: Resources,
-): Resources {
+export function trimGrant(state: MasterState, to: Grantee, granted: Resources): Resources {
   const { allocator, nowMs } = state;
   const { framework, agent, role } = to;
   const recover = (resources: Resources): void => {

@@ -13,8 +13,10 @@ export type AmountsByRole = Map<string, Map<string, number>>;
 
 /** The offers of one framework. */
 export interface Holding<Offer> {
-  /** The amounts in its exclusive offers, in its optimistic offers, and the part of the latter that quotas govern. */
+  /** The amounts in its exclusive offers, and their reserved or revocable part. */
   readonly exclusive: AmountsByRole;
+  readonly outsideQuota: AmountsByRole;
+  /** The amounts in its optimistic offers, and their part that quotas govern. */
   readonly optimistic: AmountsByRole;
   readonly underQuota: AmountsByRole;
   /** When it was last seen with an old offer that its tasks fit; null: it is not known to keep offers. */
@@ -83,6 +85,7 @@ export interface OptimisticState<Agent, Framework, Offer> {
 export function newHolding<Offer>(): Holding<Offer> {
   return {
     exclusive: new Map(),
+    outsideQuota: new Map(),
     optimistic: new Map(),
     underQuota: new Map(),
     keptMs: null,
