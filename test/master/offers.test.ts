@@ -311,7 +311,7 @@ test('a framework is offered more agents after it has responded, or held its off
   world.advance(700);
   assert.deepEqual(counts(), [0, 0]);
   world.advance(160);
-  assert.deepEqual(counts(), [0, 35], 'all that are left');
+  assert.deepEqual(counts(), [16, 19], 'all that are left; the awaited framework keeps its half');
 });
 
 test('a framework has responded when it declines its latest offers before older ones', () => {

@@ -79,8 +79,8 @@ function open(state: MasterState, recipient: Recipient): void {
     recipient.maxEvent = maxEvent * GROWTH < state.flow.first * WINDOW_END ? maxEvent * GROWTH : Infinity;
   }
 
-  recipient.filledMs = null;
   enter(state, recipient, 'open', Infinity);
+  recipient.filledMs = null;
 }
 
 function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: Recipient['state'], untilMs: number): void {
@@ -88,7 +88,10 @@ function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: Recipie
 
   if (next === 'open' && recipient.state !== 'open') {
     flow.opened.add(recipient);
-    flow.dueMs = Math.min(flow.dueMs, nowMs);
+
+    // An idle client that has had all there was can wait for the next cycle.
+    const mayLack = recipient.state !== 'holding' || recipient.filledMs !== null || isBusy(recipient.history, nowMs);
+    if (mayLack) flow.dueMs = Math.min(flow.dueMs, nowMs);
   } else if (untilMs !== Infinity && untilMs !== recipient.untilMs) {
     flow.timeouts.push({ atMs: untilMs, recipient });
     flow.dueMs = Math.min(flow.dueMs, untilMs);
