@@ -210,8 +210,8 @@ function retry(state: ControllerState, job: Job, effects: ControllerEffects): Re
   if (stopped === true && !isIdle(job)) return conflict(`job ${spec.name} is stopping; retry it when it has ended`);
   if (failed.length === 0 && missing <= 0) return conflict(`no instance of job ${spec.name} has failed`);
   // The instances of one run work on one set of results.
-  const isOutdated = stopped === true && Object.values(job.stored.inputs ?? {}).some(({ used }) => !used);
-  if (job.instances.size === job.counts.stopped || isOutdated) return restart(state, job, effects);
+  const isStale = stopped === true && Object.values(job.stored.inputs ?? {}).some(({ used }) => !used);
+  if (job.instances.size === job.counts.stopped || isStale) return restart(state, job, effects);
   const unmet = unmetCondition(state, job);
   if (unmet !== null) return conflict(`job ${spec.name} ${unmet}`);
   changeSpec(state, job, spec);
