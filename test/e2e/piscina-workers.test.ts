@@ -187,7 +187,7 @@ test('decorators get the metadata that they get in the program, and in a module 
       "extends": "./base", "compilerOptions": { "lib": ["es5"], "types": [], "noEmit": true }, }`,
     'typed/kind.ts': 'export enum Kind { A }',
     'typed/work.ts': `import { Kind } from './kind'; const types: string[] = [];
-      (Reflect as any).metadata = (_: string, type: any) => () => void types.push(type.name);
+      Reflect['metadata'] = (_: string, type: { name: string }) => () => void types.push(type.name);
       function field(_target: object, _name: string) {}
       export class Row { @field name!: string; @field kind!: Kind; }
       export const work = () => types;`,

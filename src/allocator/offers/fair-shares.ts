@@ -1,5 +1,5 @@
 /** The shares of clients that have open offers. */
-import { NO_QUANTITIES, type Quantities } from '../../resources/quantities.js';
+import { NO_QUANTITIES, type Quantities, subtractQuantities } from '../../resources/quantities.js';
 import { topLevelRole } from '../../resources/role-name.js';
 import type { Client } from '../model.js';
 import type { TreeNode } from '../roles/sorter-tree.js';
@@ -26,7 +26,7 @@ export interface FairShare {
 }
 
 /** Parts of the cluster: what the tasks of a client use, and what its weight gives it. */
-interface Standing {
+interface Usage {
   readonly used: number;
   readonly entitled: number;
 }
@@ -71,10 +71,10 @@ export function fairShares(
   open: Iterable<OpenOffers>,
 ): FairShare[] {
   const offered = sumsByClient(state, open);
-  const rivals = [...new Set([...holders.map(({ client }) => client), ...waiting])];
-  const entitled = entitlements(state, [...new Set([...rivals, ...others])]);
-  const standings = rivals.map((client, at): Standing => {
-    const tasks = without(heldByNode(state, client.node), offered.get(client) ?? NO_QUANTITIES);
+  const competitors = [...new Set([...holders.map(({ client }) => client), ...waiting])];
+  const entitled = entitlements(state, [...new Set([...competitors, ...others])]);
+  const usages = competitors.map((client, at): Usage => {
+    const tasks = subtractQuantities(heldByNode(state, client.node), offered.get(client) ?? NO_QUANTITIES);
     return { used: dominantShare(state, tasks), entitled: entitled[at]! };
   });
 
@@ -91,16 +91,16 @@ export function fairShares(
   });
 
   const waiters = new Set(waiting);
-  const levels = standings.filter((_, at) => waiters.has(rivals[at]!)).map(levelOf);
+  const levels = usages.filter((_, at) => waiters.has(competitors[at]!)).map(levelOf);
   const fairLevel = levels.reduce((a, b) => Math.max(a, b), 1);
   const filledLevel = fill(
-    standings,
+    usages,
     measures.reduce((sum, { kept }) => sum + kept, 0),
   );
-  const isContested = standings.slice(holders.length).some((standing) => levelOf(standing) < filledLevel);
+  const isContested = usages.slice(holders.length).some((usage) => levelOf(usage) < filledLevel);
 
   return measures.map(({ resource, total, optimisticMilli }, at) => {
-    const upTo = (level: number): number => Math.round((level * standings[at]!.entitled - standings[at]!.used) * total);
+    const upTo = (level: number): number => Math.round((level * usages[at]!.entitled - usages[at]!.used) * total);
     return {
       resource,
       optimisticMilli,
@@ -110,19 +110,19 @@ export function fairShares(
   });
 }
 
-function levelOf({ used, entitled }: Standing): number {
+function levelOf({ used, entitled }: Usage): number {
   return used / entitled;
 }
 
 /** Progressive filling: the level that the lowest clients reach if they get this part of the cluster. */
-function fill(standings: readonly Standing[], part: number): number {
+function fill(usages: readonly Usage[], part: number): number {
   let used = part;
   let entitled = 0;
-  for (const standing of standings.toSorted((a, b) => levelOf(a) - levelOf(b))) {
-    if (levelOf(standing) * entitled > used) break;
+  for (const usage of usages.toSorted((a, b) => levelOf(a) - levelOf(b))) {
+    if (levelOf(usage) * entitled > used) break;
 
-    used += standing.used;
-    entitled += standing.entitled;
+    used += usage.used;
+    entitled += usage.entitled;
   }
   return used / entitled;
 }
@@ -132,17 +132,13 @@ function dominantResource(state: AllocatorState, task: Quantities): string {
   return largest?.[0] ?? 'cpus';
 }
 
-function without(amounts: Quantities, part: Quantities): Quantities {
-  return new Map([...amounts].map(([name, amount]) => [name, Math.max(0, amount - (part.get(name) ?? 0))]));
-}
-
 /** Calls `visit` while the sorters do not count the part of open offers that no task could use. */
 export function withoutLeftovers(state: AllocatorState, open: Iterable<OpenOffers>, visit: () => void): void {
   const { encoding, program } = state;
   const noQuota = new Float64Array(encoding.kinds);
   const leftovers = [...sumsByClient(state, open)].map(([client, offered]) => {
     const held = heldByNode(state, client.node);
-    return { client, vector: encoding.vector(without(held, countedPart(state, held, offered))) };
+    return { client, vector: encoding.vector(subtractQuantities(held, countedPart(state, held, offered))) };
   });
 
   for (const { client, vector } of leftovers) program.hold(client.index, 0, -1, vector, noQuota);

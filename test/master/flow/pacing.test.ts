@@ -144,7 +144,7 @@ test('why begins with the pacing while a response is on its way, and names the f
   assert.match(why(world, 'idle'), /the master filters agents that it has declined/);
 });
 
-test('with the default budget, each of many frameworks gets an event in every interval', () => {
+test('the default budget refills the buckets of 2,000 clients for an event within an interval', () => {
   const world = cluster(1, {});
   const { budget } = world.state.flow;
   budget.resize(world.nowMs, 5000, 2000);
@@ -168,8 +168,8 @@ test('a framework that uses offers never pauses', () => {
   }
 });
 
-for (const rival of ['revives', 'states demand']) {
-  test(`a slow framework keeps its share beside a quick one that ${rival}`, () => {
+for (const competitor of ['revives', 'states demand']) {
+  test(`a slow framework keeps its share beside a quick one that ${competitor}`, () => {
     const world = cluster(60, { weights: [{ role: 'prod', weight: 3 }] });
     const [prod, dev] = Object.entries({ prod: 700, dev: 1 }).map(([role, delayMs]) => {
       const peer = world.framework({ role, capabilities: [{ type: 'DEMAND' }] }).send({ type: 'SUPPRESS' });
@@ -181,7 +181,7 @@ for (const rival of ['revives', 'states demand']) {
     prod.peer.send({ type: 'REVIVE' });
     world.play(50);
     const demand = { dev: [{ resources: { cpus: 4, mem: 4096 }, count: 60 }] };
-    dev.peer.send(rival === 'revives' ? { type: 'REVIVE' } : { type: 'REVIVE', demand });
+    dev.peer.send(competitor === 'revives' ? { type: 'REVIVE' } : { type: 'REVIVE', demand });
     world.play(3000);
 
     assert.equal(prod.times.length + dev.times.length, 60);

@@ -32,7 +32,7 @@ interface Party {
   /** The client of a leaf in a framework sorter; null for a role. */
   readonly client: Client | null;
   /** The siblings that are or contain a competitor, among the first `examined` ones. */
-  readonly rivals: Party[];
+  readonly competingSiblings: Party[];
   examined: number;
 }
 
@@ -105,16 +105,16 @@ export class Competitors {
 
   /**
    * Adds up the deficit until it `isLarge`: the part of the cluster that competitors need to catch up after a start of
-   * this share. A rival is left out unless one of its competitors `counts`.
+   * this share. A sibling is left out unless one of its competitors `counts`.
    */
   private hasDeficit(entry: Entry, share: number, isLarge: (deficit: number) => boolean, counts?: ClientTest): boolean {
     let deficit = 0;
     for (const node of pathOf(this.state, entry.client)) {
       const own = this.partyOf(node, entry.client);
-      for (let at = 0; at < own.rivals.length || this.findRival(own); at++) {
-        const rival = own.rivals[at]!;
-        const part = deficitOf(rival, own, entry, share / own.weight);
-        if (part === 0 || (counts !== undefined && !this.hasCompetitor(rival.node, rival.client, counts))) continue;
+      for (let at = 0; at < own.competingSiblings.length || this.findCompetingSibling(own); at++) {
+        const sibling = own.competingSiblings[at]!;
+        const part = deficitOf(sibling, own, entry, share / own.weight);
+        if (part === 0 || (counts !== undefined && !this.hasCompetitor(sibling.node, sibling.client, counts))) continue;
 
         deficit += part;
         if (isLarge(deficit)) return true;
@@ -123,7 +123,7 @@ export class Competitors {
     return false;
   }
 
-  /** An upper bound of the deficit, which reads no rival: all siblings compete, and have the share 0. */
+  /** An upper bound of the deficit, which reads no sibling: it assumes that all compete, and have the share 0. */
   private deficitAtMost({ client, record }: Entry, share: number): number {
     const { rerankedRoles, roleSorter, settings } = this.state;
     const { role } = client;
@@ -157,8 +157,8 @@ export class Competitors {
     return filters.clientsRefusing(agent, withheld === undefined ? agent.available : agent.available.minus(withheld));
   }
 
-  /** Adds the next rival, if any. They are in the order of names: a sum must not depend on the numbers of clients. */
-  private findRival(own: Party): boolean {
+  /** Adds the next one, if any. They are in the order of names: a sum must not depend on the numbers of clients. */
+  private findCompetingSibling(own: Party): boolean {
     const siblings = own.node.parent!.children;
     while (own.examined < siblings.length) {
       const node = siblings[own.examined++]!;
@@ -167,7 +167,7 @@ export class Competitors {
       const client = own.client && this.state.frameworks.get(node.name)!.clients.get(own.client.role.name)!;
       if (!this.hasCompetitor(node, client, ANY_CLIENT)) continue;
 
-      own.rivals.push(this.partyOf(node, client));
+      own.competingSiblings.push(this.partyOf(node, client));
       return true;
     }
     return false;
@@ -191,7 +191,14 @@ export class Competitors {
     if (party === undefined) {
       const client = owner?.node === node ? owner : null;
       const weight = client === null ? weightOf(this.state, node) : 1;
-      party = { node, share: shareOfNode(this.state, node, weight), weight, client, rivals: [], examined: 0 };
+      party = {
+        node,
+        share: shareOfNode(this.state, node, weight),
+        weight,
+        client,
+        competingSiblings: [],
+        examined: 0,
+      };
       this.parties.set(node, party);
     }
     return party;
@@ -214,16 +221,16 @@ function isAtLimit(state: AllocatorState, client: Client): boolean {
 }
 
 /**
- * The fraction of the cluster that `rival` needs to catch up with `own`, whose share is about to rise by `growth`.
+ * The fraction of the cluster that `sibling` needs to catch up with `own`, whose share is about to rise by `growth`.
  * Within a role, the priority of a queued request counts before shares.
  */
-function deficitOf(rival: Party, own: Party, { client, record }: Entry, growth: number): number {
-  const deficitAt = (lead: number): number => (lead < 0 ? 0 : (lead + growth) * rival.weight);
-  if (rival.client === null || !isQueued(record)) return deficitAt(own.share - rival.share);
+function deficitOf(sibling: Party, own: Party, { client, record }: Entry, growth: number): number {
+  const deficitAt = (lead: number): number => (lead < 0 ? 0 : (lead + growth) * sibling.weight);
+  if (sibling.client === null || !isQueued(record)) return deficitAt(own.share - sibling.share);
 
   const { priority = 0, queued } = record;
-  if (rival.client.priority > priority) return 1;
-  if (rival.client.priority < priority || queued.isService) return 0;
+  if (sibling.client.priority > priority) return 1;
+  if (sibling.client.priority < priority || queued.isService) return 0;
 
-  return deficitAt(withoutRank(own.share, client) - withoutRank(rival.share, rival.client));
+  return deficitAt(withoutRank(own.share, client) - withoutRank(sibling.share, sibling.client));
 }

@@ -6,7 +6,7 @@
  *      ▲                                                   │
  *      └──────────── it has the tokens for an event ───────┘
  *
- * A client that sits on exclusive offers is `holding` instead of open, and gets further ones at ticks, as in Mesos.
+ * A client with unanswered exclusive offers is `holding` instead of open, and gets further ones at ticks, as in Mesos.
  * `paused` (whole-events.ts) and `at-quota` (optimistic/overlaps.ts) interrupt any state until their timeout, or until
  * the client uses an offer. A REVIVE ends every state.
  */
@@ -101,7 +101,7 @@ function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: Recipie
   recipient.untilMs = untilMs;
 }
 
-/** Whether only the budget, or a pending response, can keep offers from a client. */
+/** Whether a cycle may raise the client's limit: it is not paused, at its quota, or removed. */
 export function isEligible({ state }: Recipient): boolean {
   return state === 'open' || state === 'awaiting' || state === 'throttled' || state === 'holding';
 }
@@ -114,6 +114,11 @@ export function mayOverdraw({ nowMs, allocator }: MasterState, recipient: Recipi
   return nowMs - recipient.sinceMs >= allocator.steering.intervalMs;
 }
 
+/** How many offers a client may get now, without an overdraft. */
+export function eventLimit({ state, maxEvent }: Recipient, tokens: number): number {
+  return state === 'open' ? Math.min(maxEvent, Math.floor(tokens)) : 0;
+}
+
 function updateLimits(state: MasterState, recipient: Recipient, tokens: number): void {
   const { flow, nowMs, allocator } = state;
   const { depth, leastEvent } = flow.budget;
@@ -122,7 +127,7 @@ function updateLimits(state: MasterState, recipient: Recipient, tokens: number):
 
   const isSolvent = isWanting || tokens + depth >= leastEvent;
   const hasOverdraft = !isOpen && isEligible(recipient) && isSolvent && mayOverdraw(state, recipient);
-  const room = isOpen ? Math.min(recipient.maxEvent, Math.floor(tokens)) : 0;
+  const room = eventLimit(recipient, tokens);
   const overdraft = hasOverdraft ? Math.max(leastEvent, Math.floor(tokens)) : 0;
   allocator.steering.setLimits(recipient.client, recipient.state === 'removed' ? Infinity : room, overdraft);
 

@@ -2,7 +2,7 @@
 import type { AgentSet } from '../../../allocator/engine/agent-set.js';
 import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
 import type { MasterState } from '../state.js';
-import { transition } from './client-state.js';
+import { eventLimit, transition } from './client-state.js';
 import type { Recipient } from './records.js';
 
 interface OffersEvent {
@@ -22,9 +22,8 @@ export class Events {
   of(recipient: Recipient): OffersEvent {
     let event = this.byRecipient.get(recipient);
     if (event === undefined) {
-      const { state, maxEvent, bucket } = recipient;
-      const tokens = this.state.flow.budget.base === Infinity ? Infinity : Math.floor(bucket.tokens);
-      event = { allowed: state === 'open' ? Math.min(maxEvent, tokens) : 0, offered: 0, paid: 0 };
+      const tokens = this.state.flow.budget.base === Infinity ? Infinity : recipient.bucket.tokens;
+      event = { allowed: eventLimit(recipient, tokens), offered: 0, paid: 0 };
       this.byRecipient.set(recipient, event);
     }
     return event;

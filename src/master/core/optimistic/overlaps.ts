@@ -4,6 +4,7 @@
  */
 import { governed } from '../../../allocator/preemption/loads.js';
 import {
+  addQuantities,
   NO_QUANTITIES,
   type Quantities,
   quantitiesToRecord,
@@ -71,10 +72,9 @@ export function beyondQuota(
 function heldBeyondQuota(state: MasterState, framework: Framework, role: string, except = NO_QUANTITIES): Quantities {
   if (state.quotas.size === 0) return NO_QUANTITIES;
 
-  const held = new Map<string, number>();
+  let held = NO_QUANTITIES;
   for (const [other, amounts] of framework.holding.underQuota) {
-    if (topLevelRole(other) !== topLevelRole(role)) continue;
-    for (const [name, amount] of amounts) held.set(name, (held.get(name) ?? 0) + amount);
+    if (topLevelRole(other) === topLevelRole(role)) held = addQuantities(held, amounts);
   }
   return beyondQuota(state, framework, role, subtractQuantities(held, except));
 }
