@@ -34,7 +34,8 @@ export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
 }
 
 /**
- * Converts the promised starts and holds in snapshots of 0.1 to claims, which choose their agents in the first pass.
+ * Release 0.1 had no claims: its snapshots have promised starts, and requests for which resources were held. Converts
+ * both to claims, which choose their agents in the first pass.
  */
 function claimsOfRelease({ starts, queues = [] }: PlanSnapshot, nowMs: number): ClaimSnapshot[] {
   const unplaced = { parts: [], fromMs: null, isPromised: false, lacksQuota: false, revisedMs: null };

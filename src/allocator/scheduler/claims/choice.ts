@@ -12,7 +12,10 @@ import { addClaim, endClaim, hasParts, newClaim, takeAgents } from './claims.js'
 import { updateLending } from './lending.js';
 import { LATE_MS, placementsOf, type Search, type TimeSlot, soonestSlots, visitSlots } from './soonest.js';
 
-/** At this age, a claim with an unknown start also holds a second agent. It swaps that whenever its age doubles. */
+/**
+ * Once a claim with an unknown start is this old, it also holds a second agent as an alternative. It chooses another
+ * second agent whenever its age doubles.
+ */
 const SECOND_AGENT_MS = 15_000;
 
 /**
@@ -35,7 +38,10 @@ export function mayClaim(state: AllocatorState, cache: SchedulerCache, taskClass
   return hasRoom(cache, taskClass) && fitsQuotaBesideServices(state, cache, taskClass);
 }
 
-/** Whether the task class may use reserved resources, which quota limits count whether they are used or not. */
+/**
+ * Whether the task class may use reserved resources. Using them takes no further quota, because reservations count
+ * against the limit even while they are idle.
+ */
 export function hasReservations(cache: SchedulerCache, taskClass: TaskClass): boolean {
   return cache.reservedRows > 0 && cache.rows.some((row) => poolsFor(cache, taskClass, row).length > 1);
 }
@@ -98,7 +104,10 @@ function secondAgent(cache: SchedulerCache, search: Search, { sinceMs }: Claim, 
   return others.length === 0 ? [] : [{ row: others[doublings % others.length]!, tasks: 1 }];
 }
 
-/** When quota allows the claim's start. Claims made after its promise cannot delay it: they have left quota for it. */
+/**
+ * When quota allows the claim's tasks to start. Other claims cannot push that time past the claim's current start:
+ * those made later had to leave quota for this one.
+ */
 function quotaStartOf(cache: SchedulerCache, { owner, fromMs }: Claim, shape: Shape, nowMs: number): number {
   if (cache.quotas.size === 0) return 0;
 

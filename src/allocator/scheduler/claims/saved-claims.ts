@@ -21,7 +21,10 @@ export function saveClaims({ scheduler }: AllocatorState): readonly ClaimSnapsho
   }));
 }
 
-/** A claim whose request no longer waits is dropped. One whose agents are gone or taken chooses again. */
+/**
+ * Restores saved claims, except those whose request no longer waits. If an agent of a claim is gone or has another
+ * claim, the claim must choose its agents again.
+ */
 export function restoreClaims(
   { agents }: AllocatorState,
   cache: SchedulerCache,

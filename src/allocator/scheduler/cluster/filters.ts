@@ -97,7 +97,10 @@ export function usableAt(row: Row, at: number, taskClass: TaskClass, nowMs: numb
   return amount;
 }
 
-/** How many tasks of the class's first request can start on an agent now. `quotaRoom` follows `Shape.kinds`. */
+/**
+ * How many tasks of the class's first request can start on an agent now. `quotaRoom` has the amounts that quota still
+ * allows, in the order of `Shape.kinds`; null: no restriction.
+ */
 export function tasksNow(
   cache: SchedulerCache,
   taskClass: TaskClass,
@@ -230,7 +233,7 @@ export function competes(cache: SchedulerCache, first: TaskClass, second: Shape,
   return roomOn(cache, first, row) > 0 && !lacksSpecial(cache, first, row, 1, second);
 }
 
-/** The score of an agent for a service; the lowest is best. Agents that it avoids come last. */
+/** The score of an agent for a service: its number of instances there. The lowest wins; avoided agents come last. */
 export function spreadScore(taskClass: TaskClass, { agent: { id } }: Row): number {
   return (taskClass.avoided.has(id) ? 2 ** 30 : 0) + (taskClass.running!.get(id) ?? 0);
 }

@@ -47,7 +47,7 @@ export function headroomOf({ quotas }: SchedulerCache, kind: number, except?: st
   return headroom;
 }
 
-/** The total resources that these placements take. The result follows `Shape.kinds`. */
+/** The total resources that these placements take, in the order of `Shape.kinds`. */
 export function amountsOn(cache: SchedulerCache, shape: Shape, placements: readonly Placement[]): number[] {
   return shape.amounts.map((_, at) => {
     return placements.reduce((sum, { row, tasks }) => sum + needOn(cache, shape, row, at, tasks), 0);
@@ -61,7 +61,10 @@ export function smallestFirst(cache: SchedulerCache, shape: Shape, rooms: readon
   return sized.map(({ room }) => room);
 }
 
-/** The resources of one task or one gang, following `Shape.kinds`. A layout is assumed to get the smallest agents. */
+/**
+ * The resources of one task or one gang, in the order of `Shape.kinds`. A request for whole agents is assumed to get
+ * the smallest ones.
+ */
 export function startAmounts(cache: SchedulerCache, shape: Shape): readonly number[] {
   const { layout, amounts, least, gangSize } = shape;
   if (layout === null) return gangSize === 1 ? amounts : amounts.map((amount) => amount * gangSize);
@@ -134,7 +137,8 @@ export function quotaRoomOf(cache: SchedulerCache, shape: Shape, claims: readonl
 export function quotaRoomNow(cache: SchedulerCache, entry: Entry, shape: Shape, nowMs: number): number[] | null {
   if (cache.quotas.size === 0) return null;
 
-  // Once its own claim is due, the request ignores other claims: all starts since have left quota for it.
+  // Once its own claim is due, the request ignores other claims. Every task that started after the claim was made had
+  // to leave quota for this request.
   const own = entry.taskClass?.claimGroup.claim;
   const isDue = own?.owner === entry && own.fromMs <= nowMs;
   return quotaRoomOf(cache, shape, isDue ? [] : claimsOnQuota(cache, entry, nowMs, shape.durationMs));

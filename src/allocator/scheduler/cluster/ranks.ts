@@ -16,7 +16,7 @@ const WEIGHTS: ReadonlyMap<string, number> = new Map([
 /** Scale for fixed-point fractions. Unlike floating-point sums, integer sums do not depend on the order of terms. */
 const PARTS = 2 ** 40;
 
-/** The id is the last tie-breaker, because it depends on the order of registration. */
+/** The key that orders agents of equal scarcity. The id comes last, since it depends on the order of registration. */
 export function sortKeyOf({ hostname, total, attributes, id }: AgentRecord): string {
   return [naturalKey(hostname), total.toString(), JSON.stringify(attributes), naturalKey(id)].join(' ');
 }

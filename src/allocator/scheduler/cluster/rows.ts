@@ -57,7 +57,8 @@ export function readRow(state: AllocatorState, cache: SchedulerCache, row: Row):
   if (cache.quotas.size > 0 || row.uses.length > 0) row.uses = usesOf(cache, agent);
   addToSums(cache, row, 1);
 
-  // Even a new service can let a request fit: "the whole agent" means all that services leave, which is now less.
+  // Even a new service can let a request fit. A request for a whole agent needs all that services do not use, so its
+  // need shrinks when a service starts.
   const isOpened = change !== 'amounts' || row.free.some((amount, at) => amount > before[at]!);
   if (isOpened || row.gpus !== gpusBefore) cache.opened.add(row);
   return change;

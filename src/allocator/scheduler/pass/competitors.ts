@@ -52,7 +52,8 @@ export class Competitors {
   }
 
   /**
-   * Whether starting these tasks would leave too little for competitors to catch up. `amounts` follows `Shape.kinds`.
+   * Whether starting these tasks would leave too little for competitors to catch up. `amounts` has the resources of the
+   * tasks, in the order of `Shape.kinds`.
    */
   comeBefore(entry: Entry, amounts: readonly number[], placements: readonly Placement[]): boolean {
     if (this.isEmpty) return false;
@@ -66,14 +67,16 @@ export class Competitors {
     if (!leavesLessThan(this.deficitAtMost(entry, share))) return false;
     if (!this.hasDeficit(entry, share, leavesLessThan)) return false;
 
-    // Filters are read only for a start that would wait otherwise. The cycle skips clients that decline the agents.
+    // Count again without the competitors whose offer filters refuse all these agents: the allocation cycle would skip
+    // them. This test comes last, so that filters are read only if the start would otherwise be deferred.
     const refusing = placements.map(({ row }) => this.clientsRefusing(row));
     const mayAccept: ClientTest = ({ index }) => !refusing.every((clients) => clients.has(index));
     return this.hasDeficit(entry, share, leavesLessThan, mayAccept);
   }
 
   /**
-   * Whether a client that ranks behind the class's first request has just launched a task on an agent that suits it.
+   * Whether a competitor has overtaken the class's first request since the last complete pass. That means the
+   * competitor comes later in fair-share order, but has launched a task on an agent that the request could use.
    */
   haveOvertaken(taskClass: TaskClass): boolean {
     const { state, cache } = this;
@@ -88,7 +91,7 @@ export class Competitors {
     return false;
   }
 
-  /** Whether any competitor has a deficit once the request's share has grown by `share`, which may be 0. */
+  /** Whether any competitor would need resources to catch up if the request's share grew by `share` (may be 0). */
   areBehind(entry: Entry, share: number): boolean {
     return !this.isEmpty && this.hasDeficit(entry, share, (deficit) => deficit > 0);
   }
@@ -104,8 +107,9 @@ export class Competitors {
   }
 
   /**
-   * Adds up the deficit until it `isLarge`: the part of the cluster that competitors need to catch up after a start of
-   * this share. A sibling is left out unless one of its competitors `counts`.
+   * Whether the deficit satisfies `isLarge`. The deficit is the fraction of the cluster that competitors need to catch
+   * up after the request's share has grown by `share`. It is summed over the siblings of the request's client and roles
+   * in the sorter tree. With `counts`, a sibling must contain a competitor that passes this test.
    */
   private hasDeficit(entry: Entry, share: number, isLarge: (deficit: number) => boolean, counts?: ClientTest): boolean {
     let deficit = 0;
@@ -123,12 +127,13 @@ export class Competitors {
     return false;
   }
 
-  /** An upper bound of the deficit, which reads no sibling: it assumes that all compete, and have the share 0. */
+  /** A cheap upper bound of the deficit (see `hasDeficit`). It assumes that every sibling competes and has share 0. */
   private deficitAtMost({ client, record }: Entry, share: number): number {
     const { rerankedRoles, roleSorter, settings } = this.state;
     const { role } = client;
     const mayBeOutranked = role.hasPriorities || rerankedRoles.has(role) || (record.priority ?? 0) < 0;
-    // Under H-DRF, a share without its open offers can be negative.
+    // There is no bound if priorities may override shares. Nor is there one under hierarchical DRF, where a share can
+    // be negative once unanswered offers are discounted.
     if (mayBeOutranked || settings.roleSorter === 'hdrf') return Infinity;
 
     let deficit = 0;
@@ -157,7 +162,10 @@ export class Competitors {
     return filters.clientsRefusing(agent, withheld === undefined ? agent.available : agent.available.minus(withheld));
   }
 
-  /** Adds the next one, if any. They are in the order of names: a sum must not depend on the numbers of clients. */
+  /**
+   * Appends the next competing sibling to `own.competingSiblings`; false if none is left. Siblings are examined in the
+   * order of their names, so that the sum of their deficits does not depend on the indexes of clients.
+   */
   private findCompetingSibling(own: Party): boolean {
     const siblings = own.node.parent!.children;
     while (own.examined < siblings.length) {
@@ -173,7 +181,7 @@ export class Competitors {
     return false;
   }
 
-  /** Whether a node is, or contains, a competitor that `counts`. `owner` is null for a role. */
+  /** Whether a node is or contains a competitor that passes `counts`. `owner` is the node's client; null for a role. */
   private hasCompetitor(node: TreeNode, owner: Client | null, counts: ClientTest): boolean {
     if (owner !== null) return competes(this.state, owner) && counts(owner);
     if (node.state === NodeState.INTERNAL)

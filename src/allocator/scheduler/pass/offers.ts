@@ -173,7 +173,8 @@ export class Starts {
       ...row.parts.map(({ claim, kept }) => needOf(claim.owner, kept)),
     ];
 
-    // A stated demand cannot name the ports that it needs, so it is also offered those that jobs may need later.
+    // Leave out the fixed ports of all jobs only in an offer for a job. A framework cannot name port numbers in its
+    // stated demand, and might need one of these.
     const anywhere = isQueued(entry.record) ? this.state.scheduler.queues.fixedPorts.keys() : [];
     const fixed = [...here.flatMap((need) => need.fixed), ...anywhere];
     const any = here.reduce((sum, need) => sum + need.any, 0);

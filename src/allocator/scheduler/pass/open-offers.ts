@@ -55,8 +55,9 @@ export function addOpenOffers(state: AllocatorState, offers: Iterable<OpenOffers
 }
 
 /**
- * The part of `held` that counts for a share. Its `offered` part counts only as far as tasks could use it: with its
- * smallest fraction of cpus, memory and any other resource that the running tasks use, such as GPUs.
+ * The part of `held` that counts for a share. Resources of running tasks count in full, `offered` ones only as far as
+ * tasks could use them. For example, offers of 1 % of the cluster's cpus and 50 % of its memory count as 1 % of each.
+ * The minimum is taken over cpus, memory and any other resource that the running tasks use, such as GPUs.
  */
 export function countedPart({ totals }: AllocatorState, held: Quantities, offered: Quantities): Quantities {
   const counted = new Map([...held].map(([name, amount]) => [name, amount - (offered.get(name) ?? 0)]));

@@ -65,8 +65,8 @@ export class PassedOver {
 
   /**
    * Protects passed-over requests from the allocation cycle, which would hand out freed resources piece by piece. A
-   * request gets a claim if no competitor ranks before it. It also gets one if a competitor behind it has launched a
-   * task, which shows that those before it had no use for the resources.
+   * request gets a claim if no competitor precedes it in fair-share order. It also gets one if a later competitor has
+   * launched a task: that shows that the earlier competitors had no use for the resources.
    */
   claimBeforeCycle(competitors: Competitors): void {
     this.claimFor((taskClass) => {

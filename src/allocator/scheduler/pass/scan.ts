@@ -74,7 +74,7 @@ export class Scan {
     }
     this.passed.claimBeforeCycle(this.competitors);
 
-    // If the scan has skipped some classes, the next scan must still try them on the agents that were opened.
+    // If this scan has skipped some classes, the next must still try them on the agents where resources became free.
     const hasSkipped = end === 'cut' || end === 'deferred';
     if (hasSkipped) {
       for (const row of cache.opened) opened.add(row);
@@ -192,8 +192,8 @@ export class Scan {
     const { scheduler, clockMs } = this.state;
     const { owner, sinceMs, parts } = claim;
 
-    // The claim has overtaken a framework with a lower or equal share. To let that one catch up, the role gets no new
-    // promise for as long as the claim has lasted.
+    // If the claim has overtaken a framework with a lower or equal share, let that framework catch up: the claim's role
+    // gets no new promise for as long as the claim has lasted.
     if (this.competitors.areBehind(owner, share)) {
       scheduler.cooldowns.set(owner.client.role.name, clockMs + (clockMs - sinceMs));
     }

@@ -9,7 +9,9 @@ import { Candidates } from './candidates.js';
 
 const NOWHERE: readonly Placement[] = [];
 
-/** If less than this fraction of the rows is opened, sorting them is cheaper than filtering the sorted list of all. */
+/**
+ * If `SchedulerCache.opened` has less than this fraction of the rows, sorting it is cheaper than filtering all rows.
+ */
 const FEW_ROWS = 0.1;
 
 /**

@@ -66,7 +66,7 @@ export function dominantShare(
   return share;
 }
 
-/** The dominant share of the tasks that start. `amounts` follows `Shape.kinds`. */
+/** The dominant share of the tasks that start. `amounts` has their resources, in the order of `Shape.kinds`. */
 export function shareOfStart(
   state: AllocatorState,
   { names }: SchedulerCache,

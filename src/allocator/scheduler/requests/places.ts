@@ -41,9 +41,9 @@ export function placesAfterEnd(
 }
 
 /**
- * Merges the scheduler's places with those in an updated request. The framework's count only for ends that the
- * scheduler has not seen, such as those before a failover. `launched` counts the launches since the last update, by
- * agent.
+ * Merges the scheduler's places (`former`) with those in the framework's updated request (`stated`). The scheduler's
+ * take precedence. A stated place is used only if the scheduler has not seen the task end, as after a failover.
+ * `launched` counts the launches since the last update, by agent.
  */
 export function placesAfterRequest(former: Places, stated: QueueFields, launched: Map<string, number>): Places {
   const { keptOn, keptFor = [], runningTasks = [] } = stated;

@@ -46,8 +46,8 @@ export interface QueueFields {
   /** Agents that are used only if no other agent could run a task. */
   readonly avoided: readonly string[];
   /**
-   * Agents on which tasks have failed, oldest failure first. They are avoided; if none else is left, the oldest is
-   * used.
+   * Agents on which tasks have failed, oldest failure first. They are avoided. If no other agent could run a task, the
+   * agent with the oldest failure is used.
    */
   readonly failedOn: readonly string[];
   readonly excluded: readonly string[];

@@ -124,7 +124,8 @@ export function* explainPlan(
 }
 
 /**
- * The lengths of the longest backfill gaps, before claims or maintenance, that the task would fit if it were shorter.
+ * The shorter durations with which a task could start now, because it would end before a claim or a maintenance window
+ * begins. Returns the longest few.
  */
 function gapsFor(cache: SchedulerCache, taskClass: TaskClass, nowMs: number): number[] {
   const gaps = new Set<number>();
