@@ -43,7 +43,7 @@ export interface Client {
   /** The client's priority within its role; the highest comes first. */
   readonly priority: number;
   readonly lengths: TaskLengths;
-  /** The number of its known tasks. It stands in for the allocator's count of grants, which breaks ties of shares. */
+  /** The number of the client's known tasks. It breaks ties between equal shares, as grants do in the allocator. */
   readonly launches: number;
   /** The tasks that the client is expected to submit. They have the size of the last element of `needs`. */
   readonly arrivals: readonly Arrival[];
@@ -77,7 +77,9 @@ const CLIENTS_PER_STEP = 20;
 /** The most ended tasks that are sampled over all frameworks. Each framework contributes its latest. */
 const MAX_ENDED = 100_000;
 
-/** The most run-time distributions that are kept. Beyond that, a task size shares that of its framework or role. */
+/**
+ * The most run-time distributions that are kept. Further task sizes use the distribution of their framework or role.
+ */
 const MAX_TABLES = 500;
 
 export interface CopyOptions {
@@ -175,8 +177,8 @@ class ClusterCopy {
   }
 
   /**
-   * Records the run times of ended tasks, given oldest first. Unless `areAll`, the list is truncated, so the
-   * observation begins only at its first end.
+   * Records the run times of ended tasks, given oldest first. If `areAll` is false, tasks that ended earlier are
+   * missing. Then a task counts as observed only from the time at which the first listed task ended.
    */
   addEnded(tasks: readonly Task[], areAll: boolean, nowMs: number): void {
     const sinceMs = areAll ? -Infinity : (endOf(tasks[0]) ?? -Infinity);

@@ -16,7 +16,10 @@ const RENEW_MS = 5_000;
 const LEAST_ENDED = 3;
 const MOST_ENDED = 200;
 
-/** Later ends get no estimate: resources should not be kept idle for so long on a guess. */
+/**
+ * A task that is expected to run for longer than this gets no estimate: a guess should not keep resources idle that
+ * long.
+ */
 const LONGEST_MS = 3_600_000;
 
 /** Gives the allocator new estimates if requests with a duration wait and the last ones are old. */

@@ -51,7 +51,7 @@ export interface Site {
   readonly agent: Agent;
   /** The resources that the preemptor can get without victims, including those in `offers`. */
   readonly spare: Resources;
-  /** What the victims of earlier preemptions will free beyond their purpose. `free` is `spare` plus `surplus`. */
+  /** What victims of earlier preemptions will free beyond their preemptors' needs. `free` is `spare` plus `surplus`. */
   readonly surplus: Resources;
   readonly free: Vector;
   /** The resources that this number of the preemptor's tasks takes on the agent. */
@@ -164,7 +164,8 @@ export class Candidates {
     const freeNow = this.vectorOf(spare);
     const free = surplus.isEmpty ? freeNow : this.vectorOf(spare.plus(surplus));
 
-    // If a single task already fits, preempting cannot help: the allocator withholds the resources, as for a claim.
+    // If a single task already fits but has not started, preempting cannot help. The allocator is withholding the
+    // resources, for example for another request's claim.
     const isWithheld =
       entitlement.request.gang !== true && offers.length === 0 && need.every((one, k) => one <= freeNow[k]!);
     const candidates = [...found].sort((a, b) => a.cost - b.cost);

@@ -41,7 +41,8 @@ const MAX_SITES = 250;
 export const MAX_WORK = 10_000;
 
 /**
- * How often a selection is tried. If its trial places only some of the tasks, the next selection is for that number.
+ * The most victim selections that are tried. If a trial places only some of the tasks, the next selection is for that
+ * smaller number of tasks.
  */
 const MAX_ATTEMPTS = 3;
 
@@ -54,7 +55,8 @@ export function decide(
   const { cursor } = position;
   const first = decideWith(search, entitlement, view, position, new Set());
   if (typeof first !== 'string') return first;
-  // Quota may forbid the use of free resources. So try again, with victims freeing all that is needed of those.
+  // Quota may forbid the preemptor to use resources that are free. So try again, and count of the resources under quota
+  // only what victims free.
   const restricted = restrictedBy(search, entitlement);
   const second = restricted.size === 0 ? first : decideWith(search, entitlement, view, { cursor }, restricted);
   // Report the more informative result. A search that found victims says more than one that did not.
@@ -99,7 +101,10 @@ function decideWith(
   return 'not offered';
 }
 
-/** Whether the decision needs nothing freed. Then the allocator withholds the resources on purpose, as for a claim. */
+/**
+ * Whether the decision needs no victim and no rescinded offer. Then the resources are already free, and the allocator
+ * withholds them on purpose, for example for another request's claim.
+ */
 function isFreeAlready({ victims, offers, rooms }: Decision, { placed }: Selection): boolean {
   const spareOn = new Map([...placed.keys()].map(({ agent, spare }) => [agent, spare]));
   return (
@@ -115,8 +120,11 @@ function lackOf({ protections }: Candidates): Obstacle {
 }
 
 /**
- * Yields the agents that suit the request, starting at the cursor. With `near`, they are grouped by its value.
- * Otherwise agents come first that have an unused preemption notice or enough surplus, since a sample could miss them.
+ * Yields the agents that suit the request, starting at the cursor. If the request has `near`, agents with the same
+ * value of that attribute, such as the same rack, are yielded together.
+ *
+ * The caller may stop early. So without `near`, the most promising agents come first: those where a task has a notice
+ * that no preemption needs, and those where earlier victims will leave enough free for a task of this request.
  */
 function* suitable(
   search: Search,

@@ -70,9 +70,7 @@ export function unusedNotices({ noticed, running, endings }: PreemptionState): T
   return [...noticed].filter((task) => !needed.has(task) && endings.get(task)!.killedMs === null);
 }
 
-/**
- * Withdraws the preemption notices of these tasks. One that its framework is already killing still counts as preempted.
- */
+/** Withdraws the notices of these tasks. A task that its framework is already killing still counts as preempted. */
 export function spare({ endings, noticed }: PreemptionState, tasks: readonly Task[]): void {
   for (const task of tasks) {
     noticed.delete(task);
@@ -102,7 +100,7 @@ export function killVictim(
 ): void {
   const ending = own.endings.get(task);
   if (ending === undefined || !isLive(task)) return;
-  // A kill by its framework is a preemption only if the framework has accepted the inverse offer.
+  // If the framework is already killing the task, that counts as a preemption only if it has accepted the notice.
   if (task.kill !== null && !isPreempted(task, ending)) return;
   ending.cause = cause;
   ending.killedMs = state.nowMs;

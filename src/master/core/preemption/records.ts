@@ -76,7 +76,10 @@ export interface Preemption<M extends MasterRecords> {
 export interface Attempts {
   /** The agent at which the next search starts. */
   cursor: number;
-  /** The number of failed sweeps over all agents (may be fractional), the last reason, and the earliest retry. */
+  /**
+   * The backoff after failed searches. A search that examined only a fraction of the agents adds that fraction to
+   * `failures`. `obstacle` is the reason for the latest failure, and `retryMs` the earliest time of the next search.
+   */
   failures: number;
   obstacle: Obstacle | null;
   retryMs: number;
@@ -120,7 +123,10 @@ export interface PreemptionState<M extends MasterRecords> {
   starvedSinceMs: ReadonlyMap<string, number>;
   /** The state of the victim searches, by `searchKeyOf` of their shortages. */
   attempts: ReadonlyMap<string, Attempts>;
-  /** The searches that have failed since a check last got through all shortages. They are skipped until one does. */
+  /**
+   * The searches that have failed. They are skipped until a preemption check has examined all shortages, so that they
+   * do not use up the work limit of every check.
+   */
   readonly failed: Set<Attempts>;
   /** The preemptions in progress, oldest first. */
   readonly running: Set<Preemption<M>>;
@@ -138,7 +144,10 @@ export interface PreemptionState<M extends MasterRecords> {
   readonly priorities: WeakMap<M['offer'], number>;
   /** The offers whose resources were freed by preemption. */
   readonly freed: WeakSet<M['offer']>;
-  /** The backoff of frameworks that leave such offers unused: how often in a row, until when, and the latest offer. */
+  /**
+   * The backoff of frameworks that leave offers in `freed` unused. `count`: how many times in a row; `untilMs`: when
+   * the framework may preempt again; `offer`: the latest such offer.
+   */
   readonly unused: WeakMap<
     M['framework'],
     { readonly count: number; readonly untilMs: number; readonly offer: M['offer'] }

@@ -182,7 +182,8 @@ function offerParts(
     tasks: parts.reduce((sum, { tasks }) => sum + tasks, 0),
     usable: new Map(parts.map(({ room, usable }) => [room.agent.id, usable])),
     placed: new Map(parts.map(({ room, tasks }) => [room.agent.id, tasks])),
-    // Ignore all reserved resources in the trial: until the victims end, they can put a role above its quota limit.
+    // The trial treats the resources held in all rooms as released. Until the victims end, these can put a role above
+    // its quota limit.
     released: [...own.running].flatMap((one) =>
       one.rooms.map(({ held }) => ({ role: one.cause.role, resources: held })),
     ),
@@ -208,7 +209,10 @@ function offerParts(
   return result.tasks;
 }
 
-/** Starts the framework's backoff, which a launch on the offer cancels. Offers within one backoff period count once. */
+/**
+ * Starts a backoff during which the framework may not preempt again. Launching a task on the offer cancels it. The
+ * backoff grows each time, but not for further offers that are made while it lasts.
+ */
 function expectUse({ nowMs }: MasterState, { freed, unused, settings }: PreemptionState, offer: Offer): void {
   const before = unused.get(offer.framework) ?? { count: 0, untilMs: 0 };
   const count = before.count + Number(before.untilMs <= nowMs);

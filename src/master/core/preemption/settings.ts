@@ -11,7 +11,10 @@ export interface PreemptionSettings {
   readonly minRuntimeMs: number;
   /** A role below this fraction of its fair share may preempt roles above their fair share; 0: never. */
   readonly fairShare: number;
-  /** Limits fair-share preemption: victims may lose at most this multiple of the work that the waiting tasks missed. */
+  /**
+   * Limits fair-share preemption. Victims may lose at most this multiple of the work that the waiting tasks could have
+   * done while their role was starved.
+   */
   readonly maxLoss: number;
   /** Only tasks of these roles, and those below them, can protect themselves with labels; absent: all. */
   readonly protectedRoles?: readonly string[];

@@ -64,7 +64,10 @@ export function preemptorLabel({ frameworkId, role, request, name }: Cause): str
   return `${frameworkId}:${role}:${request.priority ?? 0}${name === undefined ? '' : `:${name}`}`.replaceAll(' ', '_');
 }
 
-/** How long a relaunched task is safe: `waitMs` for each earlier preemption. This prevents loops (invariant P5). */
+/**
+ * How long a relaunched task is protected: `waitMs` for each earlier preemption. This prevents preemption loops
+ * (invariant P5 in docs/internals/preemption.md).
+ */
 export function respiteMs({ settings }: PreemptionState, task: Task): number {
   return formerPreemptors(task).length * settings.waitMs;
 }

@@ -135,8 +135,8 @@ export function preemptionReasons(
     shortages.sort((a, b) => b.queue.tier - a.queue.tier);
     const position = positionOf(state, shortages, request);
 
-    // A stated request without a shortage waits behind earlier requests. A job without one fits on no agent: say
-    // nothing.
+    // The request may be in no shortage. For stated demand, that means it waits behind earlier requests. For a job, it
+    // means that no agent could run it, so there is nothing to say about preemption.
     const behind = shortages[0]?.taskClass === null ? 'it preempts nothing while another request comes first' : null;
     const text = position === null ? behind : textAt(state, own, framework, position, nowMs);
     return text === null ? [] : [{ reason: 'preemption', role, text }];

@@ -45,8 +45,8 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
   const isNewLeader = nowMs - state.electedMs! < own.settings.waitMs;
   const waiting = new Map<string, number>();
 
-  // A role stays starved while it has a preemption running. Those tasks count as both held and waiting, so its real
-  // deficit is known only afterwards.
+  // A role stays starved while a preemption is running for it. The ledger counts the preemptor's tasks as both held and
+  // waiting, so the role's real deficit is known only when the preemption has ended.
   const preempting = new Set([...own.running].map(({ cause }) => cause.role));
   const starved = new Map([...own.starvedSinceMs].filter(([role]) => preempting.has(role)));
 
@@ -83,8 +83,8 @@ export function entitlementsOf(search: Search, shortage: Shortage, tasks: number
 }
 
 /**
- * Whether work with this role and priority might ever preempt. Any positive priority might: a task of 0 can start
- * later.
+ * Whether work with this role and priority might ever be entitled to preempt. That is true of any positive priority,
+ * even without a possible victim now: a task with the default priority 0 can start later.
  */
 export function mayGetRights(search: Search, role: string, priority: number): boolean {
   const { state, preemption: own } = search;
