@@ -144,7 +144,10 @@ function infoOn(state: MasterState, framework: Framework, agent: Agent, task?: T
   return user === undefined ? framework.info : { ...framework.info, user };
 }
 
-/** Why a principal may not set a priority. Without the ACL `set_priorities`, all may, even with `permissive: false`. */
+/**
+ * Why a principal may not set this priority; null if it may. Without the ACL `set_priorities`, every principal may set
+ * any priority, even with `permissive: false`.
+ */
 export function priorityRefusal(state: MasterState, principal: string | null, priority: number): Rejection | null {
   if (!(priority > 0) || state.authorizer?.acls.lists.set_priorities === undefined) return null;
   if (state.authorizer.approves(principal, 'SET_PRIORITY', String(priority))) return null;
@@ -171,8 +174,8 @@ export function launchRefusal(state: MasterState, framework: Framework, agent: A
 }
 
 /**
- * Why a framework is not authorized to launch a task group. As in Mesos, the last unauthorized task is reported, and a
- * space is missing. An executor with its own command is authorized like a task.
+ * Why a framework is not authorized to launch a task group. The text is that of Mesos: it names the last unauthorized
+ * task, and lacks a space after "to". An executor with its own command is authorized like a task.
  */
 export function groupRefusal(
   state: MasterState,
@@ -348,8 +351,8 @@ function reservationUpdatePermissions(resources: readonly Resource[], source: re
 }
 
 /**
- * Unreserving is authorized by the principal that made the reservation; reservations without one need a single
- * permission.
+ * The permissions to unreserve resources. The object of each is the principal that made the reservation. All
+ * reservations without a principal share one permission, which has no object.
  */
 function unreservePermissions(
   resources: readonly Resource[],

@@ -18,8 +18,8 @@ export function taskAdded({ changes }: MasterState, task: Task): void {
 }
 
 /**
- * A task got a status that is not recorded yet. Statuses without news are not published: those that repeat the state of
- * the last one, unless they are results of checks.
+ * Records a TASK_UPDATED event, unless the status repeats the previous state and is not the result of a check. Call it
+ * before the status is added to `task.statuses`.
  */
 export function taskUpdated({ changes }: MasterState, task: Task, status: TaskStatus): void {
   if (changes === null) return;

@@ -23,13 +23,16 @@ export interface MasterConfig {
    * resources wait for the next batch allocation, as in Mesos.
    */
   readonly reofferIntervalMs?: number;
-  /** Whether the master steers offers (docs/internals/offer-flow.md). Default: true. False: they flow as in Mesos. */
+  /**
+   * Whether the master paces offers and rotates declined agents (docs/internals/offer-flow.md). Default: true. If
+   * false, offers are sent as in Mesos.
+   */
   readonly adaptiveOffers?: boolean;
   /** False: offers stay exclusive, for the replay of a journal from before 0.5.0. Default: true. */
   readonly optimisticOffers?: boolean;
   /**
-   * Offers in a second that no framework has asked for. There is no limit with 0, or without `allocator.firstOffers`.
-   * Absent: it grows with the frameworks (flow/budget.ts).
+   * The rate limit, per second, for offers that no framework has asked for. There is no limit with 0, or without
+   * `allocator.firstOffers`. Absent: the limit grows with the number of frameworks (flow/budget.ts).
    */
   readonly offerBudget?: number;
   /** Absent: no task is preempted. */

@@ -18,7 +18,7 @@ import type { MasterState } from './state.js';
 import { fill } from './valid-entries.js';
 import { noteStoredIds } from './id-numbers.js';
 
-/** A master that steers offers limits events itself, so its allocator does not. */
+/** With `adaptiveOffers`, the master limits the number of offers in an event, so the allocator's limit is off. */
 function allocatorOptionsOf({ adaptiveOffers, allocator }: MasterSettings): AllocatorOptions {
   if (!adaptiveOffers) return allocator;
   return { ...allocator, maxHashedAgents: allocatorSettingsOf(allocator).maxHashedAgents, firstOffers: Infinity };

@@ -1,4 +1,7 @@
-/** The state of two background checks on stated demand: whether others wait for leases, and whether any agent fits. */
+/**
+ * The state of two background checks on stated demand: whether frameworks wait while another one holds leases
+ * (frameworks/contention.ts), and whether any agent could meet a request (frameworks/unmet-demand.ts).
+ */
 import type { LinkId } from '../../base/core.js';
 
 /** The state for notifying lease holders that other frameworks wait (frameworks/contention.ts). */

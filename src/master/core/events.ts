@@ -55,7 +55,7 @@ export type OperatorCall =
       readonly guarantee: readonly Resource[];
       readonly force?: boolean;
     } & ByPrincipal)
-  /** `path` is the request path if that names the role. */
+  /** `path` is the path of the HTTP request, if the role was taken from it. */
   | { readonly type: 'REMOVE_QUOTA'; readonly role: string; readonly path?: string }
   | ({
       readonly type: 'RESERVE_RESOURCES';
@@ -87,7 +87,7 @@ export type OperatorCall =
       readonly markGone?: boolean;
     }
   | { readonly type: 'DEACTIVATE_AGENT'; readonly agentId: AgentId }
-  /** Mesos' call is refused during a drain; with `cancelsDrain` it is not. */
+  /** As in Mesos, this call is rejected while the agent is draining, unless `cancelsDrain` is set. */
   | { readonly type: 'REACTIVATE_AGENT'; readonly agentId: AgentId; readonly cancelsDrain?: boolean }
   | { readonly type: 'MARK_AGENT_GONE'; readonly agentId: AgentId }
   /** `keep`: the machine that gets the id, as hostname or IP address, with or without port. Not part of Mesos. */
@@ -121,11 +121,17 @@ export type MasterEvent =
       readonly at: number;
       readonly link: LinkId;
       readonly principal: string | null;
-      /** What the certificate of the peer is for; absent: it does not say, or the peer authenticated otherwise. */
+      /**
+       * What the peer's certificate lets it act as: master, agent or user. Absent if the certificate names no purpose,
+       * or the peer has authenticated without one.
+       */
       readonly purposes?: readonly Purpose[];
       /** The peer has protocol version 1 or 2; absent: a later one. */
       readonly isOlder?: boolean;
-      /** The peer has a protocol version up to 4; absent: a later one. */
+      /**
+       * True if the peer has protocol version 4 or lower. Such an agent keeps the FrameworkInfo that it already has,
+       * and ignores the one in a launch. So the master must send it every update.
+       */
       readonly keepsFrameworkInfo?: boolean;
     }
   /**
@@ -158,8 +164,8 @@ export type MasterEvent =
       readonly tasks: readonly InvalidTask[];
       readonly operations: readonly InvalidOperation[];
       /**
-       * The offers of the ACCEPT, which are rescinded; null: the call could not be parsed, so all offers of the
-       * framework.
+       * The offers to rescind: those that the ACCEPT names. Null if the call could not be parsed; then all offers of
+       * the framework are rescinded.
        */
       readonly offerIds?: readonly OfferId[] | null;
     }

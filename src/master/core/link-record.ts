@@ -11,10 +11,13 @@ export interface RecordOfLink<Owner> {
   principal: string | null;
   /** True after authentication, or if authentication is not required. */
   isAuthenticated: boolean;
-  /** The peer has protocol version 1 or 2, so masters of that version may be running, too. */
+  /**
+   * Whether the peer has protocol version 1 or 2. The master then avoids newer messages, and does not bind the agent's
+   * id to its principal: an equally old master may still be running, and could not read the binding.
+   */
   isOlder: boolean;
   /** Up to protocol version 4, an agent ignores the FrameworkInfo of a launch if it knows the framework. */
   keepsFrameworkInfo: boolean;
-  /** What the peer's certificate is for; absent: everything. */
+  /** What the peer's certificate lets it act as: master, agent or user. Absent: no restriction. */
   purposes?: readonly Purpose[] | undefined;
 }

@@ -57,7 +57,10 @@ export interface Framework {
   readonly movedLimits: Map<string, number>;
   /** The framework's connection. Null while it is disconnected; it is then inactive and has no offers. */
   link: LinkId | null;
-  /** Whether it has a link, is not silent (offers/silence.ts) and is not being removed. Only frameworks/frameworks.ts changes this. */
+  /**
+   * Whether the framework can get offers: it is connected, has not stopped answering offers (offers/silence.ts), and is
+   * not being removed. Only frameworks/frameworks.ts changes this.
+   */
   active: boolean;
   /** Reported by an agent, but not yet subscribed to this master: it has no link. */
   recovered: boolean;
@@ -79,9 +82,9 @@ export interface Framework {
   lastOfferMs: number | null;
   readonly offerHistory: OfferHistory;
   readonly holding: Holding<Offer>;
-  /** Its paced clients, by role. */
+  /** By role: the state for pacing the framework's offers (flow/recipients.ts). Roles with stated demand have none. */
   readonly recipients: Map<string, Recipient>;
-  /** Time of its latest call, and the number of its calls that wait for its rate limit. */
+  /** When the framework's latest call arrived, and how many of its calls the rate limit is currently delaying. */
   lastCallMs: number;
   delayedCalls: number;
   /**
@@ -92,7 +95,7 @@ export interface Framework {
   /** Operations with an id whose terminal status is not acknowledged. */
   readonly operations: Map<OperationId, FeedbackOperation>;
   readonly counters: FrameworkCounters;
-  /** The resources of the previous task: consecutive tasks often have the same. */
+  /** The resources of the framework's latest task. The next task reuses this object if its resources are equal. */
   latestResources: Resources | null;
 }
 
@@ -102,9 +105,9 @@ export interface Agent {
   link: LinkId | null;
   /** Remote IP address of the connection. */
   ip: string;
-  /** The version of Mesos it is compatible with. */
+  /** The version of Mesos with which the agent is compatible. */
   version: string;
-  /** Its release of mete; undefined for other agents and older releases. */
+  /** The release of mete that the agent runs; undefined for older releases, and for agents other than mete's. */
   release: string | undefined;
   /** The devices, such as GPUs, that the agent has reported since it last registered. */
   devices?: readonly DeviceReport[] | undefined;
@@ -116,11 +119,17 @@ export interface Agent {
   resourceVersion: string | undefined;
   /** The users that run tasks in place of root on this agent, in order of preference. */
   defaultUsers: readonly string[];
-  /** Its disk is nearly full. */
+  /** Whether the agent's disk is nearly full. The agent is then not offered. */
   hasDiskPressure: boolean;
-  /** It has got DRAIN, and so rejects tasks until it has none, even if the drain is cancelled. */
+  /**
+   * Whether the agent was sent DRAIN. It then rejects new tasks until all its current tasks have ended, even if the
+   * drain is cancelled.
+   */
   rejectsTasks: boolean;
-  /** It has a link and disk space, and no operator has deactivated it. Only agents/agents.ts changes this. */
+  /**
+   * Whether the agent can be offered: it is connected, has no disk pressure, and no operator has deactivated it. Only
+   * agents/agents.ts changes this.
+   */
   active: boolean;
   registeredMs: number;
   reregisteredMs: number | null;
@@ -136,7 +145,7 @@ export interface Agent {
   /** Number of consecutive missed pings, and whether the last ping is unanswered. */
   pingTimeouts: number;
   pinged: boolean;
-  /** Unanswered pings on its connection. */
+  /** The number of unanswered pings on the agent's current connection. */
   openPings: number;
   /** Whether the agent identifies its work directory with tokens (agents/identity.ts). Agents before 0.4.0 do not. */
   hasTokens: boolean;
@@ -177,13 +186,19 @@ export interface Offer {
   readonly agent: Agent;
   readonly role: string;
   readonly resources: Resources;
-  /** The run of the allocator that made it, and its row there. Null if it has only a part of that row. */
+  /**
+   * The table of offers from the allocation run that made this offer; `row` is the offer's index there. The master uses
+   * both to return declined offers in bulk. Null if the offer has only a part of that row's resources.
+   */
   readonly rows: OfferRows | null;
   readonly row: number;
   readonly madeMs: number;
-  /** Whether its client had stated demand, or a queue. */
+  /** Whether the offer was made to a client with stated demand or a queue. */
   readonly isForDemand: boolean;
-  /** Whether its resources are also offered to others. It is then in `optimisticOffers`, and not in `offers`. */
+  /**
+   * Whether the offer is optimistic: its resources are also offered to others. Its framework and agent then list it in
+   * `optimisticOffers`, and not in `offers`.
+   */
   isOptimistic: boolean;
   /** The gang to which the offer belongs; null if it can be accepted alone. */
   readonly gang: Gang | null;
@@ -231,11 +246,11 @@ export interface Task extends Listed<Task>, UpdateUuid {
   readonly resources: Resources;
   readonly user: string | undefined;
   readonly extras: TaskExtras;
-  /** When it was launched. */
+  /** When the task was launched. */
   startedMs: number;
   /**
-   * When the task released its resources. Null until then; starting with 0 would make V8 migrate all task objects
-   * later.
+   * When the task released its resources; null until then. With 0 as the initial value, V8 would store the field as a
+   * small integer, and migrate all task objects once it holds a timestamp.
    */
   endedMs: number | null;
   /**
@@ -279,7 +294,7 @@ export interface Reports {
   isTimerSet: boolean;
 }
 
-/** A change of an agent that takes effect when the registry has it. */
+/** A change of an agent's state that takes effect once it is stored in the registry. */
 export type AgentTransition = 'REREGISTERING' | 'MARKING_UNREACHABLE' | 'REMOVING' | 'MARKING_GONE';
 
 /** An agent that is draining or drained. */
@@ -347,7 +362,10 @@ export interface MasterState {
   readonly identities: Map<AgentId, AgentIdentity>;
   readonly claimants: Claimants;
   readonly unreachableAgents: Map<AgentId, number>;
-  /** The last descriptions of the agents in `unreachableAgents`. Masters before 0.4.0 have not stored all. */
+  /**
+   * The last known AgentInfo of each agent in `unreachableAgents`. It may be missing if a master before 0.4.0 marked
+   * the agent unreachable.
+   */
   readonly unreachableInfos: Map<AgentId, AgentInfo>;
   /** Frameworks with tasks on unreachable agents. */
   readonly unreachableOwners: Map<AgentId, Set<FrameworkId>>;
@@ -379,7 +397,7 @@ export interface MasterState {
   readonly transitions: Map<AgentId, AgentTransition>;
   /** What to do after each write to the registry, in the order of the writes. */
   readonly stores: Map<number, Continuation>;
-  /** In order of creation. */
+  /** The exclusive offers of all frameworks, oldest first. */
   readonly offers: Map<OfferId, Offer>;
   /** The frameworks with exclusive offers that are not for stated demand. */
   readonly offered: Set<Framework>;
@@ -398,7 +416,7 @@ export interface MasterState {
   readonly removals: Removals;
   /** Whether the timer for the registry's garbage collection is set. */
   isRegistryGcScheduled: boolean;
-  /** Times of the timers `allocate` and `offers`. */
+  /** When the timer `allocate` fires. `offersAtMs` is the same for the timer `offers`. */
   allocateAtMs: number;
   /** When the past use of roles was last stored. */
   usagesStoredMs: number;

@@ -81,7 +81,9 @@ function resume({ allocator }: MasterState, framework: Framework, roles: readonl
   framework.suppressedRoles = new Set(left);
 }
 
-/** REQUEST of a framework with the capability DEMAND: replaces its demand, and resumes offers where it wants some. */
+/**
+ * REQUEST of a framework with the capability DEMAND: replaces its demand, and resumes offers in roles with requests.
+ */
 function requestDemand(
   state: MasterState,
   framework: Framework,

@@ -1,4 +1,4 @@
-/** Resource usage by role: allocated, offered and reserved. The time does not depend on the number of tasks. */
+/** Resource usage by role: allocated, offered and reserved. It uses running sums, and does not iterate over tasks. */
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import { addQuantities, NO_QUANTITIES, type Quantities } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';

@@ -202,8 +202,8 @@ function resubscribe(
 }
 
 /**
- * Moves a framework to a connection. Offers of the old connection are withdrawn; on the same connection they are
- * rescinded.
+ * Moves a framework to a connection, and withdraws its offers. RESCIND is sent only if the connection stays the same,
+ * since a new connection has never received those offers.
  */
 function failOver(state: MasterState, framework: Framework, link: LinkRecord, effects: MasterEffect[]): void {
   const oldLink = framework.link;

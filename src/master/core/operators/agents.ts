@@ -79,8 +79,8 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
       const holder = holderOf(state, agentId);
       const matches = claimants.filter((claimant) => namesOf(claimant).includes(keep));
 
-      // If the holder is disconnected and a claimant has its IP address, as after a disk restore, that names the
-      // claimant.
+      // A claimant may have the IP address of the disconnected machine that holds the id, as after a disk restore. That
+      // address in `keep` then selects the claimant.
       const isConnected = state.agents.get(agentId)?.link != null;
       const isReplaced = !isConnected && matches.some(({ ip, port }) => keep === ip || keep === hostPort(ip, port));
       const isHolder = keep === LAST_HOLDER || (namesOf(holder).includes(keep) && !isReplaced);

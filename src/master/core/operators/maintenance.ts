@@ -77,7 +77,7 @@ function updateUnavailabilities(state: MasterState, effects: MasterEffect[]): vo
   }
 }
 
-/** Sets the unavailability of an agent. Its offers are rescinded, since they have the former one. */
+/** Sets the unavailability of an agent. Its offers are rescinded, since they show the previous unavailability. */
 function updateUnavailability(
   state: MasterState,
   agent: Agent,

@@ -212,8 +212,8 @@ function rescindFor(state: MasterState, config: QuotaEntry, effects: MasterEffec
 }
 
 /**
- * For SET_QUOTA: rescinds all offers of agents until they cover the guarantee, and of at least as many agents as there
- * are frameworks in the role.
+ * For SET_QUOTA: rescinds offers, agent by agent, until the rescinded resources cover the guarantee. It continues until
+ * it has also freed one agent for each active framework of the role.
  */
 function rescindForGuarantee(state: MasterState, { role, guarantees = {} }: QuotaEntry, effects: MasterEffect[]): void {
   const wanted = quantitiesFromRecord(guarantees);

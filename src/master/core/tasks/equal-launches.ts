@@ -91,7 +91,10 @@ function indicesOfSiblings(first: TaskInfo, tasks: readonly TaskInfo[], from: nu
   return indices;
 }
 
-/** Appends a task to a batched message; false if it needs its own. REQUIRES: all tasks in it have an index, or none. */
+/**
+ * Appends a task to a batched RUN_TASK message; false if the task needs a message of its own. REQUIRES: either all
+ * tasks of the message have an array index, or none has.
+ */
 function addRow(message: RunTask, { taskId, name, data }: TaskInfo, index: string | undefined): boolean {
   const isIndexed = index !== undefined;
   if (!isIndexed && (name !== message.task.name || data !== message.task.data)) return false;

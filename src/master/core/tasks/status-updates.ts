@@ -2,8 +2,9 @@
  * Forwards status updates from agents to frameworks, and acknowledgements back. The master does not resend: agents do
  * until the acknowledgement. A task is removed when its terminal status is acknowledged.
  *
- * Both messages may have columns (src/protocol/codec/columns.ts). They have the same effect as their rows, and are
- * forwarded as columns; test/master/columns.test.ts compares the two.
+ * Both messages may be batched (src/protocol/codec/columns.ts): the first message carries lists (**columns**) with the
+ * task id, uuid and time of each further message (**row**). A batch has the same effect as its single messages, and is
+ * forwarded as a batch; test/master/columns.test.ts compares the two.
  */
 import { addColumns, type Columns, intoRows, statusAt, type WithColumns } from '../../../protocol/codec/columns.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
@@ -25,13 +26,13 @@ import { forwardedState } from './master-statuses.js';
 import { countUpdates, recordedStatus, removeTask, setState, updateTask, withStatus } from './tasks.js';
 import { hasUpdateUuid, isUpdateUuid, setUpdateUuid } from './update-uuid.js';
 
-/** Records a status that needs an acknowledgement. `at`: where its uuid begins. */
+/** Records a status that needs an acknowledgement. The status's uuid starts at the byte offset `at` of `uuid`. */
 export function awaitAcknowledgement(task: Task, state: TaskState, uuid: Uint8Array, at = 0): void {
   task.updateState = state;
   setUpdateUuid(task, uuid, at);
 }
 
-/** The status, completed by the fields of the update; usually it is complete. */
+/** The status of an update, with missing ids and time filled in. Usually nothing is missing, and no copy is made. */
 function statusOf(update: StatusUpdate, agent: Agent): TaskStatus {
   const { status, uuid, executorId, timestamp } = update;
   const isWhole =
@@ -55,7 +56,10 @@ function findTask(agent: Agent, framework: Framework | undefined, taskId: Task['
   return task?.agent === agent ? task : undefined;
 }
 
-/** The task of a row. Rows mostly have the order of the launches, so the next task on the agent is `expected`. */
+/**
+ * Finds the task for a row of a batch. Rows are mostly in launch order, so `expected`, the next task in the agent's
+ * list, is tried first. That saves a lookup.
+ */
 function findRow(agent: Agent, framework: Framework, taskId: Task['id'], expected: Task | null): Task | undefined {
   return expected?.framework === framework && expected.id === taskId ? expected : findTask(agent, framework, taskId);
 }
@@ -103,7 +107,7 @@ export function statusUpdate(
   if (more !== undefined) updateRows(state, agent, framework!, update, more, task?.nextOnAgent ?? null, effects);
 }
 
-/** Whether statuses like this one need nothing but `updateRows`: they are valid, and are forwarded unchanged. */
+/** Whether a batch with this first status can take the fast path `updateRows`: it is valid, and forwarded unchanged. */
 function isRoutine(state: MasterState, agent: Agent, { frameworkId, executorId, status }: StatusUpdate): boolean {
   return (
     (status.state === 'TASK_STARTING' || status.state === 'TASK_RUNNING' || status.state === 'TASK_FINISHED') &&
@@ -149,7 +153,8 @@ function updateRows(
     }
     run.count++;
 
-    // Preemption reads only what the rows have in common, and changes no routine status.
+    // The first status can stand for every row: preemption reads only fields that the rows share. The result is not
+    // needed, because preemption rewrites only TASK_KILLED, which `isRoutine` excludes.
     if (preemption !== null) observeStatus(state, preemption, task, first.status, effects);
     setState(state, task, next);
     if (changes !== null) taskUpdated(state, task, statusAt(first.status, columns, i));
@@ -198,7 +203,9 @@ export function acknowledge(
 
 const NO_TASKS: Columns['taskIds'] = [];
 
-/** Returns whether the acknowledgement is forwarded. `at`: where its uuid begins. */
+/**
+ * Applies one acknowledgement, and returns whether to forward it. Its uuid starts at the byte offset `at` of `uuid`.
+ */
 function takeAcknowledgement(
   state: MasterState,
   task: Task | undefined,
@@ -226,7 +233,8 @@ function drainedStatus(state: MasterState, agent: Agent, task: Task, status: Tas
   const isDrained = draining !== undefined || task.kill?.isOfDrain === true;
   if (!isDrained || status.state !== 'TASK_KILLED') return status;
   if (status.reason === 'REASON_CONTAINER_PREEMPTED') return status;
-  // The framework may know the end already, from before the drain or from the agent's reregistration.
+  // Do not change the state if the framework was already sent TASK_KILLED, before the drain or when the agent
+  // reregistered.
   const mayChange = draining?.info.config.markGone === true && forwardedState(task) !== 'TASK_KILLED';
   const isGone = mayChange && task.framework.capabilities.has('PARTITION_AWARE');
   return { ...status, ...(isGone ? { state: 'TASK_GONE_BY_OPERATOR' } : {}), reason: 'REASON_AGENT_DRAINING' };

@@ -126,7 +126,8 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
   framework.counters.live[state]++;
   noteTask(master, framework, task.resources);
 
-  // A running task of a returning agent overtakes no request. Using the allocator would also end the batch of agents.
+  // Report only new launches. A running task of a reregistering agent has overtaken no waiting request, and reading
+  // `master.allocator` would flush the buffered agents (allocator-batches.ts).
   if (state === 'TASK_STAGING' && master.settings.adaptiveOffers) {
     master.allocator.steering.noteLaunch(framework.id, task.role, agent.id);
   }

@@ -133,7 +133,7 @@ function amountsInto(metrics: Metrics, prefix: string, name: string, totals: Amo
   metrics[`${prefix}_percent`] = total === 0 ? 0 : used / total;
 }
 
-/** A lone surrogate, which JSON allows in names, has no percent-encoding. */
+/** Percent-encodes a name. Lone surrogates are replaced first: JSON allows them, but `encodeURIComponent` throws. */
 function encodedName(name: string): string {
   return encodeURIComponent(name.replace(/\p{Surrogate}/gu, '\ufffd'));
 }

@@ -77,9 +77,9 @@ interface Keyed {
 const RUN_LENGTH = 4096;
 
 /**
- * The first `count` tasks by the time of their first status (`status` -1: their last); tasks without a status are the
- * latest. `sign` -1 sorts in descending order. Sorts runs of tasks and merges them, with an empty chunk after each
- * step.
+ * Sorts tasks by the time of a status, and returns the first `count`. `status` selects each task's first status (0) or
+ * its last (-1); tasks without one count as the latest. `sign` is 1 for ascending order, -1 for descending. This merge
+ * sort yields an empty chunk after each step, so that the caller can pause.
  */
 export function* firstOf(
   tasks: readonly Task[],

@@ -1,7 +1,7 @@
 /**
- * Authorization of views: frameworks, tasks and executors by user, resources by reserved role, and the flags. Null
- * means that everything is visible, so that views have no extra cost without ACLs. Facts: `ObjectApprovers` in Mesos'
- * read-only handlers and its subscribers.
+ * Decides what a principal may see in views. Frameworks, tasks and executors are authorized by their user, reserved
+ * resources by their role, and the master's flags as a whole. Without ACLs the `Visibility` is null: everything is
+ * visible, at no extra cost. The behaviour is that of `ObjectApprovers` in Mesos' read-only handlers and subscribers.
  */
 import type { Authorizer, Subject } from '../../../authorizer/authorizer.js';
 import { mayReadJobs, mayViewFramework, mayViewPart, type ViewedFramework } from '../../../authorizer/viewing.js';

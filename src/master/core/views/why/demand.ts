@@ -11,7 +11,7 @@ import { openOffersOf } from '../../offers/offer-table.js';
 export interface StatedNeed {
   /** What a task of the first waiting request needs. */
   readonly need: Quantities;
-  /** Why no agent could run it even if the cluster were idle; null if one could. */
+  /** Why no agent could run that task even if the cluster were idle; null if some agent could. */
   readonly impossible: string | null;
   /** The request that the user has named, if it is waiting. */
   readonly named: DemandState | null;

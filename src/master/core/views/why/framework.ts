@@ -105,8 +105,8 @@ export function* explainFramework(
   const texts = { ...basics, decliners, pacing: pacing?.cause };
   const isLacking = need !== null && total > 0;
   const impossible = stated?.impossible ?? null;
-  // The allocator would blame constraints for `near`. The user has set none, so prefer the text that names the
-  // attribute.
+  // The allocator reports agents without the attribute `near` as excluded by constraints. The user has set no such
+  // constraint, so prefer the text that names the attribute.
   const ofNear = named?.near === undefined ? null : impossible;
   const isFeasible = stated !== null && impossible === null;
   const barrier = isLacking ? barred(need, count, isFeasible, texts) : null;
@@ -116,11 +116,12 @@ export function* explainFramework(
   const queued = job === undefined ? null : queueReasons(context, framework, waiting, job);
   const cause = impossible === null ? (queued?.cause ?? null) : null;
   const own = job === undefined || lacking !== null ? lacking : 'waits:';
-  // If the agents that the constraints allow are full, that is the cause, however few they are.
+  // If the agents that meet the constraints are full, report that as the cause, even if constraints exclude far more.
   const causes = count.mostTotal.size > 0 && own !== null ? obstacles.filter(isNoConstraint) : obstacles;
   const summary = cause === null ? summaryOf(framework, causes, own, texts) : `waits: ${cause}`;
   const isContended = obstacles.some(({ reason }) => reason === 'used' || reason === 'offered');
-  // The allocation cycle, which gives the obstacles, does not know the rules of the queue.
+  // The obstacles come from the allocation cycle, which does not know the scheduler's rules. Hide those for which the
+  // scheduler has given a more precise cause.
   const shown = obstacles.filter(({ reason }) => cause === null || !QUEUE_OBSTACLES.has(reason));
   const reasons = [...(queued?.reasons ?? []), ...shown.map((obstacle) => reasonJson(obstacle, texts))];
   if (decliners !== null && !obstacles.some(({ reason }) => reason === 'next')) {
@@ -216,7 +217,7 @@ function summaryOf(
   texts: TextContext,
 ): string {
   const { nowMs } = texts;
-  // A paced framework nearly always has a few new offers.
+  // A framework whose offers are rate-limited nearly always has a few new ones. Do not report those as unanswered.
   const isOnItsWay = ({ reason, firstMs }: Obstacle): boolean =>
     reason === 'unanswered' && nowMs - (firstMs ?? 0) < JUST_NOW_MS;
   const top = mainObstacle(texts.pacing === undefined ? obstacles : obstacles.filter((one) => !isOnItsWay(one)));
@@ -297,7 +298,7 @@ function shortage(need: Quantities, { mostFree, mostTotal }: ObstacleCount): str
 function barred(need: Quantities, count: ObstacleCount, isFeasible: boolean, texts: TextContext): string | null {
   const missing = [...need].find(([name, milli]) => milli > (count.mostTotal.get(name) ?? 0));
   const barriers = [...count.barriers];
-  // If the constraints allow an agent that is large enough, the cause is what bars that agent.
+  // If an agent is large enough and meets the constraints, report what else excludes it, and not the constraints.
   const barrier = (isFeasible ? barriers.find(isNoConstraint) : undefined) ?? barriers[0];
   if (missing === undefined || barrier === undefined) return null;
   return `needs ${amountText(...missing)}: ${obstacleText(barrier, texts)}`;

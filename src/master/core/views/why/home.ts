@@ -8,7 +8,7 @@ import { cutName } from './text.js';
 export interface Home {
   readonly id: AgentId;
   readonly host: string;
-  /** Why it is not registered; null if it is. */
+  /** Why the agent is not registered; null if it is registered. */
   readonly absence: { readonly reason: string; readonly text: string } | null;
 }
 

@@ -1,6 +1,6 @@
 /**
  * /why: why a framework, a task or a role waits for resources. Not part of Mesos. Objects that the principal may not
- * see do not exist for it.
+ * see are reported as not found.
  */
 import { invalid, MeteError } from '../../../../base/errors.js';
 import type { ExplanationJson } from '../../../../protocol/master-responses.js';
@@ -26,7 +26,7 @@ export interface WhyQuery {
 /** Maximum number of candidates in an error, and of frameworks of a role. */
 const MAX_LISTED = 10;
 
-/** The explanation as JSON, after empty chunks, at which the sender may pause. Throws MeteError. */
+/** Yields empty chunks while it works, so that the caller can pause, then the explanation as JSON. Throws MeteError. */
 export function* printWhy({ framework, task, role }: WhyQuery, context: WhyContext): Generator<string> {
   if (role !== null && framework === null && task === null) yield JSON.stringify(yield* explainRole(context, role));
   else if (role === null && task !== null) yield JSON.stringify(yield* explainTaskOf(context, task, framework));

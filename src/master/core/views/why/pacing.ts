@@ -28,7 +28,10 @@ function pacingIn({ flow: { budget } }: MasterState, { state, maxEvent }: Recipi
   return { cause, remedy: `to get more at once, it can ${ASK}` };
 }
 
-/** Why offers that others have held since `sinceMs` are still exclusive; null if they are too young for that question. */
+/**
+ * Explains why offers that other frameworks have held since `sinceMs` have not become optimistic. Null if no framework
+ * is gathering offers, or if the offers are still within their normal exclusive time.
+ */
 export function heldText({ optimistic }: MasterState, sinceMs: number, nowMs: number): string | null {
   if (optimistic.gathered.size === 0 || nowMs - sinceMs <= EXCLUSIVE_MS) return null;
   return 'a framework may gather offers until it has its fair share; --offer-timeout of the master ends all offers';

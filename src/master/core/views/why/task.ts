@@ -33,7 +33,8 @@ export function* explainTask(context: WhyContext, framework: Framework, task: Ta
     const last = task.statuses.at(-1);
     const cause = last?.reason === 'REASON_CONTAINER_PREEMPTED' ? `: ${last.message ?? 'preempted'}` : '';
     const summary = `${name} ended with ${task.state}${ago}${cause}.`;
-    // All jobs of a principal share one framework, so its wait says nothing about this task's job.
+    // For a job's task, do not go on to explain why the framework waits. All jobs of a principal share one framework,
+    // which may be waiting for a different job.
     if (framework.info.runsJobs === true) return { summary, ...about, reasons: [], agents: [] };
     const own = yield* explainFramework(context, framework, framework.roles.has(task.role) ? [task.role] : undefined);
     return { ...own, ...about, summary: `${summary} ${own.summary}` };

@@ -80,7 +80,7 @@ export interface TextContext {
   readonly home?: string | undefined;
   /** The frameworks that decline free resources before they reach this one. */
   readonly decliners: string | null;
-  /** Why the master limits its offers. */
+  /** Why the master rate-limits the offers to this framework; absent if it does not. */
   readonly pacing?: string | undefined;
   /** Whether the viewer may see a framework's name. */
   readonly isVisible: (framework: Framework) => boolean;

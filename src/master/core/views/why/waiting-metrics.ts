@@ -43,7 +43,7 @@ export function* waitingMetrics(state: MasterState, nowMs: number): Generator<Re
     if (main === undefined) continue;
     for (const one of clients) {
       open.delete(one);
-      // Its demand is met, so it does not wait.
+      // A framework whose stated demand is met does not count as waiting.
       if (main.reason !== 'met') add(one, main.reason);
     }
   }
