@@ -93,6 +93,7 @@ enum class Tag : uint8_t {
   MISSING = 41,
   RANGES = 42,
   FIRST_OPTIONAL = 128,
+  ACCOUNT_FILES = 129,
 };
 
 /** Points into the frame. */

@@ -63,6 +63,8 @@ int readField(const Field& field, Launch& launch, const char*& program) {
       return check(take(field, launch.pidFile) && field.length > 1);
     case Tag::OVERLAY:
       return check(take(field, launch.overlay));
+    case Tag::ACCOUNT_FILES:
+      return check(take(field, launch.accountFiles));
     case Tag::CONTROL_GROUP:
       return check(take(field, launch.controlGroups));
     case Tag::OPEN_FILES:

@@ -14,6 +14,7 @@
  *                         process whose pid is in this file. STARTED is sent then, and REFUSED for another status
  *   OVERLAY               options of an overlay that is mounted at `rootfs` in the working directory, in a mount
  *                         namespace of the command, with which it ends
+ *   ACCOUNT_FILES         a directory whose `passwd` and `group` cover those of /etc, in such a namespace
  *   MARK                  one of the variables, unique to the command; it identifies members
  */
 #pragma once
@@ -39,6 +40,7 @@ struct Launch {
   const char* output[2] = {nullptr, nullptr};
   const char* pidFile = nullptr;
   const char* overlay = nullptr;
+  const char* accountFiles = nullptr;
   /** Candidate paths of the program, in order. */
   std::vector<std::string> programs;
   /** Null-terminated, as is `variables`. */

@@ -34,6 +34,7 @@ class Child {
     writeNote(notes, note);
     joinControlGroups();
     limitOpenFiles();
+    mountAccountFiles();
     check(chdir(launch_.directory) == 0, "directory");
     mountOverlay();
     useStreams();
@@ -75,11 +76,21 @@ class Child {
     check(setrlimit(RLIMIT_NOFILE, &limit) == 0, "limit of open files");
   }
 
-  /** The namespace and the mount disappear with their last process, however that ends. */
+  /** The namespace and its mounts disappear with their last process, however that ends. */
+  static bool enterMountNamespace() {
+    return unshare(CLONE_NEWNS) == 0 && mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0;
+  }
+
+  /** Errors are ignored, since most commands need no account. */
+  void mountAccountFiles() {
+    if (launch_.accountFiles == nullptr || !enterMountNamespace() || chdir(launch_.accountFiles) != 0) return;
+    mount("passwd", "/etc/passwd", nullptr, MS_BIND, nullptr);
+    mount("group", "/etc/group", nullptr, MS_BIND, nullptr);
+  }
+
   void mountOverlay() {
     if (launch_.overlay == nullptr) return;
-    check(unshare(CLONE_NEWNS) == 0, "mount namespace");
-    check(mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0, "mount namespace");
+    check(enterMountNamespace(), "mount namespace");
     check(mount("overlay", "rootfs", "overlay", 0, launch_.overlay) == 0, "overlay");
   }
 

@@ -1,15 +1,20 @@
 /**
  * Accounts for the uids of `--task-users`, since initdb, ssh and others fail if getpwuid(3) finds none. They are drop-in
  * records of nss-systemd(8), which needs no running systemd. They stay until a reboot, as tasks outlive their agent.
+ * Without nss-systemd, each task gets its own view of /etc/passwd and /etc/group, which costs a mount namespace.
  */
-import { execFile } from 'node:child_process';
-import { chmodSync, chownSync, mkdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { spawnSync } from 'node:child_process';
+import { chmodSync, chownSync, mkdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { LogFunction } from '../../base/core.js';
 import { taskLoginOf } from '../../base/own-user.js';
 import { replaceFile } from '../../base/replace-file.js';
+import { writeAccountFiles } from '../../containers/launch/account-files.js';
+import { switchUserCommand } from '../../containers/launch/child.js';
+import type { User } from '../../containers/launch/users.js';
 
 const RECORDS = '/run/userdb';
+const LOOKUP_TIMEOUT_MS = 5000;
 const NO_NAME = 'a task user has no name, so whoami, ssh and initdb fail in its tasks';
 
 /** The mode of a new directory does not depend on the umask. */
@@ -24,51 +29,87 @@ function writeRecord(kind: 'user' | 'group', id: number, record: object): void {
   }
 }
 
-function writeAccount(uid: number, homes: string): void {
+function writeRecords(uid: number, homeDirectory: string): void {
   const name = taskLoginOf(uid);
-  const homeDirectory = join(homes, name);
   // A task must not be able to open the machine to logins with a file `authorized_keys`.
   const noLogin = { locked: true, shell: '/usr/sbin/nologin' };
 
   ensureDirectory(RECORDS, 0o755);
   writeRecord('group', uid, { groupName: name, gid: uid, disposition: 'system' });
   writeRecord('user', uid, { userName: name, uid, gid: uid, disposition: 'system', homeDirectory, ...noLogin });
+}
 
-  // Java and ssh ignore HOME, and write to the account's directory.
-  ensureDirectory(homes, 0o755);
-  ensureDirectory(homeDirectory, 0o700);
-  chownSync(homeDirectory, uid, uid);
+/** Whether a process of this user finds a name for itself. */
+function hasName(user: User): boolean {
+  const lookup = ['id', '-un', String(user.uid)];
+  const [program, ...args] = user.accountFiles === undefined ? lookup : [...switchUserCommand(user), ...lookup];
+  return (
+    spawnSync(program!, args, { stdio: 'ignore', env: { PATH: process.env['PATH'] }, timeout: LOOKUP_TIMEOUT_MS })
+      .status === 0
+  );
 }
 
 export class TaskAccounts {
   private readonly published = new Set<number>();
+  /** By uid: the machine's files when they were copied. */
+  private readonly copied = new Map<number, string>();
+  /** What works on this machine; null until the first user has shown it. */
+  private method: 'records' | 'files' | 'none' | null = null;
   private hasWarned = false;
 
   constructor(
-    /** The parent of the home directories. */
-    private readonly homes: string,
+    private readonly workDir: string,
     private readonly log: LogFunction,
   ) {}
 
-  /** Never throws: most tasks need no account. After a failure, the next call tries again. */
-  publish(uid: number): void {
-    if (this.published.has(uid)) return;
-
+  /** Returns the user for launches. Never throws: most tasks need no account. After a failure, the next call retries. */
+  publish(user: User): User {
     try {
-      writeAccount(uid, this.homes);
+      if (!this.published.has(user.uid)) this.addAccount(user.uid);
+      this.method ??= this.chooseMethod(user);
+      return this.method === 'files' ? this.withFiles(user) : user;
     } catch (error) {
-      return this.warn(uid, { error: (error as Error).message });
+      this.warn(user.uid, { error: (error as Error).message });
+      return user;
     }
-
-    this.published.add(uid);
-    if (this.published.size === 1) this.checkLookup(uid);
   }
 
-  private checkLookup(uid: number): void {
-    execFile('getent', ['passwd', String(uid)], (error) => {
-      const hint = 'install libnss-systemd, and list systemd for passwd and group in /etc/nsswitch.conf';
-      if (error !== null) this.warn(uid, { hint });
+  /** Java and ssh ignore HOME, and write to the account's directory. */
+  private homeOf(uid: number): string {
+    return join(this.workDir, 'homes', taskLoginOf(uid));
+  }
+
+  private addAccount(uid: number): void {
+    const home = this.homeOf(uid);
+    writeRecords(uid, home);
+
+    ensureDirectory(dirname(home), 0o755);
+    ensureDirectory(home, 0o700);
+    chownSync(home, uid, uid);
+    this.published.add(uid);
+  }
+
+  private chooseMethod(user: User): TaskAccounts['method'] {
+    if (hasName(user)) return 'records';
+    if (hasName(this.withFiles(user))) return 'files';
+
+    this.warn(user.uid, {
+      hint: 'install libnss-systemd, and list systemd for passwd and group in /etc/nsswitch.conf',
     });
+    return 'none';
+  }
+
+  private withFiles(user: User): User {
+    const accountFiles = join(this.workDir, 'accounts', String(user.uid));
+    const passwd = readFileSync('/etc/passwd', 'utf8');
+    const group = readFileSync('/etc/group', 'utf8');
+
+    if (this.copied.get(user.uid) !== passwd + group) {
+      ensureDirectory(accountFiles, 0o755);
+      writeAccountFiles(accountFiles, { passwd, group }, user, this.homeOf(user.uid));
+      this.copied.set(user.uid, passwd + group);
+    }
+    return { ...user, accountFiles };
   }
 
   private warn(uid: number, fields: Readonly<Record<string, string>>): void {

@@ -87,10 +87,9 @@ export function openTaskUsers(workDir: WorkDir, range: UidRange | undefined, log
   if (range === undefined && !existsSync(path)) return () => undefined;
 
   const users = new TaskUsers(path, range ?? null);
-  const accounts = new TaskAccounts(join(workDir.path, 'homes'), log);
+  const accounts = new TaskAccounts(workDir.path, log);
   return addUsers((name) => {
     const user = users.find(name);
-    if (user !== null) accounts.publish(user.uid);
-    return user;
+    return user === null ? null : accounts.publish(user);
   });
 }

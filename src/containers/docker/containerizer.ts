@@ -3,6 +3,7 @@
  * id, as in Mesos. After its end it is kept for a while, so that operators can look at it.
  */
 import { chmodSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MAX_TIMER_MS } from '../../base/duration.js';
 import { UNKNOWN_STATUS } from '../launch/wait-status.js';
@@ -10,11 +11,13 @@ import type { ResourceLimits } from '../cgroups/cgroup-files.js';
 import type { Container, ContainerOptions, FoundContainer } from '../container.js';
 import type { Containerizer, ContainerRequest } from '../containerizer.js';
 import { variablesOf } from '../launch/command-variables.js';
+import type { User } from '../launch/users.js';
 import { CONTAINER_VARIABLE } from '../processes/members.js';
 import { outputIn } from '../sandbox/log-folder.js';
 import { openVolumes } from '../sandbox/persistent-volumes.js';
 import { createSandbox } from '../sandbox/sandbox.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
+import { DockerAccounts } from './accounts.js';
 import { DockerContainer, type DockerContainerOptions, removeContainer } from './container.js';
 import type { CreateBody } from './create-body.js';
 import { describeContainer, type DockerRules, limitsOf } from './describe-container.js';
@@ -60,11 +63,16 @@ class DockerContainerizer implements Containerizer {
   readonly name = 'docker';
   readonly hasOwnGroups = true;
   private readonly setups = new Map<string, DockerSetup>();
+  private readonly accounts: DockerAccounts;
 
   constructor(
     private readonly options: DockerOptions,
     private readonly engine: DockerEngine,
-  ) {}
+  ) {
+    const { workDir, sandboxDirectory } = options;
+    const labels = { [WORK_DIR_LABEL]: workDir };
+    this.accounts = new DockerAccounts(engine, join(workDir, 'accounts'), sandboxDirectory, labels);
+  }
 
   /** Finds the containers that a former run has started. Those that have ended meanwhile still have their status. */
   async recover(): Promise<void> {
@@ -157,9 +165,21 @@ class DockerContainerizer implements Containerizer {
     if (forcePullImage || !(await hasImage(this.engine, image))) {
       await pullImage(this.engine, image, { signal, login: await login(image) });
     }
+    if (user?.login !== undefined) await this.addAccount(body, user);
+
     const setup = this.setupFor(containerId, body);
     this.setups.set(containerId, setup);
     return setup;
+  }
+
+  /** Never rejects: most tasks need no account. */
+  private async addAccount(body: CreateBody, user: User): Promise<void> {
+    try {
+      body.HostConfig.Mounts.push(...(await this.accounts.mountsFor(body, user)));
+    } catch (error) {
+      const fields = { image: body.Image, error: (error as Error).message };
+      this.options.log('warn', 'a task user has no name in its container', fields);
+    }
   }
 
   private optionsOf(name: string, directory: string, user: DockerContainerOptions['user']): DockerContainerOptions {

@@ -56,6 +56,8 @@ const TAKE =
   `unset PWD OLDPWD SHLVL; eval "$(/bin/cat <&${ENVIRONMENT_FD})" 2> /dev/null; ` +
   `exec ${ENVIRONMENT_FD}<&-; exec "$@"`;
 
+const MOUNT_ACCOUNTS = 'for file in passwd group; do /bin/mount -n --bind "$0/$file" "/etc/$file"; done; exec "$@"';
+
 /** Whether a shell can set a variable of this name; `cluster.name` is invalid. */
 const isSettable = (name: string): boolean => /^[A-Za-z_]\w*$/.test(name);
 
@@ -69,14 +71,24 @@ function setsGroups(user: User | null): user is User {
   return user !== null && user.groups.some((group) => group !== user.gid) && existsSync(SET_USER);
 }
 
-/** Whether `spawn` alone is not enough, so that a shell runs first. */
-export function needsPreparation({ user, openFiles = null, entrances = [] }: Child): boolean {
-  return entrances.length > 0 || openFiles !== null || setsGroups(user);
+/** Joining cgroups, setting groups and mounting need root, so the user is switched afterwards. */
+function needsRoot({ user, entrances = [] }: Child): boolean {
+  return entrances.length > 0 || user?.accountFiles !== undefined || setsGroups(user);
 }
 
-function switchUserCommand({ uid, gid, groups }: User): string[] {
+/** Whether `spawn` alone is not enough, so that a shell runs first. */
+export function needsPreparation(child: Child): boolean {
+  return needsRoot(child) || typeof child.openFiles === 'number';
+}
+
+/** The words that run a program as this user, with its account files. */
+export function switchUserCommand({ uid, gid, groups, accountFiles }: User, shell = ['/bin/sh']): string[] {
   const supplementary = groups.length === 0 ? '--clear-groups' : `--groups=${groups.join(',')}`;
-  return [SET_USER, `--reuid=${uid}`, `--regid=${gid}`, supplementary, '--'];
+  const switching = [SET_USER, `--reuid=${uid}`, `--regid=${gid}`, supplementary, '--'];
+  if (accountFiles === undefined) return switching;
+
+  const unshare = ['/usr/bin/unshare', '--mount', '--propagation', 'slave', '--'];
+  return [...unshare, ...shell, '-c', MOUNT_ACCOUNTS, accountFiles, ...switching];
 }
 
 /**
@@ -104,9 +116,8 @@ function prepared(child: Child, foreign: readonly string[]): { argv: string[]; u
   } = programOf(child.command);
   const run = name === program ? [program, ...rest] : [...NAMED, name, program, ...rest];
   const shell = shellFor(foreign);
-  // Joining cgroups and setting groups need root, so the user is switched afterwards.
-  const switches = user !== null && (entrances.length > 0 || setsGroups(user));
-  const taking = [...(switches ? switchUserCommand(user) : []), ...shell, '-c', TAKE, 'sh', ...run];
+  const switches = user !== null && needsRoot(child);
+  const taking = [...(switches ? switchUserCommand(user, shell) : []), ...shell, '-c', TAKE, 'sh', ...run];
   const argv = [...shell, '-c', PREPARE, 'sh', String(openFiles ?? ''), ...entrances, '--', ...taking];
   return { argv, user: switches ? null : user };
 }

@@ -55,6 +55,7 @@ export const Tag = {
   ACKNOWLEDGED: 40,
   MISSING: 41,
   RANGES: 42,
+  ACCOUNT_FILES: 129,
 } as const;
 
 export type Field = readonly [tag: number, value: string | number];

@@ -40,6 +40,7 @@ function fieldsOf(launch: Launch): Field[] {
   if (launch.overlay !== undefined) fields.push([Tag.OVERLAY, launch.overlay]);
   if (user === null) return fields;
   fields.push([Tag.USER, user.uid], [Tag.GROUP, user.gid]);
+  if (user.accountFiles !== undefined) fields.push([Tag.ACCOUNT_FILES, user.accountFiles]);
   for (const group of user.groups) fields.push([Tag.SUPPLEMENTARY_GROUP, group]);
   return fields;
 }

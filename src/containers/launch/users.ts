@@ -16,6 +16,8 @@ export interface User {
   readonly home: string;
   /** Only for task users: the name that programs see. It grants nothing; ACLs apply to `name`. */
   readonly login?: string;
+  /** If the machine cannot look `login` up: a directory with its account files (account-files.ts). */
+  readonly accountFiles?: string;
 }
 
 function unknownUser(name: string): MeteError {

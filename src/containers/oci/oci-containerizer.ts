@@ -18,7 +18,7 @@ import { openVolumes } from '../sandbox/persistent-volumes.js';
 import { checkHostPorts } from '../port-mappings.js';
 import { sharedMemoryMb } from '../amounts.js';
 import type { User } from '../launch/users.js';
-import { accountMounts } from './account-files.js';
+import { accountMounts } from './account-mounts.js';
 import { createBundle, IMAGE_VOLUMES, readSetup, removeBundle, writeSetup, writeSpec } from './bundle.js';
 import { capabilitiesOf, type CapabilityLimits } from './capabilities.js';
 import { type CdiDevice, describeDevice } from './cdi.js';

@@ -13,13 +13,14 @@ import {
   readFileSync,
   rmSync,
   symlinkSync,
+  writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DockerEngine } from '../../../src/containers/docker/engine.js';
 
-/** An image with busybox and its usual names. */
+/** An image with busybox and its usual names. Its /etc/passwd is a link, and it has no /etc/group. */
 export const IMAGE = 'mete-test/busybox:1';
 
 const NO_NETWORK = ['--bridge=none', '--iptables=false', '--ip6tables=false', '--ip-forward=false', '--ip-masq=false'];
@@ -44,6 +45,9 @@ async function loadImage(socket: string): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'mete-image-'));
   mkdirSync(join(folder, 'bin'));
   mkdirSync(join(folder, 'tmp'));
+  mkdirSync(join(folder, 'etc'));
+  writeFileSync(join(folder, 'etc/accounts'), 'web:x:1234:1235::/srv:/bin/sh\n');
+  symlinkSync('accounts', join(folder, 'etc/passwd'));
   copyFileSync(BUSYBOX, join(folder, 'bin/busybox'));
   for (const name of ['sh', 'sleep', 'echo', 'cat', 'env', 'id', 'httpd', 'mkdir', 'tail', 'stty', 'dd']) {
     symlinkSync('busybox', join(folder, 'bin', name));

@@ -10,6 +10,7 @@ import type { RunningAgent } from '../../../src/agent/shell/start-agent.js';
 import { openSession } from '../../../src/clients/cli/tasks/agent-session.js';
 import type { Containerizer } from '../../../src/containers/containerizer.js';
 import { HOST_VARIABLE } from '../../../src/agent/executor/protocol/messages.js';
+import { addUsers } from '../../../src/containers/launch/users.js';
 import { createMesosContainerizer } from '../../../src/containers/mesos-containerizer.js';
 import { environmentOf, listProcesses } from '../../../src/containers/processes/proc.js';
 import { type DockerOptions, openDockerContainerizer } from '../../../src/containers/docker/containerizer.js';
@@ -108,6 +109,16 @@ test('[C72] a task whose user is not root runs as that user, whatever its parame
   const container: ContainerInfo = { type: 'DOCKER', docker: { image: IMAGE, parameters } };
   await scheduler.launch([task('bold', command, { container })]);
   assert.match((await scheduler.ended('bold')).message ?? '', /'user' is 'root', but the task runs as nobody/);
+});
+
+test('a task user has a name beside the accounts of the image', { skip }, async (t) => {
+  const user = { name: 'team', login: 'mete-task-60576', uid: 60576, gid: 60576, groups: [60576], home: '/' };
+  t.after(addUsers((name) => (name === user.name ? user : null)));
+
+  await scheduler.launch([task('account', { value: 'echo $(id -un) $(id -gn) $(id -u web)', user: user.name })]);
+  const { state, message } = await scheduler.ended('account');
+  assert.equal(state, 'TASK_FINISHED', message);
+  assert.equal(sandboxFile('account', 'stdout'), 'mete-task-60576 mete-task-60576 1234\n');
 });
 
 test('[B72] a task may exceed its request, up to its limits', { skip }, async () => {

@@ -1,5 +1,6 @@
 /** Conformance tests for launchers; the parameter opens one. */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
   existsSync,
@@ -14,6 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import type { MeteError } from '../../../src/base/errors.js';
+import { writeAccountFiles } from '../../../src/containers/launch/account-files.js';
 import { isAlive } from '../../../src/containers/processes/process-watch.js';
 import { readProcess } from '../../../src/containers/processes/proc.js';
 import { canSwitchUser, findUser, type User } from '../../../src/containers/launch/users.js';
@@ -23,6 +25,7 @@ import { until } from '../../wait.js';
 import { NO_CGROUPS } from '../cgroups/no-cgroups.js';
 
 const PATH = '/usr/local/bin:/usr/bin:/bin';
+const NO_NAMESPACES = spawnSync('unshare', ['--mount', 'true']).status !== 0 && 'it needs root, to make namespaces';
 const KILLED = 9;
 const TERMINATED = 15;
 
@@ -175,6 +178,25 @@ export function launcherCases(name: string, open: (directory: string) => Promise
       const launch = place.shell('id -u; id -g; id -G; stat -c %u stdout', { user: member });
       assert.equal(await statusOf(launch), 0);
       assert.equal(outputOf(launch), `${nobody.uid}\n${nobody.gid}\n${nobody.gid} 4321\n${nobody.uid}\n`);
+    });
+
+    test('only the process itself sees the account files of its user', { skip: NO_NAMESPACES }, async () => {
+      const accountFiles = temporaryDirectory();
+      const user: User = {
+        name: 'team',
+        login: 'guest-60576',
+        uid: 60576,
+        gid: 60576,
+        groups: [],
+        home: '/',
+        accountFiles,
+      };
+      writeAccountFiles(accountFiles, { passwd: 'web:x:33:33::/:/bin/sh', group: '' }, user, '/');
+
+      const launch = place.shell('echo $(whoami) $(id -gn) $(id -u web) $PWD', { user });
+      assert.equal(await statusOf(launch), 0);
+      assert.equal(outputOf(launch), `guest-60576 guest-60576 33 ${launch.directory}\n`);
+      assert.doesNotMatch(readFileSync('/etc/passwd', 'utf8'), /guest-60576/);
     });
 
     test('starts a process in its control groups', { skip: NO_CGROUPS }, async () => {
