@@ -3,48 +3,35 @@
  * like others: it speaks the ordinary protocol over a connection inside the process, so roles, quotas and ACLs apply.
  */
 import { randomBytes } from 'node:crypto';
-import type { LinkId, LogFunction } from '../../base/core.js';
-import { errorMessage } from '../../base/errors.js';
-import { intoColumns, intoRows } from '../../protocol/codec/columns.js';
+import type { LogFunction } from '../../base/core.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import { AGENT_POLL_MS, type AgentList, watchAgents } from '../core/agent-watch.js';
 import { adoptFramework, createController } from '../core/create.js';
-import {
-  type ControllerEffect,
-  type ControllerEvent,
-  expectedVersion,
-  isDryRun,
-  type JobCall,
-  namesOf,
-  specsOf,
-} from '../core/events.js';
+import type { ControllerEffect, ControllerEvent, JobCall } from '../core/events.js';
 import type { Numbering } from '../core/numbers.js';
-import { isLost, isService } from '../core/policies.js';
 import { needsFramework, reduceController } from '../core/reduce.js';
-import { createFindings, type Findings, foundNames } from '../core/restore/findings.js';
-import { RollbackWatch } from '../core/restore/rollback.js';
-import type { ControllerState, Job } from '../core/state.js';
-import { handOver, inheritedTasks, planTakeover } from '../core/takeover.js';
+import type { foundNames } from '../core/restore/findings.js';
+import type { ControllerState } from '../core/state.js';
+import { handOver } from '../core/takeover.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-import type { SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
-import { JOBS_REMOTE } from '../../protocol/job-identity.js';
+import type { SchedulerCall } from '../../protocol/messages/messages.js';
 import type { JobOperation, StoredJob, StoredRestore } from '../../protocol/stored/jobs.js';
+import type { RegistrySpace } from '../../platform/storage/registrar.js';
 import type { Clock } from '../../platform/runner/clock.js';
-import { createRunner, type EffectBatch, type Runner } from '../../platform/runner/runner.js';
+import { createRunner, type EffectBatch } from '../../platform/runner/runner.js';
 import { timeZones } from '../../platform/runner/time-zones.js';
 import type { MasterState } from '../../master/core/state.js';
 import type { MasterDriver, MasterRegistrar } from '../../master/shell/drive-master.js';
+import { Admission } from './admission.js';
 import type { JobArchive } from './archive.js';
-import { budgetExcess, bytesOfSpecs, DEFAULT_JOB_BUDGET, type Excess, type JobBudget } from './budget.js';
-import { createPartSharer } from './equal-parts.js';
-import { evictableJobs } from './evict-ended.js';
+import type { JobBudget } from './budget.js';
+import { type Controller, ControllerLinks } from './controller-links.js';
 import type { FoundJob } from './found-job.js';
-import { InheritedTasks } from './inherited-tasks.js';
 import type { JobHistory } from './job-history.js';
 import { endedJobOf } from './job-record.js';
-import { caseConflict, hasAddresses, nameConflict } from './names.js';
 import type { JobPolicy, Submitter } from './policy.js';
-import { type JobCallback, WaitingCalls } from './waiting-calls.js';
+import { RestoreDriver } from './restore-driver.js';
+import type { JobCallback } from './waiting-calls.js';
 import type { Webhooks } from './webhooks.js';
 
 /**
@@ -107,7 +94,6 @@ export interface JobControllers {
   stop(): void;
 }
 
-type Controller = Runner<ControllerState, ControllerEvent>;
 type Batch = EffectBatch<ControllerEffect, SchedulerCall>;
 
 /** The time of day is read at this interval. Smaller differences than the tolerance are ignored. */
@@ -117,27 +103,20 @@ const CLOCK_TOLERANCE_MS = 1_000;
 /** A revocation stops jobs within this time after the master has read it. */
 const POLICY_CHECK_MS = 1_000;
 
-/** How often a restored master looks whether its jobs have caught up. */
-const CATCH_UP_CHECK_MS = 50;
-
-/** The registry may have the change already. */
-const STOPPED = 'This master has stopped before it could confirm the change; look at the job before you repeat it';
-
 export function createJobControllers(options: JobControllersOptions): JobControllers {
   return new Controllers(options);
 }
 
 class Controllers implements JobControllers {
-  catchingUp: Promise<void> | null = null;
   private readonly controllers = new Map<string | null, Controller>();
-  private readonly waiting = new WaitingCalls();
+  private readonly admission: Admission;
+  private readonly links: ControllerLinks;
+  private readonly restoreDriver: RestoreDriver;
   private readonly listeners = new Set<(name: string) => void>();
   private readonly numbering: Numbering = {
     last: 0,
-    isNameTaken: (name) => this.find(name) !== undefined || this.waiting.usesOf(name).some((use) => use.name === name),
+    isNameTaken: (name) => this.find(name) !== undefined || this.admission.isPending(name),
   };
-  private readonly shareParts = createPartSharer();
-  private readonly inherited = new InheritedTasks();
   private registrar: MasterRegistrar | null = null;
   private hasStopped = false;
   private clockOffsetMs = 0;
@@ -145,12 +124,23 @@ class Controllers implements JobControllers {
   private cancelClockCheck: (() => void) | null = null;
   private cancelPolicyCheck: (() => void) | null = null;
   private cancelAgentCheck: (() => void) | null = null;
-  private cancelSettling: (() => void) | null = null;
   private listAgents: (isForced: boolean, nowMs: number) => AgentList | null = () => null;
-  private findings: Findings | null = null;
-  private rollback: RollbackWatch | null = null;
 
-  constructor(private readonly options: JobControllersOptions) {}
+  constructor(private readonly options: JobControllersOptions) {
+    this.admission = new Admission(options, this);
+    this.links = new ControllerLinks(options, this);
+    this.restoreDriver = new RestoreDriver(options, {
+      find: (name) => this.find(name)?.job,
+      lastNumber: () => this.numbering.last,
+      principals: () => this.controllers.keys(),
+      reportAgents: () => this.reportAgents(true),
+      store: (restore) => this.store([{ type: 'SET_JOB_RESTORE', restore }], () => undefined),
+    });
+  }
+
+  get catchingUp(): Promise<void> | null {
+    return this.restoreDriver.catchingUp;
+  }
 
   get policy(): JobPolicy {
     return this.options.policy;
@@ -166,66 +156,15 @@ class Controllers implements JobControllers {
 
   recover(registrar: MasterRegistrar): void {
     this.registrar = registrar;
-    this.findings = createFindings(registrar.registry.jobs);
-    this.listAgents = watchAgents(this.options.state, () => this.findings);
-    this.rollback = this.watchRollback(registrar);
+    this.restoreDriver.load(registrar);
+    this.listAgents = watchAgents(this.options.state, () => this.restoreDriver.findings);
     this.numbering.last = registrar.registry.jobs.lastNumber;
     if (this.hasStopped) return;
     this.archive?.index();
     for (const { job } of registrar.registry.jobs.jobs.values()) this.controllerOf(job.principal ?? null);
-    for (const { job } of this.list()) this.noteInherited(job);
-    if (this.findings?.isSettled === false) this.beginCatchUp(this.findings);
+    for (const { job } of this.list()) this.links.noteInherited(job);
+    this.restoreDriver.start();
     this.checkAgents();
-  }
-
-  /** A new registry, such as one in memory, is no earlier state of the cluster. */
-  private watchRollback({ registry, previousLeader }: MasterRegistrar): RollbackWatch | null {
-    if (previousLeader === undefined) return null;
-
-    return new RollbackWatch(this.options.state, registry, this.findings, {
-      find: (name) => this.find(name)?.job,
-      lastNumber: () => this.numbering.last,
-    });
-  }
-
-  private checkRollback(): void {
-    const { log, mayAct } = this.options;
-    const findings = this.rollback?.check() ?? null;
-    if (findings === null || findings === this.findings || !mayAct()) return;
-
-    log('warn', 'the registry was rolled back: agents have newer tasks or volumes; adopting them as after a restore');
-    this.findings = findings;
-    this.cancelSettling?.();
-    this.store([{ type: 'SET_JOB_RESTORE', restore: { atMs: findings.restoredMs } }], () => undefined);
-    this.beginCatchUp(findings);
-  }
-
-  private beginCatchUp(findings: Findings): void {
-    void this.readHistory(findings);
-    this.catchingUp ??= this.awaitCatchUp();
-  }
-
-  private async readHistory(findings: Findings): Promise<void> {
-    const { history, log } = this.options;
-    findings.isHistoryAwaited = true;
-    try {
-      await history?.collect(findings, (name) => this.find(name) !== undefined);
-    } catch (error) {
-      log('error', `only agents can say what has happened since the backup: ${errorMessage(error)}`);
-    }
-
-    findings.isHistoryAwaited = false;
-    if (!this.hasStopped) this.reportAgents(true);
-  }
-
-  private async awaitCatchUp(): Promise<void> {
-    const { clock } = this.options;
-    const isBehind = (): boolean =>
-      this.findings!.isInGrace || [...this.controllers.keys()].some((one) => !this.findings!.caughtUp.has(one));
-    while (isBehind() && !this.hasStopped) {
-      await new Promise<void>((resolve) => clock.wakeAt(clock.nowMs() + CATCH_UP_CHECK_MS, resolve));
-    }
-    this.catchingUp = null;
   }
 
   find(name: string): FoundJob | undefined {
@@ -253,7 +192,7 @@ class Controllers implements JobControllers {
   }
 
   frameworkOf(principal: string | null): string | undefined {
-    return this.controllers.get(principal)?.state.driver.frameworkId ?? undefined;
+    return this.stateOf(principal)?.driver.frameworkId ?? undefined;
   }
 
   archiveRemoved(): void {
@@ -263,161 +202,39 @@ class Controllers implements JobControllers {
   }
 
   list(): FoundJob[] {
-    const states = [...this.controllers.values()].map(({ state }) => state);
-    return states.flatMap((state) => [...state.jobs.values()].map((job) => ({ state, job })));
+    return this.states().flatMap((state) => [...state.jobs.values()].map((job) => ({ state, job })));
+  }
+
+  states(): ControllerState[] {
+    return [...this.controllers.values()].map(({ state }) => state);
+  }
+
+  stateOf(principal: string | null): ControllerState | undefined {
+    return this.controllers.get(principal)?.state;
+  }
+
+  space(): RegistrySpace | undefined {
+    return this.registrar!.space?.();
   }
 
   missingNames(isVisible: Parameters<typeof foundNames>[1]): string[] {
-    const names = this.findings === null ? [] : foundNames(this.findings, isVisible);
-    const lacksDescription = (spec?: JobSpec): boolean => spec === undefined || (isLost(spec) && isService(spec));
-    return names.filter((name) => lacksDescription(this.find(name)?.job.stored.spec));
+    return this.restoreDriver.missingNames(isVisible);
   }
 
-  call(
-    { principal, credential }: Submitter,
-    given: JobCall,
-    answer: JobCallback,
-    takenOver: readonly FoundJob[] = [],
-    retry?: () => void,
-  ): void {
-    if (this.hasStopped) return answer(503, STOPPED);
-    const names = namesOf(given);
-    const specs = specsOf(given);
-    for (const { notify } of specs) {
-      const refusal = notify === undefined ? null : this.options.webhooks.refusal(notify.url);
-      if (refusal !== null) return answer(403, `notify: ${refusal}`);
-    }
-    const conflict = this.raceOf(principal, names, specs);
-    if (conflict !== null) return answer(409, conflict);
-    for (const spec of specs) {
-      const owner = takenOver.find(({ job }) => job.stored.spec.name === spec.name)?.state ?? { principal };
-      const taken = nameConflict(this, owner.principal, spec, expectedVersion(given, spec.name));
-      if (taken !== null) return answer(409, taken);
-    }
-    const bytes = bytesOfSpecs(specs);
-    const excess = this.excessOf(principal, given, bytes);
-    if (excess !== null) {
-      // While a job is being written, both the registry and its call count it. That alone may cause the excess.
-      const unansweredBytes = excess.isOwn ? this.waiting.bytesOf(principal) : this.waiting.bytes;
-      if (retry !== undefined && excess.bytes > 0 && excess.bytes <= unansweredBytes) return this.waiting.defer(retry);
-
-      const states = [...this.controllers.values()].map(({ state }) => state);
-      const owners = states.filter((state) => !excess.isOwn || state.principal === principal);
-      const evicted = evictableJobs(owners, given, excess.bytes);
-      if (evicted.length === 0 || retry === undefined) return answer(409, excess.message);
-      if (!isDryRun(given)) return this.evict(evicted, (isDone) => (isDone ? retry() : answer(409, excess.message)));
-    }
-    const controller = this.controllerOf(principal);
-    if (takenOver.length > 0) {
-      const plans = planTakeover(controller.state, takenOver, given);
-      if ('status' in plans) return answer(plans.status, plans.message);
-      if (isDryRun(given)) return answer(200, '', plans);
-      this.moveJobs(takenOver, controller, credential);
-    }
-    const request = this.waiting.add({ principal, names, bytes, answer });
-    const call = this.withOwnVersions(controller, this.shareParts(given));
-    controller.push({ type: 'JobCalled', at: controller.now(), request, call, credential });
-  }
-
-  /** Calls `done` when the removals are stored; with false if none has succeeded. */
-  private evict(jobs: readonly FoundJob[], done: (isDone: boolean) => void): void {
-    const statuses: number[] = [];
-    for (const { state, job } of jobs) {
-      this.call(
-        { principal: state.principal },
-        { type: 'REMOVE', name: job.stored.spec.name, makesRoom: true },
-        (status) => {
-          // 404: another submission has evicted it. 503: the retry reports that the master has stopped.
-          if (statuses.push(status) === jobs.length) done(statuses.some((one) => [200, 404, 503].includes(one)));
-        },
-      );
-    }
+  call(...parts: Parameters<JobControllers['call']>): void {
+    this.admission.call(...parts);
   }
 
   /** Both controllers change at once, so that the jobs are never missing, or there twice. */
-  private moveJobs(jobs: readonly FoundJob[], to: Controller, credential: string | undefined): void {
+  moveJobs(jobs: readonly FoundJob[], to: Controller, credential: string | undefined): void {
     for (const found of jobs) {
-      for (const [taskId] of inheritedTasks(found.job)) this.inherited.set(taskId, null);
+      this.links.forgetInherited(found.job);
       const job = handOver(found, to.state, credential);
-      this.noteInherited(job);
+      this.links.noteInherited(job);
       const from = this.controllerOf(found.state.principal);
       from.push({ type: 'JobTakenOver', at: from.now(), name: job.stored.spec.name });
     }
     to.push({ type: 'JobsInherited', at: to.now(), names: jobs.map(({ job }) => job.stored.spec.name) });
-  }
-
-  private noteInherited(job: Job): void {
-    for (const [taskId, host] of inheritedTasks(job)) this.inherited.set(taskId, this.controllerOf(host || null).state);
-  }
-
-  /** Passes the status of an inherited task to the controller of its job. False: it is for the one that has got it. */
-  private relay(receiver: Controller, message: SchedulerEvent): boolean {
-    if (message.type !== 'UPDATE' || !this.inherited.has(message.status.taskId)) return false;
-    const { taskId } = message.status;
-    const owner = this.findByTask(taskId)?.state;
-    if (owner === undefined) {
-      receiver.state.handedOver.delete(taskId);
-      return false;
-    }
-
-    const controller = this.controllerOf(owner.principal);
-    const { link, phase } = owner.driver;
-    // Otherwise the owner reconciles the task when it has subscribed.
-    if (link !== null && phase === 'SUBSCRIBED')
-      controller.push({ type: 'MessageReceived', at: controller.now(), link, message });
-    return true;
-  }
-
-  /** Sends the calls of a controller; one about an inherited task on the connection of its host. */
-  private send(link: LinkId, calls: readonly SchedulerCall[]): void {
-    const { driver } = this.options;
-    const toHost = ({ driver: host }: ControllerState, call: SchedulerCall): void => {
-      if (host.link !== null && host.phase === 'SUBSCRIBED') driver.receive(host.link, call);
-    };
-    const own = calls.map((call) => this.inherited.divert(call, toHost)).filter((call) => call !== null);
-
-    // As single events, the acknowledgements of a large array would fill the master's queue and delay its launches.
-    for (const call of intoColumns(own) ?? own) driver.receive(link, call);
-  }
-
-  /** Why the registry has no room for a call; null if it has. A repeated submission needs none. */
-  private excessOf(principal: string | null, call: JobCall, bytes: number): Excess | null {
-    const space = this.registrar!.space?.();
-    const isRepeated = call.type === 'CREATE' && this.controllers.get(principal)?.state.byKey.has(call.key ?? '');
-    if (bytes === 0 || space === undefined || isRepeated === true) return null;
-
-    return budgetExcess(this.options.budget ?? DEFAULT_JOB_BUDGET, space, {
-      principal,
-      bytes: this.waiting.bytes + bytes,
-      ownBytes: this.waiting.bytesOf(principal) + bytes,
-      addsJobs: specsOf(call).some(({ name }) => this.find(name) === undefined),
-    });
-  }
-
-  /** A name belongs to one principal and has one spelling, also while its job is being added, and within a call. */
-  private raceOf(principal: string | null, names: readonly string[], specs: readonly JobSpec[]): string | null {
-    const services = new Set(specs.filter(hasAddresses).map(({ name }) => name));
-    const spellings = new Map<string, string>();
-
-    for (const name of names) {
-      const latest = this.waiting.usesOf(name).at(-1);
-      const spelling = spellings.get(name.toLowerCase()) ?? latest?.name ?? name;
-      if (spelling !== name && services.has(name)) return caseConflict(name, spelling);
-      if (latest?.name === name && latest.call.principal !== principal) {
-        return `another principal is changing job ${name}; use a different name`;
-      }
-      if (services.has(name)) spellings.set(name.toLowerCase(), name);
-    }
-    return null;
-  }
-
-  /** The version of another principal's job was compared already; for this controller the job is new. */
-  private withOwnVersions({ state }: Controller, call: JobCall): JobCall {
-    const isForeign = (name: string): boolean => !state.jobs.has(name) && this.find(name) !== undefined;
-    if (call.type === 'APPLY') return isForeign(call.spec.name) ? { ...call, version: 0 } : call;
-    if (call.type !== 'APPLY_ALL') return call;
-    const own = Object.entries(call.versions ?? {}).filter(([name]) => !isForeign(name));
-    return { ...call, versions: Object.fromEntries(own) };
   }
 
   reportCoveredVolume(spec: JobSpec): void {
@@ -438,13 +255,14 @@ class Controllers implements JobControllers {
     this.cancelClockCheck?.();
     this.cancelPolicyCheck?.();
     this.cancelAgentCheck?.();
-    this.cancelSettling?.();
+    this.restoreDriver.stop();
     this.options.webhooks.close();
     for (const controller of this.controllers.values()) controller.stop();
-    for (const { answer } of this.waiting.takeAll()) answer(503, STOPPED);
+    this.admission.stop();
   }
 
-  private controllerOf(principal: string | null): Controller {
+  /** Starts the controller of a principal that has none. */
+  controllerOf(principal: string | null): Controller {
     const found = this.controllers.get(principal);
     if (found !== undefined) return found;
     const { clock, onDefect, mayAct, policy, address: master } = this.options;
@@ -454,7 +272,8 @@ class Controllers implements JobControllers {
       policy.refusal({ principal, credential: job.credential }, job.spec)?.message ?? '';
     const mayManage = (role: string): boolean =>
       this.options.state.authorizer?.approves(principal, 'MANAGE_JOBS', role) ?? false;
-    const { numbering, findings, rollback } = this;
+    const { numbering } = this;
+    const { findings, rollback } = this.restoreDriver;
     const identity = { principal, user: policy.user, refusalOf, mayManage, numbering, findings, rollback };
     const controller: Controller = createRunner<ControllerState, ControllerEvent, ControllerEffect, SchedulerCall>({
       core: { reduce: reduceController },
@@ -492,29 +311,7 @@ class Controllers implements JobControllers {
     const { clock } = this.options;
     this.cancelAgentCheck = clock.wakeAt(clock.nowMs() + AGENT_POLL_MS, () => this.checkAgents());
     this.reportAgents(false);
-    this.inherited.prune(this.controllers.values(), (taskId, { storedFramework }) => {
-      const framework = storedFramework === null ? undefined : this.options.state.frameworks.get(storedFramework);
-      return this.findByTask(taskId) !== undefined || framework?.tasks.has(taskId) === true;
-    });
-  }
-
-  /** The tasks from before a restore need a controller for their statuses and results. */
-  private serveFindings(findings: Findings, wasSettled: boolean): void {
-    const { principals, isSettled, restoredMs } = findings;
-    for (const principal of principals) adoptFramework(this.controllerOf(principal).state);
-    if (isSettled === wasSettled) return;
-
-    // The next leader reads the evidence again, unless the controllers have had the time to store what follows from it.
-    const { clock, log, mayAct } = this.options;
-    this.cancelSettling = clock.wakeAt(clock.nowMs() + AGENT_POLL_MS, () => {
-      if (!mayAct()) return;
-
-      const restore = { atMs: restoredMs, settled: true, skipped: { ...findings.skipped } };
-      this.store([{ type: 'SET_JOB_RESTORE', restore }], () => undefined);
-      for (const job of this.missingNames(() => true)) {
-        log('warn', 'agents have tasks or volumes of a job that the backup lacks; apply it again', { job });
-      }
-    });
+    this.links.prune(this.controllers.values());
   }
 
   /** Writes keep their order, and follow those of the archive. */
@@ -526,14 +323,17 @@ class Controllers implements JobControllers {
 
   /** Also tears down the frameworks of jobs that no controller will subscribe with, as after the loss of a registry. */
   private reportAgents(isForced: boolean): void {
-    this.checkRollback();
+    this.restoreDriver.checkRollback();
 
     const { state: master, driver, log } = this.options;
-    const { findings } = this;
+    const { findings } = this.restoreDriver;
     const wasSettled = findings?.isSettled ?? true;
     const list = this.listAgents(isForced, this.options.clock.nowMs());
     if (list === null) return;
-    if (findings !== null) this.serveFindings(findings, wasSettled);
+
+    // The tasks from before a restore need a controller for their statuses and results.
+    for (const principal of findings?.principals ?? []) adoptFramework(this.controllerOf(principal).state);
+    if (findings?.isSettled === true && !wasSettled) this.restoreDriver.settleSoon(findings);
 
     const controllers = [...this.controllers.values()];
     for (const each of controllers) each.push({ type: 'AgentsChanged', at: each.now(), list });
@@ -573,10 +373,10 @@ class Controllers implements JobControllers {
 
   private perform(controller: Controller, principal: string | null, { sends, rest }: Batch): void {
     const { driver, log, webhooks } = this.options;
-    for (const effect of rest) if (effect.type === 'RouteInheritedTasks') this.noteInherited(effect.job);
-    for (const { link, messages } of sends) this.send(link, messages);
+    for (const effect of rest) if (effect.type === 'RouteInheritedTasks') this.links.noteInherited(effect.job);
+    for (const { link, messages } of sends) this.links.send(link, messages);
     for (const effect of rest) {
-      if (effect.type === 'ConnectMaster') this.connect(controller, principal);
+      if (effect.type === 'ConnectMaster') this.links.connect(controller, principal);
       else if (effect.type === 'ListAgents') this.reportAgents(true);
       else if (effect.type === 'CloseLink') driver.gone(effect.link, effect.reason);
       else if (effect.type === 'Log') log(effect.level, effect.text, { ...effect.fields, principal: principal ?? '' });
@@ -597,30 +397,8 @@ class Controllers implements JobControllers {
           controller.push({ type: 'WebhookPosted', at: controller.now(), name, id: notification.id, result });
         });
       } else if (effect.type === 'AnswerJobCall') {
-        this.waiting.take(effect.request)?.answer(effect.status, effect.message, effect.applied);
+        this.admission.answer(effect);
       }
     }
-  }
-
-  private connect(controller: Controller, principal: string | null): void {
-    const own = {
-      remote: JOBS_REMOTE,
-      takesColumns: true,
-      send: (messages: readonly unknown[]): void => {
-        const events = messages as readonly SchedulerEvent[];
-
-        // The rows of one message may belong to several controllers.
-        for (const message of this.inherited.isEmpty ? events : intoRows(events)) {
-          if (this.relay(controller, message)) continue;
-          controller.push({ type: 'MessageReceived', at: controller.now(), link, message });
-        }
-      },
-      close: (reason: string): void => {
-        this.options.driver.gone(link, reason);
-        controller.push({ type: 'LinkClosed', at: controller.now(), link, reason });
-      },
-    };
-    const link: LinkId = this.options.driver.open(own, principal);
-    controller.push({ type: 'MasterLinkOpened', at: controller.now(), link, master: this.options.address });
   }
 }

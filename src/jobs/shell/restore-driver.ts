@@ -1,0 +1,122 @@
+/** Drives a restore or rollback for all controllers: it reads the history, and stores how far the restore has come. */
+import type { LogFunction } from '../../base/core.js';
+import { errorMessage } from '../../base/errors.js';
+import type { MasterState } from '../../master/core/state.js';
+import type { MasterRegistrar } from '../../master/shell/drive-master.js';
+import type { Clock } from '../../platform/runner/clock.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
+import type { StoredRestore } from '../../protocol/stored/jobs.js';
+import { AGENT_POLL_MS } from '../core/agent-watch.js';
+import { isLost, isService } from '../core/policies.js';
+import { createFindings, type Findings, foundNames } from '../core/restore/findings.js';
+import { type PresentJobs, RollbackWatch } from '../core/restore/rollback.js';
+import type { JobHistory } from './job-history.js';
+
+/** How often a restored master looks whether its jobs have caught up. */
+const CATCH_UP_CHECK_MS = 50;
+
+interface RestoreOptions {
+  readonly state: MasterState;
+  readonly clock: Clock;
+  readonly log: LogFunction;
+  readonly history?: JobHistory | undefined;
+  readonly mayAct: () => boolean;
+}
+
+interface RestoredJobs extends PresentJobs {
+  /** The principals that have a controller. */
+  readonly principals: () => Iterable<string | null>;
+  /** Sends a new list of agents to the controllers. */
+  readonly reportAgents: () => void;
+  readonly store: (restore: StoredRestore) => void;
+}
+
+export class RestoreDriver {
+  findings: Findings | null = null;
+  rollback: RollbackWatch | null = null;
+  catchingUp: Promise<void> | null = null;
+  private hasStopped = false;
+  private cancelSettling: (() => void) | null = null;
+
+  constructor(
+    private readonly options: RestoreOptions,
+    private readonly jobs: RestoredJobs,
+  ) {}
+
+  load({ registry, previousLeader }: MasterRegistrar): void {
+    this.findings = createFindings(registry.jobs);
+
+    // A new registry, such as one in memory, is no earlier state of the cluster.
+    if (previousLeader === undefined) return;
+    this.rollback = new RollbackWatch(this.options.state, registry, this.findings, this.jobs);
+  }
+
+  /** Continues the restore that the registry names. REQUIRES: the controllers have their jobs. */
+  start(): void {
+    if (this.findings?.isSettled === false) this.beginCatchUp(this.findings);
+  }
+
+  stop(): void {
+    this.hasStopped = true;
+    this.cancelSettling?.();
+  }
+
+  missingNames(isVisible: Parameters<typeof foundNames>[1]): string[] {
+    const names = this.findings === null ? [] : foundNames(this.findings, isVisible);
+    const lacksDescription = (spec?: JobSpec): boolean => spec === undefined || (isLost(spec) && isService(spec));
+    return names.filter((name) => lacksDescription(this.jobs.find(name)?.stored.spec));
+  }
+
+  /** The next leader reads the evidence again, unless the controllers have had the time to store what follows from it. */
+  settleSoon({ restoredMs, skipped }: Findings): void {
+    const { clock, log, mayAct } = this.options;
+    this.cancelSettling = clock.wakeAt(clock.nowMs() + AGENT_POLL_MS, () => {
+      if (!mayAct()) return;
+
+      this.jobs.store({ atMs: restoredMs, settled: true, skipped: { ...skipped } });
+      for (const job of this.missingNames(() => true)) {
+        log('warn', 'agents have tasks or volumes of a job that the backup lacks; apply it again', { job });
+      }
+    });
+  }
+
+  checkRollback(): void {
+    const { log, mayAct } = this.options;
+    const findings = this.rollback?.check() ?? null;
+    if (findings === null || findings === this.findings || !mayAct()) return;
+
+    log('warn', 'the registry was rolled back: agents have newer tasks or volumes; adopting them as after a restore');
+    this.findings = findings;
+    this.cancelSettling?.();
+    this.jobs.store({ atMs: findings.restoredMs });
+    this.beginCatchUp(findings);
+  }
+
+  private beginCatchUp(findings: Findings): void {
+    void this.readHistory(findings);
+    this.catchingUp ??= this.awaitCatchUp();
+  }
+
+  private async readHistory(findings: Findings): Promise<void> {
+    const { history, log } = this.options;
+    findings.isHistoryAwaited = true;
+    try {
+      await history?.collect(findings, (name) => this.jobs.find(name) !== undefined);
+    } catch (error) {
+      log('error', `only agents can say what has happened since the backup: ${errorMessage(error)}`);
+    }
+
+    findings.isHistoryAwaited = false;
+    if (!this.hasStopped) this.jobs.reportAgents();
+  }
+
+  private async awaitCatchUp(): Promise<void> {
+    const { clock } = this.options;
+    const isBehind = (): boolean =>
+      this.findings!.isInGrace || [...this.jobs.principals()].some((one) => !this.findings!.caughtUp.has(one));
+    while (isBehind() && !this.hasStopped) {
+      await new Promise<void>((resolve) => clock.wakeAt(clock.nowMs() + CATCH_UP_CHECK_MS, resolve));
+    }
+    this.catchingUp = null;
+  }
+}
