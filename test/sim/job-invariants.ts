@@ -9,6 +9,7 @@ import type { Cluster } from '../../src/sim/cluster/cluster.js';
 import { healthOf } from '../../src/sim/cluster/task-behavior.js';
 import type { World } from '../../src/sim/cluster/world.js';
 import { PARALLELISM } from './job-choices.js';
+import { LossWatch } from './loss-watch.js';
 
 /** Schedules of plays are due every minute. */
 const PERIOD_MS = 60_000;
@@ -35,29 +36,16 @@ function resultIn(entry: JobEntry | undefined): string {
   return JSON.stringify([entry?.job.version, entry?.job.runs?.find(({ startedMs }) => startedMs), tasks]);
 }
 
-const PING_TIMEOUT_MS = 6000;
-
-/** The instances that an update may leave out: those without a volume whose last agent is missing. */
-function deadCount({ agents }: ControllerState, { stored: { spec }, instances }: Job): number {
-  if (spec.volume !== undefined) return 0;
-
-  const unhealthy = [...instances.values()].filter(({ index, task }) => index < countOf(spec) && !task?.isHealthy);
-  const hosts = unhealthy.flatMap(({ task, ended }) => (task ?? ended)?.agentId ?? []);
-  return hosts.filter((id) => (agents?.get(id)?.status ?? 'absent') === 'absent').length;
-}
-
 export class JobInvariants {
   readonly coverage = Object.fromEntries(COVERED.map((name) => [name, 0])) as Coverage;
   /** No task was lost, and no user asked for a repetition: each index of a run starts at most once. */
   isOnce = true;
+  private readonly losses = new LossWatch();
   private readonly launched = new Map<TaskId, TaskInfo>();
   private readonly runs = new Map<string, TaskId>();
   private listed = new Set<TaskId>();
   /** When the shutdown delay of a task that was listed ends. */
   private readonly sparedUntil = new Map<TaskId, number>();
-  /** Agents that a new leader has awaited for longer than the ping timeout. For services they were unreachable. */
-  private readonly overdue = new Set<AgentId | undefined>();
-  private leaderSinceMs = 0;
   private registryNumber = 0;
   private readonly stored = new Map<string, StoredJob>();
   private readonly notifications = new Map<string, { isDelivered: boolean }>();
@@ -88,22 +76,21 @@ export class JobInvariants {
     return found;
   }
 
-  private wasUnreachable(agentId: AgentId | undefined): boolean {
-    const { written } = this.cluster.masters.disk;
-    return written.some((operation) => operation.type === 'MARK_AGENT_UNREACHABLE' && operation.agentId === agentId);
+  /** After each event of any process. */
+  noteLosses(): void {
+    this.losses.update(this.cluster, this.world.nowMs);
   }
 
-  /** An index runs twice only if one of the agents was unreachable, and never with `unreachable: wait`. */
+  /** An index runs twice only if an agent was lost with the earlier task, and never with `unreachable: wait`. */
   taskLaunched(task: TaskInfo): void {
     const { name, taskId, command } = task;
     this.launched.set(taskId, task);
     this.coverage.tasks++;
     const tasks = this.running().get(name) ?? [];
     const isOfService = /^(web|app|node)\./.test(name);
-    const isExcused =
-      !/^(db|cron|store)\./.test(name) &&
-      tasks.some(({ agentId }) => this.wasUnreachable(agentId) || (isOfService && this.overdue.has(agentId)));
-    if (tasks.length > 1 && !isExcused) this.fail(`${name} runs as ${tasks.map((one) => one.taskId).join()}`);
+    const mayMove = !/^(db|cron|store|report)\./.test(name);
+    const unexcused = tasks.filter((one) => !mayMove || !this.losses.wasLost(one.taskId, isOfService));
+    if (unexcused.length > 1) this.fail(`${name} runs as ${tasks.map((one) => one.taskId).join()}`);
     if (name.startsWith('store.')) this.checkVolume(task);
     const parallel = [...this.running().keys()].filter((other) => other.startsWith('cron.')).length;
     if (parallel > PARALLELISM) this.fail(`${parallel} instances of cron run`);
@@ -160,14 +147,12 @@ export class JobInvariants {
     const isCall = call !== null;
     this.checkFile(state, call, isRejected);
     for (const name of call === null ? [] : namesOf(call)) this.usedResults.delete(name);
-    if (this.world.nowMs - this.leaderSinceMs > PING_TIMEOUT_MS) {
-      for (const [id, { status }] of state.agents ?? []) if (status === 'absent') this.overdue.add(id);
-    }
 
     const listed = new Set<TaskId>();
     for (const [taskId, { phase, job, task: own }] of state.byTask) {
       const { isHealthy, isMoving } = own;
       const { spec } = job.stored;
+      this.losses.addTask(taskId, own.agentId);
       if (isHealthy) {
         listed.add(taskId);
         const task = this.launched.get(taskId);
@@ -178,17 +163,33 @@ export class JobInvariants {
         this.sparedUntil.set(taskId, this.world.nowMs + shutdownDelayMsOf(spec));
         if (phase !== 'stopping' || isCall) continue;
         if (isMoving) this.coverage.moves++;
-        const least = (spec.everyAgent === true ? 0 : countOf(spec) - deadCount(state, job)) - maxUnavailableOf(spec);
-        if (job.healthy < least) this.fail(`${taskId} stops, and leaves ${job.healthy} healthy instances`);
+        if (job.healthy < this.minHealthy(job))
+          this.fail(`${taskId} stops, and leaves ${job.healthy} healthy instances`);
       }
     }
     this.listed = listed;
     this.registryChanged();
   }
 
+  /** An update leaves out instances on dead machines, but that costs instances with volumes no majority. */
+  private minHealthy({ stored: { spec, volumes = [] }, instances }: Job): number {
+    if (spec.everyAgent === true) return 0;
+
+    const count = countOf(spec);
+    const usual = count - maxUnavailableOf(spec);
+    const dead = [...instances.values()].filter(({ index, task, ended }) => {
+      const last = task ?? volumes.find((volume) => volume.index === index) ?? ended;
+      return index < count && last !== null && this.losses.isDead(last.agentId, this.world.nowMs);
+    }).length;
+
+    const isNeeded = (healthy: number): boolean => 2 * healthy <= count && 2 * (count - dead) > count;
+    let least = usual - dead;
+    while (spec.volume !== undefined && least < usual && isNeeded(least)) least++;
+    return least;
+  }
+
   /** A new leader knows only what was stored, and its predecessor may have listed more. */
   leaderStarted(state: ControllerState): void {
-    this.leaderSinceMs = this.world.nowMs;
     for (const taskId of this.listed) {
       const instance = state.byTask.get(taskId);
       if (instance?.task.isHealthy !== false) continue;
@@ -198,12 +199,11 @@ export class JobInvariants {
   }
 
   /** The controller kills no task that is listed, or was within the shutdown delay. */
-  killSent(taskId: TaskId, agentId: AgentId | undefined): void {
+  killSent(taskId: TaskId): void {
     const untilMs = this.sparedUntil.get(taskId);
     if (untilMs !== undefined) this.coverage.delays++;
-    const isEarly = this.listed.has(taskId) || this.world.nowMs < (untilMs ?? 0);
-    if (isEarly && !this.wasUnreachable(agentId) && !this.overdue.has(agentId))
-      this.fail(`${taskId} is killed before the end of its shutdown delay`);
+    const isEarly = this.world.nowMs < (untilMs ?? 0) && !this.losses.wasLost(taskId, true);
+    if (isEarly || this.listed.has(taskId)) this.fail(`${taskId} is killed before the end of its shutdown delay`);
   }
 
   private registryChanged(): void {

@@ -115,7 +115,12 @@ class Play {
       network: this.network,
       engine: options.engine,
       seed,
-      master: { agentPingTimeoutMs: 2000, maxAgentPingTimeouts: 3, agentReregisterTimeoutMs: 30_000 },
+      master: {
+        agentPingTimeoutMs: 2000,
+        maxAgentPingTimeouts: 3,
+        agentReregisterTimeoutMs: 30_000,
+        maxReportedTasks: 1000,
+      },
       masters: this.random.whole(1, 3),
       sessionMs: 4000,
       restartMs: 1000,
@@ -187,6 +192,7 @@ class Play {
       invariants,
       cluster: { jobs },
     } = this;
+    invariants.noteLosses();
     if (event.message?.type === 'LAUNCH') invariants.taskLaunched(event.message.task);
     if (owner !== jobs?.name) return;
     if (event.type === 'Started') invariants.leaderStarted(jobs.state);
@@ -196,7 +202,7 @@ class Play {
       effects.some(({ status = 200 }) => status !== 200),
     );
     for (const { message } of effects) {
-      if (message?.type === 'KILL') invariants.killSent(message.taskId, message.agentId);
+      if (message?.type === 'KILL') invariants.killSent(message.taskId);
     }
   }
 

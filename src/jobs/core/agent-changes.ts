@@ -4,7 +4,6 @@
 import { call } from '../../framework/driver/core/calls.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { AgentList } from './agent-watch.js';
-import { releaseVacated } from './agents.js';
 import { adoptFramework } from './create.js';
 import { cancelMoves } from './drains.js';
 import type { ControllerEffects } from './events.js';
@@ -26,6 +25,7 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
   reconcileReturned(state, list, effects);
 
   state.agents = list.agents;
+  state.unreachable = list.unreachable;
   state.outage = list.outage;
   state.deadAfterMs = list.deadAfterMs;
   state.isListRequested = false;
@@ -37,14 +37,13 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
   noteMisplaced(state, list, effects);
   cancelMoves(state, effects);
   for (const job of state.jobs.values()) {
-    if (isService(job.stored.spec)) replaceLost(state, job, effects);
+    const mayHaveLost = job.counts.unreachable > 0 || list.areAbsentOverdue === true;
+    if (mayHaveLost && isService(job.stored.spec)) replaceLost(state, job, effects);
     if (list.areAbsentOverdue === true && job.healthy > 0) unlistAbsent(state, job, list);
     expireLostRun(state, job, effects);
     if (job.stored.volumes !== undefined && !job.awaitsAgents) checkVolumes(state, job, list);
 
-    const { everyAgent } = job.stored.spec;
-    if (everyAgent === true && !job.awaitsAgents) startIfDue(state, job, effects);
-    if (everyAgent === true) releaseVacated(state, job, list);
+    if (job.stored.spec.everyAgent === true && !job.awaitsAgents) startIfDue(state, job, effects);
     continueUpdateSoon(state, job, effects);
   }
   checkSilentTasks(state, list, effects);

@@ -37,7 +37,8 @@ export interface ReportedTask {
 export interface AgentList {
   /** Unreachable agents are not listed. */
   readonly agents: ReadonlyMap<AgentId, AgentFacts>;
-  readonly unreachable: ReadonlySet<AgentId>;
+  /** Without drained ones, which an operator has taken out of service. */
+  readonly unreachable: ReadonlyMap<AgentId, Agent['info']>;
   readonly gone: ReadonlySet<AgentId>;
   /** The agents that have fallen silent together with most others; absent: none. */
   readonly outage?: ReadonlyMap<AgentId, OutageStage> | undefined;
@@ -91,7 +92,7 @@ export function watchAgents(
     if (findings !== findingsOf()) seen.clear();
     findings = findingsOf();
 
-    const { agents, recoveredAgents, goneAgents, draining } = master;
+    const { agents, recoveredAgents, unreachableInfos, goneAgents, draining } = master;
     const before = sizes;
     sizes = `${agents.size} ${recoveredAgents.size} ${goneAgents.size} ${[...goneAgents.keys()].at(-1)}`;
     const silentMs = nowMs - (master.electedMs ?? nowMs);
@@ -99,7 +100,7 @@ export function watchAgents(
     const areAbsentOverdue = recoveredAgents.size > 0 && isOverdue;
     const areAbsentLost = areAbsentOverdue && silentMs >= MIN_ABSENCE_MS;
     outage.update(nowMs);
-    sizes += ` ${areAbsentOverdue} ${areAbsentLost} ${outage.version}`;
+    sizes += ` ${areAbsentOverdue} ${areAbsentLost} ${outage.version} ${unreachableInfos.size}`;
     let isChanged = isForced || sizes !== before;
     const tasks: ReportedTask[] = [];
     for (const agent of agents.values()) {
@@ -134,7 +135,7 @@ export function watchAgents(
     }
     return {
       agents: listed,
-      unreachable: new Set(master.unreachableAgents.keys()),
+      unreachable: new Map([...unreachableInfos].filter(([id]) => !draining.has(id))),
       gone: new Set(goneAgents.keys()),
       outage: new Map(outage.agents),
       expired: new Set(outage.expired),

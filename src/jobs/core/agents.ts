@@ -1,7 +1,7 @@
 /** The agents of a service with `everyAgent`. */
 import { mayRunOn } from '../../framework/task/core/template.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
-import type { AgentFacts, AgentList } from './agent-watch.js';
+import type { AgentFacts } from './agent-watch.js';
 import { isAgentLost } from './lost-agents.js';
 import type { ControllerState, Job } from './state.js';
 import { templateOf } from './task.js';
@@ -18,7 +18,6 @@ export function chooseAgents(state: ControllerState, job: Job): void {
     const stays = facts === undefined ? outage?.has(id) === true : facts.status !== 'draining' && isSuitable(facts);
     if (stays) chosen.add(id);
     else job.agents.delete(index);
-    if (!stays && facts === undefined) vacate(job, index, id);
   }
   // An agent whose instance is still stopping gets its index back, so that it never has two.
   const former = new Map([...job.instances.values()].map(({ task, index }) => [task?.agentId, index]));
@@ -28,24 +27,28 @@ export function chooseAgents(state: ControllerState, job: Job): void {
     while (job.agents.has(free) || job.instances.has(free)) free++;
     job.agents.set(former.get(id) ?? free, id);
   }
+
+  updateVacancies(state, job, agents);
 }
 
-function vacate(job: Job, index: number, agentId: AgentId): void {
-  const instance = job.instances.get(index);
-  const taskId = instance?.task?.id ?? instance?.ended?.taskId;
-  if (taskId !== undefined) (job.vacated ??= new Map()).set(agentId, taskId);
-}
+/**
+ * Each suitable agent that is away and has no index is a vacancy, so a new leader derives them from its list of agents.
+ * A vacancy lasts until its agent has a task, or is back and gets no index.
+ */
+function updateVacancies(state: ControllerState, job: Job, agents: ReadonlyMap<AgentId, AgentFacts>): void {
+  const template = templateOf(job.stored.spec);
+  const former = job.vacancies ?? new Set();
+  const awaited = [...agents].filter(
+    ([id, { status }]) => status === 'absent' || (status === 'inactive' && former.has(id)),
+  );
+  const suitable = [...state.unreachable, ...awaited].filter(([, facts]) => mayRunOn(template, facts));
+  const vacancies = new Set(suitable.map(([id]) => id));
 
-/** Gives up the places on agents that will not return, or have returned and got no index. */
-export function releaseVacated(state: ControllerState, job: Job, { agents, unreachable }: AgentList): void {
-  if (job.vacated === undefined) return;
-
-  const chosen = new Set(job.agents.values());
-  for (const id of job.vacated.keys()) {
-    const status = agents.get(id)?.status;
-    if (chosen.has(id) || unreachable.has(id) || status === 'absent' || status === 'inactive') continue;
-
-    job.vacated.delete(id);
-    state.changedDemand.add(job);
+  for (const [index, id] of job.agents) {
+    if (former.has(id) && (job.instances.get(index)?.task ?? null) === null) vacancies.add(id);
+    else vacancies.delete(id);
   }
+
+  job.vacancies = vacancies;
+  if (vacancies.size !== former.size || [...vacancies].some((id) => !former.has(id))) state.changedDemand.add(job);
 }

@@ -4,8 +4,7 @@
  */
 import type { DemandRequestMessage, QueuedRequestMessage } from '../../protocol/messages/demand.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-import type { AgentId, TaskId } from '../../protocol/schema/schema.js';
-import type { EndedTask } from '../../protocol/stored/jobs.js';
+import type { AgentId } from '../../protocol/schema/schema.js';
 import { msOf } from '../../framework/task/core/template.js';
 import { call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
@@ -13,19 +12,11 @@ import { recentlyFailedOn } from './failing-agents.js';
 import { addLayout } from './layout.js';
 import { requestOf } from './needs.js';
 import { joinRoles } from './permissions.js';
-import { isBound, isService, maxPerAgentOf, volumeMbOf } from './policies.js';
-import {
-  type ControllerState,
-  type Instance,
-  isStartable,
-  isWanted,
-  type Job,
-  lastRunOf,
-  requestIdOf,
-  roleOf,
-} from './state.js';
+import { mayKeepPlaces, placesOf } from './places.js';
+import { isService, maxPerAgentOf, volumeMbOf } from './policies.js';
+import { type ControllerState, type Instance, isStartable, type Job, lastRunOf, roleOf } from './state.js';
 import { agentsKeptByVolumes } from './volumes.js';
-import { agentOfRequest, printRequestId } from '../../base/request-id.js';
+import { agentOfRequest } from '../../base/request-id.js';
 
 /** The number of requests in one call. */
 const REQUESTS_PER_CALL = 1000;
@@ -38,63 +29,13 @@ function shareUserOf({ stored }: Job): string {
   return stored.principal === undefined ? (stored.spec.user ?? '') : '';
 }
 
-type Place = Pick<EndedTask, 'taskId' | 'agentId'>;
+/** The agent of each launched task, if the scheduler spreads or limits them. */
+function agentsOfTasks({ stored: { spec }, instances }: Job): AgentId[] {
+  if (!isService(spec) && maxPerAgentOf(spec) === undefined) return [];
 
-interface Tasks {
-  readonly runningOn: AgentId[];
-  /** The tasks of the instances that keep their place: those that run, and by request those that may have ended. */
-  readonly running: TaskId[];
-  readonly ended: Map<string, Place[]>;
-}
-
-function addPlace({ ended }: Tasks, requestId: string, place: Place): void {
-  if (!ended.has(requestId)) ended.set(requestId, []);
-  ended.get(requestId)!.push(place);
-}
-
-/**
- * The last task on each silent agent. A machine that has rebooted is allocated before the controller learns of its
- * return, so the place must be there by then. It has a request of its own, which ends when the agent reports the task.
- */
-function placesOnSilentAgents(job: Job): Place[] {
-  const { spec, stopped } = job.stored;
-  if (stopped === true) return [];
-
-  const vacated = spec.everyAgent === true ? job.vacated : undefined;
-  const places = [...(vacated ?? [])].map(([agentId, taskId]) => ({ taskId, agentId }));
-  const hasFewAgents = isBound(spec) || spec.constraints !== undefined || spec.anyOf !== undefined;
-  for (const { task, phase, index } of job.instances.values()) {
-    if (task?.isUnconfirmed !== true || !isWanted(job, index)) continue;
-
-    // After a failover all tasks are `starting`, and most of them can start anywhere.
-    if (hasFewAgents || phase !== 'starting') places.push({ taskId: task.id, agentId: task.agentId });
-  }
-  return places;
-}
-
-/** The scheduler owns the places of a service. The controller only names the latest task of each wanted instance. */
-function tasksOf(job: Job): Tasks {
-  const { spec } = job.stored;
-  const tasks: Tasks = { runningOn: [], running: [], ended: new Map() };
-  if (!isService(spec) && maxPerAgentOf(spec) === undefined) return tasks;
-
-  // A gang needs room for all instances at once, so none keeps a place.
-  const keepsPlaces = isService(spec) && spec.gang !== true && isStartable(job);
-  for (const instance of job.instances.values()) {
-    const { task, phase, index, ended } = instance;
-    const isLaunched = task !== null && phase !== 'storing';
-    if (isLaunched) tasks.runningOn.push(task.agentId);
-    if (!keepsPlaces || !isWanted(job, index)) continue;
-
-    if (isLaunched) tasks.running.push(task.id);
-    else if (ended !== null && ended.cause !== 'preempted') addPlace(tasks, requestIdOf(instance), ended);
-  }
-
-  for (const place of keepsPlaces ? placesOnSilentAgents(job) : []) {
-    const id = printRequestId(spec.name, 'on', place.agentId);
-    if (tasks.ended.get(id)?.some(({ taskId }) => taskId === place.taskId) !== true) addPlace(tasks, id, place);
-  }
-  return tasks;
+  const agents: AgentId[] = [];
+  for (const { task, phase } of instances.values()) if (task !== null && phase !== 'storing') agents.push(task.agentId);
+  return agents;
 }
 
 /** Work that was preempted has a respite after its next start. */
@@ -123,11 +64,12 @@ function requestsOf({ followers }: ControllerState, job: Job): QueuedRequestMess
   const { spec } = stored;
   const { name } = spec;
   const maxPerAgent = maxPerAgentOf(spec);
-  const { runningOn, running: runningTasks, ended } = tasksOf(job);
+  const runningOn = agentsOfTasks(job);
+  const { running: runningTasks, kept } = placesOf(job);
   // The instances of a range start in one task.
   const running =
     Math.ceil((counts.starting + counts.trailing) / (job.rangeSize ?? 1)) + counts.running + counts.stopping;
-  const ids = new Set(isStartable(job) ? [...placement.waiting.keys(), ...ended.keys()] : []);
+  const ids = new Set(isStartable(job) ? [...placement.waiting.keys(), ...kept.keys()] : []);
   const waitingIds = new Set(ids);
   if (running + runningOn.length > 0) ids.add(name);
   // The scheduler keeps other jobs off fixed ports only while a request names them.
@@ -159,10 +101,10 @@ function requestsOf({ followers }: ControllerState, job: Job): QueuedRequestMess
       failedOn: spec.gang === true ? recent : ofRetry,
       excluded: [...placement.excluded.keys(), ...(id === name && first !== undefined ? agentsKeptByVolumes(job) : [])],
     };
-    if (isService(spec)) {
+    if (mayKeepPlaces(spec)) {
       request.runningTasks = id === name ? runningTasks : [];
-      request.keptFor = ended.get(id)?.map(({ taskId }) => taskId) ?? [];
-      request.keptOn = ended.get(id)?.map(({ agentId }) => agentId) ?? [];
+      request.keptFor = kept.get(id)?.map(({ taskId }) => taskId) ?? [];
+      request.keptOn = kept.get(id)?.map(({ agentId }) => agentId) ?? [];
     }
     if (spec.nice !== undefined) request.nice = spec.nice;
     if (isProtected(spec, first)) request.protected = true;

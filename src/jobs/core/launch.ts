@@ -171,7 +171,7 @@ function beginLaunch(
   noteAbandonedTask(state, instance);
   const task = newTask(state, `${spec.name}.${index}.${state.lastNumber.toString(36)}` as TaskId, offer.agentId);
   state.hostnames.set(offer.agentId, offer.hostname);
-  job.vacated?.delete(offer.agentId);
+  job.vacancies?.delete(offer.agentId);
   instance.revision = revision;
   instance.size = layoutOf(spec) === null ? null : quantitiesToRecord(share.resources.scalarQuantities());
   task.isChecked = spec.health !== undefined;

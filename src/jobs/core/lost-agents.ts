@@ -50,12 +50,19 @@ export function awaitingCount(state: ControllerState, { counts, instances, store
   return [...instances.values()].filter((instance) => waits(state, instance)).length;
 }
 
+/** The lost agents of a service on every agent that has served, if it has no other one. */
+export function lastAgentsLost(state: ControllerState, { stored, agents, vacancies }: Job): number {
+  if (stored.spec.everyAgent !== true || stored.wasHealthy !== true || agents.size > 0) return 0;
+
+  return [...(vacancies ?? [])].filter((agentId) => isAgentLost(state, agentId)).length;
+}
+
 /**
- * The instances that users expect to run. In an outage, a service on every agent keeps the indices of lost agents. They
- * count only if no other is left, so that the service is then reported as down.
+ * The instances that users expect to run. For a service on every agent, lost agents count only if no other is left, so
+ * that the service is then reported as down.
  */
 export function expectedCount(state: ControllerState, job: Job): number {
-  if (job.agents.size === 0) return wantedCount(job);
+  if (job.agents.size === 0) return wantedCount(job) + lastAgentsLost(state, job);
 
   return [...job.agents.values()].filter((agentId) => !isAgentLost(state, agentId)).length || job.agents.size;
 }

@@ -21,9 +21,14 @@ export function checkPermissions(state: ControllerState, jobs: Iterable<Job>): v
   }
 }
 
+/** A service on every agent keeps places, also while all its agents are away. */
+function mayNeedResources(job: Job): boolean {
+  return !isOver(job) || (job.stored.spec.everyAgent === true && job.stored.stopped !== true);
+}
+
 /** The roles in which these jobs may start instances. */
 export function rolesInUse(jobs: Iterable<Job>): string[] {
-  return [...new Set([...jobs].filter((job) => isStartable(job) && !isOver(job)).map(roleOf))];
+  return [...new Set([...jobs].filter((job) => isStartable(job) && mayNeedResources(job)).map(roleOf))];
 }
 
 /** The users of these jobs. `usual`: the user of the framework. */

@@ -27,6 +27,7 @@ import { checkPermissions, joinRoles } from './permissions.js';
 import { isBatch, isLost } from './policies.js';
 import { hasChangesToStore, jobsStored, storeChanges } from './record.js';
 import { adoptFindings } from './restore/adoption.js';
+import { usableOffers } from './restore/early-offers.js';
 import { followRollback } from './restore/rollback.js';
 import { failUnstartable } from './restore/unstartable.js';
 import { resumeSchedule, runIfDue } from './schedule.js';
@@ -206,6 +207,9 @@ function timerFired(state: ControllerState, timer: string, effects: ControllerEf
     case TIMERS.updates:
       continueUpdates(state, effects);
       break;
+    case TIMERS.offers:
+      matchOffers(state, usableOffers(state, [], effects), effects);
+      break;
     case TIMERS.subscribe:
       subscribeAgain(state, state.driver.frameworkId);
       break;
@@ -226,7 +230,7 @@ function handleNotice(state: ControllerState, notice: Notice, receivedMs: number
       break;
     case 'OFFERS':
       for (const { agentId } of notice.offers) expectDraining(state, agentId, false, effects);
-      matchOffers(state, notice.offers, effects);
+      matchOffers(state, usableOffers(state, notice.offers, effects), effects);
       break;
     case 'UPDATE':
       handleStatus(state, notice.status, receivedMs, effects);

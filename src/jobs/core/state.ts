@@ -5,6 +5,7 @@
 import type { TimeZones } from '../../base/cron.js';
 import type { CommandExit } from '../../protocol/messages/command-exit.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
+import type { OfferMessage } from '../../protocol/messages/offer.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import {
   type Address,
@@ -133,8 +134,8 @@ export interface Job {
   readonly queued: Set<Instance>;
   /** With `everyAgent`: the agent of each wanted index. */
   readonly agents: Map<number, AgentId>;
-  /** With `everyAgent`: the last task on each agent that was lost. It keeps the place of the next one there. */
-  vacated?: Map<AgentId, TaskId>;
+  /** With `everyAgent`: the agents on which it keeps a place for their return (agents.ts). */
+  vacancies?: Set<AgentId>;
   /** Number of instances that were last reported healthy. Users see `healthyCount`. */
   healthy: number;
   /** It has not started: it waits for other jobs. */
@@ -196,7 +197,9 @@ export interface ControllerState {
   /** Null if the registry was never restored. */
   findings: Findings | null;
   /** Returns other findings once agents prove a rollback (restore/rollback.ts). Null for a new registry. */
-  readonly rollback: { check(): Findings | null } | null;
+  readonly rollback: { check(): Findings | null; awaitsReport(agentId: AgentId, nowMs: number): boolean } | null;
+  /** Offers that wait for the completed tasks of their agent (restore/early-offers.ts). */
+  earlyOffers: readonly OfferMessage[];
   /** The principal of the jobs; null without authentication. */
   readonly principal: string | null;
   driver: SchedulerState;
@@ -224,6 +227,7 @@ export interface ControllerState {
   readonly ended: Set<Job>;
   /** Null until the first `AgentsChanged`. */
   agents: AgentList['agents'] | null;
+  unreachable: AgentList['unreachable'];
   outage: AgentList['outage'];
   deadAfterMs: AgentList['deadAfterMs'];
   /** `ListAgents` has not been answered yet. */
@@ -416,7 +420,7 @@ export function requestIdOf(instance: Instance): string {
   return failedOn === null || gang ? name : printRequestId(name, 'not', failedOn);
 }
 
-/** An agent as messages name it. A new leader knows only the id of one that is unreachable. */
-export function hostOf({ hostnames }: ControllerState, agentId: AgentId): string {
-  return hostnames.get(agentId) ?? agentId;
+/** An agent as messages name it. */
+export function hostOf({ hostnames, unreachable }: ControllerState, agentId: AgentId): string {
+  return hostnames.get(agentId) ?? unreachable.get(agentId)?.hostname ?? agentId;
 }

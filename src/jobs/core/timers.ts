@@ -4,6 +4,7 @@ export const TIMERS = {
   flush: 'jobs/flush',
   delayed: 'jobs/delayed',
   updates: 'jobs/updates',
+  offers: 'jobs/offers',
   subscribe: 'jobs/subscribe',
 } as const;
 

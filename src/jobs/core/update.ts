@@ -8,12 +8,13 @@ import type { StoredVersion } from '../../protocol/stored/jobs.js';
 import { allUsed, checkSoon, obstacleFor } from './after.js';
 import type { AgentFacts } from './agent-watch.js';
 import { chooseAgents } from './agents.js';
+import { deadInstances, giveUpMsOf, minHealthyOf, quorumText } from './availability.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
 import { addInstance, describeEnd, removeInstance, setPhase } from './instances.js';
 import { awaitsAgent, isStranded } from './lost-agents.js';
 import { notify, notifyFailing } from './notify.js';
-import { isBatch, isOutdated, isService, maxSurgeOf, maxUnavailableOf, progressDeadlineOf } from './policies.js';
+import { isBatch, isOutdated, isService, maxSurgeOf, progressDeadlineOf } from './policies.js';
 import {
   amend,
   type ControllerState,
@@ -151,22 +152,6 @@ function agentOf({ agents }: ControllerState, { task }: Instance): AgentFacts | 
   return task === null ? undefined : agents?.get(task.agentId);
 }
 
-/**
- * When an update stops waiting for stranded instances. Until then their agents may return, or their replacements start.
- * An instance of a service on every agent has no replacement, and stands in for no other.
- */
-function giveUpMsOf({ deadAfterMs }: ControllerState, { stored, lossMs }: Job): number {
-  return stored.spec.everyAgent === true ? 0 : lossMs + deadAfterMs;
-}
-
-/** The instances that an update leaves out. Without any other, nothing could prove the new version. */
-function deadInstances(state: ControllerState, job: Job): ReadonlySet<Instance> {
-  if (state.nowMs < giveUpMsOf(state, job)) return new Set();
-
-  const stranded = [...job.instances.values()].filter((one) => isRegular(job, one.index) && isStranded(state, one));
-  return new Set(stranded.length < wantedCount(job) ? stranded : []);
-}
-
 function isOld({ revision, task, job }: Instance): boolean {
   return revision < job.stored.revision || task?.isMoving === true;
 }
@@ -217,10 +202,7 @@ function continueUpdate(state: ControllerState, job: Job, effects: ControllerEff
     return;
   }
   const isDrain = onTrial !== true && old.every(({ revision }) => revision === job.stored.revision);
-
-  // Instances with volumes may need a quorum, so their dead ones count against `maxUnavailable`.
-  const excused = spec.volume === undefined || spec.everyAgent === true ? dead : new Set<Instance>();
-  if (!isDrain && endIfOverdue(state, job, old, excused, effects)) return;
+  if (!isDrain && endIfOverdue(state, job, old, dead, effects)) return;
 
   const atMs = giveUpMsOf(state, job);
   if (atMs > state.nowMs) effects.push({ type: 'SetTimer', timer: timerOf('stranded', spec.name), atMs });
@@ -232,7 +214,7 @@ function continueUpdate(state: ControllerState, job: Job, effects: ControllerEff
   }
   // With `everyAgent`, an instance on an agent that is no longer suitable stands in for no other.
   const counts = ({ task }: LaunchedInstance): boolean => !task.isSurplus || spec.everyAgent !== true;
-  let dispensable = healthy.filter(counts).length - (wantedCount(job) - excused.size - maxUnavailableOf(spec));
+  let dispensable = healthy.filter(counts).length - minHealthyOf(job, dead.size);
   // A drain has a deadline, so its instances come first.
   for (const instance of old.filter(counts).sort((a, b) => Number(b.task.isMoving) - Number(a.task.isMoving))) {
     if (isIrreplaceable(state, instance)) continue;
@@ -281,6 +263,10 @@ export function placeText(state: ControllerState, instance: Instance): string {
 export function overdueText(state: ControllerState, job: Job, ignored?: ReadonlySet<Instance>): string | null {
   const deadline = progressDeadlineOf(job.stored.spec);
   if (state.nowMs < job.progressMs + msOf(deadline)) return null;
+
+  const quorum = quorumText(state, job);
+  if (quorum !== null) return `no progress for ${deadline}: ${quorum}`;
+
   for (const instance of job.instances.values()) {
     if (ignored?.has(instance) === true) continue;
 

@@ -17,9 +17,10 @@ import type { StoredRun, StoredVolume } from '../../protocol/stored/jobs.js';
 import { toV1Json } from '../../protocol/v1/json.js';
 import { blockedBy, describeObstacle } from './after-instances.js';
 import { blockerOf, obstacleFor } from './after.js';
+import { quorumText } from './availability.js';
 import { changedFields } from './changed-fields.js';
 import { restartsOf } from './ended-task.js';
-import { expectedCount, healthyCount, isKnownHealthy, isStranded } from './lost-agents.js';
+import { expectedCount, healthyCount, isKnownHealthy, isStranded, lastAgentsLost } from './lost-agents.js';
 import { misplacedText } from './misplaced.js';
 import { FAILING_MS } from './notify.js';
 import { hasHealth, isLost, isOutdated, isService } from './policies.js';
@@ -87,7 +88,8 @@ export function isFailing({ nowMs }: ControllerState, job: Job): boolean {
 /** Whether a service that has served has no healthy instance. The gap in an update of a single one does not count. */
 export function isDown(state: ControllerState, job: Job): boolean {
   const { stored, healthy, instances } = job;
-  if (!isService(stored.spec) || stored.stopped === true || healthy > 0 || wantedCount(job) === 0) return false;
+  if (!isService(stored.spec) || stored.stopped === true || healthy > 0) return false;
+  if (wantedCount(job) === 0) return lastAgentsLost(state, job) > 0;
 
   const all = [...instances.values()];
   if (all.some((instance) => instance.silent !== null || isStranded(state, instance))) return true;
@@ -115,6 +117,9 @@ export function failureIn({ counts, instances }: Job): string {
 
 /** What `mete why` cannot know: limits on the agent, what an update waits for, or why an instance is not healthy. */
 function delayIn(state: ControllerState, job: Job): string {
+  const quorum = quorumText(state, job);
+  if (quorum !== null) return quorum;
+
   const { updating, agents } = state;
   const { health, gpuModel } = job.stored.spec;
   const [waiting] = job.ready;
@@ -183,7 +188,8 @@ export function messageOf(state: ControllerState, job: Job): JobMessage {
   const mayCrash = isService(job.stored.spec) ? isFailing(state, job) : !isOver(job);
   const crash = job.crash !== null && mayCrash && state.nowMs - job.crash.atMs < FAILING_MS ? job.crash.text : '';
   const failure = waiting === null ? failureIn(job) : '';
-  const ofJob = waiting ?? (failure === '' && lacksAgents(job) ? 'no agent is suitable' : null);
+  const lack = lastAgentsLost(state, job) > 0 ? 'all its agents are unreachable' : 'no agent is suitable';
+  const ofJob = waiting ?? (failure === '' && lacksAgents(job) ? lack : null);
   const now = ofJob ?? (failure || delayIn(state, job) || crash || misplacedText(state, job));
 
   const text = [message, now].filter((part) => part !== '').join('; ');

@@ -5,7 +5,7 @@ import { awaitingCount } from '../../../src/jobs/core/lost-agents.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import fc from '../../property.js';
 import { seedCount } from '../../seeds.js';
-import { ControlledCluster } from './controlled-cluster.js';
+import { ControlledCluster, ends } from './controlled-cluster.js';
 
 const TIMEOUTS = { agentPingTimeoutMs: 15_000, maxAgentPingTimeouts: 5, agentReregisterTimeoutMs: 600_000 };
 const UNREACHABLE_MS = 92_000;
@@ -13,6 +13,7 @@ const LISTED_MS = 150_000;
 
 const WEB = { name: 'web', command: 'x', restart: 'always' } as const;
 const VOLUME = { role: 'db', volume: { path: 'data', size: '10MB' } };
+const BATCH_WITH_VOLUME = { ...VOLUME, restart: 'never' } as const;
 const ONE_EACH = { count: 3, maxPerAgent: 1 };
 
 function running(agents: number, spec: Partial<JobSpec>, settings = {}): ControlledCluster {
@@ -69,6 +70,13 @@ for (const withMaster of [false, true]) {
     assert.deepEqual([on.job().down, on.job().healthy, on.job().count, on.listed().length], [true, 0, 3, 3]);
   });
 
+  test(`a service on every agent is down if its only suitable machine dies ${when}`, () => {
+    const on = running(3, { everyAgent: true, constraints: { rack: 'first' } });
+    lose(on, 'a1');
+    on.advance(UNREACHABLE_MS);
+    assert.deepEqual([on.job().down, on.job().count, on.job().message], [true, 1, 'all its agents are unreachable']);
+  });
+
   test(`three of five instances that die ${when} are replaced within three minutes`, () => {
     const on = running(5, { count: 5 });
     lose(on, 'a3', 'a4', 'a5');
@@ -115,9 +123,9 @@ for (const withMaster of [false, true]) {
     });
   }
 
-  for (const spec of [VOLUME, { everyAgent: true }, { constraints: { rack: 'first' } }]) {
+  for (const spec of [VOLUME, { everyAgent: true }, { constraints: { rack: 'first' } }, BATCH_WITH_VOLUME]) {
     for (const rebootMs of [20_000, 120_000, 700_000]) {
-      test(`a service with ${JSON.stringify(spec)} comes first after a reboot of ${rebootMs} ms ${when}`, () => {
+      test(`a job with ${JSON.stringify(spec)} comes first after a reboot of ${rebootMs} ms ${when}`, () => {
         const on = running(1, { resources: { cpus: 6 }, ...spec });
         on.create({ name: 'batch', role: 'etl', restart: 'never', count: 30 });
         on.advance(2000);
@@ -125,10 +133,43 @@ for (const withMaster of [false, true]) {
         on.advance(rebootMs);
         on.cluster.restartAgent('a1', 'disk');
         on.advance(30_000);
-        assert.deepEqual([on.job().healthy, on.job('batch').running], [1, 2]);
+        assert.deepEqual([on.job().running, on.job('batch').running], [1, 2]);
+        assert.equal(on.job().healthy, on.job().service ? 1 : 0);
       });
     }
   }
+}
+
+for (const spec of [VOLUME, { everyAgent: true }, BATCH_WITH_VOLUME]) {
+  test(`a job with ${JSON.stringify(spec)} keeps its place on an unreachable agent through a failover`, () => {
+    const on = running(1, { resources: { cpus: 6 }, ...spec });
+    on.create({ name: 'batch', role: 'etl', restart: 'never', count: 30 });
+    cutPower(on, 'a1');
+    on.advance(300_000);
+    on.failOver();
+    on.advance(300_000);
+
+    on.cluster.restartAgent('a1', 'disk');
+    on.advance(30_000);
+    assert.deepEqual([on.job().running, on.job('batch').running], [1, 2]);
+  });
+}
+
+for (const spec of [
+  { everyAgent: true, constraints: { rack: 'other' } },
+  { ...BATCH_WITH_VOLUME, requeue: false },
+  { ...BATCH_WITH_VOLUME, labels: ends('finish', 20_000) },
+]) {
+  test(`a job with ${JSON.stringify(spec)} keeps no place that it will not use`, () => {
+    const on = running(1, { resources: { cpus: 6 }, ...spec });
+    cutPower(on, 'a1');
+    on.advance(UNREACHABLE_MS);
+    on.create({ name: 'batch', role: 'etl', restart: 'never', count: 30 });
+
+    on.cluster.restartAgent('a1', 'disk');
+    on.advance(60_000);
+    assert.equal(on.job('batch').running, 8);
+  });
 }
 
 test('with an unlimited timeout, silent instances stay listed', () => {
@@ -167,25 +208,62 @@ test('the first agent that returns from a long partition does not get all reques
   assert.equal(on.listed().length, 1);
 });
 
-test('an instance that returns alive keeps no second place', () => {
-  const on = running(1, { ...VOLUME, resources: { cpus: 3 } });
-  on.network.cut('master', 'a1');
-  on.advance(UNREACHABLE_MS);
-  on.create({ name: 'batch', role: 'etl', restart: 'never', count: 30 });
-  on.network.healAll();
-  on.advance(120_000);
-  assert.deepEqual([on.job().healthy, on.job('batch').running], [1, 5]);
-});
+for (const spec of [
+  VOLUME,
+  { everyAgent: true },
+  { everyAgent: true, unreachable: 'wait' },
+  BATCH_WITH_VOLUME,
+] as const) {
+  test(`an instance with ${JSON.stringify(spec)} that returns alive keeps no second place`, () => {
+    const on = running(1, { ...spec, resources: { cpus: 3 } });
+    on.network.cut('master', 'a1');
+    on.advance(UNREACHABLE_MS);
+    on.create({ name: 'batch', role: 'etl', restart: 'never', count: 30 });
+    on.network.healAll();
+    on.advance(120_000);
+    assert.deepEqual([on.job().running, on.job('batch').running], [1, 5]);
+  });
+}
 
-test('an update takes no second instance with a volume out of service', () => {
+test('an update takes the majority of instances with volumes only on request', () => {
   const on = running(3, { ...ONE_EACH, ...VOLUME });
   cutPower(on, 'a3');
   on.advance(UNREACHABLE_MS);
   on.apply({ ...WEB, ...ONE_EACH, ...VOLUME, command: 'y' });
-  on.advance(700_000);
+  on.advance(200_000);
+  assert.match(on.job().message, /no majority; to update anyway, set update.maxUnavailable to 2/);
+
+  on.advance(500_000);
   assert.equal(on.launched.length, 3);
   assert.match(on.job().change_failure!, /is unreachable/);
+
+  on.apply({ ...WEB, ...ONE_EACH, ...VOLUME, command: 'y' });
+  on.advance(1000);
+  on.apply({ ...WEB, ...ONE_EACH, ...VOLUME, command: 'y', update: { maxUnavailable: 2 } });
+  on.advance(30_000);
+  assert.deepEqual(commands(on), ['y', 'y']);
 });
+
+for (const [count, dead] of [
+  [2, ['a1']],
+  [3, ['a1', 'a2']],
+  [5, ['a1']],
+] as const) {
+  test(`${dead.length} dead of ${count} instances with volumes block no update`, () => {
+    const spec = { ...VOLUME, count, maxPerAgent: 1 };
+    const living = count - dead.length;
+    const on = running(count, spec);
+    cutPower(on, ...dead);
+    on.advance(UNREACHABLE_MS);
+
+    on.apply({ ...WEB, ...spec, command: 'y' });
+    for (let second = 0; second < 900; second++) {
+      on.advance(1000);
+      assert.ok(on.job().healthy >= living - 1);
+    }
+    assert.deepEqual(commands(on), Array(living).fill('y'));
+  });
+}
 
 test('an update keeps to maxUnavailable while a machine may only be rebooting', () => {
   const spec = { count: 2, maxPerAgent: 1, update: { maxSurge: 0 } };

@@ -65,6 +65,52 @@ test('an array that has gone on since the snapshot runs each index once', () => 
   assert.deepEqual([on.job('work').state, on.launched], ['SUCCEEDED', ['work.0', 'work.1', 'work.2']]);
 });
 
+/** The master awaits this agent, which never returns. */
+function addSilentAgent(on: ControlledCluster): void {
+  settle(on, () => on.cluster.addAgent('a2', 'cpus:0.1;mem:64', ''));
+  on.cluster.crashAgent('a2');
+}
+
+test('work that waited in the snapshot, and has finished since, does not run again', () => {
+  const on = running();
+  addSilentAgent(on);
+  on.apply({ name: 'work', command: 'x', count: 3, resources: { cpus: 8 }, labels: ends('finish', 10_000) });
+  const rollBack = on.backUp('snapshot');
+  on.advance(SETTLE_MS);
+
+  settle(on, rollBack);
+  assert.deepEqual([on.job('work').state, on.launched], ['SUCCEEDED', ['work.0', 'work.1', 'work.2']]);
+});
+
+test('a database that was between two runs in the snapshot is not downgraded', () => {
+  const on = running(DB);
+  addSilentAgent(on);
+  on.cluster.killExecutor([...on.cluster.executors.values()][0], 9);
+  on.advance(500);
+  const rollBack = on.backUp('snapshot');
+  settle(
+    on,
+    () => on.apply(LATER),
+    () => on.call({ type: 'STOP', name: 'db' }),
+    rollBack,
+  );
+
+  assert.equal(on.launchedInfos.at(-1)!.command!.value, 'two');
+});
+
+test('an upgraded database is not downgraded if its machine reboots during the rollback', () => {
+  const on = running(DB);
+  const rollBack = on.backUp('snapshot');
+  settle(on, () => on.apply(LATER));
+
+  on.cluster.crashAgent('a1');
+  on.cluster.killExecutor([...on.cluster.executors.values()][0], 9);
+  rollBack();
+  settle(on, () => on.cluster.restartAgent('a1', 'disk'));
+  assert.equal(on.launched.length, 2);
+  assert.match(on.job('db').message, /a later version/);
+});
+
 test('a database of which only the volume is left finds it again', () => {
   const on = new ControlledCluster(1);
   const rollBack = on.backUp('snapshot');

@@ -239,9 +239,10 @@ export function noteServed(state: AllocatorState, record: QueuedRecord, offer: O
  * another task of the request to start, the freed resources are kept for that task until the framework asks.
  */
 export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId: string, taskId: string | null): void {
-  const { isService, isLimited, endedOn } = record.queued;
-  if (isService) record.queued = withFields(record.queued, placesAfterEnd(record.queued, taskId, agentId));
-  else queueOf(state, record.client).users.get(record.queued.user)!.servedMs = state.clockMs;
+  const { isService, isLimited, endedOn, keptFor } = record.queued;
+  const keepsPlaces = isService || keptFor !== undefined;
+  if (keepsPlaces) record.queued = withFields(record.queued, placesAfterEnd(record.queued, taskId, agentId));
+  if (!isService) queueOf(state, record.client).users.get(record.queued.user)!.servedMs = state.clockMs;
 
   const ended = isLimited ? [...endedOn, agentId] : endedOn;
   record.queued = afterEnds(record.queued, 1, { endedOn: ended });

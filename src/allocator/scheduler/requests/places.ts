@@ -1,5 +1,5 @@
 /**
- * Places: the resources that are kept for an ended instance of a service until it restarts (docs/run/queue.md, law 8).
+ * Places: the resources that are kept for an ended instance of a job until it restarts (docs/run/queue.md, law 8).
  * Only this file changes them; claims and preemption read them.
  *
  * A place is identified by the instance's latest task. It begins when that task ends, and lasts as long as the

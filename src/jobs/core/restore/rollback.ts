@@ -7,8 +7,10 @@
  * 1. A task with a job number that the registry has not given, or with a later version of a job.
  * 2. A task of the stored version of a job that is later than the stored task of its index.
  * 3. A volume of a job that the registry lists neither for a job nor for an agent.
+ * 4. A task that has succeeded, although its index has yet to start.
  *
- * Nothing waits for a proof. The tasks of jobs that were stopped or deleted are none, since the registry has known them.
+ * No job waits for other agents than that of its offer (early-offers.ts).
+ * The tasks of jobs that were stopped or deleted are none, since the registry has known them.
  */
 import type { Agent, MasterState, Task } from '../../../master/core/state.js';
 import { launchMsIn } from '../../../protocol/legacy-text.js';
@@ -17,13 +19,16 @@ import type { JobRegistry } from '../../../protocol/stored/jobs.js';
 import type { Registry } from '../../../protocol/stored/registry.js';
 import type { ControllerEffects } from '../events.js';
 import { isBatch, isService } from '../policies.js';
-import { type ControllerState, isRegular, type Job } from '../state.js';
+import { type ControllerState, hasResult, isRegular, type Job } from '../state.js';
 import { withholdStaleLimit } from '../time-limits.js';
 import { idOf } from '../volumes.js';
 import { createFindings, type Findings, ownerIn, predatesRestore } from './findings.js';
 import { runBeginMs, runIn } from './job-run.js';
 import { lastLaunchOf } from './replay.js';
 import { type Stamp, stampIn, stampOf } from './task-stamp.js';
+
+/** An agent that does not report its completed tasks gets work after this time. */
+const REPORT_TIMEOUT_MS = 2000;
 
 /** The jobs of all controllers, as they are now. */
 export interface PresentJobs {
@@ -54,6 +59,19 @@ function isLaterLaunch({ agents }: MasterState, job: Job, index: number, task: T
   if (own !== null && (!agents.has(own.agentId) || task.framework.tasks.has(own.id))) return false;
 
   return keepsInstance(job, index) && launchMsIn(task.id) > Math.max(lastLaunchOf(instance), job.stored.changedMs);
+}
+
+/** Whether a completed task has done work for which its batch job still waits. */
+function isUnknownSuccess(job: Job, { id, state }: Task, { number, revision }: Stamp): boolean {
+  const { stored, instances } = job;
+  const { index } = ownerIn(id)!;
+  const instance = instances.get(index);
+  const isCurrent = number === stored.number && revision === stored.revision && launchMsIn(id) > stored.changedMs;
+  const hasNotRun = instance?.task === null && instance.ended === null && !hasResult(instance);
+
+  return (
+    state === 'TASK_FINISHED' && isCurrent && hasNotRun && instance.phase !== 'trailing' && keepsInstance(job, index)
+  );
 }
 
 function completedTasksOf({ frameworks, completedFrameworks, reports }: MasterState): Task[] {
@@ -114,6 +132,12 @@ export class RollbackWatch {
     return this.findings;
   }
 
+  /** Whether the completed tasks of an agent that has just reregistered are on their way. */
+  awaitsReport(agentId: AgentId, nowMs: number): boolean {
+    const { reports, agents } = this.master;
+    return reports.requested.has(agentId) && nowMs < (agents.get(agentId)?.reregisteredMs ?? 0) + REPORT_TIMEOUT_MS;
+  }
+
   /** When it is first seen, an agent has nothing from this leader. A new agent may have the volumes of a gone one. */
   private examine(agent: Agent): void {
     this.examined.add(agent.id);
@@ -152,12 +176,15 @@ export class RollbackWatch {
   }
 
   /** This leader may have launched a completed task, and one of a former cluster has another framework. */
-  private isNewerResult({ id, framework, extras }: Task): boolean {
+  private isNewerResult(task: Task): boolean {
+    const { id, framework, extras } = task;
     const stamp = stampIn(extras.labels);
     const isOwn = this.jobs.frameworks.get(framework.info.principal ?? '') === framework.id;
     if (stamp === null || !isOwn || !this.isUnexplained(id)) return false;
 
     const job = this.present.find(ownerIn(id)!.name);
+    if (job !== undefined && isUnknownSuccess(job, task, stamp)) return true;
+
     return isLaterStamp(stamp, job && stampOf(job.stored), this.present.lastNumber());
   }
 

@@ -1,7 +1,8 @@
 /**
  * A new master collects the completed tasks of its agents, so that lists and the history have them after a failover.
  * Mesos' agents send all of them when they reregister. Here the master requests them once the reregistrations pause, a
- * few agents at a time, and divides `maxReportedTasks` among the agents: the failover itself takes no longer.
+ * few agents at a time, and divides `maxReportedTasks` among the agents: the failover itself takes no longer. Only
+ * the reports that jobs need before their first launch are requested at once.
  */
 import { withRunsJobs } from '../../../protocol/legacy-text.js';
 import { MAX_COMPLETED_TASKS } from '../../../protocol/messages/agent.js';
@@ -26,9 +27,29 @@ const PAUSE_MS = 1000;
 const STEP_MS = 50;
 const TASKS_PER_STEP = MAX_COMPLETED_TASKS;
 
+/** So many agents report at once. After a rollback, any that has had work since is likely to prove it. */
+const FIRST_AGENTS = 20;
+
 function setTimer(state: MasterState, afterMs: number, effects: MasterEffect[]): void {
   state.reports.isTimerSet = true;
   effects.push({ type: 'SetTimer', timer: 'reports', atMs: state.nowMs + afterMs });
+}
+
+/** Jobs look for signs that the registry was rolled back. Only its own agent knows what has last used a volume. */
+function isUrgent({ reports, agents, identities }: MasterState, id: AgentId): boolean {
+  return reports.ofJobs !== null && (agents.size <= FIRST_AGENTS || (identities.get(id)?.volumes.length ?? 0) > 0);
+}
+
+/** Returns false if the agent cannot report. A disconnected one gets the request when it reconnects. */
+function requestReport(state: MasterState, id: AgentId, effects: MasterEffect[]): boolean {
+  const { reports, agents, links } = state;
+  const agent = agents.get(id);
+  reports.unrequested.delete(id);
+  if (agent === undefined || (agent.link !== null && links.get(agent.link)?.isOlder === true)) return false;
+
+  reports.requested.add(id);
+  toAgent(agent, { type: 'LIST_COMPLETED_TASKS', limit: limitOf(state) }, effects);
+  return true;
 }
 
 /** Queues a request for the completed tasks of an agent that has reregistered with this master. */
@@ -36,7 +57,8 @@ export function scheduleReport(state: MasterState, id: AgentId, effects: MasterE
   const { reports, settings, recoveredAgents } = state;
   if ((settings.maxReportedTasks ?? 0) === 0) return;
   reports.requested.delete(id);
-  reports.unrequested.add(id);
+  if (isUrgent(state, id)) requestReport(state, id, effects);
+  else reports.unrequested.add(id);
   setTimer(state, recoveredAgents.size > 0 ? PAUSE_MS : 0, effects);
 }
 
@@ -54,13 +76,7 @@ export function continueReports(state: MasterState, effects: MasterEffect[]): vo
   let left = TASKS_PER_STEP;
   for (const id of reports.unrequested) {
     if (left < limit) return setTimer(state, STEP_MS, effects);
-    reports.unrequested.delete(id);
-    const agent = state.agents.get(id);
-    if (agent === undefined || (agent.link !== null && state.links.get(agent.link)?.isOlder === true)) continue;
-    // A disconnected agent gets the request when it reconnects.
-    reports.requested.add(id);
-    toAgent(agent, { type: 'LIST_COMPLETED_TASKS', limit }, effects);
-    left -= limit;
+    if (requestReport(state, id, effects)) left -= limit;
   }
 }
 
