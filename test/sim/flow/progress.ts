@@ -82,9 +82,8 @@ const jobsStart: Check = ({ ledger, gatherers, report, exempt, underMesos }) => 
   /** An obstacle extends the bound by the time for which it was seen. Those that a master can prolong have a cap. */
   function extensionsOf(client: Client): [Exemption, number][] {
     const { member } = client;
-    const others = play.members.filter((other) => other !== member);
     const caps = {
-      'no-room': sum(others.map(({ work }) => Math.max(0, ...work.map(({ lengthMs }) => lengthMs)))),
+      'no-room': sum(play.members.map(({ work }) => Math.max(0, ...work.map(({ lengthMs }) => lengthMs)))),
       'own-filters': 1000 * behaviorOf(member).refuseSeconds * member.work.length,
       'exclusive-offers': holdingMs(ledger, client),
     };
@@ -184,7 +183,11 @@ const noneStarves: Check = ({ ledger, gatherers, report, exempt }) => {
   /** A declined agent goes to each other client first: at once if this one has asked, else with the next allocation. */
   function passingMs(client: Client): number {
     const answersMs = sum(clients.map(({ longestHoldMs }) => Math.min(longestHoldMs, ANSWER_MS)));
-    const hasAsked = client.statesDemand || (client.revives.length > 0 && client.refusals.size === 0);
+
+    // A REVIVE pays for one offer of each agent. After these, an explicit budget binds.
+    const sizes = client.events.filter(({ atMs }) => atMs >= client.revives.at(-1)).map(({ size }) => size);
+    const isPaid = ledger.play.offerBudget === undefined || sum(sizes) < agents.length;
+    const hasAsked = client.statesDemand || (client.revives.length > 0 && client.refusals.size === 0 && isPaid);
     const unaskedMs = longestWaitMs(clients.length * INTERVAL_MS) + pacingMs(ledger, client);
     return answersMs + ANSWER_MS + (hasAsked ? 2 * INTERVAL_MS : unaskedMs);
   }

@@ -1,6 +1,6 @@
 /** Checks of exclusive and optimistic offers, and of the launches on them. */
 import { fits, nothing, sum, total } from './amount.js';
-import { EXCLUSIVE_MS } from './bounds.js';
+import { EXCLUSIVE_MS, INTERVAL_MS, SAMPLE_MS } from './bounds.js';
 import type { Check } from './check.js';
 import {
   belowLimit,
@@ -121,14 +121,42 @@ const rescindsHaveCauses: Check = ({ ledger, report, exempt }) => ({
 });
 
 /** From its SUBSCRIBE or REVIVE until it launches or holds its share, a client keeps the offers that overlap no others. */
-const gatheringIsSafe: Check = ({ ledger, report }) => {
+const gatheringIsSafe: Check = ({ ledger, report, exempt }) => {
   const shares = new Map(ledger.clients.map((client) => [client, fairShare(ledger, client, ledger.clients)]));
   const endedMs = new Map<Client, number>();
   const gathered = new WeakSet<Offer>();
+  const yielded = new WeakSet<Offer>();
+  const outrankedMs = new Map<Client, number>();
+
+  /** Whether DRF puts another client first, which seems to have work and has had no cpus on offer until now. */
+  function isOutranked(gatherer: Client): boolean {
+    return ledger.clients.some((other) => {
+      const hasUsedLatest = ledger.wantsOffers(other) && other.accepts.at(-1) >= other.events.at(-1)?.atMs;
+      if (other === gatherer || !(ledger.isWaiting(other) || hasUsedLatest)) return false;
+      if ([...other.offers].some(({ cpus, madeMs }) => cpus > 0 && madeMs < ledger.nowMs)) return false;
+
+      const usedShare = other.used.cpus / ledger.size.cpus;
+      const rivals = ledger.clients.filter((one) => one === gatherer || one === other || ledger.wantsOffers(one));
+      const levelOf = (client: Client, share: number) => share / fairShare(ledger, client, rivals);
+      return levelOf(other, usedShare) < levelOf(gatherer, heldShare(ledger, gatherer));
+    });
+  }
+
+  /** The master compares shares once in an interval. */
+  function mustYield(gatherer: Client): boolean {
+    if (isOutranked(gatherer)) outrankedMs.set(gatherer, ledger.nowMs);
+    return ledger.nowMs - outrankedMs.get(gatherer) <= INTERVAL_MS + SAMPLE_MS;
+  }
 
   return {
+    sample: () => ledger.clients.filter(({ isHolder }) => isHolder).forEach(mustYield),
     step({ events, launched, rescinded }) {
       for (const { client } of launched) endedMs.set(client, ledger.nowMs);
+
+      for (const { agent } of events.flat()) {
+        if (agent.offers.size === 1 || fits(total([...agent.offers]), agent.unused)) continue;
+        for (const offer of agent.offers) if (gathered.has(offer) && mustYield(offer.client)) yielded.add(offer);
+      }
 
       for (const event of events) {
         const { client } = event[0];
@@ -144,7 +172,8 @@ const gatheringIsSafe: Check = ({ ledger, report }) => {
         const { client, agent, madeMs } = offer;
         if (!gathered.has(offer) || endedMs.get(client) >= madeMs || isBoundByQuota(ledger, client)) continue;
 
-        report('gathering-broken', client, `loses its offer of ${agent.name} from ${madeMs}`);
+        if (yielded.has(offer)) exempt('smaller-share', client);
+        else report('gathering-broken', client, `loses its offer of ${agent.name} from ${madeMs}`);
       }
     },
   };
