@@ -3,7 +3,7 @@ import { NO_QUANTITIES, type Quantities, subtractQuantities } from '../../resour
 import { topLevelRole } from '../../resources/role-name.js';
 import type { Client } from '../model.js';
 import type { TreeNode } from '../roles/sorter-tree.js';
-import { countedPart, type OpenOffers, pathOf, sumsByClient } from '../scheduler/pass/open-offers.js';
+import { type OpenOffers, pathOf, sumsByClient } from '../scheduler/pass/open-offers.js';
 import { dominantShare, heldByNode, weightOf } from '../scheduler/pass/shares.js';
 import type { AllocatorState } from '../state.js';
 
@@ -20,6 +20,8 @@ export interface FairShare {
   readonly resource: string;
   /** What its tasks lack of its fair share. */
   readonly lackingMilli: number;
+  /** The part of the fair share that exceeds what the weights give it. */
+  readonly extraMilli: number;
   /** What DRF would give it of the resources in all holders' offers; Infinity if no waiting client would get any. */
   readonly ownMilli: number;
   readonly optimisticMilli: number;
@@ -60,8 +62,8 @@ function entitlements(state: AllocatorState, clients: readonly Client[]): number
 }
 
 /**
- * If a waiting client has twice its entitlement, because others want less than theirs, then twice the entitlement is
- * fair for the holders too.
+ * A client's level is its share divided by its entitlement. Level 1 is always fair. Waiting clients rise above it when
+ * others want less than theirs, and the mean level of holders and waiting clients is then fair for the holders too.
  */
 export function fairShares(
   state: AllocatorState,
@@ -91,13 +93,16 @@ export function fairShares(
   });
 
   const waiters = new Set(waiting);
-  const levels = usages.filter((_, at) => waiters.has(competitors[at]!)).map(levelOf);
-  const fairLevel = levels.reduce((a, b) => Math.max(a, b), 1);
-  const filledLevel = fill(
-    usages,
-    measures.reduce((sum, { kept }) => sum + kept, 0),
-  );
-  const isContested = usages.slice(holders.length).some((usage) => levelOf(usage) < filledLevel);
+  const keptPart = measures.reduce((sum, { kept }) => sum + kept, 0);
+  const usedPart = usages.reduce((sum, { used }) => sum + used, 0);
+  const meanLevel = (usedPart + keptPart) / usages.reduce((sum, usage) => sum + usage.entitled, 0);
+  const isOvertaken = usages.some((usage, at) => waiters.has(competitors[at]!) && levelOf(usage) > meanLevel);
+  const fairLevel = isOvertaken ? Math.max(1, meanLevel) : 1;
+
+  // The holders leave a part only to clients that have no cpus on offer.
+  const unserved = usages.filter((_, at) => at >= holders.length && !offered.get(competitors[at]!)?.get('cpus'));
+  const filledLevel = fill([...usages.slice(0, holders.length), ...unserved], keptPart);
+  const isContested = unserved.some((usage) => levelOf(usage) < filledLevel);
 
   return measures.map(({ resource, total, optimisticMilli }, at) => {
     const upTo = (level: number): number => Math.round((level * usages[at]!.entitled - usages[at]!.used) * total);
@@ -105,6 +110,7 @@ export function fairShares(
       resource,
       optimisticMilli,
       lackingMilli: upTo(fairLevel),
+      extraMilli: upTo(fairLevel) - upTo(1),
       ownMilli: isContested ? upTo(filledLevel) : Infinity,
     };
   });
@@ -130,18 +136,4 @@ function fill(usages: readonly Usage[], part: number): number {
 function dominantResource(state: AllocatorState, task: Quantities): string {
   const [largest] = [...task].sort((a, b) => dominantShare(state, [b]) - dominantShare(state, [a]));
   return largest?.[0] ?? 'cpus';
-}
-
-/** Calls `visit` while the sorters do not count the part of open offers that no task could use. */
-export function withoutLeftovers(state: AllocatorState, open: Iterable<OpenOffers>, visit: () => void): void {
-  const { encoding, program } = state;
-  const noQuota = new Float64Array(encoding.kinds);
-  const leftovers = [...sumsByClient(state, open)].map(([client, offered]) => {
-    const held = heldByNode(state, client.node);
-    return { client, vector: encoding.vector(subtractQuantities(held, countedPart(state, held, offered))) };
-  });
-
-  for (const { client, vector } of leftovers) program.hold(client.index, 0, -1, vector, noQuota);
-  visit();
-  for (const { client, vector } of leftovers) program.hold(client.index, 0, 1, vector, noQuota);
 }

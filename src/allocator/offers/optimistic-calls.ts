@@ -51,14 +51,11 @@ export class OptimisticCalls {
     state.filters.add(client, agentOf(state, agentId), resources, deadlineMs, state.generation);
   }
 
-  /** If a filter covers this part of a grant, filters the whole grant for an interval. Returns whether one does. */
-  widenFilter(grant: ReturnedOffer, part: Resources): boolean {
+  /** Whether a filter of an earlier decline covers these resources. */
+  isRefused({ frameworkId, role, agentId, resources }: ReturnedOffer): boolean {
     const state = this.currentState();
-    const client = frameworkOf(state, grant.frameworkId).clients.get(grant.role)!;
-    if (!state.filters.clientsRefusing(agentOf(state, grant.agentId), part, 'declined').has(client.index)) return false;
-
-    this.refuse(grant, { refuseSeconds: state.settings.allocationIntervalMs / 1000 });
-    return true;
+    const client = frameworkOf(state, frameworkId).clients.get(role)!;
+    return state.filters.clientsRefusing(agentOf(state, agentId), resources, 'declined').has(client.index);
   }
 
   /**

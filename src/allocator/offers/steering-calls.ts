@@ -15,7 +15,7 @@ import { heldByNode } from '../scheduler/pass/shares.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAgent, triggerAgents } from '../triggers.js';
 import { filterDeadlineMs } from './allocated-resources.js';
-import { withoutLeftovers } from './fair-shares.js';
+import { GpuAgents } from './gpu-agents.js';
 import { ReservedAgents } from './reserved-agents.js';
 import type { Steer } from './steered-cycle.js';
 import { hasQueued, isUnmet, wishesOf } from './wishes.js';
@@ -28,6 +28,7 @@ const MAX_GRANTS = 2 ** 24 - 1;
 
 export class SteeringCalls {
   private readonly reserved = new ReservedAgents();
+  private readonly withGpus = new GpuAgents();
   /** The result of the latest call that names agents. */
   private readonly named = new AgentSet();
   private nothing = new Float64Array(0);
@@ -160,22 +161,21 @@ export class SteeringCalls {
     return this.named;
   }
 
-  reservedFor(role: string): AgentSet[] {
-    return this.reserved.of(this.currentState(), role);
+  gpuAgents(): AgentSet {
+    return this.withGpus.of(this.currentState());
   }
 
-  withoutLeftovers(open: Iterable<OpenOffers>, visit: () => void): void {
-    withoutLeftovers(this.currentState(), open, visit);
+  reservedFor(role: string): AgentSet[] {
+    return this.reserved.of(this.currentState(), role);
   }
 
   /** Requests a run for those of the agents that one of the takers may want. Null: for all of them. */
   passOn(agentIds: readonly string[], takers: readonly Client[] | null): void {
     const state = this.currentState();
-    if (takers === null)
-      return triggerAgents(
-        state,
-        agentIds.map((id) => state.agents.indexOf(id)),
-      );
+    if (takers === null) {
+      const indices = agentIds.map((id) => state.agents.indexOf(id));
+      return triggerAgents(state, indices);
+    }
 
     const wishes = wishesOf(state, takers);
     if (wishes.length === 0) return;

@@ -219,3 +219,48 @@ test('a gathering framework shares with a newcomer', () => {
   world.play(2000);
   assert.equal(newcomer.offers().length, 1);
 });
+
+test('idle frameworks do not reduce the share that a framework gathers beside a greedy one', () => {
+  const { world, free, gatherer } = fullCluster();
+  for (let n = 0; n < 6; n++) {
+    const idle = world.responder(world.framework());
+    idle.respond = (offers) => decline(idle.peer, offers, 600);
+  }
+  gatherer.send({ type: 'SUPPRESS' });
+  free(7, 2000);
+
+  gatherer.send({ type: 'REVIVE' });
+  for (const at of [0, 1, 2]) free(at, 20_000);
+  assert.deepEqual([gatherer.offers().length, gatherer.take('RESCIND').length], [3, 0]);
+});
+
+test('an optimistic offer that is too small for a task is replaced by one of the whole agent', () => {
+  const { world, agent, holder, other, held, exclusive } = race();
+  decline(other, [exclusive]);
+  other.send({ type: 'SUPPRESS' });
+  holder.launch(held, task('large', held, 'cpus:3;mem:64'));
+  world.advance(40_000);
+  const [rest] = holder.offers();
+  assert.equal(cpusOf([rest]), 1);
+
+  agent.update(holder.id, agent.status('large', 'TASK_FINISHED'));
+  world.advance(2000);
+  assert.equal(holder.takeOne('RESCIND').offerId, rest.id);
+  assert.equal(cpusOf(holder.offers()), 4);
+});
+
+test('the optimistic offers of a framework at its limit cause few cycles', () => {
+  const world = new RespondingWorld();
+  for (let i = 0; i < 4; i++) world.agent();
+  world.operator({ type: 'UPDATE_QUOTA', configs: [{ role: 'team', limits: { cpus: 8 } }] });
+  const holder = world.framework({ role: 'team' });
+  const idle = world.responder(world.framework());
+  idle.respond = (offers) => decline(idle.peer, offers, 600);
+  world.play(40_000);
+  assert.ok(world.state.frameworks.get(holder.id).optimisticOffers.size > 0);
+
+  const cycles = () => world.state.allocator.metrics()['allocator/mesos/allocation_runs'];
+  const before = cycles();
+  world.play(5000);
+  assert.ok(cycles() - before <= 30, `${cycles() - before} cycles`);
+});

@@ -188,3 +188,75 @@ for (const competitor of ['revives', 'states demand']) {
     assert.ok(prod.times.length >= 44, `${prod.times.length} agents`);
   });
 }
+
+test('a framework that collects offers after a REVIVE is awaited only once', () => {
+  const world = cluster(200);
+  const peer = world.framework().send({ type: 'SUPPRESS' }).send({ type: 'REVIVE' });
+  world.play(1100);
+  assert.equal(peer.offers().length, 200);
+});
+
+test('a REVIVE without a SUPPRESS earns the budget since the previous one', () => {
+  const world = cluster(100, { offerBudget: 20 });
+  const { peer, events } = decliner(world, 120);
+  world.play(10_000);
+  events.length = 0;
+
+  peer.send({ type: 'REVIVE' });
+  world.play(100);
+  assert.equal(new Set(events.flat()).size, 100);
+});
+
+test('events grow although a framework that uses none of them revives again and again', () => {
+  const world = cluster(100);
+  const { peer, sizes } = decliner(world, 5);
+  peer.send({ type: 'SUPPRESS' });
+  for (let n = 0; n < 10; n++) {
+    peer.send({ type: 'REVIVE' });
+    world.play(30);
+  }
+  assert.equal(Math.max(...sizes()), 100);
+});
+
+test('a new agent comes with the agents that a framework has declined without a filter', () => {
+  const world = cluster(5);
+  const { sizes } = decliner(world, 0);
+  world.play(500);
+
+  world.agent();
+  world.play(100);
+  assert.deepEqual(sizes(), [5, 6]);
+});
+
+test('a framework that keeps its first offers gets only an equal part of the agents at a tick', () => {
+  const world = cluster(40);
+  for (let n = 0; n < 3; n++) decliner(world, 5).peer.send({ type: 'REVIVE' });
+  const holder = world.framework();
+  world.play(900);
+  holder.offers();
+
+  world.play(600);
+  assert.equal(holder.offers().length, 10);
+});
+
+test('rotations remember a limited number of declines, however many frameworks and agents there are', () => {
+  const world = cluster(200);
+  for (let n = 0; n < 300; n++) decliner(world, 5);
+  world.play(1500);
+  assert.equal(world.state.flow.rotations.size, 100);
+});
+
+test('a limited event has the agents with GPUs once a task of the framework has used one', () => {
+  const world = cluster(60);
+  const own = world.agent('cpus:4;mem:4096;gpus:2');
+  const peer = world.framework({ capabilities: [{ type: 'GPU_RESOURCES' }] });
+  world.settle();
+  const offers = peer.offers();
+  const last = offers.pop();
+  peer.launch(last, task('t', last, 'cpus:1;mem:64;gpus:1'));
+  decline(peer, offers);
+
+  peer.send({ type: 'SUPPRESS' }).send({ type: 'REVIVE' });
+  world.settle();
+  assert.equal(peer.offers()[0].agentId, own.id);
+});

@@ -15,8 +15,9 @@ export interface Bucket {
 }
 
 export class Budget {
-  /** Offers a second, without and with the part that grows with the clients; Infinity: no limit. */
+  /** The fixed part of the budget, in offers a second; Infinity: no limit. */
   readonly base: number;
+  /** The whole budget. By default that is `base`, plus one event for each client and allocation interval. */
   total: number;
   /** Whether `base` pays for an offer of each agent in each interval. If not, half of it goes to whole events. */
   coversCluster = true;
@@ -24,6 +25,8 @@ export class Budget {
   leastEvent = 1;
   /** A client's part of the budget of a second. The budget fills a bucket up to this, and a client may owe as much. */
   depth = Infinity;
+  /** A client's part of `base`. A REVIVE earns only this, since the rest of the budget has paid for regular events. */
+  basePerClient = Infinity;
   private readonly filling = new Set<Bucket>();
   private counter = 0;
   private counterMs = 0;
@@ -50,6 +53,7 @@ export class Budget {
     const perClient = Math.floor(Math.max(agents, this.base * seconds) / Math.max(1, clients));
     this.coversCluster = agents <= this.base * seconds;
     this.leastEvent = Math.max(1, Math.min(this.firstOffers, perClient));
+    this.basePerClient = this.base / Math.max(1, clients);
     this.total = this.explicit ?? this.base + (clients * this.leastEvent) / seconds;
     this.depth = Math.max(this.leastEvent, this.total / Math.max(1, clients));
   }

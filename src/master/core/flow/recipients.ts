@@ -54,7 +54,7 @@ function addRecipient(state: MasterState, framework: Framework, role: string): v
 
   const { budget, recipients } = flow;
   budget.resize(nowMs, agents.size, recipients.size);
-  const ofBudget = Math.min(agents.size, (SUBSCRIBE_SECONDS * budget.base) / recipients.size);
+  const ofBudget = Math.min(agents.size, SUBSCRIBE_SECONDS * budget.basePerClient);
   budget.set(recipient.bucket, nowMs, Math.max(budget.depth, agents.size / recipients.size, ofBudget));
   transition(state, recipient, 'changed');
 }
@@ -99,7 +99,7 @@ export function noteRevive(state: MasterState, framework: Framework, roles: read
 function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean, leastEvent: number): void {
   const { flow, agents, nowMs } = state;
   const { budget, first } = flow;
-  const earned = wasSuppressed ? Infinity : (budget.depth * (nowMs - recipient.revivedMs)) / 1000;
+  const earned = wasSuppressed ? Infinity : (budget.basePerClient * (nowMs - recipient.revivedMs)) / 1000;
   const tokens = Math.min(budget.tokensOf(recipient.bucket, nowMs) + earned, agents.size + budget.depth);
   budget.set(recipient.bucket, nowMs, Math.max(first, tokens));
 

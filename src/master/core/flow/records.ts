@@ -77,11 +77,7 @@ export interface Decline {
 }
 
 /** The clients that have declined an agent, and skip it for now (rotations.ts). */
-export interface Rotation {
-  readonly declines: Map<Recipient, Decline>;
-  /** Whether the agent has reached a client that wanted it. */
-  isOver: boolean;
-}
+export type Rotation = Map<Recipient, Decline>;
 
 export interface Flow {
   /** The size of the first event after a REVIVE; Infinity: events have no limit. */
@@ -101,9 +97,7 @@ export interface Flow {
   /** Active frameworks with stated demand or a queue, and the cpus that they have stated since the latest cycle. */
   readonly stating: Set<FrameworkId>;
   statedCpusMilli: number;
-  /** When resources were freed on agents, unless an offer of them was used since; for about an interval. */
-  readonly freedMs: Map<AgentId, number>;
-  /** Those of them that the next cycle offers first. */
+  /** The agents on which resources have become free since the latest cycle. */
   readonly freed: Set<AgentId>;
   /** The declines since the latest cycle. */
   declines: Decline[];
@@ -143,7 +137,6 @@ export function newFlow(settings: MasterSettings, intervalMs: number): Flow {
     awaited: new Map(),
     stating: new Set(),
     statedCpusMilli: 0,
-    freedMs: new Map(),
     freed: new Set(),
     declines: [],
     rotations: new Map(),

@@ -6,6 +6,7 @@ import { groupBy } from '../../../base/group-by.js';
 import type { AgentId, FrameworkId } from '../../../protocol/schema/schema.js';
 import { containsQuantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
+import { topLevelRole } from '../../../resources/role-name.js';
 import { fitsTask } from '../offers/offer-table.js';
 import type { Framework, MasterState, Offer } from '../state.js';
 import { RESPONSE_MS, transition } from './client-state.js';
@@ -13,11 +14,8 @@ import { passOn } from './rotations.js';
 import { noteFilter } from './whole-events.js';
 
 /** An agent is new, a task or executor on it has ended, or an offer of it has become optimistic. */
-export function noteFreed({ flow, nowMs }: MasterState, agentId: AgentId): void {
-  if (flow.recipients.size === 0) return;
-
-  flow.freed.add(agentId);
-  flow.freedMs.set(agentId, nowMs);
+export function noteFreed({ flow }: MasterState, agentId: AgentId): void {
+  if (flow.recipients.size > 0) flow.freed.add(agentId);
 }
 
 export function noteTask({ nowMs }: MasterState, { offerHistory: history }: Framework, resources: Resources): void {
@@ -48,7 +46,7 @@ export function noteSent(state: MasterState, { offerHistory, recipients }: Frame
   for (const recipient of recipients.values()) transition(state, recipient, 'changed');
 }
 
-/** Call it when the master has not sent an offer that the allocator has made: there may be no response to await. */
+/** Stops awaiting a client whose offer the master has dropped instead of sending it, unless the client has others. */
 export function noteUnsent(state: MasterState, frameworkId: string, role: string): void {
   const framework = state.frameworks.get(frameworkId as FrameworkId);
   const recipient = framework?.recipients.get(role);
@@ -68,10 +66,6 @@ export function noteUnused(state: MasterState, offer: Offer): void {
 export function noteUsed(state: MasterState, offer: Offer, rest: Resources, filters: Filters): void {
   const { flow, agents, nowMs } = state;
   const { framework, role, agentId } = offer;
-  const rotation = flow.rotations.get(agentId);
-  if (rotation !== undefined) rotation.isOver = true;
-  flow.freedMs.delete(agentId);
-
   const recipient = framework.recipients.get(role);
   if (recipient !== undefined) {
     // A used offer earns another event, and more than it has cost.
@@ -100,8 +94,6 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
 
   for (const offer of offers) {
     const { role, agentId, resources } = offer;
-    if (flow.freedMs.has(agentId)) flow.freed.add(agentId);
-
     const recipient = recipients.get(role);
     if (recipient === undefined) continue;
 
@@ -112,8 +104,10 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
 
   // Stated demand skips no agent, so without a filter it would get the same agent back at once.
   const movable = untilMs === 0 ? offers.filter(({ isForDemand }) => !isForDemand) : offers;
-  for (const ofRole of groupBy(movable, ({ role }) => role).values()) {
-    const agentIds = ofRole.map(({ agentId }) => agentId);
-    passOn(state, ofRole[0]!, agentIds);
+  for (const [role, ofRole] of groupBy(movable, (offer) => offer.role)) {
+    // The cpus and the memory of a quota may be in separate offers. If each moved on at once, they would never meet.
+    const hasQuota = state.quotas.has(topLevelRole(role));
+    const agentIds = ofRole.filter(({ resources }) => !hasQuota || isUsable(resources)).map(({ agentId }) => agentId);
+    if (agentIds.length > 0) passOn(state, ofRole[0]!, agentIds);
   }
 }

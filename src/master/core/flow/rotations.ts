@@ -16,6 +16,12 @@ import { type Decline, isBusy, type Recipient, type Rotation } from './records.j
 /** With more possible takers than this, a cycle costs less than to find out whether one is needed. */
 const FEW_TAKERS = 16;
 
+/**
+ * Each tick visits the declines of all rotations, which would grow to clients × agents. So only as many agents rotate at
+ * a time as can have this number of declines. The others are offered in the order of the sorters, within the budget.
+ */
+const MAX_DECLINES = 30_000;
+
 /** Requests a cycle for those of the agents that the client of an offer has returned, and another one may want. */
 export function passOn(state: MasterState, { framework, role }: Offer, agentIds: readonly AgentId[]): void {
   const { flow } = state;
@@ -42,31 +48,34 @@ function isCurrent({ recipient, revivedMs }: Decline): boolean {
 /** Before a cycle: enters the new declines. Most clients have suppressed offers by now, and cost nothing. */
 export function continueRotations(state: MasterState, isTick: boolean): void {
   const { flow } = state;
+  const maxRotations = flow.budget.base === Infinity ? Infinity : MAX_DECLINES / flow.recipients.size;
   for (const decline of flow.declines) {
+    const { agentId, recipient } = decline;
     if (!isCurrent(decline)) continue;
 
-    const rotation: Rotation = flow.rotations.get(decline.agentId) ?? { declines: new Map(), isOver: false };
-    rotation.declines.set(decline.recipient, decline);
-    flow.rotations.set(decline.agentId, rotation);
+    if (!flow.rotations.has(agentId) && flow.rotations.size < maxRotations) flow.rotations.set(agentId, new Map());
+    const rotation = flow.rotations.get(agentId);
+    if (rotation === undefined) continue;
+
+    rotation.set(recipient, decline);
     skipBeforeFilterEnds(state, decline);
   }
   flow.declines = [];
 
-  for (const [agentId, rotation] of isTick ? flow.rotations : []) {
-    if (rotation.isOver) endRotation(state, agentId, rotation);
-    else for (const decline of rotation.declines.values()) skipBeforeFilterEnds(state, decline);
+  for (const rotation of isTick ? flow.rotations.values() : []) {
+    for (const decline of rotation.values()) skipBeforeFilterEnds(state, decline);
   }
 }
 
 /** Idle clients have an agent for an interval each. A busy one does not wait for all of them. */
-function readmitBusy(state: MasterState, { declines }: Rotation): void {
-  for (const { recipient, agentId } of declines.values()) {
+function readmitBusy(state: MasterState, rotation: Rotation): void {
+  for (const { recipient, agentId } of rotation.values()) {
     if (isBusy(recipient.history, state.nowMs)) leaveRotation(state, recipient, agentId);
   }
 }
 
 function leaveRotation({ flow, allocator }: MasterState, recipient: Recipient, agentId: AgentId): void {
-  flow.rotations.get(agentId)!.declines.delete(recipient);
+  flow.rotations.get(agentId)!.delete(recipient);
   if (recipient.skipped.delete(agentId)) allocator.steering.unskip(agentId, recipient.client);
 }
 
@@ -90,12 +99,11 @@ function isMoving({ agents, nowMs }: MasterState, agentId: AgentId, justOffered:
 }
 
 /** Returns whether a client has skipped the agent. */
-function endRotation({ flow, allocator }: MasterState, agentId: AgentId, { declines }: Rotation): boolean {
+function endRotation({ flow, allocator }: MasterState, agentId: AgentId, rotation: Rotation): boolean {
   let wasSkipped = false;
-  for (const { skipped } of declines.keys()) if (skipped.delete(agentId)) wasSkipped = true;
+  for (const { skipped } of rotation.keys()) if (skipped.delete(agentId)) wasSkipped = true;
   if (wasSkipped) allocator.steering.unskip(agentId);
 
-  declines.clear();
   flow.rotations.delete(agentId);
   return wasSkipped;
 }
@@ -115,10 +123,7 @@ export function stopSkipping(state: MasterState, recipient: Recipient, cycle: St
   const { skipped } = recipient;
   const before = skipped.size;
   for (const agentId of skipped) {
-    if (isMoving(state, agentId, cycle.offeredAgents())) continue;
-
-    leaveRotation(state, recipient, agentId);
-    state.flow.rotations.get(agentId)!.isOver = true;
+    if (!isMoving(state, agentId, cycle.offeredAgents())) leaveRotation(state, recipient, agentId);
   }
   return skipped.size < before;
 }

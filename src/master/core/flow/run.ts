@@ -44,22 +44,18 @@ export function runFlow(state: MasterState, isBatch: boolean): OfferRows {
   return rows;
 }
 
-/** Returns the client whose pause has ended. Pauses end one at a time, so that each client gets the agents together. */
+/** Returns the first client whose pause has ended. */
 function fireTimeouts(state: MasterState): Recipient | null {
   let resumed: Recipient | null = null;
   for (let due = nextTimeout(state); due !== undefined && due.untilMs <= state.nowMs; due = nextTimeout(state)) {
     if (due.state === 'paused') resumed ??= due;
-
-    if (due.state === 'paused' && due !== resumed) transition(state, due, 'paused', state.nowMs + GROW_MS);
-    else transition(state, due, 'timeout');
+    transition(state, due, 'timeout');
   }
   return resumed;
 }
 
 function tick(state: MasterState): void {
   const { flow, nowMs } = state;
-  for (const [agentId, atMs] of flow.freedMs) if (atMs < flow.tickMs) flow.freedMs.delete(agentId);
-
   for (const recipient of flow.recipients.values()) {
     // Slow start has no use once the client has had all that there is.
     const isSated = recipient.state === 'open' && !flow.opened.has(recipient);
@@ -103,11 +99,16 @@ function direct(state: MasterState, events: Events, cycle: SteeredCycle, isTick:
   if (isPaced) {
     if (isTick && flow.budget.coversCluster) liftLimits(state, events);
     if (agents === null) offerFreed(state, events, cycle);
-    offerReserved(state, events, cycle);
+    for (const recipient of flow.opened) offerScarce(state, events, cycle, recipient);
   }
 
   events.visit(cycle, agents);
   if (isTick && endRotations(state, cycle.offeredAgents())) events.visit(cycle, null);
+
+  for (const recipient of events.byRecipient.keys()) {
+    if (isPaced && !flow.opened.has(recipient)) offerScarce(state, events, cycle, recipient);
+  }
+
   fillEvents(state, events, cycle);
   if (isTick && !flow.budget.coversCluster) sweepCluster(state, events, cycle);
 
@@ -123,32 +124,28 @@ function liftLimits({ flow, agents }: MasterState, events: Events): void {
   }
 }
 
-/** An event has the agents with volumes or reservations of its role, even if freed agents have filled it. */
-function offerReserved({ flow, allocator }: MasterState, events: Events, cycle: SteeredCycle): void {
-  for (const recipient of new Set([...flow.opened, ...events.byRecipient.keys()])) {
-    const reserved = allocator.steering.reservedFor(recipient.client.role.name);
-    if (reserved.length === 0) continue;
+/**
+ * An event has the agents with volumes or reservations of its role, even if other agents have filled it. The same goes
+ * for GPUs if the framework's latest task had some: the engine visits their agents last, so small events would lack them.
+ */
+function offerScarce({ allocator }: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): void {
+  const scarce = allocator.steering.reservedFor(recipient.client.role.name);
+  if (recipient.history.latestTask?.get('gpus')) scarce.push(allocator.steering.gpuAgents());
+  if (scarce.length === 0) return;
 
-    const { allowed, offered } = events.of(recipient);
-    events.allow(recipient, allowed + offered);
-    for (const agents of reserved) events.visit(cycle, agents);
-    events.allow(recipient, allowed);
-  }
+  const { allowed, offered } = events.of(recipient);
+  events.allow(recipient, allowed + offered);
+  for (const agents of scarce) events.visit(cycle, agents);
+  events.allow(recipient, allowed);
 }
 
 /** Offers the agents on which resources have become free, also to clients that overdraw their buckets for them. */
 function offerFreed(state: MasterState, events: Events, cycle: SteeredCycle): void {
-  const { flow, nowMs } = state;
-  const { steering } = state.allocator;
+  const { flow, allocator } = state;
   const [oldest] = flow.recipients.values();
   if (flow.freed.size === 0 || !mayOverdraw(state, oldest!)) return;
 
-  const wanting = [...state.offered].filter(({ recipients }) => {
-    return [...recipients.values()].some((recipient) => wantsMore(recipient, nowMs));
-  });
-  const visit = (): void => events.visit(cycle, steering.usableAmong(flow.freed), true);
-  steering.withoutLeftovers(exclusiveAmounts(wanting), visit);
-
+  events.visit(cycle, allocator.steering.usableAmong(flow.freed), true);
   for (const [recipient, { allowed, offered }] of events.byRecipient) {
     if (offered > allowed) events.allow(recipient, flow.budget.leastEvent);
   }

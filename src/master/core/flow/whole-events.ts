@@ -31,7 +31,7 @@ const MAX_BACKOFF_MS = 64_000;
  */
 export function leastFirstEvent({ flow, nowMs }: MasterState, { refuseMs, askedMs }: OfferHistory): number {
   if ((refuseMs ?? 0) <= MAX_PAUSE_MS || nowMs === askedMs) return 0;
-  return Math.min(WHOLE_EVENT, Math.floor((flow.budget.depth * (nowMs - askedMs)) / 1000));
+  return Math.min(WHOLE_EVENT, Math.floor((flow.budget.basePerClient * (nowMs - askedMs)) / 1000));
 }
 
 /** The client has declined an offer. A pause also waits for the filters of offers that were open at its start. */

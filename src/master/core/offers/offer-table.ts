@@ -40,7 +40,7 @@ export function resourcesIn(offers: Iterable<Offer>): Resources {
   return sum;
 }
 
-/** The amounts in the exclusive offers of these frameworks, without those for stated demand. */
+/** The amounts in the exclusive offers of these frameworks. */
 export function* exclusiveAmounts(frameworks: Iterable<Framework>): Generator<OpenOffers> {
   for (const { id: frameworkId, holding } of frameworks) {
     for (const [role, amounts] of holding.exclusive) yield { frameworkId, role, amounts };
@@ -62,9 +62,7 @@ export function addExclusive(state: MasterState, offer: Offer): void {
   state.offers.set(offer.id, offer);
   framework.offers.add(offer);
   agent.offers.add(offer);
-  if (offer.isForDemand) return;
-
-  state.offered.add(framework);
+  if (!offer.isForDemand) state.offered.add(framework);
   countExclusive(offer, 1);
 }
 
@@ -75,7 +73,7 @@ export function deleteExclusive(state: MasterState, offer: Offer): void {
   framework.offers.delete(offer);
   agent.offers.delete(offer);
   if (framework.offers.size === 0) state.offered.delete(framework);
-  if (!offer.isForDemand) countExclusive(offer, -1);
+  countExclusive(offer, -1);
 
   optimistic.gathered.delete(offer);
   if (optimistic.accepts.has(agent)) optimistic.changedAgents.add(agent);

@@ -78,7 +78,7 @@ function neededBy({ framework, agent, resources }: Offer, operations: readonly O
   return resources.minus(untouched).nonShared();
 }
 
-/** Performs or fails the waiting calls of an agent, as far as no exclusive offer is in their way. */
+/** Performs or fails the ACCEPT calls that wait for resources of this agent, unless an exclusive offer is in their way. */
 export function retryAccepts(state: MasterState, agent: Agent, handle: CallHandler, effects: MasterEffect[]): void {
   const { accepts, awaitingQuota } = state.optimistic;
   const waiting = accepts.get(agent);

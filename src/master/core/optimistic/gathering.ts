@@ -75,8 +75,11 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
   const isFresh = before === undefined || askedMs > before.stoppedMs;
   let { fromMs, stoppedMs, backoffMs } = isFresh ? { fromMs: askedMs, stoppedMs: -Infinity, backoffMs: 0 } : before;
 
-  const isUnused = nowMs >= Math.max(fromMs, wholeSinceMs(framework, recipient, share)) + EXCLUSIVE_MS;
-  if (isUnused || (backoffMs > 0 && nowMs >= fromMs + ATTEMPT_MS)) {
+  // A late review could find that others have taken a part of the share, and would let the gathering go on.
+  const unusedMs = Math.max(fromMs, wholeSinceMs(framework, recipient, share)) + EXCLUSIVE_MS;
+  if (unusedMs > nowMs) optimistic.nextReviewMs = Math.min(optimistic.nextReviewMs, unusedMs);
+
+  if (nowMs >= unusedMs || (backoffMs > 0 && nowMs >= fromMs + ATTEMPT_MS)) {
     backoffMs = Math.min(Math.max(FIRST_BACKOFF_MS, 2 * backoffMs), MAX_BACKOFF_MS);
     stoppedMs = nowMs;
     fromMs = nowMs + backoffMs;
@@ -104,9 +107,12 @@ function wholeSinceMs(framework: Framework, { client }: Recipient, share: FairSh
     for (const { role, resources, madeMs } of offers) {
       if (role !== client.role.name) continue;
 
-      lacking -= resources.get(share.resource);
+      const amount = resources.get(share.resource);
+      lacking -= amount;
       sinceMs = Math.max(sinceMs, madeMs);
-      if (lacking <= 0) return sinceMs;
+
+      // A competitor may stay a task ahead for good, so the extra part need not be complete.
+      if (lacking <= 0 || lacking < Math.min(amount, share.extraMilli)) return sinceMs;
     }
   }
   return Infinity;

@@ -57,7 +57,8 @@ export function beyondQuota(
 ): Quantities {
   if (state.quotas.size === 0) return NO_QUANTITIES;
 
-  const others = [...state.offered].filter((other) => other !== framework);
+  const stating = [...state.flow.stating].map((id) => state.frameworks.get(id)!);
+  const others = [...new Set([...state.offered, ...stating])].filter((other) => other !== framework);
   const returned = others.flatMap(({ id, holding }) => {
     return [...holding.exclusive].map(([name, offered]) => ({
       frameworkId: id,
@@ -111,6 +112,9 @@ export function fragmentsIn(state: MasterState, { framework, agent, role }: Gran
   const merged = granted.minus(held).plus(resourcesIn(fragments));
   if (!overlaps || !fitsTask({ framework, resources: merged })) return [];
 
+  const replacement = { frameworkId: framework.id, role, agentId: agent.id, resources: merged };
+  if (state.allocator.optimistic.isRefused(replacement)) return [];
+
   // A quota would cut the new offer down again.
   return heldBeyondQuota(state, framework, role, governed(held)).size === 0 ? fragments : [];
 }
@@ -142,10 +146,12 @@ export function trimGrant(state: MasterState, to: Grantee, granted: Resources): 
     transition(state, recipient, 'at-quota', nowMs + allocator.steering.intervalMs);
   }
 
-  // The engine has compared the framework's filters with the whole grant.
+  // The engine has compared the framework's filters only with the whole grant.
   const grant = { frameworkId: framework.id, role, agentId: agent.id, resources: granted };
-  if (trimmed.isEmpty || trimmed.equals(granted) || !allocator.optimistic.widenFilter(grant, trimmed)) return trimmed;
+  const isCut = !trimmed.isEmpty && !trimmed.equals(granted);
+  if (!isCut || !allocator.optimistic.isRefused({ ...grant, resources: trimmed })) return trimmed;
 
+  allocator.optimistic.refuse(grant, { refuseSeconds: allocator.steering.intervalMs / 1000 });
   recover(trimmed);
   return Resources.EMPTY;
 }

@@ -75,9 +75,10 @@ export interface OptimisticState<Agent, Framework, Offer> {
   /** Whether the current event has removed an exclusive offer, and whether it may have taken a holder's quota. */
   isAnyAnswered: boolean;
   mayExceedQuota: boolean;
-  /** The time of the timer `optimistic`, and of the next review of all kept offers. */
+  /** The time of the timer `optimistic`, and those of the latest and the next review of all kept offers. */
   timerMs: number;
   reviewMs: number;
+  nextReviewMs: number;
   /** Whether the timer was postponed because the master had stalled. */
   isPostponed: boolean;
 }
@@ -110,6 +111,7 @@ export function newOptimisticState<A, F, O>(settings: MasterSettings): Optimisti
     mayExceedQuota: false,
     timerMs: Infinity,
     reviewMs: -Infinity,
+    nextReviewMs: -Infinity,
     isPostponed: false,
   };
 }

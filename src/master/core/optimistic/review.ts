@@ -23,7 +23,7 @@ export function optimisticTimerFired(state: MasterState, effects: MasterEffect[]
   if (optimistic.isPostponed) return armOptimistic(state, nowMs + STALL_MS, effects);
 
   const expired = expiredOffers(state, effects);
-  const isReviewDue = nowMs >= optimistic.reviewMs + REVIEW_MS || expired.some((offer) => needsReview(state, offer));
+  const isReviewDue = nowMs >= optimistic.nextReviewMs || expired.some((offer) => needsReview(state, offer));
   if (isReviewDue) review(state, expired);
 
   for (const offer of expired) {
@@ -34,7 +34,7 @@ export function optimisticTimerFired(state: MasterState, effects: MasterEffect[]
   }
 
   let nextMs = checks.first()?.atMs ?? Infinity;
-  if (offers.size + gathered.size > 0) nextMs = Math.min(nextMs, optimistic.reviewMs + REVIEW_MS);
+  if (offers.size + gathered.size > 0) nextMs = Math.min(nextMs, optimistic.nextReviewMs);
   for (const [agent, waiting] of accepts) {
     optimistic.changedAgents.add(agent);
     for (const { untilMs } of waiting) if (untilMs > nowMs) nextMs = Math.min(nextMs, untilMs);
@@ -46,6 +46,7 @@ function review(state: MasterState, expired: readonly Offer[]): void {
   const { optimistic, allocator, agents, nowMs } = state;
   const { holders, gathered, changedAgents } = optimistic;
   optimistic.reviewMs = nowMs;
+  optimistic.nextReviewMs = nowMs + REVIEW_MS;
 
   reviewShares(state, new Set([...holders, ...[...gathered, ...expired].map(({ framework }) => framework)]));
   for (const offer of gathered) if (!gather(state, offer)) makeOptimistic(state, offer);
