@@ -264,3 +264,14 @@ test('the optimistic offers of a framework at its limit cause few cycles', () =>
   world.play(5000);
   assert.ok(cycles() - before <= 30, `${cycles() - before} cycles`);
 });
+
+test('a framework that has launched, and always needs 25 s for a response, keeps its share for that long', () => {
+  const { world, free, gatherer } = fullCluster();
+  const slow = world.responder(gatherer, 25_000);
+  slow.respond = (offers) => offers.forEach((offer) => gatherer.launch(offer, task(offer.id, offer)));
+  free(0, 30_000);
+
+  for (const at of [1, 2, 3]) free(at, 0);
+  world.play(30_000);
+  assert.equal(world.state.frameworks.get(gatherer.id).tasks.size, 4);
+});

@@ -66,6 +66,7 @@ export function noteAge({ nowMs }: MasterState, offer: Offer): void {
  */
 export function noteResponse({ nowMs }: MasterState, { framework, madeMs }: Offer, isDecline: boolean): void {
   const { holding, offers, optimisticOffers } = framework;
+  holding.quickestMs = Math.min(holding.quickestMs, nowMs - madeMs);
   if (holding.keptMs === null || nowMs >= madeMs + EXCLUSIVE_MS) return;
   if (!isDecline && nowMs < holding.keptMs + RECENT_MS) return;
 

@@ -76,7 +76,7 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
   let { fromMs, stoppedMs, backoffMs } = isFresh ? { fromMs: askedMs, stoppedMs: -Infinity, backoffMs: 0 } : before;
 
   // A late review could find that others have taken a part of the share, and would let the gathering go on.
-  const unusedMs = Math.max(fromMs, wholeSinceMs(framework, recipient, share)) + EXCLUSIVE_MS;
+  const unusedMs = Math.max(fromMs, wholeSinceMs(framework, recipient, share)) + patienceMs(framework);
   if (unusedMs > nowMs) optimistic.nextReviewMs = Math.min(optimistic.nextReviewMs, unusedMs);
 
   if (nowMs >= unusedMs || (backoffMs > 0 && nowMs >= fromMs + ATTEMPT_MS)) {
@@ -97,6 +97,12 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
     slackMilli,
     reviewedMs: nowMs,
   });
+}
+
+/** How long a framework may hold its whole share. One that has launched, but is always late, is slow and not idle. */
+function patienceMs({ holding: { quickestMs }, offerHistory }: Framework): number {
+  const isSlow = offerHistory.latestTask !== null && quickestMs >= EXCLUSIVE_MS && quickestMs < ATTEMPT_MS;
+  return isSlow ? quickestMs + EXCLUSIVE_MS : EXCLUSIVE_MS;
 }
 
 /** Since when the tasks and offers of a client make up its fair share; Infinity if they do not. */

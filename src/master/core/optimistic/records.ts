@@ -21,6 +21,8 @@ export interface Holding<Offer> {
   readonly underQuota: AmountsByRole;
   /** When it was last seen with an old offer that its tasks fit; null: it is not known to keep offers. */
   keptMs: number | null;
+  /** The least time in which it has responded to an offer; Infinity before its first response. */
+  quickestMs: number;
   /** When its exclusive offers are next checked for their age; Infinity: never. */
   checkMs: number;
   /** Its ACCEPT calls that wait, and the same by the ids of their tasks. */
@@ -90,6 +92,7 @@ export function newHolding<Offer>(): Holding<Offer> {
     optimistic: new Map(),
     underQuota: new Map(),
     keptMs: null,
+    quickestMs: Infinity,
     checkMs: Infinity,
     accepts: new Set(),
     acceptOfTask: new Map(),

@@ -5,6 +5,7 @@
 import type { TaskState } from '../../../protocol/messages/task.js';
 import { fromMilli } from '../../../resources/amount.js';
 import { ACTIVE_STATES, COUNTER_NAMES, TERMINAL_STATES, reasonEntries } from '../counters.js';
+import { disjointOffersOf } from '../offers/offer-table.js';
 import { preemptionMetrics } from '../preemption/views.js';
 import type { Agent, Framework, MasterState } from '../state.js';
 import { withShared } from '../resource-sums.js';
@@ -57,7 +58,7 @@ function clusterMetrics(state: MasterState, atMs: number): Metrics {
   const metrics: Metrics = {
     'master/uptime_secs': Math.max(0, atMs - state.settings.startMs) / 1000,
     'master/elected': state.electedMs === null ? 0 : 1,
-    'master/outstanding_offers': state.offers.size + state.optimistic.offers.size,
+    'master/outstanding_offers': disjointOffersOf(state).length,
     'master/slaves_unreachable': state.unreachableAgents.size,
   };
   for (const name of ALWAYS_ZERO) metrics[`master/${name}`] = 0;
