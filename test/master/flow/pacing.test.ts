@@ -246,17 +246,18 @@ test('rotations remember a limited number of declines, however many frameworks a
   assert.equal(world.state.flow.rotations.size, 100);
 });
 
-test('a limited event has the agents with GPUs once a task of the framework has used one', () => {
+test('a limited event also has agents with GPUs, unless the latest task of the framework had none', () => {
   const world = cluster(60);
-  const own = world.agent('cpus:4;mem:4096;gpus:2');
+  for (let i = 0; i < 3; i++) world.agent('cpus:4;mem:4096;gpus:2');
   const peer = world.framework({ capabilities: [{ type: 'GPU_RESOURCES' }] });
-  world.settle();
-  const offers = peer.offers();
-  const last = offers.pop();
-  peer.launch(last, task('t', last, 'cpus:1;mem:64;gpus:1'));
-  decline(peer, offers);
 
-  peer.send({ type: 'SUPPRESS' }).send({ type: 'REVIVE' });
-  world.settle();
-  assert.equal(peer.offers()[0].agentId, own.id);
+  const counts = ['cpus:1;mem:64;gpus:1', 'cpus:1;mem:64', 'cpus:1;mem:64'].map((needs, n) => {
+    peer.send({ type: 'SUPPRESS' }).send({ type: 'REVIVE' });
+    world.settle();
+    const offers = peer.offers();
+    peer.launch(offers.at(-1), task(`t${n}`, offers.at(-1), needs));
+    decline(peer, offers.slice(0, -1));
+    return offers.filter(({ resources }) => resources.some(({ name }) => name === 'gpus')).length;
+  });
+  assert.deepEqual(counts, [1, 3, 0]);
 });

@@ -99,14 +99,15 @@ function direct(state: MasterState, events: Events, cycle: SteeredCycle, isTick:
   if (isPaced) {
     if (isTick && flow.budget.coversCluster) liftLimits(state, events);
     if (agents === null) offerFreed(state, events, cycle);
-    for (const recipient of flow.opened) offerScarce(state, events, cycle, recipient);
+    for (const recipient of flow.opened) offerReserved(state, events, cycle, recipient);
   }
 
   events.visit(cycle, agents);
   if (isTick && endRotations(state, cycle.offeredAgents())) events.visit(cycle, null);
 
-  for (const recipient of events.byRecipient.keys()) {
-    if (isPaced && !flow.opened.has(recipient)) offerScarce(state, events, cycle, recipient);
+  for (const recipient of isPaced ? events.byRecipient.keys() : []) {
+    if (!flow.opened.has(recipient)) offerReserved(state, events, cycle, recipient);
+    offerGpus(state, events, cycle, recipient);
   }
 
   fillEvents(state, events, cycle);
@@ -124,18 +125,30 @@ function liftLimits({ flow, agents }: MasterState, events: Events): void {
   }
 }
 
-/**
- * An event has the agents with volumes or reservations of its role, even if other agents have filled it. The same goes
- * for GPUs if the framework's latest task had some: the engine visits their agents last, so small events would lack them.
- */
-function offerScarce({ allocator }: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): void {
-  const scarce = allocator.steering.reservedFor(recipient.client.role.name);
-  if (recipient.history.latestTask?.get('gpus')) scarce.push(allocator.steering.gpuAgents());
-  if (scarce.length === 0) return;
+/** An event has the agents with volumes or reservations of its role, even if other agents have filled it. */
+function offerReserved({ allocator }: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): void {
+  const reserved = allocator.steering.reservedFor(recipient.client.role.name);
+  if (reserved.length === 0) return;
 
   const { allowed, offered } = events.of(recipient);
   events.allow(recipient, allowed + offered);
-  for (const agents of scarce) events.visit(cycle, agents);
+  for (const agents of reserved) events.visit(cycle, agents);
+  events.allow(recipient, allowed);
+}
+
+/**
+ * The engine visits agents with GPUs last, so small events would never have one. They are added if the framework's latest
+ * task had GPUs. Before its first task, one is added, in case it needs them.
+ */
+function offerGpus({ allocator }: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): void {
+  const { latestTask } = recipient.history;
+  if (!recipient.client.framework.capabilities.has('GPU_RESOURCES') || latestTask?.get('gpus') === 0) return;
+
+  const { allowed, offered } = events.of(recipient);
+  if (offered === 0 || offered < allowed) return;
+
+  events.allow(recipient, offered + (latestTask === null ? 1 : allowed));
+  events.visit(cycle, allocator.steering.gpuAgents());
   events.allow(recipient, allowed);
 }
 
