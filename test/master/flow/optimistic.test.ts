@@ -234,19 +234,45 @@ test('idle frameworks do not reduce the share that a framework gathers beside a 
   assert.deepEqual([gatherer.offers().length, gatherer.take('RESCIND').length], [3, 0]);
 });
 
-test('an optimistic offer that is too small for a task is replaced by one of the whole agent', () => {
+test('pieces of an agent that are each too small for a task are replaced by one offer', () => {
+  const { world, agent, holder, other, held, exclusive } = race();
+  decline(other, [exclusive], 0);
+  holder.launch(held, task('large', held, 'cpus:3;mem:64'));
+  agent.update(holder.id, agent.status('large', 'TASK_FINISHED'));
+  world.advance(2000);
+  const [offer] = other.offers();
+  other.launch(offer, task('half', offer, 'cpus:2;mem:64')).send({ type: 'SUPPRESS' });
+  world.advance(200_000);
+  const rest = holder.offers().at(-1);
+  holder.take();
+
+  agent.update(other.id, agent.status('half', 'TASK_FINISHED'));
+  world.advance(2000);
+  assert.equal(holder.takeOne('RESCIND').offerId, rest.id);
+  assert.equal(cpusOf(holder.offers()), 4);
+});
+
+test('a framework that is alone keeps a small offer when its own task ends', () => {
   const { world, agent, holder, other, held, exclusive } = race();
   decline(other, [exclusive]);
   other.send({ type: 'SUPPRESS' });
   holder.launch(held, task('large', held, 'cpus:3;mem:64'));
   world.advance(40_000);
-  const [rest] = holder.offers();
-  assert.equal(cpusOf([rest]), 1);
+  assert.equal(world.state.optimistic.offers.size, 1);
 
   agent.update(holder.id, agent.status('large', 'TASK_FINISHED'));
   world.advance(2000);
-  assert.equal(holder.takeOne('RESCIND').offerId, rest.id);
-  assert.equal(cpusOf(holder.offers()), 4);
+  assert.deepEqual([holder.take('RESCIND'), cpusOf(holder.offers())], [[], 4]);
+});
+
+test('a new limit rescinds the optimistic offers above it at once', () => {
+  const world = new RespondingWorld();
+  world.agent();
+  const holder = world.framework({ role: 'team' });
+  world.advance(20_500);
+
+  world.operator({ type: 'UPDATE_QUOTA', configs: [{ role: 'team', limits: { cpus: 1 } }] });
+  assert.equal(holder.take('RESCIND').length, 1);
 });
 
 test('the optimistic offers of a framework at its limit cause few cycles', () => {

@@ -66,6 +66,7 @@ export const OPERATOR_ROLE_CALLS: { readonly [T in Calls]: OperatorHandler<CallO
       const quotas = new Map(configs.map((config) => [config.role, allocatorQuota(config)]));
       state.allocator.updateQuotas(quotas, { force: true });
       for (const config of configs) rescindFor(state, config, effects);
+      state.optimistic.mayExceedQuota = true;
       return DONE;
     },
   },
@@ -80,6 +81,7 @@ export const OPERATOR_ROLE_CALLS: { readonly [T in Calls]: OperatorHandler<CallO
       const config = configOf(call);
       state.allocator.updateQuotas(new Map([[config.role, allocatorQuota(config)]]), { force: true });
       rescindForGuarantee(state, config, effects);
+      state.optimistic.mayExceedQuota = true;
       return DONE;
     },
   },

@@ -14,7 +14,7 @@ import { Resources } from '../../../resources/resources.js';
 import { topLevelRole } from '../../../resources/role-name.js';
 import { intersection } from '../../../resources/transform.js';
 import { transition } from '../flow/client-state.js';
-import { fitsTask, heldOptimistically, resourcesIn } from '../offers/offer-table.js';
+import { fitsTask, heldOptimistically, openOffersOf, resourcesIn } from '../offers/offer-table.js';
 import { reoffer } from '../send.js';
 import type { Agent, Framework, MasterState, Offer } from '../state.js';
 
@@ -99,24 +99,22 @@ export function* offersBeyondQuota(state: MasterState): Generator<Offer> {
 }
 
 /**
- * The optimistic offers that a grant replaces, because each is too small for a task. The tasks of others cut an agent
- * into such pieces, and many frameworks do not combine offers.
+ * The optimistic offers that a grant replaces, because a task fits only into all of them and the grant together. Tasks
+ * of others cut an agent into such pieces, and many frameworks do not combine offers. No offer is replaced beside one
+ * that a task fits: the framework may be launching on them at this moment.
  */
 export function fragmentsIn(state: MasterState, { framework, agent, role }: Grantee, granted: Resources): Offer[] {
   const own = [...agent.optimisticOffers].filter((offer) => offer.framework === framework);
-  const fragments = own.filter((offer) => !fitsTask(offer));
-  if (fragments.length === 0) return [];
+  if (own.length === 0 || openOffersOf(agent).some((offer) => offer.framework === framework && fitsTask(offer)))
+    return [];
 
   const held = resourcesIn(own);
+  const fits = (resources: Resources): boolean => fitsTask({ framework, resources });
   const overlaps = granted.contains(held) && !obtainable(state, agent, framework).contains(held);
-  const merged = granted.minus(held).plus(resourcesIn(fragments));
-  if (!overlaps || !fitsTask({ framework, resources: merged })) return [];
-
-  const replacement = { frameworkId: framework.id, role, agentId: agent.id, resources: merged };
-  if (state.allocator.optimistic.isRefused(replacement)) return [];
+  if (!overlaps || !fits(granted) || fits(granted.minus(held))) return [];
 
   // A quota would cut the new offer down again.
-  return heldBeyondQuota(state, framework, role, governed(held)).size === 0 ? fragments : [];
+  return heldBeyondQuota(state, framework, role, governed(held)).size === 0 ? own : [];
 }
 
 /** The part of a grant that a framework can use beside its optimistic offers. Recovers the rest. */
