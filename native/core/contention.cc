@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
-#include <set>
 
 #include "core/inlining.h"
 #include "core/visit.h"
@@ -13,16 +12,23 @@ namespace mete {
 
 namespace {
 
-/** Allows for rounding errors when two increments of a share are compared. */
-constexpr double ALMOST_ALL = 0.999999;
+/** Allowances save no offers unless the slots hold so many tasks for each competitor. */
+constexpr double MIN_TASKS_EACH = 2;
+/** Each filling reads all agents. After so many, a stage divides the remaining agents task by task. */
+constexpr int MAX_FILLINGS = 32;
+/** JavaScript's `Number.MAX_SAFE_INTEGER`. */
+constexpr double MAX_SLOTS = 9007199254740991.0;
 
 }  // namespace
 
-Contention::Contention(EngineTables& tables, Visit& visit)
-    : tables_(tables), visit_(visit), slot_(tables.roles.kinds, 0.0), amounts_(tables.roles.kinds, 0.0) {}
+Contention::Contention(EngineTables& tables, const EngineOptions& options, Visit& visit)
+    : tables_(tables), visit_(visit), slots_(tables), filling_(tables, options, slots_) {}
 
-void Contention::beginStage(int stage) {
+void Contention::beginStage(int stage, uint32_t salt) {
   stage_ = stage;
+  salt_ = salt;
+  fillings_ = 0;
+  leastAllowance_ = 0;
   supply_ = Supply::ENOUGH;
   competitors_.clear();
 }
@@ -35,9 +41,29 @@ METE_NOINLINE bool Contention::mustDivide(int agent) {
   const auto wouldTake = [this](int32_t client) { return visit_.wouldTake(client, stage_); };
   if (std::none_of(waiting.rbegin(), waiting.rend(), wouldTake)) return false;
 
-  if (admitCompetitors()) supply_ = assessSupply();
-  if (supply_ == Supply::SHORT) spendSlots(agent);
-  return supply_ == Supply::CONTENDED;
+  const bool isOutdated = admitCompetitors() || (supply_ == Supply::SHORT && !spendsSlots(agent));
+  if (isOutdated) {
+    supply_ = assessSupply();
+    if (supply_ == Supply::SHORT) spendsSlots(agent);
+  }
+
+  if (supply_ != Supply::SHORT) return supply_ == Supply::CONTENDED;
+  return slots_.needsMix(agent) || slots_.atMostOn(agent) > leastAllowance_;
+}
+
+void Contention::noteAllowances(int client) {
+  if (leastAllowance_ <= 0 || !tables_.demands.isDivisible(client)) return;
+
+  for (const TaskRequest& request : tables_.demands.of(client)) {
+    if (request.wanted <= 0 || request.allowance >= request.wanted) continue;
+    leastAllowance_ = std::min(leastAllowance_, request.allowance * slots_.perTask(request));
+  }
+}
+
+/** False if the allowances cannot fill the agent. */
+bool Contention::spendsSlots(int agent) {
+  allowedSlots_ -= slots_.on(agent);
+  return allowedSlots_ >= 0;
 }
 
 /** Drops satisfied clients from the end of the list until its last two wait. */
@@ -72,25 +98,75 @@ Contention::Supply Contention::assessSupply() {
   std::erase_if(competitors_, [this](int32_t client) { return !tables_.ready.has(client); });
   if (competitors_.size() < 2) return Supply::ENOUGH;
 
-  double tasks = 0;
-  std::fill(slot_.begin(), slot_.end(), 0.0);
-  for (const int32_t client : competitors_) {
-    tasks += tables_.demands.wantedBy(client);
-    tables_.demands.keepLargest(client, slot_);
+  // In a full cluster the sum of all free resources decides, and no agent needs to be read.
+  slots_.begin(competitors_);
+  const int kind = agents.scarcestKind(slots_.size);
+  const double count = static_cast<double>(competitors_.size());
+  if (kind >= 0 && agents.headroom[kind] < count * slots_.size[kind]) return Supply::CONTENDED;
+
+  if (isQuotaContended()) {
+    if (doOthersWait()) return Supply::CONTENDED;
+
+    const double tasks = tasksWithinQuota();
+    return setAllowances(slots_.countFree(tasks) >= tasks ? tasks : certainSlots());
   }
 
-  // In a full cluster the sum of all free resources decides, and no agent needs to be read.
-  const int kind = agents.scarcestKind(slot_);
+  double tasks = 0;
+  for (const int32_t client : competitors_) tasks += tables_.demands.wantedBy(client);
+  return slots_.countFree(tasks) >= tasks ? Supply::ENOUGH : setAllowances(certainSlots());
+}
+
+/**
+ * The slots that the competitors get, however their tasks are placed. Large tasks leave gaps, which go to small ones
+ * out of turn; so a reserve remains from which the other clients catch up. A later filling shares what is left.
+ */
+double Contention::certainSlots() {
+  const double free = std::min(slots_.refine(), MAX_SLOTS);
+  const double gaps = static_cast<double>(slots_.pool.size()) * (slots_.mostPerTask - 1);
+  const double reserve = doOthersWait() ? free : gaps * static_cast<double>(competitors_.size());
+  return std::max(free - reserve, std::floor(free / 2));
+}
+
+Contention::Supply Contention::setAllowances(double freeSlots) {
   const double count = static_cast<double>(competitors_.size());
-  if (kind >= 0 && agents.headroom[kind] < count * slot_[kind]) return Supply::CONTENDED;
-  if (isQuotaContended()) return Supply::CONTENDED;
+  if (freeSlots < MIN_TASKS_EACH * count * slots_.mostPerTask) return Supply::CONTENDED;
+  if (++fillings_ > MAX_FILLINGS) return Supply::CONTENDED;
 
-  freeSlots_ = countSlots(tasks);
-  if (freeSlots_ >= tasks) return Supply::ENOUGH;
-  if (stage_ == 1 || !areCompetitorsAlike()) return Supply::CONTENDED;
+  for (const int32_t client : waiting) {
+    for (TaskRequest& request : tables_.demands.of(client)) request.allowance = 0;
+  }
+  allowedSlots_ = filling_.run(competitors_, freeSlots, stage_, salt_);
 
-  stride_ = longestStride();
-  return Supply::SHORT;
+  leastAllowance_ = std::numeric_limits<double>::infinity();
+  for (const int32_t client : competitors_) noteAllowances(client);
+  return allowedSlots_ > 0 ? Supply::SHORT : Supply::CONTENDED;
+}
+
+/** Whether a gang or a client without stated demand waits. What these will take is unknown. */
+bool Contention::doOthersWait() {
+  bool areAllDivisible = true;
+  tables_.ready.forEachWhile([&](int client) { return areAllDivisible = tables_.demands.isDivisible(client); });
+  return !areAllDivisible;
+}
+
+/** The tasks that quota would allow if each request were the only one. */
+double Contention::tasksWithinQuota() const {
+  const RoleTable& roles = tables_.roles;
+  const bool isGoverned = stage_ == 2 && tables_.ledger.requiredAny;
+  double sum = 0;
+  for (const int32_t client : competitors_) {
+    const size_t at = roles.index(roles.roles[roles.clients[client].role].topRole);
+    for (const TaskRequest& request : tables_.demands.of(client)) {
+      double tasks = request.wanted;
+      for (const auto& [kind, amount] : request.entries) {
+        if (tables_.forest.total(kind) <= 0) continue;
+        tasks = std::min(tasks, (roles.limits[at + kind] - roles.consumed[at + kind]) / amount);
+        if (isGoverned) tasks = std::min(tasks, tables_.ledger.surplus(kind) / amount);
+      }
+      sum += std::max(0.0, std::floor(tasks));
+    }
+  }
+  return sum;
 }
 
 /** Whether the competitors need more than a limit that they share, or than the guarantees of others leave. */
@@ -101,7 +177,7 @@ bool Contention::isQuotaContended() const {
 
   const std::map<int, QuotaDemand> byTopRole = demandByTopRole();
   for (int k = 0; k < roles.kinds; k++) {
-    const double size = slot_[k];
+    const double size = slots_.size[k];
     if (size == 0 || tables_.agents.isNonScalar[k] == 1) continue;
 
     double beyondGuarantees = 0;
@@ -129,109 +205,6 @@ std::map<int, Contention::QuotaDemand> Contention::demandByTopRole() const {
     if (stage_ == 1 && role == top) demand.guaranteedTasks += tables_.demands.wantedBy(client);
   }
   return byTopRole;
-}
-
-/** Counts the free slots that every competitor may use, until there are `enough`. */
-double Contention::countSlots(double enough) {
-  const AgentTable& agents = tables_.agents;
-  int lacks = 0;
-  std::set<int> constraints;
-  for (const int32_t client : competitors_) {
-    lacks |= tables_.roles.clients[client].lacks;
-    constraints.insert(tables_.roles.clients[client].constraint);
-    for (const TaskRequest& request : tables_.demands.of(client)) {
-      if (request.wanted > 0) constraints.insert(request.constraint);
-    }
-  }
-
-  double slots = 0;
-  for (int agent = 0; agent < agents.rows() && slots < enough; agent++) {
-    if (!agents.stocked.has(agent) || !agents.hasAtLeast(agent, slot_)) continue;
-
-    const auto excludes = [&](int constraint) { return isExcludedBy(tables_.excluded, constraint, agent); };
-    if ((agents.agents[agent].bars & lacks) != 0 || std::ranges::any_of(constraints, excludes)) continue;
-    if (!isDeclined(agent)) slots += slotsOn(agent, NOT_FOR_TASKS | LotFlag::RESERVED);
-  }
-  return slots;
-}
-
-/** Whether a competitor has an offer filter on the agent. */
-bool Contention::isDeclined(int agent) const {
-  const RefusalTable& refusals = tables_.refusals;
-  for (int refusal = refusals.latest(agent); refusal >= 0; refusal = refusals.previous(refusal)) {
-    for (const int32_t client : competitors_) {
-      if (refusals.isRefusedBy(refusal, client)) return true;
-    }
-  }
-  return false;
-}
-
-/** The slots that fit on an agent, without the lots that have one of the `ignored` flags. */
-double Contention::slotsOn(int agent, int ignored) {
-  const AgentTable& agents = tables_.agents;
-  std::copy_n(agents.plain(agent), agents.kinds, amounts_.begin());
-  for (const EngineLot& lot : agents.lots(agent)) {
-    if ((lot.flags & ignored) == 0) amounts_[lot.kind] += lot.amount;
-  }
-
-  double slots = std::numeric_limits<double>::infinity();
-  for (int k = 0; k < agents.kinds; k++) {
-    if (slot_[k] > 0) slots = std::min(slots, std::floor(amounts_[k] / slot_[k]));
-  }
-  return slots;
-}
-
-/** Whether all tasks are equal, all roles are siblings, and a task adds the same to every dominant share. */
-bool Contention::areCompetitorsAlike() {
-  const RoleTable& roles = tables_.roles;
-  std::set<int> parents;
-
-  amounts_ = slot_;
-  for (const int32_t client : competitors_) {
-    const int roleNode = roles.roles[roles.clients[client].role].roleNode;
-    if (roleNode < 0 || !growsByWholeSlot(roleNode) || !growsByWholeSlot(roles.clients[client].node)) return false;
-    parents.insert(tables_.forest.parent(roleNode));
-    tables_.demands.keepLeast(client, amounts_, false);
-  }
-  return parents.size() == 1 && amounts_ == slot_;
-}
-
-/** False if the node has another dominant resource than a slot: then a task adds less to its share. */
-bool Contention::growsByWholeSlot(int node) const {
-  const SorterForest& forest = tables_.forest;
-  const double* allocation = forest.allocation(node);
-  double before = 0;
-  double after = 0;
-  double ofSlot = 0;
-  for (int k = 0; k < forest.kinds; k++) {
-    if (forest.total(k) <= 0 || forest.isUnfair(k)) continue;
-    before = std::max(before, allocation[k] / forest.total(k));
-    after = std::max(after, (allocation[k] + slot_[k]) / forest.total(k));
-    ofSlot = std::max(ofSlot, slot_[k] / forest.total(k));
-  }
-  return after - before > ALMOST_ALL * ofSlot;
-}
-
-/** An upper bound of the tasks that DRF hands out from one task of a competitor to its next. */
-double Contention::longestStride() const {
-  std::map<int, int> clientsByRole;
-  for (const int32_t client : competitors_) clientsByRole[tables_.roles.clients[client].role]++;
-
-  double largestWeight = 0;
-  double mostClientsPerWeight = 0;
-  for (const auto& [role, clients] : clientsByRole) {
-    const double weight = tables_.forest.weight(tables_.roles.roles[role].roleNode);
-    largestWeight = std::max(largestWeight, weight);
-    mostClientsPerWeight = std::max(mostClientsPerWeight, clients / weight);
-  }
-  return static_cast<double>(clientsByRole.size()) * largestWeight * mostClientsPerWeight;
-}
-
-/** One client may take the whole agent only if enough slots remain for the others to catch up. */
-void Contention::spendSlots(int agent) {
-  const double slots = slotsOn(agent, NOT_FOR_TASKS);
-  freeSlots_ -= slots;
-  if (freeSlots_ < slots * stride_) supply_ = Supply::CONTENDED;
 }
 
 }  // namespace mete

@@ -2,8 +2,9 @@
  * Decides whether the clients with stated demand must share an agent task by task. Twin of
  * src/allocator/engine/contention.ts.
  *
- * A divided agent costs an offer for each client that gets a part. So the first client takes all that fits as long as
- * that changes no client's number of tasks (docs/internals/allocator/demand.md, "Competing clients").
+ * An agent costs an offer for each client that gets a part of it. So the first client takes all that fits if there is
+ * enough for all, or else up to its allowance: the tasks that DRF gives it of all free resources
+ * (docs/internals/allocator/demand.md, "Competing clients").
  */
 #pragma once
 
@@ -11,30 +12,38 @@
 #include <map>
 #include <vector>
 
+#include "core/filling.h"
+#include "core/slots.h"
+
 namespace mete {
 
-struct EngineTables;
 class Visit;
 
 class Contention {
  public:
-  Contention(EngineTables& tables, Visit& visit);
+  Contention(EngineTables& tables, const EngineOptions& options, Visit& visit);
 
   /** The clients whose demand can be divided. The cycle lists them; some may have got all their tasks since. */
   std::vector<int32_t> waiting;
 
-  void beginStage(int stage);
+  void beginStage(int stage, uint32_t salt);
 
   /** Whether the visited agent must be divided. Called once in a visit. */
   bool mustDivide(int agent);
+
+  /** Call it after a change of the client's allowances. */
+  void noteAllowances(int client);
+
+  /** Whether the division of the agent starts with the allowances. */
+  bool usesAllowances(int agent) const { return supply_ == Supply::SHORT && !slots_.needsMix(agent); }
 
  private:
   enum class Supply {
     /** The tasks of all competitors fit into the cluster. */
     ENOUGH,
-    /** They do not, but they are equal. So dividing the last agents can even out the shares. */
+    /** They do not, and the requests have allowances. */
     SHORT,
-    /** Every further agent of the stage is divided. */
+    /** Every further agent of the stage is divided task by task. */
     CONTENDED,
   };
 
@@ -46,18 +55,16 @@ class Contention {
     double guaranteedTasks = 0;
   };
 
+  bool spendsSlots(int agent);
   bool areSeveralWaiting();
   bool admitCompetitors();
   Supply assessSupply();
+  double certainSlots();
+  Supply setAllowances(double freeSlots);
+  bool doOthersWait();
+  double tasksWithinQuota() const;
   bool isQuotaContended() const;
   std::map<int, QuotaDemand> demandByTopRole() const;
-  double countSlots(double enough);
-  bool isDeclined(int agent) const;
-  double slotsOn(int agent, int ignored);
-  bool areCompetitorsAlike();
-  bool growsByWholeSlot(int node) const;
-  double longestStride() const;
-  void spendSlots(int agent);
 
   EngineTables& tables_;
   Visit& visit_;
@@ -65,13 +72,15 @@ class Contention {
   std::vector<int32_t> competitors_;
   std::vector<int32_t> bystanders_;
   int stage_ = 2;
+  uint32_t salt_ = 0;
   Supply supply_ = Supply::ENOUGH;
-  /** A slot holds any one task of any competitor: it has the largest need of each kind. */
-  std::vector<double> slot_;
-  std::vector<double> amounts_;
-  double freeSlots_ = 0;
-  /** With a short supply: DRF gives the first client at least one of so many tasks. */
-  double stride_ = 1;
+  Slots slots_;
+  Filling filling_;
+  int fillings_ = 0;
+  /** The slots of the allowances, less those of the agents visited since. */
+  double allowedSlots_ = 0;
+  /** The slots of the smallest allowance that is below the wanted tasks. An agent with no more needs no dry run. */
+  double leastAllowance_ = 0;
 };
 
 }  // namespace mete

@@ -38,20 +38,10 @@ void DemandTable::keepLeast(int client, std::vector<double>& least, bool isFirst
   for (const TaskRequest& request : rows_[client].requests) {
     if (request.wanted <= 0) continue;
     for (size_t k = 0; k < least.size(); k++) {
-      double needed = 0;
-      for (const TaskEntry& entry : request.entries) {
-        if (static_cast<size_t>(entry.kind) == k && entry.amount > needed) needed = entry.amount;
-      }
+      const double needed = needOf(request, static_cast<int>(k));
       if (isStart || needed < least[k]) least[k] = needed;
     }
     isStart = false;
-  }
-}
-
-void DemandTable::keepLargest(int client, std::vector<double>& largest) const {
-  for (const TaskRequest& request : rows_[client].requests) {
-    if (request.wanted <= 0) continue;
-    for (const TaskEntry& entry : request.entries) largest[entry.kind] = std::max(largest[entry.kind], entry.amount);
   }
 }
 
@@ -118,7 +108,8 @@ bool TaskCut::count(int agent, std::span<const TaskRequest> requests, CutMode mo
   tasks.clear();
   for (const TaskRequest& request : requests) {
     const bool isExcluded = isExcludedBy(excluded_, request.constraint, agent);
-    double fitting = mode == CutMode::PORTION ? request.portion : request.wanted - request.portion;
+    const double open = usesAllowances ? request.allowance : request.wanted;
+    double fitting = mode == CutMode::PORTION ? request.portion : open - request.portion;
     if (request.entries.empty() || isExcluded || (mode == CutMode::STEP && any)) fitting = 0;
     for (const TaskEntry& entry : request.entries) {
       if (!(fitting > 0)) break;
@@ -126,7 +117,7 @@ bool TaskCut::count(int agent, std::span<const TaskRequest> requests, CutMode mo
       if (most < fitting) fitting = most;
     }
     if (!(fitting > 0)) fitting = 0;
-    if (mode == CutMode::STEP) fitting = std::ceil(fitting / SINGLE_STEPS);
+    if (mode == CutMode::STEP && !usesAllowances) fitting = std::ceil(fitting / SINGLE_STEPS);
     tasks.push_back(fitting);
     if (fitting == 0) continue;
     any = true;

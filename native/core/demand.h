@@ -28,7 +28,18 @@ struct TaskRequest {
   std::vector<TaskEntry> entries;
   /** While an agent is divided: the tasks that the request gets there. Otherwise 0. */
   double portion = 0;
+  /** The wanted tasks that DRF gives the request on whichever agents; valid while the supply is short. */
+  double allowance = 0;
 };
+
+/** What one task of the request needs of a kind. */
+inline double needOf(const TaskRequest& request, int kind) {
+  double need = 0;
+  for (const TaskEntry& entry : request.entries) {
+    if (entry.kind == kind && entry.amount > need) need = entry.amount;
+  }
+  return need;
+}
 
 /** The tasks to which an offer is cut: all that fit, the next step of a division, or the portions that it has found. */
 enum class CutMode { ALL, STEP, PORTION };
@@ -59,9 +70,6 @@ class DemandTable {
 
   /** Reduces `least` to what the wanted tasks of the client need at least; `isFirst`: starts it. */
   void keepLeast(int client, std::vector<double>& least, bool isFirst) const;
-
-  /** Raises `largest` to what any wanted task of the client needs. REQUIRES: the client states a demand. */
-  void keepLargest(int client, std::vector<double>& largest) const;
 
   /** Marks the current demand of the client as a gang. */
   void markGang(int client) {
@@ -104,6 +112,8 @@ class TaskCut {
 
   /** The number of tasks in the last cut, for each request. */
   std::vector<double> tasks;
+  /** Whether a step takes all that fits of an allowance, instead of one task. */
+  bool usesAllowances = false;
 
   /**
    * Fills `tasks`, and reduces the offer (plain amounts, and an amount for each lot) to what they need; false if none

@@ -12,14 +12,14 @@ namespace mete {
 void Division::begin(int agent) {
   agent_ = agent;
   steps = 0;
-  serial_++;
+  bookings_.resize(tables_.roles.clients.size());
   droppedIn_.resize(tables_.roles.clients.size(), 0);
 }
 
 void Division::book(int client, Offering& offering, const std::vector<double>& tasks, double run) {
   if (steps == 0) save();
   if (!hasPortion(client)) addBooking(client);
-  Booking& booking = bookings_[bookingOf_[client]];
+  Booking& booking = bookings_[client];
 
   offering.settle(agent_, topRoleOf(client), run, false);
   tables_.ledger.recount();
@@ -39,18 +39,19 @@ void Division::rollBack() {
   tables_.ledger.recount();
 
   // Backwards, because the earliest booking of a top-level role has its original consumption.
-  for (auto booking = bookings_.rbegin(); booking != bookings_.rend(); ++booking) {
-    std::ranges::copy(booking->consumed, roles.consumed.data() + roles.index(topRoleOf(booking->client)));
-    addToSorters(booking->client, booking->refund, -booking->steps);
+  for (auto client = booked_.rbegin(); client != booked_.rend(); ++client) {
+    const Booking& booking = bookings_[*client];
+    std::ranges::copy(booking.consumed, roles.consumed.data() + roles.index(topRoleOf(*client)));
+    addToSorters(*client, booking.refund, -booking.steps);
   }
 }
 
 METE_NOINLINE void Division::end() {
-  for (const Booking& booking : bookings_) {
-    for (TaskRequest& request : tables_.demands.of(booking.client)) request.portion = 0;
+  for (const int32_t client : booked_) {
+    for (TaskRequest& request : tables_.demands.of(client)) request.portion = 0;
+    bookings_[client].steps = 0;
   }
-  bookings_.clear();
-  bookingOf_.clear();
+  booked_.clear();
 }
 
 void Division::save() {
@@ -63,8 +64,9 @@ void Division::save() {
 void Division::addBooking(int client) {
   const RoleTable& roles = tables_.roles;
   const double* consumed = roles.consumed.data() + roles.index(topRoleOf(client));
-  bookingOf_[client] = bookings_.size();
-  bookings_.push_back({client, {consumed, consumed + roles.kinds}, std::vector<double>(roles.kinds, 0.0), 0});
+  bookings_[client].consumed.assign(consumed, consumed + roles.kinds);
+  bookings_[client].refund.assign(roles.kinds, 0.0);
+  booked_.push_back(client);
 }
 
 int Division::topRoleOf(int client) const {

@@ -1,14 +1,13 @@
 /**
  * The division of one agent among competing clients. Twin of src/allocator/engine/division.ts.
  *
- * A dry run books one task after the other in the real tables, so that sorters, quota and reservations apply to each.
+ * A dry run books one step after the other in the real tables, so that sorters, quota and reservations apply to each.
  * It is then rolled back. What remains is the `portion` of each request, which the visit grants in one piece.
  */
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <unordered_map>
 #include <vector>
 
 #include "core/agent_table.h"
@@ -27,10 +26,13 @@ class Division {
 
   void begin(int agent);
 
-  bool hasPortion(int client) const { return bookingOf_.contains(client); }
+  bool hasPortion(int client) const { return bookings_[client].steps > 0; }
 
-  /** The client gets no further task on this agent. */
+  /** The client gets no further step on this agent. */
   void drop(int client) { droppedIn_[client] = serial_; }
+
+  /** Undoes all drops. */
+  void admitAll() { serial_++; }
 
   bool isDropped(int client) const { return droppedIn_[client] == serial_; }
 
@@ -46,12 +48,11 @@ class Division {
  private:
   /** What the dry run has booked for a client. */
   struct Booking {
-    int client;
     /** The quota consumption of its top-level role before its first step. */
     std::vector<double> consumed;
     /** What the rollback adds to its sorter nodes. */
     std::vector<double> refund;
-    double steps;
+    double steps = 0;
   };
 
   void save();
@@ -61,12 +62,13 @@ class Division {
 
   EngineTables& tables_;
   int agent_ = 0;
-  /** Numbers the divisions, so that `droppedIn_` needs no clearing. */
+  /** Counts the calls of `admitAll`, so that `droppedIn_` needs no clearing. */
   uint64_t serial_ = 0;
   std::vector<uint64_t> droppedIn_;
-  /** In the order of their first steps. */
+  /** By client; later divisions reuse them. */
   std::vector<Booking> bookings_;
-  std::unordered_map<int, size_t> bookingOf_;
+  /** The clients with steps, in the order of their first ones. */
+  std::vector<int32_t> booked_;
   /** The agent's resources and the required headroom before the first step. */
   std::vector<double> plain_;
   Lots lots_;

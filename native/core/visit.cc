@@ -18,7 +18,7 @@ constexpr double FEW_FRESH = 1.0 / 4;
 
 Visit::Visit(EngineTables& tables, const EngineOptions& options, EngineCounters& counters)
     : leastNeeded(options.kinds, 0.0),
-      contention(tables, *this),
+      contention(tables, options, *this),
       tables_(tables),
       options_(options),
       counters_(counters),
@@ -31,7 +31,7 @@ bool Visit::beginStage(double run, int stage, uint32_t salt) {
   stage_ = stage;
   salt_ = salt;
   hasGranted_ = false;
-  contention.beginStage(stage);
+  contention.beginStage(stage, salt);
   return stage == 2 || findUnmetNodes();
 }
 
@@ -102,21 +102,29 @@ void Visit::walk() {
   }
 }
 
-/** The dry run of a division: each walk books a step for the first client that can use one, and ends there. */
+/** The dry run of a division: first the allowances, then single tasks. */
 METE_NOINLINE void Visit::divide() {
-  const uint32_t salt = salt_;
   division_.begin(agent_);
   cutMode_ = CutMode::STEP;
-  for (uint32_t step = 0; step == division_.steps && hasAnythingWanted(); step++) {
+  if (contention.usesAllowances(agent_)) bookSteps(true);
+  bookSteps(false);
+
+  cutMode_ = division_.steps > 0 ? CutMode::PORTION : CutMode::ALL;
+  if (division_.steps > 0) division_.rollBack();
+}
+
+/** Each walk books a step for the first client that can use one, and ends there. */
+void Visit::bookSteps(bool usesAllowances) {
+  const uint32_t salt = salt_;
+  division_.admitAll();
+  taskCut_.usesAllowances = usesAllowances;
+  for (uint32_t step = division_.steps; step == division_.steps && hasAnythingWanted(); step++) {
     // Random sorters draw a new order for each step.
     salt_ = salt + step;
     walk();
     anythingLeft_ = true;
   }
-
   salt_ = salt;
-  cutMode_ = division_.steps > 0 ? CutMode::PORTION : CutMode::ALL;
-  if (division_.steps > 0) division_.rollBack();
 }
 
 /** Books the client's next step of a division, and ends the walk; false if none fits. REQUIRES: `beginRole`. */
@@ -378,7 +386,11 @@ void Visit::useUp(int client) {
   tables_.roles.useRoom(client);
   if (tables_.demands.states(client)) {
     const std::span<TaskRequest> requests = tables_.demands.of(client);
-    for (size_t r = 0; r < requests.size(); r++) requests[r].wanted -= taskCut_.tasks[r];
+    for (size_t r = 0; r < requests.size(); r++) {
+      requests[r].wanted -= taskCut_.tasks[r];
+      requests[r].allowance -= taskCut_.tasks[r];
+    }
+    contention.noteAllowances(client);
   }
 
   if (c.room == 0 || !tables_.demands.isWaiting(client)) tables_.ready.updateClient(client);

@@ -3,7 +3,7 @@
  * src/allocator/engine/visit.ts.
  *
  * Both iterations use the order at their start: grants only mark sorter nodes stale, and the next iteration refreshes
- * the order. If clients with stated demand compete for the agent, a dry run first divides it among them task by task.
+ * the order. If clients with stated demand compete for the agent, a dry run first divides it among them.
  */
 #pragma once
 
@@ -96,6 +96,7 @@ class Visit {
   bool wouldFreshTake();
   void walk();
   void divide();
+  void bookSteps(bool usesAllowances);
   bool takesStep(int role, int client);
   bool hasAnythingWanted() const;
   bool isWorthOffering();

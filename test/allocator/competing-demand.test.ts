@@ -46,11 +46,19 @@ class Cluster {
 
   constructor(
     engine: EngineFactory,
-    agents: readonly string[],
+    private readonly agents: readonly string[],
     private readonly competitors: readonly Competitor[],
   ) {
     this.allocator = new HierarchicalAllocator({ engine });
     populate(this.allocator, agents, competitors);
+  }
+
+  hasRoomFor(task: Numbers): boolean {
+    return this.agents.some((total, i) => {
+      const offers = this.offers.filter(({ agentId }) => agentId === `a${i}`);
+      const free = offers.reduce((left, { resources }) => left.minus(resources), res(total));
+      return Object.entries(task).every(([name, amount]) => free.get(name) >= 1000 * amount);
+    });
   }
 
   /** Runs a cycle, and returns the tasks that each competitor has been offered so far. */
@@ -64,7 +72,13 @@ class Cluster {
 }
 
 /** The algorithm of the paper on equal agents, one after the other. It shares no code with the allocator. */
-function textbookDrf(agents: number, size: Numbers, users: readonly Competitor[], weights: number[]): number[] {
+function textbookDrf(
+  agents: number,
+  size: Numbers,
+  users: readonly Competitor[],
+  weights: number[],
+  maxTasks = Infinity,
+): number[] {
   const names = Object.keys(size);
   const tasks = users.map(() => 0);
   const share = (i: number): number =>
@@ -75,7 +89,7 @@ function textbookDrf(agents: number, size: Numbers, users: readonly Competitor[]
     const fits = (i: number): boolean =>
       tasks[i]! < users[i]!.count! && names.every((name) => users[i]!.task[name]! <= free[name]!);
 
-    for (;;) {
+    while (tasks.reduce((sum, count) => sum + count) < maxTasks) {
       const [next] = [...users.keys()].filter(fits).sort((i, j) => share(i) - share(j) || tasks[i]! - tasks[j]!);
       if (next === undefined) break;
 
@@ -84,6 +98,10 @@ function textbookDrf(agents: number, size: Numbers, users: readonly Competitor[]
     }
   }
   return tasks;
+}
+
+function areClose(tasks: readonly number[], expected: readonly number[]): boolean {
+  return tasks.every((count, i) => Math.abs(count - expected[i]!) <= 1);
 }
 
 for (const { name, factory } of ENGINES) {
@@ -154,6 +172,30 @@ for (const { name, factory } of ENGINES) {
     assert.ok(backlog.offers.length < 210, `${backlog.offers.length} offers`);
   });
 
+  test(`a backlog of unequal tasks gets exact shares with about one offer for each agent (${name})`, () => {
+    const agents = times(200, () => 'cpus:60;mem:61440');
+    const sized = (role: string, cpus: number): Competitor => ({ role, task: { cpus, mem: 100 + cpus } });
+    const check = (one: Cluster, expected: number[]): void => {
+      assert.deepEqual(one.tasks(), expected);
+      assert.ok(one.offers.length <= 220, `${one.offers.length} offers`);
+    };
+
+    check(cluster(agents, sized('a', 1), sized('b', 2), sized('c', 4)), [4000, 2000, 1000]);
+    check(cluster(agents, sized('a/x', 1), sized('a/y', 2), sized('b', 3)), [3000, 1500, 2000]);
+
+    const limited = cluster(agents, sized('a', 1), sized('a', 2), sized('b', 1));
+    setQuota(limited.allocator, 'a', {}, { cpus: 5000 });
+    check(limited, [2500, 1250, 7000]);
+
+    const guaranteed = cluster(agents, sized('a', 1), sized('a', 2), sized('b', 1));
+    setQuota(guaranteed.allocator, 'a', { cpus: 10_000 }, {});
+    check(guaranteed, [5000, 2500, 2000]);
+  });
+
+  test(`complementary tasks share every agent, since whole agents would hold fewer (${name})`, () => {
+    assert.deepEqual(cluster(Array<string>(100).fill(SMALL), A, B).tasks(), [300, 200]);
+  });
+
   test(`random demands get the tasks of the paper's algorithm, within one (${name})`, () => {
     for (let seed = 1; seed <= 300; seed++) {
       const decide = new Decisions(seed);
@@ -170,8 +212,16 @@ for (const { name, factory } of ENGINES) {
       one.allocator.updateWeights(users.map(({ role }, i) => ({ role, weight: weights[i]! })));
       const tasks = one.tasks();
       const expected = textbookDrf(agents.length, size, users, weights);
-      const isClose = tasks.every((count, i) => Math.abs(count - expected[i]!) <= 1);
-      assert.ok(isClose, `seed ${seed}: ${tasks.join()} instead of ${expected.join()}`);
+      const message = `seed ${seed}: ${tasks.join()} instead of ${expected.join()}`;
+      const waiting = users.filter(({ count }, i) => tasks[i]! < count);
+      assert.ok(!waiting.some(({ task }) => one.hasRoomFor(task)), message);
+      if (areClose(tasks, expected)) continue;
+
+      // Unequal tasks leave gaps, which depend on their placement. The paper leaves that open, but not their order.
+      const total = tasks.reduce((sum, count) => sum + count);
+      const pool = { cpus: agents.length * size.cpus, mem: agents.length * size.mem };
+      assert.ok(agents.length > 1 && shapes.length > 1, message);
+      assert.ok(areClose(tasks, textbookDrf(1, pool, users, weights, total)), message);
     }
   });
 }
@@ -179,7 +229,7 @@ for (const { name, factory } of ENGINES) {
 /** The offers of three cycles on a random cluster with competing demands; some offers are declined. */
 function randomOffers(seed: number, allocator: Subject): string[] {
   const decide = new Decisions(seed);
-  const totals = ['cpus:4;mem:512', 'cpus:6;mem:256;ports:[1-3,7-8]', 'cpus:3;cpus(a):2;mem:512'];
+  const totals = ['cpus:4;mem:512', 'cpus:6;mem:256;ports:[1-3,7-8]', 'cpus:3;cpus(a):2;mem:512', 'cpus:17;mem:8192'];
   const shapes: Numbers[] = [{ cpus: 1, mem: 32 }, { cpus: 1, ports: 2 }, { cpus: 0.5, mem: 128 }, { cpus: 2 }];
   const usedShapes = shapes.slice(0, decide.pick([1, 4]));
   const agents = times(1 + decide.below(12), () => decide.pick(totals));

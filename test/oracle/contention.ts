@@ -1,28 +1,11 @@
 /** Decides for each agent of a stage whether the clients with stated demand get it task by task. */
-import type { Lot } from '../../src/resources/lot.js';
 import { topLevelRole } from '../../src/resources/role-name.js';
 import type { OracleAgent } from './agent.js';
-import { type Amounts, minus, plus } from './amounts.js';
-import { countMilli } from './chop.js';
-import { isForTasks, type OracleRequest } from './demand.js';
-import type { OracleFramework } from './framework.js';
+import { limitsMinus, minus } from './amounts.js';
+import type { OracleRequest } from './demand.js';
+import { type Client, type Cycle, fill, timesIn } from './filling.js';
 import { canReceiveAgent, lacksCapability } from './rules.js';
-import type { OracleState } from './state.js';
-
-export interface Client {
-  readonly framework: OracleFramework;
-  readonly role: string;
-}
-
-/** The part of a cycle used here. */
-interface Cycle {
-  readonly state: OracleState;
-  readonly divisible: readonly Client[];
-  readonly requiredHeadroom: Amounts;
-  readonly availableHeadroom: Amounts;
-  consumedBy(role: string): Amounts;
-  openTasks(client: Client, agent: null): number[];
-}
+import { Slots } from './slots.js';
 
 function sum(values: readonly number[]): number {
   return values.reduce((a, b) => a + b, 0);
@@ -31,13 +14,16 @@ function sum(values: readonly number[]): number {
 export class Contention {
   private competitors: Client[] = [];
   private supply: 'enough' | 'short' | 'contended' = 'enough';
-  /** The largest need of each resource among the tasks of the competitors. */
-  private readonly slot = new Map<string, number>();
-  private freeSlots = 0;
+  private slots = new Slots([]);
+  /** The tasks that each request still wants when it has used up its allowance. */
+  private beyondAllowance = new Map<OracleRequest, number>();
+  private allowedSlots = 0;
+  private fillings = 0;
 
   constructor(
     private readonly cycle: Cycle,
     private readonly stage: number,
+    private readonly salt: number,
   ) {}
 
   /** `wouldTake`: whether a client would get a grant on the agent if it were the first in a stage. */
@@ -48,24 +34,31 @@ export class Contention {
 
     const known = this.competitors;
     const now = waiting.filter((one) => known.includes(one) || wouldTake(one, this.stage) || wouldTake(one, 2));
-    if (now.some((client) => !known.includes(client))) {
+    const isUsedUp = this.supply === 'short' && this.allowedSlots < this.slots.atLeastIn(agent.available);
+    if (isUsedUp || now.some((client) => !known.includes(client))) {
       this.competitors = now;
       this.supply = this.assess();
     }
+    if (this.supply !== 'short') return this.supply === 'contended';
 
-    if (this.supply === 'short') {
-      const slots = this.slotsIn(agent.available.lots);
-      this.freeSlots -= slots;
-      if (this.freeSlots < slots * this.stride()) this.supply = 'contended';
-    }
-    return this.supply === 'contended';
+    const { slots } = this;
+    this.allowedSlots -= slots.atLeastIn(agent.available);
+    const couldExceed = (request: OracleRequest): boolean =>
+      this.allowanceOf(request) < request.wanted &&
+      this.allowanceOf(request) * slots.perTask(request) < slots.atMostIn(agent.available);
+    return slots.needsMix(agent) || this.requestsOf(this.competitors).some(couldExceed);
+  }
+
+  usesAllowances(agent: OracleAgent): boolean {
+    return this.supply === 'short' && !this.slots.needsMix(agent);
+  }
+
+  allowanceOf(request: OracleRequest): number {
+    return request.wanted - (this.beyondAllowance.get(request) ?? request.wanted);
   }
 
   private requestsOf(clients: readonly Client[]): OracleRequest[] {
-    return clients.flatMap((client) => {
-      const open = this.cycle.openTasks(client, null);
-      return client.framework.demands.get(client.role)!.filter((_, i) => open[i]! > 0);
-    });
+    return clients.flatMap((client) => this.cycle.openRequests(client));
   }
 
   private tasksOf(clients: readonly Client[]): number {
@@ -73,20 +66,45 @@ export class Contention {
   }
 
   private assess(): typeof this.supply {
-    const { competitors, cycle, slot } = this;
+    const { competitors, cycle } = this;
     if (competitors.length < 2) return 'enough';
 
-    slot.clear();
-    for (const { resources } of this.requestsOf(competitors)) {
-      for (const [name, amount] of resources) slot.set(name, Math.max(amount, slot.get(name) ?? 0));
-    }
-    const scalars = [...slot].filter(([name]) => cycle.state.roleSorter.totals.has(name));
-    if (scalars.some(([name, size]) => this.exceedsQuota(name, size))) return 'contended';
+    const { totals } = cycle.state.roleSorter;
+    const slots = new Slots(this.requestsOf(competitors));
+    this.slots = slots;
+    const isOverQuota = [...slots.size].some(([name, size]) => totals.has(name) && this.exceedsQuota(name, size));
+    const doOthersWait = cycle.allWaiting(0).some((client) => !cycle.divisible.includes(client));
+    if (isOverQuota && doOthersWait) return 'contended';
 
-    const agents = cycle.state.agentsInOrder().filter((agent) => this.suitsAll(agent));
-    this.freeSlots = sum(agents.map(({ available }) => this.slotsIn(available.unreserved().lots)));
-    if (this.freeSlots >= this.tasksOf(competitors)) return 'enough';
-    return this.stage === 2 && this.areAlike() ? 'short' : 'contended';
+    const freeOn = (agent: OracleAgent): number => slots.atLeastIn(agent.available.unreserved());
+    const pool = cycle.state.agentsInOrder().filter((agent) => this.suitsAll(agent) && freeOn(agent) > 0);
+    const tasks = isOverQuota ? sum(competitors.map((one) => this.tasksWithinQuota(one))) : this.tasksOf(competitors);
+    if (sum(pool.map(freeOn)) >= tasks) return isOverQuota ? this.share(tasks) : 'enough';
+
+    slots.refine([...totals.keys()], cycle.availableHeadroom);
+    const free = sum(pool.filter((agent) => !slots.needsMix(agent)).map(freeOn));
+    const reserve = doOthersWait ? free : pool.length * (slots.mostPerTask - 1) * competitors.length;
+    return this.share(Math.max(free - reserve, Math.floor(free / 2)));
+  }
+
+  private share(free: number): typeof this.supply {
+    const { competitors, cycle, salt, slots, stage } = this;
+    if (free < 2 * competitors.length * slots.mostPerTask || ++this.fillings > 32) return 'contended';
+
+    const allowances = [...fill(cycle, competitors, { slots, free, stage, salt })];
+    this.beyondAllowance = new Map(allowances.map(([request, tasks]) => [request, request.wanted - tasks]));
+    this.allowedSlots = sum(allowances.map(([request, tasks]) => tasks * slots.perTask(request)));
+    return this.allowedSlots > 0 ? 'short' : 'contended';
+  }
+
+  private tasksWithinQuota(client: Client): number {
+    const { cycle } = this;
+    const top = topLevelRole(client.role);
+    const limits = limitsMinus(cycle.state.roleTree.quota(top).limits, cycle.consumedBy(top));
+    const room = (name: string): number =>
+      Math.min(limits.get(name) ?? Infinity, this.stage === 2 ? cycle.surplusOf(name) : Infinity);
+
+    return sum(cycle.openRequests(client).map((request) => Math.min(request.wanted, timesIn(cycle, request, room))));
   }
 
   private exceedsQuota(name: string, size: number): boolean {
@@ -102,9 +120,7 @@ export class Contention {
       const unmet = this.stage === 1 ? (minus(guarantees, consumed).get(name) ?? 0) : 0;
       beyondGuarantees += needed - Math.min(unmet, this.tasksOf(members.filter(({ role }) => role === top)) * size);
     }
-
-    const surplus = minus(cycle.availableHeadroom, cycle.requiredHeadroom).get(name) ?? 0;
-    return cycle.requiredHeadroom.size > 0 && beyondGuarantees > surplus;
+    return beyondGuarantees > cycle.surplusOf(name);
   }
 
   private suitsAll(agent: OracleAgent): boolean {
@@ -117,37 +133,5 @@ export class Contention {
       if (framework.offerFilters.some((filter) => filter.role === role && filter.agentId === agent.id)) return false;
       return canReceiveAgent(state.settings, framework, agent);
     });
-  }
-
-  private slotsIn(lots: readonly Lot[]): number {
-    const counts = [...this.slot].map(([name, size]) => {
-      const usable = lots.filter((lot) => isForTasks(lot) && lot.descriptor.name === name);
-      return Math.floor(sum(usable.map(countMilli)) / size);
-    });
-    return Math.min(...counts);
-  }
-
-  /** Equal tasks, sibling roles, and no other dominant resource than that of a task. */
-  private areAlike(): boolean {
-    const { competitors, slot } = this;
-    const { state } = this.cycle;
-    if (this.requestsOf(competitors).some(({ resources }) => minus(slot, resources).size > 0)) return false;
-
-    const roles = competitors.map(({ role }) => state.roleSorter.leaf(role));
-    if (roles.some(({ parent }) => parent !== roles[0]!.parent)) return false;
-
-    const frameworks = competitors.map(({ framework, role }) => state.frameworkSorter(role).leaf(framework.id));
-    const share = (amounts: Amounts): number => state.roleSorter.largestFraction(amounts);
-    return [...roles, ...frameworks].every(
-      ({ quantities }) => share(plus(quantities, slot)) - share(quantities) > 0.999999 * share(slot),
-    );
-  }
-
-  private stride(): number {
-    const { roleSorter } = this.cycle.state;
-    const roles = [...new Set(this.competitors.map(({ role }) => role))];
-    const weights = roles.map((role) => roleSorter.weightOf(roleSorter.leaf(role)));
-    const clients = roles.map((name) => this.competitors.filter(({ role }) => role === name).length);
-    return roles.length * Math.max(...weights) * Math.max(...clients.map((count, i) => count / weights[i]!));
   }
 }

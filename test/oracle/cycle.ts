@@ -11,8 +11,9 @@ import type { OracleAgent } from './agent.js';
 import { shuffledAgents } from './agent-order.js';
 import { limitsMinus, minus, NOTHING, plus, type Amounts } from './amounts.js';
 import { cutToLimits, cutToQuantities } from './chop.js';
-import { type Client, Contention } from './contention.js';
-import { cutToDemand, firstUnmet, openTasks } from './demand.js';
+import { Contention } from './contention.js';
+import { cutToDemand, firstUnmet, openTasks, type OracleRequest } from './demand.js';
+import type { Client } from './filling.js';
 import type { OracleFramework } from './framework.js';
 import { collecting, gangOf, refresh } from './gangs.js';
 import { isDefaultQuota } from './role-tree.js';
@@ -60,6 +61,36 @@ class Cycle {
   openTasks({ framework, role }: Client, agent: OracleAgent | null): number[] {
     const gang = collecting(this.state, framework, role);
     return openTasks(framework.demands.get(role)!, agent, gang, this.priorityOf(role, framework.id));
+  }
+
+  openRequests(client: Client): OracleRequest[] {
+    const open = this.openTasks(client, null);
+    return client.framework.demands.get(client.role)!.filter((_, i) => open[i]! > 0);
+  }
+
+  /** The clients of a role that wait, in the order at the start of the iteration. */
+  *waitingIn(role: string, salt: number): Generator<Client> {
+    const { divisible, state } = this;
+    for (const frameworkId of this.frameworksOf(role, salt)) {
+      const framework = state.frameworks.get(frameworkId)!;
+      const client = divisible.find((one) => one.framework === framework && one.role === role) ?? { framework, role };
+      const isMet = framework.demands.has(role) && this.openRequests(client).length === 0;
+
+      if (!state.windows.hasRoom(framework, role)) state.note('client without room passed over');
+      else if (isMet) state.note('client with met demand passed over');
+      else yield client;
+    }
+  }
+
+  allWaiting(salt: number): Client[] {
+    const roles = this.state.roleSorter.sort(drawSalt(salt, 0, 0));
+    return roles.flatMap((role) => [...this.waitingIn(role, drawSalt(salt, 0, nameSalt(role)))]);
+  }
+
+  /** The free amount that no guarantee needs; unlimited if all guarantees are met. */
+  surplusOf(name: string): number {
+    if (this.requiredHeadroom.size === 0) return Infinity;
+    return minus(this.availableHeadroom, this.requiredHeadroom).get(name) ?? 0;
   }
 
   priorityOf(role: string, frameworkId: string): number {
@@ -189,12 +220,12 @@ export function allocationCycle(state: OracleState): { readonly offers: Offer[];
   const cycle = new Cycle(state);
   for (const stage of [1, 2]) {
     const salt = stageSalt(state.settings.seed, state.runs, stage);
-    const contention = new Contention(cycle, stage);
+    const contention = new Contention(cycle, stage, salt);
     for (const agent of agentsToVisit(state, salt)) {
       if (cycle.grants >= state.settings.offersPerRun) break;
 
       const wouldTake = (client: Client, at: number): boolean => choose(cycle, client, agent, at) !== null;
-      const portions = contention.mustDivide(agent, wouldTake) ? divide(cycle, agent, stage, salt) : null;
+      const portions = contention.mustDivide(agent, wouldTake) ? divide(cycle, contention, agent, stage, salt) : null;
       for (const client of clientsInOrder(cycle, agent, stage, salt)) {
         const choice = choose(cycle, client, agent, stage, portions?.get(client));
         if (choice === null) continue;
@@ -208,7 +239,7 @@ export function allocationCycle(state: OracleState): { readonly offers: Offer[];
   return { offers: cycle.offers, isCutShort: cycle.grants >= state.settings.offersPerRun };
 }
 
-/** The clients that wait. The frameworks of a role are sorted when the iteration reaches it. */
+/** The clients that a stage considers on an agent. */
 function* clientsInOrder(cycle: Cycle, agent: OracleAgent, stage: number, salt: number): Generator<Client> {
   const { state } = cycle;
   for (const role of state.roleSorter.sort(drawSalt(salt, agent.ordinal, 0))) {
@@ -216,36 +247,33 @@ function* clientsInOrder(cycle: Cycle, agent: OracleAgent, stage: number, salt: 
     if (agent.available.isEmpty) break;
     if (!agent.total.contains(agent.held.nonShared())) state.note('more held than there is');
 
-    for (const frameworkId of cycle.frameworksOf(role, drawSalt(salt, agent.ordinal, nameSalt(role)))) {
-      const framework = state.frameworks.get(frameworkId)!;
-      const client = cycle.divisible.find((one) => one.framework === framework && one.role === role) ?? {
-        framework,
-        role,
-      };
-      const isMet = framework.demands.has(role) && cycle.openTasks(client, null).every((open) => open === 0);
-
-      if (!state.windows.hasRoom(framework, role)) state.note('client without room passed over');
-      else if (isMet) state.note('client with met demand passed over');
-      else yield client;
-    }
+    yield* cycle.waitingIn(role, drawSalt(salt, agent.ordinal, nameSalt(role)));
   }
 }
 
 /**
- * Hands out the agent task by task, and takes all back. Returns the tasks that each request has got; null if none has
- * got any.
+ * Hands out the agent, first by allowances and then task by task, and takes all back. Returns the tasks that each
+ * request has got; null if none has got any.
  */
-function divide(cycle: Cycle, agent: OracleAgent, stage: number, salt: number): Map<Client, number[]> | null {
+function divide(
+  cycle: Cycle,
+  contention: Contention,
+  agent: OracleAgent,
+  stage: number,
+  salt: number,
+): Map<Client, number[]> | null {
   const { state, consumed, requiredHeadroom, availableHeadroom } = cycle;
   const atStart = agent.available;
   const portions = new Map(cycle.divisible.map((client) => [client, cycle.openTasks(client, agent).fill(0)]));
-  const remaining = new Set(cycle.divisible);
+  let remaining = new Set(cycle.divisible);
   const steps: (Client & { readonly used: Resources })[] = [];
 
-  const takeStep = (): boolean => {
+  const takeStep = (allowances: Contention | null): boolean => {
     for (const client of clientsInOrder(cycle, agent, stage, (salt + steps.length) | 0)) {
       const portion = portions.get(client)!;
-      const step = remaining.has(client) ? nextStep(cycle, client, agent, stage, { portion, atStart }) : null;
+      const step = remaining.has(client)
+        ? nextStep(cycle, client, agent, stage, { portion, atStart, allowances })
+        : null;
       if (step === null) {
         remaining.delete(client);
         continue;
@@ -261,7 +289,9 @@ function divide(cycle: Cycle, agent: OracleAgent, stage: number, salt: number): 
   };
 
   cycle.consumed = new Map(consumed);
-  while (takeStep()) state.note('task of a divided agent');
+  if (contention.usesAllowances(agent)) while (takeStep(contention));
+  remaining = new Set(cycle.divisible);
+  while (takeStep(null)) state.note('task of a divided agent');
 
   Object.assign(cycle, { consumed, requiredHeadroom, availableHeadroom });
   for (const { framework, role, used } of steps) {
@@ -272,13 +302,20 @@ function divide(cycle: Cycle, agent: OracleAgent, stage: number, salt: number): 
   return steps.length > 0 ? portions : null;
 }
 
-/** A task of the client's first request that fits; one for each 4,096 if more fit. */
+interface DryRun {
+  /** The tasks of the client's earlier steps. */
+  readonly portion: readonly number[];
+  readonly atStart: Resources;
+  readonly allowances: Contention | null;
+}
+
+/** Tasks of the client's first request that fits: all that are allowed, or else one for each 4,096 that fit. */
 function nextStep(
   cycle: Cycle,
   client: Client,
   agent: OracleAgent,
   stage: number,
-  { portion, atStart }: { readonly portion: readonly number[]; readonly atStart: Resources },
+  { portion, atStart, allowances }: DryRun,
 ): Choice | null {
   const { framework, role } = client;
   const demand = framework.demands.get(role)!;
@@ -286,12 +323,14 @@ function nextStep(
   const shaped = shape(cycle, client, agent, stage);
   if (isFirst && !mayGet(cycle, client, agent, shaped.all)) return null;
 
-  const open = cycle.openTasks(client, agent).map((count, i) => count - portion[i]!);
+  const open = cycle
+    .openTasks(client, agent)
+    .map((count, i) => Math.min(count, allowances?.allowanceOf(demand[i]!) ?? count) - portion[i]!);
   const fitting = cutToDemand(demand, open, agent, shaped.all).tasks;
   const first = fitting.findIndex((count) => count > 0);
   if (first < 0) return null;
 
-  const tasks = fitting.map((count, i) => (i === first ? Math.ceil(count / 4096) : 0));
+  const tasks = fitting.map((count, i) => (i === first ? Math.ceil(count / (allowances === null ? 4096 : 1)) : 0));
   const { part } = cutToDemand(demand, tasks, agent, shaped.all, true);
 
   // The offer would have the agent's ranges and sets whole.

@@ -93,7 +93,7 @@ function setDemand(p: Operands): void {
     const wanted = p.count();
     const entries: { kind: number; amount: number }[] = [];
     for (let e = p.count(); e > 0; e--) entries.push({ kind: p.integer(0, p.kinds), amount: p.positive() });
-    requests.push({ constraint, wanted, entries, portion: 0 });
+    requests.push({ constraint, wanted, entries, portion: 0, allowance: 0 });
   }
   p.tables.demands.set(client, count < 0 ? undefined : requests);
   if (count < 0) p.cycle.relaxed = true;

@@ -1,11 +1,13 @@
 /**
  * Decides whether the clients with stated demand must share an agent task by task. Twin of native/core/contention.
  *
- * A divided agent costs an offer for each client that gets a part. So the first client takes all that fits as long as
- * that changes no client's number of tasks (docs/internals/allocator/demand.md, "Competing clients").
+ * An agent costs an offer for each client that gets a part of it. So the first client takes all that fits if there is
+ * enough for all, or else up to its allowance: the tasks that DRF gives it of all free resources
+ * (docs/internals/allocator/demand.md, "Competing clients").
  */
-import { NOT_FOR_TASKS } from './demand.js';
-import { LotFlag } from './opcodes.js';
+import type { EngineOptions } from './engine.js';
+import { Filling } from './filling.js';
+import { Slots } from './slots.js';
 import type { EngineTables } from './tables.js';
 
 /** The part of a visit used here. */
@@ -13,8 +15,10 @@ interface Visit {
   wouldTake(client: number, stage: number): boolean;
 }
 
-/** Allows for rounding errors when two increments of a share are compared. */
-const ALMOST_ALL = 0.999999;
+/** Allowances save no offers unless the slots hold so many tasks for each competitor. */
+const MIN_TASKS_EACH = 2;
+/** Each filling reads all agents. After so many, a stage divides the remaining agents task by task. */
+const MAX_FILLINGS = 32;
 
 /** The competitors below one top-level role. */
 interface QuotaDemand {
@@ -31,29 +35,35 @@ export class Contention {
   private competitors: number[] = [];
   private bystanders: number[] = [];
   private stage = 2;
+  private salt = 0;
   /**
    * - `enough`: the tasks of all competitors fit into the cluster.
-   * - `short`: they do not, but they are equal. So dividing the last agents can even out the shares.
-   * - `contended`: every further agent of the stage is divided.
+   * - `short`: they do not, and the requests have allowances.
+   * - `contended`: every further agent of the stage is divided task by task.
    */
   private supply: 'enough' | 'short' | 'contended' = 'enough';
-  /** A slot holds any one task of any competitor: it has the largest need of each kind. */
-  private readonly slot: Float64Array;
-  private readonly amounts: Float64Array;
-  private freeSlots = 0;
-  /** With a short supply: DRF gives the first client at least one of so many tasks. */
-  private stride = 1;
+  private readonly slots: Slots;
+  private readonly filling: Filling;
+  private fillings = 0;
+  /** The slots of the allowances, less those of the agents visited since. */
+  private allowedSlots = 0;
+  /** The slots of the smallest allowance that is below the wanted tasks. An agent with no more needs no dry run. */
+  private leastAllowance = 0;
 
   constructor(
     private readonly tables: EngineTables,
+    options: EngineOptions,
     private readonly visit: Visit,
   ) {
-    this.slot = new Float64Array(tables.roles.kinds);
-    this.amounts = new Float64Array(tables.roles.kinds);
+    this.slots = new Slots(tables);
+    this.filling = new Filling(tables, options, this.slots);
   }
 
-  beginStage(stage: number): void {
+  beginStage(stage: number, salt: number): void {
     this.stage = stage;
+    this.salt = salt;
+    this.fillings = 0;
+    this.leastAllowance = 0;
     this.supply = 'enough';
     this.competitors.length = 0;
   }
@@ -66,9 +76,35 @@ export class Contention {
     // An incremental cycle skips the agents on which nothing is granted, so these must not change the verdict.
     if (this.waiting.findLast((client) => this.visit.wouldTake(client, this.stage)) === undefined) return false;
 
-    if (this.admitCompetitors()) this.supply = this.assessSupply();
-    if (this.supply === 'short') this.spendSlots(agent);
-    return this.supply === 'contended';
+    const isOutdated = this.admitCompetitors() || (this.supply === 'short' && !this.spendsSlots(agent));
+    if (isOutdated) {
+      this.supply = this.assessSupply();
+      if (this.supply === 'short') this.spendsSlots(agent);
+    }
+
+    if (this.supply !== 'short') return this.supply === 'contended';
+    return this.slots.needsMix(agent) || this.slots.atMostOn(agent) > this.leastAllowance;
+  }
+
+  /** Call it after a change of the client's allowances. */
+  noteAllowances(client: number): void {
+    if (this.leastAllowance <= 0 || !this.tables.demands.isDivisible(client)) return;
+
+    for (const request of this.tables.demands.of(client)) {
+      if (request.wanted <= 0 || request.allowance >= request.wanted) continue;
+      this.leastAllowance = Math.min(this.leastAllowance, request.allowance * this.slots.perTask(request));
+    }
+  }
+
+  /** Whether the division of the agent starts with the allowances. */
+  usesAllowances(agent: number): boolean {
+    return this.supply === 'short' && !this.slots.needsMix(agent);
+  }
+
+  /** False if the allowances cannot fill the agent. */
+  private spendsSlots(agent: number): boolean {
+    this.allowedSlots -= this.slots.on(agent);
+    return this.allowedSlots >= 0;
   }
 
   /** Drops satisfied clients from the end of the list until its last two wait. */
@@ -87,6 +123,7 @@ export class Contention {
     const { competitors, stage, visit } = this;
     const before = competitors.length;
     const candidates = before === 0 ? this.waiting : this.bystanders;
+    if (candidates.length === 0) return false;
 
     this.bystanders = [];
     for (const client of candidates) {
@@ -98,28 +135,77 @@ export class Contention {
 
   private assessSupply(): typeof this.supply {
     const { agents, demands } = this.tables;
-    const { slot } = this;
+    const { slots } = this;
     this.competitors = this.competitors.filter((client) => this.tables.ready.has(client));
     if (this.competitors.length < 2) return 'enough';
 
-    let tasks = 0;
-    slot.fill(0);
-    for (const client of this.competitors) {
-      tasks += demands.wantedBy(client);
-      demands.keepLargest(client, slot);
+    // In a full cluster the sum of all free resources decides, and no agent needs to be read.
+    slots.begin(this.competitors);
+    const kind = agents.scarcestKind(slots.size);
+    if (kind >= 0 && agents.headroom[kind]! < this.competitors.length * slots.size[kind]!) return 'contended';
+
+    if (this.isQuotaContended()) {
+      if (this.doOthersWait()) return 'contended';
+
+      const tasks = this.tasksWithinQuota();
+      return this.setAllowances(slots.countFree(tasks) >= tasks ? tasks : this.certainSlots());
     }
 
-    // In a full cluster the sum of all free resources decides, and no agent needs to be read.
-    const kind = agents.scarcestKind(slot);
-    if (kind >= 0 && agents.headroom[kind]! < this.competitors.length * slot[kind]!) return 'contended';
-    if (this.isQuotaContended()) return 'contended';
+    let tasks = 0;
+    for (const client of this.competitors) tasks += demands.wantedBy(client);
+    return slots.countFree(tasks) >= tasks ? 'enough' : this.setAllowances(this.certainSlots());
+  }
 
-    this.freeSlots = this.countSlots(tasks);
-    if (this.freeSlots >= tasks) return 'enough';
-    if (this.stage === 1 || !this.areCompetitorsAlike()) return 'contended';
+  /**
+   * The slots that the competitors get, however their tasks are placed. Large tasks leave gaps, which go to small ones
+   * out of turn; so a reserve remains from which the other clients catch up. A later filling shares what is left.
+   */
+  private certainSlots(): number {
+    const { slots } = this;
+    const free = Math.min(slots.refine(), Number.MAX_SAFE_INTEGER);
+    const gaps = slots.pool.length * (slots.mostPerTask - 1);
+    const reserve = this.doOthersWait() ? free : gaps * this.competitors.length;
+    return Math.max(free - reserve, Math.floor(free / 2));
+  }
 
-    this.stride = this.longestStride();
-    return 'short';
+  private setAllowances(freeSlots: number): typeof this.supply {
+    const { competitors } = this;
+    if (freeSlots < MIN_TASKS_EACH * competitors.length * this.slots.mostPerTask) return 'contended';
+    if (++this.fillings > MAX_FILLINGS) return 'contended';
+
+    for (const client of this.waiting) for (const request of this.tables.demands.of(client)) request.allowance = 0;
+    this.allowedSlots = this.filling.run(competitors, freeSlots, this.stage, this.salt);
+
+    this.leastAllowance = Infinity;
+    for (const client of competitors) this.noteAllowances(client);
+    return this.allowedSlots > 0 ? 'short' : 'contended';
+  }
+
+  /** Whether a gang or a client without stated demand waits. What these will take is unknown. */
+  private doOthersWait(): boolean {
+    let areAllDivisible = true;
+    this.tables.ready.forEachWhile((client) => (areAllDivisible = this.tables.demands.isDivisible(client)));
+    return !areAllDivisible;
+  }
+
+  /** The tasks that quota would allow if each request were the only one. */
+  private tasksWithinQuota(): number {
+    const { demands, forest, ledger, roles } = this.tables;
+    const isGoverned = this.stage === 2 && ledger.requiredAny;
+    let sum = 0;
+    for (const client of this.competitors) {
+      const at = roles.topRole[roles.clientRole[client]!]! * roles.kinds;
+      for (const { wanted, entries } of demands.of(client)) {
+        let tasks = wanted;
+        for (const { kind, amount } of entries) {
+          if (forest.totals[kind]! <= 0) continue;
+          tasks = Math.min(tasks, (roles.limits[at + kind]! - roles.consumed[at + kind]!) / amount);
+          if (isGoverned) tasks = Math.min(tasks, ledger.surplus(kind) / amount);
+        }
+        sum += Math.max(0, Math.floor(tasks));
+      }
+    }
+    return sum;
   }
 
   /** Whether the competitors need more than a limit that they share, or than the guarantees of others leave. */
@@ -129,7 +215,7 @@ export class Contention {
 
     const byTopRole = this.demandByTopRole();
     for (let k = 0; k < roles.kinds; k++) {
-      const size = this.slot[k]!;
+      const size = this.slots.size[k]!;
       if (size === 0 || agents.isNonScalar[k] === 1) continue;
 
       let beyondGuarantees = 0;
@@ -159,108 +245,5 @@ export class Contention {
       if (this.stage === 1 && role === top) demand.guaranteedTasks += demands.wantedBy(client);
     }
     return byTopRole;
-  }
-
-  /** Counts the free slots that every competitor may use, until there are `enough`. */
-  private countSlots(enough: number): number {
-    const { agents, demands, excluded, roles } = this.tables;
-    let lacks = 0;
-    const constraints = new Set<number>();
-    for (const client of this.competitors) {
-      lacks |= roles.clientLacks[client]!;
-      constraints.add(roles.clientConstraint[client]!);
-      for (const { wanted, constraint } of demands.of(client)) if (wanted > 0) constraints.add(constraint);
-    }
-    const exclusions = [...constraints].flatMap((constraint) => excluded[constraint] ?? []);
-
-    let slots = 0;
-    for (let agent = 0; agent < agents.capacity && slots < enough; agent++) {
-      if (!agents.stocked.has(agent) || !agents.hasAtLeast(agent, this.slot)) continue;
-      if ((agents.bars[agent]! & lacks) !== 0 || exclusions.some((set) => set.has(agent))) continue;
-      if (!this.isDeclined(agent)) slots += this.slotsOn(agent, NOT_FOR_TASKS | LotFlag.RESERVED);
-    }
-    return slots;
-  }
-
-  /** Whether a competitor has an offer filter on the agent. */
-  private isDeclined(agent: number): boolean {
-    const { refusals } = this.tables;
-    for (let refusal = refusals.latest(agent); refusal >= 0; refusal = refusals.previous[refusal]!) {
-      for (const client of this.competitors) if (refusals.isRefusedBy(refusal, client)) return true;
-    }
-    return false;
-  }
-
-  /** The slots that fit on an agent, without the lots that have one of the `ignored` flags. */
-  private slotsOn(agent: number, ignored: number): number {
-    const { agents } = this.tables;
-    const { amounts, slot } = this;
-    for (let k = 0; k < agents.kinds; k++) amounts[k] = agents.plain[agent * agents.kinds + k]!;
-    for (const lot of agents.lots[agent]!) if ((lot.flags & ignored) === 0) amounts[lot.kind]! += lot.amount;
-
-    let slots = Infinity;
-    for (let k = 0; k < agents.kinds; k++) {
-      if (slot[k]! > 0) slots = Math.min(slots, Math.floor(amounts[k]! / slot[k]!));
-    }
-    return slots;
-  }
-
-  /** Whether all tasks are equal, all roles are siblings, and a task adds the same to every dominant share. */
-  private areCompetitorsAlike(): boolean {
-    const { demands, forest, roles } = this.tables;
-    const { amounts, slot } = this;
-    const parents = new Set<number>();
-
-    amounts.set(slot);
-    for (const client of this.competitors) {
-      const roleNode = roles.roleNode[roles.clientRole[client]!]!;
-      if (roleNode < 0 || !this.growsByWholeSlot(roleNode) || !this.growsByWholeSlot(roles.clientNode[client]!)) {
-        return false;
-      }
-      parents.add(forest.parent[roleNode]!);
-      demands.keepLeast(client, amounts, false);
-    }
-    return parents.size === 1 && amounts.every((least, k) => least === slot[k]);
-  }
-
-  /** False if the node has another dominant resource than a slot: then a task adds less to its share. */
-  private growsByWholeSlot(node: number): boolean {
-    const { allocation, kinds, totals, unfairKinds } = this.tables.forest;
-    let before = 0;
-    let after = 0;
-    let ofSlot = 0;
-    for (let k = 0, i = node * kinds; k < kinds; k++, i++) {
-      if (totals[k]! <= 0 || unfairKinds[k] !== 0) continue;
-      before = Math.max(before, allocation[i]! / totals[k]!);
-      after = Math.max(after, (allocation[i]! + this.slot[k]!) / totals[k]!);
-      ofSlot = Math.max(ofSlot, this.slot[k]! / totals[k]!);
-    }
-    return after - before > ALMOST_ALL * ofSlot;
-  }
-
-  /** An upper bound of the tasks that DRF hands out from one task of a competitor to its next. */
-  private longestStride(): number {
-    const { forest, roles } = this.tables;
-    const clientsByRole = new Map<number, number>();
-    for (const client of this.competitors) {
-      const role = roles.clientRole[client]!;
-      clientsByRole.set(role, (clientsByRole.get(role) ?? 0) + 1);
-    }
-
-    let largestWeight = 0;
-    let mostClientsPerWeight = 0;
-    for (const [role, clients] of clientsByRole) {
-      const weight = forest.weight[roles.roleNode[role]!]!;
-      largestWeight = Math.max(largestWeight, weight);
-      mostClientsPerWeight = Math.max(mostClientsPerWeight, clients / weight);
-    }
-    return clientsByRole.size * largestWeight * mostClientsPerWeight;
-  }
-
-  /** One client may take the whole agent only if enough slots remain for the others to catch up. */
-  private spendSlots(agent: number): void {
-    const slots = this.slotsOn(agent, NOT_FOR_TASKS);
-    this.freeSlots -= slots;
-    if (this.freeSlots < slots * this.stride) this.supply = 'contended';
   }
 }

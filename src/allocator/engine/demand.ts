@@ -16,6 +16,15 @@ export interface EngineRequest {
   wanted: number;
   /** While an agent is divided: the tasks that the request gets there. Otherwise 0. */
   portion: number;
+  /** The wanted tasks that DRF gives the request on whichever agents; valid while the supply is short. */
+  allowance: number;
+}
+
+/** What one task of the request needs of a kind. */
+export function needOf({ entries }: EngineRequest, kind: number): number {
+  let need = 0;
+  for (const entry of entries) if (entry.kind === kind && entry.amount > need) need = entry.amount;
+  return need;
 }
 
 /** The tasks to which an offer is cut: all that fit, the next step of a division, or the portions that it has found. */
@@ -92,22 +101,13 @@ export class DemandTable {
     if (!this.states(client)) return void least.fill(0);
 
     let isStart = isFirst;
-    for (const { wanted, entries } of this.of(client)) {
-      if (wanted <= 0) continue;
+    for (const request of this.of(client)) {
+      if (request.wanted <= 0) continue;
       for (let k = 0; k < least.length; k++) {
-        let needed = 0;
-        for (const entry of entries) if (entry.kind === k && entry.amount > needed) needed = entry.amount;
+        const needed = needOf(request, k);
         if (isStart || needed < least[k]!) least[k] = needed;
       }
       isStart = false;
-    }
-  }
-
-  /** Raises `largest` to what any wanted task of the client needs. */
-  keepLargest(client: number, largest: Float64Array): void {
-    for (const { wanted, entries } of this.of(client)) {
-      if (wanted <= 0) continue;
-      for (const { kind, amount } of entries) if (amount > largest[kind]!) largest[kind] = amount;
     }
   }
 
@@ -124,6 +124,8 @@ export class TaskCut {
   /** The number of tasks in the last cut, for each of `count` requests. */
   tasks = new Float64Array(16);
   count = 0;
+  /** Whether a step takes all that fits of an allowance, instead of one task. */
+  usesAllowances = false;
   private readonly left: Float64Array;
   private readonly needed: Float64Array;
 
@@ -179,8 +181,9 @@ export class TaskCut {
     let any = false;
     this.count = 0;
     if (requests.length > this.tasks.length) this.tasks = new Float64Array(2 * requests.length);
-    for (const { constraint, entries, wanted, portion } of requests) {
-      let fitting = mode === 'portion' ? portion : wanted - portion;
+    for (const { constraint, entries, wanted, portion, allowance } of requests) {
+      const open = this.usesAllowances ? allowance : wanted;
+      let fitting = mode === 'portion' ? portion : open - portion;
       if (entries.length === 0 || this.isExcluded(constraint, agent) || (mode === 'step' && any)) fitting = 0;
       for (const { kind, amount } of entries) {
         if (!(fitting > 0)) break;
@@ -188,7 +191,7 @@ export class TaskCut {
         if (most < fitting) fitting = most;
       }
       if (!(fitting > 0)) fitting = 0;
-      if (mode === 'step') fitting = Math.ceil(fitting / SINGLE_STEPS);
+      if (mode === 'step' && !this.usesAllowances) fitting = Math.ceil(fitting / SINGLE_STEPS);
       this.tasks[this.count++] = fitting;
       if (fitting === 0) continue;
       any = true;

@@ -1,7 +1,7 @@
 /**
  * The division of one agent among competing clients. Twin of native/core/division.
  *
- * A dry run books one task after the other in the real tables, so that sorters, quota and reservations apply to each.
+ * A dry run books one step after the other in the real tables, so that sorters, quota and reservations apply to each.
  * It is then rolled back. What remains is the `portion` of each request, which the visit grants in one piece.
  */
 import { copyOfLot, type EngineLot } from './agent-table.js';
@@ -10,7 +10,6 @@ import type { EngineTables } from './tables.js';
 
 /** What the dry run has booked for a client. */
 interface Booking {
-  readonly client: number;
   /** The quota consumption of its top-level role before its first step. */
   readonly consumed: Float64Array;
   /** What the rollback adds to its sorter nodes. */
@@ -22,11 +21,13 @@ export class Division {
   /** The number of steps that the dry run has booked. */
   steps = 0;
   private agent = 0;
-  /** Numbers the divisions, so that `droppedIn` needs no clearing. */
+  /** Counts the calls of `admitAll`, so that `droppedIn` needs no clearing. */
   private serial = 0;
   private readonly droppedIn: number[] = [];
-  /** By client, in the order of their first steps. */
+  /** By client; later divisions reuse them. */
   private readonly bookings = new Map<number, Booking>();
+  /** The clients with steps, in the order of their first ones. */
+  private readonly booked: number[] = [];
   /** The agent's resources and the required headroom before the first step. */
   private readonly plain: Float64Array;
   private lots: EngineLot[] = [];
@@ -40,17 +41,21 @@ export class Division {
   begin(agent: number): void {
     this.agent = agent;
     this.steps = 0;
-    this.serial++;
     while (this.droppedIn.length < this.tables.roles.clientCapacity) this.droppedIn.push(0);
   }
 
   hasPortion(client: number): boolean {
-    return this.bookings.has(client);
+    return (this.bookings.get(client)?.steps ?? 0) > 0;
   }
 
-  /** The client gets no further task on this agent. */
+  /** The client gets no further step on this agent. */
   drop(client: number): void {
     this.droppedIn[client] = this.serial;
+  }
+
+  /** Undoes all drops. */
+  admitAll(): void {
+    this.serial++;
   }
 
   isDropped(client: number): boolean {
@@ -61,7 +66,7 @@ export class Division {
   book(client: number, offering: Offering, tasks: Float64Array, run: number): void {
     const { demands, ledger, roles } = this.tables;
     if (this.steps === 0) this.save();
-    const booking = this.bookings.get(client) ?? this.addBooking(client);
+    const booking = this.hasPortion(client) ? this.bookings.get(client)! : this.addBooking(client);
 
     offering.settle(this.agent, this.topRoleOf(client), run, false);
     ledger.recount();
@@ -82,7 +87,8 @@ export class Division {
     ledger.recount();
 
     // Backwards, because the earliest booking of a top-level role has its original consumption.
-    for (const { client, consumed, refund, steps } of [...this.bookings.values()].reverse()) {
+    for (const client of this.booked.toReversed()) {
+      const { consumed, refund, steps } = this.bookings.get(client)!;
       roles.consumed.set(consumed, this.topRoleOf(client) * roles.kinds);
       this.addToSorters(client, refund, -steps);
     }
@@ -90,10 +96,11 @@ export class Division {
 
   /** Clears the portions after the visit. */
   end(): void {
-    for (const client of this.bookings.keys()) {
+    for (const client of this.booked) {
       for (const request of this.tables.demands.of(client)) request.portion = 0;
+      this.bookings.get(client)!.steps = 0;
     }
-    this.bookings.clear();
+    this.booked.length = 0;
   }
 
   private save(): void {
@@ -106,8 +113,17 @@ export class Division {
   private addBooking(client: number): Booking {
     const { consumed, kinds } = this.tables.roles;
     const at = this.topRoleOf(client) * kinds;
-    const booking = { client, consumed: consumed.slice(at, at + kinds), refund: new Float64Array(kinds), steps: 0 };
-    this.bookings.set(client, booking);
+    let booking = this.bookings.get(client);
+    if (booking === undefined) {
+      booking = { consumed: new Float64Array(kinds), refund: new Float64Array(kinds), steps: 0 };
+      this.bookings.set(client, booking);
+    }
+
+    for (let k = 0; k < kinds; k++) {
+      booking.consumed[k] = consumed[at + k]!;
+      booking.refund[k] = 0;
+    }
+    this.booked.push(client);
     return booking;
   }
 

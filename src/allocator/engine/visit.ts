@@ -3,7 +3,7 @@
  * native/core/visit.
  *
  * Both iterations use the order at their start: grants only mark sorter nodes stale, and the next iteration refreshes
- * the order. If clients with stated demand compete for the agent, a dry run first divides it among them task by task.
+ * the order. If clients with stated demand compete for the agent, a dry run first divides it among them.
  */
 import { drawSalt } from '../../base/mix32.js';
 import { Contention } from './contention.js';
@@ -61,7 +61,7 @@ export class Visit {
     this.leastNeeded = new Float64Array(options.kinds);
     this.offering = new Offering(tables);
     this.taskCut = new TaskCut(tables.roles.kinds, tables.excluded);
-    this.contention = new Contention(tables, this);
+    this.contention = new Contention(tables, options, this);
     this.division = new Division(tables);
   }
 
@@ -71,7 +71,7 @@ export class Visit {
     this.stage = stage;
     this.salt = salt;
     this.hasGranted = false;
-    this.contention.beginStage(stage);
+    this.contention.beginStage(stage, salt);
     return stage === 2 || this.findUnmetNodes();
   }
 
@@ -139,21 +139,30 @@ export class Visit {
     else this.walkRoles(0);
   }
 
-  /** The dry run of a division: each walk books a step for the first client that can use one, and ends there. */
+  /** The dry run of a division: first the allowances, then single tasks. */
   private divide(): void {
-    const { division, salt } = this;
+    const { division } = this;
     division.begin(this.agent);
     this.cutMode = 'step';
-    for (let step = 0; step === division.steps && this.hasAnythingWanted(); step++) {
+    if (this.contention.usesAllowances(this.agent)) this.bookSteps(true);
+    this.bookSteps(false);
+
+    this.cutMode = division.steps > 0 ? 'portion' : 'all';
+    if (division.steps > 0) division.rollBack();
+  }
+
+  /** Each walk books a step for the first client that can use one, and ends there. */
+  private bookSteps(usesAllowances: boolean): void {
+    const { division, salt } = this;
+    division.admitAll();
+    this.taskCut.usesAllowances = usesAllowances;
+    for (let step = division.steps; step === division.steps && this.hasAnythingWanted(); step++) {
       // Random sorters draw a new order for each step.
       this.salt = (salt + step) | 0;
       this.walk();
       this.anythingLeft = true;
     }
-
     this.salt = salt;
-    this.cutMode = division.steps > 0 ? 'portion' : 'all';
-    if (division.steps > 0) division.rollBack();
   }
 
   /** Books the client's next step of a division, and ends the walk; false if none fits. REQUIRES: `beginRole`. */
@@ -412,7 +421,11 @@ export class Visit {
     const { demands, ready, roles } = this.tables;
     roles.useRoom(client);
     const requests = demands.of(client);
-    for (let r = 0; r < requests.length; r++) requests[r]!.wanted -= this.taskCut.tasks[r]!;
+    for (let r = 0; r < requests.length; r++) {
+      requests[r]!.wanted -= this.taskCut.tasks[r]!;
+      requests[r]!.allowance -= this.taskCut.tasks[r]!;
+    }
+    this.contention.noteAllowances(client);
 
     if (roles.clientRoom[client] === 0 || !demands.isWaiting(client)) ready.updateClient(client);
   }

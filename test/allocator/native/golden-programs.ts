@@ -284,6 +284,13 @@ function competingDemand(): string {
     want(1, tasks, 1000, 100);
     script.step({ kind: 'cycle', run: 3 + at, all: true });
   }
+
+  // A backlog of unequal tasks, which leave gaps.
+  script.apply(Op.SET_QUOTA, 1, 0, 0, Infinity, Infinity);
+  for (let agent = 0; agent < 9; agent++) script.apply(Op.SET_AVAILABLE, agent, 31000, 18000, 0);
+  want(0, 500, 2000, 100);
+  want(1, 500, 3000, 200);
+  script.step({ kind: 'cycle', run: 6, all: true });
   return script.text();
 }
 

@@ -1,0 +1,197 @@
+/** The rounds of a filling, and its walk over the sorters. */
+#include "core/filling.h"
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+#include <span>
+
+#include "core/mix32.h"
+#include "core/visit.h"
+
+namespace mete {
+
+namespace {
+
+/** The steps of a round are so many times smaller than those of the round before. */
+constexpr double SCALING = 4;
+/** Small steps do not correct the large ones of a random sorter, so its first round has at least so many. */
+constexpr double RANDOM_STEPS = 256;
+/** Bounds a round. Ending it early only leaves more tasks to be divided agent by agent. */
+constexpr size_t MAX_STEPS_PER_CLIENT = 1024;
+
+}  // namespace
+
+Filling::Filling(EngineTables& tables, const EngineOptions& options, const Slots& slots)
+    : tables_(tables), options_(options), slots_(slots), surplus_(options.kinds, 0.0), amounts_(options.kinds, 0.0) {}
+
+double Filling::run(const std::vector<int32_t>& competitors, double freeSlots, int stage, uint32_t salt) {
+  begin(competitors, stage);
+  freeSlots_ = freeSlots;
+  salt_ = salt;
+
+  const bool isRandom = options_.randomRoles || options_.randomFrameworks;
+  const double steps = std::max(static_cast<double>(competitors.size()), isRandom ? RANDOM_STEPS : 1);
+  for (double step = std::floor(freeSlots / steps); step > 1; step = std::floor(step / SCALING)) {
+    bookRound(step);
+    takeBackLastSteps();
+  }
+  bookRound(1);
+
+  for (const Member& member : members_) {
+    for (const TaskRequest& request : tables_.demands.of(member.client)) {
+      addToSorters(member.client, request, -request.allowance);
+    }
+  }
+  return freeSlots - freeSlots_;
+}
+
+void Filling::begin(const std::vector<int32_t>& competitors, int stage) {
+  const RoleTable& roles = tables_.roles;
+  for (int k = 0; k < roles.kinds; k++) {
+    surplus_[k] = tables_.ledger.requiredAny ? tables_.ledger.surplus(k) : std::numeric_limits<double>::infinity();
+  }
+
+  members_.clear();
+  memberOf_.clear();
+  quotas_.clear();
+  for (const int32_t client : competitors) {
+    const int role = roles.clients[client].role;
+    if (roles.roles[role].roleNode < 0 || (stage == 1 && !roles.isUnmet(role))) continue;
+
+    const int top = roles.roles[role].topRole;
+    if (!quotas_.contains(top)) quotas_[top] = readQuota(top, stage);
+    memberOf_[client] = members_.size();
+    members_.push_back({client, &quotas_[top]});
+  }
+}
+
+Filling::Quota Filling::readQuota(int topRole, int stage) const {
+  const RoleTable& roles = tables_.roles;
+  Quota quota{std::vector<double>(roles.kinds), std::vector<uint8_t>(roles.kinds)};
+  for (int k = 0; k < roles.kinds; k++) {
+    const size_t i = roles.index(topRole) + k;
+    const bool isGuaranteed = stage == 1 && roles.guarantees[i] > roles.consumed[i];
+    quota.isGuaranteed[k] = isGuaranteed ? 1 : 0;
+    quota.left[k] = std::max(0.0, (isGuaranteed ? roles.guarantees[i] : roles.limits[i]) - roles.consumed[i]);
+  }
+  return quota;
+}
+
+void Filling::bookRound(double step) {
+  skipped_.clear();
+  for (size_t n = MAX_STEPS_PER_CLIENT * members_.size(); n > 0; n--) {
+    salt_++;
+    Member* member = options_.randomRoles ? drawBelow(0, Tree::OF_ROLES, 0) : firstBelow(0, Tree::OF_ROLES);
+    if (member == nullptr || !takesStep(*member, step)) return;
+  }
+}
+
+/** Books the tasks of `step` slots, at least one, as far as quota allows; false if the cluster is too full. */
+bool Filling::takesStep(Member& member, double step) {
+  Quota& quota = *member.quota;
+  TaskRequest& request = *nextRequest(member.client);
+  const double perTask = slots_.perTask(request);
+  double tasks = std::min(request.wanted - request.allowance, std::max(1.0, std::floor(step / perTask)));
+  double room = freeSlots_ / perTask;
+
+  for (const auto& [kind, amount] : request.entries) {
+    if (tables_.forest.total(kind) <= 0) continue;
+    if (quota.isGuaranteed[kind] == 0) room = std::min(room, surplus_[kind] / amount);
+    if (tasks * amount <= quota.left[kind]) continue;
+
+    tasks = std::floor(quota.left[kind] / amount);
+    quota.isReached = true;
+  }
+  if (tasks > room) return false;
+
+  if (tasks > 0) {
+    book(member, request, tasks);
+    member.lastRequest = &request;
+    member.lastTasks = tasks;
+  }
+  return true;
+}
+
+void Filling::takeBackLastSteps() {
+  for (Member& member : members_) {
+    if (member.lastRequest != nullptr) book(member, *member.lastRequest, -member.lastTasks);
+    member.lastRequest = nullptr;
+    member.quota->isReached = false;
+  }
+}
+
+void Filling::book(const Member& member, TaskRequest& request, double tasks) {
+  request.allowance += tasks;
+  freeSlots_ -= tasks * slots_.perTask(request);
+  for (const auto& [kind, amount] : request.entries) {
+    member.quota->left[kind] -= tasks * amount;
+    if (member.quota->isGuaranteed[kind] == 0) surplus_[kind] -= tasks * amount;
+  }
+  addToSorters(member.client, request, tasks);
+}
+
+void Filling::addToSorters(int client, const TaskRequest& request, double tasks) {
+  SorterForest& forest = tables_.forest;
+  for (int k = 0; k < forest.kinds; k++) amounts_[k] = forest.total(k) > 0 ? tasks * needOf(request, k) : 0;
+
+  const Client& c = tables_.roles.clients[client];
+  forest.allocate(c.node, amounts_.data(), tasks);
+  forest.allocate(tables_.roles.roles[c.role].roleNode, amounts_.data(), tasks);
+}
+
+TaskRequest* Filling::nextRequest(int client) {
+  for (TaskRequest& request : tables_.demands.of(client)) {
+    if (request.wanted > request.allowance) return &request;
+  }
+  return nullptr;
+}
+
+/** The first member below a sorter node that can take a step. */
+Filling::Member* Filling::firstBelow(int parent, Tree tree) {
+  ReadyClients& ready = tables_.ready;
+  const std::span<const int32_t> children = tables_.forest.children(parent);
+
+  // A step moves one child. If the last skipped child has kept its place, so have those before it.
+  const auto skipped = skipped_.find(parent);
+  const bool isKept = skipped != skipped_.end() && children[skipped->second.count - 1] == skipped->second.last;
+  const size_t from = isKept ? skipped->second.count : 0;
+
+  for (size_t i = ready.next(parent, children, from); i < children.size(); i = ready.next(parent, children, i + 1)) {
+    Member* member = firstAt(children[i], tree);
+    if (member == nullptr) continue;
+
+    if (i > from) skipped_[parent] = {i, children[i - 1]};
+    return member;
+  }
+  return nullptr;
+}
+
+Filling::Member* Filling::drawBelow(int root, Tree tree, uint32_t treeSalt) {
+  Shuffle& shuffle = shuffles_.start(tables_.forest, root, drawSalt(salt_, 0, treeSalt));
+  for (int node = shuffle.next(); node >= 0; node = shuffle.next()) {
+    Member* member = tables_.ready.maySkip(node) ? nullptr : firstAt(node, tree);
+    if (member != nullptr) return member;
+  }
+  return nullptr;
+}
+
+Filling::Member* Filling::firstAt(int node, Tree tree) {
+  const RoleTable& roles = tables_.roles;
+  if (tree == Tree::OF_FRAMEWORKS) {
+    const auto found = memberOf_.find(roles.clientAt(node));
+    if (found == memberOf_.end()) return nullptr;
+
+    Member& member = members_[found->second];
+    return member.quota->isReached || nextRequest(member.client) == nullptr ? nullptr : &member;
+  }
+  if (tables_.forest.state(node) == NodeState::INTERNAL) return firstBelow(node, tree);
+
+  const int role = roles.roleAt(node);
+  const int root = role < 0 ? -1 : roles.roles[role].frameworkRoot;
+  if (!tables_.forest.isRoot(root)) return nullptr;
+  if (options_.randomFrameworks) return drawBelow(root, Tree::OF_FRAMEWORKS, roles.roles[role].treeSalt);
+  return firstBelow(root, Tree::OF_FRAMEWORKS);
+}
+
+}  // namespace mete

@@ -1,0 +1,84 @@
+/**
+ * Progressive filling: shares a number of slots among competing clients in the order of the sorters, within quota and
+ * regardless of agents. The result is the `allowance` of each request. Twin of src/allocator/engine/filling.ts.
+ *
+ * The work grows with the logarithm of the tasks. A round books large steps until one does not fit. A client was the
+ * first in the order when it took its last step, so only that step can exceed its fair share. The next round takes the
+ * last steps back, and goes on with smaller ones. The final round books single tasks.
+ */
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <unordered_map>
+#include <vector>
+
+#include "core/demand.h"
+#include "core/shuffle.h"
+#include "core/slots.h"
+
+namespace mete {
+
+struct EngineOptions;
+struct EngineTables;
+
+class Filling {
+ public:
+  Filling(EngineTables& tables, const EngineOptions& options, const Slots& slots);
+
+  /** Sets the allowances, and returns the slots that they take. REQUIRES: the allowances are 0. */
+  double run(const std::vector<int32_t>& competitors, double freeSlots, int stage, uint32_t salt);
+
+ private:
+  /** The quota of a top-level role. */
+  struct Quota {
+    std::vector<double> left;
+    /** 1 for the kinds that come from the role's guarantee. The others come from the surplus. */
+    std::vector<uint8_t> isGuaranteed;
+    /** Whether it has cut a step of this round. */
+    bool isReached = false;
+  };
+
+  struct Member {
+    int client;
+    Quota* quota;
+    /** Its last step of this round. */
+    TaskRequest* lastRequest = nullptr;
+    double lastTasks = 0;
+  };
+
+  /** The first children of a sorter node, which lead to no further step in this round. */
+  struct Skipped {
+    size_t count;
+    int last;
+  };
+
+  enum class Tree { OF_ROLES, OF_FRAMEWORKS };
+
+  void begin(const std::vector<int32_t>& competitors, int stage);
+  Quota readQuota(int topRole, int stage) const;
+  void bookRound(double step);
+  bool takesStep(Member& member, double step);
+  void takeBackLastSteps();
+  void book(const Member& member, TaskRequest& request, double tasks);
+  void addToSorters(int client, const TaskRequest& request, double tasks);
+  TaskRequest* nextRequest(int client);
+  Member* firstBelow(int parent, Tree tree);
+  Member* drawBelow(int root, Tree tree, uint32_t treeSalt);
+  Member* firstAt(int node, Tree tree);
+
+  EngineTables& tables_;
+  const EngineOptions& options_;
+  const Slots& slots_;
+  std::vector<Member> members_;
+  std::unordered_map<int, size_t> memberOf_;
+  std::unordered_map<int, Quota> quotas_;
+  std::unordered_map<int, Skipped> skipped_;
+  Shuffles shuffles_;
+  std::vector<double> surplus_;
+  std::vector<double> amounts_;
+  double freeSlots_ = 0;
+  uint32_t salt_ = 0;
+};
+
+}  // namespace mete

@@ -1,0 +1,225 @@
+/**
+ * Progressive filling: shares a number of slots among competing clients in the order of the sorters, within quota and
+ * regardless of agents. The result is the `allowance` of each request. Twin of native/core/filling.
+ *
+ * The work grows with the logarithm of the tasks. A round books large steps until one does not fit. A client was the
+ * first in the order when it took its last step, so only that step can exceed its fair share. The next round takes the
+ * last steps back, and goes on with smaller ones. The final round books single tasks.
+ */
+import { drawSalt } from '../../base/mix32.js';
+import { type EngineRequest, needOf } from './demand.js';
+import type { EngineOptions } from './engine.js';
+import { NodeState } from './opcodes.js';
+import { Shuffles } from './shuffle.js';
+import type { Slots } from './slots.js';
+import type { EngineTables } from './tables.js';
+
+/** The steps of a round are so many times smaller than those of the round before. */
+const SCALING = 4;
+/** Small steps do not correct the large ones of a random sorter, so its first round has at least so many. */
+const RANDOM_STEPS = 256;
+/** Bounds a round. Ending it early only leaves more tasks to be divided agent by agent. */
+const MAX_STEPS_PER_CLIENT = 1024;
+
+/** The quota of a top-level role. */
+interface Quota {
+  readonly left: Float64Array;
+  /** 1 for the kinds that come from the role's guarantee. The others come from the surplus. */
+  readonly isGuaranteed: Uint8Array;
+  /** Whether it has cut a step of this round. */
+  isReached: boolean;
+}
+
+interface Member {
+  readonly client: number;
+  readonly quota: Quota;
+  /** Its last step of this round. */
+  lastRequest: EngineRequest | null;
+  lastTasks: number;
+}
+
+/** The first children of a sorter node, which lead to no further step in this round. */
+interface Skipped {
+  readonly count: number;
+  readonly last: number;
+}
+
+type Tree = 'roles' | 'frameworks';
+
+export class Filling {
+  private readonly members = new Map<number, Member>();
+  private readonly quotas = new Map<number, Quota>();
+  private readonly skipped = new Map<number, Skipped>();
+  private readonly shuffles = new Shuffles();
+  private readonly surplus: Float64Array;
+  private readonly amounts: Float64Array;
+  private freeSlots = 0;
+  private salt = 0;
+
+  constructor(
+    private readonly tables: EngineTables,
+    private readonly options: EngineOptions,
+    private readonly slots: Slots,
+  ) {
+    this.surplus = new Float64Array(options.kinds);
+    this.amounts = new Float64Array(options.kinds);
+  }
+
+  /** Sets the allowances, and returns the slots that they take. REQUIRES: the allowances are 0. */
+  run(competitors: readonly number[], freeSlots: number, stage: number, salt: number): number {
+    this.begin(competitors, stage);
+    this.freeSlots = freeSlots;
+    this.salt = salt;
+
+    const isRandom = this.options.randomRoles || this.options.randomFrameworks;
+    const steps = Math.max(competitors.length, isRandom ? RANDOM_STEPS : 1);
+    for (let step = Math.floor(freeSlots / steps); step > 1; step = Math.floor(step / SCALING)) {
+      this.bookRound(step);
+      this.takeBackLastSteps();
+    }
+    this.bookRound(1);
+
+    for (const client of this.members.keys()) {
+      for (const request of this.tables.demands.of(client)) this.addToSorters(client, request, -request.allowance);
+    }
+    return freeSlots - this.freeSlots;
+  }
+
+  private begin(competitors: readonly number[], stage: number): void {
+    const { ledger, roles } = this.tables;
+    for (let k = 0; k < roles.kinds; k++) this.surplus[k] = ledger.requiredAny ? ledger.surplus(k) : Infinity;
+
+    this.members.clear();
+    this.quotas.clear();
+    for (const client of competitors) {
+      const role = roles.clientRole[client]!;
+      if (roles.roleNode[role]! < 0 || (stage === 1 && !roles.isUnmet(role))) continue;
+
+      const top = roles.topRole[role]!;
+      if (!this.quotas.has(top)) this.quotas.set(top, this.readQuota(top, stage));
+      this.members.set(client, { client, quota: this.quotas.get(top)!, lastRequest: null, lastTasks: 0 });
+    }
+  }
+
+  private readQuota(topRole: number, stage: number): Quota {
+    const { consumed, guarantees, kinds, limits } = this.tables.roles;
+    const quota = { left: new Float64Array(kinds), isGuaranteed: new Uint8Array(kinds), isReached: false };
+    for (let k = 0, i = topRole * kinds; k < kinds; k++, i++) {
+      const isGuaranteed = stage === 1 && guarantees[i]! > consumed[i]!;
+      quota.isGuaranteed[k] = Number(isGuaranteed);
+      quota.left[k] = Math.max(0, (isGuaranteed ? guarantees[i]! : limits[i]!) - consumed[i]!);
+    }
+    return quota;
+  }
+
+  private bookRound(step: number): void {
+    this.skipped.clear();
+    for (let n = MAX_STEPS_PER_CLIENT * this.members.size; n > 0; n--) {
+      this.salt = (this.salt + 1) | 0;
+      const member = this.options.randomRoles ? this.drawBelow(0, 'roles', 0) : this.firstBelow(0, 'roles');
+      if (member === null || !this.takesStep(member, step)) return;
+    }
+  }
+
+  /** Books the tasks of `step` slots, at least one, as far as quota allows; false if the cluster is too full. */
+  private takesStep(member: Member, step: number): boolean {
+    const { quota } = member;
+    const request = this.nextRequest(member.client)!;
+    const perTask = this.slots.perTask(request);
+    let tasks = Math.min(request.wanted - request.allowance, Math.max(1, Math.floor(step / perTask)));
+    let room = this.freeSlots / perTask;
+
+    for (const { kind, amount } of request.entries) {
+      if (this.tables.forest.totals[kind]! <= 0) continue;
+      if (quota.isGuaranteed[kind] === 0) room = Math.min(room, this.surplus[kind]! / amount);
+      if (tasks * amount <= quota.left[kind]!) continue;
+
+      tasks = Math.floor(quota.left[kind]! / amount);
+      quota.isReached = true;
+    }
+    if (tasks > room) return false;
+
+    if (tasks > 0) {
+      this.book(member, request, tasks);
+      member.lastRequest = request;
+      member.lastTasks = tasks;
+    }
+    return true;
+  }
+
+  private takeBackLastSteps(): void {
+    for (const member of this.members.values()) {
+      if (member.lastRequest !== null) this.book(member, member.lastRequest, -member.lastTasks);
+      member.lastRequest = null;
+      member.quota.isReached = false;
+    }
+  }
+
+  private book({ client, quota }: Member, request: EngineRequest, tasks: number): void {
+    request.allowance += tasks;
+    this.freeSlots -= tasks * this.slots.perTask(request);
+    for (const { kind, amount } of request.entries) {
+      quota.left[kind]! -= tasks * amount;
+      if (quota.isGuaranteed[kind] === 0) this.surplus[kind]! -= tasks * amount;
+    }
+    this.addToSorters(client, request, tasks);
+  }
+
+  private addToSorters(client: number, request: EngineRequest, tasks: number): void {
+    const { forest, roles } = this.tables;
+    const { amounts } = this;
+    for (let k = 0; k < roles.kinds; k++) amounts[k] = forest.totals[k]! > 0 ? tasks * needOf(request, k) : 0;
+
+    forest.allocate(roles.clientNode[client]!, amounts, 0, tasks);
+    forest.allocate(roles.roleNode[roles.clientRole[client]!]!, amounts, 0, tasks);
+  }
+
+  private nextRequest(client: number): EngineRequest | undefined {
+    return this.tables.demands.of(client).find(({ wanted, allowance }) => wanted > allowance);
+  }
+
+  /** The first member below a sorter node that can take a step. */
+  private firstBelow(parent: number, tree: Tree): Member | null {
+    const { forest, ready } = this.tables;
+    const children = forest.children(parent);
+    const count = forest.childCount(parent);
+
+    // A step moves one child. If the last skipped child has kept its place, so have those before it.
+    const skipped = this.skipped.get(parent);
+    const from = skipped !== undefined && children[skipped.count - 1] === skipped.last ? skipped.count : 0;
+
+    for (let i = ready.next(parent, children, from); i < count; i = ready.next(parent, children, i + 1)) {
+      const member = this.firstAt(children[i]!, tree);
+      if (member === null) continue;
+
+      if (i > from) this.skipped.set(parent, { count: i, last: children[i - 1]! });
+      return member;
+    }
+    return null;
+  }
+
+  private drawBelow(root: number, tree: Tree, treeSalt: number): Member | null {
+    const shuffle = this.shuffles.start(this.tables.forest, root, drawSalt(this.salt, 0, treeSalt));
+    for (let node = shuffle.next(); node >= 0; node = shuffle.next()) {
+      const member = this.tables.ready.maySkip(node) ? null : this.firstAt(node, tree);
+      if (member !== null) return member;
+    }
+    return null;
+  }
+
+  private firstAt(node: number, tree: Tree): Member | null {
+    const { forest, roles } = this.tables;
+    if (tree === 'frameworks') {
+      const member = this.members.get(roles.clientAt(node));
+      if (member === undefined) return null;
+      return member.quota.isReached || this.nextRequest(member.client) === undefined ? null : member;
+    }
+    if (forest.state[node] === NodeState.INTERNAL) return this.firstBelow(node, tree);
+
+    const role = roles.roleAt(node);
+    const root = role < 0 ? -1 : roles.frameworkRoot[role]!;
+    if (!forest.isRoot(root)) return null;
+    if (this.options.randomFrameworks) return this.drawBelow(root, 'frameworks', roles.treeSalt[role]!);
+    return this.firstBelow(root, 'frameworks');
+  }
+}
