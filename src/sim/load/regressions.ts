@@ -5,6 +5,7 @@ import { estimate } from '../report/estimate.js';
 import type { Change, Comparison, Side } from '../report/regression.js';
 import { trimmedCount } from '../report/t-test.js';
 import { comparedRows } from './comparison.js';
+import { effectiveParameters } from './effective-parameters.js';
 import { FIGURE_NAMES } from './figures.js';
 import { faultOf } from './load-report.js';
 import { heldRate } from './ramp.js';
@@ -42,11 +43,24 @@ function workOf({
   return { ...work, ...trace, files, tasks: parameters.durationMs === 0 ? counts.submitted : undefined };
 }
 
+function differentKeys(a: Record<string, unknown>, b: Record<string, unknown>): string[] {
+  return Object.keys({ ...a, ...b }).filter((name) => !isDeepStrictEqual(a[name], b[name]));
+}
+
+/** A flag that is given with its default value makes no difference. */
+function otherSettings(a: LoadResult, b: LoadResult): string[] {
+  const withDefaults = (result: LoadResult): Record<string, unknown> => ({
+    ...workOf(result),
+    ...effectiveParameters(result.setup),
+  });
+  const effective = differentKeys(withDefaults(a), withDefaults(b));
+  return differentKeys(workOf(a), workOf(b)).filter((name) => effective.includes(name));
+}
+
 /** The runs of a side may have several seeds, if each side has the same ones. */
 function otherWork(sides: readonly Tests[]): string[] {
   const baseline = sides[0]!;
   const first = baseline.runs[0]!;
-  const expected = workOf(first.result);
   const seedsOf = ({ runs }: Tests): Set<number> => new Set(runs.map(({ result }) => result.setup.seed));
 
   const faults: string[] = [];
@@ -55,10 +69,7 @@ function otherWork(sides: readonly Tests[]): string[] {
       faults.push(`${side.name} differs from ${baseline.name} in seed`);
 
     for (const { file, result } of side.runs) {
-      const work = workOf(result);
-      const names = Object.keys({ ...expected, ...work }).filter(
-        (name) => !isDeepStrictEqual(work[name], expected[name]),
-      );
+      const names = otherSettings(first.result, result);
       if (names.length > 0) faults.push(`${file} differs from ${first.file} in ${names.join(', ')}`);
     }
   }

@@ -63,7 +63,7 @@ export interface Scenario {
   /** The named workload that is played; absent: tasks are generated from the parameters. */
   readonly preset?: keyof typeof PRESETS;
   readonly parameters: ScenarioParameters;
-  /** Variants that `--size` selects: their named workloads, and the parameters that differ. */
+  /** Variants that `--size` selects: their named workloads, and the parameters that differ. The first is the default. */
   readonly sizes?: Readonly<Record<string, { readonly preset: string } & Partial<ScenarioParameters>>>;
   /** The scenario submits jobs; absent: it has frameworks. */
   readonly jobs?: JobCase;

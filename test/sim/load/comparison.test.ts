@@ -5,6 +5,7 @@ import { comparisonText, resultText } from '../../../src/clients/cli/load/output
 import { reportGate } from '../../../src/clients/cli/regression-gate.js';
 import type { Row } from '../../../src/sim/load/figures.js';
 import { noCounts } from '../../../src/sim/load/measures.js';
+import { PROFILES } from '../../../src/sim/load/profiles.js';
 import { compareWithFirst } from '../../../src/sim/load/regressions.js';
 import { type LoadResult, resultOf, type Step } from '../../../src/sim/load/result.js';
 import { findScenario } from '../../../src/sim/load/scenarios.js';
@@ -156,6 +157,16 @@ test('a threshold judges the figures of whole runs, so calm seconds do not excus
   const held = (rate: number) => [0.99, 1, 1.01].map((noise) => ramp(false, step(noise * rate, {})));
   assert.equal(gate(held(700), held(1000)), '1 FAILED: b: heldRate is 30% worse');
   assert.match(gate(held(2000), held(1000)), /^0 passed/);
+});
+
+test('a flag with its default value does not change the workload', () => {
+  const { jobTasks, lengthMs, need } = PROFILES['batch'];
+  const ofProfile = { jobTasks, taskLengthMs: lengthMs, taskCpus: need.cpus, taskMem: need.mem };
+  const others = { racks: 10, demand: false, acknowledgeStarts: true, gangs: 0, priorities: 1, taskLabels: 0 };
+  assert.match(gate(withParameters({ ...ofProfile, ...others })), /^0 passed/);
+
+  const mix = 'batch:1,service:1';
+  assert.match(gate(withParameters({ mix, taskLengthMs: lengthMs }), withParameters({ mix })), /^1 .*in taskLengthMs/);
 });
 
 test('tests of different workloads do not pass, but the master may differ', () => {

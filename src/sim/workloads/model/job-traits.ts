@@ -33,9 +33,16 @@ export function gangRoomOf(groups: readonly AgentGroup[]): GangRoom {
   };
 }
 
+export function effectiveTraits(
+  traits: JobTraits,
+): JobTraits & { readonly gangs: number; readonly priorities: number } {
+  const { near, gangs = near === undefined ? 0 : 1, priorities = 1 } = traits;
+  return { near, gangs, priorities };
+}
+
 /** Frameworks then state their demand, because the master learns gangs and priorities from it. */
 export function withJobTraits(workload: Workload, traits: JobTraits, seed: number): Workload {
-  const { near, gangs = near === undefined ? 0 : 1, priorities = 1 } = traits;
+  const { near, gangs, priorities } = effectiveTraits(traits);
   if (gangs === 0 && priorities === 1) return workload;
   const roomOf = gangRoomOf(workload.agents);
   function* batches(): Generator<TaskBatch> {
