@@ -49,7 +49,9 @@ test('a failing key ends a simulation but not a master, whose journal names the 
   assert.equal(await ground.succeed(['run', '--master', address, '--count', '2', '--', 'echo', 'a']), 'a\na\n');
 
   const compared = await ground.run(['sim', '--from', address, '--role-sorter', 'hdrf']);
-  assert.match(compared.stderr, /the master has the sorter .*bad\.mjs \(sha256 \w{12}\), and this is not its code/);
+  assert.match(compared.stderr, /the master has the sorter .*bad\.mjs \(sha256 \w{12}\), but the baseline uses hdrf/);
+  assert.match(compared.stdout, /master: framework_sorter=drf[^]*Instead of the master's role sorter: hdrf/);
+  assert.equal(compared.code, 0);
 
   master.child.kill();
   const { code, stderr } = await master.ended;

@@ -146,6 +146,7 @@ test('the baseline of what-if has the sorters of the master', async () => {
   assert.deepEqual(await choose({ name: 'hdrf' }, 'random'), {
     baseline: { roleSorter: 'hdrf', frameworkSorter: 'drf' },
     changed: { roleSorter: 'random' },
+    substituted: [],
     warnings: [],
   });
 
@@ -154,7 +155,12 @@ test('the baseline of what-if has the sorters of the master', async () => {
   assert.deepEqual((await choose(own, `${copy},drf`)).changed, { roleSorter: 'drf' });
   assert.match((await choose({ name: own.name }, copy)).warnings[0], /hash is unknown/);
   await assert.rejects(choose(own, undefined), /add --role-sorter with a copy/);
-  await assert.rejects(choose(own, file('other.mjs', 'export default () => 2;')), /this is not its code/);
+
+  for (const other of ['drf', file('other.mjs', 'export default () => 2;')]) {
+    const { substituted, warnings } = await choose(own, other);
+    assert.deepEqual(substituted, ['roleSorter']);
+    assert.match(warnings[0], /sorter\.mjs .*but the baseline uses/);
+  }
 });
 
 test('a load test counts the failures of a sorter since its start, also across a restart of the master', async () => {

@@ -58,6 +58,13 @@ export function importSettings(
   return { settings, sorters, allocator: allocatorOptions(config), master };
 }
 
+/** Leaves out the sorters that a simulation has replaced. */
+export function withoutSorters(imported: ImportedSettings, options: readonly SorterOption[]): ImportedSettings {
+  const names = options.map((option) => publicName(option, MASTER_SETTINGS[option]));
+  const kept = Object.entries(imported.settings).filter(([name]) => !names.includes(name));
+  return { ...imported, settings: Object.fromEntries(kept) };
+}
+
 /** The sorters, and settings that differ from their defaults. */
 export function describeImportedSettings({ settings }: ImportedSettings): string {
   const values = IMPORTED.flatMap((name) => {

@@ -19,18 +19,34 @@ import {
 export interface WhatIfSorters {
   readonly baseline: Sorters;
   readonly changed: Sorters;
+  /** The sorters of the baseline that are not those of the master. */
+  readonly substituted: SorterOption[];
   readonly warnings: string[];
 }
 
-/** A response must not choose code that runs here, so the user gives a copy of the master's module. */
-async function loadCopy(option: SorterOption, own: SorterIdentity, path: string | undefined): Promise<Sorters> {
-  const loaded = await loadSorters({ [option]: path });
-  const copy = loaded[option];
-  if (isCustomSorter(copy) && (own.sha256 === undefined || own.sha256 === copy.sha256)) return loaded;
-
+/** A response must not choose code that runs here, so the user gives a copy of the master's module, or a substitute. */
+async function loadBaseline(
+  found: WhatIfSorters,
+  option: SorterOption,
+  own: SorterIdentity,
+  text?: string,
+): Promise<void> {
   const flag = SORTER_FLAGS[option];
-  const reason = `the master has the sorter ${sorterText(own)}${copy === undefined ? '' : ', and this is not its code'}`;
-  throw invalid(flag, path, reason, `add ${flag} with a copy of that module, or ${flag} COPY,OTHER to compare`);
+  const ofMaster = `the master has the sorter ${sorterText(own)}`;
+  if (text === undefined) {
+    throw invalid(flag, text, ofMaster, `add ${flag} with a copy of that module, or ${flag} COPY,OTHER to compare`);
+  }
+
+  Object.assign(found.baseline, await loadSorters({ [option]: text }));
+  const sorter = found.baseline[option];
+  if (isCustomSorter(sorter) && own.sha256 === undefined) {
+    found.warnings.push(`${text} counts as a copy of ${own.name}, whose hash is unknown`);
+  } else if (!isCustomSorter(sorter) || sorter.sha256 !== own.sha256) {
+    found.substituted.push(option);
+    found.warnings.push(
+      `${ofMaster}, but the baseline uses ${text}, which differs; ${flag} COPY,${text} compares them`,
+    );
+  }
 }
 
 /** Throws MeteError INVALID_ARGUMENT. */
@@ -38,16 +54,13 @@ export async function whatIfSorters(
   ofMaster: Readonly<Record<SorterOption, SorterIdentity>>,
   flags: SorterTexts,
 ): Promise<WhatIfSorters> {
-  const found: WhatIfSorters = { baseline: {}, changed: {}, warnings: [] };
+  const found: WhatIfSorters = { baseline: {}, changed: {}, substituted: [], warnings: [] };
 
   for (const option of SORTER_OPTIONS) {
     const own = sorterIdentity(ofMaster[option]);
     const given = flags[option]?.split(',').map((text) => text.trim()) ?? [];
     if (isSorterModule(own.name)) {
-      const path = given.shift();
-      Object.assign(found.baseline, await loadCopy(option, own, path));
-      if (own.sha256 === undefined)
-        found.warnings.push(`${path} counts as a copy of ${own.name}, whose hash is unknown`);
+      await loadBaseline(found, option, own, given.shift());
     } else {
       Object.assign(found.baseline, await loadSorters({ [option]: own.name }));
     }

@@ -37,10 +37,15 @@ import { checkResultFiles, ONLY_FILES, STANDARD_OUTPUT, writeResult } from '../r
 import { agentGroups, checkWeights, policyNamed, quotasOf, notesOnQuotas, weightsOf } from './flags.js';
 import { ExitCode, type CommandContext } from '../context.js';
 import { type TerminalSize, wrapWords } from '../table.js';
-import { type ImportedSettings, importSettings, describeImportedSettings } from './imported-settings.js';
+import {
+  type ImportedSettings,
+  importSettings,
+  describeImportedSettings,
+  withoutSorters,
+} from './imported-settings.js';
 import { preemptionOfFlags } from './preemption-flags.js';
 import { describePreempted } from './preemption.js';
-import { whatIfSorters } from './what-if-sorters.js';
+import { whatIfSorters, type WhatIfSorters } from './what-if-sorters.js';
 import { whatIfTable } from './what-if-table.js';
 
 export interface WhatIfFlags extends Omit<ClientFlags, 'master' | 'context'> {
@@ -157,18 +162,20 @@ export async function whatIf(flags: WhatIfFlags, context: CommandContext): Promi
   };
   const after = isChanged ? outlook('changed', changed) : null;
   live.close();
-  const taken = { settings: own.settings, ...awayOf(snapshot) };
+  const imported = withoutSorters(own, sorters.substituted);
+  const taken = { settings: imported.settings, ...awayOf(snapshot) };
   const notes = notesOnQuotas(
     wanted.quotas.map(({ role }) => role),
     roles,
   );
   const { terminal } = context;
-  const texts = [describeTaken(own, taken, changed), ...notes];
+  const texts = [describeTaken(imported, taken, changed), ...describeSubstitutes(sorters), ...notes];
   if (preemption !== undefined) texts.unshift(describePreempted(preempted));
   const printed = [whatIfTable(before, after, flags.after, terminal), ...texts.map((text) => wrapped(text, terminal))];
   const ofPolicy = wanted.policy === undefined ? {} : POLICIES[wanted.policy].allocator;
   const used = {
     asItIs: identitiesOf(sorters.baseline),
+    substituted: sorters.substituted,
     changed: after && identitiesOf({ ...sorters.baseline, ...ofPolicy, ...sorters.changed }),
   };
   const result = {
@@ -211,7 +218,8 @@ function awayOf({ state: { getAgents, getFrameworks } }: ClusterSnapshot): Away 
 function describeTaken(own: ImportedSettings, away: Away, { policy, sorters = {} }: Changes): string {
   const settings = describeImportedSettings(own);
   const { agentsNotOffered, frameworksAway } = away;
-  const parts = [settings === '' ? 'no settings, because access to its flags is denied' : settings];
+  const isDenied = Object.keys(own.settings).length === 0;
+  const parts = [isDenied ? 'no settings, because access to its flags is denied' : settings || 'default settings'];
   if (agentsNotOffered > 0) parts.push(counted(agentsNotOffered, 'inactive agent'));
   if (frameworksAway > 0) parts.push(counted(frameworksAway, 'inactive framework'));
 
@@ -221,6 +229,12 @@ function describeTaken(own: ImportedSettings, away: Away, { policy, sorters = {}
   }
   const instead = changes.length === 0 ? '' : `\nChanged: ${changes.join(', ')}`;
   return `Imported from the master: ${parts.join('; ')}${instead}`;
+}
+
+function describeSubstitutes({ baseline, substituted }: WhatIfSorters): string[] {
+  return substituted.map(
+    (option) => `Instead of the master's ${SORTER_TITLES[option]}: ${sorterText(sorterIdentity(baseline[option]))}`,
+  );
 }
 
 function json(result: unknown): string {
