@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import type { Plugin } from 'esbuild';
 import type { SortKey } from '../../allocator/engine/engine.js';
 import type { CustomSorter } from '../../allocator/roles/custom-sorter.js';
 import { errorMessage, invalid, MeteError } from '../../base/errors.js';
@@ -16,6 +17,30 @@ const TYPESCRIPT = /\.[cm]?tsx?$/;
 /** Node's errors for imports that only a bundler resolves, such as those without an extension. */
 const UNRESOLVED = /^ERR_(?:MODULE_NOT_FOUND|UNSUPPORTED_DIR_IMPORT|REQUIRE_ESM|IMPORT_\w+_MISSING)$/;
 
+/** A call of the result of `createRequire` with a relative path. */
+const REQUIRE_CALL = /(?:require|import\.meta\.url\))\(\s*(['"]\.[^'"\n]*['"])\s*\)/gi;
+
+/** By itself, esbuild lists nothing if an optional file is absent, and does not follow `createRequire`. */
+const ALL_IMPORTS: Plugin = {
+  name: 'all imports',
+  setup(build) {
+    build.onResolve({ filter: /^[./]/ }, async ({ path, kind, resolveDir, pluginData }) => {
+      if (pluginData === ALL_IMPORTS) return undefined;
+
+      const { errors } = await build.resolve(path, { kind, resolveDir, pluginData: ALL_IMPORTS });
+      return errors.length > 0 ? { external: true } : undefined;
+    });
+
+    build.onLoad({ filter: /\.[cm]?[jt]s$/ }, ({ path }) => {
+      const code = readFileSync(path, 'utf8');
+      if (!code.includes('createRequire')) return undefined;
+
+      const imports = [...code.matchAll(REQUIRE_CALL)].map(([, literal]) => `;import(${literal!});`);
+      return { contents: [code, ...imports].join('\n'), loader: 'default' };
+    });
+  },
+};
+
 /** The module and the files that it imports, without packages. */
 async function sourcesOf(path: string): Promise<string[]> {
   try {
@@ -27,6 +52,7 @@ async function sourcesOf(path: string): Promise<string[]> {
       loader: { '.node': 'empty' },
       platform: 'node',
       format: 'esm',
+      plugins: [ALL_IMPORTS],
       write: false,
       metafile: true,
       logLevel: 'silent',

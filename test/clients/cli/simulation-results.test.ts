@@ -73,6 +73,22 @@ test('the hash of a sorter covers its imports, and not its folder', async () => 
   assert.equal(edited.key({}, {}, 1), 2);
 });
 
+test('the hash covers files beside an absent one, and those of createRequire', async () => {
+  const modules = {
+    'optional.cjs': "if (process.env.NEVER_SET) require('./absent'); module.exports = require('./key.cjs');",
+    'created.mjs': `import { createRequire } from 'node:module';
+      const require = createRequire(import.meta.url);
+      export default require('./key.cjs');`,
+  };
+  for (const [name, text] of Object.entries(modules)) {
+    const hashWith = async (value) => {
+      file(`required-${value}/key.cjs`, `module.exports = () => ${value};`);
+      return (await load(file(`required-${value}/${name}`, text))).sha256;
+    };
+    assert.notEqual(await hashWith(1), await hashWith(2), name);
+  }
+});
+
 test('two sorters with one file name get different labels, and the unfair one a low index', async () => {
   const paths = [
     file('a/mine.mjs', 'export default (u) => u.cpus;'),
