@@ -19,7 +19,7 @@ function gate(later, threshold: number | null = 0.2, baseline = timed(9, 10, 11)
 test('the noise is that between records, not that within one', () => {
   const baseline = [timed(9.5), timed(10), timed(10.5)];
   const slower = [timed(14.25), timed(15), timed(15.75)];
-  assert.equal(gate(slower, 0.2, baseline), '1 FAILED: toy, native: 2 things: count is 50% worse');
+  assert.equal(gate(slower, 0.2, baseline), '1 FAILED: toy, native: 2 things: count is 50% worse on average');
   assert.match(gate(slower, 0.6, baseline), /^0 passed/);
   assert.match(gate(slower, null, baseline), /^0/);
 

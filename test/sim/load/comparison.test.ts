@@ -151,11 +151,11 @@ test('a threshold judges the figures of whole runs, so calm seconds do not excus
   assert.match(gate({ ...usual, isCut: true }), /^1 .*interrupted/);
 
   const runs = (factor: number) => [9.5, 10, 10.5].map((ms) => withP99(factor * ms));
-  assert.equal(gate(runs(1.5), runs(1)), '1 FAILED: b: taskLatencyMs.p99 is 50% worse');
+  assert.equal(gate(runs(1.5), runs(1)), '1 FAILED: b: taskLatencyMs.p99 is 50% worse on average');
   assert.match(comparisonText(sidesOf(runs(1), runs(1.5))), /b \(median of 3\)\n[^]*p99 +10 ms +15 ms/);
 
   const held = (rate: number) => [0.99, 1, 1.01].map((noise) => ramp(false, step(noise * rate, {})));
-  assert.equal(gate(held(700), held(1000)), '1 FAILED: b: heldRate is 30% worse');
+  assert.equal(gate(held(700), held(1000)), '1 FAILED: b: heldRate is 30% worse on average');
   assert.match(gate(held(2000), held(1000)), /^0 passed/);
 });
 
