@@ -192,6 +192,12 @@ for (const { name, factory } of ENGINES) {
     check(guaranteed, [5000, 2500, 2000]);
   });
 
+  test(`tasks that fit badly together get agents of their own (${name})`, () => {
+    const agents = times(20, () => 'cpus:16;mem:65536');
+    const tasks = cluster(agents, { role: 'a', task: { cpus: 5 } }, { role: 'b', task: { cpus: 8 } }).tasks();
+    assert.ok(areClose(tasks, [30, 20]), tasks.join());
+  });
+
   test(`complementary tasks share every agent, since whole agents would hold fewer (${name})`, () => {
     assert.deepEqual(cluster(Array<string>(100).fill(SMALL), A, B).tasks(), [300, 200]);
   });
