@@ -19,6 +19,17 @@ test('the module of the manual gives the shares that it shows', async (t) => {
   assert.match(stderr, /runs in the TypeScript engine/);
 });
 
+test('what a sorter logs stays out of a result on standard output', async (t) => {
+  const ground = await openGround();
+  t.after(() => ground.close());
+  writeFileSync(join(ground.directory, 'noisy.mjs'), 'console.log("loaded"); export default (used) => used.cpus;');
+
+  const line = 'sim synthetic --tasks 20 --agents 2 --role-sorter noisy.mjs --json -';
+  const { stdout, stderr } = await ground.run(line.split(' '));
+  assert.doesNotThrow(() => JSON.parse(stdout), stderr);
+  assert.match(stderr, /^loaded$/m);
+});
+
 test('a failing key ends a simulation but not a master, whose journal names the module', async (t) => {
   const ground = await openGround();
   t.after(() => ground.close());

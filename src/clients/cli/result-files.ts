@@ -1,4 +1,5 @@
 /** The result files of benchmarks, load tests and simulations. The name `-` means standard output. */
+import { Console } from 'node:console';
 import { invalid } from '../../base/errors.js';
 import { checkOutputs, writeOutput } from '../../platform/storage/output-file.js';
 import type { CommandContext } from './context.js';
@@ -28,6 +29,11 @@ export function usesStandardOutput(files: ResultFiles): boolean {
 /** If a result takes standard output, the tables for people go to standard error. */
 export function contextBeside(files: ResultFiles, context: CommandContext): CommandContext {
   return usesStandardOutput(files) ? { ...context, out: (text) => context.writeErr(`${text}\n`) } : context;
+}
+
+/** Keeps what a user's sorter logs out of a result on standard output. Call it before the sorter is loaded. */
+export function divertConsole(files: ResultFiles): void {
+  if (usesStandardOutput(files)) globalThis.console = new Console(process.stderr);
 }
 
 /** Throws MeteError. */

@@ -33,7 +33,7 @@ import { engineOfFlags } from '../engine-flags.js';
 import { createSyncLiveDisplay } from '../live-display.js';
 import type { MasterClient } from '../master-client.js';
 import { operatorCall } from '../operator-call.js';
-import { checkResultFiles, ONLY_FILES, STANDARD_OUTPUT, writeResult } from '../result-files.js';
+import { checkResultFiles, divertConsole, ONLY_FILES, STANDARD_OUTPUT, writeResult } from '../result-files.js';
 import { agentGroups, checkWeights, policyNamed, quotasOf, notesOnQuotas, weightsOf } from './flags.js';
 import { ExitCode, type CommandContext } from '../context.js';
 import { type TerminalSize, wrapWords } from '../table.js';
@@ -120,6 +120,7 @@ export async function whatIf(flags: WhatIfFlags, context: CommandContext): Promi
   const wanted = changesOf(flags);
   const file = flags.json === true ? STANDARD_OUTPUT : flags.json;
   checkResultFiles({ json: file });
+  divertConsole({ json: file });
   const access = { ...flags, ...(flags.from === undefined ? {} : { master: flags.from }) };
   const preemption = preemptionOfFlags(flags);
   const client = clientOf(access, context, '--from');

@@ -9,7 +9,7 @@ import { loadSorters, sorterCombinations } from '../../../daemon/settings/sorter
 import { duration, integer, number, oneOf, TEXT } from '../../../platform/settings/value-types.js';
 import { collect, configOf, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
-import { contextBeside } from '../result-files.js';
+import { contextBeside, divertConsole } from '../result-files.js';
 import { type AddFlag, flagsOf, withTraceFiles } from '../trace-flags.js';
 import type { SimulationFlags, ResultFlags } from './flags.js';
 import { withoutPreemptionFlags, withPreemptionFlags } from './preemption-flags.js';
@@ -24,6 +24,7 @@ const HALF_LIFE = duration({ min: MIN_HALF_LIFE_MS, max: MAX_HALF_LIFE_MS });
 
 /** Simulations are synchronous, so modules are imported before them. */
 async function loadSorterFlags(command: Command): Promise<void> {
+  divertConsole(command.opts());
   const combinations = sorterCombinations(command.opts());
   command.setOptionValue('sorters', await Promise.all(combinations.map((texts) => loadSorters(texts))));
 }
