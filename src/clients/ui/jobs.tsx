@@ -44,6 +44,20 @@ function State({ of: state }: { readonly of: string }): JSX.Element {
   return <Status tone={TONES[state] ?? 'odd'}>{state.toLowerCase()}</Status>;
 }
 
+const NAMED_SERVICES = 5;
+
+function DownNotice({ jobs }: { readonly jobs: readonly JobSummary[] }): JSX.Element | null {
+  const names = jobs.filter(({ down }) => down === true).map(({ name }) => name);
+  if (names.length === 0) return null;
+
+  const more = names.length > NAMED_SERVICES ? ` and ${count(names.length - NAMED_SERVICES)} more` : '';
+  return (
+    <p class="notice alarm" role="alert">
+      Down, with no healthy instance: {names.slice(0, NAMED_SERVICES).join(', ') + more}
+    </p>
+  );
+}
+
 /** `3 of 5 running`, or `40 of 100 succeeded, 2 failed`. */
 function progressOf({ state, service, count: wanted, running, healthy, succeeded, failed }: JobSummary): string {
   if (state === 'SCHEDULED') return `${count(wanted)} in each run`;
@@ -105,6 +119,7 @@ export function JobsPage(): JSX.Element {
   const { data, error } = usePoll<{ jobs: readonly JobSummary[]; total?: number }>(`jobs?${query}`, requestJson);
   return (
     <Page title="Jobs" hasHeading={false}>
+      <DownNotice jobs={data?.jobs ?? []} />
       <div class="glance">
         <ResourceBars of={Object.entries(overview.resources).filter(([, { total }]) => total > 0)} />
       </div>
@@ -259,6 +274,7 @@ function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
   const waitsForOffers = framework !== null && instances.some((instance) => instance.state === 'WAITING');
   return (
     <>
+      <DownNotice jobs={[job]} />
       <FactList
         of={[
           { name: 'State', value: <State of={screenState(job)} /> },
