@@ -18,6 +18,7 @@ import { toAgent, warn } from '../send.js';
 import type { Agent, Framework, MasterState, Task } from '../state.js';
 import { newTask } from '../tasks/tasks.js';
 import { validateCompletedTasks } from '../validation/agents.js';
+import { volumesOn } from './record.js';
 import { placementOf, takeOverPast } from './reported-tasks.js';
 
 /** While some agents have yet to reregister, the requests begin this long after the latest reregistration. */
@@ -36,8 +37,11 @@ function setTimer(state: MasterState, afterMs: number, effects: MasterEffect[]):
 }
 
 /** Jobs look for signs that the registry was rolled back. Only its own agent knows what has last used a volume. */
-function isUrgent({ reports, agents, identities }: MasterState, id: AgentId): boolean {
-  return reports.ofJobs !== null && (agents.size <= FIRST_AGENTS || (identities.get(id)?.volumes.length ?? 0) > 0);
+function isUrgent(state: MasterState, id: AgentId): boolean {
+  const { agents, frameworks } = state;
+  if (volumesOn(state, id).length > 0) return true;
+
+  return agents.size <= FIRST_AGENTS && [...frameworks.values()].some(({ info }) => info.runsJobs === true);
 }
 
 /** Returns false if the agent cannot report. A disconnected one gets the request when it reconnects. */
