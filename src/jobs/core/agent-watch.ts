@@ -18,6 +18,8 @@ const MIN_ABSENCE_MS = 8000;
 export interface AgentFacts extends Pick<OfferMessage, 'hostname' | 'attributes'> {
   /** `inactive`: disconnected, deactivated or out of disk. `absent`: it has not reregistered since the failover. */
   readonly status: 'active' | 'inactive' | 'draining' | 'absent';
+  /** With `draining`: its drain is complete. */
+  readonly isDrained: boolean;
   readonly isConnected: boolean;
   /** It is registered, but disconnected or misses pings. */
   readonly isSilent: boolean;
@@ -61,6 +63,7 @@ function factsOf({ hostname, attributes = [] }: Agent['info'], known: Partial<Ag
     hostname,
     attributes,
     status: 'absent',
+    isDrained: false,
     isConnected: false,
     isSilent: false,
     isLost: false,
@@ -106,17 +109,26 @@ export function watchAgents(
     for (const agent of agents.values()) {
       const { id, link, checkpointed, hasDiskPressure } = agent;
       const status = draining.has(id) ? 'draining' : agent.active ? 'active' : 'inactive';
+      const isDrained = draining.get(id)?.info.state === 'DRAINED';
       const isSilent = isOutOfContact(agent);
       const last = seen.get(id);
       const hasSameStatus =
         last?.facts.status === status &&
+        last.facts.isDrained === isDrained &&
         last.facts.hasDiskPressure === hasDiskPressure &&
         last.facts.isSilent === isSilent;
       if (hasSameStatus && last.link === link && last.checkpointed === checkpointed) continue;
 
       isChanged = true;
       const volumes = checkpointed.lots.flatMap(({ descriptor }) => descriptor.disk?.persistence?.id ?? []);
-      const facts = factsOf(agent.info, { status, isConnected: link !== null, isSilent, hasDiskPressure, volumes });
+      const facts = factsOf(agent.info, {
+        status,
+        isDrained,
+        isConnected: link !== null,
+        isSilent,
+        hasDiskPressure,
+        volumes,
+      });
       seen.set(id, { link, checkpointed, facts });
       if (last?.link === link) continue;
 

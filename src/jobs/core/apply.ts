@@ -175,8 +175,7 @@ function planFor(state: ControllerState, call: Submission, { suspend, ...given }
     return conflict(`job ${name} exists; change it with mete apply, or end it with mete stop ${name}`);
   }
   const counted = job.stored.scaled === true && !hasCount ? { ...given, count: before.count ?? 1 } : given;
-  const keepsHold = call.type === 'APPLY_ALL' && before.hold === true && !isService(given);
-  const wanted = keepsHold ? { ...counted, hold: given.hold ?? true } : counted;
+  const wanted = keepsHold(call, before, given) ? { ...counted, hold: given.hold ?? true } : counted;
   const changed = changedFields(before, wanted);
   const isSame = changed.join() === 'user' && call.type === 'APPLY_ALL' && call.withoutUser?.includes(name) === true;
   const [spec, fields] = isSame ? [before, []] : [wanted, changed];
@@ -187,6 +186,15 @@ function planFor(state: ControllerState, call: Submission, { suspend, ...given }
   const runsAgain = call.type === 'APPLY' && !isLasting && isOver(job) && !isStopped;
   const step = runsAgain ? 'rerun' : stepFor(job, spec, fields, isLasting, isStopped);
   return typeof step === 'string' ? { step, spec, hasCount, isStopped } : step;
+}
+
+/** A file keeps a hold that it does not mention. Only another version ends the hold of a restored service. */
+function keepsHold(call: Submission, before: JobSpec, given: JobSpec): boolean {
+  const isFile = call.type === 'APPLY_ALL';
+  if (!isOutdated(before)) return isFile && before.hold === true && !isService(given);
+
+  const keepsUser = isFile && call.withoutUser?.includes(given.name) === true;
+  return changedFields(before, given).every((field) => LIVE_FIELDS.has(field) || (field === 'user' && keepsUser));
 }
 
 /** A new service or schedule adopts the tasks of a lost job. As ever, an unchanged file repeats no one-time job. */

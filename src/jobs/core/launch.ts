@@ -15,7 +15,7 @@ import { newTask, setPhase } from './instances.js';
 import { layoutOf } from './layout.js';
 import { isStranded } from './lost-agents.js';
 import type { Launch } from './placement.js';
-import { hasHealth, isBound } from './policies.js';
+import { hasHealth, isBound, isService } from './policies.js';
 import { withRange } from './ranges.js';
 import { addMark } from './restore/take-notes.js';
 import {
@@ -180,6 +180,8 @@ function beginLaunch(
     task.address = { hostname: offer.hostname, ports };
   }
   setPhase(state, instance, 'storing', task);
-  if (spec.requeue === false) addMark(state, job, { type: 'launched', taskId: task.id, agentId: task.agentId });
+
+  const isNoted = isService(spec) ? spec.volume !== undefined : spec.requeue === false;
+  if (isNoted) addMark(state, job, { type: 'launched', taskId: task.id, agentId: task.agentId });
   state.changedInstances.add(instance);
 }

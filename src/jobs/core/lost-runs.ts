@@ -5,8 +5,11 @@
 import { KILL_GRACE_MS } from '../../base/mesos-defaults.js';
 import { msOf, timeLimitMsOf } from '../../framework/task/core/template.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
+import { noteEndedTask } from './ended-task.js';
 import type { ControllerEffects } from './events.js';
+import { describeEnd, setPhase } from './instances.js';
 import { isAgentLost } from './lost-agents.js';
+import { waitsForAgents } from './policies.js';
 import { type ControllerState, hasTask, type Job, type LaunchedInstance, mayRun } from './state.js';
 import { taskEnded } from './statuses.js';
 import { timerOf } from './timers.js';
@@ -30,16 +33,30 @@ export function expireLostRun(state: ControllerState, job: Job, effects: Control
 
     const endMs = latestEndMsOf(instance);
     if (endMs > state.nowMs) nextMs = Math.min(nextMs, endMs);
-    else taskEnded(state, instance, instance.task, timedOut(instance), effects);
+    else giveUp(state, instance, effects);
   }
   if (nextMs < Infinity) effects.push({ type: 'SetTimer', timer: timerOf('expire', name), atMs: nextMs });
 }
 
-function timedOut({ task }: LaunchedInstance): TaskStatus {
-  return {
+/** The task may have succeeded, so a job whose indices must not run twice gets no retry. */
+function giveUp(state: ControllerState, instance: LaunchedInstance, effects: ControllerEffects): void {
+  const { job, task, phase } = instance;
+  const message = 'its agent was unreachable at its time limit, so its result is unknown';
+  const status: TaskStatus = {
     taskId: task.id,
     state: 'TASK_FAILED',
     reason: 'REASON_MAX_COMPLETION_TIME_REACHED',
-    message: 'its agent is unreachable, and its time limit has passed; its result is unknown',
+    message,
   };
+  if (phase === 'stopping' || !waitsForAgents(job.stored.spec))
+    return taskEnded(state, instance, task, status, effects);
+
+  noteEndedTask(state, instance, task, status);
+
+  // The task of a range may have run its other indices, too.
+  for (const one of [instance, ...(task.trailers?.splice(0) ?? [])]) {
+    describeEnd(one, message);
+    setPhase(state, one, 'failed');
+    state.changedInstances.add(one);
+  }
 }

@@ -15,6 +15,7 @@ import { noteEnd } from './failing-agents.js';
 import { excuseFailure } from './gang.js';
 import { killIfDue, noteHealth, stopTask } from './health.js';
 import { describeEnd, removeInstance, setCancelled, setDelayed, setHealthy, setPhase } from './instances.js';
+import { takeLateSuccess } from './late-results.js';
 import { notifyFailing } from './notify.js';
 import { isLost, isService, restartOf, waitsForAgents } from './policies.js';
 import { endOfIndex, type EndOfTask, noteRunTime, splitRange, splitsRange } from './ranges.js';
@@ -52,6 +53,7 @@ export function handleStatus(
   if (instance === undefined) {
     if (state.recording.has(taskId)) return; // it is acknowledged when its end is stored
     if (state.handedOver.has(taskId)) return; // the new owner acknowledges it when it is sent again
+    if (takeLateSuccess(state, status)) return acknowledgeOnceStored(state, status);
 
     const mayBeAdopted = isUndecided(state.findings, taskId);
     // The master forgets a task whose end is acknowledged, and its job would then run the index again.
@@ -69,8 +71,7 @@ export function handleStatus(
   if (hasEnded(status)) {
     noteRunTime(state, instance, status);
     taskEnded(state, instance, instance.task, endOfIndex(instance, status), effects);
-    state.recording.add(taskId);
-    state.continuations.push({ type: 'acknowledge', status });
+    acknowledgeOnceStored(state, status);
   } else if (instance.task.trailers !== undefined && splitsRange(status)) {
     const end: EndOfTask = (index, task, success) => taskEnded(state, index, task, success, effects);
     isAlive(state, splitRange(state, instance, status, end), status, receivedMs, effects);
@@ -81,6 +82,11 @@ export function handleStatus(
     acknowledge(state.driver, status, effects);
   }
   continueUpdateSoon(state, instance.job, effects);
+}
+
+function acknowledgeOnceStored({ recording, continuations }: ControllerState, status: TaskStatus): void {
+  recording.add(status.taskId);
+  continuations.push({ type: 'acknowledge', status });
 }
 
 function isAgentListed({ agents }: ControllerState, { agentId }: TaskStatus): boolean {

@@ -162,9 +162,10 @@ function homeStatusOf({ agents }: ControllerState, instance: Instance): AgentFac
   return home === null ? undefined : agents?.get(home)?.status;
 }
 
-/** Why the only agent of an instance takes no new task. REQUIRES: it is neither active nor draining. */
+/** Why the only agent of an instance takes no new task. REQUIRES: it is not active. */
 function inactivityOf({ agents }: ControllerState, instance: Instance): string {
   const facts = agents?.get(homeOf(instance)!);
+  if (facts?.status === 'draining') return facts.isDrained ? 'is drained' : 'is draining';
   if (facts?.isConnected !== true) return 'is disconnected';
   return facts.hasDiskPressure ? 'has a nearly full disk' : 'is deactivated';
 }
@@ -229,8 +230,8 @@ export function delayOf(state: ControllerState, instance: Instance): string | nu
     const status = homeStatusOf(state, instance);
     const place = placeText(state, instance);
     if (homeOf(instance) !== null && isStranded(state, instance)) return `waits${place}: that agent is unreachable`;
-    if (status === 'draining') return `waits${place}: that agent is drained`;
-    if (status === 'inactive') return `waits${place}: that agent ${inactivityOf(state, instance)}`;
+    if (status === 'draining' || status === 'inactive')
+      return `waits${place}: that agent ${inactivityOf(state, instance)}`;
     return `waits for resources${place}`;
   }
   if (phase === 'running' && isIrreplaceable(state, instance)) {

@@ -263,7 +263,7 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
   };
 }
 
-/** An instance without a task shows its last one. The end of a former task says nothing about a healthy instance. */
+/** An instance without a task shows its last one. That end says nothing about a task that was last seen healthy. */
 function viewInstance(state: ControllerState, instance: Instance): InstanceView {
   const { index, phase, task, failures, message } = instance;
   const { agentId = null, startedMs, isHealthy = false, isUnconfirmed = false, address = null } = task ?? {};
@@ -278,7 +278,7 @@ function viewInstance(state: ControllerState, instance: Instance): InstanceView 
     healthy,
     failures,
     retry: instance.phase === 'delayed' ? instance.retryMs / 1000 : null,
-    message: isHealthy ? '' : message,
+    message: isHealthy || (task !== null && instance.silent?.taskId === task.id) ? '' : message,
     started: secondsOf(task === null ? last?.startedMs : (startedMs ?? undefined)),
     ended: secondsOf(last?.endedMs),
     ...viewExit(instance.exit),

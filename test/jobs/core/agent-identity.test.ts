@@ -126,6 +126,21 @@ test('a snapshot from two minutes before the end of a registered agent waits for
   on.expect(['a1']);
 });
 
+test('a copy that lacks a volume of an unreachable original gets its id only by force', () => {
+  const on = new Machines().withDatabase();
+  on.copy('a1', 'stale');
+  on.create({ name: 'newer', role: 'db', volume: { path: 'data', size: '10MB' } });
+  on.advance(120_000);
+  on.powerOff('a1');
+  on.boot('stale');
+
+  on.resolve('stale');
+  assert.deepEqual(on.launched.slice(1), ['newer.0']);
+
+  on.resolve('stale', true);
+  assert.equal(on.job('newer').running, 1);
+});
+
 test('an original that appears after its clone keeps its volume, and gets its id back by one command', () => {
   const on = new Machines().withDatabase();
   on.copy('a1', 'clone');

@@ -172,6 +172,40 @@ for (const spec of [
   });
 }
 
+for (const failsOver of [false, true]) {
+  test(`a run that was given up is not retried, and its late success counts${failsOver ? ' after a failover' : ''}`, () => {
+    const once = { restart: 'never', labels: ends('finish', 20_000) } as const;
+    const on = running(1, { ...once, restart: 'on-failure', retries: 2, schedule: '0 3 1 1 *', timeout: '1mins' });
+    on.create({ ...once, name: 'report', after: { web: 'succeeded' } });
+    on.create({ ...once, name: 'cleanup', after: { web: 'ended' } });
+    on.call({ type: 'RESTART', name: 'web' });
+    on.advance(5000);
+
+    on.network.cut('master', 'a1');
+    on.cluster.addAgent('a2', 'cpus:8;mem:4096', '');
+    on.advance(200_000);
+    assert.deepEqual([on.job().last_run?.state, on.started()], ['FAILED', ['web', 'cleanup']]);
+
+    if (failsOver) on.failOver();
+    on.network.healAll();
+    on.advance(200_000);
+    assert.deepEqual([on.job().last_run?.state, on.started()], ['SUCCEEDED', ['web', 'cleanup', 'report']]);
+  });
+}
+
+test('a new leader names the host of an unreachable agent', () => {
+  const on = running(1, VOLUME);
+  on.cluster.operate({ type: 'DEACTIVATE_AGENT', agentId: on.infos()[0].agentId });
+  on.cluster.killExecutor([...on.cluster.executors.values()][0], 9);
+  on.advance(500);
+  cutPower(on, 'a1');
+  on.advance(UNREACHABLE_MS);
+
+  on.failOver();
+  on.advance(5000);
+  assert.match(on.job().message, /waits on agent a1, which has its volume: that agent is unreachable/);
+});
+
 test('with an unlimited timeout, silent instances stay listed', () => {
   const on = running(3, ONE_EACH, { outageListingTimeoutMs: 'unlimited' });
   cutPower(on, 'a2', 'a3');

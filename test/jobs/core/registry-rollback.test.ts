@@ -139,6 +139,7 @@ for (const kind of ['backup', 'snapshot'] as const) {
     assert.match(on.job('db').message, /a later version .* mete release db/);
     assert.equal(on.call({ type: 'RESTART', name: 'db' }).status, 409);
     assert.equal(on.listed('db').length, 1);
+    assert.deepEqual(on.applyAll([DB]), ['db unchanged']);
 
     settle(
       on,
@@ -162,6 +163,26 @@ for (const kind of ['backup', 'snapshot'] as const) {
 
     settle(on, () => on.call({ type: 'RELEASE', name: 'db' }));
     assert.deepEqual(commandsOn(on), ['one']);
+  });
+}
+
+for (const isLate of [false, true]) {
+  test(`the history prevents the downgrade of a stopped database whose agent reboots ${isLate ? 'after' : 'before'} a restore`, () => {
+    const on = running(DB);
+    const restore = on.backUp();
+    settle(
+      on,
+      () => on.apply(LATER),
+      () => on.call({ type: 'STOP', name: 'db' }),
+      () => on.cluster.crashAgent('a1'),
+    );
+
+    const reboot = (): void => on.cluster.restartAgent('a1', 'reboot');
+    settle(on, ...(isLate ? [restore, () => on.failOver(), reboot] : [reboot, restore]));
+    assert.equal(on.launched.length, 2);
+
+    settle(on, () => on.apply(LATER));
+    assert.deepEqual(commandsOn(on), ['two']);
   });
 }
 

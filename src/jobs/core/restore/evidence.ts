@@ -32,7 +32,17 @@ export interface Attempt {
   readonly amounts?: Quantities;
 }
 
+/** A version of a service has begun to use the volume of an index. */
+export interface VolumeUse extends Pick<Attempt, 'id' | 'agentId'> {
+  /** The number of its job, and its `workHashOf`; null if they are not known. */
+  readonly number: number | null;
+  readonly specHash: string | null;
+  readonly isRunning: boolean;
+}
+
 export interface Evidence {
+  /** The latest one of each index, according to the history. */
+  readonly volumeUses: Map<number, VolumeUse>;
   readonly attempts: Map<TaskId, Attempt>;
   /** The latest one. */
   note: JobNote | null;
@@ -58,6 +68,7 @@ export interface AllEvidence {
 export function evidenceFor({ evidence }: AllEvidence, name: string): Evidence {
   if (!evidence.has(name))
     evidence.set(name, {
+      volumeUses: new Map(),
       attempts: new Map(),
       note: null,
       marks: [],
@@ -90,11 +101,18 @@ export function addAttempt(all: AllEvidence, name: string, attempt: Attempt): vo
   attempts.set(attempt.id, { ...best, labels: known.labels ?? attempt.labels });
 }
 
+function addVolumeUses({ volumeUses }: Evidence, { run: { number }, specHash, marks }: JobNote): void {
+  for (const { taskId: id, agentId } of marks.filter((mark) => mark.type === 'launched')) {
+    volumeUses.set(rangeIdsOf(id)!.first, { id, agentId, number, specHash, isRunning: false });
+  }
+}
+
 /** REQUIRES: notes come in the order of their writes. */
 export function addNote(all: AllEvidence, note: JobNote): void {
   const { run, principal, fields, changedMs } = note;
   const evidence = evidenceFor(all, run.outline.name);
   noteOwner(all, principal, run.number);
+  if (note.isOfService === true) return addVolumeUses(evidence, note);
 
   const { note: former } = evidence;
   // A master that was restored earlier may have noted the state of its backup.

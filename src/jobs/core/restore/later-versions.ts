@@ -4,34 +4,48 @@
  */
 import { launchMsIn } from '../../../protocol/legacy-text.js';
 import { withChanges } from '../../../protocol/live-fields.js';
-import { runsSpec } from '../changed-fields.js';
+import { labelValue } from '../../../protocol/messages/preemption-labels.js';
+import { SPEC_HASH_LABEL, workHashOf } from '../changed-fields.js';
 import type { ControllerEffects } from '../events.js';
 import { notify } from '../notify.js';
 import { countOf, isLost, isOutdated } from '../policies.js';
 import { amend, type ControllerState, type Job } from '../state.js';
 import { idOf } from '../volumes.js';
 import { attemptsOf } from './catch-up.js';
-import { type Attempt, evidenceFor } from './evidence.js';
+import { evidenceFor, type VolumeUse } from './evidence.js';
 import { type Findings, foundVolumes } from './findings.js';
 import { lastLaunchOf } from './replay.js';
 import { stampIn } from './task-stamp.js';
 import { outdatedText } from './unadopted.js';
 
-/** The last task on each volume of a job, if it was launched after the job got its description, and is unknown to it. */
-function laterAttempts(findings: Findings, { stored, versions, instances }: Job): Attempt[] {
-  const { spec, volumes = [], number = 0, createdMs } = stored;
-  const describedMs = versions[0]?.replacedMs ?? createdMs;
+/** By index. An agent forgets its ended tasks when it restarts, and the history may be lost, so both count. */
+function lastUses(findings: Findings, name: string): Map<number, VolumeUse> {
+  const uses = new Map(findings.evidence.get(name)?.volumeUses);
+  for (const { id, index, agentId, labels, end } of attemptsOf(findings, name)) {
+    if (labels === null || launchMsIn(id) < launchMsIn(uses.get(index)?.id ?? id)) continue;
+
+    const number = stampIn(labels)?.number ?? null;
+    const specHash = labelValue(labels, SPEC_HASH_LABEL) ?? null;
+    uses.set(index, { id, agentId, number, specHash, isRunning: end === null });
+  }
+  return uses;
+}
+
+/** The last use of each volume of a job, if it began after the job got its description, and is unknown to it. */
+function laterUses({ agents }: ControllerState, findings: Findings, job: Job): [index: number, use: VolumeUse][] {
+  const { spec, volumes = [], number = 0, createdMs } = job.stored;
+  const describedMs = job.versions[0]?.replacedMs ?? createdMs;
   const existing = new Set(foundVolumes(findings, spec.name).map(({ id }) => id));
-  const reported = attemptsOf(findings, spec.name).filter(({ labels }) => labels !== null);
-  const latest = new Map(reported.map((attempt) => [attempt.index, attempt]));
 
-  return volumes.flatMap((volume) => {
-    const attempt = latest.get(volume.index);
-    if (attempt?.agentId !== volume.agentId || !existing.has(idOf(volume))) return [];
+  return [...lastUses(findings, spec.name)].filter(([index, use]) => {
+    const volume = volumes.find((one) => one.index === index);
+    if (volume?.agentId !== use.agentId) return false;
 
-    const isOfFormerJob = (stampIn(attempt.labels!)?.number ?? number) < number;
-    const isLater = launchMsIn(attempt.id) > Math.max(describedMs, lastLaunchOf(instances.get(volume.index)));
-    return isLater && !isOfFormerJob ? [attempt] : [];
+    // Only this leader reads the history, so it also decides for an agent that it has awaited in vain.
+    const isUnreported = findings.isSettled && (agents?.get(use.agentId)?.status ?? 'absent') === 'absent';
+    const isOfFormerJob = (use.number ?? number) < number;
+    const isLater = launchMsIn(use.id) > Math.max(describedMs, lastLaunchOf(job.instances.get(index)));
+    return (existing.has(idOf(volume)) || isUnreported) && isLater && !isOfFormerJob;
   });
 }
 
@@ -45,11 +59,11 @@ export function keepLaterVersion(
   const { spec, changedMs } = job.stored;
   if (spec.volume === undefined || isLost(spec)) return;
 
-  const later = laterAttempts(findings, job);
-  const count = later.reduce((most, { index, end }) => (end === null ? Math.max(most, index + 1) : most), 0);
+  const later = laterUses(state, findings, job);
+  const count = later.reduce((most, [index, { isRunning }]) => (isRunning ? Math.max(most, index + 1) : most), 0);
   const hasGrown = count > countOf(spec) && spec.everyAgent !== true && changedMs <= findings.restoredMs;
   if (hasGrown) amend(state, job, { spec: withChanges(spec, { count }) });
-  if (isOutdated(spec) || later.every(({ labels }) => runsSpec(spec, labels!) !== false)) return;
+  if (isOutdated(spec) || later.every(([, { specHash }]) => specHash === null || specHash === workHashOf(spec))) return;
 
   // The same evidence must not hold a service again that a user has released.
   const evidence = evidenceFor(findings, spec.name);

@@ -91,7 +91,7 @@ export const OPERATOR_AGENT_CALLS: { readonly [T in Calls]: OperatorHandler<Call
       }
 
       const loss = force ? null : lossOfOnlyCopy(state, agentId, claimants, matches[0]);
-      if (loss !== null) return { status: 400, body: `${loss}; keep that machine, or add --force` };
+      if (loss !== null) return { status: 400, body: `${loss}, or add --force` };
 
       resolveConflict(state, agentId, matches[0] ?? null, effects);
       return DONE;
@@ -107,7 +107,7 @@ function holderOf(state: MasterState, id: AgentId): Place {
   return { hostname, port, ip: state.agents.get(id)?.ip ?? '' };
 }
 
-/** Names a volume that a running machine would give up, although the kept one is away or lacks it; null if none. */
+/** Names a volume that the kept machine lacks or cannot show, with the safe alternative; null if there is none. */
 function lossOfOnlyCopy(
   state: MasterState,
   id: AgentId,
@@ -115,18 +115,25 @@ function lossOfOnlyCopy(
   chosen?: Claimant,
 ): string | null {
   const agent = state.agents.get(id);
-  const isPresent = agent?.link != null && !isSilent(agent);
-  const holder = { ...holderOf(state, id), volumes: isPresent ? volumesOn(state, id).map((volume) => volume.id) : [] };
+  const holder = { ...holderOf(state, id), volumes: volumesOn(state, id).map((volume) => volume.id) };
   const kept = chosen ?? holder;
 
-  for (const { hostname, ip, port, volumes } of [holder, ...claimants]) {
-    const lost = volumes.find((volume) => !kept.volumes.includes(volume));
-    if (lost === undefined) continue;
-
-    const cause = kept === holder && !isPresent ? 'is not connected' : 'lacks it';
-    return `The volume ${lost} is present only on ${hostname} (${hostPort(ip, port)}), since the machine to keep ${cause}`;
+  for (const machine of [holder, ...claimants]) {
+    const lost = machine.volumes.find((volume) => !kept.volumes.includes(volume));
+    if (lost !== undefined)
+      return `The machine to keep lacks the volume ${lost}; keep ${printPlace(machine)}, which has it`;
   }
-  return null;
+
+  const isAway = kept === holder && (agent?.link == null || isSilent(agent));
+  const present = claimants.find(({ volumes }) => volumes.length > 0);
+  if (!isAway || present === undefined) return null;
+
+  const copy = `${printPlace(present)} has the only copy of the volume ${present.volumes[0]!} that is present`;
+  return `The machine to keep is not connected, so ${copy}; wait for the machine to return`;
+}
+
+function printPlace({ hostname, ip, port }: Place): string {
+  return ip === '' ? hostname : `${hostname} (${hostPort(ip, port)})`;
 }
 
 function namesOf({ hostname, ip, port }: Place): string[] {
