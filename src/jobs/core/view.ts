@@ -95,7 +95,8 @@ export function isDown(state: ControllerState, job: Job): boolean {
   if (all.some((instance) => instance.silent !== null || isStranded(state, instance))) return true;
 
   const hasRun = all.some(({ ended, task }) => ended !== null || task?.healthyMs != null);
-  return hasRun && stored.wasHealthy === true && !state.updating.has(job);
+  const isInGap = state.updating.has(job) && !isOutdated(stored.spec);
+  return hasRun && stored.wasHealthy === true && !isInGap;
 }
 
 /** How often the current instances of a job have started again. */

@@ -109,6 +109,7 @@ test('an upgraded database is not downgraded if its machine reboots during the r
   settle(on, () => on.cluster.restartAgent('a1', 'disk'));
   assert.equal(on.launched.length, 2);
   assert.match(on.job('db').message, /a later version/);
+  assert.equal(on.job('db').down, true);
 });
 
 test('a database of which only the volume is left finds it again', () => {
