@@ -240,7 +240,10 @@ test('whatever was deployed since, a service keeps an instance while it returns 
     for (let ms = 0; ms < SETTLE_MS; ms += 20) {
       on.advance(20);
       // With volumes, it returns only on request.
-      if (spec === DB && ms === 10_000) on.apply(DB);
+      if (spec === DB && ms === 10_000) {
+        on.apply(DB);
+        on.call({ type: 'RELEASE', name: DB.name });
+      }
       assert.notEqual(on.tasks().size, 0);
       for (const ids of on.tasks().values()) assert.equal(ids.length, 1);
     }

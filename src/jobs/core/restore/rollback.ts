@@ -9,8 +9,8 @@
  * 3. A volume of a job that the registry lists neither for a job nor for an agent.
  * 4. A task that has succeeded, although its index has yet to start.
  *
- * No job waits for other agents than that of its offer (early-offers.ts).
- * The tasks of jobs that were stopped or deleted are none, since the registry has known them.
+ * The tasks of jobs that were stopped or deleted are no proof, since the registry has known them. A launch waits only
+ * for the report of its own agent (early-offers.ts).
  */
 import type { Agent, MasterState, Task } from '../../../master/core/state.js';
 import { launchMsIn } from '../../../protocol/legacy-text.js';
