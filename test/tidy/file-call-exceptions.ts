@@ -124,6 +124,7 @@ export const OF_AGENT = {
     'agent/shell/work-dir',
     'containers/cni/namespace',
     'containers/cni/networks',
+    'containers/docker/accounts',
     'containers/docker/containerizer',
     'containers/docker/docker-launcher',
     'containers/docker/output-file',
