@@ -1,9 +1,10 @@
-/** Examines inodes in bulk, watches them with fanotify(7), and swaps folders. */
+/** Examines inodes in bulk, watches them with fanotify(7) or inotify(7), and swaps folders. */
 #include "binding/file_changes.h"
 
 #ifdef __linux__
 #include <fcntl.h>
 #include <sys/fanotify.h>
+#include <sys/inotify.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -143,6 +144,24 @@ int readWatch(const Call& call) {
 }
 #endif
 
+int openInotify(const Call& call) {
+  constexpr uint32_t OF_INODE = IN_ATTRIB | IN_MOVE_SELF | IN_DELETE_SELF | IN_DONT_FOLLOW;
+  constexpr uint32_t OF_FOLDER = OF_INODE | IN_CREATE | IN_DELETE | IN_MOVE | IN_ONLYDIR;
+  constexpr uint32_t OF_FILE = OF_INODE | IN_MODIFY | IN_CLOSE_WRITE;
+  const std::vector<const char*> paths = pathsAt(call, 0, static_cast<size_t>(call.number(1, "count")));
+  const int watch = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
+  if (watch < 0) return -1;
+
+  for (const char* path : paths) {
+    if (inotify_add_watch(watch, path, OF_FOLDER) >= 0) continue;
+    if (errno == ENOTDIR && inotify_add_watch(watch, path, OF_FILE) >= 0) continue;
+
+    ::close(watch);
+    return -1;
+  }
+  return watch;
+}
+
 template <int (*work)(const Call&)>
 napi_value fileCall(napi_env env, napi_callback_info info) {
   try {
@@ -164,6 +183,7 @@ std::vector<std::pair<const char*, napi_callback>> fileCalls() {
   calls.emplace_back("exchangeFiles", fileCall<exchangeFiles>);
   calls.emplace_back("attributeBytes", fileCall<attributeBytes>);
   calls.emplace_back("writeMapped", fileCall<writeMapped>);
+  calls.emplace_back("openInotify", fileCall<openInotify>);
 #endif
 #ifdef FAN_REPORT_FID
   calls.emplace_back("openWatch", fileCall<openWatch>);

@@ -4,7 +4,8 @@ import { execSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { test, type TestContext } from 'node:test';
+import { nativeFiles } from '../../src/containers/folders/native-files.js';
 import { partsOf } from '../../src/framework/task/shell/content-parts.js';
 import { CallFiles, originOf, sentFiles } from '../../src/library/calls/call-files.js';
 import { temporaryFolder } from '../jobs/shell/store/stores.js';
@@ -81,7 +82,7 @@ const EDITS = [
   'mv top N; cp -a N top; echo N > top/in/deep/b',
 ];
 
-test('in any sequence of edits and calls, a call has the files that a fresh listing had at its time', async (t) => {
+async function playEdits(t: TestContext) {
   // Files that have just changed are not watched.
   const { now } = Date;
   t.mock.method(Date, 'now', () => now() + 60_000);
@@ -101,6 +102,19 @@ test('in any sequence of edits and calls, a call has the files that a fresh list
     });
     for (const { edit, expected, shared } of calls) assert.ok((await shared).uris[0]!.value === expected, edit);
   }
+}
+
+test('in any sequence of edits and calls, a call has the files that a fresh listing had at its time', playEdits);
+
+const skip = nativeFiles().openWatch === undefined && 'it needs the addon on Linux';
+
+test('without fanotify, as in a container, inotify reports the edits', { skip }, async (t) => {
+  const calls = nativeFiles() as Required<ReturnType<typeof nativeFiles>>;
+  t.mock.method(calls, 'openWatch', () => -1);
+  const opened = t.mock.method(calls, 'openInotify');
+
+  await playEdits(t);
+  assert.ok(opened.mock.calls.some(({ result }) => result! >= 0));
 });
 
 test('a call is rejected if a large file changes before it is packed', async (t) => {

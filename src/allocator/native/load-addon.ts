@@ -27,6 +27,8 @@ export interface FileCalls {
   readonly watchFiles: (watch: number, root: number, paths: Uint8Array, keys: Float64Array) => number;
   /** Writes the keys of the next changes, and returns their number; -1 if some were lost. */
   readonly readWatch: (watch: number, keys: Float64Array) => number;
+  /** Returns a nonblocking inotify descriptor that watches the inodes of the paths for all changes, or -1. */
+  readonly openInotify: (paths: Uint8Array, count: number) => number;
 }
 
 export interface NativeAddon extends Partial<FileCalls> {

@@ -1,5 +1,5 @@
 /** Says at once whether any of many inodes has changed. `fs.watch` cannot: its events wait for the event loop. */
-import { close } from 'node:fs';
+import { close, readSync } from 'node:fs';
 import { nativeFiles, packPaths } from '../../../containers/folders/native-files.js';
 
 /** The types of ext4, XFS, Btrfs, ZFS, F2FS, tmpfs and overlayfs. Others, such as NFS, may change without an event. */
@@ -8,13 +8,23 @@ export const WATCHABLE: readonly number[] = [
 ];
 
 const AT_FDCWD = -100;
-const events = new Float64Array(256);
+const events = Buffer.alloc(8192);
 
 export class ChangeWatch {
   private constructor(private readonly descriptor: number) {}
 
-  /** Links are not followed. Null if fanotify(7) is not available for all paths. */
+  /** Links are not followed. Null if not all paths can be watched. */
   static open(paths: readonly string[]): ChangeWatch | null {
+    return ChangeWatch.withFanotify(paths) ?? ChangeWatch.withInotify(paths);
+  }
+
+  /** Containers and old kernels allow only this. It comes second, because editors need the user's quota of watches. */
+  private static withInotify(paths: readonly string[]): ChangeWatch | null {
+    const descriptor = nativeFiles().openInotify?.(packPaths(paths), paths.length) ?? -1;
+    return descriptor < 0 ? null : new ChangeWatch(descriptor);
+  }
+
+  private static withFanotify(paths: readonly string[]): ChangeWatch | null {
     const { openWatch, watchFiles } = nativeFiles();
     const descriptor = openWatch?.() ?? -1;
     if (descriptor < 0) return null;
@@ -29,8 +39,11 @@ export class ChangeWatch {
   /** Returns whether there were events since the last call, or some were lost. */
   drain(): boolean {
     for (let reads = 0; ; reads++) {
-      const count = nativeFiles().readWatch!(this.descriptor, events);
-      if (count <= 0) return count < 0 || reads > 0;
+      try {
+        readSync(this.descriptor, events);
+      } catch (error) {
+        return reads > 0 || (error as NodeJS.ErrnoException).code !== 'EAGAIN';
+      }
     }
   }
 
