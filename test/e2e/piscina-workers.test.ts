@@ -43,8 +43,15 @@ const FILES = {
     parentPort.postMessage((await import(workerData)).default);`,
   'lib/child.js': "process.send(require('dep'), () => process.disconnect());",
   'sent/uses.mjs': "export { default } from 'modern';",
+  'sent/asks.cjs': 'process.send(require(process.argv[2]), () => process.disconnect());',
+  'sent/registers.mjs': "import list, { Base } from '../registry.mjs'; list.push(new Base());",
+  'sent/counts.mjs': "import { add, count } from '../counter.mjs'; add(); export default count;",
+  'counter.mjs': 'export let count = 0; export const add = () => count++;',
+  'base.mjs': 'await 0; export class Base {}',
+  'registry.mjs': "export * from './base.mjs'; export default [];",
   'assets/views/a.html': 'page',
   'data/rows.csv': 'rows',
+  'tool/rows.csv': 'rows',
 };
 
 /** By file: its code, and the argument, the option `files` and the working directory of its call. */
@@ -85,6 +92,55 @@ const WORKERS: Record<string, [code: string, argument?: string, files?: string[]
     '',
     ['../assets/views', 'rows.csv'],
     'data',
+  ],
+  'reload.cjs': [
+    `'use strict'; module.exports = () => {
+      require('./list').push(1);
+      const before = require('./list');
+      delete require.cache[require.resolve('./list')];
+      return [before, require('./list')];
+    };`,
+  ],
+  'tool/writes.cjs': [
+    `const fs = require('fs');
+    module.exports = () => (fs.writeFileSync(__dirname + '/new', 'x'), [fs.readFileSync('new', 'utf8'), fs.rmSync('new')]);`,
+    '',
+    ['rows.csv', '../assets'],
+    'tool',
+  ],
+  'tool/lists.cjs': [
+    `const fs = require('fs');
+    module.exports = () => [
+      fs.mkdirSync('.', { recursive: true }),
+      fs.readdirSync(__dirname + '/../assets'),
+      fs.readdirSync('.', { recursive: true }).filter((name) => name.endsWith('.csv')),
+    ];`,
+    '',
+    ['rows.csv', '../assets'],
+    'tool',
+  ],
+  'one-instance.mjs': [
+    `export default async (path) => {
+      const { default: list, Base } = await import('./registry.mjs');
+      await import(path);
+      return list.map((one) => one instanceof Base);
+    };`,
+    './sent/registers.mjs',
+    ['sent', 'registry.mjs'],
+  ],
+  'programs-on-demand.cjs': [
+    `const { execSync, fork } = require('child_process'), { Worker } = require('worker_threads');
+    const code = (name) => \`require('worker_threads').parentPort.postMessage(require('\${name}'))\`;
+    module.exports = async (names) => {
+      const [a, b, c, d] = names.split(' ');
+      return [
+        String(execSync(\`node -p "require('\${a}')"; node -e "import('\${b}').then((m) => console.log(m.default))"\`)),
+        await ${answer('new Worker(code(c), { eval: true })')},
+        await ${answer("fork('sent/asks.cjs', [d], { env: {} })")},
+      ];
+    };`,
+    'dep modern inner state',
+    ['sent'],
   ],
   'require-on-demand.mjs': [
     `import host from 'host'; import state from 'state';
@@ -150,6 +206,46 @@ for (const [file, worker] of Object.entries(WORKERS)) {
   });
 }
 
+test('a warning names a bundled ES module that a sent file loads again', async () => {
+  project.write({
+    'twice.mjs': "import './counter.mjs'; export default async (path) => (await import(path)).default;",
+  });
+
+  const ended = await project.node(
+    'main.mjs',
+    JSON.stringify(['twice.mjs', './sent/counts.mjs', ['sent', 'counter.mjs']]),
+  );
+  assert.deepEqual(resultOf(ended), { here: 1, there: 1 });
+  assert.match(ended.stderr, /counter\.mjs has two instances .* variable count/);
+});
+
+test('on a shared disk, a module beside a sent path has its copy, and the originals of the rest', async () => {
+  project.write({
+    '../tool/sent.txt': 'before',
+    '../tool/unsent.txt': 'unsent',
+    '../tool/out/a.txt': '',
+    '../tool/work.cjs': `const fs = require('fs'), read = (name) => fs.readFileSync(__dirname + name, 'utf8');
+      module.exports = () => fs.writeFileSync(__dirname + '/out/b.txt', read('/sent.txt') + ' ' + read('/unsent.txt'));`,
+    'shared.mjs': `import { connect } from 'mete'; import fs from 'node:fs'; import work from '../tool/work.cjs';
+      const cluster = await connect(), call = cluster.run(work, 0, { files: ['data', '../tool/sent.txt'] });
+      fs.writeFileSync('../tool/sent.txt', 'after');
+      await call.finally(() => cluster.close());
+      console.log(JSON.stringify(fs.readFileSync('../tool/out/b.txt', 'utf8')));`,
+  });
+  assert.equal(resultOf(await project.node('shared.mjs')), 'before unsent');
+});
+
+test('a package that searches node_modules by itself finds the dependencies of its project', async () => {
+  project.write({
+    'app/package.json': '{ "dependencies": { "finder": "1", "dep": "1" } }',
+    'app/work.cjs': "module.exports = (start) => require('finder')(start);",
+    'node_modules/finder/package.json': '{}',
+    'node_modules/finder/index.js': `const names = require('fs').readdirSync(__dirname + '/../../node_modules');
+      module.exports = (start) => names.filter((name) => name.startsWith(start)).map((name) => require(name));`,
+  });
+  assert.deepEqual(await compare('app/work.cjs', ['', 'de']), { here: ['dep'], there: ['dep'] });
+});
+
 const skip = !canHide && 'hiding the project from the agent needs root and unshare';
 
 test('data, ignored files and unused packages stay at home, and errors name the option files', { skip }, async () => {
@@ -204,4 +300,16 @@ test('decorators get the metadata that they get in the program, and in a module 
   const [here, there] = resultOf(await project.node('typed/main.cjs'));
   assert.deepEqual([here[0], there], ['String', here]);
   assert.deepEqual(resultOf(await project.mete('run', './mine.mjs')), ['String', 'Number']);
+});
+
+test('without typescript, a module with decorators is refused only if code may read their metadata', async () => {
+  const row = 'const names = []; class Row { @((_, name) => void names.push(name)) price: number; }';
+  project.write({
+    '../bare/tsconfig.json': '{ "compilerOptions": { "emitDecoratorMetadata": true, "experimentalDecorators": true } }',
+    '../bare/names.ts': moduleText('run: () => names,', row),
+    '../bare/types.ts': moduleText("run: () => Reflect.getMetadata('design:type', Row.prototype, 'price'),", row),
+  });
+
+  assert.deepEqual(resultOf(await project.mete('run', '../bare/names.ts')), ['price']);
+  assert.match((await project.mete('run', '../bare/types.ts')).stderr, /emitDecoratorMetadata[^]*install\s+typescript/);
 });

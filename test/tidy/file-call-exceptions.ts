@@ -11,6 +11,7 @@ export const OF_MASTER = {
     'platform/transport/load-uws',
   ],
   'only at the start, to load and bundle a custom sorter': [
+    'containers/sandbox/log-folder',
     'daemon/settings/sorter-module',
     'framework/modules/shell/bundle',
     'framework/modules/shell/bundle-packages',
@@ -19,8 +20,10 @@ export const OF_MASTER = {
     'framework/modules/shell/late-imports',
     'framework/modules/shell/named-files',
     'framework/modules/shell/package-folders',
+    'framework/modules/worker/link-trees',
     'framework/modules/worker/load-code',
     'framework/modules/worker/sent-places',
+    'framework/modules/worker/shared-modules',
     'framework/task/shell/ignore-rules',
     'framework/task/shell/node-packages',
     'framework/task/shell/tree-walk',

@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { dirname, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { defined } from '../../../base/defined.js';
 import { findPackageFolder } from '../../../base/package-folder.js';
 import type { TreeEntry } from '../../task/shell/tree-entry.js';
 import { NO_PACKAGES, OWN_FOLDER, platformName, portablePath, type SentPackages } from '../worker/sent-code.js';
@@ -14,6 +15,7 @@ import { NamedFiles } from './named-files.js';
 import { dependenciesOf, type Package, packageOf } from './package-folders.js';
 import { NESTED, PackageLayout, type Shipment, TOP } from './package-layout.js';
 import { RunTimeNames } from './run-time-names.js';
+import { WrittenFolder } from './written-folder.js';
 
 export interface Placed {
   readonly packages: SentPackages;
@@ -48,8 +50,11 @@ export class BundlePackages {
   readonly adopted = new Set<string>();
   readonly runTimeNames: RunTimeNames;
   readonly namedFiles = new NamedFiles((path, text) => this.runTimeNames.note(path, text));
+  readonly writtenFolder = new WrittenFolder();
   /** False once a build has failed: a computed path may match a file that was never meant to be loaded. */
   bundlesMatches = true;
+  /** Whether the user's code has an `import()` that the bundler cannot follow. */
+  importsFiles = false;
   private adoptedFiles: readonly TreeEntry[] = [];
   /** By folder of `node_modules`. */
   private readonly imports = new Map<string, Package>();
@@ -60,7 +65,7 @@ export class BundlePackages {
 
   /** `external`: names of packages. `own`: the folder of a package that is always bundled. */
   constructor(
-    private readonly external: readonly string[],
+    readonly external: readonly string[],
     private readonly own = '',
     servesOnDemand = true,
   ) {
@@ -76,7 +81,7 @@ export class BundlePackages {
     this.adoptedFiles = ownFiles;
     for (const [name, folder] of folders) {
       this.adopted.add(name);
-      this.import({ name, folder });
+      this.noteImport({ name, folder });
     }
   }
 
@@ -110,12 +115,12 @@ export class BundlePackages {
 
       this.noteLinked(one);
       this.send(one);
-      if (this.travelling.has(one.folder) || this.external.includes(one.name)) this.import(one);
+      if (this.travelling.has(one.folder) || this.external.includes(one.name)) this.noteImport(one);
     }
   }
 
   /** Notes that the bundle imports a package. Returns its folder of `node_modules`; a second version gets a number. */
-  import(given: Package): string {
+  noteImport(given: Package): string {
     const { name, folder } = given;
     for (let version = 1; ; version++) {
       const alias = version === 1 ? name : `${name}--${version}`;
@@ -139,7 +144,12 @@ export class BundlePackages {
     for (const one of later) if (!places.has(TOP + one.name)) places.set(TOP + one.name, one);
 
     const ownFiles = [...this.adoptedFiles, ...[...this.namedFiles.paths].sort().map(ownEntryOf)];
-    if (places.size + ownFiles.length === 0) return { packages: NO_PACKAGES, files: [], folders: new Map() };
+    const written = defined({
+      writtenFolder: this.runTimeNames.mayRunSentCode ? undefined : this.writtenFolder.path(),
+    });
+    if (places.size + ownFiles.length === 0) {
+      return { packages: { ...NO_PACKAGES, ...written }, files: [], folders: new Map() };
+    }
 
     const layout = new PackageLayout(places, this);
     const sent = layout.withDependencies(wanted);
@@ -154,6 +164,7 @@ export class BundlePackages {
       ownFiles: ownFiles.map(({ name, path }) => [name.slice(OWN_FOLDER.length), statSync(dirname(path)).ino]),
       key: files.length + later.length === 0 ? '' : createHash('sha256').update(facts).digest('hex'),
       platform: platformName(),
+      ...written,
     };
     const onDemand: OnDemand = {
       names: later.map(({ name }) => name).filter((name) => !sent.has(TOP + name)),

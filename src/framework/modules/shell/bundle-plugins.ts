@@ -12,7 +12,7 @@ import type { BundlePackages } from './bundle-packages.js';
 import { isStrict, needsSloppyMode } from './code-loads.js';
 import type { DecoratorMetadata } from './decorator-metadata.js';
 import { latePackages, resolvesLate } from './late-imports.js';
-import { ownCode } from './own-code.js';
+import { importsFiles, ownCode, withSharedNamespace } from './own-code.js';
 import { folderOf, isCommonJs, isNative, needsItsFolder, packageOf } from './package-folders.js';
 import { SENT_PLACE, serveSentPlaces, withSentPlace } from './place-in-package.js';
 
@@ -69,8 +69,13 @@ function isOwn(packages: BundlePackages, path: string, text: string): boolean {
 export async function preparedCode(packages: BundlePackages, path: string, text: string): Promise<string> {
   if (!isOwn(packages, path, text)) return withPlace(packages, path, text);
 
-  if (USES_PLACE.test(text)) await packages.namedFiles.note(path, text);
-  return withPlace(packages, path, await ownCode(path, text, packages.bundlesMatches));
+  const usesPlace = USES_PLACE.test(text);
+  packages.writtenFolder.note(path, text, usesPlace);
+  if (usesPlace) await packages.namedFiles.note(path, text);
+
+  const code = await ownCode(path, text, packages.bundlesMatches);
+  packages.importsFiles ||= importsFiles(code);
+  return withPlace(packages, path, code);
 }
 
 async function noteSloppyPackage(packages: BundlePackages, path: string, text: string): Promise<void> {
@@ -85,7 +90,7 @@ function withPlace(packages: BundlePackages, path: string, text: string): string
   const body = text.replace(/^\uFEFF?#!/, '//');
   const owner = CODE.test(path) ? null : packages.ownerOf(path);
   if (owner === null || !packages.travelling.has(owner.folder)) return placeStatement(path) + body;
-  return withSentPlace(body, packages.import(owner), relative(owner.folder, path).replaceAll(sep, '/'));
+  return withSentPlace(body, packages.noteImport(owner), relative(owner.folder, path).replaceAll(sep, '/'));
 }
 
 /**
@@ -96,6 +101,9 @@ export function sourceFiles(packages: BundlePackages, metadata: DecoratorMetadat
   return {
     name: 'sources',
     setup(set) {
+      // Fixed for one build, whose files are loaded in any order.
+      const sharesNamespaces = packages.importsFiles;
+
       serveSentPlaces(set);
       set.onLoad({ filter: /\.([cm]?[jt]sx?|json|txt)$/, namespace: 'file' }, async ({ path }) => {
         const bytes = await readFile(path);
@@ -105,9 +113,11 @@ export function sourceFiles(packages: BundlePackages, metadata: DecoratorMetadat
         if (/\.(json|txt)$/.test(path)) return isPlain ? null : { contents: text, loader: 'default' };
 
         noteNeeds(packages, path, text);
+        metadata.note(path, text);
         await noteSloppyPackage(packages, path, text);
 
-        const contents = await preparedCode(packages, path, (await metadata.compile(path, text)) ?? text);
+        const code = await preparedCode(packages, path, (await metadata.compile(path, text)) ?? text);
+        const contents = sharesNamespaces && isOwn(packages, path, text) ? await withSharedNamespace(path, code) : code;
         return isPlain && contents === text ? null : { contents, loader: 'default' };
       });
     },
@@ -143,7 +153,7 @@ class ImportRules {
     if (packages.adopted.has(name)) return { path, external: true };
 
     const folder = (name === 'mete' ? findPackageFolder() : null) ?? folderOf(name, resolveDir);
-    const byName = (): string => packages.import({ name, folder }) + path.slice(name.length);
+    const byName = (): string => packages.noteImport({ name, folder }) + path.slice(name.length);
 
     if (!importer.startsWith(folder + sep)) packages.noteLinked({ name, folder });
 
@@ -183,7 +193,7 @@ class ImportRules {
 
   /** CommonJS is required, not imported: Node would find fewer of its exports than it has in a bundle. */
   private fileOutside(name: string, folder: string, file: string): OnResolveResult {
-    const path = `./node_modules/${this.packages.import({ name, folder })}/${relative(folder, file).replaceAll(sep, '/')}`;
+    const path = `./node_modules/${this.packages.noteImport({ name, folder })}/${relative(folder, file).replaceAll(sep, '/')}`;
     return isCommonJs(file) ? { path, namespace: REQUIRED } : { path, external: true };
   }
 

@@ -114,7 +114,7 @@ export async function writeBundle(
   const file = join(directory, `${bundle.sha256}.mjs`);
   await writeFile(file, bundle.code);
 
-  if (ownFiles.length > 0) useSentPlaces(dirname(path), ownFolder, bundle.packages.ownFiles);
+  if (ownFiles.length > 0) useSentPlaces(dirname(path), ownFolder, bundle.packages);
   return { file, bundle };
 }
 
@@ -178,6 +178,7 @@ type Built = Pick<ModuleBundle, 'code' | 'map' | 'sources'>;
 async function build(stdin: StdinOptions, bundling: Bundling, metadata: DecoratorMetadata): Promise<Built> {
   const { keepNames, plugins, packages, hint } = bundling;
   const { sourcefile, contents } = stdin;
+  if (sourcefile !== undefined) metadata.note(sourcefile, String(contents));
   const prepared = sourcefile === undefined ? contents : await preparedCode(packages, sourcefile, String(contents));
 
   const { outputFiles, metafile } = await loadEsbuild().build({
@@ -205,7 +206,10 @@ async function build(stdin: StdinOptions, bundling: Bundling, metadata: Decorato
   return { code: code!.contents, map: map!.text, sources: files.map((name) => resolve(name)) };
 }
 
-/** Only a build finds the packages that must travel. It is repeated if it has bundled files of those. */
+/**
+ * Only a build finds the packages that must travel, and whether modules must be shared. It is repeated if it has bundled
+ * files of those packages, or has not shared the modules.
+ */
 async function buildWithoutPackages(name: string, stdin: StdinOptions, bundling: Bundling): Promise<Built> {
   const { packages } = bundling;
   const { travelling } = packages;
@@ -213,9 +217,13 @@ async function buildWithoutPackages(name: string, stdin: StdinOptions, bundling:
 
   for (;;) {
     const before = travelling.size;
+    const { importsFiles } = packages;
     try {
       const built = await build(stdin, bundling, metadata);
+      await metadata.check(packages.external);
       packages.sendNamedAtRunTime();
+      if (packages.importsFiles !== importsFiles) continue;
+
       const hasSome = (): boolean => built.sources.some((path) => travelling.has(packages.ownerOf(path)?.folder ?? ''));
       if (travelling.size === before || !hasSome()) return built;
     } catch (error) {

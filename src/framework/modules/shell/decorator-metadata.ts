@@ -1,6 +1,7 @@
 /**
  * esbuild ignores `emitDecoratorMetadata`, since it knows no types. Code that reads the metadata would silently compute
- * other values, so a file with decorators is bundled as its project compiles it.
+ * other values, so a file with decorators is bundled as its project compiles it. Without the project's compiler, it is
+ * refused if any code may read the metadata.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -10,12 +11,18 @@ import { invalid } from '../../../base/errors.js';
 import { orElse } from '../../../base/or-else.js';
 import { pathsDownTo } from '../../task/shell/ignore-rules.js';
 import { plainCode } from './code-loads.js';
+import { packageOf } from './package-folders.js';
 
 /** The JavaScript that this process runs for a file; undefined if it has not loaded it. */
 export type LoadedSource = (path: string) => string | undefined;
 
 /** Test runners rewrite modules into a form that only they can load. */
 const OF_TEST_RUNNER = /__vite_ssr_|^\(\{"Object\.<anonymous>"|^\(function/;
+
+/** In plain code: a key of the metadata, a listing of all keys, or what may define `Reflect.metadata`, which gets them. */
+const READS = /["'`]design:|MetadataKeys\b|\bReflect\.metadata[?|]*=(?!=)|(?<!typeof )\bReflect\b(?!\??\.\w)/;
+/** These packages only store the metadata. */
+const STORES = ['reflect-metadata', '@abraham/reflection'];
 
 /** Undefined if neither the file nor one that it extends has the option. */
 async function emitsMetadata(config: string, seen: readonly string[] = []): Promise<boolean | undefined> {
@@ -34,13 +41,10 @@ async function emitsMetadata(config: string, seen: readonly string[] = []): Prom
   return undefined;
 }
 
-/** A program knows the types that a file imports, such as whether an enum has numbers. */
-function programFor(path: string, config: string): TypeScript.Program {
+/** A program knows the types that a file imports, such as whether an enum has numbers. Null without a compiler. */
+function programFor(path: string, config: string): TypeScript.Program | null {
   const ts = orElse(() => createRequire(path)('typescript') as typeof TypeScript, null);
-  if (ts?.createProgram === undefined) {
-    const reason = `it has decorators, and ${config} sets emitDecoratorMetadata, which needs TypeScript's compiler`;
-    throw invalid('module', path, reason, 'install typescript 5 in the project, or run its compiled JavaScript');
-  }
+  if (ts?.createProgram === undefined) return null;
 
   const json: unknown = ts.readConfigFile(config, (file) => ts.sys.readFile(file)).config;
   return ts.createProgram([path], {
@@ -58,8 +62,30 @@ function programFor(path: string, config: string): TypeScript.Program {
 export class DecoratorMetadata {
   /** The latest of each tsconfig.json. It also has the files that its first one imports. */
   private readonly programs = new Map<string, TypeScript.Program>();
+  /** By path, the texts that may read metadata. */
+  private readonly candidates = new Map<string, string>();
+  /** A file that lacks its metadata. */
+  private lacking: { readonly path: string; readonly config: string } | undefined;
 
   constructor(private readonly loadedSource?: LoadedSource) {}
+
+  /** Call it for each file that the bundler reaches. */
+  note(path: string, text: string): void {
+    const isStore = STORES.includes(packageOf(path)?.name ?? '');
+    if (!isStore && /design:|MetadataKeys|\bmetadata\b/.test(text)) this.candidates.set(path, text);
+  }
+
+  /** Call it after a build. `unseen`: packages whose code is unknown. Throws MeteError INVALID_ARGUMENT. */
+  async check(unseen: readonly string[]): Promise<void> {
+    if (this.lacking === undefined) return;
+
+    const reader = (await this.findReader()) ?? unseen[0];
+    if (reader === undefined) return;
+
+    const { path, config } = this.lacking;
+    const reason = `${config} sets emitDecoratorMetadata, which needs TypeScript's compiler, and ${reader} may read the metadata`;
+    throw invalid('module', path, reason, 'install typescript 5 in the project, or run its compiled JavaScript');
+  }
 
   /** JavaScript; null if esbuild can compile the file. Throws MeteError INVALID_ARGUMENT. */
   async compile(path: string, text: string): Promise<string | null> {
@@ -76,9 +102,18 @@ export class DecoratorMetadata {
     return config !== undefined && (await emitsMetadata(config)) === true ? this.emit(path, config) : null;
   }
 
-  private emit(path: string, config: string): string {
+  private async findReader(): Promise<string | undefined> {
+    for (const [path, text] of this.candidates) if (READS.test(await plainCode(path, text))) return path;
+    return undefined;
+  }
+
+  private emit(path: string, config: string): string | null {
     const known = this.programs.get(config);
     const program = known?.getSourceFile(path) === undefined ? programFor(path, config) : known;
+    if (program === null) {
+      this.lacking = { path, config };
+      return null;
+    }
     this.programs.set(config, program);
 
     let code = '';

@@ -10,7 +10,7 @@
 import { pathToFileURL } from 'node:url';
 import { compileFunction } from 'node:vm';
 import { orElse } from '../../../base/or-else.js';
-import { type Callee, isStrict, type Load, loadsIn } from './code-loads.js';
+import { assignedNames, type Callee, isStrict, type Load, loadsIn } from './code-loads.js';
 import { matchesOf } from './named-files.js';
 import { isCommonJs } from './package-folders.js';
 import { TEXT_FILE_PREFIX } from './stack-mapper.js';
@@ -22,13 +22,21 @@ const REPLACEMENTS: Readonly<Record<Callee, string>> = {
   'import.meta.resolve': '__mete_resolve',
 };
 
-/** Ends with a function that takes the bundle's `require`, and the bundled modules by request. */
-const REQUIRE = `var __mete_require = /* @__PURE__ */ ((outer, bundled) => {
+/**
+ * Ends with a function that takes the bundle's `require`, the bundled modules by request, and whether the file
+ * deletes from `require.cache`. Node then decides which instance it gets: the bundled one, until that is deleted.
+ */
+const REQUIRE = `var __mete_require = /* @__PURE__ */ ((outer, bundled, usesCache) => {
   const from = (request) => (/^[.#]/.test(request) ? meteCreateRequire(__metePlace.url) : outer);
   const ends = ['', '.js', '.json', '.ts', '/index.js', '/index.json', '/index.ts'];
+  const hasFile = (request) => {
+    try { return request[0] === '.' && /[.](c?js|json)$/.test(resolve(request)); } catch { return false; }
+  };
   const load = (request) => {
     const end = ends.find((one) => bundled.has(request + one));
-    return end === undefined ? from(request)(request) : bundled.get(request + end)();
+    if (end === undefined) return from(request)(request);
+    const exported = bundled.get(request + end)();
+    return usesCache && globalThis.meteShareModule && hasFile(request) ? from(request)(request) : exported;
   };
   const resolve = (request, options) => from(request).resolve(request, options);
   return Object.assign(load, outer, { resolve: Object.assign(resolve, outer.resolve) });
@@ -37,7 +45,7 @@ const REQUIRE = `var __mete_require = /* @__PURE__ */ ((outer, bundled) => {
 const BESIDE = "(String(request).startsWith('.') ? new globalThis.URL(request, __metePlace.url).href : request)";
 /** The space before the parenthesis keeps the build of mete from taking this text for an import of its own. */
 const IMPORT = `var __mete_import = /* @__PURE__ */ ((bundled) => (request, options) =>
-  bundled.get(request)?.() ?? import (${BESIDE}, options))`;
+  bundled.get(request)?.() ?? (globalThis.meteBeforeImport?.(request), import (${BESIDE}, options)))`;
 const RESOLVE = `var __mete_resolve = (request) => import.meta.resolve(${BESIDE});`;
 
 /** Within `try`, the bundler leaves a missing file to Node, which fails only if it is loaded. */
@@ -71,6 +79,20 @@ function compiledByNode(path: string, text: string, imports: readonly Load[]): s
     __meteText.exports.call(exports, exports, __mete_require, module, __filename, __dirname${more});`;
 }
 
+/** Whether the result of `ownCode` may let Node import one of the user's files. */
+export function importsFiles(code: string): boolean {
+  return code.includes(`var ${REPLACEMENTS.import} =`);
+}
+
+/** Lets the files that Node imports use this instance of an ES module. The bundler then keeps all of its exports. */
+export async function withSharedNamespace(path: string, code: string): Promise<string> {
+  if (!/\.m?js$/.test(path) || isCommonJs(path)) return code;
+
+  const url = JSON.stringify(pathToFileURL(path).href);
+  const share = `globalThis.meteShareNamespace?.(${url}, __meteSelf, ${JSON.stringify(await assignedNames(path, code))});`;
+  return `import * as __meteSelf from ${JSON.stringify(path)};${code}\n;${share}`;
+}
+
 /** The result may need `placeStatement`. `takesMatches`: bundles the files that a computed path may mean. */
 export async function ownCode(path: string, given: string, takesMatches: boolean): Promise<string> {
   const source = given.replace(/^\uFEFF?#!/, '//');
@@ -78,13 +100,16 @@ export async function ownCode(path: string, given: string, takesMatches: boolean
   const isSloppy = isScript && !isStrict(source);
   const text = isSloppy ? source.replace(/(?<![\w$.])module\.(?=require\(['"])/g, '') : source;
 
-  const loads = await loadsIn(path, text, isSloppy ? 'all' : 'late');
+  const usesCache = isScript && /\bdelete\s+require\.cache\b/.test(text);
+  const loads = await loadsIn(path, text, isSloppy || usesCache ? 'all' : 'late');
   const imports = loads.filter(({ callee }) => callee === 'import');
   const has = (start: Callee): boolean => loads.some(({ callee }) => callee.startsWith(start));
 
   const parts: string[] = [];
   if (isScript) parts.push(`globalThis.meteShareModule?.(${JSON.stringify(pathToFileURL(path).href)}, module);`);
-  if (isSloppy || has('require')) parts.push(`${REQUIRE}(require, ${tableOf(path, loads, 'require', takesMatches)});`);
+  if (isSloppy || has('require')) {
+    parts.push(`${REQUIRE}(require, ${tableOf(path, loads, 'require', takesMatches)}, ${usesCache});`);
+  }
   if (imports.length > 0) parts.push(`${IMPORT}(${tableOf(path, loads, 'import', takesMatches)});`);
   if (has('import.meta.resolve')) parts.push(RESOLVE);
 

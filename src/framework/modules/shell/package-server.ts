@@ -10,7 +10,8 @@ import { generatedEntry } from '../../task/shell/tree-entry.js';
 import { frameReader } from '../worker/frames.js';
 import { HOOKS_FILE, INSTALLED_ENTRY, type PackageSource, platformName } from '../worker/sent-code.js';
 import type { OnDemand, Placed } from './bundle-packages.js';
-import { bundleWorker } from './bundle.js';
+import { bodyOf, bundleWorker } from './bundle.js';
+import { loadEsbuild } from './esbuild-package.js';
 import { forExecutors } from './package-files.js';
 
 export interface SharedPackages extends Pick<SharedFiles, 'uris'> {
@@ -26,6 +27,12 @@ function* archiveOf(onDemand: OnDemand, name: string): Generator<Uint8Array> {
   yield END_OF_ARCHIVE;
 }
 
+/** CommonJS, for `--require`. `--import` would change how Node loads a program, and old versions reject it. */
+async function hooksCode(): Promise<string> {
+  const { code } = await bundleWorker('framework/modules/worker/package-hooks');
+  return (await loadEsbuild().transform(bodyOf(code), { format: 'cjs', banner: "'use strict';" })).code;
+}
+
 export class PackageServer {
   /** By the path at which threads connect, which is a secret. */
   private readonly offered = new Map<string, OnDemand>();
@@ -35,9 +42,7 @@ export class PackageServer {
   async share(server: FileServer, { files, onDemand }: Pick<Placed, 'files' | 'onDemand'>): Promise<SharedPackages> {
     if (onDemand === undefined) return { uris: (await server.share(forExecutors(files))).uris };
 
-    const hooks = await bundleWorker('framework/modules/worker/package-hooks');
-    const text = `const METE_HOOKS_URL = import.meta.url;\n${Buffer.from(hooks.code).toString()}`;
-    const { uris } = await server.share(forExecutors([...files, generatedEntry(HOOKS_FILE, text)]));
+    const { uris } = await server.share(forExecutors([...files, generatedEntry(HOOKS_FILE, await hooksCode())]));
 
     const path = `/packages/${randomBytes(16).toString('hex')}`;
     const base = server.secretUrlOf('/');

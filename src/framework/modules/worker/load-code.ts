@@ -2,6 +2,7 @@
  * Loads a bundle in a worker thread. The bundle gets a folder in the sandbox, with a link in node_modules for each
  * package that was left out of it, so Node resolves these as usual.
  */
+import { randomUUID } from 'node:crypto';
 import { existsSync, lstatSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import Module, { createRequire } from 'node:module';
 import { basename, delimiter, dirname, join } from 'node:path';
@@ -17,7 +18,6 @@ import {
   platformName,
   type SentCode,
   type SentPackages,
-  SOURCE_VARIABLE,
 } from './sent-code.js';
 import { useSentPlaces } from './sent-places.js';
 
@@ -102,6 +102,23 @@ function placePackages(sandbox: string, packages: SentPackages): string {
   return folder;
 }
 
+/** Installs package-hooks.ts in this thread, and in the Node programs that it starts. */
+function usePackageSource(sandbox: string, source: PackageSource): void {
+  const preload = join(sandbox, PACKAGES_FOLDER, 'preload.cjs');
+  const install = `require('./${HOOKS_FILE}').default.install(${JSON.stringify(source)}, __filename)`;
+
+  // Other threads may be reading the file. A program may bring a Node that is too old for the hooks.
+  const partial = `${preload}.${randomUUID()}`;
+  writeFileSync(partial, `if (parseInt(process.versions.node) >= 18) ${install};\n`);
+  renameSync(partial, preload);
+  createRequire(preload)(preload);
+
+  // In a closed sandbox, a program could not resolve the file, and would not start.
+  const flag = `--require ${JSON.stringify(preload)}`;
+  const options = process.env['NODE_OPTIONS'] ?? '';
+  if (sandbox !== OWN_DIRECTORY && !options.includes(flag)) process.env['NODE_OPTIONS'] = `${flag} ${options}`.trim();
+}
+
 /** Resolves to the default export of the bundle. */
 export async function loadCode(
   { sha256, bytes, packages }: SentCode,
@@ -109,11 +126,8 @@ export async function loadCode(
 ): Promise<unknown> {
   const sandbox = isClosed(process.cwd()) ? OWN_DIRECTORY : process.cwd();
   const folder = placePackages(sandbox, packages);
-  useSentPlaces(sandbox, join(sandbox, PACKAGES_FOLDER, OWN_FOLDER), packages.ownFiles);
-  if (source !== undefined) {
-    process.env[SOURCE_VARIABLE] = JSON.stringify(source);
-    await import(pathToFileURL(join(sandbox, PACKAGES_FOLDER, HOOKS_FILE)).href);
-  }
+  useSentPlaces(sandbox, join(sandbox, PACKAGES_FOLDER, OWN_FOLDER), packages);
+  if (source !== undefined) usePackageSource(sandbox, source);
 
   const file = join(folder, `${sha256}.mjs`);
   writeFileSync(file, bytes!);

@@ -1,76 +1,66 @@
 /**
  * Fetches a dependency of the user's project when code first names it, so the call goes on and need not run again.
  *
- * The bundle of this file lies beside `node_modules` in the sandbox. A thread that imports it gets the hooks, and passes
+ * The bundle of this file lies beside `node_modules` in the sandbox. A thread that installs the hooks passes
  * them on to its own threads and forks. `require` cannot wait for a promise, so another thread does the download.
  */
 import { existsSync } from 'node:fs';
 import Module, { isBuiltin, syncBuiltinESMExports } from 'node:module';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import threads, { type MessagePort, type WorkerOptions } from 'node:worker_threads';
 import { errorMessage } from '../../../base/errors.js';
 import { fetchPackage } from './fetch-package.js';
-import { packageNameOf, type PackageSource, SOURCE_VARIABLE } from './sent-code.js';
+import type { Loader, ResolveHook } from './node-loader.js';
+import { HOOKS_FILE, packageNameOf, type PackageSource } from './sent-code.js';
 
-/** The client defines it before the bundle of this file. With a query, the importer wants no hooks. */
-declare const METE_HOOKS_URL: string;
+interface Source extends PackageSource {
+  /** The folder in the sandbox that has `node_modules`. */
+  readonly root: string;
+}
 
 interface Download {
-  readonly source: PackageSource;
+  readonly source: Source;
   readonly name: string;
   /** Gets the message of an error. */
   readonly port: MessagePort;
   readonly ended: Int32Array;
 }
 
-interface ImportContext {
-  readonly parentURL?: string;
-}
-
-type Resolve = (request: string, context: ImportContext) => unknown;
-type ResolveHook = (request: string, context: ImportContext, next: Resolve) => unknown;
-
-/** Older versions of Node lack the functions for hooks, and no hook of theirs sees a `require.resolve`. */
-interface Loader {
-  _resolveFilename: (request: string, ...rest: unknown[]) => string;
-  _nodeModulePaths(folder: string): string[];
-  register?(url: string): void;
-  registerHooks?(hooks: { resolve: ResolveHook }): void;
-}
-
 const loader = Module as unknown as Loader;
 const { Worker } = threads;
-const root = dirname(fileURLToPath(METE_HOOKS_URL));
-const { search } = new URL(METE_HOOKS_URL);
+
+function hooksUrl({ root }: Source): string {
+  return pathToFileURL(join(root, HOOKS_FILE)).href;
+}
 
 /** A module that has the default export of this one as `own`. */
-function moduleWith(code: string): URL {
-  const text = `import own from ${JSON.stringify(new URL('?plain', METE_HOOKS_URL).href)}; ${code}`;
+function moduleWith(source: Source, code: string): URL {
+  const text = `import hooks from ${JSON.stringify(hooksUrl(source))}; const own = hooks.default; ${code}`;
   return new URL(`data:text/javascript,${encodeURIComponent(text)}`);
 }
 
 async function download(): Promise<void> {
   const { source, name, port, ended } = threads.workerData as Download;
-  await fetchPackage(source, name, root).catch((error: unknown) => port.postMessage(errorMessage(error)));
+  await fetchPackage(source, name, source.root).catch((error: unknown) => port.postMessage(errorMessage(error)));
 
   Atomics.store(ended, 0, 1);
   Atomics.notify(ended, 0);
 }
 
-function isSent(name: string): boolean {
+function isSent({ root }: Source, name: string): boolean {
   return existsSync(join(root, 'node_modules', name));
 }
 
 /** It precedes Node's search, because Node remembers that a manifest was missing. */
-function fetchIfMissing(source: PackageSource, name: string): void {
-  if (!source.names.includes(name) || isSent(name)) return;
+function fetchIfMissing(source: Source, name: string): void {
+  if (!source.names.includes(name) || isSent(source, name)) return;
 
   const { port1, port2: port } = new threads.MessageChannel();
   const ended = new Int32Array(new SharedArrayBuffer(4));
   const workerData: Download = { source, name, port, ended };
   const options = { workerData, transferList: [port], execArgv: ['--preserve-symlinks'], env: plainEnvironment() };
-  new Worker(moduleWith('await own.download();'), options).unref();
+  new Worker(moduleWith(source, 'await own.download();'), options).unref();
   Atomics.wait(ended, 0, 0);
 
   const failure = threads.receiveMessageOnPort(port1);
@@ -83,7 +73,7 @@ function plainEnvironment(): NodeJS.ProcessEnv {
 }
 
 /** The package of a request; null if it names none, or one that is in a `node_modules` above the file. */
-function missingPackage(request: string, file: string | null | undefined): string | null {
+function missingPackage({ root }: Source, request: string, file: string | null | undefined): string | null {
   const name = isBuiltin(request) ? null : packageNameOf(request);
   if (name === null || typeof file !== 'string') return name;
 
@@ -93,57 +83,71 @@ function missingPackage(request: string, file: string | null | undefined): strin
   return paths.slice(0, end < 0 ? undefined : end + 1).some((path) => existsSync(join(path, name))) ? null : name;
 }
 
-function importHook(source: PackageSource): ResolveHook {
+function importHook(source: Source): ResolveHook {
   return (request, context, next) => {
     const { parentURL = '' } = context;
-    const name = missingPackage(request, parentURL.startsWith('file:') ? fileURLToPath(parentURL) : null);
+    const name = missingPackage(source, request, parentURL.startsWith('file:') ? fileURLToPath(parentURL) : null);
     if (name === null) return next(request, context);
 
     fetchIfMissing(source, name);
-    return next(request, isSent(name) ? { ...context, parentURL: METE_HOOKS_URL } : context);
+    return next(request, isSent(source, name) ? { ...context, parentURL: hooksUrl(source) } : context);
   };
 }
 
-function passOn(): void {
+/** Threads and forks get flags, since they may have an environment of their own. */
+function passOn(preload: string): void {
   // A fork may have another working directory.
-  const flag = `--import=${METE_HOOKS_URL.replace('///proc/self/', `///proc/${process.pid}/`)}`;
-  if (!process.execArgv.includes(flag)) process.execArgv.push(flag);
+  const flags = [`--require=${preload.replace(/^\/proc\/self\//, `/proc/${process.pid}/`)}`];
+  if (preload.startsWith('/proc/')) flags.push('--preserve-symlinks');
+  process.execArgv.push(...flags.filter((flag) => !process.execArgv.includes(flag)));
 
   threads.Worker = new Proxy(Worker, {
     construct(target, [file, options = {}]: [string | URL, WorkerOptions?], subclass): object {
       const start = (more: WorkerOptions): object =>
         Reflect.construct(target, [file, { ...options, ...more }], subclass) as object;
-      // With `--import`, Node may take the text of a script for an ES module.
-      if (options.eval === true) return start({});
 
       try {
-        return start({ execArgv: [...(options.execArgv ?? process.execArgv), flag] });
+        return start({ execArgv: [...(options.execArgv ?? process.execArgv), ...flags] });
       } catch (error) {
         // A thread rejects the flags that apply to its whole process, such as those of V8.
         if ((error as NodeJS.ErrnoException).code !== 'ERR_WORKER_INVALID_EXEC_ARGV') throw error;
-        return start({ execArgv: [...(options.execArgv ?? []), flag] });
+        return start({ execArgv: [...(options.execArgv ?? []), ...flags] });
       }
     },
   });
   syncBuiltinESMExports();
 }
 
-function install(source: PackageSource): void {
+function hookRequire(source: Source): void {
   const resolveFilename = loader._resolveFilename.bind(loader);
-  loader._resolveFilename = (request, ...rest) => {
-    const name = missingPackage(request, (rest[0] as Module | null | undefined)?.filename);
+
+  loader._resolveFilename = (request, parent, isMain, options) => {
+    const name = missingPackage(source, request, parent?.filename);
     if (name !== null) fetchIfMissing(source, name);
-    return resolveFilename(request, ...rest);
+
+    try {
+      return resolveFilename(request, parent, isMain, options);
+    } catch (error) {
+      // An environment of its own lacks NODE_PATH.
+      if (name === null || !isSent(source, name)) throw error;
+      return resolveFilename(request, parent, isMain, { ...options, paths: [source.root] });
+    }
   };
-  passOn();
+}
+
+/** `preload`: the file that calls this function. */
+function install(given: PackageSource, preload: string): void {
+  // Node's own thread for `register` also runs preloads.
+  if (!threads.isMainThread && threads.parentPort === null) return;
+
+  const source = { ...given, root: dirname(preload) };
+  hookRequire(source);
+  passOn(preload);
 
   // `register` starts another thread, so only code that needs it gets it.
   if (!source.hasImports) return;
   if (loader.registerHooks !== undefined) loader.registerHooks({ resolve: importHook(source) });
-  else loader.register?.(moduleWith(`export const resolve = own.importHook(${JSON.stringify(source)});`).href);
+  else loader.register?.(moduleWith(source, `export const resolve = own.importHook(${JSON.stringify(source)});`).href);
 }
 
-const inherited = process.env[SOURCE_VARIABLE];
-if (search === '' && inherited !== undefined) install(JSON.parse(inherited) as PackageSource);
-
-export default { download, importHook };
+export default { install, download, importHook };

@@ -18,6 +18,8 @@ export interface SentPackages {
   readonly installed: readonly InstalledPackage[];
   /** The user's own code that travels as files: its `portablePath`, and the inode of its folder on the client. */
   readonly ownFiles: readonly (readonly [path: string, folderInode: number])[];
+  /** If the user's code creates files: the `portablePath` of a folder which it does not leave by a relative path. */
+  readonly writtenFolder?: string;
   /** Names the files that travel; '' if there are none. */
   readonly key: string;
   /** `platformName()` of the client. */
@@ -38,10 +40,8 @@ export const PACKAGES_FOLDER = '.mete-packages';
 
 /** In it: the user's own files, each at its whole path. */
 export const OWN_FOLDER = '.mete-own';
-/** In it, if there are packages on demand: the bundle of package-hooks.ts. */
-export const HOOKS_FILE = 'hooks.mjs';
-/** Of a thread with those hooks: its `PackageSource`, as JSON. Its own threads and processes inherit it. */
-export const SOURCE_VARIABLE = 'METE_PACKAGE_SOURCE';
+/** In it, if there are packages on demand: the bundle of package-hooks.ts, as CommonJS. */
+export const HOOKS_FILE = 'hooks.cjs';
 /** The last entry of the archive with a package on demand: `installed` and `platform` of its packages, as JSON. */
 export const INSTALLED_ENTRY = 'installed.json';
 

@@ -4,23 +4,27 @@
  *
  * - A module stays at its path if nothing was sent, or if the agent has it there and no sent file is near it. So
  *   programs on a shared file system read and write their own folders.
+ * - If the agent has it, but a sent path is beside or above it, it is in an overlay: that has the sent copies, and
+ *   symbolic links to all else. A module below the folder for which the sandbox stands sees only what was sent.
  * - Else it is in the sandbox, if that stands for one folder of the client which has the module and all that was sent.
+ *   Code that creates files is there, too, if it names no path outside of that folder.
  * - Else it is in a mirror: a tree of hard links, in which all that was sent has its whole path.
  */
-import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
-import Module, { createRequire } from 'node:module';
 import { dirname, join, posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { nameOf, pathOf } from '../../../base/file-names.js';
 import { orElse } from '../../../base/or-else.js';
+import { logsOf } from '../../../containers/sandbox/log-folder.js';
+import { linkOriginals, linkTree } from './link-trees.js';
 import { PACKAGES_FOLDER, portablePath, type SentPackages } from './sent-code.js';
+import { shareModules } from './shared-modules.js';
 
 /** Of an executor with files: the URL of the caller's folder for which the sandbox stands, with a slash at its end. */
 export const CALLER_VARIABLE = 'METE_CALLER_DIRECTORY';
 /** In a sandbox whose files are not all from that folder: their `SentPaths`, as JSON. */
 export const PATHS_FILE = `${PACKAGES_FOLDER}/paths.json`;
 export const MIRROR_FOLDER = `${PACKAGES_FOLDER}/mirror`;
+const OVERLAY_FOLDER = `${PACKAGES_FOLDER}/overlay`;
 
 /** The `portablePath` of each path of the option `files`, and its name in the sandbox. */
 export type SentPaths = readonly (readonly [path: string, name: string])[];
@@ -35,46 +39,21 @@ function isBelow(folder: string, path: string): boolean {
   return `${path}/`.startsWith(`${folder}/`);
 }
 
-function linkFile(from: string, to: string): void {
-  try {
-    fs.linkSync(pathOf(from), pathOf(to));
-  } catch {
-    if (fs.existsSync(pathOf(to))) return;
-
-    const partial = pathOf(join(dirname(to), randomUUID()));
-    fs.copyFileSync(pathOf(from), partial);
-    fs.renameSync(partial, pathOf(to));
-  }
-}
-
-/** Adds what `to` lacks. The threads of an executor may do so at once, while calls remove files. */
-function linkTree(from: string, to: string): void {
-  try {
-    const found = fs.lstatSync(pathOf(from));
-    fs.mkdirSync(pathOf(found.isDirectory() ? to : dirname(to)), { recursive: true });
-    if (found.isSymbolicLink()) return fs.symlinkSync(fs.readlinkSync(pathOf(from), 'buffer'), pathOf(to));
-    if (!found.isDirectory()) return linkFile(from, to);
-
-    for (const part of fs.readdirSync(pathOf(from), 'buffer').map(nameOf)) {
-      if (part !== PACKAGES_FOLDER) linkTree(join(from, part), join(to, part));
-    }
-  } catch (error) {
-    if (!['EEXIST', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
-  }
-}
-
 class SentPlaces {
   /** Undefined without the option `files`. */
   private readonly origin: string | undefined;
   private readonly paths: SentPaths = [];
   private readonly fitsSandbox: boolean = false;
+  private readonly hasOwnFiles: boolean;
   private readonly hasOtherVersion: boolean;
+  private readonly overlaidFolders = new Set<string>();
 
   constructor(
     private readonly sandbox: string,
     private readonly ownFolder: string,
-    private readonly ownFiles: SentPackages['ownFiles'],
+    { ownFiles, writtenFolder }: SentPackages,
   ) {
+    this.hasOwnFiles = ownFiles.length > 0;
     this.hasOtherVersion = ownFiles.some(([path, inode]) => !orElse(() => this.isSameHere(path, inode), false));
 
     const caller = process.env[CALLER_VARIABLE];
@@ -84,29 +63,57 @@ class SentPlaces {
     const listed = orElse(() => JSON.parse(fs.readFileSync(join(sandbox, PATHS_FILE), 'utf8')) as SentPaths, null);
     this.origin = origin;
     this.paths = listed ?? [[origin, '']];
-    this.fitsSandbox = listed === null && ownFiles.every(([path]) => isBelow(origin, path));
+
+    const writesThere = writtenFolder !== undefined && isBelow(origin, writtenFolder);
+    const hasAllPlaces = this.paths.every(
+      ([path, name]) => !isBelow(origin, path) || posix.join(origin, name) === path,
+    );
+    this.fitsSandbox =
+      (listed === null || (writesThere && hasAllPlaces)) && ownFiles.every(([path]) => isBelow(origin, path));
   }
 
   /** Null: the module stays at its path. */
   find(path: string): string | null {
     const { origin, sandbox } = this;
     const canStay = (): boolean => !this.hasOtherVersion && fs.existsSync(path);
-    if (origin === undefined) return this.ownFiles.length === 0 || canStay() ? null : this.ownFolder + path;
+    if (origin === undefined) return !this.hasOwnFiles || canStay() ? null : this.ownFolder + path;
 
     if (isBelow(origin, path) && this.fitsSandbox) {
-      if (this.ownFiles.length > 0) this.buildOnce('sandbox', () => this.addOwnFiles(origin));
+      if (this.hasOwnFiles) this.buildOnce('sandbox', () => this.addOwnFiles(origin));
       return sandbox + path.slice(origin.length);
     }
 
-    const folders = [origin, ...this.paths.map(([sent]) => (sent === origin ? sent : posix.dirname(sent)))];
-    if (!folders.some((folder) => isBelow(folder, path)) && canStay()) return null;
+    if (!isBelow(origin, path) && canStay()) return this.findInOverlay(path, origin);
 
-    const mirror = join(sandbox, MIRROR_FOLDER);
+    const mirror = join(this.treeFolder(), MIRROR_FOLDER);
     this.buildOnce('mirror', () => {
       for (const [sent, name] of this.paths) linkTree(`${sandbox}/${name}`, mirror + sent);
       linkTree(this.ownFolder, mirror);
     });
     return mirror + path;
+  }
+
+  private findInOverlay(path: string, origin: string): string | null {
+    const outside = this.paths.filter(([sent]) => !isBelow(origin, sent));
+    if (!outside.some(([sent]) => isBelow(posix.dirname(sent), path))) return null;
+
+    const overlay = join(this.treeFolder(), OVERLAY_FOLDER);
+    this.buildOnce('overlay', () => {
+      fs.mkdirSync(overlay, { recursive: true });
+      for (const [sent, name] of outside) linkTree(`${this.sandbox}/${name}`, overlay + sent);
+    });
+    linkOriginals(overlay, path, this.overlaidFolders);
+    return overlay + path;
+  }
+
+  /** Code that walks its working directory must not meet the trees, so they are beside the logs if that is possible. */
+  private treeFolder(): string {
+    const logs = logsOf(this.sandbox);
+    if (!fs.existsSync(logs)) return this.sandbox;
+
+    const packages = join(this.sandbox, PACKAGES_FOLDER, 'node_modules');
+    this.buildOnce('packages', () => orElse(() => fs.symlinkSync(packages, join(logs, 'node_modules')), undefined));
+    return logs;
   }
 
   /** Whether the agent has the client's own folder, or an equal file in another one. */
@@ -135,20 +142,14 @@ class SentPlaces {
 }
 
 /** Defines the functions that bundled files call. All bundles of an executor have the same sent files. */
-export function useSentPlaces(sandbox: string, ownFolder: string, ownFiles: SentPackages['ownFiles']): void {
-  const places = new SentPlaces(sandbox, ownFolder, ownFiles);
+export function useSentPlaces(sandbox: string, ownFolder: string, packages: SentPackages): void {
+  const places = new SentPlaces(sandbox, ownFolder, packages);
 
   const metePlaceOf = (place: Place): Place => {
     const filename = places.find(portablePath(place.url));
     return filename === null ? place : { filename, dirname: dirname(filename), url: pathToFileURL(filename).href };
   };
 
-  // Code that Node loads from a file must get the bundled instance of a CommonJS module, not a second one.
-  const meteShareModule = (url: string, bundled: { readonly exports: unknown }): void => {
-    const filename = places.find(portablePath(url)) ?? portablePath(url);
-    const shared = Object.assign(new Module(filename), { filename, loaded: true });
-    createRequire(filename).cache[filename] = Object.defineProperty(shared, 'exports', { get: () => bundled.exports });
-  };
-
-  Object.assign(globalThis, { metePlaceOf, meteShareModule });
+  Object.assign(globalThis, { metePlaceOf });
+  shareModules((url) => places.find(portablePath(url)) ?? portablePath(url));
 }

@@ -4,7 +4,7 @@ import { types } from 'node:util';
 import { OWN_FOLDER } from '../../../framework/modules/worker/sent-code.js';
 import { MIRROR_FOLDER } from '../../../framework/modules/worker/sent-places.js';
 
-const HINT = 'if only your machine has this file, send it with the option "files"';
+const HINT = 'if this is one of your files, send it with the option "files", also if .meteignore names it';
 const SANDBOX = /^(?:.*\/executors\/[^/]+\/runs\/[^/]+|\/proc\/self\/cwd)\//;
 
 /** A file that this machine lacks, too, gives the same error as it would here. */

@@ -1,0 +1,23 @@
+/** The types of the parts of Node's module loader that worker threads hook into. */
+import type Module from 'node:module';
+
+interface ImportContext {
+  readonly parentURL?: string;
+  readonly conditions?: Iterable<string>;
+}
+
+interface Resolved {
+  readonly url: string;
+  readonly shortCircuit?: boolean;
+}
+
+type Resolve = (request: string, context: ImportContext) => Resolved | Promise<Resolved>;
+export type ResolveHook = (request: string, context: ImportContext, next: Resolve) => Resolved | Promise<Resolved>;
+
+/** Older versions of Node lack the functions for hooks, and no hook of theirs sees a `require.resolve`. */
+export interface Loader {
+  _resolveFilename: (request: string, parent?: Module | null, isMain?: boolean, options?: object) => string;
+  _nodeModulePaths(folder: string): string[];
+  register?(url: string): void;
+  registerHooks?(hooks: { resolve: ResolveHook }): void;
+}

@@ -1,0 +1,96 @@
+/**
+ * Code that Node loads from a file must get the bundled instance of one of the user's modules, not a second one.
+ *
+ * CommonJS is put into `require.cache`. ES modules have no such cache, so a hook resolves each to a facade that exports
+ * the bundled values. A facade cannot follow a variable: a module that exports one is loaded again, with a warning.
+ */
+import { realpathSync } from 'node:fs';
+import Module, { createRequire } from 'node:module';
+import { pathToFileURL } from 'node:url';
+import { orElse } from '../../../base/or-else.js';
+import type { Loader, ResolveHook } from './node-loader.js';
+
+/** Of all bundled ES modules, by the URL on the client. */
+const namespaces = new Map<string, object>();
+/** The URLs of those that no hook knows yet. */
+const unhooked: string[] = [];
+/** The exported names that a module assigns to. Other modules may export them again. */
+const variables = new Set<string>();
+
+function dataUrl(code: string): string {
+  return `data:text/javascript,${encodeURIComponent(code)}`;
+}
+
+/** Node knows a module by its real path, unless it preserves links. */
+function pathsOf(place: string): Set<string> {
+  return new Set([place, orElse(() => realpathSync(place), place)]);
+}
+
+function facadeOf(url: string, place: string): string {
+  const names = Object.keys(namespaces.get(url)!);
+  const variable = names.find((name) => variables.has(name));
+
+  if (variable === undefined) {
+    const exports = names
+      .map((name) => JSON.stringify(name))
+      .map((name, i) => `const v${i} = all[${name}]; export { v${i} as ${name} };`);
+    return `const all = meteNamespaces.get(${JSON.stringify(url)}); ${exports.join('')}`;
+  }
+
+  const file = JSON.stringify(pathToFileURL(place).href);
+  const warning = `mete: warning: ${url} has two instances on the agent, because it exports the variable ${variable}; export an object or a function instead\n`;
+  const ofDefault = names.includes('default') ? `export { default } from ${file};` : '';
+  return `export * from ${file}; ${ofDefault} process.stderr.write(${JSON.stringify(warning)});`;
+}
+
+/** Another thread may get this function as text, so it uses no outer names. */
+function facadeHook(facades: Readonly<Record<string, string>>): ResolveHook {
+  return (request, context, next) => {
+    const { parentURL = '', conditions = [] } = context;
+    if (!parentURL.startsWith('file:') || ![...conditions].includes('import')) return next(request, context);
+
+    // The file of a bundled module need not have travelled.
+    const url = /^(?:[./]|file:)/.test(request) ? facades[new URL(request, parentURL).href] : undefined;
+    if (url !== undefined) return { url, shortCircuit: true };
+
+    const found = next(request, context);
+    if ('url' in found) return { ...found, url: facades[found.url] ?? found.url };
+    return found.then((one) => ({ ...one, url: facades[one.url] ?? one.url }));
+  };
+}
+
+function hookFacades(placeOf: (url: string) => string): void {
+  const facades: Record<string, string> = {};
+  for (const url of unhooked.splice(0)) {
+    const place = placeOf(url);
+    for (const path of pathsOf(place)) facades[pathToFileURL(path).href] = dataUrl(facadeOf(url, place));
+  }
+
+  const loader = Module as unknown as Loader;
+  if (loader.registerHooks !== undefined) loader.registerHooks({ resolve: facadeHook(facades) });
+  else loader.register?.(dataUrl(`export const resolve = (${String(facadeHook)})(${JSON.stringify(facades)});`));
+}
+
+/** Defines the functions that the code of own-code.ts calls. `placeOf` gives the path of a client's file on the agent. */
+export function shareModules(placeOf: (url: string) => string): void {
+  const meteShareModule = (url: string, bundled: { readonly exports: unknown }): void => {
+    for (const filename of pathsOf(placeOf(url))) {
+      const shared = Object.assign(new Module(filename), { filename, loaded: true });
+      Object.defineProperty(shared, 'exports', { get: () => bundled.exports });
+      createRequire(filename).cache[filename] = shared;
+    }
+  };
+
+  const meteShareNamespace = (url: string, namespace: object, assigned: readonly string[]): void => {
+    namespaces.set(url, namespace);
+    unhooked.push(url);
+    for (const name of assigned) if (Object.hasOwn(namespace, name)) variables.add(name);
+  };
+
+  // A hook may cost a thread, so it waits for the first import of a file.
+  const meteBeforeImport = (request: unknown): void => {
+    if (unhooked.length > 0 && /^(?:[./]|file:)/.test(String(request))) hookFacades(placeOf);
+  };
+
+  Object.assign(globalThis, { meteShareModule, meteShareNamespace, meteBeforeImport, meteNamespaces: namespaces });
+}
