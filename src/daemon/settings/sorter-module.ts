@@ -3,13 +3,12 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { Plugin } from 'esbuild';
 import type { SortKey } from '../../allocator/engine/engine.js';
 import type { CustomSorter } from '../../allocator/roles/custom-sorter.js';
 import { errorMessage, invalid, MeteError } from '../../base/errors.js';
 import { withTimeout } from '../../base/wait.js';
 import { writeBundle } from '../../framework/modules/shell/bundle.js';
-import { loadEsbuild } from '../../framework/modules/shell/esbuild-package.js';
+import { loadEsbuild, type Plugin } from '../../framework/modules/shell/esbuild-package.js';
 import { makeTemporaryDirectory } from '../../platform/system/temporary-directory.js';
 
 const IMPORT_TIMEOUT_MS = 30_000;
@@ -35,7 +34,7 @@ const ALL_IMPORTS: Plugin = {
       const code = readFileSync(path, 'utf8');
       if (!code.includes('createRequire')) return undefined;
 
-      const imports = [...code.matchAll(REQUIRE_CALL)].map(([, literal]) => `;import(${literal!});`);
+      const imports = [...code.matchAll(REQUIRE_CALL)].map(([, literal]) => `;import ${literal!};`);
       return { contents: [code, ...imports].join('\n'), loader: 'default' };
     });
   },

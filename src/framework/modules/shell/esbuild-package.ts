@@ -2,6 +2,8 @@
 import type * as Esbuild from 'esbuild';
 import { requireInPackage } from '../../../base/package-folder.js';
 
+export type { Plugin } from 'esbuild';
+
 export function loadEsbuild(): typeof Esbuild {
   return requireInPackage('esbuild') as typeof Esbuild;
 }
