@@ -42,6 +42,7 @@ export const EXEMPTIONS = {
   'smaller-share': 'the gathered offer goes on while a client with a smaller share waits without an offer',
   'many-clients': 'the small event has an equal part of the agents and of the budget',
   holding: 'the client keeps earlier offers, and its small event has an equal part of the agents',
+  'partly-declined': 'the event lacks an agent of which the client keeps one part, and has declined the other',
   'kept-for-demand': 'a part of an agent is kept for stated demand',
 };
 

@@ -11,7 +11,7 @@ import {
   WHOLE_EVENT,
   WHOLE_EVENT_MS,
 } from './bounds.js';
-import type { Check } from './check.js';
+import type { Check, Exemption } from './check.js';
 import { isBoundByQuota } from './entitlements.js';
 import type { Agent, Client, Ledger, Offer } from './ledger.js';
 
@@ -65,6 +65,20 @@ const filtersHold: Check = ({ ledger, report }) => {
 const eventsAreWhole: Check = ({ ledger, report, exempt }) => {
   const { firstOffers, reservedFor } = ledger.play;
 
+  function reasonForSmall(event: Offer[]): Exemption | undefined {
+    const { client } = event[0];
+    const { agents, clients, play, nowMs } = ledger;
+    const hasAsked = client.revives.at(-1) > (client.events.at(-2)?.atMs ?? 0);
+    if (!hasAsked && event.length >= equalPart(play)) return 'many-clients';
+    if (!hasAsked && client.offers.size > event.length && event.length >= agents.length / clients.length)
+      return 'holding';
+
+    const split = [...client.offers].filter(
+      ({ agent, madeMs }) => madeMs < nowMs && client.refusals.get(agent)?.untilMs > nowMs,
+    );
+    return event.length + split.length >= firstOffers ? 'partly-declined' : undefined;
+  }
+
   function check(event: Offer[]): void {
     const { client } = event[0];
     const isSmall = event.length < firstOffers;
@@ -73,14 +87,8 @@ const eventsAreWhole: Check = ({ ledger, report, exempt }) => {
 
     const left = agentsFor(ledger, client);
     if (isSmall && left.length > 0) {
-      const hasAsked = client.revives.at(-1) > (client.events.at(-2)?.atMs ?? 0);
-      if (!hasAsked && event.length >= equalPart(ledger.play)) exempt('many-clients', client);
-      else if (
-        !hasAsked &&
-        client.offers.size > event.length &&
-        event.length >= ledger.agents.length / ledger.clients.length
-      )
-        exempt('holding', client);
+      const reason = reasonForSmall(event);
+      if (reason !== undefined) exempt(reason, client);
       else report('small-event', client, `gets ${event.length} agents, although ${left[0].name} is free, too`);
     }
     if (left.some((agent) => agent.reservedFor !== undefined)) {
