@@ -11,7 +11,6 @@ import type { Client, Filters } from '../model.js';
 import { rebuildEngine } from '../program/rebuild.js';
 import { nextExpiryMs, skipBatches } from '../run.js';
 import { addOpenOffers, isUsable, type OpenOffers } from '../scheduler/pass/open-offers.js';
-import { heldByNode } from '../scheduler/pass/shares.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAgent, triggerAgents } from '../triggers.js';
 import { filterDeadlineMs } from './allocated-resources.js';
@@ -95,12 +94,6 @@ export class SteeringCalls {
 
   partOfCpus(cpusMilli: number): number {
     return cpusMilli === 0 ? 0 : cpusMilli / (this.currentState().totals.amounts().get('cpus') ?? Infinity);
-  }
-
-  /** The part of the cluster's cpus that is neither used nor offered. */
-  freePart(): number {
-    const state = this.currentState();
-    return Math.max(0, 1 - this.partOfCpus(heldByNode(state, state.roleSorter.root).get('cpus') ?? 0));
   }
 
   /** Reports a launch to the scheduler. An agent may report a task before the allocator knows it or the framework. */

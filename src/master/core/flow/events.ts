@@ -13,6 +13,14 @@ interface OffersEvent {
   paid: number;
 }
 
+/**
+ * The part of the cluster's cpus that no task uses. Open offers count as unused: they pile up while a master is behind,
+ * and if that caused further offers, it would never catch up.
+ */
+export function unusedPart({ allocator, counters }: MasterState): number {
+  return Math.max(0, 1 - allocator.steering.partOfCpus(counters.used.nonRevocable.get('cpus') ?? 0));
+}
+
 export class Events {
   /** Only the clients that have got offers, or another limit. */
   readonly byRecipient = new Map<Recipient, OffersEvent>();
@@ -53,7 +61,6 @@ export class Events {
     const { state } = this;
     const { flow, nowMs } = state;
     const { steering } = state.allocator;
-    let freePart: number | undefined;
 
     for (const [recipient, { allowed, offered, paid }] of this.byRecipient) {
       const { bucket, client } = recipient;
@@ -67,7 +74,7 @@ export class Events {
 
       transition(state, recipient, 'filled');
       flow.awaited.delete(recipient);
-      if (recipient.state === 'awaiting') flow.awaited.set(recipient, (freePart ??= steering.freePart()));
+      if (recipient.state === 'awaiting') flow.awaited.set(recipient, unusedPart(state));
     }
     this.byRecipient.clear();
   }

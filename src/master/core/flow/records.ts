@@ -92,7 +92,7 @@ export interface Flow {
   readonly opened: Set<Recipient>;
   /** Clients that are likely to use an offer, and can get one now. */
   readonly takers: Set<Recipient>;
-  /** Clients in the state `awaiting`, oldest first, each with the free part of the cluster after its event. */
+  /** Clients in the state `awaiting`, oldest first, each with the unused part of the cluster after its event. */
   readonly awaited: Map<Recipient, number>;
   /** Active frameworks with stated demand or a queue, and the cpus that they have stated since the latest cycle. */
   readonly stating: Set<FrameworkId>;

@@ -5,7 +5,7 @@ import type { Steer, SteeredCycle } from '../../../allocator/offers/steered-cycl
 import { exclusiveAmounts } from '../offers/offer-table.js';
 import type { MasterState } from '../state.js';
 import { isEligible, mayOverdraw, nextTimeout, transition } from './client-state.js';
-import { Events } from './events.js';
+import { Events, unusedPart } from './events.js';
 import { type Recipient, wantsMore } from './records.js';
 import { continueRotations, endRotations, stopSkipping } from './rotations.js';
 import { offerWhole, pauseIfSplit, sweepCluster } from './whole-events.js';
@@ -74,7 +74,7 @@ function protectAwaited(state: MasterState, events: Events): void {
   flow.statedCpusMilli = 0;
   if (flow.awaited.size === 0) return;
 
-  const freePart = allocator.steering.freePart();
+  const freePart = unusedPart(state);
   const freeAgents = Math.floor(freePart * agents.size);
   if (freeAgents === 0) return;
 
