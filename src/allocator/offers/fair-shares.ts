@@ -3,7 +3,7 @@ import { NO_QUANTITIES, type Quantities, subtractQuantities } from '../../resour
 import { topLevelRole } from '../../resources/role-name.js';
 import type { Client } from '../model.js';
 import type { TreeNode } from '../roles/sorter-tree.js';
-import { type OpenOffers, pathOf, sumsByClient } from '../scheduler/pass/open-offers.js';
+import { countedPart, type OpenOffers, pathOf, sumsByClient } from '../scheduler/pass/open-offers.js';
 import { dominantShare, heldByNode, weightOf } from '../scheduler/pass/shares.js';
 import type { AllocatorState } from '../state.js';
 
@@ -136,4 +136,18 @@ function fill(usages: readonly Usage[], part: number): number {
 function dominantResource(state: AllocatorState, task: Quantities): string {
   const [largest] = [...task].sort((a, b) => dominantShare(state, [b]) - dominantShare(state, [a]));
   return largest?.[0] ?? 'cpus';
+}
+
+/** Calls `visit` while the sorters do not count the part of open offers that no task could use. */
+export function withoutLeftovers(state: AllocatorState, open: Iterable<OpenOffers>, visit: () => void): void {
+  const { encoding, program } = state;
+  const noQuota = new Float64Array(encoding.kinds);
+  const leftovers = [...sumsByClient(state, open)].map(([client, offered]) => {
+    const held = heldByNode(state, client.node);
+    return { client, vector: encoding.vector(subtractQuantities(held, countedPart(state, held, offered))) };
+  });
+
+  for (const { client, vector } of leftovers) program.hold(client.index, 0, -1, vector, noQuota);
+  visit();
+  for (const { client, vector } of leftovers) program.hold(client.index, 0, 1, vector, noQuota);
 }

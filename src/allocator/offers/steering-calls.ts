@@ -14,6 +14,7 @@ import { addOpenOffers, isUsable, type OpenOffers } from '../scheduler/pass/open
 import type { AllocatorState } from '../state.js';
 import { triggerAgent, triggerAgents } from '../triggers.js';
 import { filterDeadlineMs } from './allocated-resources.js';
+import { withoutLeftovers } from './fair-shares.js';
 import { GpuAgents } from './gpu-agents.js';
 import { ReservedAgents } from './reserved-agents.js';
 import type { Steer } from './steered-cycle.js';
@@ -160,6 +161,10 @@ export class SteeringCalls {
 
   reservedFor(role: string): AgentSet[] {
     return this.reserved.of(this.currentState(), role);
+  }
+
+  withoutLeftovers(open: Iterable<OpenOffers>, visit: () => void): void {
+    withoutLeftovers(this.currentState(), open, visit);
   }
 
   /** Requests a run for those of the agents that one of the takers may want. Null: for all of them. */

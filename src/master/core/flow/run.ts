@@ -154,11 +154,18 @@ function offerGpus({ allocator }: MasterState, events: Events, cycle: SteeredCyc
 
 /** Offers the agents on which resources have become free, also to clients that overdraw their buckets for them. */
 function offerFreed(state: MasterState, events: Events, cycle: SteeredCycle): void {
-  const { flow, allocator } = state;
+  const { flow, nowMs } = state;
+  const { steering } = state.allocator;
   const [oldest] = flow.recipients.values();
   if (flow.freed.size === 0 || !mayOverdraw(state, oldest!)) return;
 
-  events.visit(cycle, allocator.steering.usableAmong(flow.freed), true);
+  // A framework that revives often holds offers of spare memory, which must not cost it the freed cpus.
+  const wanting = [...state.offered].filter(({ recipients }) => {
+    return [...recipients.values()].some((recipient) => wantsMore(recipient, nowMs));
+  });
+  const visit = (): void => events.visit(cycle, steering.usableAmong(flow.freed), true);
+  steering.withoutLeftovers(exclusiveAmounts(wanting), visit);
+
   for (const [recipient, { allowed, offered }] of events.byRecipient) {
     if (offered > allowed) events.allow(recipient, flow.budget.leastEvent);
   }
