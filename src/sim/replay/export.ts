@@ -9,8 +9,10 @@ import type { Agent, Framework } from '../../master/core/state.js';
 import type { AttributeMessage } from '../../protocol/messages/common.js';
 import type { DemandMessage } from '../../protocol/messages/demand.js';
 import type { MessageOf, MessageType } from '../../protocol/messages/messages.js';
+import type { OfferMessage } from '../../protocol/messages/offer.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
+import { resourcesFromMessages } from '../../resources/message-form.js';
 import { requestText } from '../scenarios/demand-text.js';
 import { printMessageResources, printResources } from '../scenarios/names.js';
 import { createMasterNames, type MasterNames } from './master-names.js';
@@ -53,7 +55,9 @@ const CALLS: { readonly [K in MessageType]?: ExportCall<MessageOf<K>> } = {
     if (hasOtherOffers(context)) return context.writer.skip('declines of offers that this version does not make');
 
     const offers = offersOf(context, framework);
-    if (offers !== null) context.writer.add(`decline ${framework} ${offers}${refuseText(filters)}`);
+    if (offers === null) return;
+
+    context.writer.add(`decline ${framework} ${offersText(context.writer, offers)}${refuseText(filters)}`);
   },
   REVIVE: ({ writer }, framework, { roles, demand }) => {
     if (demand === undefined) writer.add(['revive', framework, ...(roles ?? [])].join(' '));
@@ -128,9 +132,21 @@ function heldBy(
   { scenario: { cluster, names } }: ScriptWriter,
   framework: string,
   agents: readonly string[],
-): string[] {
+): OfferMessage[] {
   const offers = [...(cluster.frameworks.get(framework)?.state.offers.values() ?? [])];
-  return offers.filter(({ agentId }) => agents.includes(names.agent(agentId))).map(({ id }) => names.offer(id));
+  return offers.filter(({ agentId }) => agents.includes(names.agent(agentId)));
+}
+
+function offersText({ scenario: { names } }: ScriptWriter, offers: readonly OfferMessage[]): string {
+  return offers.map(({ id }) => names.offer(id)).join(',');
+}
+
+/** One ACCEPT may use only offers of one role. Returns those of the role with the most cpus. */
+function ofLargestRole(offers: readonly OfferMessage[]): OfferMessage[] {
+  const cpusIn = (some: OfferMessage[]): number =>
+    resourcesFromMessages(some.flatMap(({ resources }) => resources)).get('cpus');
+  const byRole = groupBy(offers, ({ allocationInfo }) => allocationInfo?.role);
+  return [...byRole.values()].sort((a, b) => cpusIn(b) - cpusIn(a))[0]!;
 }
 
 /** Gets the framework an offer of a recorded agent: it revives, and the others decline that agent. */
@@ -141,7 +157,7 @@ function claimAgent({ writer, offered }: ExportContext, framework: string): void
 
   for (let turn = 0; turn <= others.length; turn++) {
     const holders = others.filter(holds);
-    for (const name of holders) writer.add(`decline ${name} ${heldBy(writer, name, offered).join(',')}`);
+    for (const name of holders) writer.add(`decline ${name} ${offersText(writer, heldBy(writer, name, offered))}`);
     writer.add(`advance ${timeText(REOFFER_MS)}`);
 
     writer.waitFor(() => holds(framework) || others.some(holds));
@@ -150,9 +166,9 @@ function claimAgent({ writer, offered }: ExportContext, framework: string): void
 }
 
 /** Simulated offers of the framework for the agents in the recorded offers; null if there are none in time. */
-function offersOf({ writer, offered }: ExportContext, framework: string): string | null {
-  const held = (): string[] => heldBy(writer, framework, offered);
-  if (writer.waitFor(() => held().length > 0)) return held().join(',');
+function offersOf({ writer, offered }: ExportContext, framework: string): OfferMessage[] | null {
+  const held = (): OfferMessage[] => heldBy(writer, framework, offered);
+  if (writer.waitFor(() => held().length > 0)) return held();
   writer.skip('responses to offers that the simulator does not make');
   return null;
 }
@@ -181,7 +197,8 @@ function exportAccept(context: ExportContext, framework: string, { operations, f
     const offers = offersOf(own, framework);
     if (offers === null) return;
     const texts = some.map((task) => taskText(own, known, task));
-    writer.add(`accept ${framework} ${offers}${refuseText(filters)} ${texts.join(' ')}`.trimEnd());
+    const ids = offersText(writer, ofLargestRole(offers));
+    writer.add(`accept ${framework} ${ids}${refuseText(filters)} ${texts.join(' ')}`.trimEnd());
   };
   if (!hasOtherOffers(context)) return accept(context, tasks);
 
