@@ -4,7 +4,7 @@
  *
  * The work grows with the logarithm of the tasks. A round books large steps until one does not fit. A client was the
  * first in the order when it took its last step, so only that step can exceed its fair share. The next round takes the
- * last steps back, and goes on with smaller ones. The final round books single tasks.
+ * last steps back, and continues with smaller ones. The final round allocates single tasks.
  */
 import { drawSalt } from '../../base/mix32.js';
 import { type EngineRequest, needOf } from './demand.js';

@@ -39,7 +39,7 @@ export const EXEMPTIONS = {
   'whole-event': 'the job needs many agents in one event',
   gathering: 'another framework gathers its fair share',
   'taken-by-gathering': 'the offer overlaps one that another framework gathers',
-  'smaller-share': 'the gathered offer goes on while a client with a smaller share waits without an offer',
+  'smaller-share': 'a gathered offer is also made to others, because a client with a smaller share has none',
   'many-clients': 'the small event has an equal part of the agents and of the budget',
   holding: 'the client keeps earlier offers, and its small event has an equal part of the agents',
   'partly-declined': 'the event lacks an agent of which the client keeps one part, and has declined the other',
