@@ -1,8 +1,9 @@
 /**
- * The data model of the scheduler. docs/internals/scheduler.md has an example, and glossary.md beside it the terms.
+ * The data model of the scheduler. docs/internals/scheduler.md has an example; glossary.md defines the terms.
  *
- * Amounts are in thousandths. A **kind** is the index of a resource name, such as `cpus`. A **row vector** has one
- * amount for each pool and kind of an agent, at the index `pool * number of kinds + kind`.
+ * Amounts are in thousandths. A **kind** is the index of a resource name, such as `cpus`. An **agent row** (`Row`) is
+ * the cached view of one agent. A **pool vector** has one amount for each pool and kind of an agent, at the index `pool
+ * * number of kinds + kind`.
  */
 import type { AgentProfile, AgentRecord } from '../agents/agent-record.js';
 import type { Client, RequestRecord, RoleClients, Unavailability } from '../model.js';
@@ -11,7 +12,7 @@ import type { Client, RequestRecord, RoleClients, Unavailability } from '../mode
 export const PLAN_ORDERS = ['fair', 'short-first', 'fifo'] as const;
 export type PlanOrder = (typeof PLAN_ORDERS)[number];
 
-/** Safety margin of a promised start. The tasks in its way need some time to exit after their time limit. */
+/** A safety margin added to a promised start, because running tasks need time to exit after their time limit. */
 export const START_MARGIN_MS = 10_000;
 
 /** A claim lends its idle resources only to jobs with at most this duration (claims/lending.ts). */
@@ -33,15 +34,15 @@ export interface Gpu {
   readonly isFree: boolean;
 }
 
-/** The scheduler's cached view of one registered agent, like NodeInfo in kube-scheduler. */
+/** An agent row: the scheduler's cached view of one registered agent, like NodeInfo in kube-scheduler. */
 export interface Row {
   readonly agent: AgentRecord;
-  /** The row's index in `SchedulerCache.rows`. Agents are tried in this order (cluster/ranks.ts). */
+  /** The agent's index in `SchedulerCache.rows`. Agents are tried in this order (cluster/ranks.ts). */
   rank: number;
-  /** The agent's properties when the row was last read. If they change, other requests may become eligible. */
+  /** The agent's properties when they were last cached. If they change, the agent may suit other requests. */
   profile: AgentProfile;
   hostname: string;
-  /** Breaks ties between agents of equal scarcity. */
+  /** Breaks ties when agents are sorted by how much they have of scarce resources (cluster/ranks.ts). */
   sortKey: string;
   maintenance: Unavailability | null;
   isOfferable: boolean;
@@ -75,7 +76,7 @@ export interface Layout {
   readonly isWhole: readonly boolean[];
   /** The number of agents that the tasks of a gang share. Null: each task has an agent to itself. */
   readonly agents: { readonly min: number; readonly max: number } | null;
-  /** The result of `startAmounts` (cluster/quotas.ts), cached for one scan. */
+  /** The total resources of the next task or gang (`startAmounts` in cluster/quotas.ts), cached for one scan. */
   start: { readonly scan: number; readonly amounts: readonly number[] } | null;
 }
 
@@ -94,8 +95,8 @@ export interface Shape {
   readonly kinds: readonly number[] | null;
   readonly amounts: readonly number[];
   /**
-   * The minimum that the tasks take on one agent. Without a layout it equals `amounts`. With a layout, an element of
-   * either list may be 0.
+   * For each of `kinds`: the minimum that the request takes on any agent that it uses. Without a layout, this equals
+   * `amounts`. With a layout, elements of `least` and of `amounts` may be 0.
    */
   readonly least: readonly number[];
   readonly layout: Layout | null;
@@ -123,19 +124,19 @@ export interface Shape {
  */
 export interface TaskClass extends Shape {
   readonly key: string;
-  /** The cache key of `kinds` and `least`. Task classes of different users can share it. */
+  /** Identifies the task size (`kinds` and `least`), so that classes of equal size can share a list of candidates. */
   readonly sizeKey: string;
   readonly claimGroup: ClaimGroup;
   /** The requests in scheduling order. Never empty. */
   readonly entries: Entry[];
-  /** Agent ids. The tasks never use an `excluded` agent, and an `avoided` one only if no other could run them. */
+  /** Agent ids. An `excluded` agent is never used; an `avoided` agent only if no other agent could run the tasks. */
   excluded: ReadonlySet<string>;
   avoided: ReadonlySet<string>;
-  /** Whether `avoided` depends on the other agents, and so must be recomputed when they change. */
+  /** Whether `avoided` must be recomputed when agents change: an agent is avoided only while an alternative exists. */
   mayAvoid: boolean;
-  /** The number of running or offered tasks by agent id. Null unless it is a service or has `maxPerAgent`. */
+  /** The number of running or offered tasks by agent id. Null unless the request is a service or has `maxPerAgent`. */
   running: Map<string, number> | null;
-  /** Whether the head would fit once all batch work has ended. Computed on demand; null until then. */
+  /** Whether the first request would fit once all batch work has ended. Computed on demand; null until then. */
   hasRoom: boolean | null;
   /** Whether the next scan must try all agents. Otherwise it tries only those in `SchedulerCache.opened`. */
   needsFullSearch: boolean;
@@ -165,7 +166,8 @@ export interface UserQueue {
 }
 
 /**
- * The scheduler's record of a request that waits to start tasks, or for which resources are kept after a task ended.
+ * The scheduler's record of a request. It exists while the request has waiting tasks, or while the resources of an
+ * ended task are kept for the request's next task.
  */
 export interface Entry {
   readonly serial: number;
@@ -183,7 +185,7 @@ export interface Entry {
   left: number;
   /** The class in which the request waits; null if `left` is 0. */
   taskClass: TaskClass | null;
-  /** The request's claims of the kinds `place` and `successor`. */
+  /** The claims that keep the resources of ended tasks for this request (kinds `place` and `successor`). */
   places: readonly Claim[];
 }
 
@@ -209,8 +211,8 @@ export interface Claim {
   /** Whether short jobs may borrow the resources, because the claim waits for a task without a known end. */
   isLending: boolean;
   /**
-   * The work that may use the resources before the claim's start: `any`, or only preemptible work whose
-   * `priorityClassOf` is in the set. Null until `updateLending` has seen the claim.
+   * Which work may borrow the claimed resources before the claim's start: `any`, or only preemptible work whose
+   * priority and role (`priorityClassOf`) are in the set. Null until `updateLending` first sets the field.
    */
   borrowers: 'any' | ReadonlySet<string> | null;
   /** Whether the claim was recovered after a failover, and some of its agents have yet to reregister. */
@@ -221,7 +223,7 @@ export interface Claim {
 
 export interface ClaimPart extends Placement {
   readonly claim: Claim;
-  /** The free resources of the agent that the claim keeps from other work, as a row vector. */
+  /** The free resources of the agent that the claim keeps from other work, as a pool vector. */
   kept: readonly number[];
 }
 
@@ -243,12 +245,12 @@ export interface SchedulerCache {
   readonly names: readonly string[];
   /** For each kind: whether only some tasks need it, as with GPUs and ports. False for cpus and memory. */
   readonly isSpecial: readonly boolean[];
-  /** All rows in the order in which agents are tried. `rowOf` has the same rows by agent index. */
+  /** All agent rows, in the order in which agents are tried. `rowOf` has the same objects by agent index. */
   rows: readonly Row[];
   readonly rowOf: Map<number, Row>;
-  /** The number of rows with reservations. */
+  /** The number of agents with reservations. */
   reservedRows: number;
-  /** The unreserved amounts of all rows, by kind. */
+  /** The unreserved resources of the whole cluster, by kind. */
   readonly total: number[];
   readonly free: number[];
   /** The quotas by the name of their top-level role. */
@@ -266,9 +268,9 @@ export interface SchedulerCache {
   readonly unassigned: Set<Claim>;
   /** The agents on which something has become free since the last scan. Requests that did not fit retry only these. */
   opened: Set<Row>;
-  /** The rows whose `ClaimPart.kept` must be recomputed. Empty after `updateCache`. */
+  /** The agents whose free resources must be divided among their claims again. Empty after `updateCache`. */
   readonly staleKept: Set<Row>;
-  /** The rows whose withheld resources must be recomputed (pass/withheld.ts). */
+  /** The agents whose withheld resources must be recomputed (pass/withheld.ts). */
   readonly staleWithheld: Set<Row>;
   scan: number;
   /** The latest estimated starts, by the serial number of their request (views/estimates.ts). */

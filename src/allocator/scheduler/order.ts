@@ -8,9 +8,12 @@ const DAY_MS = 24 * HOUR_MS;
 const OVERDUE_MS = 2 * DAY_MS;
 
 interface Policy {
-  /** The penalty on a request's arrival time for each doubling of its duration. Doubling its cpus costs 3/4 of this. */
+  /**
+   * Long requests are sorted as if they had arrived later: by this time for each doubling of their duration, and by 3/4
+   * of this time for each doubling of their cpus.
+   */
   readonly doublingMs: number;
-  /** How long requests of the same tier may overtake a request with a duration before it can get a claim. */
+  /** How long a request with a duration must wait for a claim. Until then, requests of its tier may overtake it. */
   readonly claimAfterMs: number;
 }
 
@@ -37,7 +40,7 @@ export function isOldEnough(order: PlanOrder, { sinceMs, shape }: Entry, nowMs: 
   return shape.durationMs === Infinity || POLICIES[order].claimAfterMs <= Math.max(0, nowMs - sinceMs);
 }
 
-/** Whether a request has waited so long that it gets its claim before those of other users. */
+/** Whether a request has waited so long that it gets its claim ahead of the requests of other users. */
 export function isOverdue(order: PlanOrder, entry: Entry, nowMs: number): boolean {
   return nowMs - entry.sinceMs >= OVERDUE_MS && isOldEnough(order, entry, nowMs);
 }

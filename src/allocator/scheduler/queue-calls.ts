@@ -99,7 +99,7 @@ export class QueueCalls {
     if (scheduler.queues.waiting.size > 0) triggerAll(this.state);
   }
 
-  /** Records the end of a task. `taskId` is null if its resources should not be kept for a restart. */
+  /** Records the end of a task. `taskId` is null if the task's resources should not be kept for a restart. */
   taskEnded(name: ClientName, taskName: string, agentId: string, taskId: string | null = null): void {
     const record = this.find(name)?.byId.get(requestOfTask(taskName));
     if (record !== undefined) noteTaskEnd(this.state, record, agentId, taskId);

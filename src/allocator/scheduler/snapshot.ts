@@ -1,4 +1,7 @@
-/** Saves the scheduler's state in allocator snapshots, and restores it. Identities are saved with their requests. */
+/**
+ * Saves the scheduler's state in allocator snapshots, and restores it. The serial number and age of a request are saved
+ * with the request instead.
+ */
 import { invalid } from '../../base/errors.js';
 import { quantitiesFromRecord, quantitiesToRecord } from '../../resources/quantities.js';
 import type { AgentRecord } from '../agents/agent-record.js';

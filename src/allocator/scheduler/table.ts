@@ -1,6 +1,6 @@
 /**
- * The scheduler in the allocator's state. The rest of the allocator only reports changes here; without jobs or stated
- * durations, these calls do next to nothing.
+ * The scheduler's part of the allocator's state. The rest of the allocator only reports changes to this table, which
+ * costs almost nothing while there are no jobs and no requests with a duration.
  */
 import type { Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
@@ -50,18 +50,19 @@ export class SchedulerTable {
   readonly changedAgents = new Set<number>();
   /** When resources in use become free, by agent index. No list is empty, and each end is finite and has amounts. */
   readonly ends = new Map<number, KnownEnd[]>();
-  /** Free resources that the engine does not see because claims keep them, by the index of the agent; never empty. */
+  /** The claimed resources that are hidden from the engine, by agent index. No value is empty. */
   readonly withheld = new Map<number, Resources>();
   /** The GPUs of the agents that have several models, by the index of the agent. */
   readonly gpus = new Map<number, readonly Gpu[]>();
   /** By role name: the time until which the role gets no new promise, because its last claim overtook a framework. */
   readonly cooldowns = new Map<string, number>();
   /**
-   * The agents on which each client has launched tasks on offers of the allocation cycle since the last complete pass.
+   * For each client: the agents on which it has launched tasks since the last complete pass. Clients that only the
+   * scheduler serves are left out.
    */
   readonly launches = new Map<Client, Set<number>>();
   readonly queues = new QueueTable();
-  /** Built when the first request waits, and dropped a minute after the last one. */
+  /** Built when the first request waits, and dropped once no request has waited for a minute. */
   cache: SchedulerCache | null = null;
   /** The task classes that did not fit in the last pass. They are kept for preemption, which runs less often. */
   unfit: readonly TaskClass[] = [];

@@ -46,7 +46,10 @@ export function updateCache(state: AllocatorState): SchedulerCache | null {
   return scheduler.cache;
 }
 
-/** Drains the set of changed clients. A client with offer filters stays in it, since their expiry is not reported. */
+/**
+ * Returns the changed clients, and clears that set. A waiting client with offer filters stays in the set, because
+ * nothing tells the scheduler when a filter expires.
+ */
 function takeClients(state: AllocatorState): Client[] {
   const { scheduler } = state;
   const clients = [...scheduler.changedClients];
@@ -63,7 +66,10 @@ function takeClients(state: AllocatorState): Client[] {
   return clients;
 }
 
-/** Drains the set of changed queue records. All records of a framework count as changed if its state has. */
+/**
+ * Returns the changed queued requests, and clears that set. If a framework was activated or deactivated, or has new
+ * capabilities, all its requests count as changed.
+ */
 function takeRecords({ scheduler: { queues } }: AllocatorState): QueuedRecord[] {
   for (const [{ role, framework }, queue] of queues.byClient) {
     const isActive = role.frameworks.isActive(framework.id);
@@ -151,8 +157,8 @@ function applyChanges(state: AllocatorState, cache: SchedulerCache, clients: Cli
 }
 
 /**
- * Reads the changed agents. `reshaped` lists the rows whose capacity for batch work may have changed. `changedIds`
- * names those where the agent itself has changed, and not just its services.
+ * Reads the changed agents. `reshaped` lists the agents whose capacity for batch work may have changed. `changedIds`
+ * omits the agents on which only the services have changed.
  */
 function updateRows(state: AllocatorState, cache: SchedulerCache): { reshaped: Row[]; changedIds: Set<string> } {
   const { agents, scheduler } = state;

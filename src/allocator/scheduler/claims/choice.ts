@@ -1,6 +1,6 @@
 /**
- * Chooses the agents that a `start` claim holds. An agent has at most one such claim. Older claims choose first, and
- * one that finds too few agents blocks younger claims from all agents that it could use. So no claim starves.
+ * Chooses the agents that a `start` claim holds. An agent has at most one such claim. Older claims choose first. If a
+ * claim finds too few agents, younger claims may take no agent that would suit the older claim. So no claim starves.
  */
 import type { AllocatorState } from '../../state.js';
 import { groupOf, hasRoom, roomOn } from '../cluster/filters.js';
@@ -13,27 +13,28 @@ import { updateLending } from './lending.js';
 import { LATE_MS, placementsOf, type Search, type TimeSlot, soonestSlots, visitSlots } from './soonest.js';
 
 /**
- * Once a claim with an unknown start is this old, it also holds a second agent as an alternative. It chooses another
- * second agent whenever its age doubles.
+ * After this time, a claim with an unknown start also holds a second agent, in case the first never becomes free. The
+ * second agent is exchanged for another whenever the claim's age doubles.
  */
 const SECOND_AGENT_MS = 15_000;
 
 /**
- * The work limit, in rows read: for improving claims in one pass, and for making promises in one allocation interval.
+ * Bounds CPU time: how many agents may be examined to improve claims (in each pass), and to find promised starts (in
+ * each allocation interval).
  */
 const ROWS_PER_PASS = 50_000;
 
-/** The fixed cost of a search, in rows. */
+/** A search counts as examining at least this many agents, to cover its fixed cost. */
 const ROWS_PER_SEARCH = 50;
 
 type Choice = Pick<Claim, 'fromMs' | 'isPromised' | 'lacksQuota'> & { readonly placements: readonly Placement[] };
 
-/** How many optional searches over all agents fit into the work limit. */
+/** How many searches over all agents the work limit `ROWS_PER_PASS` allows. */
 export function spareSearches({ rows }: SchedulerCache): number {
   return Math.ceil(ROWS_PER_PASS / Math.max(ROWS_PER_SEARCH, rows.length));
 }
 
-/** Whether a claim could ever lead to a start: agents and quota have room once all batch work has ended. */
+/** Whether a claim could ever lead to a start: the request fits agents and quota once all batch work has ended. */
 export function mayClaim(state: AllocatorState, cache: SchedulerCache, taskClass: TaskClass): boolean {
   return hasRoom(cache, taskClass) && fitsQuotaBesideServices(state, cache, taskClass);
 }
@@ -79,7 +80,10 @@ function searchFor({ clockMs }: AllocatorState, cache: SchedulerCache, claim: Cl
   };
 }
 
-/** The time slots that are free by the gang's start, latest first. Claiming the latest leaves idle agents to others. */
+/**
+ * The time slots that begin by the gang's start (`fromMs`), latest first. The gang claims the agents that become free
+ * last, so that agents that are free earlier stay available to other requests.
+ */
 function latestSlots(cache: SchedulerCache, search: Search, last: TimeSlot, fromMs: number): TimeSlot[] {
   const group = groupOf(search.taskClass, last.row);
   const slots: TimeSlot[] = [];
@@ -93,7 +97,7 @@ function latestSlots(cache: SchedulerCache, search: Search, last: TimeSlot, from
   return slots.sort((a, b) => b.startMs - a.startMs || Number(b.isPreferred) - Number(a.isPreferred));
 }
 
-/** An alternative agent for an old claim. The task that it waits for has no time limit, and may never end. */
+/** Picks a second agent for a long-waiting claim, since the tasks on the first agent may never end. */
 function secondAgent(cache: SchedulerCache, search: Search, { sinceMs }: Claim, first: Row): Placement[] {
   const doublings = Math.floor(Math.log2((search.nowMs - sinceMs) / SECOND_AGENT_MS));
   if (!(doublings >= 0) || search.count > 1) return [];
@@ -105,8 +109,8 @@ function secondAgent(cache: SchedulerCache, search: Search, { sinceMs }: Claim, 
 }
 
 /**
- * When quota allows the claim's tasks to start. Other claims cannot push that time past the claim's current start:
- * those made later had to leave quota for this one.
+ * The earliest time at which quota allows the claim's tasks to start. Other claims cannot delay this claim beyond its
+ * current start time, because claims that were made later had to leave quota for it.
  */
 function quotaStartOf(cache: SchedulerCache, { owner, fromMs }: Claim, shape: Shape, nowMs: number): number {
   if (cache.quotas.size === 0) return 0;
@@ -116,7 +120,7 @@ function quotaStartOf(cache: SchedulerCache, { owner, fromMs }: Claim, shape: Sh
   return startMs <= fromMs ? startMs : Math.max(fromMs, startBeside([]));
 }
 
-/** A shape whose single task needs the total of these placements, for checks of quota. */
+/** Merges these placements into the shape of one large task, so that their total can be checked against quota. */
 function shapeOn(cache: SchedulerCache, taskClass: TaskClass, placements: readonly Placement[]): Shape {
   const amounts = amountsOn(cache, taskClass, placements);
   return { ...taskClass, amounts, least: amounts, layout: null, gangSize: 1 };
@@ -127,7 +131,8 @@ function choose(state: AllocatorState, cache: SchedulerCache, claim: Claim, rows
   const { taskClass, nowMs, count } = search;
   const leastMs = quotaStartOf(cache, claim, taskClass, nowMs);
 
-  // Reserved resources may cover what quota does not allow. That is known only when the tasks start.
+  // Even if quota forbids the start, the tasks may fit into reservations, which need no further quota. Whether they do
+  // is known only when they start.
   const isUncertain = leastMs === Infinity && hasReservations(cache, taskClass);
   const soonest = leastMs === Infinity && !isUncertain ? [] : soonestSlots(cache, search);
   const last = soonest.at(-1);
@@ -155,7 +160,7 @@ function choose(state: AllocatorState, cache: SchedulerCache, claim: Claim, rows
   return { placements: placementsOf(slots, count), fromMs, isPromised, lacksQuota };
 }
 
-/** Gives a claim the chosen agents and start time. Returns the rows that claims of lower tiers lose as a result. */
+/** Gives a claim the chosen agents and start time. Returns the agents that claims of lower tiers lose as a result. */
 function apply(
   { clockMs }: AllocatorState,
   cache: SchedulerCache,
@@ -169,15 +174,16 @@ function apply(
   return isSame ? [] : takeAgents(cache, claim, placements);
 }
 
-/** The rows that have something free of each resource that the task class needs. */
+/** The agents on which every resource that the task class needs is at least partly free. */
 function rowsWithSomething(cache: SchedulerCache, taskClass: TaskClass, rows: readonly Row[]): Row[] {
   const needed = taskClass.kinds!.filter((_, at) => taskClass.least[at]! > 0);
   return rows.filter((row) => needed.every((kind) => sumOf(row.free, poolsFor(cache, taskClass, row), kind) > 0));
 }
 
 /**
- * Gives the class's first request a claim. In a large cluster it first tries only the partly free agents among
- * `likely`, which is fast; the next revision searches all agents. Returns the rows that claims of lower tiers lose.
+ * Gives the class's first request a claim, and returns the agents that claims of lower tiers lose as a result. To save
+ * time in a large cluster, the partly free agents among `likely` are tried first; `reviseClaims` later searches all
+ * agents.
  */
 export function beginClaim(
   state: AllocatorState,
@@ -202,7 +208,7 @@ export function findPromise(state: AllocatorState, cache: SchedulerCache, taskCl
   return choice.fromMs === Infinity ? null : choice;
 }
 
-/** Creates the claim that `findPromise` has found. Returns the rows that claims of lower tiers lose. */
+/** Creates the claim that `findPromise` has found. Returns the agents that claims of lower tiers lose. */
 export function beginPromise(
   state: AllocatorState,
   cache: SchedulerCache,
@@ -261,8 +267,9 @@ function moveUp(state: AllocatorState, cache: SchedulerCache, claim: Claim): voi
 }
 
 /**
- * Lets claims choose their agents again. A claim whose agents no longer suffice does so at once. The others look for
- * better agents at least once in an allocation interval, within the work limit, least recently revised first.
+ * Lets claims choose their agents again. A claim whose agents no longer suffice chooses at once. All other claims look
+ * for an earlier start at least once in each allocation interval. If the work limit does not allow that, the least
+ * recently revised claims go first.
  */
 export function reviseClaims(state: AllocatorState, cache: SchedulerCache): void {
   const periodMs = state.settings.allocationIntervalMs * Math.min(1, cache.claims.size / spareSearches(cache));

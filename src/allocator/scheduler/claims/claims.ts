@@ -35,8 +35,8 @@ export function newClaim(kind: Claim['kind'], owner: Entry, sinceMs: number): Cl
 }
 
 /**
- * The time by which claims are sorted: when the request began to wait. If some tasks of the request have already
- * started, it is when the claim was made.
+ * The sort key of a claim: the time at which its request began to wait. If some tasks of the request have already
+ * started, the key is the claim's creation time instead.
  */
 function waitsSinceMs({ owner, sinceMs }: Claim): number {
   return owner.record.identity!.servedUntilMs === null ? owner.sinceMs : sinceMs;
@@ -79,7 +79,10 @@ export function setParts(cache: SchedulerCache, claim: Claim, placements: readon
   for (const row of replaceParts(cache, claim, placements)) updateKept(cache, row);
 }
 
-/** Gives a `start` claim these agents. Other `start` claims on them lose all their agents; returns those rows. */
+/**
+ * Gives a `start` claim these agents. Any other `start` claim that holds one of them is displaced, and loses all its
+ * agents. Returns the agents of the displaced claims.
+ */
 export function takeAgents(cache: SchedulerCache, claim: Claim, placements: readonly Placement[]): Row[] {
   const there = new Set(placements.flatMap(({ row }) => row.parts.map((part) => part.claim)));
   const others = [...there].filter((other) => other.kind === 'start' && other !== claim);
@@ -96,10 +99,10 @@ export function takeAgents(cache: SchedulerCache, claim: Claim, placements: read
   return lost;
 }
 
-/** Replaces the parts of a claim, without recomputing `kept`. Returns the rows that are affected. */
+/** Replaces the agents of a claim, without recomputing `ClaimPart.kept`. Returns the affected agents. */
 function replaceParts(cache: SchedulerCache, claim: Claim, placements: readonly Placement[]): Row[] {
-  // Reuse the unchanged parts of a place: what they keep does not depend on a start time, and recomputing is costly on
-  // an agent with many services.
+  // For `place` and `successor` claims, reuse the unchanged parts. The resources that they keep do not depend on a
+  // start time, and are costly to recompute on an agent with many services.
   const before = claim.parts;
   const byRow = new Map(claim.kind === 'start' ? [] : before.map((part) => [part.row, part]));
   const staying = ({ row, tasks }: Placement): ClaimPart | undefined => {
@@ -121,8 +124,8 @@ function replaceParts(cache: SchedulerCache, claim: Claim, placements: readonly 
 }
 
 /**
- * Derives a request's `place` and `successor` claims from its queue fields. Skips agents that are gone or unsuitable.
- * What the claims keep is computed later, once for each row in `SchedulerCache.staleKept`.
+ * Builds a request's `place` and `successor` claims from `keptOn` and `endedOn`, skipping removed or unsuitable agents.
+ * `updateCache` computes the kept amounts later, once for each agent in `SchedulerCache.staleKept`.
  */
 export function setPlaces(state: AllocatorState, cache: SchedulerCache, entry: Entry, record: QueuedRecord): void {
   const { keptOn, endedOn } = record.queued;
@@ -165,7 +168,10 @@ export function updateKept(cache: SchedulerCache, row: Row): void {
   }
 }
 
-/** What a claim must keep of the free amounts `left`: its need, minus the resources that become free by its start. */
+/**
+ * How much of an agent's remaining free resources (`left`) a claim must keep: what its tasks need, minus what running
+ * tasks will release before the claim's start.
+ */
 function keptBy(cache: SchedulerCache, { claim, row, tasks }: ClaimPart, left: readonly number[]): number[] {
   const { shape } = claim.owner;
   const { fromMs, isPromised } = claim;

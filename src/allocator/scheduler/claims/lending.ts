@@ -1,9 +1,10 @@
 /**
- * A claim that waits for a task without a known end may wait for weeks. Meanwhile it lends its resources to short jobs.
- * It stops lending when only tasks with time limits are in its way, so borrowers delay it by one loan at most.
+ * Lending of claimed resources. A claim that waits for a task without a known end may wait for weeks, so meanwhile
+ * short jobs may borrow its resources. Lending stops once the claim waits only for tasks with time limits. So borrowers
+ * delay the claim by at most `LONGEST_LOAN_MS`.
  *
- * A claim that may preempt could start as soon as its victims' notice is over. So it lends only to work that it could
- * preempt, too. The master knows the tasks, and reports which work that is (../../preemption/borrowers.ts).
+ * A request that may preempt could start as soon as its victims' notice expires. So its claim lends only to work that
+ * the request could also preempt. The master reports which work that is (../../preemption/borrowers.ts).
  */
 import type { Quantities } from '../../../resources/quantities.js';
 import type { AllocatorState } from '../../state.js';
@@ -16,7 +17,8 @@ import type { SchedulerCache, Claim, ClaimPart } from '../model.js';
 const NO_BORROWERS: ReadonlySet<string> = new Set();
 
 /**
- * Whether the claim's tasks would not fit on the agent even if all tasks with a time limit ended and `more` were free.
+ * Whether the claim waits for a task without a time limit on this agent. That is so if the claim's tasks would not fit
+ * even after all tasks with a limit have ended, and with the extra resources `more`.
  */
 export function isBlocked(cache: SchedulerCache, { claim, row, tasks }: ClaimPart, more?: Quantities): boolean {
   const { shape } = claim.owner;
@@ -43,13 +45,14 @@ function afterLimits(cache: SchedulerCache): SchedulerCache {
   return { ...cache, free, quotas: new Map([...cache.quotas].map(([role, quota]) => [role, later.get(quota)!])) };
 }
 
-/** Decides for these claims whether they lend. A service comes before batch work, so its claim never does. */
+/** Updates `isLending` of these claims. The claim of a service never lends, since services rank above batch work. */
 export function updateLending({ scheduler }: AllocatorState, cache: SchedulerCache, claims: Iterable<Claim>): void {
   let later: SchedulerCache | undefined;
   const waitsForUnknownEnd = ({ owner, parts, lacksQuota }: Claim): boolean => {
     const taskClass = owner.taskClass!;
 
-    // One blocked agent blocks a gang. A single task is blocked only if both of its alternative agents are.
+    // A gang needs all its claimed agents, so one blocked agent blocks it. A single task may have claimed two agents
+    // but needs only one, so both must be blocked.
     const blocked = parts.filter((part) => isBlocked(cache, part)).length;
     if (blocked > 0 && (taskClass.gangSize > 1 || blocked === parts.length)) return true;
 

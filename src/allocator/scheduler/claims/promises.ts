@@ -58,8 +58,9 @@ export function recoverPromises(
 }
 
 /**
- * Turns recovered promises into claims on the agents that have reregistered. Returns the rows of promises whose request
- * has not been submitted again yet. Its size is unknown, so the pass must start nothing there.
+ * Turns recovered promises into claims on the agents that have reregistered. Returns the agents of promises whose
+ * request has not been resubmitted yet. The size of such a request is unknown, so the pass must start nothing on these
+ * agents.
  */
 export function keepRecoveredPromises(state: AllocatorState, cache: SchedulerCache): Row[] {
   const { scheduler, clockMs } = state;
@@ -103,7 +104,8 @@ function placementsOf({ agents }: AllocatorState, { rowOf }: SchedulerCache, { p
 }
 
 /**
- * Gives the request its group's claim. Null if it does not wait, or needs a resource that no registered agent has yet.
+ * Gives the request the claim of its claim group, and ends the group's previous claim. Returns null if the request does
+ * not wait, or needs a resource that no registered agent has yet.
  */
 function beginClaimOf(cache: SchedulerCache, owner: Entry, nowMs: number): Claim | null {
   const { taskClass, shape } = owner;
@@ -117,7 +119,8 @@ function beginClaimOf(cache: SchedulerCache, owner: Entry, nowMs: number): Claim
 }
 
 function keepOn(cache: SchedulerCache, claim: Claim, placements: readonly Placement[], promisedMs: number): void {
-  // A new leader counts time limits from the starts that agents report, which are a moment after the launches.
+  // A new leader counts time limits from the start times that agents report, which are slightly later than the
+  // launches. So tasks may now end just after the promised time; move the claim's start to match.
   const ends = placements.flatMap(({ row }) => row.ends).filter(({ endMs }) => endMs < promisedMs + REPORT_LAG_MS);
   const fromMs = ends.reduce((latest, { endMs }) => Math.max(latest, endMs), promisedMs);
   if (fromMs === claim.fromMs && hasParts(claim, placements)) return;

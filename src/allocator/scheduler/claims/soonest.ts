@@ -12,13 +12,16 @@ import { outranks } from '../order.js';
 /** If a task runs this long past its expected end, that end counts as unknown. */
 export const LATE_MS = 60_000;
 
-/** A time slot: from `startMs` on, `tasks` more tasks fit on an agent. */
+/** A time slot: the time (`startMs`) at which a number of additional tasks (`tasks`) will fit on an agent. */
 export interface TimeSlot {
   readonly row: Row;
   readonly tasks: number;
   /** 0 if the tasks fit now; Infinity if they must wait for tasks without a known end. */
   readonly startMs: number;
-  /** If `startMs` is unknown: the fraction of the need that is still missing after all known ends. Less is better. */
+  /**
+   * Ranks slots with an unknown `startMs`; lower is better. It is the fraction of the needed resources that is still
+   * missing after all tasks with a known end have ended.
+   */
   readonly missing: number;
   /** Whether `startMs` relies on an estimated end. */
   readonly isEstimate: boolean;
@@ -159,7 +162,10 @@ export function placementsOf(slots: readonly TimeSlot[], count: number): Placeme
   return [...byRow].map(([row, tasks]) => ({ row, tasks }));
 }
 
-/** The earliest time slots that satisfy the layout's range of agents; empty if none do. REQUIRES: `slots` is sorted. */
+/**
+ * The earliest time slots that hold the gang on a number of agents that its layout allows; empty if there are none.
+ * REQUIRES: `slots` is sorted by time.
+ */
 function soonestPacked(taskClass: TaskClass, slots: readonly TimeSlot[]): TimeSlot[] {
   const packFirst = (count: number): Placement[] | null =>
     pack(taskClass, placementsOf(slots.slice(0, count), Infinity));
@@ -173,7 +179,10 @@ function soonestPacked(taskClass: TaskClass, slots: readonly TimeSlot[]): TimeSl
   });
 }
 
-/** `soonestSlots` for a layout with a range of agents. The earliest slots alone may span too few or too many agents. */
+/**
+ * Finds the earliest start for a gang whose layout limits its number of agents. Simply taking the earliest time slots
+ * could span too few or too many agents.
+ */
 function soonestOnCountedAgents(cache: SchedulerCache, search: Search): readonly TimeSlot[] {
   const { taskClass, rows } = search;
   const slots: TimeSlot[] = [];
@@ -198,7 +207,7 @@ export function soonestSlots(cache: SchedulerCache, search: Search): readonly Ti
 
   const groups = new Map<string, Selection>();
   for (const row of search.rows) {
-    // A row without the attribute `near` has no group, and no slots.
+    // An agent that lacks the attribute named by `near` falls into the group '', but yields no slots.
     const group = groupOf(taskClass, row);
     let selection = groups.get(group);
     if (selection === undefined) groups.set(group, (selection = new Selection(count)));

@@ -45,8 +45,9 @@ function keepEnds(scheduler: SchedulerTable, index: number, isKept: (end: KnownE
 }
 
 /**
- * Reduces the known ends of a client on an agent to what it still holds. Which task has ended is unknown, so this drops
- * estimates first, then the earliest ends. That way no resources are expected back too early.
+ * Drops known ends after a client has released resources on an agent, until they cover no more than the client still
+ * holds. Which task has ended is unknown, so estimates are dropped first, then the earliest ends. That way no resources
+ * are expected back too early.
  */
 export function trimEnds(scheduler: SchedulerTable, agent: AgentRecord, client: Client): void {
   const own = scheduler.ends.get(agent.index)?.filter((end) => end.client === client) ?? [];

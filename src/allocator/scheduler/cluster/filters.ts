@@ -58,7 +58,7 @@ export function allowedOn(taskClass: TaskClass, row: Row): number {
 export function afterMaintenance({ durationMs }: Shape, { maintenance }: Row, startMs: number): number {
   if (maintenance === null) return startMs;
 
-  // Nothing is known of the end of a task without a duration, so only its start counts.
+  // A task without a duration has no known end, so only its start must lie outside the maintenance window.
   const endMs = durationMs === Infinity ? startMs : startMs + durationMs;
   return endMs < maintenance.startMs
     ? startMs
@@ -70,7 +70,10 @@ export function groupOf({ sample: { near } }: Shape, row: Row): string {
   return near === undefined ? '' : (attributeValue(row.agent, near) ?? '');
 }
 
-/** Whether tasks of this shape may borrow from the claim. A claim that may preempt admits only possible victims. */
+/**
+ * Whether tasks of this shape may borrow from the claim. If the claim's request may preempt, only tasks that it could
+ * preempt may borrow.
+ */
 export function admits({ borrowers }: Claim, shape: Shape): boolean {
   return borrowers === null || borrowers === 'any' || (!shape.isProtected && borrowers.has(priorityClassOf(shape)));
 }
@@ -90,7 +93,7 @@ export function binds(claim: Claim, { entries, durationMs }: TaskClass, nowMs: n
   return !mayBorrow(claim, head.shape, nowMs, durationMs) && !outranks(head, claim.owner);
 }
 
-/** The free amount at index `at` of the row vector, minus what claims keep from this class. */
+/** The agent's free amount at index `at` of its pool vector, minus claimed resources that this class may not use. */
 export function usableAt(row: Row, at: number, taskClass: TaskClass, nowMs: number): number {
   let amount = row.free[at]!;
   for (const { claim, kept } of row.parts) if (kept[at]! > 0 && binds(claim, taskClass, nowMs)) amount -= kept[at]!;
@@ -131,7 +134,7 @@ export function tasksNow(
   return Math.max(0, Math.min(tasks, allowedOn(taskClass, row)));
 }
 
-/** The free GPUs of the required model, minus those that claims keep from this class. REQUIRES: `usesSomeGpus`. */
+/** The free GPUs of the required model, minus claimed GPUs that this class may not use. REQUIRES: `usesSomeGpus`. */
 function usableGpus(cache: SchedulerCache, taskClass: TaskClass, row: Row, nowMs: number): number {
   const pools = poolsFor(cache, taskClass, row);
   let gpus = freeGpusOfModel(cache, taskClass, row);
@@ -172,7 +175,7 @@ export function roomOn(cache: SchedulerCache, taskClass: TaskClass, row: Row): n
   return tasks === 0 ? 0 : Math.max(0, Math.min(tasks, allowedOn(taskClass, row)));
 }
 
-/** The agents on which tasks fit, each with the number of tasks, grouped by `groupOf`. */
+/** The agents on which tasks fit, each with the number of tasks, grouped by the attribute `near` (such as rack). */
 export function roomsOf(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) => number): Placement[][] {
   const groups = new Map<string, Placement[]>();
   for (const row of rows) {
@@ -212,7 +215,10 @@ export function hasRoom(cache: SchedulerCache, taskClass: TaskClass): boolean {
   return (taskClass.hasRoom ??= isEnough(taskClass, cache.rows, (row) => roomOn(cache, taskClass, row)));
 }
 
-/** Whether the agent has too little free of a special resource, such as GPUs. Ignores resources that `except` needs. */
+/**
+ * Whether the agent lacks a special resource, such as GPUs, for this many tasks of the shape. Resources that the shape
+ * `except` needs too are not checked.
+ */
 export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, tasks: number, except?: Shape): boolean {
   const pools = poolsFor(cache, shape, row);
   return shape.kinds!.some((kind, at) => {
@@ -221,13 +227,15 @@ export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, task
     const isOfModel = cache.names[kind] === 'gpus' && usesSomeGpus(shape, row);
     const free = isOfModel ? freeGpusOfModel(cache, shape, row) : sumOf(row.free, pools, kind);
 
-    // Compare with the tasks' own needs, not with a whole agent: a job that takes whole agents also waits for the cpus.
+    // Use the tasks' own needs, even if the job takes whole agents. Otherwise any busy GPU would make the job seem to
+    // wait only for GPUs, although it waits for the agent's cpus too.
     return free < Math.max(shape.least[at]!, tasks * shape.amounts[at]!);
   });
 }
 
 /**
- * Whether starting `second` on the agent could delay `first`. Taking cpus does not delay a job that lacks a GPU there.
+ * Whether starting a task of `second` on the agent could delay `first`. For example, a task that takes only cpus does
+ * not delay a job that waits for a GPU of that agent.
  */
 export function competes(cache: SchedulerCache, first: TaskClass, second: Shape, row: Row): boolean {
   return roomOn(cache, first, row) > 0 && !lacksSpecial(cache, first, row, 1, second);

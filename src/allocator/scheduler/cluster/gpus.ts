@@ -14,7 +14,7 @@ function matching(gpus: readonly Gpu[], wanted: string): readonly Gpu[] {
   return found;
 }
 
-/** Whether the shape may use only some GPUs of the agent. */
+/** Whether the shape requires a GPU model, and the agent has mixed models of which not all match. */
 export function usesSomeGpus({ gpuModel }: Shape, { gpus }: Row): boolean {
   return gpuModel !== null && gpus !== null && matching(gpus, gpuModel).length < gpus.length;
 }

@@ -10,7 +10,8 @@ export function countsAgents({ layout, gangSize }: Shape): boolean {
 }
 
 /**
- * Spreads the gang over the shortest prefix of `rooms` that holds it; null if that breaks the layout's range of agents.
+ * Spreads the gang over the first agents in `rooms`, using as few as possible. Returns null if the gang does not fit,
+ * or if the layout does not allow that number of agents.
  */
 export function packFirst({ layout, gangSize }: Shape, rooms: readonly Placement[]): Placement[] | null {
   const { min = 1, max = Infinity } = layout?.agents ?? {};
@@ -26,8 +27,9 @@ export function packFirst({ layout, gangSize }: Shape, rooms: readonly Placement
 }
 
 /**
- * Places a gang on as few agents as its layout allows. It prefers the first agents that can hold an equal part, and
- * falls back to the largest ones, so it finds a placement if one exists. REQUIRES: each of `rooms` fits a task.
+ * Places a gang on as few agents as its layout allows. First tries, in order, the agents that are large enough for an
+ * even split of the tasks. Then tries the largest agents, which finds a placement if any exists. REQUIRES: at least one
+ * task fits on each agent in `rooms`.
  */
 export function pack(shape: Shape, rooms: readonly Placement[]): Placement[] | null {
   const part = Math.ceil(shape.gangSize / (shape.layout?.agents?.min ?? 1));

@@ -1,6 +1,7 @@
 /**
  * A pool is the part of an agent's resources that the same clients may use. There is one for unreserved resources, and
- * one for each role with reservations. A role's refined reservations are a separate pool: they need a capability.
+ * one for each role with reservations. A role's refined reservations (made on top of another reservation) are a
+ * separate pool, since only frameworks with RESERVATION_REFINEMENT may use them.
  */
 import { cached } from '../../../base/cached.js';
 import type { Descriptor } from '../../../resources/descriptor.js';
@@ -27,7 +28,7 @@ function roleOf(pool: string): string {
   return pool.endsWith(REFINED) ? pool.slice(0, -REFINED.length) : pool;
 }
 
-/** The pools of an agent with this total: the unreserved one, then the others in the order in which tasks use them. */
+/** The pools in an agent's total resources: the unreserved pool, then the reserved pools in their order of use. */
 export function poolsIn(total: Resources): readonly string[] {
   if (total.lots.every(({ descriptor }) => descriptor.reservedRole === null)) return ONLY_UNRESERVED;
   const pools = new Set(total.lots.map(({ descriptor }) => poolOf(descriptor)));
@@ -43,7 +44,7 @@ function mayUse({ role, framework }: Client, pool: string): boolean {
 
 const FIRST_POOL: readonly number[] = [0];
 
-/** The offsets in a row vector of the pools that a shape may use, in the order of use: reserved pools first. */
+/** The pools that a shape may use on an agent, as offsets into a pool vector. Reserved pools are used first. */
 export function poolsFor({ names }: SchedulerCache, { client }: Shape, { pools }: Row): readonly number[] {
   if (pools.length === 1) return FIRST_POOL;
 
@@ -92,7 +93,7 @@ export const plannedAmounts = cached(({ lots }: Resources): Quantities => {
   return amounts;
 });
 
-/** Takes `amounts` (by `keyOf`) out of the lots, from the end: of ranges and sets, it takes the last items. */
+/** Selects these amounts (keyed by `keyOf`) from the lots, last lot first. Ranges and sets give their last items. */
 export function lastOf(lots: readonly Lot[], amounts: Quantities): Resources {
   if (amounts.size === 0) return Resources.EMPTY;
   const missing = new Map(amounts);

@@ -35,7 +35,7 @@ export function lastPorts(ports: Resources, count: number): Resources {
   return lastOf(ports.lots, amounts);
 }
 
-/** A need for `any` arbitrary ports, and for the `fixed` numbers, the most important first. */
+/** The ports that tasks need: `any` counts arbitrary ports; `fixed` lists port numbers, the most important first. */
 export interface PortNeed {
   readonly any: number;
   readonly fixed: readonly number[];

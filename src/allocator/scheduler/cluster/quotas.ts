@@ -95,8 +95,9 @@ function claimedOf(cache: SchedulerCache, { owner, parts }: Claim, kind: number)
 }
 
 /**
- * The claims for which a request must leave quota if it starts at `startMs`: all with a known start time, and those
- * that wait for quota and precede the request's own claim. Claims that it may backfill or outranks are left out.
+ * The claims for which a request that starts at `startMs` must leave quota unused. These are the claims with a known
+ * start time, and the claims that wait for quota and come before the request's own claim. A claim does not count if the
+ * request has a higher tier, or may borrow the claim's resources.
  */
 export function claimsOnQuota(cache: SchedulerCache, entry: Entry, startMs = 0, durationMs = Infinity): Claim[] {
   const own = entry.taskClass?.claimGroup.claim;
@@ -112,7 +113,7 @@ export function claimsOnQuota(cache: SchedulerCache, entry: Entry, startMs = 0, 
   });
 }
 
-/** How much quota allows of each of `shape.kinds`, after subtracting these claims; null if no quota restricts them. */
+/** The remaining quota for each of `shape.kinds`, minus what these claims need; null if no quota applies. */
 export function quotaRoomOf(cache: SchedulerCache, shape: Shape, claims: readonly Claim[]): number[] | null {
   const { quotaRole, kinds } = shape;
   const quota = cache.quotas.get(quotaRole);
@@ -133,7 +134,7 @@ export function quotaRoomOf(cache: SchedulerCache, shape: Shape, claims: readonl
   return room.every((amount) => amount === Infinity) ? null : room;
 }
 
-/** `quotaRoomOf` for a request that starts now, with the claims that it must respect. */
+/** The remaining quota for a request that starts now, minus what other claims need; null if no quota applies. */
 export function quotaRoomNow(cache: SchedulerCache, entry: Entry, shape: Shape, nowMs: number): number[] | null {
   if (cache.quotas.size === 0) return null;
 
@@ -162,8 +163,9 @@ export function competesForQuota(cache: SchedulerCache, first: TaskClass, second
 }
 
 /**
- * When enough tasks of the role will have ended for quota to allow a start beside these claims. Returns 0 if it does
- * now, and Infinity if the time is unknown, for example because guarantees of other roles are in the way.
+ * The time at which enough tasks of the role will have ended for its quota to cover both the shape and these claims.
+ * Returns 0 if the quota suffices now. Returns Infinity if the time is unknown, for example because the resources are
+ * held back for the guarantees of other roles.
  */
 export function quotaStartMs(cache: SchedulerCache, shape: Shape, claims: readonly Claim[], firstMs: number): number {
   if (cache.quotas.size === 0 || !isShortOf(cache, quotaRoomOf(cache, shape, claims), shape)) return 0;

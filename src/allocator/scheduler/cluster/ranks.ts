@@ -1,6 +1,7 @@
 /**
- * The order in which agents are tried. A job takes the first one on which it fits, so agents with much of a scarce
- * resource come last, and stay free for the jobs that need them. The order of their registration plays no part.
+ * The order in which agents are tried. A job takes the first agent on which it fits. So agents with GPUs or a large
+ * part of any resource come last, and stay free for the jobs that need them. An agent's **scarcity** measures this: the
+ * weighted sum of its fractions of the cluster's resources.
  */
 import { naturalKey } from '../../../base/natural-order.js';
 import type { AgentRecord } from '../../agents/agent-record.js';
@@ -22,7 +23,8 @@ export function sortKeyOf({ hostname, total, attributes, id }: AgentRecord): str
 }
 
 /**
- * Sorts the rows by scarcity. Call it after agents are added, removed or changed, since scarcity depends on all agents.
+ * Sorts the agents by scarcity. Call it after agents are added, removed or changed, since scarcity depends on all
+ * agents.
  */
 export function rankRows(cache: SchedulerCache): void {
   const { names, rowOf } = cache;

@@ -1,4 +1,4 @@
-/** Copies the state of agents into the rows of the scheduler's cache. Only agents that have changed are read again. */
+/** Copies the state of agents into the scheduler's cache. Only agents that have changed are read again. */
 import { insertionPoint } from '../../../base/insertion-point.js';
 import type { Quantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
@@ -11,7 +11,7 @@ import type { SchedulerCache, QuotaUse, Row, RowEnd } from '../model.js';
 import { amountAt, keyOf, poolsIn } from './pools.js';
 import { sortKeyOf } from './ranks.js';
 
-/** Adds an empty row for an agent. `readRow` fills it. */
+/** Adds an empty agent row to the cache. `readRow` fills it. */
 export function addRow(cache: SchedulerCache, agent: AgentRecord): Row {
   const none = cache.names.map(() => 0);
   const row: Row = {
@@ -44,7 +44,7 @@ export function removeRow(cache: SchedulerCache, row: Row): void {
   cache.staleWithheld.delete(row);
 }
 
-/** The largest change found in a row: only free amounts and ends, the services on it, or the agent's own properties. */
+/** What has changed on an agent, from least to most: free amounts and ends, its services, or its own properties. */
 export type RowChange = 'amounts' | 'services' | 'agent';
 
 export function readRow(state: AllocatorState, cache: SchedulerCache, row: Row): RowChange {
@@ -57,8 +57,8 @@ export function readRow(state: AllocatorState, cache: SchedulerCache, row: Row):
   if (cache.quotas.size > 0 || row.uses.length > 0) row.uses = usesOf(cache, agent);
   addToSums(cache, row, 1);
 
-  // Even a new service can let a request fit. A request for a whole agent needs all that services do not use, so its
-  // need shrinks when a service starts.
+  // Retry waiting requests even if a service has started here. A request for a whole agent needs everything except what
+  // services use, so a new service makes that request smaller.
   const isOpened = change !== 'amounts' || row.free.some((amount, at) => amount > before[at]!);
   if (isOpened || row.gpus !== gpusBefore) cache.opened.add(row);
   return change;
@@ -131,7 +131,10 @@ function endsOf({ scheduler }: AllocatorState, cache: SchedulerCache, row: Row):
   return ends.sort((a, b) => a.endMs - b.endMs);
 }
 
-/** Reserved resources count against a quota whether they are used or not, so only unreserved ones are added up. */
+/**
+ * What the clients on an agent use of their quotas. Only unreserved resources are summed, since reservations already
+ * count against a quota, used or not.
+ */
 function usesOf(cache: SchedulerCache, { holders, holdings }: AgentRecord): Row['uses'] {
   return holders.flatMap((client, at) => {
     const quota = quotaOf(cache, client);
@@ -142,13 +145,13 @@ function usesOf(cache: SchedulerCache, { holders, holdings }: AgentRecord): Row[
   });
 }
 
-/** The resources that are free once all tasks with a time limit have ended, as a row vector. */
+/** The resources that are free once all tasks with a time limit have ended, as a pool vector. */
 export function freeAfterLimits({ free, ends }: Row): number[] {
   if (ends.length === 0) return free;
   return free.map((amount, at) => ends.reduce((sum, end) => sum + (end.isEstimate ? 0 : end.amounts[at]!), amount));
 }
 
-/** Subtracts the resources of starting tasks from a row, and records when they end. */
+/** Subtracts the resources of starting tasks from an agent row, and records when the tasks end. */
 export function takeFrom(cache: SchedulerCache, row: Row, end: RowEnd): void {
   const { amounts, endMs, quota } = end;
   addToSums(cache, row, -1);

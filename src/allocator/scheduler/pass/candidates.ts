@@ -3,14 +3,15 @@ import { sumOfPools } from '../cluster/pools.js';
 import type { TaskClass, Row } from '../model.js';
 
 /**
- * A lazily filtered list of rows in ascending rank. It is lazy because the first row usually fits on a cluster with
- * free capacity. On a full cluster, the largest free amount of any row rules out most requests without a search.
+ * A list of candidate agents, in the order in which they are tried. The list is filtered lazily, because the first
+ * agent usually fits if the cluster has free capacity. On a full cluster, most requests are rejected without a search,
+ * because they need more than any agent has free (`most`).
  */
 export class Candidates {
-  /** The rows that have passed the filter so far. */
+  /** The agents that have passed the filter so far. */
   readonly known: Row[] = [];
   private examined = 0;
-  /** By kind: an upper bound of the free amount on any of the rows. Null until `tighten` is called. */
+  /** By kind: an upper bound of the free amount on any one of the agents. Null until `tighten` is called. */
   private most: number[] | null = null;
   private starts = -1;
   private bySize: Map<string, Candidates> | null = null;
@@ -19,7 +20,7 @@ export class Candidates {
     private readonly kinds: number,
     private readonly source: readonly Row[],
     private readonly isSelected: (row: Row) => boolean,
-    /** The list whose `known` rows are `source`. It is extended when `source` is exhausted. */
+    /** The list that this list filters further. When `source` runs out, the parent is asked for another agent. */
     private readonly parent: Candidates | null = null,
   ) {}
 
@@ -28,7 +29,7 @@ export class Candidates {
     return this.known;
   }
 
-  /** Selects one more row; false if none is left. */
+  /** Appends the next agent that passes the filter to `known`; false if none is left. */
   extend(): boolean {
     while (this.examined < this.source.length || this.parent?.extend() === true) {
       const row = this.source[this.examined++]!;
@@ -40,7 +41,7 @@ export class Candidates {
     return false;
   }
 
-  /** The rows with enough free resources for one task. Classes with equal task sizes share the result. */
+  /** The agents with enough free resources for one task. Classes with equal task sizes share the result. */
   withRoomFor({ sizeKey, kinds, least }: TaskClass): Candidates {
     this.bySize ??= new Map();
     const known = this.bySize.get(sizeKey);

@@ -31,12 +31,15 @@ interface Party {
   readonly weight: number;
   /** The client of a leaf in a framework sorter; null for a role. */
   readonly client: Client | null;
-  /** The siblings that are or contain a competitor, among the first `examined` ones. */
+  /** The siblings found so far that are or contain a competitor. `examined` counts the siblings checked so far. */
   readonly competingSiblings: Party[];
   examined: number;
 }
 
-/** Valid for one scan. There may be thousands of competitors, so it reads only as many as an answer needs. */
+/**
+ * Compares the shares of requests with those of their competitors, during one scan. There may be thousands of
+ * competitors, so their shares are read lazily.
+ */
 export class Competitors {
   private isAny: boolean | null = null;
   private readonly parties = new Map<TreeNode, Party>();
@@ -107,9 +110,10 @@ export class Competitors {
   }
 
   /**
-   * Whether the deficit satisfies `isLarge`. The deficit is the fraction of the cluster that competitors need to catch
-   * up after the request's share has grown by `share`. It is summed over the siblings of the request's client and roles
-   * in the sorter tree. With `counts`, a sibling must contain a competitor that passes this test.
+   * Sums the competitors' deficit, and returns true as soon as `isLarge` accepts the sum. The deficit is the fraction
+   * of the cluster that competitors need to catch up after the request's share has grown by `share`. The sum covers the
+   * siblings of the request's client and roles in the sorter tree. If the filter `counts` is given, only competitors
+   * that pass it are considered.
    */
   private hasDeficit(entry: Entry, share: number, isLarge: (deficit: number) => boolean, counts?: ClientTest): boolean {
     let deficit = 0;

@@ -30,7 +30,7 @@ interface QueueNode {
   key: RoleKey | null;
   waitsSinceMs: number;
   serial: number;
-  /** The smallest share of a child with a request that did not fit. */
+  /** The smallest share among the children whose request did not fit in this scan. */
   leastPassed: number;
   /** For a tier: its heap must be rebuilt, because starts in a higher tier have raised the shares of its users. */
   isUnsorted: boolean;
@@ -175,7 +175,8 @@ export class FairQueue<T extends Waiting = Entry> {
   }
 
   /**
-   * Records that the current request does not fit. Returns whether a user or role with a smaller share is blocked, too.
+   * Records that the current request does not fit. Returns whether a user or role with a smaller share also has a
+   * request that did not fit.
    */
   pass(): boolean {
     let isBehind = false;

@@ -13,7 +13,10 @@ import { noteServed } from '../requests/changes.js';
 import { isQueued } from '../requests/records.js';
 import { leavePorts, type PortNeed } from '../cluster/ports.js';
 
-/** The master's cost of an offer, and of starting a job, in units of the cost of one task. They limit a pass. */
+/**
+ * The master's cost of making an offer, and of starting a job, relative to the cost of one task. A pass stops when the
+ * summed cost reaches `offersPerRun`.
+ */
 const TASKS_PER_OFFER = 4;
 const TASKS_PER_REQUEST = 6;
 
@@ -27,7 +30,7 @@ interface Start {
   readonly entry: Entry;
   readonly row: Row;
   tasks: number;
-  /** The resources that the tasks take, as a row vector. */
+  /** The resources that the tasks take, as a pool vector. */
   readonly amounts: number[];
 }
 
@@ -65,7 +68,7 @@ export class Starts {
     this.byEntry.get(entry)!.push(start);
   }
 
-  /** Makes the offers for the starts since the last call, so that shares include them. */
+  /** Turns the starts that were added since the last call into offers, so that they count for their clients' shares. */
   book(): void {
     for (const [entry, starts] of this.byEntry) this.offer(entry, starts);
     this.byEntry.clear();
@@ -124,7 +127,7 @@ export class Starts {
     }
   }
 
-  /** The resources of a start; null if they are not free. */
+  /** The resources to offer for these starting tasks; null if the agent no longer has them available. */
   private resourcesFor(start: Start): Resources | null {
     const { row, amounts } = start;
     const { names } = this.cache;
@@ -173,8 +176,8 @@ export class Starts {
       ...row.parts.map(({ claim, kept }) => needOf(claim.owner, kept)),
     ];
 
-    // Leave out the fixed ports of all jobs only in an offer for a job. A framework cannot name port numbers in its
-    // stated demand, and might need one of these.
+    // Only an offer for a job omits the fixed ports of all other jobs. An offer to a framework keeps them: stated
+    // demand cannot name port numbers, so the framework might need any of these ports.
     const anywhere = isQueued(entry.record) ? this.state.scheduler.queues.fixedPorts.keys() : [];
     const fixed = [...here.flatMap((need) => need.fixed), ...anywhere];
     const any = here.reduce((sum, need) => sum + need.any, 0);

@@ -26,7 +26,7 @@ export function isUsable({ lots }: Resources): boolean {
   return NEEDED_BY_TASKS.every((name) => lots.some(({ descriptor }) => descriptor.name === name));
 }
 
-/** The node of a client, that of its role, and those of the roles above. */
+/** The sorter nodes from a client upwards: the client, its role, and that role's ancestors. */
 export function pathOf({ roleSorter }: AllocatorState, { node, role }: Client): TreeNode[] {
   const path = [node];
   for (let at = roleSorter.leafOf(role.name); at.parent !== null; at = at.parent) path.push(at);

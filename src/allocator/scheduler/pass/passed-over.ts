@@ -46,8 +46,9 @@ export class PassedOver {
   }
 
   /**
-   * Gives claims to the passed-over requests that this start would overtake, and returns whether any got one. If the
-   * starting request has a claim itself, it yields only to higher tiers.
+   * Call this before a request starts. Gives claims to the passed-over requests that the start would delay, and returns
+   * whether any claim was made. If the starting request has a claim itself, only requests of higher tiers are
+   * considered.
    */
   claimBefore(taskClass: TaskClass, placements: readonly Placement[]): boolean {
     const { state, cache } = this;
@@ -65,8 +66,9 @@ export class PassedOver {
 
   /**
    * Protects passed-over requests from the allocation cycle, which would hand out freed resources piece by piece. A
-   * request gets a claim if no competitor precedes it in fair-share order. It also gets one if a later competitor has
-   * launched a task: that shows that the earlier competitors had no use for the resources.
+   * request gets a claim if no competitor precedes it in fair-share order. The request also gets a claim if a
+   * competitor that ranks behind it has launched a task, since the competitors ahead of it evidently had no use for the
+   * resources.
    */
   claimBeforeCycle(competitors: Competitors): void {
     this.claimFor((taskClass) => {
@@ -93,14 +95,18 @@ export class PassedOver {
     const first = findPromise(state, cache, taskClass);
     if (first === null) return false;
 
-    // Like a start, a promise overtakes the requests that were passed over. So these may claim their agents first.
+    // Like a start, a promise overtakes the requests that were passed over. So those requests may claim their agents
+    // first.
     const hasOthers = this.claimFor((other) => this.isProtected(other, taskClass.entries[0]!));
     const promise = hasOthers ? findPromise(state, cache, taskClass) : first;
     if (promise !== null) this.search.close(beginPromise(state, cache, taskClass, promise));
     return promise !== null;
   }
 
-  /** Whether a request that was passed over gets a claim before `later` takes or claims resources. */
+  /**
+   * Whether a passed-over request must get a claim before the request `later` may overtake it. A null `later` stands
+   * for the frameworks in the allocation cycle.
+   */
   private isProtected({ entries }: TaskClass, later: Entry | null): boolean {
     const { settings, clockMs } = this.state;
     const head = entries[0]!;

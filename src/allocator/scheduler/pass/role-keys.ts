@@ -6,7 +6,7 @@ import type { AllocatorState } from '../../state.js';
 import { countedPart } from './open-offers.js';
 import { heldByNode } from './shares.js';
 
-/** Adds amounts of these kinds to what a role holds, and returns its key. */
+/** Adds amounts of these kinds to what a role holds, and returns the role's new sort key. */
 export type RoleKey = (kinds: readonly number[], amounts: readonly number[]) => number;
 
 /** The key function of a role; null with a built-in sorter. `names` has the resource name of each kind. */

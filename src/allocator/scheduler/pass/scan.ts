@@ -60,7 +60,7 @@ export class Scan {
     this.passed = new PassedOver(state, cache, this.search);
   }
 
-  /** Runs the scan. No task starts on the `closed` rows. */
+  /** Runs the scan. No task starts on the `closed` agents. */
   run(closed: readonly Row[]): ScanResult {
     const { state, cache, search, opened } = this;
     cache.scan++;
@@ -159,8 +159,9 @@ export class Scan {
     this.usePlace(entry, row);
     if (row.parts.length > 0) updateKept(cache, row);
 
-    // A claim that loses a GPU to this task releases its cpus, and the next scan hands them out in fair-share order.
-    // That happens if the task has a higher tier, or is a service: its place also precedes the claims of other roles.
+    // A claim that loses a GPU to this task stops keeping its cpus. Block the agent, so that the next scan hands those
+    // cpus out in fair-share order. The task can take a claimed GPU if it has a higher tier, or if it is a service,
+    // whose place comes even before the claims of other roles.
     const takesSpecial = taskClass.kinds!.some((kind) => cache.isSpecial[kind]);
     const affectsClaim = row.parts.some(
       ({ claim }) => claim.kind === 'start' && (outranks(entry, claim.owner) || (taskClass.isService && takesSpecial)),
@@ -203,9 +204,9 @@ export class Scan {
   }
 
   /**
-   * Hands a fulfilled claim to the user's next request if that has waited for days. Normally the next request must
-   * qualify by itself, so that other users can claim the agents first. But a long backlog of large jobs would then
-   * advance too slowly.
+   * After a request with a claim has started, gives a claim directly to the next request of the claim group, if that
+   * request has waited for days. Normally other users get a chance to claim the agents first, but a long backlog of
+   * large jobs would then advance too slowly.
    */
   private passClaimOn(claimGroup: ClaimGroup): void {
     const { state, cache } = this;

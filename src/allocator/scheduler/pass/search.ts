@@ -10,12 +10,14 @@ import { Candidates } from './candidates.js';
 const NOWHERE: readonly Placement[] = [];
 
 /**
- * If `SchedulerCache.opened` has less than this fraction of the rows, sorting it is cheaper than filtering all rows.
+ * If less than this fraction of all agents is in `SchedulerCache.opened`, sorting that set is cheaper than filtering
+ * the sorted list of all agents.
  */
 const FEW_ROWS = 0.1;
 
 /**
- * The agent searches of one scan. Nothing becomes free during a scan, so a class never retries an agent that failed.
+ * The agent searches of one scan. Nothing becomes free during a scan, so a class never retries an agent on which it did
+ * not fit.
  */
 export class AgentSearch {
   /** The number of starts in this scan. The caller increments it. */
@@ -52,7 +54,7 @@ export class AgentSearch {
     return tasks > 0 && this.closed.has(row) ? 0 : tasks;
   }
 
-  /** The rows with a free amount of the resource that is scarcest for this class. */
+  /** The agents that have some of the class's bottleneck resource free: the resource that allows the fewest tasks. */
   rowsFor(taskClass: TaskClass): readonly Row[] {
     return this.allFor(taskClass).rows;
   }
@@ -128,7 +130,7 @@ export class AgentSearch {
     return [...rows.filter(isReserved), ...rows.filter((row) => !isReserved(row))];
   }
 
-  /** Chooses the agent for an instance of a service: the one with the fewest instances. Its former place wins a tie. */
+  /** Chooses the agent with the fewest instances of the service. In a tie, an agent with a place for it wins. */
   private bestSpread(taskClass: TaskClass, first: Row, quotaRoom: readonly number[] | null): Row {
     const fits = (row: Row): boolean => this.tasksOn(taskClass, row, quotaRoom) > 0;
 
@@ -179,7 +181,8 @@ export class AgentSearch {
   }
 
   /**
-   * Places a gang with a layout on as few agents as possible. If that exceeds its quota, it tries the smallest agents.
+   * Places a gang with a layout on as few agents as possible. If that placement exceeds the role's quota, the smallest
+   * agents are tried instead: a gang that takes whole agents uses less quota there.
    */
   private packGang(taskClass: TaskClass, quotaRoom: readonly number[] | null): readonly Placement[] {
     const { cache, nowMs } = this;
@@ -201,7 +204,7 @@ export class AgentSearch {
   }
 }
 
-/** The resources that a placement takes from each pool of its agent, as a row vector. REQUIRES: the tasks fit. */
+/** The resources that a placement takes from each pool of its agent, as a pool vector. REQUIRES: the tasks fit. */
 export function amountsFor(
   cache: SchedulerCache,
   taskClass: TaskClass,

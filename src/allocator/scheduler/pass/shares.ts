@@ -77,7 +77,7 @@ export function shareOfStart(
   return dominantShare(state, named);
 }
 
-/** The share of a user's tasks without services. A framework with a stated demand is one user. */
+/** The dominant share of a user's batch tasks. A framework with stated demand counts as a single user. */
 export function shareOfUser(state: AllocatorState, { client, user }: UserQueue): number {
   if (user === null) return withoutRank(shareOfNode(state, client.node), client);
 

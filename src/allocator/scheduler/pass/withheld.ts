@@ -1,6 +1,6 @@
 /**
- * Hides the free resources that claims keep from the engine: a framework could hold an offer of them indefinitely.
- * Quota guarantees come first, so resources that they need are never withheld.
+ * Hides claimed resources from the engine, because a framework that is offered them could hold the offer indefinitely.
+ * Resources that quota guarantees need are never withheld.
  */
 import { subtractQuantities } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
@@ -13,8 +13,8 @@ import type { SchedulerCache, ClaimPart, Row } from '../model.js';
 import { numberedPorts } from '../cluster/ports.js';
 
 /**
- * Recomputes the withheld resources of changed rows. With guarantees it recomputes all claimed rows, because together
- * they may withhold only what the guarantees leave.
+ * Recomputes the withheld resources of the changed agents. If any role has a guarantee, all agents with claims are
+ * recomputed, because their total must leave the headroom available.
  */
 export function withhold(state: AllocatorState, cache: SchedulerCache): void {
   const { names, staleWithheld, free } = cache;
@@ -30,8 +30,8 @@ export function withhold(state: AllocatorState, cache: SchedulerCache): void {
 }
 
 /**
- * The free resources that these claim parts keep on an agent. Unreserved amounts are capped by `surplus`, and
- * subtracted from it.
+ * The free resources that these claims keep on an agent. `surplus` is the budget of unreserved resources that may still
+ * be withheld in the cluster; this call uses up part of it.
  */
 export function keptBy(
   { names }: SchedulerCache,

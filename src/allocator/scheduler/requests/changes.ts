@@ -121,7 +121,8 @@ export function putRequest(
     addTimes(launched, record.offered, -1);
     record.queued = withFields(queued, placesAfterRequest(former, queued, launched));
   }
-  // If the framework counts more running tasks than the scheduler, it has not seen the latest ends. Apply those again.
+  // If the framework counts more running tasks than the scheduler, it has not yet heard that some have ended. Its
+  // update has just overwritten those ends, so apply them again.
   const unknown = Math.min(endedOn.length, queued.running, queued.running + count - record.wanted - charged);
   if (queued.isLimited && unknown > 0) {
     record.queued = afterEnds(record.queued, unknown, { endedOn: endedOn.slice(-unknown) });
@@ -140,7 +141,7 @@ export function addRecord(
 ): QueuedRecord {
   const { byId, bySerial, users } = queueOf(state, client);
   const queued = fields.runningOn.length === 0 ? fields : { ...fields, runningOn: [] };
-  // A spread would give each record a hidden class of its own in Node 20, which makes reading it ten times slower.
+  // An object spread would give each record its own V8 hidden class in Node 20, making reads ten times slower.
   const record = Object.assign(checked, {
     id: checked.id!,
     client,
@@ -263,7 +264,10 @@ function afterEnds(queued: QueueFields, ended: number, changes: Partial<QueueFie
   return Object.assign(fields, { surplus: Object.fromEntries(surplus) });
 }
 
-/** Updates what the record's user is charged, and marks the record as changed. Call it after every change. */
+/**
+ * Updates the resources that count for the share of the request's user, and marks the request as changed. Call it after
+ * every change of the record.
+ */
 export function recount(state: AllocatorState, record: QueuedRecord): void {
   const { queued, count, wanted, client, resources } = record;
   const charged = queued.isService ? 0 : queued.running + count - wanted;

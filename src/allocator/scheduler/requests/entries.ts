@@ -98,7 +98,10 @@ export function putEntry(state: AllocatorState, cache: SchedulerCache, client: C
   return entry;
 }
 
-/** Moves an entry to the task class that matches its current shape. It keeps its claim if it is the first there. */
+/**
+ * Moves an entry to the task class that matches its current shape. The entry keeps its claim only if it becomes the
+ * first request of that class.
+ */
 function moveToClass(cache: SchedulerCache, entry: Entry): TaskClass {
   const keys = keysOf(cache, entry);
   if (entry.taskClass?.key === keys.taskClass) return entry.taskClass;
@@ -109,7 +112,8 @@ function moveToClass(cache: SchedulerCache, entry: Entry): TaskClass {
   const taskClass = joinClass(cache, entry, keys);
   if (claim === null) return taskClass;
 
-  // Only the first request of a class may hold a claim. Otherwise the claim would block the equal request before it.
+  // Only the first request of a class may hold a claim. Otherwise the claim would block an equal request that should
+  // start earlier.
   taskClass.claimGroup.claim = claim;
   cache.unassigned.add(claim);
   if (taskClass.entries[0] !== entry) endClaim(cache, claim);

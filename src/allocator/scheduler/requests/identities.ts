@@ -1,6 +1,6 @@
 /**
- * The identity of requests with a duration. A framework states its whole demand again at every change; a
- * request that stays keeps its age and its promise.
+ * Recognizes requests with a duration across updates of a demand. A framework resends its whole demand at every change,
+ * and an unchanged request must keep its age and its promised start.
  */
 import { equalQuantities } from '../../../resources/quantities.js';
 import type { Client, RequestRecord } from '../../model.js';
@@ -24,7 +24,7 @@ export function assignIdentities(state: AllocatorState, client: Client, demand: 
       const sinceMs = (request.id === undefined ? undefined : candidates[0]?.identity!.sinceMs) ?? clockMs;
       request.identity = { serial: scheduler.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
     } else {
-      // If a request without an id was already satisfied, an equal one is for new tasks, and its wait starts now.
+      // The old request had no id and was fully served. So this equal request is for new tasks, and waits from now on.
       const isAgain = request.id === undefined && same.wanted === 0;
       request.identity = { ...same.identity!, ...(isAgain ? { sinceMs: clockMs, servedUntilMs: null } : {}) };
     }

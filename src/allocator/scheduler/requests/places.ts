@@ -1,10 +1,11 @@
 /**
- * Places: the resources that are kept for an ended instance of a job until it restarts (docs/run/queue.md, law 8).
- * Only this file changes them; claims and preemption read them.
+ * Places: the resources that are kept for an ended instance of a job until it restarts (docs/run/queue.md, law 8). Only
+ * this file changes them; claims and preemption read them.
  *
- * A place is identified by the instance's latest task. It begins when that task ends, and lasts as long as the
- * framework lists the task, as running or as ended. So an update of the request that races with the end loses no place.
- * While an offer on the same agent is unanswered, that offer holds the resources instead.
+ * A place is identified by the instance's latest task. The place begins when that task ends, and lasts as long as the
+ * framework's request lists the task, as running or as ended. So the place survives an update that the framework sent
+ * before it heard of the task's end. While an offer on the same agent is unanswered, that offer holds the resources
+ * instead.
  */
 import type { QueuedRecord, QueueFields } from './records.js';
 
@@ -26,8 +27,9 @@ export function openPlaces({ queued: { keptOn }, offered }: QueuedRecord): reado
 }
 
 /**
- * The places after a task has ended. `taskId` is null if nothing should be kept for it. Without `keptFor`, every end
- * adds a place, and the framework's next request replaces the list.
+ * The request's places after a task has ended. `taskId` is null if the task needs no place. If the framework does not
+ * identify places by task (`keptFor` is absent), every ended task adds a place, and the framework's next update
+ * replaces the list.
  */
 export function placesAfterEnd(
   { keptOn, keptFor, runningTasks }: QueueFields,

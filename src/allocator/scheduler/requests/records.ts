@@ -15,7 +15,7 @@ export interface LayoutFields {
   readonly maxAgents?: number;
 }
 
-/** What a queued request has in addition to its tasks. Agents are given by id. */
+/** The fields that a queued request has beyond those of an ordinary request. Agents are given by id. */
 export interface QueueFields {
   /** The owner of the job. Users within a role are ordered by their dominant shares. */
   readonly user: string;
@@ -27,7 +27,7 @@ export interface QueueFields {
   /** Whether further tasks become ready when a running one ends, as with a limit on parallelism. */
   readonly isLimited: boolean;
   readonly maxPerAgent: number | null;
-  /** The agent of each running task, for a service or with `maxPerAgent`. */
+  /** The agent of each running task. Tracked only for a service, or if `maxPerAgent` is set. */
   readonly runningOn: readonly string[];
   /** The places of a service (places.ts) as parallel lists: the agent id, and the id of the task that ended there. */
   readonly keptOn: readonly string[];
@@ -95,7 +95,7 @@ export interface Queue {
   readonly services: Map<string, number>;
   /** Agents that all requests avoid, each with the reason. */
   failing: ReadonlyMap<string, string>;
-  /** The client's state at the last pass. If it changes, all entries of the queue are updated. */
+  /** Whether the client was active at the last pass, and its capabilities then. A change updates all its entries. */
   isActive: boolean;
   capabilities: ReadonlySet<string>;
 }

@@ -1,6 +1,6 @@
 /**
  * Estimates when waiting requests will start. Estimates are computed on demand, and affect no decision. The requests
- * are placed in scheduling order on a copy of the rows, each after those before it. Backfill is not predicted.
+ * are placed one by one, in scheduling order, on a copy of the agent rows. Backfill is not predicted.
  */
 import type { AllocatorState } from '../../state.js';
 import { claimOf } from '../claims/claims.js';
@@ -13,14 +13,14 @@ import { isBefore } from '../order.js';
 import { shareOfStart } from '../pass/shares.js';
 import { FairQueue } from '../pass/fair-queue.js';
 
-/** Work limits of one estimation: rows read, and requests attempted. Requests beyond them get no estimate. */
+/** Work limits of one estimation: agents examined, and requests attempted. Requests beyond them get no estimate. */
 const MOST_ROWS = 100_000;
 const MAX_ATTEMPTS = 1000;
 
-/** The most tasks of an array that one attempt places. */
+/** The maximum number of tasks of a job array that one attempt places. */
 const TASKS_PER_ATTEMPT = 64;
 
-/** A copy of the rows on which future starts are booked. */
+/** A copy of the agent rows on which future starts are booked. */
 export class Forecast {
   private readonly rows: Row[];
   private readonly positions = new Map<Row, number>();

@@ -41,14 +41,14 @@ export interface QueueExplanation {
   readonly lacksQuota: boolean;
   /** The other request that has claimed the unused part of the quota limit. */
   readonly quotaHeldFor: RequestName | null;
-  /** No suitable agent has the request's fixed ports; or none has enough GPUs of its model. */
+  /** `lacksPorts`: no suitable agent has the request's fixed ports. `lacksModel`: none has enough GPUs of its model. */
   readonly lacksPorts: boolean;
   readonly lacksModel: boolean;
   /** The request is a gang, and `maxPerAgent` allows too few tasks on the suitable agents. */
   readonly lacksAgents: boolean;
-  /** The request has reached `maxPerAgent` on some agent. The scheduler does not plan with the ends of those tasks. */
+  /** The request has reached `maxPerAgent` on some agent. The scheduler does not predict when that cap will lift. */
   readonly isCapped: boolean;
-  /** The request would fit on an idle agent, but on none beside the services that run there. */
+  /** The request would fit in an idle cluster, but running services leave too little for it. */
   readonly isBlockedByServices: boolean;
   /**
    * Agents with enough free resources that the request skips: its tasks have failed there (`avoided`), it could not use
@@ -69,7 +69,10 @@ export interface QueueExplanation {
   readonly heldForOthers: readonly { readonly agentId: string; readonly by: RequestName }[];
   /** Whether a claim in `heldForOthers` would lend its resources if the request had a short duration. */
   readonly couldBorrow: boolean;
-  /** The agents on which the request's claim, or else the lending claim, waits for tasks without a time limit. */
+  /**
+   * The claimed agents that are blocked by tasks without a time limit. They belong to the request's own claim or, if
+   * that holds no agents, to the claim from which the request could borrow.
+   */
   readonly blocked: readonly string[];
   /** The agents that the request has claimed. */
   readonly held: readonly string[];
@@ -170,7 +173,7 @@ function nameOf({ client, record }: Entry): RequestName {
   return { frameworkId: client.framework.id, role: client.role.name, id: record.id };
 }
 
-/** Whether another job competes with the request is tested on a sample of this many agents. */
+/** How many agents are sampled to test whether another job competes with the request. */
 const SAMPLED_AGENTS = 8;
 
 function countBefore(state: AllocatorState, cache: SchedulerCache, entry: Entry): QueueExplanation['before'] {

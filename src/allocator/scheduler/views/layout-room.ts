@@ -11,7 +11,7 @@ import type { LayoutFields } from '../requests/records.js';
 export interface LayoutRoom {
   /** The number of agents that could run a task. With `near`, this and `room` describe the best group of agents. */
   readonly agents: number;
-  /** How many tasks fit on the largest of those agents, up to the layout's `maxAgents`. */
+  /** How many tasks fit in total on the largest suitable agents, using at most `maxAgents` agents. */
   readonly room: number;
   /** A lower bound of what all tasks take together; null if they do not fit. */
   readonly least: Quantities | null;

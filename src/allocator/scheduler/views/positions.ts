@@ -6,7 +6,7 @@ import { shareOfStart } from '../pass/shares.js';
 import { FairQueue } from '../pass/fair-queue.js';
 import { firstOfQueue } from './estimates.js';
 
-/** A user's requests in scheduling order, but those with a claim first: the others cannot overtake them. */
+/** A user's requests in scheduling order. Requests with a claim are listed first, since they cannot be overtaken. */
 function inOrder(queue: UserQueue): Entry[] {
   const entries = firstOfQueue(queue, Infinity);
   return [...entries.filter((one) => claimOf(one) !== null), ...entries.filter((one) => claimOf(one) === null)];

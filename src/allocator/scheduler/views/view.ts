@@ -50,7 +50,7 @@ export function claimedStartOf(state: AllocatorState, entry: Entry): (Estimate &
   const startMs = withMargin(claim);
   const start = {
     startMs,
-    // Once the time has passed, a task in the way is overdue, and the start is only an estimate.
+    // If the promised time has passed, a task on the claimed agents is overdue, so the start is only an estimate.
     isPromised: claim.isPromised && startMs >= state.clockMs,
     tasks: entry.shape.gangSize,
     rows: claim.parts.map(({ row }) => row).sort((a, b) => a.rank - b.rank),
@@ -89,7 +89,7 @@ export function plannedStartOf(state: AllocatorState, client: Client, index?: nu
   return starts.sort((a, b) => a.startMs - b.startMs)[0] ?? null;
 }
 
-/** Whether claims keep free resources of an agent from a client. */
+/** Returns a test of whether an agent has free resources that a client cannot get because they are claimed. */
 export function heldForPlans({ scheduler }: AllocatorState): (client: Client, agent: AgentRecord) => boolean {
   return (client, { index }) => {
     const hasClaims = (scheduler.cache?.rowOf.get(index)?.parts.length ?? 0) > 0;

@@ -1,6 +1,6 @@
 /**
  * Explains the planned start of a request, and tries what would make it earlier: more agents, a shorter duration, a
- * higher priority. Each trial is an estimate of its own, and the caller can pause between them.
+ * higher priority. Each what-if needs a separate estimate, so the caller can pause between them.
  */
 import type { Resources } from '../../../resources/resources.js';
 import { requestsOf } from '../../demand/demand.js';
@@ -48,7 +48,7 @@ export interface ExplainedStart {
 
 const MORE_AGENTS = [1, 2, 3, 4, 6, 8, 16, 32, 64];
 
-/** How many backfill gaps are tried as shorter durations. */
+/** How many shorter durations are tried, each of which would let the request backfill. */
 const GAPS = 5;
 
 /** The request to explain: the one with this id, or else the client's first. It must have a duration. */
@@ -92,7 +92,8 @@ export function* explainPlan(
   const model = isOutOfReach(cache, subject) ? undefined : modelFor(cache, subject.taskClass!);
 
   /**
-   * Finds the first value that gives an earlier start. It yields between trials, so the request may start meanwhile.
+   * Finds the first value that gives an earlier start. The generator pauses before each value, so the request may have
+   * started by the time it resumes.
    */
   function* search<T>(
     values: readonly T[],
