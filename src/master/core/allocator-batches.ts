@@ -1,6 +1,7 @@
 /**
- * Batches calls to the allocator. Many agents register in a row, and many equal tasks end in a row. These changes are
- * buffered, and flushed in order before any other use of the allocator. The result is the same as with single calls.
+ * Batches calls to the allocator. Agents often register in bursts, and equal tasks often end in bursts. These changes
+ * are buffered, and flushed in order before any other use of the allocator. The result is the same as with single
+ * calls.
  */
 import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
 import type { FaultDomain, Used } from '../../allocator/model.js';
@@ -35,7 +36,10 @@ interface NewAgents extends Pick<AllocatorAgent, 'total' | 'capabilities' | 'dom
   readonly used: (readonly Used[])[];
 }
 
-/** Limits a batch, because `checkAgent` searches it linearly, and nothing flushes it while allocation is paused. */
+/**
+ * The maximum size of a batch of agents. `checkAgent` searches the batch linearly, and while allocation is paused the
+ * batch would otherwise grow without bound.
+ */
 const MAX_AGENTS = 256;
 
 function fitsInto(batch: NewAgents, { total, capabilities, domain }: AllocatorAgent): boolean {
@@ -88,7 +92,9 @@ export class AllocatorBatches {
     return this.allocator;
   }
 
-  /** The next time at which the allocator has work. New agents make a run pending; releases do not. */
+  /**
+   * The next time at which the allocator must run. Buffered agents can make a run due now; buffered releases cannot.
+   */
   nextDeadlineMs(): number {
     const { allocator, agents } = this;
     const isPending = agents !== null && agents.ids.length >= allocator.agentsUntilRun;

@@ -31,8 +31,8 @@ interface AclTexts {
 const texts = new WeakMap<Acls, AclTexts>();
 
 /**
- * Serializes ACLs for agents, with teams expanded to plain lists. Agents before 0.2.0 reject unknown lists, so `acls`
- * has only the old ones, and `fullAcls` has all.
+ * Serializes ACLs for agents, with teams expanded to plain lists. Agents before 0.2.0 reject ACL types that they do not
+ * know, so `acls` has only the old types, and `fullAcls` has all.
  */
 function textsOf(written: Acls): AclTexts {
   const acls = asLists(written);
@@ -47,7 +47,7 @@ function textsOf(written: Acls): AclTexts {
   return (read ?? shared) === undefined ? released : { ...released, fullAcls: JSON.stringify(aclsToJson(acls)) };
 }
 
-/** The ACLs and revocations in a message to an agent, which applies them, too. */
+/** The ACLs and revoked certificates to send to an agent, since agents enforce them too. */
 export function accessForAgent({ authorizer, revokedCertificates }: MasterState): AclTexts & {
   readonly revoked?: string[];
 } {
@@ -94,9 +94,10 @@ export function isPermitted(state: MasterState, principal: string | null, needed
 const authorizerOfLists = cached(({ permissive, lists }: Acls) => createAuthorizer({ permissive, lists }));
 
 /**
- * Whether to run work as the principal's task user instead of the login name that its client has sent by default. That
- * login is an account on the client's machine; agents are expected to have it only if `run_tasks` permits it. If that
- * list permits root, the login stays, because the work could otherwise run as root without having asked for it.
+ * Whether to run work as the principal's task user instead of `login`, the submitter's local account name, which is
+ * sent by default. Agents are expected to have that account only if the ACL `run_tasks` permits it, so otherwise the
+ * login is replaced. Exception: if the ACL permits root, the login is kept, because the work could otherwise run as
+ * root without having asked for it.
  */
 export function replacesLogin({ authorizer, settings }: MasterState, principal: string | null, login: string): boolean {
   if (authorizer === null || settings.rootSubmissions === false) return false;

@@ -1,6 +1,6 @@
 /**
- * Events for subscribers of the operator API: recorded when a change happens, published at the end of the core event.
- * Without subscribers the cost is one comparison.
+ * Events for subscribers of the operator API: recorded when a change happens, published once the master has handled its
+ * current input. Without subscribers nothing is recorded.
  */
 import type { OperatorEvent } from '../../protocol/messages/operator.js';
 import type { Reason, TaskStatus } from '../../protocol/messages/task.js';

@@ -19,8 +19,8 @@ export interface MasterConfig {
   /** Timeout after which unanswered offers are rescinded; absent: none. */
   readonly offerTimeoutMs?: number;
   /**
-   * The minimum time between two allocations when ended tasks or executors trigger one at once. Absent: released
-   * resources wait for the next batch allocation, as in Mesos.
+   * If set, the end of a task or executor triggers an allocation run, at most once in this interval. If absent, the
+   * released resources wait for the next periodic run, as in Mesos.
    */
   readonly reofferIntervalMs?: number;
   /**
@@ -28,7 +28,7 @@ export interface MasterConfig {
    * false, offers are sent as in Mesos.
    */
   readonly adaptiveOffers?: boolean;
-  /** False: offers stay exclusive, for the replay of a journal from before 0.5.0. Default: true. */
+  /** Whether offers may become optimistic. Default: true. False serves to replay a journal from before 0.5.0. */
   readonly optimisticOffers?: boolean;
   /**
    * The rate limit, per second, for offers that no framework has asked for. There is no limit with 0, or without
@@ -42,7 +42,10 @@ export interface MasterConfig {
   readonly maxAgentPingTimeouts?: number;
   /** Timeout for a disconnected agent to reregister; after it the agent is unreachable. */
   readonly agentReregisterTimeoutMs?: number;
-  /** How long instances on unreachable agents stay listed in an outage. Absent: twice the total ping timeout. */
+  /**
+   * How long service discovery keeps listing the instances on unreachable agents during an outage. Absent: twice the
+   * total ping timeout.
+   */
   readonly outageListingTimeoutMs?: number | 'unlimited';
   /**
    * Maximum share (0 to 1) of the agents in the registry that may be missing after a failover. If more are missing at

@@ -5,10 +5,10 @@ import type { MessageOf } from '../../protocol/messages/messages.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { OperatorCall } from './events.js';
 
-/** The counter for the reason of a removal. */
+/** The name of the metric that counts agent removals with this reason; null: none. */
 export type RemovalReason = 'slave_removals/reason_registered' | 'slave_removals/reason_unregistered' | null;
 
-/** With `lacksId`, the agent has sent REGISTER_AGENT, and gets its former id back. */
+/** A reregistration. With `lacksId`, the agent has really sent REGISTER_AGENT, and gets its former id back. */
 export type Readmission = MessageOf<'REREGISTER_AGENT'> & { readonly lacksId?: boolean };
 
 export type Continuation =

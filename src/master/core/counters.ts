@@ -99,7 +99,7 @@ export interface FrameworkCounters {
   readonly ended: Record<TaskState, number>;
   /** Active tasks by state. */
   readonly live: Record<TaskState, number>;
-  /** Resources of its running tasks and of its executors. Only `countUse` changes this; no sum is empty. */
+  /** Resources of the framework's running tasks and executors. Only `countUse` changes this; no sum is empty. */
   readonly usedByRole: Map<string, RunningSum>;
   offersSent: number;
   offersAccepted: number;

@@ -18,7 +18,7 @@ import type { MasterState } from './state.js';
 import { fill } from './valid-entries.js';
 import { noteStoredIds } from './id-numbers.js';
 
-/** With `adaptiveOffers`, the master limits the number of offers in an event, so the allocator's limit is off. */
+/** With `adaptiveOffers`, the master limits the number of offers in a message, so the allocator need not. */
 function allocatorOptionsOf({ adaptiveOffers, allocator }: MasterSettings): AllocatorOptions {
   if (!adaptiveOffers) return allocator;
   return { ...allocator, maxHashedAgents: allocatorSettingsOf(allocator).maxHashedAgents, firstOffers: Infinity };
@@ -90,7 +90,7 @@ export function createMaster(config: MasterConfig): MasterState {
     offersAtMs: Infinity,
     scheduled: { gapsEndMs: Infinity, expectEndsAtMs: -Infinity, offers: new Map() },
   };
-  // A getter in the literal would make V8 keep all fields of the state in a hash table.
+  // Define the getter separately: in the object literal, it would put the whole state in V8's slow dictionary mode.
   const allocatorField = { get: () => batches.flushed(), enumerable: true };
   const state = Object.defineProperty(fields, 'allocator', allocatorField) as MasterState;
   if (!settings.awaitsRegistry) loadRegistry(state, emptyRegistry());

@@ -8,7 +8,7 @@ import type { LinkId } from '../../base/core.js';
 interface Contention<Framework> {
   /** The frameworks that hold leases, with what was last sent to them. */
   readonly holders: Map<Framework, { readonly link: LinkId | null; readonly isContended: boolean }>;
-  /** Frameworks that may be waiting. */
+  /** The frameworks that may have unmet demand; the next check finds out. */
   readonly asking: Set<Framework>;
   dueMs: number;
 }

@@ -20,7 +20,7 @@ import type { RegistrySnapshot } from '../../protocol/stored/registry-snapshot.j
 import type { AgentId, ExecutorId, FrameworkId, OfferId, TaskId } from '../../protocol/schema/schema.js';
 import type { JobVolume } from '../../protocol/stored/agent-identity.js';
 
-/** Amounts in units by resource name. */
+/** Amounts by resource name, in whole units (such as cpus or MB), not in thousandths. */
 export type Amounts = Readonly<Record<string, number>>;
 
 export interface QuotaConfig {
@@ -92,9 +92,9 @@ export type OperatorCall =
   | { readonly type: 'MARK_AGENT_GONE'; readonly agentId: AgentId }
   /** `keep`: the machine that gets the id, as hostname or IP address, with or without port. Not part of Mesos. */
   | { readonly type: 'RESOLVE_AGENT'; readonly agentId: AgentId; readonly keep: string; readonly force?: boolean }
-  /** Whether operator events are published: true while there are subscribers. */
+  /** Turns the publishing of operator events on or off. It is on while the operator API has subscribers. */
   | { readonly type: 'WATCH'; readonly watching: boolean }
-  /** UPDATE_FRAMEWORK of the v1 API, which responds with the result. */
+  /** A framework's UPDATE_FRAMEWORK over the v1 API. It is handled like an operator call, since it needs a response. */
   | { readonly type: 'UPDATE_FRAMEWORK'; readonly frameworkId: FrameworkId; readonly update: FrameworkUpdate }
   /** Reloaded ACLs, and ids of revoked certificates. */
   | { readonly type: 'UPDATE_ACCESS'; readonly acls?: Acls; readonly revoked?: readonly string[] }
@@ -126,7 +126,7 @@ export type MasterEvent =
        * or the peer has authenticated without one.
        */
       readonly purposes?: readonly Purpose[];
-      /** The peer has protocol version 1 or 2; absent: a later one. */
+      /** True if the peer has protocol version 1 or 2; absent for later versions. */
       readonly isOlder?: boolean;
       /**
        * True if the peer has protocol version 4 or lower. Such an agent keeps the FrameworkInfo that it already has,

@@ -1,6 +1,6 @@
 /**
- * The numbers at the end of generated ids: `<master>-S12`, `<master>-0003`. Clients show only these, so a new leader
- * continues after the highest ones that it knows, instead of beginning at 0.
+ * The numbers at the end of generated ids: `<master>-S12`, `<master>-0003`. Users often see only the number, so a new
+ * leader continues after the highest number that it knows, instead of beginning at 0.
  */
 import type { AgentId, FrameworkId } from '../../protocol/schema/schema.js';
 import type { Registry } from '../../protocol/stored/registry.js';

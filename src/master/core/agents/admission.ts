@@ -49,16 +49,17 @@ export function refuseAgent(link: LinkRecord, reason: string, effects: MasterEff
 }
 
 /**
- * Why the allocator cannot manage an agent with these resources. `agentRefusal` has checked that, but other agents may
- * have registered while the registry was written.
+ * Why the allocator cannot manage an agent with these resources. `agentRefusal` has already checked this once, but
+ * other agents may have registered during the write to the registry.
  */
 export function totalRefusal({ batches }: MasterState, id: AgentId, total: Resources): string | null {
   return refusalOf(() => batches.checkAgent(id, { total }));
 }
 
 /**
- * Creates the record of an agent, or returns null. If the agent's resources do not contain its checkpointed resources,
- * it is shut down. If the allocator cannot manage it, it is refused: its tasks keep running, and it retries.
+ * Creates the record of an agent; returns null in two cases. An agent whose resources no longer cover its stored
+ * reservations and volumes is shut down. An agent that the allocator cannot manage is only refused: its tasks keep
+ * running, and it retries.
  */
 export function createAgent(
   state: MasterState,

@@ -48,8 +48,8 @@ export function ipOfAgent({ advertisedIp }: Registration, link: LinkRecord): str
 }
 
 /**
- * The total resources of an agent, with its dynamic reservations and volumes in place of the plain resources. Throws
- * MeteError (NOT_AVAILABLE) if the plain resources do not contain them.
+ * Applies an agent's dynamic reservations and volumes (`checkpointed`) to its configured resources (`plain`), and
+ * returns the total. Throws MeteError (NOT_AVAILABLE) if the configured resources are too small for them.
  */
 export function totalWith(plain: Resources, checkpointed: Resources): Resources {
   const taken = plainOf(checkpointed);
@@ -63,8 +63,8 @@ export function totalWith(plain: Resources, checkpointed: Resources): Resources 
 }
 
 /**
- * The total resources of a registering agent. Failed devices are left out, unless its reservations include them. Throws
- * like `totalWith`.
+ * The total resources of a registering agent. Failed devices are left out, unless the agent's reservations need them.
+ * Throws like `totalWith`.
  */
 export function registeredTotal({ agentInfo, workingResources }: Registration, checkpointed: Resources): Resources {
   const working = workingResources === undefined ? null : resourcesFromMessages(workingResources);
@@ -191,8 +191,8 @@ export function closeLink(state: MasterState, link: LinkId, reason: string, effe
 }
 
 /**
- * Whether a registration is outdated: agents open connections one after the other, so a message on an older connection
- * was sent earlier. Closes the older connection.
+ * Whether a registration is outdated, because the agent has since opened a newer connection. If so, the old connection
+ * is closed.
  */
 export function isStale(state: MasterState, agent: Agent | null, link: LinkRecord, effects: MasterEffect[]): boolean {
   if (agent === null || agent.link === null || link.id >= agent.link) return false;
@@ -205,8 +205,8 @@ export function reregisterTimer(agent: Agent): string {
 }
 
 /**
- * Forgets the agent's connection. Also disconnects the machines that wait to register with its id, so that they retry
- * at once instead of after a backoff.
+ * Forgets the agent's connection. Also disconnects the claimants that were waiting to learn whether the agent is alive,
+ * so that they register again at once instead of after a backoff.
  */
 export function dropLink(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
   agent.link = null;
@@ -216,7 +216,7 @@ export function dropLink(state: MasterState, agent: Agent, effects: MasterEffect
   }
 }
 
-/** An agent lost its connection. */
+/** Handles the loss of an agent's connection: stops its offers, and starts the timeout for its reregistration. */
 export function disconnectAgent(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
   dropLink(state, agent, effects);
   deactivateAgent(state, agent, effects);
@@ -249,7 +249,7 @@ export function deactivateAgent(state: MasterState, agent: Agent, effects: Maste
   rescindAgentOffers(state, agent, effects);
 }
 
-/** An agent whose disk is nearly full keeps its tasks, but is not offered. */
+/** Records whether an agent's disk is nearly full. Such an agent keeps its tasks, but is not offered. */
 export function setDiskPressure(state: MasterState, agent: Agent, hasPressure: boolean, effects: MasterEffect[]): void {
   if (hasPressure === agent.hasDiskPressure) return;
 

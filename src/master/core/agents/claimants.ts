@@ -1,4 +1,7 @@
-/** Machines that claim the id of an agent and do not get it. Each is listed while it retries. */
+/**
+ * Claimants: machines that try to register with an agent id that may belong to another machine, as after a disk was
+ * cloned. The master remembers a claimant for as long as it keeps retrying.
+ */
 import type { LinkId } from '../../../base/core.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
 
@@ -7,18 +10,18 @@ export interface Claimant {
   readonly hostname: string;
   readonly ip: string;
   readonly port: number;
-  /** Agents before 0.4.0 have no tokens. */
+  /** Whether the claimant has sent identity tokens. Agents before 0.4.0 have none. */
   readonly hasTokens: boolean;
-  /** The ids of its volumes. */
+  /** The ids of the claimant's persistent volumes. */
   readonly volumes: readonly string[];
-  /** It has nothing that an operator might want to keep. */
+  /** Whether the claimant can give up the id without an operator's decision, since it would lose no tasks or data. */
   readonly isDispensable: boolean;
   /**
-   * `probing`: the agent has a connection, which may be left from before its restart. `refused` waits for an operator,
-   * who makes it `chosen` or `dismissed`.
+   * `probing`: the master pings the id's current connection, which may be a leftover from before the agent restarted.
+   * `refused`: the claimant waits for an operator. `chosen`: it gets the id. `dismissed`: it must give up the id.
    */
   stage: 'probing' | 'refused' | 'chosen' | 'dismissed';
-  /** While probing: the pongs that prove that the agent was alive after this claim. */
+  /** While probing: how many more pongs the id's current holder must send to prove that it is still alive. */
   awaitedPongs: number;
 }
 
@@ -28,7 +31,7 @@ export function claimantsOf(claimants: Claimants, id: AgentId, stage: Claimant['
   return [...claimants].filter(([, one]) => one.agentId === id && one.stage === stage);
 }
 
-/** Those that wait for an operator. */
+/** The claimants that wait for an operator to decide who gets the agent id. */
 export function conflictsIn(claimants: Claimants): Claimant[] {
   return [...claimants.values()].filter(({ stage }) => stage === 'refused');
 }

@@ -1,8 +1,8 @@
 /**
- * A new master collects the completed tasks of its agents, so that lists and the history have them after a failover.
- * Mesos' agents send all of them when they reregister. Here the master requests them once the reregistrations pause, a
- * few agents at a time, and divides `maxReportedTasks` among the agents: the failover itself takes no longer. Only
- * the reports that jobs need before their first launch are requested at once.
+ * After a failover, the new leader collects the completed tasks from its agents, for task lists and the history. Mesos'
+ * agents send all of them when they reregister. To keep the failover fast, this master waits for a pause in the
+ * reregistrations, asks a few agents at a time, and divides `maxReportedTasks` among the agents. Only the reports that
+ * the job controller needs before it launches anything are requested at once.
  */
 import { withRunsJobs } from '../../../protocol/legacy-text.js';
 import { MAX_COMPLETED_TASKS } from '../../../protocol/messages/agent.js';
@@ -28,7 +28,10 @@ const PAUSE_MS = 1000;
 const STEP_MS = 50;
 const TASKS_PER_STEP = MAX_COMPLETED_TASKS;
 
-/** So many agents report at once. After a rollback, any that has had work since is likely to prove it. */
+/**
+ * This many agents are asked for their completed tasks as soon as they reregister. If the registry was restored from an
+ * old backup, a few reports probably suffice to show tasks that the registry does not know.
+ */
 const FIRST_AGENTS = 20;
 
 function setTimer(state: MasterState, afterMs: number, effects: MasterEffect[]): void {
@@ -36,7 +39,10 @@ function setTimer(state: MasterState, afterMs: number, effects: MasterEffect[]):
   effects.push({ type: 'SetTimer', timer: 'reports', atMs: state.nowMs + afterMs });
 }
 
-/** Jobs look for signs that the registry was rolled back. Only its own agent knows what has last used a volume. */
+/**
+ * Whether the agent's completed tasks are needed at once. The job controller uses them to detect a rolled-back
+ * registry. An agent with volumes is always urgent: no other agent knows which task has last used those volumes.
+ */
 function isUrgent(state: MasterState, id: AgentId): boolean {
   const { agents, frameworks } = state;
   if (volumesOn(state, id).length > 0) return true;
@@ -44,7 +50,10 @@ function isUrgent(state: MasterState, id: AgentId): boolean {
   return agents.size <= FIRST_AGENTS && [...frameworks.values()].some(({ info }) => info.runsJobs === true);
 }
 
-/** Returns false if the agent cannot report. A disconnected one gets the request when it reconnects. */
+/**
+ * Asks an agent for its completed tasks. Returns false if the agent is unknown, or its version cannot report them. A
+ * disconnected agent is asked again when it reconnects.
+ */
 function requestReport(state: MasterState, id: AgentId, effects: MasterEffect[]): boolean {
   const { reports, agents, links } = state;
   const agent = agents.get(id);
@@ -71,7 +80,7 @@ function limitOf({ settings, agents, recoveredAgents }: MasterState): number {
   return Math.min(TASKS_PER_STEP, Math.ceil((settings.maxReportedTasks ?? 0) / (agents.size + recoveredAgents.size)));
 }
 
-/** Lists the tasks that were received, and sends the next requests. */
+/** Adds the received tasks to their frameworks' completed tasks, and asks the next batch of agents. */
 export function continueReports(state: MasterState, effects: MasterEffect[]): void {
   const { reports } = state;
   reports.isTimerSet = false;
@@ -84,7 +93,7 @@ export function continueReports(state: MasterState, effects: MasterEffect[]): vo
   }
 }
 
-/** COMPLETED_TASKS: accepted once for each request. */
+/** Handles an agent's COMPLETED_TASKS. A report that the master has not requested is ignored. */
 export function completedTasksReported(
   state: MasterState,
   agent: Agent,

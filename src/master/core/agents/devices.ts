@@ -1,4 +1,4 @@
-/** The devices that an agent has reported. The scheduler counts its GPUs by their model. */
+/** The devices that an agent has reported. The scheduler needs them to count the agent's GPUs by model. */
 import { hasModel, modelKey, modelsText } from '../../../resources/devices.js';
 import type { Agent, MasterState } from '../state.js';
 

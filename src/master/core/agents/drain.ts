@@ -65,7 +65,10 @@ export function movesItself({ extras }: Task): boolean {
   return extras.labels?.some(({ key, value }) => key === MOVES_LABEL.key && value === MOVES_LABEL.value) === true;
 }
 
-/** When tasks that have not moved are killed. After a failover, the time counts from the agent's reregistration. */
+/**
+ * The deadline for frameworks to move their tasks off a draining agent; the remaining tasks are then killed. After a
+ * failover, the period starts again when the agent reregisters.
+ */
 export function moveDeadlineMs({ nowMs }: MasterState, { startedMs, info: { config } }: Draining): number {
   return (startedMs ?? nowMs) + (config.maxGracePeriodMs ?? MOVE_MS);
 }
@@ -80,7 +83,8 @@ export function continueDrain(state: MasterState, agent: Agent, effects: MasterE
   if (draining === undefined) return;
   const { state: stage, config } = draining.info;
   if (stage === 'DRAINED' && runsJobs(agent)) {
-    // These tasks prove that the agent was reactivated. A rollback of the registry has lost that change.
+    // Jobs run on this drained agent, so an operator must have reactivated it, and a rollback of the registry has lost
+    // that change. Do not kill the tasks.
     return warn(effects, 'a drained agent runs newer tasks of jobs; drain or undrain it', { agent: agent.id });
   }
 
@@ -160,8 +164,8 @@ export function drainedStored(state: MasterState, id: AgentId, effects: MasterEf
 }
 
 /**
- * Starts to mark an agent gone, unless it is being removed or marked unreachable. `request` is answered when that is
- * done; null: no request.
+ * Starts to mark an agent gone, unless it is being removed or marked unreachable. `request` identifies the operator
+ * call to answer afterwards, if there is one.
  */
 export function markGone(state: MasterState, id: AgentId, request: number | null, effects: MasterEffect[]): void {
   if (!beginTransition(state, id, 'MARKING_GONE')) return;

@@ -1,5 +1,5 @@
 /**
- * Decides which machine gets the id of an agent: the one with its work directory, and none with a copy of it.
+ * Decides which machine gets the id of an agent: the machine with the original work directory, never one with a copy.
  * docs/internals/agent-identity.md has the rules.
  */
 import type { LinkId } from '../../../base/core.js';
@@ -27,8 +27,8 @@ function hasToken({ serial, tokens }: Lineage, token: Token): boolean {
 }
 
 /**
- * Whether a work directory's history includes the master's token. After a restore of the registry, that token may be
- * older than all that the directory still has; this counts as a match.
+ * Whether a work directory's history of identity tokens includes the token that the master knows. The history is
+ * bounded, and a registry restored from a backup may have a token from before its oldest entry. That counts as a match.
  */
 function descendsFrom(lineage: Lineage, token: Token): boolean {
   if ((lineage.minutes ?? 0) < (token.minutes ?? 0)) return false;
@@ -62,8 +62,8 @@ function mayBeOriginal(state: MasterState, id: AgentId, link: LinkRecord, call: 
 }
 
 /**
- * The id that an agent with volumes had before it was shut down for good, or started with `--recover none`. Volumes
- * only select the candidates; `judgeClaim` decides.
+ * The id that an agent with volumes had before it was shut down for good, or started with `--recover none`. Matching
+ * volume ids only suggest the id; `judgeClaim` decides whether the machine gets it.
  */
 export function formerIdOf(state: MasterState, link: LinkRecord, call: Registration): AgentId | undefined {
   const { lineage } = call;
@@ -88,7 +88,7 @@ function isDispensable(call: Registration): boolean {
   return !hasData && (call.tasks ?? []).every((task) => isTerminal(task.state));
 }
 
-/** Whether a registration may have this id. If not, its sender becomes a claimant, and retries. */
+/** Whether the registering machine may use this agent id. If not, the machine becomes a claimant, and retries. */
 export function judgeClaim(
   state: MasterState,
   id: AgentId,
@@ -144,7 +144,8 @@ export function dropClaim(state: MasterState, link: LinkId, effects: MasterEffec
 }
 
 /**
- * Handles a pong. If it answers a ping that was sent after a claim, the agent is alive, and the claimant is refused.
+ * Handles an agent's pong. If the ping was sent after a claimant asked for the agent's id, the pong proves that the
+ * agent is still alive, so the claimant is refused.
  */
 export function refuteClaims({ claimants }: MasterState, agent: Agent, effects: MasterEffect[]): void {
   if (claimants.size === 0) return;
@@ -209,7 +210,7 @@ export function resolveConflict(
     disconnectAgent(state, agent, effects);
   }
 
-  // Remove the agent first. On a mere reconnect, the chosen machine would get the old list of volumes and delete its
-  // own.
+  // Remove the agent first. If the chosen machine merely reconnected, the master would send it the previous holder's
+  // list of volumes, and the machine would delete its own volumes.
   removeAgent(state, agent, 'an operator has given its id to another machine', null, effects);
 }

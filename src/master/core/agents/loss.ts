@@ -126,9 +126,9 @@ export interface Loss {
 }
 
 /**
- * Removes a task with its agent. A terminated task keeps its state, even if its framework has not received the status
- * yet. However, if the agent may reregister and deliver earlier statuses first, the terminal status is left to the
- * agent.
+ * Removes a task because its agent is lost, and notifies the framework. A task that has already ended is reported with
+ * its own terminal state instead of `lost`. The exception is an unreachable agent whose terminal status has not been
+ * forwarded yet: that agent may return, and must then deliver the task's statuses in order.
  */
 export function loseTask(state: MasterState, task: Task, lost: TaskState, loss: Loss, effects: MasterEffect[]): void {
   const { framework, id: taskId, agentId, executorId } = task;
@@ -164,7 +164,7 @@ export function endUnreachableTask(
   toFramework(framework, { type: 'UPDATE', status }, effects);
 }
 
-/** Removes the record of an agent, after its tasks and its entry in the allocator. */
+/** Removes the record of an agent. Call it after removing the agent's tasks, and the agent from the allocator. */
 export function removeAgentRecord(state: MasterState, agent: Agent, reason: string, effects: MasterEffect[]): void {
   for (const executors of [...agent.executors.values()]) {
     for (const executor of [...executors.values()]) removeExecutor(state, executor);
@@ -184,7 +184,7 @@ export function removeAgentRecord(state: MasterState, agent: Agent, reason: stri
   agentLost(state, agent.id, effects);
 }
 
-/** Sends FAILURE to every connected framework, as in Mesos also to those without tasks on the agent. */
+/** Reports a lost agent with FAILURE. As in Mesos, every connected framework gets it, even without tasks there. */
 export function agentLost(state: MasterState, agentId: AgentId, effects: MasterEffect[]): void {
   for (const framework of state.frameworks.values()) toFramework(framework, { type: 'FAILURE', agentId }, effects);
 }

@@ -1,13 +1,14 @@
 /**
  * Detects an outage: most agents have fallen silent together. The fault is then more likely with the master or its
- * network than with each of them. Agents are still marked unreachable, as frameworks expect. But services keep their
- * instances listed for a time, and the leader gives way to a standby. docs/internals/agent-identity.md has the rules.
+ * network than with each of them. Agents are still marked unreachable, as frameworks expect. But their service
+ * instances stay in service discovery for a time, and the leader steps down in favour of a standby.
+ * docs/internals/agent-identity.md has the rules.
  */
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { MasterState } from '../state.js';
 import { totalPingTimeoutMs, isOutOfContact } from './pings.js';
 
-/** The share of the silent agents whose instances may be replaced in each ping interval; at least one agent. */
+/** The fraction of the silent agents whose instances may be replaced in each ping interval; at least one agent. */
 const RELEASED_SHARE = 0.1;
 
 /** Agents may need this long to reconnect, however short the ping timeout is. */
@@ -31,17 +32,20 @@ function isMost(silent: number, answering: number): boolean {
 }
 
 export class OutageWatch {
-  /** The agents of the outage; empty if there is none. */
+  /** The agents that have fallen silent in the current outage; empty if there is no outage. */
   readonly agents = new Map<AgentId, OutageStage>();
-  /** Those of them whose instances are listed only if their service has no healthy one. */
+  /**
+   * The agents of the outage that have been unreachable for too long. Service discovery lists their instances only if
+   * the service has no healthy instance.
+   */
   readonly expired = new Set<AgentId>();
   /** Grows with each change of `agents` or `expired`. */
   version = 0;
   /** Whether most agents have been silent for the whole ping timeout. */
   isOverdue = false;
-  /** When each agent of the outage became unreachable, or overdue after a failover. */
+  /** When each agent of the outage became unreachable, or was found not to have reregistered after a failover. */
   private readonly lostMs = new Map<AgentId, number>();
-  /** When an expired agent last returned. */
+  /** The last time that an agent in `expired` returned, which suggests that the network is healing. */
   private healedMs = -Infinity;
   private hasBegun = false;
   private lastMajorityMs = 0;
@@ -70,12 +74,12 @@ export class OutageWatch {
       this.remove(id);
     }
 
-    // Operators switch drained agents off on purpose.
+    // Drained agents are no sign of an outage, since operators switch them off on purpose.
     const recent = [...unreachableAgents].filter(([, atMs]) => Math.abs(nowMs - atMs) <= this.togetherMs);
     const together = [...recent.map(([id]) => id), ...silent].filter((id) => !draining.has(id));
     if (recent.length + awaited.length > 0 && isMost(together.length, answering)) this.add(together);
 
-    // When the network heals, the last agents get some time to return.
+    // Once most agents are back, the outage lasts a little longer, so that the remaining agents can reconnect.
     if (isMost(this.agents.size, answering)) this.lastMajorityMs = nowMs;
     else if (nowMs - this.lastMajorityMs >= returnTimeMs(this.master))
       for (const id of this.agents.keys()) this.remove(id);
@@ -86,7 +90,7 @@ export class OutageWatch {
     this.expire(nowMs);
   }
 
-  /** Agents that become unreachable within this time have fallen silent together. */
+  /** Agents that become unreachable within this time of each other count as part of the same outage. */
   private get togetherMs(): number {
     return 2 * totalPingTimeoutMs(this.master);
   }
@@ -112,8 +116,9 @@ export class OutageWatch {
   }
 
   /**
-   * Releases the next batch of agents for replacement. The first batch waits for one ping interval after any agent
-   * responds, because the others may be about to return, too.
+   * Allows the service instances of the next batch of silent agents to be replaced. Nothing is replaced while no agent
+   * responds. After the first agent responds, replacement waits for one ping interval, because the other agents may be
+   * about to return too.
    */
   private release(nowMs: number, isAnyAnswering: boolean): void {
     const { agents, settings } = this.master;
@@ -129,7 +134,10 @@ export class OutageWatch {
     }
   }
 
-  /** When a long partition heals, the others get time to follow the first agent, which would else get all requests. */
+  /**
+   * Updates `expired`. When a long partition heals, expiry is suspended while the agents reconnect. Otherwise service
+   * discovery would list only the first agent that returns, and send it all traffic.
+   */
   private expire(nowMs: number): void {
     const { agents, unreachableAgents, settings } = this.master;
     const { outageListingTimeoutMs: timeoutMs = deadAfterMs(this.master) } = settings;
@@ -139,7 +147,7 @@ export class OutageWatch {
     for (const id of this.agents.keys()) {
       if (agents.has(id)) continue;
 
-      // The clock of a former leader may have been ahead.
+      // Cap the stored time at now, since the clock of the leader that stored it may have been ahead.
       const lostMs = this.lostMs.get(id) ?? Math.min(nowMs, unreachableAgents.get(id) ?? nowMs);
       this.lostMs.set(id, lostMs);
 

@@ -1,6 +1,6 @@
 /**
- * The parts of an agent's record that it has in every state: its token, its volumes, its principal, and what operators
- * have set. They last until the agent is gone, or nothing refers to it.
+ * What the master remembers of an agent whether it is registered or not: its identity token, volumes and principal, and
+ * the settings of operators. These are kept until the agent is marked gone, or nothing refers to the agent.
  */
 import type { Lineage } from '../../../protocol/messages/agent.js';
 import type { AgentInfo } from '../../../protocol/messages/framework.js';
@@ -30,7 +30,8 @@ export function volumesOn({ identities }: MasterState, id: AgentId): readonly Ag
 }
 
 /**
- * Whether an identity is written to the registry. Only those with volumes are, as masters before 0.4.0 cannot read any.
+ * Whether an agent's identity is written to the registry. Masters before 0.4.0 cannot read identities, so they are
+ * stored only where data is at stake: for agents with volumes.
  */
 function isStored(identity: AgentIdentity | undefined): boolean {
   return identity?.token !== undefined && identity.volumes.length > 0;
@@ -41,8 +42,8 @@ function tokenOf({ serial, tokens, minutes = 0 }: Lineage): AgentIdentity['token
 }
 
 /**
- * Notes the volumes of an agent, and with `lineage` its new token. Nothing waits for the write: if it is lost, the
- * agent still has the token that the registry knows.
+ * Records an agent's volumes and, if `lineage` is given, its new identity token. Nothing waits for the write to the
+ * registry: if the write is lost, the registry's older token is still in the agent's history, and so still matches.
  */
 export function noteIdentity(state: MasterState, agent: Agent, effects: MasterEffect[], lineage?: Lineage): void {
   const before = state.identities.get(agent.id);

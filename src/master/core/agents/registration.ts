@@ -1,8 +1,8 @@
 /**
- * REGISTER_AGENT and UNREGISTER_AGENT. A new agent is written to the registry before it is admitted. Before it has an
- * id, its hostname and port identify it: a second registration on the same connection is a retry. On another connection
- * it comes from a new agent process without recovered state, which replaces the previous agent. An agent with
- * volumes gets its former id back.
+ * REGISTER_AGENT and UNREGISTER_AGENT. A new agent is written to the registry before it is admitted. Until then, its
+ * hostname and port identify the agent. A second registration on the same connection is a retry. A second registration
+ * on another connection comes from a new agent process without recovered state, which replaces the previous agent. An
+ * agent with volumes gets its former id back.
  */
 import { withFields } from '../../../base/with-fields.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';

@@ -1,7 +1,7 @@
 /**
- * Garbage collection of the registry: removes unreachable and gone agents that exceed the maximum age or number,
- * unless they have volumes or jobs refer to them. No timer runs while there are none.
- * Facts: `doRegistryGc` of Mesos' master.
+ * Garbage collection of the registry: removes unreachable and gone agents that exceed the maximum age or number, unless
+ * they have volumes or jobs refer to them. No timer runs while no agent is unreachable or gone. Facts: `doRegistryGc`
+ * of Mesos' master.
  */
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';
@@ -12,7 +12,7 @@ import { takeUnreachableTasks } from '../tasks/tasks.js';
 import { forgetAgent, volumesOn } from './record.js';
 import type { Continuation } from '../continuation.js';
 
-/** Schedules the next garbage collection, if there are entries. */
+/** Schedules the next garbage collection, if any agent is unreachable or gone. */
 export function scheduleRegistryGc(state: MasterState, effects: MasterEffect[]): void {
   if (state.isRegistryGcScheduled || state.unreachableAgents.size + state.goneAgents.size === 0) return;
   state.isRegistryGcScheduled = true;
@@ -20,7 +20,7 @@ export function scheduleRegistryGc(state: MasterState, effects: MasterEffect[]):
   effects.push({ type: 'SetTimer', timer: 'registry-gc', atMs });
 }
 
-/** Entries above the maximum number, oldest first, and all above the maximum age. */
+/** The agents to prune: all that exceed the maximum age, and the oldest ones beyond the maximum number. */
 function expiredAgents(state: MasterState, entries: ReadonlyMap<AgentId, number>): AgentId[] {
   const { registryMaxAgentAgeMs, registryMaxAgentCount } = state.settings;
   const old: AgentId[] = [];
@@ -50,7 +50,7 @@ export function pruned(
   kept: ReadonlySet<AgentId>,
   effects: MasterEffect[],
 ): void {
-  // Some may have reregistered since.
+  // Skip agents that have reregistered during the write to the registry.
   const unreachable = expired.unreachable.filter((id) => !kept.has(id) && state.unreachableAgents.has(id));
   const gone = expired.gone.filter((id) => !kept.has(id));
   if (unreachable.length + gone.length === 0) return;

@@ -33,7 +33,7 @@ import { frameworkRoles } from '../validation/index.js';
 type Call = MessageOf<'REREGISTER_AGENT'>;
 export type Reconciliations = NonNullable<MessageOf<'AGENT_REREGISTERED'>['reconciliations']>;
 
-/** In the year 2020. Earlier times come from a clock that is not set, or have the wrong unit. */
+/** The earliest plausible timestamp (in 2020). Earlier times come from an unset clock, or have the wrong unit. */
 const EARLIEST_MS = 1_600_000_000_000;
 
 export function addReportedExecutor(
@@ -96,7 +96,8 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
   const plausible = (atMs: number): number => (atMs >= EARLIEST_MS && atMs <= state.nowMs ? atMs : state.nowMs);
   task.statuses = statuses.map(recordedStatus);
   task.startedMs = plausible(launchedMs);
-  // Clients compare the launch with the creation of the job, so it must not depend on the clock of the agent.
+  // Users' programs compare the launch time with the job's creation time. So take it from the task id, which does not
+  // depend on the agent's clock.
   if (task.framework.info.runsJobs === true) task.launchedMs = launchMsIn(task.id);
   task.origin = 'reportedRunning';
   if (!hasReleasedResources(task.state)) return;
@@ -108,7 +109,7 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
 
 /**
  * Sends the status of a rediscovered task to its framework. For an ended task of a job it sends nothing: the job
- * controller stores the first terminal status, and only the agent's has the cause.
+ * controller stores the first terminal status, and only the agent's own status says why the task ended.
  */
 export function sendReregisteredStatus(state: MasterState, task: Task, message: string, effects: MasterEffect[]): void {
   if (task.framework.info.runsJobs === true && isTerminal(forwardedState(task))) return;
@@ -135,9 +136,9 @@ export function restoreUnreachableTasks(state: MasterState, agent: Agent): void 
 }
 
 /**
- * Tasks of the agent that it does not report; the agent responds with a terminal status for each. For terminated tasks
- * whose status updates it has lost it would respond with TASK_LOST, so the master sends their terminal state itself.
- * (Mesos requests all of them.)
+ * Lists the tasks that the master has on this agent, but that the agent does not report. The agent is asked to
+ * reconcile them, and sends a terminal status for each. Unlike in Mesos, tasks that are known to have ended are left
+ * out, since the agent would answer TASK_LOST. The master sends their true terminal state itself.
  */
 export function missingTasks(state: MasterState, agent: Agent, call: Call, effects: MasterEffect[]): Reconciliations {
   const reported = new Map<FrameworkId, Set<TaskId>>();
@@ -236,7 +237,7 @@ export function adoptUnknownTasks(state: MasterState, agent: Agent, call: Call, 
   for (const task of running) sendReregisteredStatus(state, task, 'Unknown task of reregistered agent', effects);
 }
 
-/** Whether the framework has acknowledged the end of a task, which the agent did not know yet when it reported it. */
+/** Whether the framework has already acknowledged this task's terminal status. The agent's report may be older. */
 function hasAcknowledgedEnd({ completedTasks }: Framework, { taskId, agentId }: TaskMessage): boolean {
   for (const { id, agentId: ranOn, updateState } of completedTasks.toArray()) {
     if (id === taskId && ranOn === agentId && updateState !== null && isTerminal(updateState)) return true;

@@ -194,8 +194,8 @@ function readmitAgent(
 }
 
 /**
- * Marks an agent unreachable that was refused after the registry had admitted it. Otherwise a new leader would await
- * it.
+ * Marks an agent unreachable if the master refuses it after the registry has already admitted it. Otherwise the next
+ * leader would wait for the agent to reregister.
  */
 function revokeReadmission(state: MasterState, agentInfo: AgentInfo, effects: MasterEffect[]): void {
   const id = agentInfo.id!;
@@ -205,7 +205,10 @@ function revokeReadmission(state: MasterState, agentInfo: AgentInfo, effects: Ma
   markUnreachable(state, id, 'the agent was refused', effects);
 }
 
-/** Adds frameworks that are known only from the agent; they keep their resources until they subscribe. */
+/**
+ * Adds the frameworks that the agent reports and the master does not know, as after a failover. Their tasks keep
+ * running while the master waits for the frameworks to resubscribe.
+ */
 function recoverFrameworks(state: MasterState, call: Call, effects: MasterEffect[]): void {
   for (const frameworkInfo of call.frameworks ?? []) {
     const { id } = frameworkInfo;

@@ -1,7 +1,7 @@
 /**
  * Marking agents unreachable: after missed pings, or after the reregistration timeout that follows a disconnect or a
  * failover of the master. The rate can be limited; agents above the limit wait in a queue. An agent that reconnects
- * leaves the queue and does not count.
+ * leaves the queue and does not count against the rate limit.
  */
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import { markUnreachable } from './loss.js';

@@ -10,7 +10,7 @@ export interface Arrival {
 /** The most arrivals that are simulated for a framework. Tasks with similar start times are grouped into one. */
 const MAX_ARRIVALS = 20;
 
-/** Mirrors the recent past: tasks that started some time ago are expected again after the same time. */
+/** Predicts submissions by mirroring the recent past: a task that started t ago predicts another in t from now. */
 export function arrivalsOf(startedAgoMs: readonly number[]): Arrival[] {
   const sorted = Float64Array.from(startedAgoMs).sort();
   const size = Math.ceil(sorted.length / MAX_ARRIVALS);

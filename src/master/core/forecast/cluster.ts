@@ -43,11 +43,14 @@ export interface Client {
   /** The client's priority within its role; the highest comes first. */
   readonly priority: number;
   readonly lengths: TaskLengths;
-  /** The number of the client's known tasks. It breaks ties between equal shares, as grants do in the allocator. */
+  /**
+   * The number of the client's known tasks. It breaks ties between equal shares, as the number of grants does in the
+   * allocator.
+   */
   readonly launches: number;
   /** The tasks that the client is expected to submit. They have the size of the last element of `needs`. */
   readonly arrivals: readonly Arrival[];
-  /** Whether constraints and capabilities allow this need of the client on the agent. */
+  /** Whether constraints and capabilities allow the client's task `needs[need]` on this agent. */
   readonly suits: (agent: number, need: number) => boolean;
   /** Whether the client's capabilities and offer constraints allow the agent at all. */
   readonly mayUse: (agent: number) => boolean;
@@ -136,7 +139,7 @@ class ClusterCopy {
   private readonly lengths = new Map<unknown, Map<unknown, TaskLengths>>();
   private readonly allLengths = new TaskLengths();
   private tables = 0;
-  /** How long ago the latest tasks of each framework started, by leaf. */
+  /** How long ago the latest tasks of each framework started, by the framework's leaf in the share tree. */
   private readonly starts = new Map<number, number[]>();
 
   constructor(

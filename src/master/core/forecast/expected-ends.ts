@@ -12,7 +12,10 @@ import { TaskLengths } from './task-lengths.js';
 /** Estimates are recomputed after this time, plus a millisecond for each running task. */
 const RENEW_MS = 5_000;
 
-/** A role needs at least this many ended tasks for estimates. Of each framework, only the latest `MOST_ENDED` count. */
+/**
+ * A role needs at least this many ended tasks for estimates. At most the latest `MOST_ENDED` tasks of each framework
+ * are used.
+ */
 const LEAST_ENDED = 3;
 const MOST_ENDED = 200;
 
@@ -72,7 +75,7 @@ class Lengths {
   of({ role, framework }: Task): TaskLengths {
     let tables = this.roles.get(role);
     if (tables === undefined) this.roles.set(role, (tables = { all: new TaskLengths(), frameworks: new Map() }));
-    // Frameworks with a single task, as those of `mete execute`, need no table of their own.
+    // Frameworks with a single task, as those of `mete execute`, need no distribution of their own.
     if (framework.tasks.size <= 1 && framework.counters.offersAccepted <= 1) return tables.all;
     let own = tables.frameworks.get(framework);
     if (own === undefined) tables.frameworks.set(framework, (own = new TaskLengths(tables.all)));

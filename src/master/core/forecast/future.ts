@@ -102,7 +102,7 @@ class Future {
     for (const [agent, atMs] of subject.refused) this.eventQueue.push({ atMs, agent, ended: null });
   }
 
-  /** Draws when the running tasks end; false if some end after the horizon. */
+  /** Draws a random end time for each running task. Returns false if any was skipped for being after `horizonMs`. */
   *drawEnds(horizonMs: number): Generator<'', boolean> {
     const { tasks } = this.subject.cluster;
     const common = new Map<unknown, number>();

@@ -51,7 +51,7 @@ const MAX_COMPARISONS = 1_000_000;
 const OUTSIDE = 0.05;
 const MARGIN = 1.5;
 
-/** A future skips the task ends that are later than this multiple of the longest time simulated so far. */
+/** To save work, a simulation skips task ends later than this multiple of the longest time simulated so far. */
 const HORIZON = 3;
 
 export interface ForecastOptions extends CopyOptions {
@@ -87,8 +87,9 @@ export function* forecastWait(state: MasterState, options: ForecastOptions): Gen
 }
 
 /**
- * The agents whose free resources already fit a task of some client. Every future tries all clients on each, so there
- * is a `limit`. If it is exceeded, the agents that fit the subject's tasks are kept first.
+ * The agents whose free resources already fit a task of some client. Every simulation tries all clients on each of
+ * these agents, so at most `limit` are returned. If there are more, the agents that fit the subject's tasks are kept
+ * first.
  */
 function* openAgentsOf({ agents, clients, free, kinds }: Cluster, limit: number): Generator<'', number[]> {
   const needs = clients.flatMap((client) => client.needs);

@@ -12,7 +12,7 @@ const PER_DOUBLING = 8;
 const FIRST_MS = 100;
 const AGES = 32 * PER_DOUBLING;
 
-/** Without any observation, half of the tasks end before their age has doubled. */
+/** The prior, used without observations: half of the running tasks end before their age has doubled. */
 const PRIOR_RATE = 1 - 2 ** (-1 / PER_DOUBLING);
 
 /** The weights of the parent table and of the prior, in units of one observed task. */

@@ -38,8 +38,8 @@ export function statedWants(demand: readonly DemandState[]): Wants | null {
 }
 
 /**
- * Guesses the demand of a framework that states none, from its minimum offer size or else its latest task. If it has
- * neither, the result is `ANY` for the framework whose wait is forecast (`isSubject`), and null for others.
+ * Guesses the demand of a framework that states none, from its minimum offer size or else its latest task. With
+ * neither, the framework whose wait is forecast (`isSubject`) is assumed to take any offer; other frameworks get null.
  */
 export function assumedWants(framework: Framework, role: string, isSubject: boolean): Wants | null {
   const wants = (source: Source, amounts: Quantities): Wants => {

@@ -1,6 +1,6 @@
 /**
- * Notifies frameworks that hold leases whether other frameworks wait with a stated demand. They then return their
- * leases and idle executors early. The master enforces nothing: preemption does that.
+ * Tells frameworks that hold leases whether other frameworks wait with a stated demand. The holders then return their
+ * leases and idle executors early. This is voluntary; only preemption takes resources by force.
  */
 import { labelValue } from '../../../protocol/messages/preemption-labels.js';
 import { LEASES_LABEL } from '../../../protocol/messages/scheduler.js';
@@ -43,7 +43,7 @@ function isWaiting({ frameworks, allocator }: MasterState, framework: Framework)
 export function checkContention(state: MasterState, effects: MasterEffect[]): void {
   const { contention } = state.demandChecks;
   const { holders, asking } = contention;
-  // Two waiting frameworks are enough: for any holder, at least one of them is another framework.
+  // Stop at two waiting frameworks: even if a lease holder is one of them, the second shows that someone else waits.
   const waiting: Framework[] = [];
   for (const framework of asking) {
     if (!isWaiting(state, framework)) asking.delete(framework);

@@ -66,7 +66,7 @@ export function revive(
   if (call.demand !== undefined) checkDemandSoon(state, framework, effects);
 }
 
-/** Rejects a demand; the earlier one stays. An ERROR event does not end the subscription. */
+/** Rejects a stated demand with an ERROR event. The previous demand and the subscription stay in force. */
 function reject(framework: Framework, call: 'REVIVE' | 'REQUEST', refusal: Rejection, effects: MasterEffect[]): void {
   drop(framework, call, refusal.message, effects);
   toFramework(framework, { type: 'ERROR', ...refusal }, effects);

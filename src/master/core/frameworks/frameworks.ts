@@ -241,7 +241,8 @@ export function sendHeartbeat(state: MasterState, framework: Framework, effects:
 
 /**
  * The minimum failover timeout of a lease holder whose connection has timed out. Its program may only be paused, as in
- * a debugger. Removing the framework would kill its calls, which would then run twice. Waiting is cheap: leases expire.
+ * a debugger. Removing the framework would kill the function calls in its leases, which would then run twice. Waiting
+ * is cheap: leases expire.
  */
 const PAUSED_FAILOVER_MS = 24 * 3_600_000;
 

@@ -1,8 +1,8 @@
 /**
  * Calls of frameworks that do not match their schema. Only the call is rejected. In an ACCEPT only the invalid tasks
  * and operations are rejected; the rest follows as a separate call. Native connections stay open; over HTTP the
- * response is 400, as in Mesos. Offers of a rejected call are rescinded, since many frameworks do not decline offers
- * they tried to accept.
+ * response is 400, as in Mesos. The offers named in a rejected call are rescinded, since many frameworks do not decline
+ * offers they tried to accept.
  */
 import type { MasterEffect, MasterEvent } from '../events.js';
 import { discardOffer, rescindGang } from '../offers/offers.js';

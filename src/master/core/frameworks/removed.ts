@@ -1,4 +1,4 @@
-/** Which frameworks are removed. Their ids are never reused, and what agents still report of them is dropped. */
+/** Remembers which frameworks were removed. Their ids are never reused, and agents' reports of them are ignored. */
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import { evictOldest } from '../history.js';
 import type { Framework, MasterState } from '../state.js';

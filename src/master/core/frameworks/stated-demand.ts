@@ -75,7 +75,7 @@ export function stateDemand(
     if (preemption !== null) noteNames(preemption, framework, role, ofRole === null ? [] : demand[role]!);
     for (const { resources, count } of ofRole ?? []) flow.statedCpusMilli += count * (resources.get('cpus') ?? 0);
 
-    // The framework counts tasks as waiting until it has seen their offers.
+    // The stated demand still includes tasks whose offers the framework has not seen, so pass those offers along.
     const unanswered = offers.filter((offer) => offer.role === role);
     if (ofRole !== null || wasStated) allocator.setDemand(framework.id, role, ofRole, unanswered);
   }

@@ -177,7 +177,7 @@ function resubscribe(
   const known =
     state.frameworks.get(id) ?? addFramework(state, withFields(call.frameworkInfo, { id }), NO_OPTIONS, null);
   if (known.link !== null && link.id < known.link) {
-    // The call was sent before the current connection was opened. The framework can reconnect if needed.
+    // Ignore a stale SUBSCRIBE from an older connection than the framework's current one. The sender can reconnect.
     effects.push({ type: 'CloseLink', link: link.id, reason: 'the framework is subscribed on a newer connection' });
     return;
   }

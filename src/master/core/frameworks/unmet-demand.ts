@@ -103,13 +103,13 @@ export function unmetText({ request, agents, most, room, lacksNear }: UnmetReque
   return `needs ${count} tasks at the same time; ${where} can run ${room}`;
 }
 
-/** A hint for errors about constraints: a GPU model becomes a constraint, which its user may not know. */
+/** A hint for errors about constraints. Users may not know that asking for a GPU model adds a constraint. */
 function modelHint({ constraints, gang }: DemandRequest): string {
   if (!JSON.stringify(constraints ?? null).includes(`"${modelKey('gpus')}"`)) return '';
   return gang === true ? ' (a gang needs agents with only its GPU model)' : ' (mete agents lists their GPU models)';
 }
 
-/** `8 cpus and 64000 MB of memory` */
+/** The resources of one task as text: `8 cpus and 64000 MB of memory`. */
 export function needsText({ resources }: DemandRequest): string {
   return [...resources].map(([name, milli]) => amountText(cutName(name), milli)).join(' and ');
 }

@@ -1,4 +1,4 @@
-/** The call ACCEPT: validates its offers, which are of one agent and role, or of a whole gang. */
+/** Handles ACCEPT and validates its offers. They must all have the same agent and role, or form one whole gang. */
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { MasterEffect } from '../events.js';
 import { acceptOptimistic } from '../optimistic/accepts.js';

@@ -1,7 +1,7 @@
 /**
- * ACCEPT: uses offers of one agent and role as a common pool of resources. Operations run in order, each on the result
- * of the previous ones. Remaining resources are declined with the filters of the call. Facts: Mesos' `Master::accept`
- * and `Master::_accept`.
+ * ACCEPT: merges offers of one agent and role, and performs operations on their resources. Operations run in order,
+ * each on the result of the previous ones. Remaining resources are declined with the filters of the call. Facts: Mesos'
+ * `Master::accept` and `Master::_accept`.
  */
 import type { Filters } from '../../../allocator/model.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
@@ -24,7 +24,7 @@ import type { Framework, MasterState, Offer } from '../state.js';
 import { lossState, refuseTask } from '../tasks/master-statuses.js';
 import { validateOperationForm, validateOperationId } from '../validation/index.js';
 
-/** Performs the operations of a call on a pool of offers, of which `offer` is the first. */
+/** Performs the operations of an ACCEPT on its merged offers. `offer` is the first of those offers. */
 export function performAccept(
   state: MasterState,
   acceptance: Acceptance,
@@ -47,7 +47,7 @@ export function performAccept(
   noteResponse(state, offer, isDecline);
 }
 
-/** The offers are invalid: recovers the existing ones and rejects all operations. */
+/** Handles an ACCEPT with invalid offers: rejects all operations, and returns any open offers to the allocator. */
 export function refuseAll(
   state: MasterState,
   framework: Framework,
@@ -80,14 +80,14 @@ export function tasksOf(operation: OperationMessage): readonly TaskInfo[] {
   return operation.type === 'LAUNCH_GROUP' ? (operation.launchGroup?.taskGroup.tasks ?? []) : [];
 }
 
-/** Removes offers of one agent and role, and makes a pool of their resources. */
+/** Removes offers of one agent and role from the open offers, and merges their resources for an ACCEPT. */
 export function mergeOffers(state: MasterState, framework: Framework, offers: readonly Offer[]): Acceptance {
   for (const offer of offers) removeOffer(state, offer);
   framework.counters.offersAccepted += offers.length;
   return newAcceptance(state, offers, resourcesIn(offers));
 }
 
-/** REQUIRES: the allocator has allocated `offered` to the client of the offers. */
+/** Creates the state of an ACCEPT. REQUIRES: the allocator has allocated `offered` to the client of the offers. */
 export function newAcceptance(state: MasterState, offers: readonly Offer[], offered: Resources): Acceptance {
   const { framework, agent, role } = offers[0]!;
   return {
@@ -148,7 +148,10 @@ function limitGroup(acceptance: Acceptance, operation: OperationMessage): Operat
   return { ...operation, launchGroup: { ...operation.launchGroup, taskGroup: { tasks: [...tasks] } } };
 }
 
-/** Updates the allocation with the conversions and recovers unused resources; filters apply to unconverted ones. */
+/**
+ * Finishes an ACCEPT: tells the allocator of changed reservations and volumes, and returns the unused resources. The
+ * offer filter applies only to unchanged resources, so that a new reservation or volume can be offered at once.
+ */
 export function recoverRemaining(state: MasterState, acceptance: Acceptance, filters: Filters): void {
   const { framework, agent, role, offered, remaining, resized, conversions } = acceptance;
   const { allocator } = state;

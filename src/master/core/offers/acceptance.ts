@@ -4,15 +4,15 @@ import type { Conversion } from '../../../resources/operations.js';
 import type { Resources } from '../../../resources/resources.js';
 import type { Agent, Framework, Offer } from '../state.js';
 
-/** The pool of resources of one ACCEPT. */
+/** The merged resources of the offers in one ACCEPT, and what its operations have done with them. */
 export interface Acceptance {
   readonly framework: Framework;
   readonly agent: Agent;
   readonly role: string;
   offered: Resources;
-  /** Resources not yet used, after the conversions so far. */
+  /** The resources not yet used, with the reservations and volumes that earlier operations of the call have made. */
   remaining: Resources;
-  /** Shared volumes of the pool; any number of tasks may use them. */
+  /** The offered shared volumes; any number of tasks may use them. */
   shared: Resources;
   /** Resized volumes, which later operations of this call cannot use. */
   resized: Resources;
@@ -20,6 +20,6 @@ export interface Acceptance {
   /** The offers for requests with a duration, and the time limit that tasks get; Infinity: none. */
   readonly planned: readonly Offer[];
   readonly limitMs: number;
-  /** The tasks with a time limit, launched or not. */
+  /** The call's tasks that have a time limit, including any whose launch is then rejected. */
   readonly limited: TaskInfo[];
 }

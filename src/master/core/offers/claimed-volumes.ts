@@ -1,6 +1,6 @@
 /**
- * Offers for a stated demand contain no persistent volumes. Such a framework names them in the tasks of its ACCEPT
- * instead, and gets those that are free and reserved for the role of the offer.
+ * Offers for a stated demand contain no persistent volumes. Instead, the framework names the volumes in the tasks of
+ * its ACCEPT. It gets each named volume that is free and reserved for the role of the offer.
  */
 import type { OperationMessage } from '../../../protocol/messages/offer.js';
 import { Resources } from '../../../resources/resources.js';
@@ -10,9 +10,7 @@ import { usedByFramework } from '../usage.js';
 import type { Acceptance } from './acceptance.js';
 import { rescindOffer } from './offers.js';
 
-/**
- * Adds the volumes of the launched tasks to the accepted resources. Those that it cannot add make their task invalid.
- */
+/** Adds the volumes that the tasks name to the accepted resources. If one is unavailable, its task fails validation. */
 export function claimVolumes(
   state: MasterState,
   acceptance: Acceptance,

@@ -1,6 +1,7 @@
 /**
  * The tables of open offers. The allocator counts an exclusive offer as allocated to its framework. It counts the
- * resources of an optimistic offer as free, and only keeps them from the framework that has that offer.
+ * resources of an optimistic offer as free, and may offer them to any framework except the one that already has the
+ * offer.
  */
 import { isUsable, type OpenOffers } from '../../../allocator/scheduler/pass/open-offers.js';
 import type { OfferId } from '../../../protocol/schema/schema.js';
@@ -13,12 +14,15 @@ export function findOffer({ offers, optimistic }: MasterState, id: OfferId): Off
   return offers.get(id) ?? optimistic.offers.get(id);
 }
 
-/** The optimistic and the exclusive offers, as a copy. */
+/** All open offers of an agent or framework, optimistic and exclusive, in a new array. */
 export function openOffersOf({ offers, optimisticOffers }: Agent | Framework): Offer[] {
   return [...optimisticOffers, ...offers];
 }
 
-/** For endpoints, which must not show more than a cluster has: without optimistic offers that may overlap others. */
+/**
+ * The open offers, except optimistic offers that may overlap with other offers. Endpoints use this list, so that they
+ * never show more offered resources than the cluster has.
+ */
 export function disjointOffersOf(of: Agent | Framework | MasterState): Offer[] {
   const optimistic = 'optimistic' in of ? of.optimistic.offers.values() : of.optimisticOffers;
   const disjoint = [...optimistic].filter(({ agent, framework }) => {

@@ -42,7 +42,7 @@ export function allocate(state: MasterState, effects: MasterEffect[]): void {
   sendRows(state, runFlow(state, isBatch), effects);
 }
 
-/** Sends offers that were made outside of a run. */
+/** Sends offers that were made outside of an allocation run. */
 export function sendAllocation(state: MasterState, allocation: Allocation, effects: MasterEffect[]): void {
   sendRows(state, OfferColumns.of(allocation), effects);
 }
@@ -57,7 +57,8 @@ function sendRows(state: MasterState, rows: OfferRows, effects: MasterEffect[]):
     messages.push(makeOffer(state, parties, resources, rows, row, gangs));
   };
 
-  // What is left for a framework with optimistic offers depends on the offers of the others, so these come first.
+  // Handle the grants to frameworks with optimistic offers last. Those grants are trimmed, and by how much depends on
+  // the offers that the other frameworks get.
   const ofHolders: [Parties, number][] = [];
   const unsent: number[] = [];
   for (let row = 0; row < rows.count; row++) {
@@ -93,19 +94,20 @@ function sendRows(state: MasterState, rows: OfferRows, effects: MasterEffect[]):
 
 type Parties = Pick<Offer, 'framework' | 'agent' | 'role' | 'isForDemand'>;
 
-/** The framework and agent of a row; null if it cannot be offered. */
+/** The framework and agent of an offer row (one offer in the allocator's result); null if it cannot be sent. */
 function partiesOf(state: MasterState, rows: OfferRows, row: number): Parties | null {
   const framework = state.frameworks.get(rows.frameworkId(row) as FrameworkId);
   const agent = state.agents.get(rows.agentId(row) as AgentId);
   if (framework?.active !== true || agent?.active !== true || hasMaxExecutors(state, agent)) return null;
 
-  // A waiting ACCEPT must not find ever new offers in its way. Those for stated demand are used at once.
+  // While an ACCEPT of an optimistic offer waits for this agent, new offers could keep it waiting for ever. Offers for
+  // stated demand are still allowed, because they are answered at once.
   const role = rows.role(row);
   const isForDemand = framework.usesQueue || framework.demandRoles.has(role);
   return isForDemand || !state.optimistic.accepts.has(agent) ? { framework, agent, role, isForDemand } : null;
 }
 
-/** Gangs of which a row cannot be offered. */
+/** The gangs with at least one offer that cannot be sent. None of their offers may be sent. */
 function brokenGangs(state: MasterState, rows: OfferRows): ReadonlySet<number | undefined> {
   const broken = new Set<number>();
   for (let row = 0; row < rows.count; row++) {
@@ -178,7 +180,7 @@ export function offerMessage(offer: Offer): OfferMessage {
     url: (agent.url ??= urlOf(agent)),
     resources: resourcesToMessages(resources, multiRole ? role : undefined),
   };
-  // Assignments are several times as fast as spreads.
+  // Set the optional fields by assignment, which is several times as fast as object spreads.
   if (domain !== undefined) message.domain = domain;
   if (attributes !== undefined) message.attributes = attributes;
   if (executors !== undefined) message.executorIds = [...executors.keys()];
@@ -189,12 +191,15 @@ export function offerMessage(offer: Offer): OfferMessage {
   return message;
 }
 
-/** A lent gap is an unavailability without an end, unless maintenance starts earlier. */
+/**
+ * The unavailability to show in a backfill offer. It begins when a claim needs the resources (`untilMs`), and has no
+ * end. If the agent's maintenance starts earlier, that is shown instead.
+ */
 function endOfGap({ unavailability }: Agent, untilMs: number): UnavailabilityMessage {
   return unavailability !== null && unavailability.startMs <= untilMs ? unavailability : { startMs: untilMs };
 }
 
-/** Rescinds the offers of lent gaps that are over: a promised start needs their resources. */
+/** Rescinds the backfill offers whose time is up, because a claim now needs their resources. */
 function rescindEndedGaps(state: MasterState, effects: MasterEffect[]): void {
   state.scheduled.gapsEndMs = Infinity;
   const planned = [...state.scheduled.offers.values()].flatMap((ofRequest) => [...ofRequest]);
@@ -244,7 +249,7 @@ export function rescindOffer(state: MasterState, offer: Offer, effects: MasterEf
   }
 }
 
-/** The gang of an offer that was declined loses its other offers, too. */
+/** Rescinds the other offers of a gang after one of its offers was declined. */
 export function rescindGang(state: MasterState, { gang }: Offer, effects: MasterEffect[]): void {
   const [other] = gang?.offers ?? [];
   if (other !== undefined) rescindOffer(state, other, effects);
@@ -277,7 +282,7 @@ export function decline(
   if (declined.length > 0) noteResponse(state, declined[0]!, true);
 }
 
-/** Consecutive offers of the same run are recovered in one call. */
+/** Returns the resources of offers to the allocator. Consecutive offers of one allocation run are batched. */
 function recover({ allocator }: MasterState, offers: readonly Offer[], filters: Filters | null): void {
   let numbers: number[] = [];
   offers.forEach((offer, at) => {

@@ -1,7 +1,8 @@
 /**
- * Frameworks with the capability PROMPT_RESPONSES never hold offers on purpose. If one has offers and is silent, its
- * process is stopped or its event loop is blocked. It is then deactivated, so that others get the resources; its tasks
- * keep running. Its next call activates it again: once it runs, it responds to the offers that it has received.
+ * Detects stalled frameworks. A framework with the capability PROMPT_RESPONSES never holds offers on purpose. If it
+ * leaves offers unanswered, its process is stopped or its event loop is blocked. The master then deactivates the
+ * framework, so that others get the resources; its tasks keep running. Any call reactivates the framework, and a call
+ * is sure to come: when the process resumes, it answers the old offers.
  */
 import { PROMPT_RESPONSES } from '../../../protocol/messages/scheduler.js';
 import type { MasterEffect } from '../events.js';
@@ -9,7 +10,7 @@ import type { Framework, MasterState } from '../state.js';
 
 const SILENCE_MS = 3000;
 
-/** A timer that is so late shows that the master itself was stalled, and may not have read the latest calls yet. */
+/** If the timer fires this late, the master itself was stalled, and may not have read the latest calls yet. */
 export const STALL_MS = 500;
 
 function arm(framework: Framework, atMs: number, effects: MasterEffect[]): void {
@@ -17,7 +18,10 @@ function arm(framework: Framework, atMs: number, effects: MasterEffect[]): void 
   effects.push({ type: 'SetTimer', timer: `silence/${framework.id}`, atMs });
 }
 
-/** Call it when offers were sent. Calls do not move the timer: it is set again when it fires. */
+/**
+ * Starts the silence timer after offers were sent. A framework's calls do not reset the timer; `checkSilence` considers
+ * them when the timer fires.
+ */
 export function watchSilence({ nowMs }: MasterState, framework: Framework, effects: MasterEffect[]): void {
   if (framework.silenceAtMs !== Infinity || !framework.capabilities.has(PROMPT_RESPONSES)) return;
   arm(framework, nowMs + SILENCE_MS, effects);
@@ -30,7 +34,10 @@ export function stopWatchingSilence(framework: Framework, effects: MasterEffect[
   effects.push({ type: 'ClearTimer', timer: `silence/${framework.id}` });
 }
 
-/** Handles the timer. Returns whether the framework is silent; if it may still become so, the timer is set again. */
+/**
+ * Handles the silence timer, and returns whether the framework has left an offer unanswered for too long. If the
+ * framework has offers but still has time, the timer is set again.
+ */
 export function checkSilence({ nowMs }: MasterState, framework: Framework, effects: MasterEffect[]): boolean {
   const wasStalled = nowMs >= framework.silenceAtMs + STALL_MS;
   framework.silenceAtMs = Infinity;

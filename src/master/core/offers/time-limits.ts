@@ -1,6 +1,7 @@
 /**
- * Time limits of tasks, for the plan (docs/run/plan.md). Tasks on a planned offer get the stated duration as their
- * `max_completion_time`, and in a lent gap at most its end. The allocator learns the latest end of each task with one.
+ * Time limits of tasks, on which the scheduler's promises rely (docs/run/plan.md). A task on an offer of the scheduler
+ * gets its request's duration as `max_completion_time`. A backfilled task must also end by the claim's start. The
+ * allocator is told the deadline of every task with a time limit.
  */
 import type { Filters, HeldResources } from '../../../allocator/model.js';
 import { requestOfTask } from '../../../allocator/scheduler/requests/records.js';
@@ -11,7 +12,10 @@ import type { Agent, Framework, MasterState, Offer, Task } from '../state.js';
 import { hasReleasedResources } from '../usage.js';
 import type { Acceptance } from './acceptance.js';
 
-/** The limit of tasks on these offers; Infinity: none. It is not known which task is for which of them. */
+/**
+ * The time limit for tasks launched on these offers; Infinity: none. An ACCEPT does not say which task uses which
+ * offer, so the longest duration applies, capped by the earliest backfill deadline.
+ */
 export function limitOf(offers: readonly Offer[], nowMs: number): number {
   let longestMs = 0;
   let untilMs = Infinity;
@@ -22,7 +26,7 @@ export function limitOf(offers: readonly Offer[], nowMs: number): number {
   return Math.min(longestMs, Math.max(1, untilMs - nowMs));
 }
 
-/** The tasks with the limit of their offers. Notes those that have a limit, before they are launched. */
+/** Applies the offers' time limit to tasks before their launch, and lists those with a limit in `limited`. */
 export function withLimits(acceptance: Acceptance, tasks: readonly TaskInfo[]): readonly TaskInfo[] {
   const { limitMs, limited, framework } = acceptance;
   const result =
@@ -37,7 +41,10 @@ export function withLimits(acceptance: Acceptance, tasks: readonly TaskInfo[]): 
   return result;
 }
 
-/** Returns what planned offers have contributed to the unused resources, and gives the rest. */
+/**
+ * Gives the unused part of the scheduler's offers back to the allocator. Returns the remaining unused resources, which
+ * came from ordinary offers.
+ */
 export function returnPlanned(
   { allocator }: MasterState,
   { planned }: Acceptance,
@@ -60,7 +67,10 @@ function lastEndOf(planned: readonly Offer[]): number {
   return planned.length === 0 ? Infinity : Math.max(...planned.map((offer) => offer.planned!.endMs));
 }
 
-/** Reports the latest ends of the launched tasks. An executor keeps the end of its offer. */
+/**
+ * Tells the allocator when the launched tasks will end at the latest. The resources of an executor keep the end time
+ * that was recorded for the offer.
+ */
 export function reportEnds(state: MasterState, { framework, agent, planned, limited }: Acceptance): void {
   const offeredMs = lastEndOf(planned);
   for (const { taskId, maxCompletionTimeMs } of limited) {
@@ -72,7 +82,10 @@ export function reportEnds(state: MasterState, { framework, agent, planned, limi
   }
 }
 
-/** The same for tasks that an agent has reported, as after a failover. REQUIRES: the allocator has their resources. */
+/**
+ * Tells the allocator when the tasks that an agent has reported will end at the latest, as after a failover. REQUIRES:
+ * the allocator already counts their resources.
+ */
 export function recoverEnds(state: MasterState, agent: Agent, reported: readonly ReportedTask[]): void {
   for (const { frameworkId, taskId, limitMs: launchedMs = Infinity } of reported) {
     const task = state.frameworks.get(frameworkId)?.tasks.get(taskId);
@@ -87,7 +100,7 @@ export function recoverEnds(state: MasterState, agent: Agent, reported: readonly
   }
 }
 
-/** The tasks of a job get another limit while they run, also those that agents report later. Infinity: none. */
+/** Changes the time limit of a job's running tasks, including tasks that agents report later. Infinity: no limit. */
 export function moveLimits(state: MasterState, framework: Framework, job: string, limitMs: number): void {
   const { info, tasks, movedLimits } = framework;
   if (info.runsJobs !== true || movedLimits.get(job) === limitMs) return;
@@ -102,11 +115,15 @@ export function moveLimits(state: MasterState, framework: Framework, job: string
   }
 }
 
-/** Before the resources of a task are released. */
+/**
+ * Makes the scheduler forget a task's expected end, and tells the task's queue that the task no longer runs. Call it
+ * before the task's resources are released.
+ */
 export function forgetEnd(state: MasterState, task: Task, hasEnded = false): void {
   const { framework, name, role, kill } = task;
   if (framework.usesQueue) {
-    // An unreachable task may return, and the place of a victim goes to its preemptor.
+    // Keep no place for a restart if the task is only unreachable (it may return), or was preempted (its resources go
+    // to the preemptor).
     const leavesPlace = hasEnded && kill?.preemption === undefined;
     state.allocator.queue.taskEnded(
       { frameworkId: framework.id, role },

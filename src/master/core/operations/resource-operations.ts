@@ -1,6 +1,7 @@
 /**
- * Operations on resources: RESERVE, UNRESERVE, CREATE, DESTROY, GROW_VOLUME, SHRINK_VOLUME. They convert the resources
- * of an agent, which does the same. Invalid operations are logged and dropped; the resources stay unchanged.
+ * Operations on resources: RESERVE, UNRESERVE, CREATE, DESTROY, GROW_VOLUME, SHRINK_VOLUME. The master applies each to
+ * its record of the agent's resources, and sends it to the agent. Invalid operations are logged and dropped; the
+ * resources stay unchanged.
  */
 import { invalid, MeteError } from '../../../base/errors.js';
 import type { OperationMessage } from '../../../protocol/messages/offer.js';
@@ -119,7 +120,7 @@ function convertPool(acceptance: Acceptance, { type }: OperationMessage, convers
   acceptance.resized = acceptance.resized.plus(converted);
 }
 
-/** Rescinds offers that contain a volume that is about to be destroyed, also further copies of a shared one. */
+/** Rescinds offers that contain a volume that is about to be destroyed. A shared volume may be in several offers. */
 export function rescindVolumes(
   state: MasterState,
   agent: Agent,
@@ -141,8 +142,8 @@ export function needsCheckpointing(lot: Lot): boolean {
 }
 
 /**
- * Converts the total resources of an agent, and sends it the operation. Throws MeteError (NOT_AVAILABLE) if the agent
- * does not have them.
+ * Applies an operation to an agent's total resources, and sends the operation to the agent. Throws MeteError
+ * (NOT_AVAILABLE) if the agent lacks the resources that the operation consumes.
  */
 export function convertAgent(
   state: MasterState,

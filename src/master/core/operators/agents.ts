@@ -17,7 +17,8 @@ const UNKNOWN: CallResult = { status: 400, body: 'Unknown agent' };
 const MARKING_GONE: CallResult = { status: 409, body: 'Agent is currently being marked gone' };
 
 /**
- * The value of `keep` for the machine that holds the id now. It is needed if a clone has the same hostname and address.
+ * In RESOLVE_AGENT, this value of `keep` selects the machine that holds the id now. Operators need it if a clone has
+ * the same hostname and address.
  */
 const LAST_HOLDER = 'current';
 
@@ -107,7 +108,10 @@ function holderOf(state: MasterState, id: AgentId): Place {
   return { hostname, port, ip: state.agents.get(id)?.ip ?? '' };
 }
 
-/** Names a volume that the kept machine lacks or cannot show, with the safe alternative; null if there is none. */
+/**
+ * Why resolving the conflict this way could lose data: the machine to keep lacks a volume, or is out of contact. The
+ * text names the volume and a safe alternative. Null if nothing is at risk.
+ */
 function lossOfOnlyCopy(
   state: MasterState,
   id: AgentId,

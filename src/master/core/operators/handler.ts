@@ -22,7 +22,7 @@ export interface OperatorHandler<C> {
 
 export const DONE: CallResult = { status: 200 };
 
-/** A rejection with status 400; null stays null. */
+/** Turns a reason for rejection into a response with status 400; null if there is no reason. */
 export function refused(reason: string | null): CallResult | null {
   return reason === null ? null : { status: 400, body: reason };
 }

@@ -1,5 +1,5 @@
 /**
- * Reservations and volumes of operators. They use the unallocated resources of an agent; offers are rescinded if
+ * Operator calls that change reservations and volumes. They use an agent's unallocated resources, and rescind offers if
  * needed.
  */
 import type { OperationMessage } from '../../../protocol/messages/offer.js';
@@ -29,10 +29,10 @@ export const OPERATOR_RESOURCE_CALLS: { readonly [T in ResourceCall['type']]: Op
   SHRINK_VOLUME: { check, act },
 };
 
-/** Operations whose errors name the agent in Mesos. */
+/** The operations whose error messages name the agent, as in Mesos. */
 const NAMING: ReadonlySet<OperationMessage['type']> = new Set(['RESERVE', 'CREATE', 'GROW_VOLUME', 'SHRINK_VOLUME']);
 
-/** Throws MeteError for invalid resources. */
+/** Validates a call; null if it is valid. Throws MeteError for invalid resources. */
 function check(state: MasterState, call: ResourceCall): CallResult | null {
   const agent = state.agents.get(call.agentId);
   if (agent === undefined) return NO_AGENT;

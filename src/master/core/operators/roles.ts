@@ -1,7 +1,8 @@
 /**
  * Weights and quotas. UPDATE_QUOTA sets guarantees and limits of roles atomically, and rescinds offers that exceed a
- * new limit or block a new guarantee. SET_QUOTA and REMOVE_QUOTA are the older calls. They take effect when the call is
- * accepted, not when it is stored, so that the second of two concurrent calls is rejected.
+ * new limit or block a new guarantee. SET_QUOTA and REMOVE_QUOTA are the older calls. These two update the master's
+ * list of quotas when the call is accepted, not when it is stored, so that the second of two concurrent calls is
+ * rejected.
  */
 import { checkWeight } from '../../../allocator/checks/checks.js';
 import {
@@ -164,7 +165,7 @@ function guaranteesAndCapacity(
   return { guarantees, capacity };
 }
 
-/** In the older format the guarantee is also the limit. */
+/** Converts the older call SET_QUOTA to a quota. In that call, the guarantee is also the limit. */
 function configOf({ role, guarantee }: CallOf<'SET_QUOTA'>): QuotaEntry {
   const amounts = Object.fromEntries(guarantee.map(({ name, scalar = 0 }) => [name, scalar]));
   return { role, guarantees: amounts, limits: amounts };

@@ -57,8 +57,8 @@ export interface Site {
   /** The resources that this number of the preemptor's tasks takes on the agent. */
   readonly needOf: (tasks: number) => Vector;
   /**
-   * Whether quota or GPU models keep the preemptor from some free resources. It may then hold only `spare`, plus what
-   * its victims free.
+   * Whether quota or GPU models forbid the preemptor to use some free resources. The preemptor may then hold only
+   * `spare`, plus what its victims free.
    */
   readonly isRestricted: boolean;
   /** How many more tasks the request may place on the agent; Infinity without `maxPerAgent`. */
@@ -69,7 +69,7 @@ export interface Site {
   readonly candidates: readonly Candidate[];
 }
 
-/** The running tasks of a gang. `made` caches its candidate, which is null if the gang cannot be preempted. */
+/** The running tasks of a gang. `made` caches the gang as a possible victim; null if the gang cannot be preempted. */
 interface Gang {
   readonly tasks: Task[];
   made?: Candidate | null;
@@ -119,7 +119,7 @@ export class Candidates {
   private readonly gangs = new Map<Framework, Map<string, Gang>>();
   private readonly concerned = new Map<string, Map<number, boolean>>();
 
-  /** `restricted`: resources of which the preemptor may use only what victims free. */
+  /** `restricted` names the resources that quota restricts: only amounts that victims free count, not idle ones. */
   constructor(
     private readonly search: Search,
     private readonly entitlement: Entitlement,

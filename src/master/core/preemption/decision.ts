@@ -55,8 +55,8 @@ export function decide(
   const { cursor } = position;
   const first = decideWith(search, entitlement, view, position, new Set());
   if (typeof first !== 'string') return first;
-  // Quota may forbid the preemptor to use resources that are free. So try again, and count of the resources under quota
-  // only what victims free.
+  // Quota may forbid the preemptor to use resources that are already free. So search again, this time requiring victims
+  // to free the whole amount of each resource that quota restricts.
   const restricted = restrictedBy(search, entitlement);
   const second = restricted.size === 0 ? first : decideWith(search, entitlement, view, { cursor }, restricted);
   // Report the more informative result. A search that found victims says more than one that did not.
@@ -64,7 +64,7 @@ export function decide(
   return hasVictims || first === 'no victims' ? second : first;
 }
 
-/** The resources of the request that have a limit in its role, or a guarantee in another one. */
+/** The names of the requested resources that have a quota limit in the preemptor's role, or a guarantee in another. */
 function restrictedBy({ state }: Search, { role, request }: Entitlement): Set<string> {
   const own = topLevelRole(role);
   const names = [...state.quotas.keys()].flatMap((name) => {
@@ -123,8 +123,9 @@ function lackOf({ protections }: Candidates): Obstacle {
  * Yields the agents that suit the request, starting at the cursor. If the request has `near`, agents with the same
  * value of that attribute, such as the same rack, are yielded together.
  *
- * The caller may stop early. So without `near`, the most promising agents come first: those where a task has a notice
- * that no preemption needs, and those where earlier victims will leave enough free for a task of this request.
+ * The caller may stop early. So without `near`, two kinds of promising agents come first. On the first kind, a task
+ * still has a notice from a cancelled or shrunken preemption, which can be reused. On the second, the victims of
+ * earlier preemptions will leave enough free for a task of this request.
  */
 function* suitable(
   search: Search,
@@ -182,7 +183,10 @@ function sample(search: Search, entitlement: Entitlement, agents: Iterable<Suite
   return [...byValue.values()];
 }
 
-/** Runs a trial allocation without the victims. Returns the decision if all tasks are placed, else how many are. */
+/**
+ * Runs a trial allocation without the victims. Returns the decision if all tasks are placed, and otherwise the number
+ * of tasks that were placed.
+ */
 function trySelection(
   { state, outlook }: Search,
   entitlement: Entitlement,

@@ -64,7 +64,7 @@ function makeInverseOffer(
   return inverseOffer;
 }
 
-/** The tasks with a notice that no running preemption needs. */
+/** The tasks that have a preemption notice, but are no longer victims of any running preemption. */
 export function unusedNotices({ noticed, running, endings }: PreemptionState): Task[] {
   const needed = new Set([...running].flatMap(({ victims }) => victims.flatMap(({ tasks }) => tasks)));
   return [...noticed].filter((task) => !needed.has(task) && endings.get(task)!.killedMs === null);
@@ -116,7 +116,10 @@ function isPreempted({ kill }: Task, { killedMs, inverseOffer }: Ending): boolea
   return killedMs !== null || (kill !== null && inverseOffer?.notice?.isAccepted === true);
 }
 
-/** Notes the progress of a task. Returns the status, with reason and message if the task was preempted. */
+/**
+ * Records a task's start or checkpoint from a status update. Returns the status to forward, which gets the preemption's
+ * reason and message if the task was preempted.
+ */
 export function observeStatus(
   state: MasterState,
   own: PreemptionState,

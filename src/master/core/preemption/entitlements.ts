@@ -97,9 +97,11 @@ function tasksFor(ledger: Ledger, node: ShareNode, request: WaitingRequest, part
 }
 
 /**
- * Preemption by fair share, for a role below the fraction `part` of its fair share. Victims come from roles above their
- * fair share, which must keep that fraction. Both conditions hold at every level of the role tree below the common
- * ancestor. Since tasks are indivisible, a victim's role may fall lower if its weighted share stays at or above the
+ * Preemption by fair share, for a role that holds less than the fraction `part` of its fair share. A victim's role must
+ * be above its own fair share, and must keep at least `part` of it. These conditions apply at every level of the role
+ * tree below the two roles' common ancestor.
+ *
+ * Since tasks are indivisible, a victim's role may fall below `part` if its weighted share stays at or above the
  * preemptor's.
  */
 export function shareEntitlement(

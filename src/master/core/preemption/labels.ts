@@ -1,6 +1,6 @@
 /**
- * Adds labels to tasks at their launch: the priority of their offer, their gang or task group, and what they inherit
- * from a run that was preempted.
+ * Adds labels to tasks at their launch: the priority of their offer, their gang or task group, and the preemption count
+ * and lost time of earlier runs.
  */
 import type { Label } from '../../../protocol/messages/common.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
@@ -16,7 +16,10 @@ import { findOffer } from '../offers/offer-table.js';
 /** The most preempted tasks of a framework that are remembered until their relaunch. The oldest is dropped. */
 const MAX_INHERITANCES = 10_000;
 
-/** Labels that only the master may set. With them, any task could protect itself, regardless of `protectedRoles`. */
+/**
+ * Labels that only the master may set. A framework could otherwise forge them to protect its tasks from preemption,
+ * regardless of `protectedRoles`.
+ */
 const OF_MASTER: ReadonlySet<string> = new Set([PREEMPTION_LABELS.preemptedFor, PREEMPTION_LABELS.lostSeconds]);
 
 /** Remembers the preemption count and lost time of a preempted task, so that its relaunch inherits them. */
@@ -36,8 +39,8 @@ function hasSameAmounts({ resources = [] }: TaskInfo, { resources: former }: Inh
 }
 
 /**
- * Finds the preempted task of which this one is the relaunch, by name. Some frameworks never reuse a name, so the first
- * task of the same size matches, too. That does not apply to jobs, whose tasks keep their names.
+ * Finds the preempted task that this task relaunches, by name. Some frameworks never reuse a name, so the first
+ * preempted task of the same size matches too. Tasks of jobs keep their names, and match only by name.
  */
 function inherit(list: Inheritance[], task: TaskInfo, { role, framework }: Offer): Inheritance | undefined {
   const named = list.findIndex((one) => one.role === role && one.name === task.name);

@@ -48,7 +48,7 @@ export class Ledger {
     for (const { role, resources } of outlook.released) this.change(role, resources, -1);
   }
 
-  /** Adds resources to a role, or subtracts them with -1. */
+  /** Adds resources to what a role holds, or subtracts them if `sign` is -1. */
   change(role: string, resources: Resources, sign: 1 | -1): void {
     const leaf = this.chainOf(role).at(-1);
     if (leaf !== undefined) this.tree.hold(leaf.id, this.vectorOf(resources.scalarQuantities()), sign);
@@ -76,7 +76,7 @@ export class Ledger {
     return this.tree.shareWith(this.vectorOf(amounts));
   }
 
-  /** The dominant share of a node, after `factor` times `more` are added. */
+  /** The dominant share that a node would have with `factor * more` additional resources. */
   shareOf({ id }: ShareNode, more: Quantities = NO_QUANTITIES, factor = 1): number {
     return this.tree.shareWith(this.vectorOf(more, factor), id);
   }

@@ -88,7 +88,7 @@ export function serveRooms(state: MasterState, own: PreemptionState, effects: Ma
   }
 }
 
-/** Whether the resources are complete, but `offerRooms` could not offer them, for example because quota has changed. */
+/** Whether a room has collected all its resources but could not be offered, for example because quota has changed. */
 function isRefused({ cause, rooms }: Preemption): boolean {
   return cause.request.gang === true ? rooms.every(isComplete) : rooms.some(isComplete);
 }
@@ -135,7 +135,8 @@ export function reviewPreemptions(state: MasterState, own: PreemptionState, effe
 function objectionTo(state: MasterState, { cause, victims, isKilled }: Preemption): string | null {
   if (isKilled) return 'the tasks have not ended in time';
 
-  // The new task had no notice, and may be protected. The next search sees the whole gang.
+  // A task that has joined a victim gang had no notice, and may be protected. Give up, so that the next search
+  // considers the whole gang.
   if (hasGrownGang(victims)) return 'a gang has gained a task';
 
   const isRaised = (task: Task): boolean => isLive(task) && priorityOf(state, task) >= (cause.request.priority ?? 0);

@@ -14,7 +14,7 @@ function missingIn({ resources, held }: Room): Resources {
 }
 
 export class Outlook {
-  /** The victims that will end, and the resources that preemptors will take from them. */
+  /** The victims that will end, and the resources that preemptors will take from those victims. */
   readonly released = new Set<Task>();
   readonly taken: OfRole[] = [];
   private readonly surplus = new Map<Agent, Resources>();

@@ -2,7 +2,8 @@
  * The in-memory state of preemption. Nothing is stored: what a new leader must know is in the labels of the tasks.
  *
  * A preemptor is a client whose tasks do not fit. A preemption frees resources for some of these tasks, and lasts from
- * the choice of victims until the resources are offered. A victim's notice can outlast it, and be reused by another.
+ * the choice of victims until the resources are offered. A victim's notice can outlast its preemption, and be reused by
+ * another preemption.
  */
 import type { ClientName } from '../../../allocator/preemption/preemption-calls.js';
 import type { Shortage, WaitingRequest } from '../../../allocator/preemption/shortages.js';
@@ -55,7 +56,8 @@ export interface Room<M extends MasterRecords> {
   /** The victims whose end the room waits for, including those of earlier preemptions. */
   readonly awaited: readonly M['task'][];
   /**
-   * The free resources that the room may take besides those of its victims; null unless quota or GPU models limit it.
+   * The already free resources that the room may take, in addition to what its victims free. Null: any, since neither
+   * quota nor GPU models restrict the preemptor.
    */
   readonly allowed: Resources | null;
 }
@@ -65,7 +67,7 @@ export interface Preemption<M extends MasterRecords> {
   shortage: Shortage;
   /** The rooms that have not been offered yet, at most one on each agent. */
   rooms: readonly Room<M>[];
-  /** Empty if the victims of earlier preemptions free enough for this one, too. */
+  /** The tasks to kill. Empty if the victims of earlier preemptions free enough for this preemption too. */
   victims: readonly Victim<M>[];
   /** When the victims are killed. */
   deadlineMs: number;
@@ -117,7 +119,7 @@ export interface RoleCounters {
 
 export interface PreemptionState<M extends MasterRecords> {
   readonly settings: PreemptionSettings;
-  /** Since when each client has had tasks of a priority that do not fit, by `waitKey`. */
+  /** For each client and priority (`waitKey`): the time since which it has had tasks that do not fit. */
   waitingSinceMs: ReadonlyMap<string, number>;
   /** Since when each role with waiting tasks has been below its guarantee, or far below its fair share. */
   starvedSinceMs: ReadonlyMap<string, number>;
