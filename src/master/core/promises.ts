@@ -13,9 +13,7 @@ const MAX_CHARACTERS = 500_000;
 
 export const NO_PROMISES = JSON.stringify([]);
 
-/**
- * Restores the stored promises. Their agents get as long to reregister as a silent agent gets before it is unreachable.
- */
+/** Restores the stored promises after a failover. They wait for their agents for at most the total ping timeout. */
 export function recoverPromises({ allocator, settings, promises }: MasterState, stored: StoredPromises): void {
   const { agentPingTimeoutMs, maxAgentPingTimeouts, agentReregisterTimeoutMs } = settings;
   allocator.queue.recoverPromises(

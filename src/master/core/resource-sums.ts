@@ -8,7 +8,8 @@ export interface Sums {
   readonly nonRevocable: Map<string, number>;
   readonly revocable: Map<string, number>;
   /**
-   * How many shared volumes were added. They are left out of the sums, because all copies of one must count only once.
+   * How many shared volumes were added. They are left out of the sums, because a volume counts only once, however many
+   * tasks use it.
    */
   shared: number;
 }
@@ -83,8 +84,8 @@ export class ResourceSum {
 }
 
 /**
- * A sum from which what was added can be removed again. `Resources.minus` cannot do that across agents: a port that
- * two of them contribute must stay in the sum until both are removed.
+ * A sum of resources that supports removal. `Resources.minus` does not work for sums over several agents: if two agents
+ * contribute the same port, that port must stay in the sum until both contributions are removed.
  */
 export class RunningSum {
   private readonly scalars: Scalars = new Map();

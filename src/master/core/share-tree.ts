@@ -25,7 +25,7 @@ export class ShareTree {
   private readonly nodes = new Map<string, number>();
   private readonly leaves = new Map<Framework, Map<string, number>>();
   private readonly weights: number[] = [];
-  /** Past use, which is added to the share. */
+  /** The past use of each node (role sorter `usage`), which is added to its share. */
   private readonly usages: number[] = [];
   private readonly usageOf = new Map<string, number>();
   private readonly held: number[] = [];
@@ -83,7 +83,7 @@ export class ShareTree {
     return this.weights[node]!;
   }
 
-  /** The dominant share of amounts, together with what a node holds. */
+  /** The dominant share of these amounts plus, if `node` is given, the resources that the node holds. */
   shareWith(amounts: readonly number[], node?: number): number {
     if (node === undefined) return dominantShare(amounts, this.totals);
     return dominantShare(

@@ -43,7 +43,7 @@ export type LinkRecord = RecordOfLink<LinkOwner>;
 
 export interface Framework {
   readonly id: FrameworkId;
-  /** Always includes the framework id. */
+  /** The framework's description. Its `id` is always set. */
   info: FrameworkInfo;
   roles: ReadonlySet<string>;
   capabilities: ReadonlySet<string>;
@@ -62,7 +62,7 @@ export interface Framework {
    * not being removed. Only frameworks/frameworks.ts changes this.
    */
   active: boolean;
-  /** Reported by an agent, but not yet subscribed to this master: it has no link. */
+  /** Whether the framework is known only from an agent's report, and has not yet subscribed to this master. */
   recovered: boolean;
   registeredMs: number;
   reregisteredMs: number;
@@ -78,7 +78,7 @@ export interface Framework {
   /** The exclusive offers. */
   readonly offers: Set<Offer>;
   readonly optimisticOffers: Set<Offer>;
-  /** Time of the latest offer; null before the first one of this master. */
+  /** When the framework last got an offer; null if this master has made it none. */
   lastOfferMs: number | null;
   readonly offerHistory: OfferHistory;
   readonly holding: Holding<Offer>;
@@ -167,7 +167,7 @@ export interface FeedbackOperation {
 }
 
 export interface Executor {
-  /** Includes the framework id. */
+  /** The executor's description. Its `frameworkId` is always set. */
   readonly info: ExecutorInfo;
   /** The ExecutorInfo exactly as the framework sent it. */
   readonly given: ExecutorInfo;
@@ -187,8 +187,9 @@ export interface Offer {
   readonly role: string;
   readonly resources: Resources;
   /**
-   * The table of offers from the allocation run that made this offer; `row` is the offer's index there. The master uses
-   * both to return declined offers in bulk. Null if the offer has only a part of that row's resources.
+   * The allocator's result that this offer came from: a table with one offer row for each offer. `row` is this offer's
+   * index. The master uses both to return declined offers in bulk. Null if the master has trimmed the offer's
+   * resources.
    */
   readonly rows: OfferRows | null;
   readonly row: number;
@@ -254,7 +255,8 @@ export interface Task extends Listed<Task>, UpdateUuid {
    */
   endedMs: number | null;
   /**
-   * For a job's task recovered from an agent: the launch time by a master's clock. `startedMs` is by the agent's then.
+   * The launch time by the launching master's clock. Set only for a job's task that was recovered from an agent,
+   * because `startedMs` then comes from the agent's clock.
    */
   launchedMs: number | null;
   /** How this master learned of the task. Set to null once the task has been passed to the history. */
@@ -271,7 +273,7 @@ export interface Task extends Listed<Task>, UpdateUuid {
   latestEndMs?: number | undefined;
 }
 
-/** How this master learned of a task. One that an agent has reported may already be in the history. */
+/** How this master learned of a task. A task that an agent has reported may already be in the history. */
 export type TaskOrigin = 'launched' | 'reportedRunning' | 'reportedEnded';
 
 export interface EndedTask {
@@ -282,10 +284,10 @@ export interface EndedTask {
 
 /** The collection of completed tasks from reregistered agents; see agents/completed-tasks.ts. */
 export interface Reports {
-  /** Agents that have yet to get the request, and those that have yet to respond. An id is in one of them at most. */
+  /** The agents that have yet to be asked, and the agents that have yet to respond. No agent is in both sets. */
   readonly unrequested: Set<AgentId>;
   readonly requested: Set<AgentId>;
-  /** Tasks that are not in `completedTasks` of their frameworks yet. */
+  /** Reported tasks that have not been added to their frameworks' `completedTasks` yet. */
   readonly received: Map<FrameworkId, { readonly framework: Framework; readonly tasks: Task[] }>;
   /**
    * After a restore from a backup: the reported tasks of jobs, until the job controllers fetch them. Otherwise null.
@@ -308,7 +310,7 @@ export interface Draining {
 
 /** Agents waiting to be marked unreachable, in order (see `agentRemovalRate`). */
 export interface Removals {
-  /** The status message for the tasks, by agent. */
+  /** For each waiting agent: the message that the status updates of its tasks will have. */
   readonly waiting: Map<AgentId, string>;
   /** Earliest time to mark the next agent. */
   nextAtMs: number;
@@ -347,8 +349,8 @@ export interface MasterState {
   /** Ids of removed frameworks from other masters, bounded. Ids of this master are recognized by their number. */
   readonly removedFrameworkIds: Set<FrameworkId>;
   /**
-   * An agent id is in at most one of `agents`, `recoveredAgents`, `unreachableAgents` and `goneAgents`. The registry
-   * has admitted the agents in the first two. It has the same agents in each state while no write is pending.
+   * The registered agents. An agent id is in at most one of `agents`, `recoveredAgents`, `unreachableAgents` and
+   * `goneAgents`. The registry lists the first two as admitted, and matches these maps unless a write is pending.
    */
   readonly agents: Map<AgentId, Agent>;
   /** Agents by hostname and port. */
@@ -358,7 +360,7 @@ export interface MasterState {
   recoveredCount: number;
   /** The principals to which the ids of agents belong. */
   readonly agentPrincipals: Map<AgentId, string>;
-  /** Tokens and volumes of agents in every state but gone. Only agents/record.ts changes this. */
+  /** The identity tokens and volumes of all agents that are not marked gone. Only agents/record.ts changes this. */
   readonly identities: Map<AgentId, AgentIdentity>;
   readonly claimants: Claimants;
   readonly unreachableAgents: Map<AgentId, number>;
@@ -373,7 +375,7 @@ export interface MasterState {
   readonly goneAgents: Map<AgentId, number>;
   /** Agents deactivated by operators, including draining agents. None of them is gone. */
   readonly deactivatedAgents: Set<AgentId>;
-  /** Drains by agent, also ended ones. Each of these agents is in `deactivatedAgents`. */
+  /** The draining and drained agents. Each is also in `deactivatedAgents`. */
   readonly draining: Map<AgentId, Draining>;
   /** Draining agents that may have no tasks left, checked at the end of the event. Empty between events. */
   readonly drainCandidates: Set<Agent>;
@@ -383,17 +385,17 @@ export interface MasterState {
   maintenance: Maintenance;
   /** Whether equal launches may be batched into one message with columns (src/protocol/codec/columns.ts). */
   sendsColumns: boolean;
-  /** Operator events of the current core event; null without subscribers. */
+  /** The events to publish on the operator API once the current input is handled; null without subscribers. */
   changes: OperatorEvent[] | null;
-  /** Ended tasks that the shell has yet to take for the history; null without a history. */
+  /** Ended tasks that the master's I/O layer (the shell) has yet to write to the history; null without a history. */
   endedTasks: EndedTask[] | null;
   readonly reports: Reports;
   /**
-   * Agents whose admission is being written to the registry, by address, or by connection if they have none: they do
-   * not have an id yet.
+   * New agents whose admission is being written to the registry. They have no id yet, so they are keyed by address, or
+   * by connection if they report no port.
    */
   readonly registering: Set<LinkId | string>;
-  /** What is being written to the registry about an agent with an id. Only agents/transitions.ts changes this. */
+  /** The state change of each agent that is being written to the registry. Only agents/transitions.ts changes this. */
   readonly transitions: Map<AgentId, AgentTransition>;
   /** What to do after each write to the registry, in the order of the writes. */
   readonly stores: Map<number, Continuation>;

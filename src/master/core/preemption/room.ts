@@ -27,8 +27,8 @@ export function isComplete({ resources, held }: Room): boolean {
 }
 
 /**
- * The free resources that a room still needs and may take. That includes what a victim service would keep for its
- * restart, but no other claimed resources.
+ * The free resources that a room still needs and may take. Claimed resources are excluded, except those that the room's
+ * own victims have freed, even if a preempted service claims them for its restart.
  */
 function takeable({ allocator }: MasterState, shortage: Shortage, room: Room): Resources {
   const { agent, resources, held, offered, awaited, allowed } = room;
@@ -56,7 +56,7 @@ export function holdRooms(state: MasterState, { cause, shortage, rooms }: Preemp
   return grown;
 }
 
-/** Returns reserved resources to the allocator, unless it has already freed them with their agent or framework. */
+/** Returns resources that a room holds to the allocator, unless their agent or framework was removed meanwhile. */
 function release(state: MasterState, { cause: { framework, role } }: Preemption, room: Room, part: Resources): void {
   const { agent } = room;
   room.held = room.held.minus(part);
@@ -88,8 +88,9 @@ export function shrinkRoom(state: MasterState, preemption: Preemption, room: Roo
 }
 
 /**
- * Offers the rooms that have all their resources; those of a gang only together. Jobs need not wait for that: they
- * start task by task in rooms that have `grown`. A room stays if quota or its agent no longer allow the offer.
+ * Offers each room that has collected all its resources; the rooms of a gang are offered only together. A job need not
+ * wait for a complete room: its tasks start one by one, as they fit into the rooms that have just `grown`. If quota or
+ * the agent's state forbids the offer, the room is left as it is.
  */
 export function offerRooms(
   state: MasterState,
@@ -134,7 +135,7 @@ function fillRoom(
   const hasLayout = (taker.taskClass?.layout ?? null) !== null;
 
   for (const request of calls.requestsOf(taker)) {
-    // With a layout, the size of a task depends on the agent, so leave it to the trial allocation whether it fits.
+    // With a layout, the size of a task depends on the agent, so let the trial decide whether it fits.
     const fitting = hasLayout ? 1 : countTasks(request, amountsFor(room.held), request.wanted);
     if (fitting === 0 || room.held.isEmpty) return;
 
@@ -151,7 +152,10 @@ function fillRoom(
   }
 }
 
-/** How many tasks of `taker` may use a room of another request. None if they need a GPU model or fixed ports. */
+/**
+ * How many tasks of `taker` may use a room that was collected for another request. None if they need a GPU model or
+ * fixed ports, since the room was not chosen for those.
+ */
 function allowedIn(
   { allocator }: MasterState,
   { agent: { id } }: Room,
@@ -182,8 +186,8 @@ function offerParts(
     tasks: parts.reduce((sum, { tasks }) => sum + tasks, 0),
     usable: new Map(parts.map(({ room, usable }) => [room.agent.id, usable])),
     placed: new Map(parts.map(({ room, tasks }) => [room.agent.id, tasks])),
-    // The trial treats the resources held in all rooms as released. Until the victims end, these can put a role above
-    // its quota limit.
+    // The trial treats the resources held in all rooms as released. Until the victims end, a role holds both its
+    // victims and its rooms, which could exceed its quota limit.
     released: [...own.running].flatMap((one) =>
       one.rooms.map(({ held }) => ({ role: one.cause.role, resources: held })),
     ),
@@ -210,8 +214,9 @@ function offerParts(
 }
 
 /**
- * Starts a backoff during which the framework may not preempt again. Launching a task on the offer cancels it. The
- * backoff grows each time, but not for further offers that are made while it lasts.
+ * Guards against frameworks that preempt and then ignore the offer: starts a backoff during which the framework may not
+ * preempt again. Launching a task on the offer cancels the backoff. Each backoff is longer than the last, but offers
+ * made during a backoff do not count as a new one.
  */
 function expectUse({ nowMs }: MasterState, { freed, unused, settings }: PreemptionState, offer: Offer): void {
   const before = unused.get(offer.framework) ?? { count: 0, untilMs: 0 };
@@ -228,7 +233,7 @@ export function barredUntilMs({ unused }: PreemptionState, framework: Framework)
   return last === undefined || framework.offers.has(last.offer) ? 0 : last.untilMs;
 }
 
-/** What is allocated on an agent in addition to offers, tasks and executors: for preemptors, and gathered by a gang. */
+/** The resources of an agent that are set aside but not yet offered: in rooms of preemptors, or gathered for gangs. */
 export function heldOn({ preemption, frameworks, allocator }: MasterState, agent: Agent): Used[] {
   const inRooms = [...(preemption?.running ?? [])].flatMap(({ cause: { framework, role }, rooms }) => {
     if (frameworks.get(framework.id) !== framework) return [];

@@ -122,10 +122,11 @@ export function select(
       if (free.has(agent)) free.set(agent, plus(free.get(agent)!, vector, sign));
     }
   };
-  // The heap starts with cheap lower bounds. An exact price is computed only for the top, so most agents need none.
+  // The heap starts with a lower bound of each agent's cost. The expensive exact cost is computed only when an agent
+  // reaches the top, which most never do.
   const queue = new Heap<Price & { readonly site: Site }>(isCheaper);
   queue.reset(sites.map((site) => ({ site, ...lowerBound(site, site.needOf(1)) })));
-  // The budget of a gang is for all its tasks together.
+  // `Entitlement.maxCost` is for one task. The tasks of a gang pool their limits.
   const maxCost = (entitlement.maxCost ?? Infinity) * (entitlement.request.gang === true ? tasks : 1);
   let isLimited = false;
   while (count < tasks && queue.size > 0) {

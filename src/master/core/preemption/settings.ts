@@ -7,7 +7,7 @@ export interface PreemptionSettings {
   readonly noticeMs: number;
   /** The time from SIGTERM to SIGKILL, unless the task's kill policy has a shorter one. */
   readonly gracePeriodMs: number;
-  /** No task is preempted before it has run so long. */
+  /** No task is preempted before it has run this long. */
   readonly minRuntimeMs: number;
   /** A role below this fraction of its fair share may preempt roles above their fair share; 0: never. */
   readonly fairShare: number;

@@ -95,8 +95,8 @@ function frameworkOf({ frameworks }: MasterState, { frameworkId }: Shortage): Fr
 }
 
 /**
- * The shortages that may preempt now. While a task has a notice that no preemption needs, failed searches are retried
- * without backoff, so that they can reuse the notice before it is withdrawn.
+ * The shortages that may preempt now. While a task has a notice left over from a cancelled or shrunken preemption,
+ * failed searches are retried without backoff, so that they can reuse the notice before it is withdrawn.
  */
 function dueShortages(search: Search, shortages: readonly Shortage[]): Map<Shortage, Attempts> {
   const { state, preemption: own } = search;

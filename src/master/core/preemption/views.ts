@@ -143,7 +143,7 @@ export function preemptionReasons(
   });
 }
 
-/** `will be preempted for ads/report by priority 10 in 8s`; null if the running task is no victim. */
+/** Describes a victim's fate: `will be preempted for ads/report by priority 10 in 8s`. Null for other tasks. */
 export function victimText({ preemption: own }: MasterState, task: Task, nowMs: number): string | null {
   const ending = own?.endings.get(task);
   if (ending === undefined) return null;

@@ -65,7 +65,10 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
   own.starvedSinceMs = starved;
 }
 
-/** The entitlements that `tasks` tasks of a shortage, or its gang, have now. Those against other roles come first. */
+/**
+ * The rules by which `tasks` tasks of a shortage, or its gang, may preempt now. Quota and fair share, which take from
+ * other roles, come before priority.
+ */
 export function entitlementsOf(search: Search, shortage: Shortage, tasks: number): Entitlement[] {
   const { state, preemption: own, ledger } = search;
   const { waitMs, maxLoss } = own.settings;

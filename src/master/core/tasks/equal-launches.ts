@@ -1,8 +1,8 @@
 /**
- * The fast path of LAUNCH for runs of equal tasks, which differ only in id, name, and either data or array index. Such
- * tasks share the objects of their description (src/protocol/codec/repeats.ts), so they are cheap to compare. After the
- * first, only their ids and the sum of their resources are validated. test/master/equal-launches.test.ts checks that
- * the result equals that of launching them one by one.
+ * The fast path of LAUNCH for sequences of equal tasks, which differ only in id, name, and either data or array index.
+ * Such tasks share the objects of their description (src/protocol/codec/repeats.ts), so they are cheap to compare.
+ * After the first, only their ids and the sum of their resources are validated. test/master/equal-launches.test.ts
+ * checks that the result equals that of launching them one by one.
  */
 import { equalExcept } from '../../../base/equal-except.js';
 import { addColumns, type Columns, MAX_ROWS, type WithColumns } from '../../../protocol/codec/columns.js';
@@ -21,7 +21,7 @@ import { taskLike } from './tasks.js';
 
 type RunTask = WithColumns<MessageOf<'RUN_TASK'>>;
 
-/** The first task of a run, which was launched the normal way and started no executor. */
+/** The first of a sequence of equal tasks. It was launched the normal way, and started no executor. */
 export interface Launched {
   readonly given: TaskInfo;
   readonly task: Task;
@@ -32,7 +32,10 @@ export interface Launched {
 /** Limits the lookahead for equal tasks, so that a long list with invalid tasks still takes linear time. */
 const MAX_AHEAD = 128;
 
-/** Launches the tasks from `from` on while they equal the launched one and are valid. Returns where it stopped. */
+/**
+ * Launches the tasks from index `from` on, as long as they are valid and equal to `first`. Returns the index of the
+ * first task that was not launched.
+ */
 export function launchEqual(
   state: MasterState,
   acceptance: Acceptance,

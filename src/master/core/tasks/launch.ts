@@ -209,7 +209,7 @@ function startExecutor(
   return addExecutor(state, { info: copyData(info), given: copyData(given), framework, agent, role, resources });
 }
 
-/** Copies the data, which would otherwise keep the whole frame in memory. */
+/** Copies the data, which would otherwise keep the whole network buffer in memory. */
 function copyData(info: ExecutorInfo): ExecutorInfo {
   return info.data === undefined ? info : { ...info, data: info.data.slice() };
 }

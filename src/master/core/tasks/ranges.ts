@@ -1,6 +1,6 @@
 /**
  * One task can run a range of array indices in sequence (src/protocol/messages/ranges.ts). This module expands it into
- * a virtual task for each index, for lists and the history. These show the real task as their executor.
+ * a virtual task for each index, for lists and the history. A virtual task shows the real task as its executor.
  */
 import { rangeIdsOf, rangeTaskOf, SUCCESS, succeededIn } from '../../../protocol/messages/ranges.js';
 import type { ExecutorId, TaskId } from '../../../protocol/schema/schema.js';
@@ -10,7 +10,7 @@ function hasLabels({ labels }: RecordedStatus): boolean {
   return labels !== undefined;
 }
 
-/** Whether the task might run a range. It is a quick test to skip ordinary tasks in long lists. */
+/** Whether the task might run a range of array indices. This quick test skips ordinary tasks in long lists. */
 export function mayBeRange({ framework, statuses }: Task): boolean {
   return framework.info.runsJobs === true && statuses.some(hasLabels);
 }

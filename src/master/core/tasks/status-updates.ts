@@ -3,8 +3,8 @@
  * until the acknowledgement. A task is removed when its terminal status is acknowledged.
  *
  * Both messages may be batched (src/protocol/codec/columns.ts): the first message carries lists (**columns**) with the
- * task id, uuid and time of each further message (**row**). A batch has the same effect as its single messages, and is
- * forwarded as a batch; test/master/columns.test.ts compares the two.
+ * task id, uuid and time of each further message (**message row**). A batch has the same effect as its single messages,
+ * and is forwarded as a batch; test/master/columns.test.ts compares the two.
  */
 import { addColumns, type Columns, intoRows, statusAt, type WithColumns } from '../../../protocol/codec/columns.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
@@ -57,8 +57,8 @@ function findTask(agent: Agent, framework: Framework | undefined, taskId: Task['
 }
 
 /**
- * Finds the task for a row of a batch. Rows are mostly in launch order, so `expected`, the next task in the agent's
- * list, is tried first. That saves a lookup.
+ * Finds the task of one message in a batch. Batches are mostly in launch order, so `expected`, the next task in the
+ * agent's list, is tried first. That saves a lookup.
  */
 function findRow(agent: Agent, framework: Framework, taskId: Task['id'], expected: Task | null): Task | undefined {
   return expected?.framework === framework && expected.id === taskId ? expected : findTask(agent, framework, taskId);
@@ -96,8 +96,8 @@ export function statusUpdate(
   if (task !== undefined && preemption !== null) status = observeStatus(state, preemption, task, status, effects);
   const isForwarded = framework !== undefined && framework.link !== null;
   if (task !== undefined && status.uuid !== undefined) {
-    // Recorded also while the framework is disconnected, so that a reconciliation does not report states that are yet
-    // to be delivered.
+    // Record the status even if the framework is disconnected. A reconciliation then reports this state, and not a
+    // later one whose status the agent has yet to deliver.
     awaitAcknowledgement(task, status.state, status.uuid);
   } else if (task !== undefined && isStart(status.state)) task.updateState = status.state;
   if (isForwarded) toFramework(framework, addColumns({ type: 'UPDATE', status }, more), effects);
@@ -119,8 +119,8 @@ function isRoutine(state: MasterState, agent: Agent, { frameworkId, executorId, 
 }
 
 /**
- * Updates the tasks of the rows that follow an update. Consecutive equal tasks are counted together, and share their
- * list of statuses if their times are equal, too.
+ * Applies all status updates of a batch except the first. For speed, consecutive equal tasks are counted together, and
+ * share one list of statuses if their timestamps are equal too.
  */
 function updateRows(
   state: MasterState,
@@ -153,8 +153,8 @@ function updateRows(
     }
     run.count++;
 
-    // The first status can stand for every row: preemption reads only fields that the rows share. The result is not
-    // needed, because preemption rewrites only TASK_KILLED, which `isRoutine` excludes.
+    // Pass the batch's first status for every task: preemption needs only fields that the whole batch shares. Ignore
+    // the returned status, since preemption rewrites only TASK_KILLED, which never takes this fast path.
     if (preemption !== null) observeStatus(state, preemption, task, first.status, effects);
     setState(state, task, next);
     if (changes !== null) taskUpdated(state, task, statusAt(first.status, columns, i));
@@ -189,7 +189,7 @@ export function acknowledge(
     return;
   }
   let expected = first?.nextOnAgent ?? null;
-  /** The rows that are not forwarded; the call itself is row 0. */
+  /** The positions in the batch of the acknowledgements that are not forwarded; the call itself is at position 0. */
   let ignored = takeAcknowledgement(state, first, uuid, 0, effects) ? null : new Set([0]);
   for (let i = 0; i < taskIds.length; i++) {
     const row = findRow(agent, framework, taskIds[i]!, expected);

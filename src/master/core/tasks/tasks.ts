@@ -37,7 +37,7 @@ export interface TaskPlacement {
   readonly user: string | undefined;
 }
 
-/** Keeps only the fields that views show: the task's data would keep whole frames in memory. */
+/** Keeps only the fields that views show: the task's data would keep whole network buffers in memory. */
 function extrasOf(source: TaskSource): TaskExtras {
   const { labels, discovery, container, healthCheck, killPolicy, limits } = source;
   if (
@@ -126,8 +126,8 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
   framework.counters.live[state]++;
   noteTask(master, framework, task.resources);
 
-  // Report only new launches. A running task of a reregistering agent has overtaken no waiting request, and reading
-  // `master.allocator` would flush the buffered agents (allocator-batches.ts).
+  // Tell the scheduler only of new launches, which may overtake waiting requests. A running task of a reregistering
+  // agent has overtaken none, and reading `master.allocator` would flush the buffered agents (allocator-batches.ts).
   if (state === 'TASK_STAGING' && master.settings.adaptiveOffers) {
     master.allocator.steering.noteLaunch(framework.id, task.role, agent.id);
   }
@@ -262,8 +262,8 @@ export function restoreTask(task: Task, agent: Agent): void {
 }
 
 /**
- * Takes the tasks that were on an agent when it became unreachable and have not been reported since. Each can be taken
- * once.
+ * Returns the tasks that were on an agent when it became unreachable, and have not been reported since. A second call
+ * returns nothing.
  */
 export function takeUnreachableTasks(state: MasterState, id: AgentId): Task[] {
   const owners = [...(state.unreachableOwners.get(id) ?? [])];

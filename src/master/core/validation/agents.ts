@@ -8,7 +8,7 @@ import { validateFramework } from './framework.js';
 import type { Refusal } from './refusal.js';
 import { validateResourceList } from './resources.js';
 
-/** REGISTER_AGENT. */
+/** Validates the agent's description and its stored reservations and volumes in a REGISTER_AGENT. */
 export function validateRegisterAgent(message: MessageOf<'REGISTER_AGENT'>): Refusal {
   return validateAgentInfo(message.agentInfo) ?? validateResourceList(message.checkpointedResources);
 }

@@ -61,7 +61,7 @@ export function validateExecutor(executor: ExecutorInfo, context: ExecutorContex
   );
 }
 
-/** A reregistering agent reports all executors in one message, which must fit in a frame. */
+/** Limits the data of all executors on an agent, because a reregistering agent must report them in one message. */
 const MAX_DATA_BYTES = 12 * 2 ** 20;
 
 function validateData({ executorId, data }: ExecutorInfo, context: ExecutorContext): Refusal {
@@ -108,7 +108,7 @@ function validateCompatible(executor: ExecutorInfo, existing: ExecutorInfo | und
   ].join('\n');
 }
 
-/** JSON in the order of the schema; bytes are shown as their size. */
+/** Formats an executor as JSON for error messages. Binary fields are shown only as their size. */
 function printExecutor(executor: ExecutorInfo): string {
   return JSON.stringify(executor, (_key, value: unknown) => {
     return value instanceof Uint8Array ? `${value.length} bytes` : value;

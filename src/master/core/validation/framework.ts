@@ -111,7 +111,10 @@ export function validateAdmission(info: FrameworkInfo, admission: Admission): Re
   return info.id !== undefined && admission.isCompleted(info.id) ? 'Framework has been removed' : null;
 }
 
-/** Fields that UPDATE_FRAMEWORK cannot change. SUBSCRIBE checks only the principal and keeps user and checkpoint. */
+/**
+ * Rejects an UPDATE_FRAMEWORK that changes `principal`, `user` or `checkpoint`. A SUBSCRIBE is more lenient: it is
+ * rejected only for a new principal, and changes of the other two fields are ignored.
+ */
 export function validateUpdateFramework(old: FrameworkInfo, next: FrameworkInfo): Refusal {
   const refusal = validatePrincipal(old, next);
   if (refusal !== null) return refusal;
@@ -129,7 +132,7 @@ function changeRefusal(field: string, old: string, next: string): string {
   return `Updating 'FrameworkInfo.${field}' is unsupported; attempted to update from '${old}' to '${next}'`;
 }
 
-/** A framework that resubscribes keeps its user and checkpoint. */
+/** Keeps the old values of `user` and `checkpoint`, which a resubscribing framework cannot change. */
 export function keepImmutable(old: FrameworkInfo, next: FrameworkInfo): FrameworkInfo {
   const checkpoint = old.checkpoint ?? false;
   if (next.user === old.user && (next.checkpoint ?? false) === checkpoint) return next;

@@ -2,14 +2,14 @@
 import type { AgentId, FrameworkId, OfferId } from '../../../protocol/schema/schema.js';
 import type { Refusal } from './refusal.js';
 
-/** The validated properties of an offer. */
+/** The properties of an offer that validation reads. */
 export interface OfferFacts {
   readonly frameworkId: FrameworkId;
   readonly agentId: AgentId;
   readonly role: string;
 }
 
-/** The validated properties of an inverse offer. */
+/** The properties of an inverse offer that validation reads. */
 export type InverseOfferFacts = Omit<OfferFacts, 'role'>;
 
 /** Validates the offers of an ACCEPT. `offer` returns the offers that are still valid. */

@@ -12,7 +12,7 @@ import { type ResourceList, validateResource, validateResourceList } from './res
 
 type Form = (operation: OperationMessage) => Refusal | undefined;
 
-/** For each type: validates the resources; undefined if the field is not set. */
+/** The validator for the resources of each operation type. It returns undefined if the type's field is missing. */
 const FORMS: Readonly<Record<OperationMessage['type'], Form>> = {
   UNKNOWN: () => 'Unknown offer operation',
   LAUNCH: ({ launch }) => launch && validateTasks(launch.taskInfos),

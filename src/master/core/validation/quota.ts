@@ -1,4 +1,7 @@
-/** Validates quotas and weights. Amounts are in units; invalid requests are answered with status 400. */
+/**
+ * Validates quotas and weights. Amounts are in whole units, not thousandths; invalid requests are answered with status
+ * 400.
+ */
 import { ownValue } from '../../../base/fields.js';
 import type { Resource } from '../../../protocol/messages/common.js';
 import { containsQuantities, type Quantities } from '../../../resources/quantities.js';

@@ -10,7 +10,7 @@ import { faultText } from '../../../protocol/messages/invalid-call.js';
 /** Why input is rejected, in Mesos' words; null if it is valid. */
 export type Refusal = string | null;
 
-/** Runs a check that throws a MeteError, for rules that Mesos does not have. */
+/** Runs a check, and turns a thrown MeteError into a refusal. Used for rules that Mesos does not have. */
 export function refusalOf(check: () => void, print: (error: MeteError) => string = faultText): Refusal {
   try {
     check();

@@ -27,7 +27,7 @@ import { validateGrowVolume, validateShrinkVolume } from './volume-operations.js
 
 type Fields<K extends keyof OperationMessage> = NonNullable<OperationMessage[K]>;
 
-/** Validates an operation. LAUNCH and LAUNCH_GROUP are always null: their tasks are validated separately. */
+/** Validates an operation. LAUNCH and LAUNCH_GROUP always pass: their tasks are validated separately. */
 export function validateOperation(operation: OperationMessage, context: OperationContext): Refusal {
   switch (operation.type) {
     case 'RESERVE':
@@ -177,8 +177,8 @@ export function validateCreate(volumes: readonly Resource[], context: OperationC
 }
 
 /**
- * New volumes must have unique ids. (Mesos checks the sum, and so misses duplicates of shared volumes, whose copies are
- * one volume.)
+ * New volumes must have unique ids. Mesos misses duplicates of shared volumes: it checks the sum of old and new
+ * volumes, in which equal shared volumes merge.
  */
 function validateNewPersistence(volumes: Resources, existing: Resources): Refusal {
   const refusal = validateUniquePersistence(volumes) ?? validateUniquePersistence(existing);

@@ -113,7 +113,7 @@ function validateLayers(layers: readonly Reservation[]): Refusal {
   return null;
 }
 
-/** The older fields must agree with the single reservation layer. */
+/** The deprecated fields `role` and `reservation` must agree with the only element of `reservations`. */
 function validateOlderForm(role: string | undefined, older: Resource['reservation'], layer: Reservation): Refusal {
   const wrong = 'Invalid resource format: ';
   const only = "if the single reservation in 'Resource.reservations' is";
@@ -139,7 +139,7 @@ function validateOlderForm(role: string | undefined, older: Resource['reservatio
   return `${wrong}'Resource.reservation.labels' field with '${printLabels(older.labels ?? [])}' ${match}`;
 }
 
-/** The latest valid list: consecutive tasks often have the same one, and messages are immutable. */
+/** The last list that passed validation. Consecutive tasks often share one immutable list, which is checked once. */
 let latestValid: ResourceList;
 
 /** Validates each resource of a list. */
@@ -153,7 +153,7 @@ export function validateResourceList(resources: ResourceList): Refusal {
   return null;
 }
 
-/** Validates the resources of a task, executor or operation; `allocatedTo` as in `validateVolumes`. */
+/** Validates the resources of a task, executor or operation. `allocatedTo` is their default role in error texts. */
 export function validateUsedResources(resources: ResourceList, allocatedTo?: string): Refusal {
   if (resources === undefined) return null;
   const refusal = validateResourceList(resources);
@@ -209,7 +209,9 @@ function validatePersistence(resource: Resource, disk: DiskInfo): Refusal {
   return refusal === null ? null : `Invalid persistence ID for persistent volume: ${refusal}`;
 }
 
-/** All must be writable persistent volumes; `allocatedTo` is used for resources without an allocation role. */
+/**
+ * All resources must be writable persistent volumes; `allocatedTo` is used for resources without an allocation role.
+ */
 export function validateVolumes(volumes: readonly Resource[], allocatedTo?: string): Refusal {
   for (const volume of volumes) {
     const { disk } = volume;
@@ -307,7 +309,9 @@ export function isRefined(resource: Resource): boolean {
   return (resource.reservations?.length ?? 0) > 1;
 }
 
-/** Cache of the last two conversions: the lists of a task and its executor are converted several times in a row. */
+/**
+ * Cache of the last two conversions: the lists of a task and its executor are converted several times in succession.
+ */
 const recent: { list: ResourceList; value: Resources }[] = [
   { list: undefined, value: Resources.EMPTY },
   { list: undefined, value: Resources.EMPTY },
@@ -335,7 +339,7 @@ export function toResources(resources: ResourceList): Resources | string {
   }
 }
 
-/** The sum, or why mete cannot represent it. */
+/** Adds two sets of resources. Returns an error text if mete cannot represent the sum. */
 export function sumResources(a: Resources, b: Resources): Resources | string {
   try {
     return a.plus(b);

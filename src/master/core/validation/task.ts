@@ -111,7 +111,7 @@ function validateChecks({ check, healthCheck }: TaskInfo): Refusal {
   return refusal === null ? null : `Task uses invalid health check: ${refusal}`;
 }
 
-/** The latest valid resources of a task, and their allocation role: consecutive tasks often have the same list. */
+/** The last task resources that passed validation, with their role, so that equal tasks are checked only once. */
 const latestValid = { resources: undefined as TaskInfo['resources'], allocationRole: '' };
 
 function validateTaskResources({ resources }: TaskInfo, allocationRole: string): Refusal {

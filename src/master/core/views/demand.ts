@@ -21,9 +21,8 @@ export function demandOf(
 }
 
 /**
- * The field `demand`, absent if the framework states none. `waiting` is the number of tasks without an offer; 0 in
- * roles where the framework has suppressed offers, since it waits for none until it states its demand again.
- * With a `label`, it has only that request.
+ * The JSON field `demand`; absent if the framework states none. `label` restricts it to one request. For each request,
+ * `waiting` counts the tasks without an offer; the count is 0 while the framework suppresses the role.
  */
 export function demandFields(
   state: MasterState,

@@ -50,7 +50,7 @@ export function describeTask(task: Task): TaskMessage {
     statuses: task.statuses.map((status) => Object.assign({ taskId: task.id }, status)),
   };
 
-  // Spreading the optional fields would take longer than encoding the task.
+  // Assign the optional fields one by one: object spreads would take longer than encoding the whole task.
   if (task.executorId !== null) described.executorId = task.executorId;
   if (task.updateState !== null) described.statusUpdateState = task.updateState;
   if (hasUpdateUuid(task)) described.statusUpdateUuid = updateUuidOf(task);
@@ -81,7 +81,10 @@ export function describeInverseOffer(offer: InverseOffer): InverseOfferMessage {
   return { id, url: urlOf(agent), frameworkId, agentId, unavailability, ...resources };
 }
 
-/** A framework with its allocated and offered resources, which events omit. Offers are listed separately. */
+/**
+ * A framework with its allocated and offered resources, which the events of the operator API omit. Offers are listed
+ * separately.
+ */
 export function describeFrameworkFully(framework: Framework): OperatorFramework {
   return {
     ...describeFramework(framework),

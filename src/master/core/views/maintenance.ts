@@ -6,7 +6,7 @@ import type { MasterState } from '../state.js';
 
 type Statuses = ClusterStatus['drainingMachines'][number]['statuses'];
 
-/** The status. The time of a response is not stored, so the time of the latest event is used. */
+/** The maintenance status. The times of responses to inverse offers are not stored, so the current time is shown. */
 export function viewClusterStatus(state: MasterState): ClusterStatus {
   const { maintenance, nowMs } = state;
   const responses = state.allocator.inverseOfferStatuses();

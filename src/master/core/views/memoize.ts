@@ -1,10 +1,10 @@
-/** Most agents of a cluster have equal resources, so a large response formats each value once. */
+/** Caches results by the value of resources. Most agents have equal resources, which are then formatted only once. */
 import type { Resources } from '../../../resources/resources.js';
 
 /** The cache is cleared when it reaches this size. */
 const MAX_VALUES = 1024;
 
-/** `equals` is not enough: equal volumes may differ in their path and mode, which views show. */
+/** Whether two resources look the same in views. `equals` is not enough: it ignores the path and mode of volumes. */
 function isSame(a: Resources, b: Resources): boolean {
   return a.equals(b) && a.lots.every(({ descriptor }, at) => descriptor === b.lots[at]!.descriptor);
 }

@@ -47,7 +47,7 @@ export function* viewMetrics(state: MasterState, atMs: number): Generator<Metric
 /** Metrics that are cheap for any cluster size, for frequent polling. */
 export function viewQuickMetrics({ counters, allocator }: MasterState): Metrics {
   const metrics = allocator.runTimes();
-  // Only volumes can be shared, so the running sums of these resources are exact.
+  // The running sums omit shared resources. Only volumes can be shared, so the sums of cpus and memory are exact.
   for (const name of ['cpus', 'mem']) {
     amountsInto(metrics, `master/${name}`, name, counters.total.nonRevocable, counters.used.nonRevocable);
   }
@@ -81,7 +81,7 @@ function peersInto(metrics: Metrics, name: string, peers: readonly (Agent | Fram
   metrics[`master/${name}_inactive`] = peers.length - active;
 }
 
-/** `TASK_GONE_BY_OPERATOR` as `tasks_gone_by_operator`. */
+/** The metric name of a task state: `TASK_GONE_BY_OPERATOR` becomes `master/tasks_gone_by_operator`. */
 function metricOf(taskState: TaskState): string {
   return `master/tasks_${taskState.slice('TASK_'.length).toLowerCase()}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Large reads of the operator API as lists, independent of the encoding. The items of a list are fixed when it is
- * created; each item is described when it is serialized.
+ * The large responses of the operator API, as lazy lists that serve both JSON and protobuf. The members of a list are
+ * fixed when the list is created, but each member's state is read only when it is serialized.
  */
 import type { Schema, ValueOf } from '../../../protocol/schema/schema.js';
 import { inverseOffer, offer } from '../../../protocol/messages/offer.js';
@@ -42,7 +42,7 @@ export interface ViewList {
   readonly batch: number;
   /** Each item as one chunk of v1 JSON. */
   print(): Pieces;
-  /** The descriptions of a range of items. */
+  /** Converts the items from index `from` up to `to` into messages of the API. */
   describe(from: number, to: number): object[];
   /**
    * Returns the nested lists of an item, if they are too long to serialize with it in one piece. In that case `batch`
@@ -153,7 +153,7 @@ export function viewAgentLists(state: MasterState, visibility: Visibility = null
   return { schema: getAgents, lists: [agents, recovered] };
 }
 
-/** The full state by field names of v1 JSON, in the order of the protobuf field numbers from 1. */
+/** The parts of the full state, keyed by their names in v1 JSON. They are in the order of their protobuf fields. */
 export function viewStateMessages(
   state: MasterState,
   visibility: Visibility = null,

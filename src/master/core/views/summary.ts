@@ -21,7 +21,7 @@ const SHOWN: readonly TaskState[] = [
 
 /** Number of tasks by state, with the ids of the related agents or frameworks. */
 class Tally {
-  /** In the order of SHOWN. */
+  /** The number of tasks in each state of `SHOWN`. */
   private readonly counts = SHOWN.map(() => 0);
   readonly others: string[] = [];
 

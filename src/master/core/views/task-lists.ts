@@ -79,8 +79,8 @@ function viewListed(state: MasterState, task: Task, messageLength: number): Spar
 }
 
 /**
- * The list in chunks, with empty chunks during the search. Sorted by start time, completed tasks by end time; latest
- * first.
+ * Prints the matching tasks, latest first: completed tasks by end time, others by start time. Yields empty chunks
+ * during the search, so that the caller can pause.
  */
 export function* printTaskList(
   state: MasterState,

@@ -91,7 +91,7 @@ export function* firstOf(
   for (let from = 0; from < tasks.length; from += RUN_LENGTH) {
     const run = tasks.slice(from, from + RUN_LENGTH);
     const keyed = run.map((task) => ({ key: sign * (task.statuses.at(status)?.timestamp ?? Infinity), task }));
-    // Subtracting two infinite keys gives NaN.
+    // Test for equality first, since subtracting two infinite keys gives NaN.
     keyed.sort((a, b) => (a.key === b.key ? 0 : a.key - b.key));
     runs.push(keyed.slice(0, count));
     yield '';

@@ -3,7 +3,7 @@ import { counted } from '../../../../base/counted.js';
 import type { Framework, MasterState } from '../../state.js';
 import { nameOf, namesText, type TextContext } from './text.js';
 
-/** A framework that has not declined for this long has a long offer filter, so it delays no other framework. */
+/** Only frameworks that have declined within this time count. The others have long offer filters, and delay nobody. */
 const RECENT_MS = 30_000;
 
 /** Names the frameworks that get offers first and decline them: `a, b, c and 7 more`. Null if there are none. */

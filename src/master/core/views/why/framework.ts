@@ -269,7 +269,7 @@ function rolesText(roles: readonly string[]): string {
   return `role${roles.length === 1 ? '' : 's'} ${namesText(roles)}`;
 }
 
-/** The smallest offer that the framework accepts, if it has set one for the only role. */
+/** The smallest offer that the framework accepts; null unless it waits in one role, and has set one minimum there. */
 function needOf({ info }: Framework, [role, ...others]: readonly string[]): Quantities | null {
   const alternatives = role === undefined ? [] : (info.offerFilters?.[role]?.minAllocatableResources ?? []);
   if (others.length > 0 || alternatives.length !== 1) return null;
@@ -294,7 +294,7 @@ function shortage(need: Quantities, { mostFree, mostTotal }: ObstacleCount): str
   return null;
 }
 
-/** The text if all large enough agents are closed to the framework: `needs 2 gpus: it lacks the capability …`. */
+/** The text if the framework may use none of the large enough agents: `needs 2 gpus: it lacks the capability …`. */
 function barred(need: Quantities, count: ObstacleCount, isFeasible: boolean, texts: TextContext): string | null {
   const missing = [...need].find(([name, milli]) => milli > (count.mostTotal.get(name) ?? 0));
   const barriers = [...count.barriers];

@@ -1,4 +1,7 @@
-/** A request that only one agent can serve, as for an instance with a volume. The other agents are no obstacle to it. */
+/**
+ * Explains requests that are pinned to one agent, such as an instance with a volume. `mete why` reports only on that
+ * agent, since the state of the others does not matter.
+ */
 import type { DemandState } from '../../../../allocator/model.js';
 import type { AgentId } from '../../../../protocol/schema/schema.js';
 import { lastInfoOf } from '../../agents/record.js';

@@ -16,14 +16,14 @@ import { explainFramework, type WhyContext } from './framework.js';
 import { explainTask } from './task.js';
 import { cutName } from './text.js';
 
-/** Exactly one of `framework`, `task` and `role`, except that `framework` selects among tasks with the same id. */
+/** What to explain. Exactly one field is set, except that `framework` may accompany `task` to say whose task it is. */
 export interface WhyQuery {
   readonly framework: string | null;
   readonly task: string | null;
   readonly role: string | null;
 }
 
-/** Maximum number of candidates in an error, and of frameworks of a role. */
+/** The most matches listed in the error for an ambiguous name, and the most frameworks listed for a role. */
 const MAX_LISTED = 10;
 
 /** Yields empty chunks while it works, so that the caller can pause, then the explanation as JSON. Throws MeteError. */

@@ -12,7 +12,10 @@ import { hasMaxExecutors } from '../../offers/offers.js';
 import type { Agent, Framework, MasterState } from '../../state.js';
 import { openOffersOf } from '../../offers/offer-table.js';
 
-/** `unreachable` and `awaited` agents are not registered; the others refine reasons of the allocator. */
+/**
+ * Why an agent is not offered: the allocator's reasons, and more precise ones that only the master knows. `awaited`
+ * means that the agent has not reregistered since a failover.
+ */
 export type ObstacleReason =
   | WaitReason
   | 'executors'
@@ -32,7 +35,7 @@ export interface Obstacle {
   agents: number;
   /** For the reason `offered`: the frameworks that hold the offers. */
   readonly others: Set<Framework>;
-  /** When the first and the last filter ends, or since when the oldest offer is outstanding. */
+  /** The earliest and latest time over these agents: when their offer filters end, or when their offers were made. */
   firstMs: number | null;
   lastMs: number | null;
 }
@@ -58,7 +61,7 @@ const OUT_OF_REACH: ReadonlySet<ObstacleReason> = new Set<ObstacleReason>([
   'disconnected',
 ]);
 
-/** Reasons that may be due to outstanding offers. If the agent has any, those are reported instead. */
+/** The reasons that mean too little is free. If such an agent has open offers, the offers are reported instead. */
 const TOO_LITTLE: ReadonlySet<WaitReason> = new Set<WaitReason>(['used', 'minimum', 'demand', 'reserved']);
 
 /** The number of agents that are listed. */

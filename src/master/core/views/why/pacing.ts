@@ -37,7 +37,7 @@ export function heldText({ optimistic }: MasterState, sinceMs: number, nowMs: nu
   return 'a framework may gather offers until it has its fair share; --offer-timeout of the master ends all offers';
 }
 
-/** Explains the filters that a framework has not set itself, and the pacing that applies once they end. */
+/** Explains the offer filters that the master has added for rotations, and the pacing that applies once they end. */
 export function skipReasons({ offerHistory, recipients }: Framework, pacing: Pacing | null): ReasonJson[] {
   if (offerHistory.refuseMs !== 0 || [...recipients.values()].every(({ skipped }) => skipped.size === 0)) return [];
 

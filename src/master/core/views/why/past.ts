@@ -8,7 +8,7 @@ import { amountText, cutName } from './text.js';
 
 const FAILURES: ReadonlySet<TaskState> = new Set<TaskState>(['TASK_FAILED', 'TASK_ERROR', 'TASK_DROPPED', 'TASK_LOST']);
 
-/** The number of consecutive failed tasks from which they are reported. */
+/** Failed tasks are reported once this many have failed consecutively. */
 const MIN_FAILURES = 3;
 
 /** Describes a series of failures: `its latest 5 tasks have failed: Command exited with status 1`; else null. */

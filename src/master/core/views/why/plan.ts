@@ -14,7 +14,7 @@ interface Context {
   readonly state: MasterState;
   readonly nowMs: number;
   readonly visibility: Visibility;
-  /** The id of the request to explain; absent: the first in the plan's order. */
+  /** The id of the request to explain; absent: the first in scheduling order. */
   readonly request?: string | undefined;
 }
 

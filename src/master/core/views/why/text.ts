@@ -78,7 +78,7 @@ export interface TextContext {
   readonly isJob: boolean;
   /** The host of the only agent that can run the work. */
   readonly home?: string | undefined;
-  /** The frameworks that decline free resources before they reach this one. */
+  /** The names of the frameworks that are offered free resources first, and decline them; null if there are none. */
   readonly decliners: string | null;
   /** Why the master rate-limits the offers to this framework; absent if it does not. */
   readonly pacing?: string | undefined;

@@ -55,7 +55,7 @@ function needText(need: Quantities): string {
   return [...need].map(([name, milli]) => `${fromMilli(milli)} ${name}`).join(', ');
 }
 
-/** What the forecast assumes, unless the framework has stated it. */
+/** The text that says which task size the forecast assumes; empty if the framework has stated its demand. */
 function assumption({ type, source, needs }: Forecast): string {
   if (type === 'unknown' || type === 'gang') return '';
   const need = needText(needs[0]!);
