@@ -147,7 +147,7 @@ export interface PreemptionState<M extends MasterRecords> {
   /** The offers whose resources were freed by preemption. */
   readonly freed: WeakSet<M['offer']>;
   /**
-   * The backoff of frameworks that leave offers in `freed` unused. `count`: how many times in a row; `untilMs`: when
+   * The backoff of frameworks that leave offers in `freed` unused. `count`: how many successive times; `untilMs`: when
    * the framework may preempt again; `offer`: the latest such offer.
    */
   readonly unused: WeakMap<
