@@ -14,7 +14,6 @@ import type { ThreadData, ThreadWork } from './thread.js';
 
 const THREAD = 'dist/bench/modules/workers/thread.js';
 const PI_TASKS = 20;
-const TIMES = 3;
 
 interface Work extends Record<string, number> {
   readonly points: number;
@@ -27,14 +26,12 @@ async function runModules(run: Run, { points, copies }: Work, workers: number): 
   const masters = [cluster.master];
 
   try {
-    for (let time = 0; time < TIMES; time++) {
-      const pi = await runToEnd({ module: 'pi', masters, options: { tasks: PI_TASKS, points: points / PI_TASKS } });
-      run.addSample('π', pi.stats.runSeconds * 1000);
-      run.report('inside', (pi.result as { inside: number }).inside);
+    const pi = await runToEnd({ module: 'pi', masters, options: { tasks: PI_TASKS, points: points / PI_TASKS } });
+    run.addSample('π', pi.stats.runSeconds * 1000);
+    run.report('inside', (pi.result as { inside: number }).inside);
 
-      const words = await runToEnd({ module: 'wordcount', masters, inputs: [workspace.text], out: workspace.out });
-      run.addSample('word count', words.stats.runSeconds * 1000);
-    }
+    const words = await runToEnd({ module: 'wordcount', masters, inputs: [workspace.text], out: workspace.out });
+    run.addSample('word count', words.stats.runSeconds * 1000);
     run.report('counts', digestOfLines(workspace.out));
   } finally {
     workspace.clear();
@@ -60,16 +57,14 @@ async function runThreads(run: Run, { points, copies }: Work, threads: number): 
   const workspace = createWorkspace(copies);
 
   try {
-    for (let time = 0; time < TIMES; time++) {
-      const counts = await timeThreads<number>(run, 'π', { points }, threads);
-      const inside = counts.reduce((sum, count) => sum + count);
-      run.report('inside', inside);
+    const counts = await timeThreads<number>(run, 'π', { points }, threads);
+    const inside = counts.reduce((sum, count) => sum + count);
+    run.report('inside', inside);
 
-      const parts = await timeThreads<WordPart>(run, 'word count', { text: workspace.text }, threads);
-      const table = new WordTable();
-      for (const part of parts) addWords(table, part);
-      writeCounts(table, workspace.out);
-    }
+    const parts = await timeThreads<WordPart>(run, 'word count', { text: workspace.text }, threads);
+    const table = new WordTable();
+    for (const part of parts) addWords(table, part);
+    writeCounts(table, workspace.out);
     run.report('counts', digestOfLines(workspace.out));
   } finally {
     workspace.clear();
@@ -87,8 +82,8 @@ export default problem<Work>({
   },
   scales: {
     tiny: [{ name: 'large', size: { points: 400_000, copies: 1 } }],
-    quick: [{ name: 'large', size: { points: 200_000_000, copies: 20 } }],
-    default: [{ name: 'large', size: { points: 1_000_000_000, copies: 200 } }],
+    quick: [{ name: 'large', size: { points: 200_000_000, copies: 20 }, processes: 3 }],
+    default: [{ name: 'large', size: { points: 1_000_000_000, copies: 200 }, processes: 3 }],
   },
   contenders: {
     'one-worker': (run, work) => runModules(run, work, 1),
