@@ -54,6 +54,13 @@ function estimatesOf(runs: readonly RunRecord[], step: string, problem: Problem 
     .map((one) => estimate(samplesByProcess(one)));
 }
 
+/** Undefined unless all samples of the step time the same work. Successive rounds or requests may differ in cost. */
+function shortestTimes(runs: readonly RunRecord[], step: string, problem: Problem | undefined): number[] | undefined {
+  const own = runs.flatMap(({ measurements }) => measurements).filter(({ metric }) => metric === step);
+  const isEqualWork = problem?.phaseNotes !== undefined || own.every(({ by }) => by === 'tinybench');
+  return isEqualWork ? own.map(({ samples }) => Math.min(...samples)) : undefined;
+}
+
 interface Step {
   readonly name: string;
   readonly before: readonly Estimate[];
@@ -154,12 +161,15 @@ export function compareRecords(
 
     const wasBusier = wasMostlyBusy(later) && !wasMostlyBusy(earlier);
     for (const { name, before, after } of steps) {
+      const shortestBefore = shortestTimes(earlier, name, problem);
+      const shortestAfter = shortestTimes(later, name, problem);
       changes.push({
         name: `${title}: ${name}`,
         better: 'less',
         before: mediansOf(before),
         after: mediansOf(after),
         wasBusier,
+        shortest: shortestBefore && shortestAfter && { before: shortestBefore, after: shortestAfter },
       });
     }
   }

@@ -17,12 +17,14 @@ export function readThreshold(text: string): number {
 
 const percent = (share: number): string => `${Number((100 * share).toFixed(1))}%`;
 
-function describe({ name, before, after, worsening }: Change & Judgement): string {
+function describe({ name, before, after, worsening, basis }: Change & Judgement): string {
   if (worsening > 0 && before.includes(0)) return `${name} is worse; the baseline has a run with 0`;
 
-  // The tables show medians.
-  const basis = before.length + after.length > 2 ? ' on average' : '';
-  return `${name} is ${percent(Math.abs(worsening))} ${worsening < 0 ? 'better' : 'worse'}${basis}`;
+  const text = `${name} is ${percent(Math.abs(worsening))} ${worsening < 0 ? 'better' : 'worse'}`;
+
+  // The tables show medians, so the verdict names any other basis.
+  if (basis === 'shortest') return `${text} in its shortest times`;
+  return before.length + after.length > 2 ? `${text} on average` : text;
 }
 
 function whyUndecided({ before, after, wasBusier }: Change): string {

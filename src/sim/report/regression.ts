@@ -18,6 +18,8 @@ export interface Change {
   readonly after: readonly number[];
   /** Other programs loaded the machine clearly more in the later runs, which may explain a worse figure. */
   readonly wasBusier: boolean;
+  /** If the figure is the median time of repetitions of equal work: the shortest time in each run. */
+  readonly shortest?: Pick<Change, 'before' | 'after'> | undefined;
 }
 
 export interface Comparison {
@@ -32,6 +34,7 @@ export interface Judgement {
   readonly outcome: 'passed' | 'failed' | 'inconclusive';
   /** By how much the figure is worse, as a share of the baseline; negative if it is better. */
   readonly worsening: number;
+  readonly basis: 'figure' | 'shortest';
 }
 
 /** Noise does not explain such a factor between all runs of two sides, however few they are. */
@@ -48,8 +51,33 @@ const FALSE_ALARMS = 0.005;
 /** Stands for 0, which has no logarithm, and absorbs rounding errors at the bounds. */
 const TINY = 1e-12;
 
-/** `figures` is the number of all judged figures: the more there are, the likelier one is extreme by chance. */
+/** With fewer runs a side, one lucky repetition could decide. */
+const LEAST_RUNS_FOR_SHORTEST = 3;
+
+/**
+ * `figures` is the number of all judged figures: the more there are, the likelier one is extreme by chance.
+ *
+ * A machine's noise only adds time, so shortest times vary far less than medians. They miss a cost that only some
+ * repetitions have, so they pass no figure whose medians are likely to be beyond the threshold.
+ */
 export function judgeChange(change: Change, threshold: number, figures: number): Judgement {
+  const usual = judgeRuns(change, threshold, figures);
+  const hasEnoughRuns = Math.min(change.before.length, change.after.length) >= LEAST_RUNS_FOR_SHORTEST;
+
+  if (change.shortest !== undefined && hasEnoughRuns && usual.outcome !== 'failed') {
+    const { outcome, worsening } = judgeRuns({ ...change, ...change.shortest }, threshold, figures);
+    const isDecisive = outcome === 'failed' || (outcome === 'passed' && !usual.isLikelyBeyond);
+    if (isDecisive) return { outcome, worsening, basis: 'shortest' };
+  }
+
+  return { outcome: usual.outcome, worsening: usual.worsening, basis: 'figure' };
+}
+
+interface Finding extends Omit<Judgement, 'basis'> {
+  readonly isLikelyBeyond: boolean;
+}
+
+function judgeRuns(change: Change, threshold: number, figures: number): Finding {
   // Noise is proportional to a figure, so the test is on logarithms. A higher cost is always worse.
   const sign = change.better === 'less' ? 1 : -1;
   const cost = (value: number): number => sign * Math.log(Math.max(value, TINY));
@@ -59,15 +87,20 @@ export function judgeChange(change: Change, threshold: number, figures: number):
 
   const { mean, confidenceAbove } = differenceOf(before, after);
   const worsening = sign * Math.expm1(sign * mean);
+  const isLikelyBeyond = confidenceAbove(allowed) >= CONFIDENCE;
 
   if (mean <= allowed) {
     const isEveryRunWithin = Math.max(...after) - Math.min(...before) <= allowed;
     const isBounded = confidenceAbove(allowed + Math.log(PASS_MARGIN)) <= 1 - CONFIDENCE;
-    return { outcome: isEveryRunWithin || isBounded ? 'passed' : 'inconclusive', worsening };
+    return { outcome: isEveryRunWithin || isBounded ? 'passed' : 'inconclusive', worsening, isLikelyBeyond };
   }
 
   const gross = Math.log(change.wasBusier ? GROSS_FACTOR.busier : GROSS_FACTOR.usual) - TINY;
   const isGross = Math.min(...after) - Math.max(...before) >= Math.max(gross, allowed);
-  const isSignificant = confidenceAbove(allowed) >= CONFIDENCE && confidenceAbove(0) >= 1 - FALSE_ALARMS / figures;
-  return { outcome: isGross || (isSignificant && !change.wasBusier) ? 'failed' : 'inconclusive', worsening };
+  const isSignificant = isLikelyBeyond && confidenceAbove(0) >= 1 - FALSE_ALARMS / figures;
+  return {
+    outcome: isGross || (isSignificant && !change.wasBusier) ? 'failed' : 'inconclusive',
+    worsening,
+    isLikelyBeyond,
+  };
 }

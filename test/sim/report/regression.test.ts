@@ -41,6 +41,17 @@ test('several runs decide if their noise allows it, whatever one of five says', 
   assert.equal(outcomeOf([9, 10, 10, 11, 500], [14, 15, 15, 16, 16]), 'failed');
 });
 
+test('the shortest times decide where medians are noisy, but hide no clear loss', () => {
+  const equal = { shortest: { before: [5, 5, 5], after: [5, 5, 5] } };
+  const slower = { shortest: { before: [5, 5, 5], after: [7.5, 7.5, 7.5] } };
+  assert.equal(outcomeOf([5, 10, 20], [8, 10, 20], equal), 'passed');
+  assert.equal(outcomeOf([5, 10, 20], [8, 10, 20], slower), 'failed');
+
+  assert.equal(outcomeOf([10, 10, 10], [15, 15, 15], equal), 'failed');
+  assert.equal(outcomeOf([9, 10, 11], [14, 16, 19], equal), 'inconclusive');
+  assert.equal(outcomeOf([10], [20], { shortest: { before: [5], after: [5] } }), 'inconclusive');
+});
+
 test('a machine that has become busy explains a worse figure, but not any', () => {
   assert.equal(outcomeOf([10, 10, 10], [40, 40, 40], { wasBusier: true }), 'inconclusive');
   assert.equal(outcomeOf([10], [200], { wasBusier: true }), 'failed');
