@@ -301,3 +301,21 @@ test('a framework that has launched, and always needs 25 s for a response, keeps
   world.play(30_000);
   assert.equal(world.state.frameworks.get(gatherer.id).tasks.size, 4);
 });
+
+test('a framework whose first launch came too late gets the time for its next one', () => {
+  const world = new RespondingWorld();
+  const agent = world.agent(AGENT);
+  const slow = world.responder(world.framework({ name: 'slow' }), 15_000);
+  slow.respond = ([offer]) => slow.peer.launch(offer, task(offer.id, offer));
+  world.play(1000);
+
+  const quick = world.responder(world.framework({ name: 'quick' }));
+  quick.respond = ([offer]) => quick.peer.launch(offer, task(offer.id, offer, AGENT));
+  world.play(20_000);
+  assert.equal(launched(agent).length, 1);
+  assert.deepEqual(ends(slow.peer), ['TASK_LOST REASON_INVALID_OFFERS']);
+
+  world.agent(AGENT);
+  world.play(20_000);
+  assert.equal(world.state.frameworks.get(slow.peer.id).tasks.size, 1);
+});

@@ -18,6 +18,7 @@ import { noteDeclined, noteUsed } from '../flow/responses.js';
 import { feedbackRefusal } from '../operations/feedback.js';
 import { applyResourceOperation, dropOperation } from '../operations/resource-operations.js';
 import { noteResponse } from '../optimistic/exclusivity.js';
+import { noteLostLaunch } from '../optimistic/gathering.js';
 import { warn } from '../send.js';
 import { limitOf, reportEnds, returnPlanned, withLimits } from './time-limits.js';
 import type { Framework, MasterState, Offer } from '../state.js';
@@ -68,6 +69,7 @@ export function refuseAll(
       continue;
     }
     for (const { taskId, agentId } of tasksOf(operation)) {
+      noteLostLaunch(state, framework);
       const detail = { taskId, agentId, state: taskState, reason: 'REASON_INVALID_OFFERS', message } as const;
       refuseTask(state, framework, detail, effects);
     }

@@ -76,7 +76,7 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
   let { fromMs, stoppedMs, backoffMs } = isFresh ? { fromMs: askedMs, stoppedMs: -Infinity, backoffMs: 0 } : before;
 
   // A late review could find that others have taken a part of the share, and would let the gathering go on.
-  const unusedMs = Math.max(fromMs, wholeSinceMs(framework, recipient, share)) + patienceMs(framework);
+  const unusedMs = Math.max(fromMs, wholeSinceMs(framework, recipient, share)) + holdLimitMs(framework);
   if (unusedMs > nowMs) optimistic.nextReviewMs = Math.min(optimistic.nextReviewMs, unusedMs);
 
   if (nowMs >= unusedMs || (backoffMs > 0 && nowMs >= fromMs + ATTEMPT_MS)) {
@@ -99,8 +99,17 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
   });
 }
 
-/** How long a framework may hold its whole share. One that has launched, but is always late, is slow and not idle. */
-function patienceMs({ holding: { quickestMs }, offerHistory }: Framework): number {
+/** A launch shows that a framework has work, even if it comes too late and its tasks are lost. */
+export function noteLostLaunch({ nowMs }: MasterState, { holding, offerHistory }: Framework): void {
+  holding.hasLostLaunch = true;
+  offerHistory.askedMs = nowMs;
+}
+
+/** How long a framework may hold its whole share. A framework that launches tasks, but always late, is slow and not idle. */
+function holdLimitMs({ holding: { quickestMs, hasLostLaunch }, offerHistory }: Framework): number {
+  // The response time is unknown while all responses were to rescinded offers.
+  if (hasLostLaunch && quickestMs === Infinity) return ATTEMPT_MS;
+
   const isSlow = offerHistory.latestTask !== null && quickestMs >= EXCLUSIVE_MS && quickestMs < ATTEMPT_MS;
   return isSlow ? quickestMs + EXCLUSIVE_MS : EXCLUSIVE_MS;
 }

@@ -23,6 +23,8 @@ export interface Holding<Offer> {
   keptMs: number | null;
   /** The least time in which it has responded to an offer; Infinity before its first response. */
   quickestMs: number;
+  /** Whether it has launched tasks on offers that were no longer valid. */
+  hasLostLaunch: boolean;
   /** When its exclusive offers are next checked for their age; Infinity: never. */
   checkMs: number;
   /** Its ACCEPT calls that wait, and the same by the ids of their tasks. */
@@ -93,6 +95,7 @@ export function newHolding<Offer>(): Holding<Offer> {
     underQuota: new Map(),
     keptMs: null,
     quickestMs: Infinity,
+    hasLostLaunch: false,
     checkMs: Infinity,
     accepts: new Set(),
     acceptOfTask: new Map(),
