@@ -116,6 +116,26 @@ export function fairShares(
   });
 }
 
+/**
+ * The part of the cluster that each client lacks to match the highest weighted share among its competitors. `taken` has
+ * the competitors, each with the further part of the cluster that it is about to get.
+ */
+export function partsToKeepUp(
+  state: AllocatorState,
+  clients: readonly Client[],
+  taken: ReadonlyMap<Client, number>,
+): number[] {
+  const all = [...clients, ...taken.keys()];
+  const entitled = entitlements(state, all);
+  const usages = all.map((client, at): Usage => {
+    const held = dominantShare(state, heldByNode(state, client.node));
+    return { used: held + (taken.get(client) ?? 0), entitled: entitled[at]! };
+  });
+
+  const level = usages.slice(clients.length).reduce((highest, usage) => Math.max(highest, levelOf(usage)), 0);
+  return usages.slice(0, clients.length).map((usage) => level * usage.entitled - usage.used);
+}
+
 function levelOf({ used, entitled }: Usage): number {
   return used / entitled;
 }

@@ -14,7 +14,7 @@ import { addOpenOffers, isUsable, type OpenOffers } from '../scheduler/pass/open
 import type { AllocatorState } from '../state.js';
 import { triggerAgent, triggerAgents } from '../triggers.js';
 import { filterDeadlineMs } from './allocated-resources.js';
-import { withoutLeftovers } from './fair-shares.js';
+import { partsToKeepUp, withoutLeftovers } from './fair-shares.js';
 import { GpuAgents } from './gpu-agents.js';
 import { ReservedAgents } from './reserved-agents.js';
 import type { Steer } from './steered-cycle.js';
@@ -161,6 +161,10 @@ export class SteeringCalls {
 
   reservedFor(role: string): AgentSet[] {
     return this.reserved.of(this.currentState(), role);
+  }
+
+  partsToKeepUp(clients: readonly Client[], taken: ReadonlyMap<Client, number>): number[] {
+    return partsToKeepUp(this.currentState(), clients, taken);
   }
 
   withoutLeftovers(open: Iterable<OpenOffers>, visit: () => void): void {

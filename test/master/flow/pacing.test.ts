@@ -189,6 +189,21 @@ for (const competitor of ['revives', 'states demand']) {
   });
 }
 
+test('an awaited framework gets only the offers that keep its share, so a pool cannot lock the cluster', () => {
+  const world = cluster(60);
+  const [pool, quick] = [0, 1].map(() =>
+    world.responder(world.framework({ capabilities: [{ type: 'DEMAND' }] }).send({ type: 'SUPPRESS' })),
+  );
+
+  pool.peer.send({ type: 'REVIVE' });
+  world.play(50);
+  quick.peer.send({ type: 'REVIVE', demand: { '*': [{ resources: { cpus: 4, mem: 4096 }, count: 20 }] } });
+  world.play(500);
+
+  assert.equal(quick.times.length, 20);
+  assert.ok([20, 21].includes(pool.times.length), `${pool.times.length} agents`);
+});
+
 test('a framework that collects offers after a REVIVE is awaited only once', () => {
   const world = cluster(200);
   const peer = world.framework().send({ type: 'SUPPRESS' }).send({ type: 'REVIVE' });

@@ -1,6 +1,6 @@
 /** Directs the allocation cycles of a master: which agents are offered first, and which limits are lifted. */
 import { GROW_MS } from '../../../allocator/filters/windows.js';
-import type { OfferRows } from '../../../allocator/model.js';
+import type { Client, OfferRows } from '../../../allocator/model.js';
 import type { Steer, SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
 import { exclusiveAmounts } from '../offers/offer-table.js';
 import type { MasterState } from '../state.js';
@@ -78,15 +78,35 @@ function protectAwaited(state: MasterState, events: Events): void {
   const freeAgents = Math.floor(freePart * agents.size);
   if (freeAgents === 0) return;
 
-  let left = freePart - statedPart;
-  for (const other of flow.opened) if (wantsMore(other, nowMs)) left -= events.of(other).allowed / agents.size;
+  // The part of the cluster that each quicker client may take in this cycle.
+  const taken = new Map<Client, number>();
+  for (const other of flow.opened) {
+    if (wantsMore(other, nowMs)) taken.set(other.client, Math.min(1, events.of(other).allowed / agents.size));
+  }
 
+  const left = [...taken.values()].reduce((rest, part) => rest - part, freePart - statedPart);
+  const overtaken: Recipient[] = [];
   for (const [recipient, freeBefore] of flow.awaited) {
-    if (left > (1 - OVERTAKEN_PART) * freeBefore) return;
+    if (left > (1 - OVERTAKEN_PART) * freeBefore) break;
 
     const isThinking = nowMs - recipient.filledMs! > GROW_MS;
-    if (isThinking || wantsMore(recipient, nowMs)) events.allow(recipient, Math.max(flow.first, freeAgents));
+    if (isThinking || wantsMore(recipient, nowMs)) overtaken.push(recipient);
   }
+  if (overtaken.length === 0) return;
+
+  const stating: Client[] = [];
+  for (const id of flow.stating) allocator.steering.addWaitingClients(id, stating);
+  for (const client of stating) taken.set(client, statedPart);
+
+  // An awaited client may turn out to keep its offers, so it gets no more than it needs to keep up.
+  const parts = allocator.steering.partsToKeepUp(
+    overtaken.map(({ client }) => client),
+    taken,
+  );
+  overtaken.forEach((recipient, at) => {
+    const offers = Math.min(freeAgents, Math.ceil(parts[at]! * agents.size));
+    if (offers > 0) events.allow(recipient, Math.max(flow.first, offers));
+  });
 }
 
 function direct(state: MasterState, events: Events, cycle: SteeredCycle, isTick: boolean): void {
