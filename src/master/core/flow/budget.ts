@@ -1,10 +1,13 @@
 /**
  * The budget for offers that no framework has asked for. Each client has a token bucket, and an offer costs one token.
- * The budget fills all buckets that are not full at the same rate. As in fair queueing, one counter stands for what each
- * of them has received, so no call visits all buckets.
+ * The budget fills all buckets that are not full at the same rate. As in fair queueing, one shared counter tracks the
+ * tokens given to each bucket, so buckets are refilled lazily.
  */
 
-/** The default, in offers a second. Each client adds one event for each allocation interval, as it would get in Mesos. */
+/**
+ * The fixed part of the default budget, in offers a second. The budget also has one OFFERS event for each client and
+ * allocation interval, which the client would get in Mesos too.
+ */
 const BASE_RATE = 1000;
 
 export interface Bucket {
@@ -19,13 +22,19 @@ export class Budget {
   readonly base: number;
   /** The whole budget. By default that is `base`, plus one event for each client and allocation interval. */
   total: number;
-  /** Whether `base` pays for an offer of each agent in each interval. If not, half of it goes to whole events. */
+  /**
+   * Whether `base` suffices to offer every agent once in each allocation interval. If not, half of `base` is spent on
+   * whole events (whole-events.ts).
+   */
   coversCluster = true;
-  /** A client gets no event until it has so many tokens. */
+  /** The minimum number of tokens that a client needs to get an OFFERS event. */
   leastEvent = 1;
-  /** A client's part of the budget of a second. The budget fills a bucket up to this, and a client may owe as much. */
+  /** The capacity of a bucket: one client's part of one second's budget. It is also the maximum overdraft. */
   depth = Infinity;
-  /** A client's part of `base`. A REVIVE earns only this, since the rest of the budget has paid for regular events. */
+  /**
+   * `base` divided by the number of clients. REVIVE calls earn tokens only at this rate, since the rest of the budget
+   * is spent on regular events.
+   */
   basePerClient = Infinity;
   private readonly filling = new Set<Bucket>();
   private counter = 0;

@@ -18,17 +18,23 @@ import { isBusy, RECENT_MS, type Recipient, wantsMore } from './records.js';
 /** The master awaits the response to an event for this time. */
 export const RESPONSE_MS = 1000;
 
-/** `changed`: its tokens or its history have changed. `filled`: an event had as many offers as were allowed. */
+/**
+ * The inputs of the state machine. `changed`: the client's tokens or history have changed. `filled`: the client got as
+ * many offers in one event as it was allowed.
+ */
 type Input = 'changed' | 'filled' | 'answered' | 'used' | 'revived' | 'timeout' | 'paused' | 'at-quota' | 'removed';
 
-/** The inputs that end a state in which more tokens are of no use. */
+/** The states that new tokens do not end, each with the inputs that do end it. */
 const ENDED_BY: Partial<Record<Recipient['state'], readonly Input[]>> = {
   awaiting: ['answered', 'revived', 'timeout'],
   paused: ['used', 'revived', 'timeout'],
   'at-quota': ['used', 'revived', 'timeout'],
 };
 
-/** `untilMs` is the end of the states `paused` and `at-quota`. */
+/**
+ * Applies an input to a client's state, and updates its offer limit in the engine. `untilMs` is when `paused` or
+ * `at-quota` ends.
+ */
 export function transition(state: MasterState, recipient: Recipient, input: Input, untilMs = Infinity): void {
   const { flow, nowMs } = state;
   const tokens = flow.budget.tokensOf(recipient.bucket, nowMs);
@@ -51,7 +57,10 @@ export function transition(state: MasterState, recipient: Recipient, input: Inpu
   updateLimits(state, recipient, tokens);
 }
 
-/** Such a client would lock every agent that rotates to it. In a cluster beyond the budget, its tokens prevent that. */
+/**
+ * Whether the client has not answered a usable exclusive offer, and so would also lock every agent that others decline.
+ * False if the budget does not cover all agents, since the client's token bucket then limits the harm.
+ */
 function isHolding({ flow, frameworks, nowMs }: MasterState, recipient: Recipient): boolean {
   const hasAsked = recipient.hasRevived && nowMs < recipient.revivedMs + RECENT_MS;
   if (hasAsked || flow.first === Infinity || !flow.passesOn || !flow.budget.coversCluster) return false;
@@ -63,16 +72,19 @@ function isHolding({ flow, frameworks, nowMs }: MasterState, recipient: Recipien
   return (!recipient.history.declinesPromptly || nowMs >= oldest.madeMs + RESPONSE_MS) && fitsTask(oldest);
 }
 
-/** The delay after a filled event leaves time for a SUPPRESS to arrive. Clients that wait for tokens share cycles. */
+/**
+ * When a throttled client may get offers again. After a full event it waits briefly, so that its SUPPRESS can arrive.
+ * Waits for tokens are rounded up, so that one allocation cycle serves many clients.
+ */
 function readyMsOf({ flow: { budget }, nowMs }: MasterState, { filledMs }: Recipient, tokens: number): number {
   if (tokens >= budget.leastEvent) return (filledMs ?? -Infinity) + GROW_MS;
 
-  // A client at the end of its overdraft may overdraw again long before it is open.
+  // If the client has exhausted its overdraft, wake it when it may overdraw again, long before its balance is positive.
   const spendable = tokens + budget.depth < budget.leastEvent ? tokens + budget.depth : tokens;
   return Math.ceil((nowMs + Math.max(1, budget.waitMs(spendable))) / GROW_MS) * GROW_MS;
 }
 
-/** The event after a filled one may be larger. */
+/** Lets the client get offers again. If its last event was full, the next may be larger (slow start). */
 function open(state: MasterState, recipient: Recipient): void {
   const { filledMs, maxEvent } = recipient;
   if (filledMs !== null && state.nowMs >= filledMs + GROW_MS) {
@@ -89,7 +101,7 @@ function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: Recipie
   if (next === 'open' && recipient.state !== 'open') {
     flow.opened.add(recipient);
 
-    // An idle client that has had all there was can wait for the next cycle.
+    // Request a cycle now, unless the client is idle, was `holding`, and its last event was not cut short.
     const mayLack = recipient.state !== 'holding' || recipient.filledMs !== null || isBusy(recipient.history, nowMs);
     if (mayLack) flow.dueMs = Math.min(flow.dueMs, nowMs);
   } else if (untilMs !== Infinity && untilMs !== recipient.untilMs) {
@@ -107,8 +119,9 @@ export function isEligible({ state }: Recipient): boolean {
 }
 
 /**
- * Shares are decided where resources become free, so a client may overdraw its bucket for such agents. Otherwise one
- * that spends its tokens on leftovers would lose them all. A client that has just revived has tokens enough.
+ * Whether the client may overdraw its token bucket for agents with newly freed resources. Without that, a client that
+ * has spent its tokens on leftovers would miss these agents, and lose its fair share. A client that has just subscribed
+ * or ended a SUPPRESS has enough tokens anyway.
  */
 export function mayOverdraw({ nowMs, allocator }: MasterState, recipient: Recipient): boolean {
   return nowMs - recipient.sinceMs >= allocator.steering.intervalMs;

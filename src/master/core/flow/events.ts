@@ -1,4 +1,7 @@
-/** The OFFERS events of one allocation cycle. The cycle visits agents several times, and a client gets one event. */
+/**
+ * Collects the offers of one allocation cycle. The cycle may go over the agents several times, but each client gets one
+ * OFFERS event.
+ */
 import type { AgentSet } from '../../../allocator/engine/agent-set.js';
 import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
 import type { MasterState } from '../state.js';
@@ -6,10 +9,10 @@ import { eventLimit, transition } from './client-state.js';
 import type { Recipient } from './records.js';
 
 interface OffersEvent {
-  /** The size that the event may have, and the size that it has. */
+  /** The maximum and the current number of offers in the event. */
   allowed: number;
   offered: number;
-  /** Those of its offers for which the budget of whole events has paid. */
+  /** How many of the offers are charged to the budget for whole events, and not to the client's bucket. */
   paid: number;
 }
 
@@ -22,7 +25,7 @@ export function unusedPart({ allocator, counters }: MasterState): number {
 }
 
 export class Events {
-  /** Only the clients that have got offers, or another limit. */
+  /** The events of the clients that have got offers in this cycle, or whose limit was changed. */
   readonly byRecipient = new Map<Recipient, OffersEvent>();
 
   constructor(private readonly state: MasterState) {}

@@ -4,7 +4,7 @@ import { transition } from './client-state.js';
 import type { Recipient } from './records.js';
 import { leastFirstEvent } from './whole-events.js';
 
-/** A SUBSCRIBE earns the client's part of the budget of so many seconds, if there are as many agents. */
+/** A SUBSCRIBE gives the client this many seconds of its part of the budget, up to one token for each agent. */
 const SUBSCRIBE_SECONDS = 10;
 
 function takesOffers({ active, usesQueue, roles, suppressedRoles, demandRoles }: Framework, role: string): boolean {
@@ -66,13 +66,13 @@ function removeRecipient(state: MasterState, framework: Framework, recipient: Re
   flow.recipients.delete(client);
   flow.opened.delete(recipient);
 
-  // A full bucket takes no part of the budget.
+  // Mark the bucket as full, so that the budget stops refilling it.
   flow.budget.set(bucket, nowMs, Infinity);
   transition(state, recipient, 'removed');
   for (const agentId of skipped) allocator.steering.unskip(agentId, client);
 }
 
-/** Call it after a SUBSCRIBE, which may be that of another process: its clients start anew. */
+/** Resets the pacing of a framework after SUBSCRIBE, since the call may come from a new process. */
 export function noteSubscribe(state: MasterState, framework: Framework): void {
   for (const recipient of framework.recipients.values()) removeRecipient(state, framework, recipient);
   updateRecipients(state, framework);
@@ -93,8 +93,9 @@ export function noteRevive(state: MasterState, framework: Framework, roles: read
 }
 
 /**
- * A REVIVE after a SUPPRESS earns one offer of each agent. Some frameworks revive after every task and never suppress,
- * so any other REVIVE earns one event, or the client's part of the budget since the previous one.
+ * Adds tokens for a REVIVE. After a SUPPRESS, the client gets enough to be offered every agent. Some frameworks revive
+ * after every task and never suppress. So any other REVIVE adds only `basePerClient` for each second since the last
+ * REVIVE, but leaves enough for one first event.
  */
 function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean, leastEvent: number): void {
   const { flow, agents, nowMs } = state;
@@ -103,7 +104,7 @@ function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean
   const tokens = Math.min(budget.tokensOf(recipient.bucket, nowMs) + earned, agents.size + budget.depth);
   budget.set(recipient.bucket, nowMs, Math.max(first, tokens));
 
-  // If the events since the previous REVIVE were of no use, they do not get smaller.
+  // Restart slow start only if the client has suppressed, or has used an offer, since its last REVIVE.
   const startsSmall = wasSuppressed || recipient.usedMs >= recipient.revivedMs;
   if (startsSmall) recipient.filledMs = null;
   recipient.maxEvent = Math.max(startsSmall ? first : recipient.maxEvent, leastEvent);

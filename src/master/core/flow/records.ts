@@ -7,18 +7,20 @@ import type { Resources } from '../../../resources/resources.js';
 import type { MasterSettings } from '../config.js';
 import { type Bucket, Budget } from './budget.js';
 
-/** A launch or a REVIVE shows for this time that a framework has work. */
+/** A framework is assumed to have work for this long after a launch or REVIVE. */
 export const RECENT_MS = 60_000;
 
 /** How a framework has treated offers. Times are -Infinity for never. */
 export interface OfferHistory {
-  /** Its latest launch or REVIVE. A task that an agent reports counts as a launch. */
+  /** The time of the framework's latest launch or REVIVE. A task that an agent reports counts as a launch. */
   askedMs: number;
   declinedMs: number;
   declinesPromptly: boolean;
-  /** The length of the filter of its latest decline; null before the first. */
+  /** The duration of the offer filter in the framework's latest decline; null if it has never declined. */
   refuseMs: number | null;
-  /** What each of its tasks has needed at least, and the resources of the latest one; null before the first. */
+  /**
+   * The minimum of each resource over the framework's tasks, and its latest task's resources; null before any launch.
+   */
   smallestTask: Quantities | null;
   latestTask: Resources | null;
 }
@@ -33,34 +35,40 @@ export interface Recipient {
   /** Only client-state.ts changes the state, and the time at which it ends. */
   state: 'open' | 'awaiting' | 'throttled' | 'holding' | 'paused' | 'at-quota' | 'removed';
   untilMs: number;
-  /** The largest event. After a REVIVE it starts small, and grows to Infinity, as in TCP's slow start. */
+  /**
+   * The maximum number of offers in an event. After a REVIVE it starts small, and grows to Infinity, as in TCP's slow
+   * start.
+   */
   maxEvent: number;
   /** When an event last had as many offers as were allowed; null once the client is open again. */
   filledMs: number | null;
-  /** Whether a response is overdue. The master then awaits no further ones. */
+  /** Whether the client has failed to answer an event in time. It then skips the state `awaiting` until it answers. */
   isLate: boolean;
-  /** `sinceMs` until its first REVIVE. */
+  /** The time of the client's latest REVIVE; `sinceMs` if there was none. */
   revivedMs: number;
   hasRevived: boolean;
   usedMs: number;
-  /** When it last subscribed, revived or used an offer; -Infinity once it has left an offer that its tasks fit. */
+  /**
+   * When the client last showed demand: by SUBSCRIBE, REVIVE or using an offer. -Infinity once it leaves a large enough
+   * offer unused.
+   */
   wantedMs: number;
-  /** The agents that it skips in their rotations. */
+  /** The agents that the client has declined, and is not offered until their rotations end. */
   readonly skipped: Set<AgentId>;
-  /** Null until it has declined an offer. */
+  /** The state of the client's whole events; null until it has declined an offer. */
   sweep: Sweep | null;
 }
 
 /** The whole events of a client (whole-events.ts). */
 export interface Sweep {
-  /** The number of the agent with which the next one begins, and the time of the latest. */
+  /** The agent number at which the next whole event starts, and the time of the last whole event. */
   cursor: number;
   sweptMs: number;
-  /** Whether the latest was smaller than allowed, so that the client has seen all free agents. */
+  /** Whether the last whole event was smaller than allowed, so that the client has seen all free agents. */
   hasSeenAll: boolean;
-  /** When the filter of its latest decline ends. */
+  /** When the filter of the client's latest decline ends. */
   refusesUntilMs: number;
-  /** When its latest pause began, and the least time until the next. */
+  /** When the client's latest pause began, and the minimum time until its next pause. */
   pausedMs: number;
   backoffMs: number;
 }
@@ -72,7 +80,7 @@ export interface Decline {
   readonly resources: Resources;
   /** The client's `revivedMs` at that time: a later REVIVE cancels the decline. */
   readonly revivedMs: number;
-  /** When its filter ends: at first that of the framework, then that of the master. */
+  /** When the offer filter for this decline ends. The master extends the framework's filter during a rotation. */
   untilMs: number;
 }
 
@@ -83,10 +91,10 @@ export interface Flow {
   /** The size of the first event after a REVIVE; Infinity: events have no limit. */
   readonly first: number;
   readonly budget: Budget;
-  /** Whether declined agents move on before the next batch. */
+  /** Whether declined agents are offered to other clients without waiting for the periodic allocation run. */
   readonly passesOn: boolean;
   readonly recipients: Map<Client, Recipient>;
-  /** The ends of the clients' states. An entry is outdated if its client has another `untilMs`. */
+  /** When the clients' states time out. An item is stale if its time differs from its client's `untilMs`. */
   readonly timeouts: Heap<{ readonly atMs: number; readonly recipient: Recipient }>;
   /** Clients that have become open since the latest cycle. */
   readonly opened: Set<Recipient>;
@@ -104,11 +112,11 @@ export interface Flow {
   readonly rotations: Map<AgentId, Rotation>;
   /** The latest tick: the first batch that is an interval after the previous tick. Only ticks visit all clients. */
   tickMs: number;
-  /** Until when the budget of whole events is spent. */
+  /** The earliest time at which the budget allows another whole event. */
   sweptMs: number;
   /** When the last of the frameworks' filters ends. */
   filtersEndMs: number;
-  /** When the flow needs a batch; Infinity: it needs none. */
+  /** When pacing next needs an allocation run over all agents; Infinity: never. */
   dueMs: number;
 }
 
@@ -147,7 +155,10 @@ export function newFlow(settings: MasterSettings, intervalMs: number): Flow {
   };
 }
 
-/** Whether a framework is likely to use offers: it has launched or revived recently, or has declined none since. */
+/**
+ * Whether a framework is likely to use offers: it has launched or revived recently, or has declined no offer since its
+ * last launch or REVIVE.
+ */
 export function isBusy({ askedMs, declinedMs }: OfferHistory, nowMs: number): boolean {
   return nowMs - askedMs < RECENT_MS || askedMs > declinedMs;
 }

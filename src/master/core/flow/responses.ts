@@ -62,13 +62,16 @@ export function noteUnused(state: MasterState, offer: Offer): void {
   transition(state, recipient, 'changed');
 }
 
-/** Call it when an offer was used, and its rest is recovered. Without a filter, the framework wants the rest again. */
+/**
+ * Call it after an ACCEPT has returned its unused resources (`rest`). They are passed on to other clients, unless
+ * `refuseSeconds` is 0, which asks for them again.
+ */
 export function noteUsed(state: MasterState, offer: Offer, rest: Resources, filters: Filters): void {
   const { flow, agents, nowMs } = state;
   const { framework, role, agentId } = offer;
   const recipient = framework.recipients.get(role);
   if (recipient !== undefined) {
-    // A used offer earns another event, and more than it has cost.
+    // Reward a used offer with the tokens for another event, and at least two, so that the client gains tokens.
     const { budget } = flow;
     const tokens = budget.tokensOf(recipient.bucket, nowMs) + Math.max(budget.leastEvent, 2);
     budget.set(recipient.bucket, nowMs, Math.min(tokens, agents.size + budget.depth));
@@ -102,10 +105,11 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
     if (flow.passesOn) flow.declines.push({ recipient, agentId, resources, revivedMs: recipient.revivedMs, untilMs });
   }
 
-  // Stated demand skips no agent, so without a filter it would get the same agent back at once.
+  // Clients with stated demand take no part in rotations. Without a filter, they would get the agent back at once.
   const movable = untilMs === 0 ? offers.filter(({ isForDemand }) => !isForDemand) : offers;
   for (const [role, ofRole] of groupBy(movable, (offer) => offer.role)) {
-    // The cpus and the memory of a quota may be in separate offers. If each moved on at once, they would never meet.
+    // Under a quota, a role may get cpus and memory in separate offers. Do not pass those on at once, or they would
+    // never be free together for one usable offer.
     const hasQuota = state.quotas.has(topLevelRole(role));
     const agentIds = ofRole.filter(({ resources }) => !hasQuota || isUsable(resources)).map(({ agentId }) => agentId);
     if (agentIds.length > 0) passOn(state, ofRole[0]!, agentIds);

@@ -13,16 +13,16 @@ import { EXCLUSIVE_MS } from '../optimistic/records.js';
 import type { MasterState, Offer } from '../state.js';
 import { type Decline, isBusy, type Recipient, type Rotation } from './records.js';
 
-/** With more possible takers than this, a cycle costs less than to find out whether one is needed. */
+/** With more interested clients than this, running a cycle is cheaper than checking whether any wants the agent. */
 const FEW_TAKERS = 16;
 
 /**
- * Each tick visits the declines of all rotations, which would grow to clients × agents. So only as many agents rotate at
- * a time as can have this number of declines. The others are offered in the order of the sorters, within the budget.
+ * Bounds the declines that a tick examines, which could reach clients × agents. At most `MAX_DECLINES / clients` agents
+ * rotate at a time; the other agents are offered in plain fair-share order.
  */
 const MAX_DECLINES = 30_000;
 
-/** Requests a cycle for those of the agents that the client of an offer has returned, and another one may want. */
+/** Requests an allocation cycle for agents that a client has just returned, if another client may want them. */
 export function passOn(state: MasterState, { framework, role }: Offer, agentIds: readonly AgentId[]): void {
   const { flow } = state;
   if (!flow.passesOn) return;
@@ -45,7 +45,10 @@ function isCurrent({ recipient, revivedMs }: Decline): boolean {
   return recipient.state !== 'removed' && recipient.revivedMs === revivedMs;
 }
 
-/** Before a cycle: enters the new declines. Most clients have suppressed offers by now, and cost nothing. */
+/**
+ * Adds the new declines to their agents' rotations before a cycle. Clients that have since suppressed or revived are
+ * skipped.
+ */
 export function continueRotations(state: MasterState, isTick: boolean): void {
   const { flow } = state;
   const maxRotations = flow.budget.base === Infinity ? Infinity : MAX_DECLINES / flow.recipients.size;
@@ -67,7 +70,7 @@ export function continueRotations(state: MasterState, isTick: boolean): void {
   }
 }
 
-/** Idle clients have an agent for an interval each. A busy one does not wait for all of them. */
+/** Lets busy clients get the agent again before its rotation ends, since each idle client may take a whole interval. */
 function readmitBusy(state: MasterState, rotation: Rotation): void {
   for (const { recipient, agentId } of rotation.values()) {
     if (isBusy(recipient.history, state.nowMs)) leaveRotation(state, recipient, agentId);
@@ -90,7 +93,7 @@ function skipBeforeFilterEnds({ flow, agents, allocator }: MasterState, decline:
   recipient.skipped.add(agentId);
 }
 
-/** Whether the agent is with a client that has yet to respond. */
+/** Whether the agent's rotation is still advancing: it has a recent offer that is not answered yet. */
 function isMoving({ agents, nowMs }: MasterState, agentId: AgentId, justOffered: ReadonlySet<string>): boolean {
   if (justOffered.has(agentId)) return true;
 
@@ -98,7 +101,7 @@ function isMoving({ agents, nowMs }: MasterState, agentId: AgentId, justOffered:
   return false;
 }
 
-/** Returns whether a client has skipped the agent. */
+/** Ends an agent's rotation. Returns whether any client was skipping the agent, and may now be offered it. */
 function endRotation({ flow, allocator }: MasterState, agentId: AgentId, rotation: Rotation): boolean {
   let wasSkipped = false;
   for (const { skipped } of rotation.keys()) if (skipped.delete(agentId)) wasSkipped = true;
@@ -118,7 +121,7 @@ export function endRotations(state: MasterState, justOffered: ReadonlySet<string
   return isAnyOpened;
 }
 
-/** Lets a client have the agents that it skips and no other has taken. Returns whether there are any. */
+/** Takes a client out of the rotations of agents that are not on offer. Returns whether there were any. */
 export function stopSkipping(state: MasterState, recipient: Recipient, cycle: SteeredCycle): boolean {
   const { skipped } = recipient;
   const before = skipped.size;

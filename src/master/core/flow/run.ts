@@ -1,4 +1,7 @@
-/** Directs the allocation cycles of a master: which agents are offered first, and which limits are lifted. */
+/**
+ * Directs the allocation cycles of a master: which agents are offered first, and when clients may exceed their offer
+ * limits.
+ */
 import { GROW_MS } from '../../../allocator/filters/windows.js';
 import type { Client, OfferRows } from '../../../allocator/model.js';
 import type { Steer, SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
@@ -10,7 +13,7 @@ import { type Recipient, wantsMore } from './records.js';
 import { continueRotations, endRotations, stopSkipping } from './rotations.js';
 import { offerWhole, pauseIfSplit, sweepCluster } from './whole-events.js';
 
-/** While a response is pending, other clients may take this part of the free resources. */
+/** While the master awaits a client's response, other clients may take this fraction of the unused cpus. */
 const OVERTAKEN_PART = 1 / 8;
 
 /** `isBatch`: the cycle is over all agents, even if the allocator's own batch is not due. */
@@ -44,7 +47,7 @@ export function runFlow(state: MasterState, isBatch: boolean): OfferRows {
   return rows;
 }
 
-/** Returns the first client whose pause has ended. */
+/** Ends the client states that have timed out. Returns the first client whose pause has ended, if any. */
 function fireTimeouts(state: MasterState): Recipient | null {
   let resumed: Recipient | null = null;
   for (let due = nextTimeout(state); due !== undefined && due.untilMs <= state.nowMs; due = nextTimeout(state)) {
@@ -57,7 +60,7 @@ function fireTimeouts(state: MasterState): Recipient | null {
 function tick(state: MasterState): void {
   const { flow, nowMs } = state;
   for (const recipient of flow.recipients.values()) {
-    // Slow start has no use once the client has had all that there is.
+    // End slow start if the client has stayed open, which means that it was offered all available agents.
     const isSated = recipient.state === 'open' && !flow.opened.has(recipient);
     if (isSated) recipient.maxEvent = Infinity;
 
@@ -67,7 +70,10 @@ function tick(state: MasterState): void {
   flow.tickMs = nowMs;
 }
 
-/** If quicker clients are about to take much of what is free, the awaited ones take part, and the sorters divide it. */
+/**
+ * Protects the share of clients that answer slowly. If quicker clients are about to take much of the free cpus, clients
+ * in the state `awaiting` may get more offers, so that DRF divides the rest.
+ */
 function protectAwaited(state: MasterState, events: Events): void {
   const { flow, agents, allocator, nowMs } = state;
   const statedPart = allocator.steering.partOfCpus(flow.statedCpusMilli);
@@ -113,7 +119,7 @@ function direct(state: MasterState, events: Events, cycle: SteeredCycle, isTick:
   const { flow } = state;
   const isPaced = flow.first !== Infinity && flow.recipients.size > 0;
 
-  // An event must have all agents that are there for it, whichever of them has caused the cycle.
+  // Visit all agents (null), not just those that triggered the cycle, so that each event is as complete as possible.
   const agents = isPaced && flow.passesOn ? null : cycle.candidates;
 
   if (isPaced) {
@@ -137,7 +143,10 @@ function direct(state: MasterState, events: Events, cycle: SteeredCycle, isTick:
   flow.opened.clear();
 }
 
-/** Makes the cycle that of Mesos. A `holding` client gets only an equal part of the agents. */
+/**
+ * Lifts the offer limits for this cycle, so that all free agents are offered as in Mesos. A `holding` client is limited
+ * to agents ÷ clients offers.
+ */
 function liftLimits({ flow, agents }: MasterState, events: Events): void {
   for (const recipient of flow.recipients.values()) {
     if (recipient.state === 'holding') events.allow(recipient, Math.ceil(agents.size / flow.recipients.size));
@@ -145,7 +154,7 @@ function liftLimits({ flow, agents }: MasterState, events: Events): void {
   }
 }
 
-/** An event has the agents with volumes or reservations of its role, even if other agents have filled it. */
+/** Offers the agents with volumes or reservations of the client's role, even if its event is already full. */
 function offerReserved({ allocator }: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): void {
   const reserved = allocator.steering.reservedFor(recipient.client.role.name);
   if (reserved.length === 0) return;
@@ -179,7 +188,7 @@ function offerFreed(state: MasterState, events: Events, cycle: SteeredCycle): vo
   const [oldest] = flow.recipients.values();
   if (flow.freed.size === 0 || !mayOverdraw(state, oldest!)) return;
 
-  // A framework that revives often holds offers of spare memory, which must not cost it the freed cpus.
+  // Discount open offers of spare memory, which would raise a framework's share and make it lose the freed cpus.
   const wanting = [...state.offered].filter(({ recipients }) => {
     return [...recipients.values()].some((recipient) => wantsMore(recipient, nowMs));
   });
@@ -191,13 +200,13 @@ function offerFreed(state: MasterState, events: Events, cycle: SteeredCycle): vo
   }
 }
 
-/** Completes events with the agents that their clients skip and no other client has taken. */
+/** Fills events that are below their limit with agents that the client has declined and no other client has taken. */
 function fillEvents(state: MasterState, events: Events, cycle: SteeredCycle): void {
   let isAnyOpened = false;
   for (const [recipient, { allowed, offered }] of events.byRecipient) {
     if (offered === 0 || offered >= allowed) continue;
 
-    // The engine counts an agent twice if it has granted one part for a guarantee, and then the rest.
+    // The engine may see the limit as reached too early: it counts an agent twice if both stages grant a part of it.
     if (stopSkipping(state, recipient, cycle) || recipient.client.room === 0) isAnyOpened = true;
     events.allow(recipient, allowed);
   }

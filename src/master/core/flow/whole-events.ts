@@ -1,7 +1,7 @@
 /**
- * Whole events make up for the small ones of pacing. They have up to a thousand agents and sweep the cluster in order,
- * so a framework finds the one host, or the many at once, that it needs. The filters that it has set on small events end
- * at different times, so a client that uses no offers pauses until they have all ended.
+ * Whole events: occasional OFFERS events with about a thousand agents, which go through the cluster in order. Paced
+ * events are small, so a framework might otherwise never see a particular host, or enough agents at once. Offer filters
+ * from small events end at different times, so a client that uses no offers is paused until all have ended.
  */
 import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
 import type { MasterState } from '../state.js';
@@ -12,7 +12,7 @@ import { stopSkipping } from './rotations.js';
 
 const WHOLE_EVENT = 1000;
 
-/** The sweep visits so many agents at a time. */
+/** A whole event is built from this many agents at a time. */
 const STRETCH = 250;
 
 /** A client gets no whole event for these times after SUBSCRIBE, whose event is large, and after it has used an offer. */
@@ -26,15 +26,19 @@ const FIRST_BACKOFF_MS = 8000;
 const MAX_BACKOFF_MS = 64_000;
 
 /**
- * A framework with long filters would wait as long for the agents of small events to come together. So the first event
- * after its REVIVE is whole, as far as its part of the budget has paid for that since it last asked.
+ * The minimum size of the first event after a REVIVE. A framework with long offer filters would decline small events,
+ * and then not see those agents together for long. So it gets a whole event, limited by its part of the budget since
+ * its last launch or REVIVE.
  */
 export function leastFirstEvent({ flow, nowMs }: MasterState, { refuseMs, askedMs }: OfferHistory): number {
   if ((refuseMs ?? 0) <= MAX_PAUSE_MS || nowMs === askedMs) return 0;
   return Math.min(WHOLE_EVENT, Math.floor((flow.budget.basePerClient * (nowMs - askedMs)) / 1000));
 }
 
-/** The client has declined an offer. A pause also waits for the filters of offers that were open at its start. */
+/**
+ * Records when the filter of a declined offer ends. If the client is paused, extends the pause to that time, within
+ * `MAX_PAUSE_MS`.
+ */
 export function noteFilter(state: MasterState, recipient: Recipient, untilMs: number): void {
   const { flow, nowMs } = state;
   const sweep = (recipient.sweep ??= {
@@ -52,7 +56,10 @@ export function noteFilter(state: MasterState, recipient: Recipient, untilMs: nu
   if (recipient.state === 'paused' && isLater) transition(state, recipient, 'paused', untilMs + 1);
 }
 
-/** Whether small events serve a client. A pause, or the filters of a whole event, would only delay its next tasks. */
+/**
+ * Whether small events suffice for a client, since it has recently subscribed or used an offer. A pause, or the filters
+ * of a whole event, would only delay its next tasks.
+ */
 function isServed({ history, sinceMs, usedMs, revivedMs }: Recipient, nowMs: number, afterUseMs: number): boolean {
   if (history.askedMs < sinceMs) return nowMs < sinceMs + AFTER_SUBSCRIBE_MS;
   return usedMs >= revivedMs && nowMs < usedMs + afterUseMs;
@@ -67,7 +74,8 @@ export function pauseIfSplit(state: MasterState, recipient: Recipient): void {
   const hasSeenAll = sweep.hasSeenAll || flow.budget.coversCluster;
   if (isServed(recipient, nowMs, RECENT_MS) || !hasSeenAll || sweep.refusesUntilMs > nowMs + MAX_PAUSE_MS) return;
 
-  // The pause begins only when the next small event would come. Without filters, rotations divide the agents.
+  // Pause only if the client is about to get just some of the agents: because its filters end at different times or,
+  // without filters, because it skips some agents in rotations.
   const { steering } = state.allocator;
   const nextEventMs = steering.firstFilterEndMs(client);
   const isSplitByFilters = nextEventMs < sweep.refusesUntilMs && nextEventMs <= nowMs + steering.intervalMs;
@@ -96,7 +104,7 @@ export function sweepCluster(state: MasterState, events: Events, cycle: SteeredC
   }
 }
 
-/** Returns the number of offers. */
+/** Gives a client a whole event, starting at its cursor. Returns the number of offers. */
 export function offerWhole(state: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): number {
   const { flow, nowMs } = state;
   const { steering } = state.allocator;
@@ -115,7 +123,7 @@ export function offerWhole(state: MasterState, events: Events, cycle: SteeredCyc
   }
   events.allow(recipient, allowed);
 
-  // A stretch without offers costs one token, so that the budget also limits sweeps in vain.
+  // Charge at least one token for each `STRETCH` agents visited, so that the budget also limits fruitless sweeps.
   const count = event.offered - offered;
   const costMs = (2 * 1000 * Math.max(count, visited / STRETCH)) / flow.budget.base;
   flow.sweptMs = Math.max(flow.sweptMs, nowMs - steering.intervalMs) + costMs;

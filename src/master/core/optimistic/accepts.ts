@@ -48,7 +48,7 @@ function tasksIn({ operations = [] }: MessageOf<'ACCEPT'>): ReturnType<typeof ta
   return operations.flatMap(tasksOf);
 }
 
-/** The part of an offer that the operations use. With an invalid operation, which is rejected later, that is all of it. */
+/** The offered resources that the operations use. If an operation is invalid, all count; it is rejected later. */
 function neededBy({ framework, agent, resources }: Offer, operations: readonly OperationMessage[]): Resources {
   const started = new Set<string>();
   let pool = resources;
@@ -99,7 +99,7 @@ export function retryAccepts(state: MasterState, agent: Agent, handle: CallHandl
   }
 }
 
-/** Returns whether the call has ended. */
+/** Performs or rejects a waiting ACCEPT. Returns false if the call must keep waiting. */
 function tryAccept(state: MasterState, accept: WaitingAccept<Offer>, effects: MasterEffect[]): boolean {
   const { allocator, agents, frameworks, nowMs } = state;
   const { call, offer, needed, untilMs } = accept;
@@ -113,7 +113,7 @@ function tryAccept(state: MasterState, accept: WaitingAccept<Offer>, effects: Ma
       allocator.preemption.hold(offer, agent.id, available);
       performAccept(state, newAcceptance(state, [offer], available), offer, call, effects);
 
-      // The filter is for all the rest, also for the part that others are being offered.
+      // Apply the call's offer filter to all unused resources of the offer, including those now on offer to others.
       const rest = { ...offer, resources: offer.resources.minus(needed) };
       if (!available.contains(offer.resources)) allocator.optimistic.refuse(rest, call.filters ?? {});
       return true;
@@ -131,7 +131,10 @@ function tryAccept(state: MasterState, accept: WaitingAccept<Offer>, effects: Ma
   return true;
 }
 
-/** The waiting ACCEPT that a call must not overtake, because it may be about its tasks, executors or operations. */
+/**
+ * The waiting ACCEPT that a call must not overtake, because the call may refer to that ACCEPT's tasks, executors or
+ * operations.
+ */
 export function acceptBefore({ holding }: Framework, call: SchedulerCall): WaitingAccept<Offer> | undefined {
   const { accepts, acceptOfTask } = holding;
   if (accepts.size === 0) return undefined;

@@ -6,7 +6,7 @@ import { fitsTask } from '../offers/offer-table.js';
 import type { Framework, MasterState, Offer } from '../state.js';
 import { EXCLUSIVE_MS } from './records.js';
 
-/** For a framework that keeps offers: time enough to launch the tasks that already wait. */
+/** The exclusive time for a framework that is known to keep offers: just enough to launch tasks that already wait. */
 const BRIEF_MS = 250;
 
 export function armOptimistic({ optimistic }: MasterState, atMs: number, effects: MasterEffect[]): void {
@@ -17,12 +17,15 @@ export function armOptimistic({ optimistic }: MasterState, atMs: number, effects
 }
 
 function exclusiveMs({ holding, capabilities }: Framework): number {
-  // Such a framework loses its offers when it is silent (offers/silence.ts).
+  // These offers need not become optimistic: they are rescinded if the framework does not answer (offers/silence.ts).
   if (capabilities.has(PROMPT_RESPONSES)) return Infinity;
   return holding.keptMs === null ? EXCLUSIVE_MS : BRIEF_MS;
 }
 
-/** Plans a check for an offer that was made at this time. Responses do not move it: it is planned again when it is due. */
+/**
+ * Schedules a check for the end of the exclusive time of an offer made at `madeMs`. Answers do not reschedule the
+ * check; `expiredOffers` does.
+ */
 export function watchAge(state: MasterState, framework: Framework, madeMs: number, effects: MasterEffect[]): void {
   const atMs = madeMs + exclusiveMs(framework);
   if (!state.optimistic.isOn || atMs >= framework.holding.checkMs) return;
@@ -55,14 +58,17 @@ export function expiredOffers(state: MasterState, effects: MasterEffect[]): Offe
   return expired;
 }
 
-/** Many simple frameworks never answer an offer that is too small. That does not make them keep offers. */
+/**
+ * Marks the framework as keeping offers if this offer is old. Offers too small for its tasks do not count, since many
+ * simple frameworks never answer those.
+ */
 export function noteAge({ nowMs }: MasterState, offer: Offer): void {
   if (nowMs >= offer.madeMs + EXCLUSIVE_MS && fitsTask(offer)) offer.framework.holding.keptMs = nowMs;
 }
 
 /**
- * Call it after a response to this offer. A framework that was only stalled gets the full time again. One that keeps a
- * pool of offers also uses new ones at once, so a launch proves less than a decline.
+ * Records a response. A framework that answers promptly again regains the full exclusive time. A launch counts only
+ * after `RECENT_MS`, since frameworks that keep offers also launch on new ones at once.
  */
 export function noteResponse({ nowMs }: MasterState, { framework, madeMs }: Offer, isDecline: boolean): void {
   const { holding, offers, optimisticOffers } = framework;

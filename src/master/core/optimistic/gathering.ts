@@ -13,7 +13,7 @@ import { EXCLUSIVE_MS, type Gathering } from './records.js';
 const FIRST_BACKOFF_MS = 60_000;
 const MAX_BACKOFF_MS = 480_000;
 
-/** An attempt that no launch or REVIVE has caused ends after this time, also on a cluster too full for the share. */
+/** Gathering that restarts after a backoff ends after this time, even if the client never reaches its fair share. */
 const ATTEMPT_MS = 60_000;
 
 function gatheringOf({ optimistic }: MasterState, { framework, role }: Offer): Gathering | undefined {
@@ -21,7 +21,7 @@ function gatheringOf({ optimistic }: MasterState, { framework, role }: Offer): G
   return recipient && optimistic.gatherings.get(recipient);
 }
 
-/** Whether the latest review has left out the client of an offer. */
+/** Whether the fair share of the offer's client was not computed in the latest review. */
 export function needsReview(state: MasterState, offer: Offer): boolean {
   if (!offer.framework.recipients.has(offer.role)) return false;
 
@@ -75,7 +75,8 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
   const isFresh = before === undefined || askedMs > before.stoppedMs;
   let { fromMs, stoppedMs, backoffMs } = isFresh ? { fromMs: askedMs, stoppedMs: -Infinity, backoffMs: 0 } : before;
 
-  // A late review could find that others have taken a part of the share, and would let the gathering go on.
+  // Review exactly when the client's time is up. Later, others might have taken part of its share, and it would seem to
+  // be still gathering.
   const unusedMs = Math.max(fromMs, wholeSinceMs(framework, recipient, share)) + holdLimitMs(framework);
   if (unusedMs > nowMs) optimistic.nextReviewMs = Math.min(optimistic.nextReviewMs, unusedMs);
 
@@ -85,7 +86,7 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
     fromMs = nowMs + backoffMs;
   }
 
-  // While nobody takes a share of optimistic offers, there is no need to protect another one.
+  // A client whose optimistic offers already cover what it lacks of its fair share need not gather more.
   const roomMilli = nowMs >= fromMs && optimisticMilli < lackingMilli ? lackingMilli : 0;
   const slackMilli = ownMilli - lackingMilli;
   optimistic.gatherings.set(recipient, {
@@ -126,7 +127,8 @@ function wholeSinceMs(framework: Framework, { client }: Recipient, share: FairSh
       lacking -= amount;
       sinceMs = Math.max(sinceMs, madeMs);
 
-      // A competitor may stay a task ahead for good, so the extra part need not be complete.
+      // A competitor may always stay one task ahead, so the share counts as reached even if part of `extraMilli` is
+      // missing.
       if (lacking <= 0 || lacking < Math.min(amount, share.extraMilli)) return sinceMs;
     }
   }

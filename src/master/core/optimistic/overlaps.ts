@@ -29,7 +29,7 @@ export function availableOn({ allocator, preemption }: MasterState, agent: Agent
   return available;
 }
 
-/** What would be free on an agent if all frameworks but this one declined the offers that they have not gathered. */
+/** What would be free on an agent if the other frameworks declined their exclusive offers, except gathered offers. */
 export function obtainable(state: MasterState, agent: Agent, framework: Framework | null): Resources {
   const others = [...agent.offers].filter((offer) => {
     return (offer.framework !== framework || offer.isForDemand) && !state.optimistic.gathered.has(offer);
@@ -69,7 +69,9 @@ export function beyondQuota(
   return state.allocator.optimistic.beyondQuota(role, amounts, state.quotas.keys(), returned);
 }
 
-/** The same for the optimistic offers of a framework in all roles that share the quota of this one. */
+/**
+ * By how much a framework's optimistic offers exceed quota, summed over all its roles under the same top-level role.
+ */
 function heldBeyondQuota(state: MasterState, framework: Framework, role: string, except = NO_QUANTITIES): Quantities {
   if (state.quotas.size === 0) return NO_QUANTITIES;
 
@@ -80,7 +82,9 @@ function heldBeyondQuota(state: MasterState, framework: Framework, role: string,
   return beyondQuota(state, framework, role, subtractQuantities(held, except));
 }
 
-/** The optimistic offers whose quota is taken. The caller removes each before it asks for the next. */
+/**
+ * Yields the optimistic offers that quota no longer covers. The caller must remove each offer before taking the next.
+ */
 export function* offersBeyondQuota(state: MasterState): Generator<Offer> {
   for (const framework of state.quotas.size === 0 ? [] : state.optimistic.holders) {
     for (const role of framework.roles) {
@@ -99,9 +103,9 @@ export function* offersBeyondQuota(state: MasterState): Generator<Offer> {
 }
 
 /**
- * The optimistic offers that a grant replaces, because a task fits only into all of them and the grant together. Tasks
- * of others cut an agent into such pieces, and many frameworks do not combine offers. No offer is replaced beside one
- * that a task fits: the framework may be launching on them at this moment.
+ * The framework's optimistic offers on an agent that should be rescinded and replaced by one new offer, because each is
+ * too small for a task and many frameworks do not combine offers. Empty if any of its offers there fits a task, since
+ * the framework may be launching right now.
  */
 export function fragmentsIn(state: MasterState, { framework, agent, role }: Grantee, granted: Resources): Offer[] {
   const own = [...agent.optimisticOffers].filter((offer) => offer.framework === framework);
@@ -113,11 +117,14 @@ export function fragmentsIn(state: MasterState, { framework, agent, role }: Gran
   const overlaps = granted.contains(held) && !obtainable(state, agent, framework).contains(held);
   if (!overlaps || !fits(granted) || fits(granted.minus(held))) return [];
 
-  // A quota would cut the new offer down again.
+  // Keep the old offers if quota would trim their replacement anyway.
   return heldBeyondQuota(state, framework, role, governed(held)).size === 0 ? own : [];
 }
 
-/** The part of a grant that a framework can use beside its optimistic offers. Recovers the rest. */
+/**
+ * Trims a grant so that the framework can use it together with its optimistic offers. The rest returns to the
+ * allocator.
+ */
 export function trimGrant(state: MasterState, to: Grantee, granted: Resources): Resources {
   const { allocator, nowMs } = state;
   const { framework, agent, role } = to;
@@ -138,13 +145,13 @@ export function trimGrant(state: MasterState, to: Grantee, granted: Resources): 
   const trimmed = excess.size === 0 ? disjoint : disjoint.minus(Resources.fromScalars(quantitiesToRecord(excess)));
   recover(disjoint.minus(trimmed));
 
-  // The engine would grant the same again at once.
+  // Stop offers to this client for an interval, or the engine would at once repeat the grant that exceeds its quota.
   const recipient = framework.recipients.get(role);
   if (excess.size > 0 && recipient !== undefined) {
     transition(state, recipient, 'at-quota', nowMs + allocator.steering.intervalMs);
   }
 
-  // The engine has compared the framework's filters only with the whole grant.
+  // Check the offer filters again for the trimmed resources: the engine has checked only the whole grant.
   const grant = { frameworkId: framework.id, role, agentId: agent.id, resources: granted };
   const isCut = !trimmed.isEmpty && !trimmed.equals(granted);
   if (!isCut || !allocator.optimistic.isRefused({ ...grant, resources: trimmed })) return trimmed;

@@ -19,7 +19,7 @@ export interface Holding<Offer> {
   /** The amounts in its optimistic offers, and their part that quotas govern. */
   readonly optimistic: AmountsByRole;
   readonly underQuota: AmountsByRole;
-  /** When it was last seen with an old offer that its tasks fit; null: it is not known to keep offers. */
+  /** When the framework last held a usable offer beyond the exclusive time; null if it is not known to keep offers. */
   keptMs: number | null;
   /** The least time in which it has responded to an offer; Infinity before its first response. */
   quickestMs: number;
@@ -27,7 +27,7 @@ export interface Holding<Offer> {
   hasLostLaunch: boolean;
   /** When its exclusive offers are next checked for their age; Infinity: never. */
   checkMs: number;
-  /** Its ACCEPT calls that wait, and the same by the ids of their tasks. */
+  /** The framework's waiting ACCEPT calls, and an index of them by task id. */
   readonly accepts: Set<WaitingAccept<Offer>>;
   readonly acceptOfTask: Map<TaskId, WaitingAccept<Offer>>;
 }
@@ -40,43 +40,46 @@ export interface WaitingAccept<Offer> {
   /** The part of these resources that the operations use. */
   readonly needed: Resources;
   readonly untilMs: number;
-  /** Calls that must not overtake it. */
+  /** Later calls of the framework that must be handled after this ACCEPT. */
   readonly laterCalls: SchedulerCall[];
 }
 
 /** How a client gathers offers (gathering.ts). */
 export interface Gathering {
-  /** It may gather from this time on. */
+  /** The earliest time at which the client may gather. */
   fromMs: number;
-  /** When it last had to stop, and for how long; 0 after a launch or REVIVE. */
+  /** When the client last had to stop gathering, and the backoff; the backoff is 0 after a launch or REVIVE. */
   stoppedMs: number;
   backoffMs: number;
   /** The resource in which its offers are measured, and how much more of it may stay exclusive. */
   resource: string;
   roomMilli: number;
-  /** By how much its last offer may exceed that; negative if waiting clients with smaller shares come first. */
+  /**
+   * By how much the last gathered offer may exceed `roomMilli`; negative if waiting clients with smaller shares come
+   * first.
+   */
   slackMilli: number;
   reviewedMs: number;
 }
 
-/** The parameters are the records of state.ts, which imports this file. */
+/** The state of optimistic offers. The type parameters stand for types of state.ts, to avoid an import cycle. */
 export interface OptimisticState<Agent, Framework, Offer> {
   readonly isOn: boolean;
   readonly offers: Map<OfferId, Offer>;
-  /** The frameworks of these offers. */
+  /** The frameworks that have optimistic offers. */
   readonly holders: Set<Framework>;
   /** Offers that stay exclusive although their time is over, and the state of their clients. */
   readonly gathered: Set<Offer>;
   readonly gatherings: WeakMap<Recipient, Gathering>;
-  /** An entry is outdated if its framework has another `checkMs`. */
+  /** When each framework's offers are next checked for their age. An item is stale if it differs from `checkMs`. */
   readonly checks: Heap<{ readonly atMs: number; readonly framework: Framework }>;
-  /** In the order of their arrival. No list is empty. */
+  /** The waiting ACCEPT calls of each agent, oldest first. No list is empty. */
   readonly accepts: Map<Agent, WaitingAccept<Offer>[]>;
-  /** The agents on which an ACCEPT waits for offers of other agents, which take its role's quota. */
+  /** The agents with an ACCEPT that waits for quota, which exclusive offers of other agents are using. */
   readonly awaitingQuota: Set<Agent>;
   /** The agents whose optimistic offers and waiting calls are checked at the end of the current event. */
   readonly changedAgents: Set<Agent>;
-  /** Whether the current event has removed an exclusive offer, and whether it may have taken a holder's quota. */
+  /** Whether the current input has removed an exclusive offer, and whether optimistic offers may now exceed a quota. */
   isAnyAnswered: boolean;
   mayExceedQuota: boolean;
   /** The time of the timer `optimistic`, and those of the latest and the next review of all kept offers. */

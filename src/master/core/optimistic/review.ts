@@ -12,7 +12,7 @@ import { armOptimistic, expiredOffers } from './exclusivity.js';
 import { gather, needsReview, reviewShares } from './gathering.js';
 import { offersBeyondQuota, takenOffers } from './overlaps.js';
 
-/** Shares, quotas and planned starts change without an event for the offers, so they are reviewed at this interval. */
+/** Optimistic and gathered offers are reviewed at this interval, since nothing reports changes of shares and claims. */
 const REVIEW_MS = 1000;
 
 export function optimisticTimerFired(state: MasterState, effects: MasterEffect[]): void {
@@ -64,7 +64,10 @@ function makeOptimistic(state: MasterState, offer: Offer): void {
   reoffer(state, offer.agentId);
 }
 
-/** Call it at the end of each event. `handle` performs the calls that have waited behind an ACCEPT. */
+/**
+ * Retries waiting ACCEPT calls, and rescinds optimistic offers that no longer fit. Call it after each input of the
+ * core. `handle` performs the calls that have waited behind an ACCEPT.
+ */
 export function settleOptimistic(state: MasterState, handle: CallHandler, effects: MasterEffect[]): void {
   const { optimistic } = state;
   if (optimistic.offers.size + optimistic.accepts.size + optimistic.changedAgents.size === 0) return;
