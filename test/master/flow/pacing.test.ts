@@ -211,6 +211,22 @@ test('a framework that collects offers after a REVIVE is awaited only once', () 
   assert.equal(peer.offers().length, 200);
 });
 
+test('a framework that has collected offers for a job gets as many at once for the next job', () => {
+  const world = cluster(60);
+  const peer = world.framework().send({ type: 'SUPPRESS' });
+  const runJob = (tasks: number, waitMs: number): number => {
+    peer.send({ type: 'REVIVE' });
+    world.play(waitMs);
+    const offers = peer.offers();
+    for (const offer of offers.slice(0, tasks)) peer.launch(offer, task(offer.id, offer));
+    peer.send({ type: 'SUPPRESS' });
+    decline(peer, offers.slice(tasks), 0);
+    return offers.length;
+  };
+
+  assert.deepEqual([runJob(12, 1010), runJob(12, 10), runJob(1, 10), runJob(1, 10)], [40, 24, 24, 8]);
+});
+
 test('a REVIVE without a SUPPRESS earns the budget since the previous one', () => {
   const world = cluster(100, { offerBudget: 20 });
   const { peer, events } = decliner(world, 120);

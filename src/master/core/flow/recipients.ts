@@ -84,7 +84,10 @@ export function noteRevive(state: MasterState, framework: Framework, roles: read
   const wereSuppressed = roles.map((role) => !recipients.has(role));
   updateRecipients(state, framework);
 
-  const leastEvent = leastFirstEvent(state, offerHistory);
+  // A framework that collects offers would not answer a small event, and would wait until the master stops awaiting it.
+  const collected = offerHistory.collected ?? 0;
+  const leastEvent = Math.max(leastFirstEvent(state, offerHistory), 2 * collected);
+  offerHistory.collected = collected > state.flow.first ? 0 : null;
   offerHistory.askedMs = state.nowMs;
   roles.forEach((role, at) => {
     const recipient = recipients.get(role);

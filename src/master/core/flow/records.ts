@@ -23,6 +23,8 @@ export interface OfferHistory {
    */
   smallestTask: Quantities | null;
   latestTask: Resources | null;
+  /** The number of offers that it has used since its latest REVIVE; null unless it collects offers before it answers. */
+  collected: number | null;
 }
 
 /** A paced client: it takes offers, and states no demand. The record exists until the framework suppresses the role. */
@@ -128,6 +130,7 @@ export function newOfferHistory(): OfferHistory {
     refuseMs: null,
     smallestTask: null,
     latestTask: null,
+    collected: null,
   };
 }
 

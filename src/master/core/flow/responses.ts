@@ -76,6 +76,9 @@ export function noteUsed(state: MasterState, offer: Offer, rest: Resources, filt
     const tokens = budget.tokensOf(recipient.bucket, nowMs) + Math.max(budget.leastEvent, 2);
     budget.set(recipient.bucket, nowMs, Math.min(tokens, agents.size + budget.depth));
 
+    const { history, isLate } = recipient;
+    if (isLate || history.collected !== null) history.collected = (history.collected ?? 0) + 1;
+
     recipient.usedMs = nowMs;
     recipient.wantedMs = nowMs;
     transition(state, recipient, 'used');
