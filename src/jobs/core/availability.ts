@@ -1,11 +1,11 @@
 /** Which instances an update leaves out because their machines are dead, and how many it must keep healthy. */
 import { isStranded } from './lost-agents.js';
-import { maxUnavailableOf } from './policies.js';
+import { maxSurgeOf, maxUnavailableOf } from './policies.js';
 import { type ControllerState, type Instance, isRegular, type Job, wantedCount } from './state.js';
 
 /**
  * When an update stops waiting for stranded instances. Until then their agents may return, or their replacements start.
- * An instance of a service on every agent has no replacement, and stands in for no other.
+ * An instance of a service on every agent has no replacement.
  */
 export function giveUpMsOf({ deadAfterMs }: ControllerState, { stored, lossMs }: Job): number {
   return stored.spec.everyAgent === true ? 0 : lossMs + deadAfterMs;
@@ -20,29 +20,36 @@ export function deadInstances(state: ControllerState, job: Job): ReadonlySet<Ins
 }
 
 /**
- * Dead instances do not count against `maxUnavailable`. But instances with volumes may form a quorum, as those of etcd
- * do. So they keep a living majority, unless `maxUnavailable` itself permits less.
+ * The healthy instances without which a service is down. Those with volumes may form a quorum, as those of etcd do. A
+ * daemon without ports serves only its own machine, so its last instance matters no more than its first.
  */
-export function minHealthyOf(job: Job, deadCount: number): number {
-  const { spec } = job.stored;
+function essentialCount(job: Job, deadCount: number): number {
+  const { volume, everyAgent, ports = [] } = job.stored.spec;
   const count = wantedCount(job);
-  const usual = count - maxUnavailableOf(spec);
   const majority = Math.floor(count / 2) + 1;
-  const hasQuorum = spec.volume !== undefined && count - deadCount >= majority;
+  if (volume !== undefined && count - deadCount >= majority) return majority;
 
-  return hasQuorum ? Math.max(usual - deadCount, Math.min(usual, majority)) : usual - deadCount;
+  return everyAgent === true && ports.length === 0 ? 0 : 1;
+}
+
+/** Dead instances do not count against `maxUnavailable`, unless the service would then be down. */
+export function minHealthyOf(job: Job, deadCount: number): number {
+  const usual = wantedCount(job) - maxUnavailableOf(job.stored.spec);
+  return Math.max(usual - deadCount, Math.min(usual, essentialCount(job, deadCount)));
 }
 
 /** Why an update may stop none of its old instances, however healthy the others are; null if it may. */
-export function quorumText(state: ControllerState, job: Job): string | null {
+export function blockedUpdateText(state: ControllerState, job: Job): string | null {
   const { spec, revision } = job.stored;
-  if (spec.volume === undefined) return null;
+  if (!state.updating.has(job) || maxSurgeOf(spec) > 0 || spec.gang === true) return null;
 
   const dead = deadInstances(state, job);
   const [first] = dead;
+  const living = wantedCount(job) - dead.size;
   const hasOld = [...job.instances.values()].some((one) => one.phase === 'running' && one.revision < revision);
-  if (first === undefined || !hasOld || minHealthyOf(job, dead.size) < wantedCount(job) - dead.size) return null;
+  if (first === undefined || !hasOld || minHealthyOf(job, dead.size) < living) return null;
 
+  const rest = living === 1 ? 'no healthy instance' : 'no majority';
   const hint = `to update anyway, set update.maxUnavailable to ${dead.size + 1}`;
-  return `instance ${first.index} is unreachable, and stopping another one would leave no majority; ${hint}`;
+  return `instance ${first.index} is unreachable, and stopping another one would leave ${rest}; ${hint}`;
 }

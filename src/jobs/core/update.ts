@@ -8,7 +8,7 @@ import type { StoredVersion } from '../../protocol/stored/jobs.js';
 import { allUsed, checkSoon, obstacleFor } from './after.js';
 import type { AgentFacts } from './agent-watch.js';
 import { chooseAgents } from './agents.js';
-import { deadInstances, giveUpMsOf, minHealthyOf, quorumText } from './availability.js';
+import { blockedUpdateText, deadInstances, giveUpMsOf, minHealthyOf } from './availability.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
 import { addInstance, describeEnd, removeInstance, setPhase } from './instances.js';
@@ -265,8 +265,8 @@ export function overdueText(state: ControllerState, job: Job, ignored?: Readonly
   const deadline = progressDeadlineOf(job.stored.spec);
   if (state.nowMs < job.progressMs + msOf(deadline)) return null;
 
-  const quorum = quorumText(state, job);
-  if (quorum !== null) return `no progress for ${deadline}: ${quorum}`;
+  const blocked = blockedUpdateText(state, job);
+  if (blocked !== null) return `no progress for ${deadline}: ${blocked}`;
 
   for (const instance of job.instances.values()) {
     if (ignored?.has(instance) === true) continue;

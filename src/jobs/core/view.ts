@@ -17,7 +17,7 @@ import type { StoredRun, StoredVolume } from '../../protocol/stored/jobs.js';
 import { toV1Json } from '../../protocol/v1/json.js';
 import { blockedBy, describeObstacle } from './after-instances.js';
 import { blockerOf, obstacleFor } from './after.js';
-import { quorumText } from './availability.js';
+import { blockedUpdateText } from './availability.js';
 import { changedFields } from './changed-fields.js';
 import { restartsOf } from './ended-task.js';
 import { expectedCount, healthyCount, isKnownHealthy, isStranded, lastAgentsLost } from './lost-agents.js';
@@ -118,8 +118,8 @@ export function failureIn({ counts, instances }: Job): string {
 
 /** What `mete why` cannot know: limits on the agent, what an update waits for, or why an instance is not healthy. */
 function delayIn(state: ControllerState, job: Job): string {
-  const quorum = quorumText(state, job);
-  if (quorum !== null) return quorum;
+  const blocked = blockedUpdateText(state, job);
+  if (blocked !== null) return blocked;
 
   const { updating, agents } = state;
   const { health, gpuModel } = job.stored.spec;

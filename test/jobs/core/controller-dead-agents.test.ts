@@ -278,38 +278,70 @@ test('an update takes the majority of instances with volumes only on request', (
   assert.deepEqual(commands(on), ['y', 'y']);
 });
 
-for (const [count, dead] of [
-  [2, ['a1']],
-  [3, ['a1', 'a2']],
-  [5, ['a1']],
-] as const) {
-  test(`${dead.length} dead of ${count} instances with volumes block no update`, () => {
-    const spec = { ...VOLUME, count, maxPerAgent: 1 };
-    const living = count - dead.length;
-    const on = running(count, spec);
-    cutPower(on, ...dead);
-    on.advance(UNREACHABLE_MS);
+test('one dead of five instances with volumes blocks no update', () => {
+  const spec = { ...VOLUME, count: 5, maxPerAgent: 1 };
+  const on = running(5, spec);
+  cutPower(on, 'a1');
+  on.advance(UNREACHABLE_MS);
 
+  on.apply({ ...WEB, ...spec, command: 'y' });
+  for (let second = 0; second < 900; second++) {
+    on.advance(1000);
+    assert.ok(on.job().healthy >= 3);
+  }
+  assert.deepEqual(commands(on), ['y', 'y', 'y', 'y']);
+});
+
+const IN_PLACE: Partial<JobSpec>[] = [
+  { everyAgent: true, ports: ['http'] },
+  { ...ONE_EACH, update: { maxSurge: 0 } },
+  { ...ONE_EACH, ...VOLUME },
+];
+
+for (const spec of IN_PLACE) {
+  test(`an update of ${JSON.stringify(spec)} stops the last healthy instance only on request`, () => {
+    const on = running(3, spec);
+    cutPower(on, 'a1', 'a2');
+    on.advance(UNREACHABLE_MS);
     on.apply({ ...WEB, ...spec, command: 'y' });
-    for (let second = 0; second < 900; second++) {
-      on.advance(1000);
-      assert.ok(on.job().healthy >= living - 1);
-    }
-    assert.deepEqual(commands(on), Array(living).fill('y'));
+    on.advance(200_000);
+    assert.match(on.job().message, /no healthy instance; to update anyway, set update.maxUnavailable to 3/);
+
+    on.failOver();
+    on.advance(900_000);
+    assert.deepEqual([on.launched.length, on.job().healthy], [3, 1]);
+
+    on.apply({ ...WEB, ...spec, command: 'y', update: { maxSurge: 0, maxUnavailable: 3 } });
+    on.advance(30_000);
+    assert.deepEqual(commands(on), ['y']);
   });
 }
 
+test('two survivors of five are updated one by one', () => {
+  const spec = { everyAgent: true, ports: ['http'] };
+  const on = running(5, spec);
+  cutPower(on, 'a1', 'a2', 'a3');
+  on.advance(UNREACHABLE_MS);
+
+  on.apply({ ...WEB, ...spec, command: 'y' });
+  for (let second = 0; second < 60; second++) {
+    on.advance(1000);
+    assert.ok(on.job().healthy >= 1);
+  }
+  assert.deepEqual(commands(on), ['y', 'y']);
+});
+
 test('an update keeps to maxUnavailable while a machine may only be rebooting', () => {
-  const spec = { count: 2, maxPerAgent: 1, update: { maxSurge: 0 } };
-  const on = running(2, spec);
+  const spec = { ...ONE_EACH, update: { maxSurge: 0 } };
+  const on = running(3, spec);
   cutPower(on, 'a2');
   on.advance(UNREACHABLE_MS);
   on.apply({ ...WEB, ...spec, command: 'y' });
   on.advance(120_000);
-  assert.deepEqual(commands(on), ['x']);
+  assert.deepEqual(commands(on), ['x', 'x']);
 
-  on.advance(40_000);
-  assert.deepEqual(commands(on), ['y']);
+  on.advance(60_000);
+  assert.deepEqual(commands(on), ['y', 'y']);
 });
 
 const UPDATED: Partial<JobSpec>[] = [
@@ -322,7 +354,8 @@ const UPDATED: Partial<JobSpec>[] = [
 
 for (const spec of UPDATED) {
   test(`silent machines block no update of ${JSON.stringify(spec)}, and follow if they return`, () => {
-    const hosts = fc.subarray(['a1', 'a2', 'a3'], { minLength: 1, maxLength: 2 });
+    // In place, an update needs two survivors.
+    const hosts = fc.subarray(['a1', 'a2', 'a3'], { minLength: 1, maxLength: spec.update?.maxSurge === 0 ? 1 : 2 });
     const failover = fc.constantFrom('none', 'at the loss', 'in the update');
     const delayMs = fc.constantFrom(1000, 80_000, 100_000, 400_000);
 
