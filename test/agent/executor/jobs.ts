@@ -20,6 +20,13 @@ const kinds = {
   count: () => (globalThis.runs = (globalThis.runs ?? 0) + 1),
   exit: () => process.exit(3),
   loop: () => { for (;;); },
+  // Never returns from a measurement of its memory. Its progress is then the kernel's id of its thread.
+  measured: async (piece, context) => {
+    const id = Number((await import('node:fs')).readlinkSync('/proc/thread-self').split('/').pop());
+    process.memoryUsage = () => { for (context.progress(id);;); };
+    globalThis.kept = Buffer.alloc(100 << 20, 1);
+    for (;;);
+  },
   wait: () => new Promise((resolve) => setTimeout(resolve, 1e9)),
   cooperate: (piece, context) => { while (!context.cancelled); return 'stopped'; },
   progress: (piece, context) => { for (let i = 0; ; i++) { context.progress(i); if (context.cancelled) return i; } },

@@ -27,6 +27,7 @@ import {
 
 /** V8's default for such a large heap would waste tens of MB per thread. */
 const YOUNG_MB = 24;
+const TERMINATE_AGAIN_MS = 250;
 
 /** How a request ended: with an outcome, or with the death of the thread. */
 export type SlotEnd =
@@ -109,7 +110,21 @@ export class Slot {
   destroy(): Promise<void> {
     this.dead = true;
     this.reads.stopAll();
-    return (this.destroyed ??= endThread(this.threadId, this.cells.kernelId[0]!, () => this.pool.destroy()));
+    return (this.destroyed ??= endThread(this.threadId, this.cells.kernelId[0]!, () => this.terminate()));
+  }
+
+  /**
+   * A termination that arrives while the inspector evaluates code in the thread (heap-probe.ts) ends only that code, and
+   * the interrupted task goes on. So it is repeated until the thread has exited.
+   */
+  private async terminate(): Promise<void> {
+    // Each attempt adds a listener, and native code may block a thread for long.
+    const threads = this.pool.threads.map((thread) => thread.setMaxListeners(0));
+    const timer = setInterval(() => {
+      for (const thread of threads) void thread.terminate();
+    }, TERMINATE_AGAIN_MS);
+
+    await this.pool.destroy().finally(() => clearInterval(timer));
   }
 
   /** Piscina may replace the thread, which then brings a new port. Other messages on `parentPort` are those of tasks. */

@@ -11,6 +11,7 @@ import { WHOLE_FILE } from '../../../../src/modules/byte-work.js';
 import type { TaskInput } from '../../../../src/modules/module-task.js';
 import { unpack } from '../../../../src/protocol/codec/pack.js';
 import type { TaskReport } from '../../../../src/agent/executor/updates.js';
+import { until, waitFor } from '../../../wait.js';
 import { CODE, jobTask, partOf, sha256, startFramework } from '../jobs.js';
 import { startTestPool, testMemoryLimit } from './test-pool.js';
 
@@ -166,6 +167,19 @@ test('a running module is cancelled, then killed; a queued one is killed at once
   early.handle.kill(0);
   assert.equal((await early.ended).state, 'TASK_KILLED');
 });
+
+test(
+  'a thread that is killed while its memory is measured ends',
+  { skip: !existsSync('/proc/thread-self') && 'no /proc' },
+  async () => {
+    const { taskId, handle, ended } = start({ kind: 'measured' }, { memoryMb: 16 });
+    const [, kernelId] = await waitFor('the measurement', () => progress.find(([id]) => id === taskId));
+
+    handle.kill(0);
+    assert.equal((await ended).state, 'TASK_KILLED');
+    await until(() => !existsSync(`/proc/self/task/${kernelId}`));
+  },
+);
 
 test('an error after the end of its task kills the thread and the next task on it', async () => {
   const first = start({ kind: 'afterwards' }, { cpus: 0.1 });
