@@ -41,6 +41,8 @@ const FILES = {
     parentPort.postMessage([dep, list]);`,
   'lib/asks.mjs': `import { parentPort, workerData } from 'node:worker_threads';
     parentPort.postMessage((await import(workerData)).default);`,
+  'lib/forget.js': 'module.exports = (path) => delete require.cache[path];',
+  'lib/prints.mjs': "import modern from 'modern'; console.log(modern);",
   'lib/child.js': "process.send(require('dep'), () => process.disconnect());",
   'sent/uses.mjs': "export { default } from 'modern';",
   'sent/asks.cjs': 'process.send(require(process.argv[2]), () => process.disconnect());',
@@ -97,17 +99,21 @@ const WORKERS: Record<string, [code: string, argument?: string, files?: string[]
     `'use strict'; module.exports = () => {
       require('./list').push(1);
       const before = require('./list');
-      delete require.cache[require.resolve('./list')];
+      require('./lib/forget')(require.resolve('./list'));
       return [before, require('./list')];
     };`,
   ],
   'tool/writes.cjs': [
-    `const fs = require('fs');
-    module.exports = () => (fs.writeFileSync(__dirname + '/new', 'x'), [fs.readFileSync('new', 'utf8'), fs.rmSync('new')]);`,
-    '',
+    `const fs = require('fs'), read = (path) => fs.readFileSync(path, 'utf8');
+    module.exports = (path) => {
+      fs.writeFileSync(__dirname + '/new', read(__dirname + '/' + path));
+      return [String(require('child_process').execSync('cat new; rm new')), __dirname === process.cwd()];
+    };`,
+    '../assets/views/a.html',
     ['rows.csv', '../assets'],
     'tool',
   ],
+  'tool/thread.mjs': [thread("'../lib/asks.mjs'"), 'modern', ['rows.csv'], 'tool'],
   'tool/lists.cjs': [
     `const fs = require('fs');
     module.exports = () => [
@@ -128,18 +134,19 @@ const WORKERS: Record<string, [code: string, argument?: string, files?: string[]
     './sent/registers.mjs',
     ['sent', 'registry.mjs'],
   ],
-  'programs-on-demand.cjs': [
-    `const { execSync, fork } = require('child_process'), { Worker } = require('worker_threads');
-    const code = (name) => \`require('worker_threads').parentPort.postMessage(require('\${name}'))\`;
-    module.exports = async (names) => {
-      const [a, b, c, d] = names.split(' ');
-      return [
-        String(execSync(\`node -p "require('\${a}')"; node -e "import('\${b}').then((m) => console.log(m.default))"\`)),
-        await ${answer('new Worker(code(c), { eval: true })')},
-        await ${answer("fork('sent/asks.cjs', [d], { env: {} })")},
-      ];
-    };`,
-    'dep modern inner state',
+  'children-on-demand.cjs': [
+    `const { fork } = require('child_process'), { Worker } = require('worker_threads');
+    module.exports = async (code) => [
+      await ${answer('new Worker(code, { eval: true })')},
+      await ${answer("fork('sent/asks.cjs', ['state'], { env: {} })")},
+      /preload/.test(process.env.NODE_OPTIONS),
+    ];`,
+    "require('worker_threads').parentPort.postMessage(require('inner'))",
+    ['sent'],
+  ],
+  'program.cjs': [
+    "module.exports = () => String(require('child_process').execFileSync('node', [__dirname + '/lib/prints.mjs']));",
+    '',
     ['sent'],
   ],
   'require-on-demand.mjs': [
@@ -219,20 +226,40 @@ test('a warning names a bundled ES module that a sent file loads again', async (
   assert.match(ended.stderr, /counter\.mjs has two instances .* variable count/);
 });
 
-test('on a shared disk, a module beside a sent path has its copy, and the originals of the rest', async () => {
+test('a module finds an absolute path of the option files at its own place', async () => {
+  project.write({ 'absolute.mjs': `${READ} export default (path) => read(new URL(path, import.meta.url));` });
+
+  const files = ['data', join(project.directory, 'assets/views')];
+  assert.equal((await compare('absolute.mjs', ['', 'assets/views/a.html', files])).there, 'page');
+});
+
+test('on a shared disk, a module beside a sent path writes to its own folder, and a warning names the copy', async () => {
   project.write({
     '../tool/sent.txt': 'before',
     '../tool/unsent.txt': 'unsent',
-    '../tool/out/a.txt': '',
-    '../tool/work.cjs': `const fs = require('fs'), read = (name) => fs.readFileSync(__dirname + name, 'utf8');
-      module.exports = () => fs.writeFileSync(__dirname + '/out/b.txt', read('/sent.txt') + ' ' + read('/unsent.txt'));`,
+    '../tool/work.cjs': `const fs = require('fs'), read = (path) => fs.readFileSync(path, 'utf8');
+      module.exports = () => fs.writeFileSync(__dirname + '/new.txt', read('sent.txt') + ' ' + read(__dirname + '/unsent.txt'));`,
     'shared.mjs': `import { connect } from 'mete'; import fs from 'node:fs'; import work from '../tool/work.cjs';
       const cluster = await connect(), call = cluster.run(work, 0, { files: ['data', '../tool/sent.txt'] });
       fs.writeFileSync('../tool/sent.txt', 'after');
       await call.finally(() => cluster.close());
-      console.log(JSON.stringify(fs.readFileSync('../tool/out/b.txt', 'utf8')));`,
+      console.log(JSON.stringify(fs.readFileSync('../tool/new.txt', 'utf8')));`,
   });
-  assert.equal(resultOf(await project.node('shared.mjs')), 'before unsent');
+
+  const ended = await project.node('shared.mjs');
+  assert.equal(resultOf(ended), 'before unsent');
+  assert.match(ended.stderr, /MeteWarning: .*tool\/sent\.txt, not to its sent copy; the copy is "sent\.txt"/);
+});
+
+test('a program without the hooks finds the dependencies of a project that computes names', async () => {
+  project.write({
+    'starter/package.json': '{ "dependencies": { "host": "1", "dep": "1" } }',
+    'starter/work.cjs': `require('host');
+      module.exports = (command) => String(require('child_process').execSync(command));`,
+  });
+
+  const command = `NODE_OPTIONS= node -p "require('dep')"`;
+  assert.deepEqual(await compare('starter/work.cjs', ['', command]), { here: 'dep\n', there: 'dep\n' });
 });
 
 test('a package that searches node_modules by itself finds the dependencies of its project', async () => {

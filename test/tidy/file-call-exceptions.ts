@@ -12,6 +12,7 @@ export const OF_MASTER = {
   ],
   'only at the start, to load and bundle a custom sorter': [
     'containers/sandbox/log-folder',
+    'containers/sandbox/working-folder',
     'daemon/settings/sorter-module',
     'framework/modules/shell/bundle',
     'framework/modules/shell/bundle-packages',

@@ -10,6 +10,7 @@ import { connect } from '../../platform/transport/ws-connect.js';
 import { openAgentLink, type AgentLink } from './agent-link.js';
 import { startCommandTask } from './command-task.js';
 import { readEnvironment, TOKEN_VARIABLE, type Variables, variablesForTasks } from './environment.js';
+import { enterWorkingFolder, WORKING_FOLDER_VARIABLE } from '../../containers/sandbox/working-folder.js';
 import { isClosed, OWN_DIRECTORY } from '../../platform/system/closed-directory.js';
 import { createModuleCodeCache } from './modules/module-code.js';
 import type { ModulePool } from './modules/module-pool.js';
@@ -128,6 +129,10 @@ export async function runExecutor(
   // Users other than the agent's may not have access to all parents of the sandbox, but the executor is started in it.
   const isOutOfReach = isClosed(directory);
   const place = isOutOfReach ? '.' : directory;
+
+  const workingFolder = variables[WORKING_FOLDER_VARIABLE];
+  if (workingFolder !== undefined && !isOutOfReach) enterWorkingFolder(directory, workingFolder);
+
   const sessions = openSessionRecords(place, (error) => log(error.message));
   // The shared directory is beside the sandboxes.
   const cacheDirectory = isOutOfReach ? join(OWN_DIRECTORY, 'cache') : environment.cacheDirectory;

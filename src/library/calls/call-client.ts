@@ -2,8 +2,8 @@
 import { cached } from '../../base/cached.js';
 import type { LogFunction } from '../../base/core.js';
 import { AsyncResource } from 'node:async_hooks';
+import { resolve } from 'node:path';
 import { Interface } from 'node:readline';
-import { pathToFileURL } from 'node:url';
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Masters } from '../../framework/driver/shell/master-source.js';
 import { noMasterError } from '../../framework/task/shell/execute-errors.js';
@@ -16,7 +16,7 @@ import type { CallOptions, Cluster, ConnectOptions, MapOptions, RemoteCall } fro
 import { interruptible, mapCalls } from './map-calls.js';
 import { onAbort } from '../on-abort.js';
 import { nameOfFunction, type RemoteFunction } from './functions/remote-function.js';
-import { CALLER_VARIABLE } from '../../framework/modules/worker/sent-places.js';
+import { placeVariables, type Sources } from '../../framework/modules/worker/sent-places.js';
 import { RoleClient, type RoleHost } from './leases/role-client.js';
 import { closed, warnOnce } from './leases/role-framework.js';
 import { checkPaths, COMMON_OPTIONS, copyOfOptions, durationMsOf, TASK_OPTIONS, templateOf } from './task-options.js';
@@ -63,8 +63,8 @@ function withPackages(shape: Shape, { uris }: CallCode): Shape {
   return variants.get(uris)!;
 }
 
-function withFiles({ key, template }: Shape, { uris }: SharedFiles, directory: string): Shape {
-  const env = { ...template.env, [CALLER_VARIABLE]: pathToFileURL(`${directory}/`).href };
+function withFiles({ shape: { key, template }, code }: CallSpec, { uris }: SharedFiles, sources: Sources): Shape {
+  const env = { ...template.env, ...placeVariables(sources, code.packages) };
   return withUris({ key, template: { ...template, env } }, uris);
 }
 
@@ -242,12 +242,12 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
   ): Promise<Prepared> {
     this.checkOpen();
     checkPaths(paths);
-    const directory = originOf(paths);
+    const sources = { directory: originOf(paths), paths: paths.map((path) => resolve(path)) };
     const sharing = paths.length === 0 ? undefined : this.host.share?.(paths);
 
     try {
       const [[client, spec], files] = await Promise.all([this.prepareCode(call, options), sharing]);
-      return [client, files === undefined ? spec : { ...spec, shape: withFiles(spec.shape, files, directory) }, files];
+      return [client, files === undefined ? spec : { ...spec, shape: withFiles(spec, files, sources) }, files];
     } catch (error) {
       sharing?.then((files) => files.release()).catch(() => undefined);
       throw error;

@@ -7,7 +7,6 @@ import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { dirname, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { defined } from '../../../base/defined.js';
 import { findPackageFolder } from '../../../base/package-folder.js';
 import type { TreeEntry } from '../../task/shell/tree-entry.js';
 import { NO_PACKAGES, OWN_FOLDER, platformName, portablePath, type SentPackages } from '../worker/sent-code.js';
@@ -15,7 +14,6 @@ import { NamedFiles } from './named-files.js';
 import { dependenciesOf, type Package, packageOf } from './package-folders.js';
 import { NESTED, PackageLayout, type Shipment, TOP } from './package-layout.js';
 import { RunTimeNames } from './run-time-names.js';
-import { WrittenFolder } from './written-folder.js';
 
 export interface Placed {
   readonly packages: SentPackages;
@@ -50,11 +48,14 @@ export class BundlePackages {
   readonly adopted = new Set<string>();
   readonly runTimeNames: RunTimeNames;
   readonly namedFiles = new NamedFiles((path, text) => this.runTimeNames.note(path, text));
-  readonly writtenFolder = new WrittenFolder();
+  /** The paths for `SentPackages.placedModules`. */
+  readonly placedModules = new Set<string>();
   /** False once a build has failed: a computed path may match a file that was never meant to be loaded. */
   bundlesMatches = true;
   /** Whether the user's code has an `import()` that the bundler cannot follow. */
   importsFiles = false;
+  /** Whether the user's code deletes from `require.cache`. */
+  clearsCache = false;
   private adoptedFiles: readonly TreeEntry[] = [];
   /** By folder of `node_modules`. */
   private readonly imports = new Map<string, Package>();
@@ -144,11 +145,9 @@ export class BundlePackages {
     for (const one of later) if (!places.has(TOP + one.name)) places.set(TOP + one.name, one);
 
     const ownFiles = [...this.adoptedFiles, ...[...this.namedFiles.paths].sort().map(ownEntryOf)];
-    const written = defined({
-      writtenFolder: this.runTimeNames.mayRunSentCode ? undefined : this.writtenFolder.path(),
-    });
+    const placedModules = [...this.placedModules].sort().map((path) => portablePath(pathToFileURL(path).href));
     if (places.size + ownFiles.length === 0) {
-      return { packages: { ...NO_PACKAGES, ...written }, files: [], folders: new Map() };
+      return { packages: { ...NO_PACKAGES, placedModules }, files: [], folders: new Map() };
     }
 
     const layout = new PackageLayout(places, this);
@@ -164,7 +163,7 @@ export class BundlePackages {
       ownFiles: ownFiles.map(({ name, path }) => [name.slice(OWN_FOLDER.length), statSync(dirname(path)).ino]),
       key: files.length + later.length === 0 ? '' : createHash('sha256').update(facts).digest('hex'),
       platform: platformName(),
-      ...written,
+      placedModules,
     };
     const onDemand: OnDemand = {
       names: later.map(({ name }) => name).filter((name) => !sent.has(TOP + name)),

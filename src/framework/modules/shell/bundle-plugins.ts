@@ -9,10 +9,10 @@ import { findPackageFolder } from '../../../base/package-folder.js';
 import { decodeText } from '../../../base/text-decoder.js';
 import { packageNameOf } from '../worker/sent-code.js';
 import type { BundlePackages } from './bundle-packages.js';
-import { isStrict, needsSloppyMode } from './code-loads.js';
+import { isStrict, loadsIn, needsSloppyMode } from './code-loads.js';
 import type { DecoratorMetadata } from './decorator-metadata.js';
 import { latePackages, resolvesLate } from './late-imports.js';
-import { importsFiles, ownCode, withSharedNamespace } from './own-code.js';
+import { clearsCache, importsFiles, ownCode, withSharedNamespace } from './own-code.js';
 import { folderOf, isCommonJs, isNative, needsItsFolder, packageOf } from './package-folders.js';
 import { SENT_PLACE, serveSentPlaces, withSentPlace } from './place-in-package.js';
 
@@ -70,10 +70,11 @@ export async function preparedCode(packages: BundlePackages, path: string, text:
   if (!isOwn(packages, path, text)) return withPlace(packages, path, text);
 
   const usesPlace = USES_PLACE.test(text);
-  packages.writtenFolder.note(path, text, usesPlace);
+  if (usesPlace || (await loadsIn(path, text, 'late')).length > 0) packages.placedModules.add(path);
   if (usesPlace) await packages.namedFiles.note(path, text);
 
-  const code = await ownCode(path, text, packages.bundlesMatches);
+  packages.clearsCache ||= clearsCache(text);
+  const code = await ownCode(path, text, packages);
   packages.importsFiles ||= importsFiles(code);
   return withPlace(packages, path, code);
 }

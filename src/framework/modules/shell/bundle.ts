@@ -217,12 +217,12 @@ async function buildWithoutPackages(name: string, stdin: StdinOptions, bundling:
 
   for (;;) {
     const before = travelling.size;
-    const { importsFiles } = packages;
+    const { importsFiles, clearsCache } = packages;
     try {
       const built = await build(stdin, bundling, metadata);
       await metadata.check(packages.external);
       packages.sendNamedAtRunTime();
-      if (packages.importsFiles !== importsFiles) continue;
+      if (packages.importsFiles !== importsFiles || packages.clearsCache !== clearsCache) continue;
 
       const hasSome = (): boolean => built.sources.some((path) => travelling.has(packages.ownerOf(path)?.folder ?? ''));
       if (travelling.size === before || !hasSome()) return built;

@@ -24,7 +24,7 @@ const REPLACEMENTS: Readonly<Record<Callee, string>> = {
 
 /**
  * Ends with a function that takes the bundle's `require`, the bundled modules by request, and whether the file
- * deletes from `require.cache`. Node then decides which instance it gets: the bundled one, until that is deleted.
+ * may delete from `require.cache`. Node then decides which instance it gets: the bundled one, until that is deleted.
  */
 const REQUIRE = `var __mete_require = /* @__PURE__ */ ((outer, bundled, usesCache) => {
   const from = (request) => (/^[.#]/.test(request) ? meteCreateRequire(__metePlace.url) : outer);
@@ -93,14 +93,26 @@ export async function withSharedNamespace(path: string, code: string): Promise<s
   return `import * as __meteSelf from ${JSON.stringify(path)};${code}\n;${share}`;
 }
 
-/** The result may need `placeStatement`. `takesMatches`: bundles the files that a computed path may mean. */
-export async function ownCode(path: string, given: string, takesMatches: boolean): Promise<string> {
+export function clearsCache(text: string): boolean {
+  return /\bdelete\s+require\.cache\b/.test(text);
+}
+
+interface OwnCodeOptions {
+  /** Bundles the files that a computed path may mean. */
+  readonly bundlesMatches: boolean;
+  /** Whether any of the user's files deletes from `require.cache`. Others may resolve the key for it. */
+  readonly clearsCache: boolean;
+}
+
+/** The result may need `placeStatement`. */
+export async function ownCode(path: string, given: string, project: OwnCodeOptions): Promise<string> {
+  const takesMatches = project.bundlesMatches;
   const source = given.replace(/^\uFEFF?#!/, '//');
   const isScript = /\.c?js$/.test(path) && orElse(() => Boolean(compileFunction(source)) && isCommonJs(path), false);
   const isSloppy = isScript && !isStrict(source);
   const text = isSloppy ? source.replace(/(?<![\w$.])module\.(?=require\(['"])/g, '') : source;
 
-  const usesCache = isScript && /\bdelete\s+require\.cache\b/.test(text);
+  const usesCache = isScript && project.clearsCache && /\brequire\.(?:cache|resolve)\b/.test(text);
   const loads = await loadsIn(path, text, isSloppy || usesCache ? 'all' : 'late');
   const imports = loads.filter(({ callee }) => callee === 'import');
   const has = (start: Callee): boolean => loads.some(({ callee }) => callee.startsWith(start));

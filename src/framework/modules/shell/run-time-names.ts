@@ -25,13 +25,15 @@ const WITHIN = new RegExp(String.raw`\s*['"\x60]${NAME}\/`, 'y');
 /** A string that begins as the name of a package, outside of an import that the bundler follows. */
 const MENTION = new RegExp(String.raw`['"\x60](?<!(?:from|import|require)[ (]?.)${NAME}['"\x60/]`, 'g');
 
-/** Code that a thread or process runs may come with the option `files`, and import any dependency. */
-const STARTS_CODE = /\bnew (?:\w+\.)?Worker\(|\bfork\)?\(|\bprocess\.execPath\b|['"`]node[ '"`]/;
+/** Code that a thread or fork runs may come with the option `files`, and import any dependency. */
+const STARTS_CODE = /\bnew (?:\w+\.)?Worker\(|\bfork\)?\(/;
 /** A load by a computed path, which may lead to such code, too. */
 const COMPUTED_PATH = new RegExp(String.raw`${LOAD}\s*(?:\x60\.[^\x60]*\$\{|(['"])\.[^'"]*\1\s*\+)`);
 
 /** Code that builds a path into `node_modules` looks for packages by itself, so no hook can fetch them. */
 const SEARCHES = /[[,+]\s*['"`][./]*node_modules['"`/]/;
+/** Programs other than forks have no hooks. */
+const STARTS_PROGRAMS = /['"`](?:node:)?child_process['"`]/;
 
 /** Packages with all that they depend on. */
 function withDependencies(packages: readonly Package[]): Package[] {
@@ -67,7 +69,7 @@ export class RunTimeNames {
   private readonly computing = new Set<'project' | 'package'>();
   /** Whether the project runs code that the bundler cannot see. */
   private runsUnseenCode = false;
-  private searchesPackages = false;
+  private mayBypassHooks = false;
   /** Whether an `import` may name a package at run time, not only a `require`. */
   hasImports = false;
 
@@ -87,7 +89,7 @@ export class RunTimeNames {
       if (name === undefined) this.computing.add(owner === null ? 'project' : 'package');
       else this.certain.set(folderOf(name, dirname(path)), name);
     }
-    this.searchesPackages ||= SEARCHES.test(text);
+    this.mayBypassHooks ||= SEARCHES.test(text) || STARTS_PROGRAMS.test(text);
     if (owner !== null) return;
 
     const startsCode = STARTS_CODE.test(text);
@@ -102,11 +104,6 @@ export class RunTimeNames {
     const mentions = this.mentions.get(project) ?? new Set();
     for (const [, name] of text.matchAll(MENTION)) mentions.add(name!);
     this.mentions.set(project, mentions);
-  }
-
-  /** Whether the project may run scripts that come with the option `files`. */
-  get mayRunSentCode(): boolean {
-    return this.runsUnseenCode || this.computing.has('project');
   }
 
   /** Those that travel at once. */
@@ -139,7 +136,7 @@ export class RunTimeNames {
 
   /** A plugin is a dependency that nothing imports. One that the project imports and also names must not exist twice. */
   private isLikely(folder: string): boolean {
-    const mustGuess = !this.servesOnDemand || this.searchesPackages;
+    const mustGuess = !this.servesOnDemand || this.mayBypassHooks;
     const isCandidate = this.reached.has(folder) ? this.computing.has('project') : mustGuess;
     return isCandidate && packageOf(`${folder}/`) !== null && orElse(() => isSmall(folder), false);
   }

@@ -1,9 +1,8 @@
 /** Builds the trees of links in which sent-places.ts puts modules. */
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { nameOf, pathOf } from '../../../base/file-names.js';
-import { orElse } from '../../../base/or-else.js';
 import { PACKAGES_FOLDER } from './sent-code.js';
 
 function linkFile(from: string, to: string): void {
@@ -20,6 +19,8 @@ function linkFile(from: string, to: string): void {
 
 /** Adds what `to` lacks. The threads of an executor may do so at once, while calls remove files. */
 export function linkTree(from: string, to: string): void {
+  if (resolve(from) === resolve(to)) return;
+
   try {
     const found = fs.lstatSync(pathOf(from));
     fs.mkdirSync(pathOf(found.isDirectory() ? to : dirname(to)), { recursive: true });
@@ -31,26 +32,5 @@ export function linkTree(from: string, to: string): void {
     }
   } catch (error) {
     if (!['EEXIST', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
-  }
-}
-
-/**
- * Gives each folder of a tree, down to `path`, symbolic links to the entries that only its original has.
- * `listed`: the folders that have them already.
- */
-export function linkOriginals(tree: string, path: string, listed: Set<string>): void {
-  let folder = '';
-  for (const next of path.split('/').slice(1)) {
-    // Behind a link are the user's own folders.
-    if (!fs.lstatSync(tree + folder).isDirectory()) return;
-
-    // A folder may allow access, but no listing.
-    const names = listed.has(folder) ? [] : orElse(() => fs.readdirSync(`${folder}/`, 'buffer').map(nameOf), []);
-    for (const original of [next, ...names].map((name) => `${folder}/${name}`)) {
-      orElse(() => fs.symlinkSync(pathOf(original), pathOf(tree + original)), undefined);
-    }
-
-    listed.add(folder);
-    folder += `/${next}`;
   }
 }

@@ -8,7 +8,6 @@ import Module, { createRequire } from 'node:module';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { orElse } from '../../../base/or-else.js';
-import { isClosed, OWN_DIRECTORY } from '../../../platform/system/closed-directory.js';
 import {
   HOOKS_FILE,
   type InstalledPackage,
@@ -19,7 +18,7 @@ import {
   type SentCode,
   type SentPackages,
 } from './sent-code.js';
-import { useSentPlaces } from './sent-places.js';
+import { currentSandbox, useSentPlaces } from './sent-places.js';
 
 /** The agent's own installation of a package: where the client has it, else in NODE_PATH or beside the agent's mete. */
 function installationOf({ name, folder }: InstalledPackage): string | undefined {
@@ -102,31 +101,27 @@ function placePackages(sandbox: string, packages: SentPackages): string {
   return folder;
 }
 
-/** Installs package-hooks.ts in this thread, and in the Node programs that it starts. */
+/** Installs package-hooks.ts in this thread, and in its threads and forks. */
 function usePackageSource(sandbox: string, source: PackageSource): void {
   const preload = join(sandbox, PACKAGES_FOLDER, 'preload.cjs');
   const install = `require('./${HOOKS_FILE}').default.install(${JSON.stringify(source)}, __filename)`;
 
-  // Other threads may be reading the file. A program may bring a Node that is too old for the hooks.
+  // Other threads may be reading the file. A fork may bring a Node that is too old for the hooks.
   const partial = `${preload}.${randomUUID()}`;
   writeFileSync(partial, `if (parseInt(process.versions.node) >= 18) ${install};\n`);
   renameSync(partial, preload);
   createRequire(preload)(preload);
-
-  // In a closed sandbox, a program could not resolve the file, and would not start.
-  const flag = `--require ${JSON.stringify(preload)}`;
-  const options = process.env['NODE_OPTIONS'] ?? '';
-  if (sandbox !== OWN_DIRECTORY && !options.includes(flag)) process.env['NODE_OPTIONS'] = `${flag} ${options}`.trim();
 }
 
 /** Resolves to the default export of the bundle. */
 export async function loadCode(
   { sha256, bytes, packages }: SentCode,
   source: PackageSource | undefined,
+  warn?: (text: string) => void,
 ): Promise<unknown> {
-  const sandbox = isClosed(process.cwd()) ? OWN_DIRECTORY : process.cwd();
+  const sandbox = currentSandbox();
   const folder = placePackages(sandbox, packages);
-  useSentPlaces(sandbox, join(sandbox, PACKAGES_FOLDER, OWN_FOLDER), packages);
+  useSentPlaces(sandbox, join(sandbox, PACKAGES_FOLDER, OWN_FOLDER), packages, warn);
   if (source !== undefined) usePackageSource(sandbox, source);
 
   const file = join(folder, `${sha256}.mjs`);

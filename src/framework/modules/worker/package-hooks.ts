@@ -94,7 +94,7 @@ function importHook(source: Source): ResolveHook {
   };
 }
 
-/** Threads and forks get flags, since they may have an environment of their own. */
+/** Threads and forks get flags. NODE_OPTIONS would also reach programs that may not read the file, and end them. */
 function passOn(preload: string): void {
   // A fork may have another working directory.
   const flags = [`--require=${preload.replace(/^\/proc\/self\//, `/proc/${process.pid}/`)}`];

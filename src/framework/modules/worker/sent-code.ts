@@ -18,15 +18,22 @@ export interface SentPackages {
   readonly installed: readonly InstalledPackage[];
   /** The user's own code that travels as files: its `portablePath`, and the inode of its folder on the client. */
   readonly ownFiles: readonly (readonly [path: string, folderInode: number])[];
-  /** If the user's code creates files: the `portablePath` of a folder which it does not leave by a relative path. */
-  readonly writtenFolder?: string;
+  /** The `portablePath` of each bundled module of the user that reads its own path, or computes a request. */
+  readonly placedModules: readonly string[];
   /** Names the files that travel; '' if there are none. */
   readonly key: string;
   /** `platformName()` of the client. */
   readonly platform: string;
 }
 
-export const NO_PACKAGES: SentPackages = { imports: [], installed: [], ownFiles: [], key: '', platform: '' };
+export const NO_PACKAGES: SentPackages = {
+  imports: [],
+  installed: [],
+  ownFiles: [],
+  placedModules: [],
+  key: '',
+  platform: '',
+};
 
 export interface SentCode {
   readonly sha256: string;

@@ -2,31 +2,32 @@
  * Where the user's modules are on an agent: their `__dirname` and `import.meta.url`. All that was sent must be at the
  * same path relative to a module as on the client.
  *
- * - A module stays at its path if nothing was sent, or if the agent has it there and no sent file is near it. So
- *   programs on a shared file system read and write their own folders.
- * - If the agent has it, but a sent path is beside or above it, it is in an overlay: that has the sent copies, and
- *   symbolic links to all else. A module below the folder for which the sandbox stands sees only what was sent.
- * - Else it is in the sandbox, if that stands for one folder of the client which has the module and all that was sent.
- *   Code that creates files is there, too, if it names no path outside of that folder.
- * - Else it is in a mirror: a tree of hard links, in which all that was sent has its whole path.
+ * - With the option `files`, the working directory stands for one folder of the client, the origin. The modules below
+ *   the origin are in the working directory.
+ * - Another module stays at its path if the agent has it there, or if nothing was sent. So programs on a shared file
+ *   system read and write their own folders.
+ * - The rest is in the mirror: a tree of hard links, in which all that was sent has its whole path.
+ *
+ * If something was sent from outside the origin, the executor works in the mirror (working-folder.ts), so that `..`
+ * leads to it.
  */
 import * as fs from 'node:fs';
-import { dirname, join, posix } from 'node:path';
+import { dirname, join, posix, relative, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { orElse } from '../../../base/or-else.js';
 import { logsOf } from '../../../containers/sandbox/log-folder.js';
-import { linkOriginals, linkTree } from './link-trees.js';
+import { MIRROR_FOLDER, WORKING_FOLDER_VARIABLE } from '../../../containers/sandbox/working-folder.js';
+import { isClosed, OWN_DIRECTORY } from '../../../platform/system/closed-directory.js';
+import { linkTree } from './link-trees.js';
 import { PACKAGES_FOLDER, portablePath, type SentPackages } from './sent-code.js';
 import { shareModules } from './shared-modules.js';
 
-/** Of an executor with files: the URL of the caller's folder for which the sandbox stands, with a slash at its end. */
-export const CALLER_VARIABLE = 'METE_CALLER_DIRECTORY';
+/** Of an executor with files: the URL of the origin, with a slash at its end. */
+const CALLER_VARIABLE = 'METE_CALLER_DIRECTORY';
 /** In a sandbox whose files are not all from that folder: their `SentPaths`, as JSON. */
 export const PATHS_FILE = `${PACKAGES_FOLDER}/paths.json`;
-export const MIRROR_FOLDER = `${PACKAGES_FOLDER}/mirror`;
-const OVERLAY_FOLDER = `${PACKAGES_FOLDER}/overlay`;
 
-/** The `portablePath` of each path of the option `files`, and its name in the sandbox. */
+/** The `portablePath` of each path of the option `files`, and its name in the working directory. */
 export type SentPaths = readonly (readonly [path: string, name: string])[];
 
 interface Place {
@@ -39,81 +40,114 @@ function isBelow(folder: string, path: string): boolean {
   return `${path}/`.startsWith(`${folder}/`);
 }
 
+/** Absolute paths on the client: the origin, and those of the option `files`. */
+export interface Sources {
+  readonly directory: string;
+  readonly paths: readonly string[];
+}
+
+/** Called by the client: the environment of an executor with files. */
+export function placeVariables({ directory, paths }: Sources, packages: SentPackages): Record<string, string> {
+  const caller = pathToFileURL(`${directory}/`).href;
+  const variables = { [CALLER_VARIABLE]: caller };
+  if (packages.placedModules.length === 0) return variables;
+
+  const origin = portablePath(caller);
+  const start = join(directory, sep);
+  const hasOuterPath =
+    packages.ownFiles.some(([path]) => !isBelow(origin, path)) || paths.some((path) => !(path + sep).startsWith(start));
+  return hasOuterPath ? { ...variables, [WORKING_FOLDER_VARIABLE]: origin } : variables;
+}
+
+/** Undefined without the option `files`. */
+function currentOrigin(): string | undefined {
+  const caller = process.env[CALLER_VARIABLE];
+  return caller === undefined ? undefined : portablePath(caller);
+}
+
+/** The path from the sandbox to the working directory of this executor; '' if they are the same. */
+function workingFolder(): string {
+  const origin = currentOrigin();
+  const folder = origin === undefined ? '' : join('/', MIRROR_FOLDER, origin);
+  return process.cwd().endsWith(folder) ? folder : '';
+}
+
+export function currentSandbox(): string {
+  const directory = process.cwd();
+  return isClosed(directory) ? OWN_DIRECTORY : directory.slice(0, directory.length - workingFolder().length);
+}
+
 class SentPlaces {
-  /** Undefined without the option `files`. */
-  private readonly origin: string | undefined;
+  private readonly origin = currentOrigin();
+  private readonly workingDirectory: string;
   private readonly paths: SentPaths = [];
-  private readonly fitsSandbox: boolean = false;
   private readonly hasOwnFiles: boolean;
   private readonly hasOtherVersion: boolean;
-  private readonly overlaidFolders = new Set<string>();
 
   constructor(
     private readonly sandbox: string,
     private readonly ownFolder: string,
-    { ownFiles, writtenFolder }: SentPackages,
+    { ownFiles }: SentPackages,
   ) {
+    this.workingDirectory = sandbox + workingFolder();
     this.hasOwnFiles = ownFiles.length > 0;
     this.hasOtherVersion = ownFiles.some(([path, inode]) => !orElse(() => this.isSameHere(path, inode), false));
+    if (this.origin === undefined) return;
 
-    const caller = process.env[CALLER_VARIABLE];
-    if (caller === undefined) return;
-
-    const origin = portablePath(caller);
     const listed = orElse(() => JSON.parse(fs.readFileSync(join(sandbox, PATHS_FILE), 'utf8')) as SentPaths, null);
-    this.origin = origin;
-    this.paths = listed ?? [[origin, '']];
-
-    const writesThere = writtenFolder !== undefined && isBelow(origin, writtenFolder);
-    const hasAllPlaces = this.paths.every(
-      ([path, name]) => !isBelow(origin, path) || posix.join(origin, name) === path,
-    );
-    this.fitsSandbox =
-      (listed === null || (writesThere && hasAllPlaces)) && ownFiles.every(([path]) => isBelow(origin, path));
+    this.paths = listed ?? [[this.origin, '']];
   }
 
   /** Null: the module stays at its path. */
   find(path: string): string | null {
-    const { origin, sandbox } = this;
-    const canStay = (): boolean => !this.hasOtherVersion && fs.existsSync(path);
-    if (origin === undefined) return !this.hasOwnFiles || canStay() ? null : this.ownFolder + path;
+    const { origin } = this;
+    if (origin === undefined) return !this.hasOwnFiles || this.canStay(path) ? null : this.ownFolder + path;
+    if (isBelow(origin, path)) return this.workingDirectory + path.slice(origin.length);
 
-    if (isBelow(origin, path) && this.fitsSandbox) {
-      if (this.hasOwnFiles) this.buildOnce('sandbox', () => this.addOwnFiles(origin));
-      return sandbox + path.slice(origin.length);
-    }
-
-    if (!isBelow(origin, path) && canStay()) return this.findInOverlay(path, origin);
-
-    const mirror = join(this.treeFolder(), MIRROR_FOLDER);
-    this.buildOnce('mirror', () => {
-      for (const [sent, name] of this.paths) linkTree(`${sandbox}/${name}`, mirror + sent);
-      linkTree(this.ownFolder, mirror);
-    });
-    return mirror + path;
+    return this.canStay(path) ? null : this.buildMirror() + path;
   }
 
-  private findInOverlay(path: string, origin: string): string | null {
+  /** If one of these modules is in the working directory, adds what was sent at the paths by which it knows them. */
+  surround(modules: readonly string[]): void {
+    const { origin, sandbox, workingDirectory } = this;
+    if (origin === undefined || !modules.some((path) => isBelow(origin, path))) return;
+
+    if (workingDirectory === sandbox) this.completeSandbox(origin);
+    else this.buildMirror();
+  }
+
+  /** The paths of the option `files` that are beside or above a module which stays, and so sees their originals. */
+  bypassedBy(modules: readonly string[]): SentPaths {
+    const { origin } = this;
+    if (origin === undefined) return [];
+
+    const staying = modules.filter((path) => !isBelow(origin, path) && this.canStay(path));
     const outside = this.paths.filter(([sent]) => !isBelow(origin, sent));
-    if (!outside.some(([sent]) => isBelow(posix.dirname(sent), path))) return null;
-
-    const overlay = join(this.treeFolder(), OVERLAY_FOLDER);
-    this.buildOnce('overlay', () => {
-      fs.mkdirSync(overlay, { recursive: true });
-      for (const [sent, name] of outside) linkTree(`${this.sandbox}/${name}`, overlay + sent);
-    });
-    linkOriginals(overlay, path, this.overlaidFolders);
-    return overlay + path;
+    return outside.filter(([sent]) => staying.some((path) => isBelow(posix.dirname(sent), path)));
   }
 
-  /** Code that walks its working directory must not meet the trees, so they are beside the logs if that is possible. */
-  private treeFolder(): string {
-    const logs = logsOf(this.sandbox);
-    if (!fs.existsSync(logs)) return this.sandbox;
+  private canStay(path: string): boolean {
+    return !this.hasOtherVersion && fs.existsSync(path);
+  }
 
-    const packages = join(this.sandbox, PACKAGES_FOLDER, 'node_modules');
-    this.buildOnce('packages', () => orElse(() => fs.symlinkSync(packages, join(logs, 'node_modules')), undefined));
-    return logs;
+  /** Returns its path. */
+  private buildMirror(): string {
+    const mirror = join(this.parentOfMirror(), MIRROR_FOLDER);
+
+    this.buildOnce('mirror', () => {
+      for (const [sent, name] of this.paths) linkTree(`${this.workingDirectory}/${name}`, mirror + sent);
+      linkTree(this.ownFolder, mirror);
+      this.linkPackages(mirror);
+    });
+    return mirror;
+  }
+
+  /** Code that walks its working directory must not meet the mirror, so that is outside of it if possible. */
+  private parentOfMirror(): string {
+    const { sandbox, workingDirectory } = this;
+    if (workingDirectory !== sandbox) return sandbox;
+
+    return fs.existsSync(logsOf(sandbox)) ? logsOf(sandbox) : join(sandbox, PACKAGES_FOLDER);
   }
 
   /** Whether the agent has the client's own folder, or an equal file in another one. */
@@ -122,13 +156,27 @@ class SentPlaces {
     return fs.readFileSync(path).equals(fs.readFileSync(this.ownFolder + path));
   }
 
-  private addOwnFiles(origin: string): void {
-    linkTree(this.ownFolder + origin, this.sandbox);
+  /** An absolute path of the option `files` has arrived under its base name. */
+  private completeSandbox(origin: string): void {
+    const { sandbox } = this;
+    const renamed = this.paths.filter(
+      ([sent, name]) => isBelow(origin, sent) && posix.relative(`${origin}/`, `${sent}/`) !== name,
+    );
+    if (renamed.length === 0 && !this.hasOwnFiles) return;
 
-    // An `import` does not look in NODE_PATH. The user may have sent a `node_modules`, which stays.
-    const packages = `${PACKAGES_FOLDER}/node_modules`;
-    if (!fs.existsSync(join(this.sandbox, packages))) return;
-    orElse(() => fs.symlinkSync(packages, join(this.sandbox, 'node_modules')), undefined);
+    this.buildOnce('sandbox', () => {
+      for (const [sent, name] of renamed) linkTree(join(sandbox, name), sandbox + sent.slice(origin.length));
+      linkTree(this.ownFolder + origin, sandbox);
+      if (this.hasOwnFiles) this.linkPackages(sandbox);
+    });
+  }
+
+  /** An `import` does not look in NODE_PATH. The user may have sent a `node_modules`, which stays. */
+  private linkPackages(folder: string): void {
+    const packages = join(this.sandbox, PACKAGES_FOLDER, 'node_modules');
+    if (!fs.existsSync(packages)) return;
+
+    orElse(() => fs.symlinkSync(relative(folder, packages), join(folder, 'node_modules')), undefined);
   }
 
   /** Later threads of the executor find a mark. */
@@ -142,8 +190,21 @@ class SentPlaces {
 }
 
 /** Defines the functions that bundled files call. All bundles of an executor have the same sent files. */
-export function useSentPlaces(sandbox: string, ownFolder: string, packages: SentPackages): void {
+export function useSentPlaces(
+  sandbox: string,
+  ownFolder: string,
+  packages: SentPackages,
+  warn?: (text: string) => void,
+): void {
   const places = new SentPlaces(sandbox, ownFolder, packages);
+  places.surround(packages.placedModules);
+
+  const [bypassed] = places.bypassedBy(packages.placedModules);
+  if (bypassed !== undefined) {
+    const [path, name] = bypassed;
+    const reason = `the agent has the folder of the function's module, so paths relative to that module lead to ${path}`;
+    warn?.(`${reason}, not to its sent copy; the copy is "${name}" in the working directory`);
+  }
 
   const metePlaceOf = (place: Place): Place => {
     const filename = places.find(portablePath(place.url));

@@ -41,10 +41,13 @@ async function functionIn(exported: unknown, { keys, name }: Member): Promise<Re
 }
 
 /** Never rejects. */
-export async function loadFunction(code: SentFunction): Promise<RemoteFunction | Failure> {
+export async function loadFunction(
+  code: SentFunction,
+  warn: (text: string) => void,
+): Promise<RemoteFunction | Failure> {
   const { sha256, bytes, member } = code;
   try {
-    if (bytes !== null && !loaded.has(sha256)) loads.set(sha256, loadCode(code, code.source));
+    if (bytes !== null && !loaded.has(sha256)) loads.set(sha256, loadCode(code, code.source, warn));
 
     const exported = await loads.get(sha256);
     loaded.add(sha256);

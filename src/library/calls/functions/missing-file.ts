@@ -1,8 +1,8 @@
 /** Says how to send a file that a function lacks on its agent. */
 import { existsSync } from 'node:fs';
 import { types } from 'node:util';
+import { MIRROR_FOLDER } from '../../../containers/sandbox/working-folder.js';
 import { OWN_FOLDER } from '../../../framework/modules/worker/sent-code.js';
-import { MIRROR_FOLDER } from '../../../framework/modules/worker/sent-places.js';
 
 const HINT = 'if this is one of your files, send it with the option "files", also if .meteignore names it';
 const SANDBOX = /^(?:.*\/executors\/[^/]+\/runs\/[^/]+|\/proc\/self\/cwd)\//;

@@ -34,6 +34,8 @@ export const Frame = {
   BYE: 12,
   /** Progress of the running call; the body is the number as text, or empty if the function gave no number. */
   PROGRESS: 13,
+  /** A text for the log of the client. */
+  WARNING: 14,
 } as const;
 
 export interface Failure {

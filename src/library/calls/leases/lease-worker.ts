@@ -103,7 +103,8 @@ class LeaseWorker {
     if (type === Frame.CALL) this.arriving.push({ code: number, argument: body });
     else if (type === Frame.RUN) void this.runBatch(number === 1);
     else {
-      const loaded = loadFunction(decodeValue(body) as SentFunction);
+      const warn = (text: string): void => this.send([Frame.WARNING, 0, Buffer.from(text)]);
+      const loaded = loadFunction(decodeValue(body) as SentFunction, warn);
       this.loading.push(loaded.then((found) => void this.functions.set(number, found)));
     }
   }

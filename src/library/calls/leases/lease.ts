@@ -125,6 +125,7 @@ export class Lease {
     if (type === Frame.OUTPUT) return write(head, number, body, owner);
     if (type === Frame.LATE_OUTPUT) return write(undefined, number, body, owner);
     if (type === Frame.PROGRESS) return report(head, body.toString(), owner);
+    if (type === Frame.WARNING) return owner.warn(body.toString());
     if (type === Frame.LATE_ERROR) {
       return owner.warn(`a function left an uncaught exception behind after its call: ${String(decodeValue(body))}`);
     }
