@@ -26,6 +26,8 @@ class Contention {
   /** The clients whose demand can be divided. The cycle lists them; some may have got all their tasks since. */
   std::vector<int32_t> waiting;
 
+  Slots& slots() { return slots_; }
+
   void beginStage(int stage, uint32_t salt);
 
   /** Whether the visited agent must be divided. Called once in a visit. */
@@ -34,8 +36,8 @@ class Contention {
   /** Call it after a change of the client's allowances. */
   void noteAllowances(int client);
 
-  /** Whether the division of the agent starts with the allowances. */
-  bool usesAllowances(int agent) const { return supply_ == Supply::SHORT && !slots_.needsMix(agent); }
+  /** Whether the division of the visited agent starts with the allowances. */
+  bool usesAllowances() const { return supply_ == Supply::SHORT && slots_.space.mix != Mix::ALL; }
 
  private:
   enum class Supply {
