@@ -47,6 +47,9 @@ test('a failing key ends a simulation but not a master, whose journal names the 
     () => /http:\/\/(\S+)/.exec(master.output.stdout)?.[1],
     () => master.output,
   );
+  const children = () => ground.processes().filter(({ parent }) => parent === master.child.pid);
+  await waitFor('esbuild to end', () => children().every(({ command }) => !command.includes('esbuild')), children);
+
   ground.start([
     'agent',
     ...listen,

@@ -12,6 +12,7 @@ import { engineOf } from '../engine-flags.js';
 import { cancellable } from '../interrupts.js';
 import { addAgentVerbs } from '../operators/agent-commands.js';
 import { reloadingOnHangup, reportFailure, serve, urlOf } from '../../../daemon/lifecycle.js';
+import { stopEsbuild } from '../../../framework/modules/shell/esbuild-package.js';
 import { configOf, sourceOf, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
 
@@ -33,6 +34,9 @@ async function runMaster(flags: Fields, context: CommandContext): Promise<number
       exit: (_reason, code) => process.exit(code),
     }),
   );
+  // A master needs esbuild only to load its sorters.
+  await stopEsbuild();
+
   context.out(`mete master on ${urlOf(daemon)}`);
   return serve(daemon, (line) => logger.log('info', line));
 }
