@@ -116,10 +116,11 @@ test('plays a trace in real time, until its last task has ended', async () => {
   const rows = times.map((at, i) => `${at},${at},${at + 0.1},user${i % 2},t${i},2,10`);
   writeFileSync(file, ['submit,start,finish,user,task,cpu,mem', ...rows].join('\n'));
   const played = ['trace', file, '--agents', '2*cpus:4;mem:100', '--speed-up', '2'];
-  const { counts, makespanMs, setup } = await resultOf(ground, 'trace', played);
+  const { counts, makespanMs, setup, traceDigest } = await resultOf(ground, 'trace', played);
   assert.equal(counts.ended, 40);
   assert.ok(makespanMs! >= 490, `${makespanMs} ms: the last task comes after 390 ms and takes 100 ms`);
   assert.equal(setup.trace?.speedUp, 2);
+  assert.match(traceDigest, /^\w{64}$/);
 });
 
 /** What must be back after a failover, in any order. */

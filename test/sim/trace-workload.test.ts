@@ -226,6 +226,12 @@ test('a row of totals is not a task, and null is an empty cell', async () => {
   });
 });
 
+test('the digest of a trace depends on its tasks, and not on how their notation is known', async () => {
+  const { digest } = await open('plain.csv');
+  assert.equal((await open('plain.csv', { format: 'plain', decimal: '.' })).digest, digest);
+  assert.notEqual((await open('plain.csv', { limit: 2 })).digest, digest);
+});
+
 test('a trace may be compressed, truncated, accelerated, and have more users than frameworks', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'mete-trace-test-'));
   try {

@@ -18,6 +18,9 @@ type Tests = Side<LoadResult>;
 /** Of the figures of each second. The others repeat these, describe the generator, or are single extremes. */
 const STEADY_FIGURES = ['endsPerSecond', 'masterTaskMs', 'taskLatencyMs.p50', 'taskLatencyMs.p99'];
 
+/** The flags that say how a trace is written. */
+const NOTATION = ['format', 'dates', 'decimal'];
+
 /** The machine was busier if other programs used this share of its CPUs more. */
 const BUSIER_SHARE = 0.25;
 
@@ -47,14 +50,18 @@ function differentKeys(a: Record<string, unknown>, b: Record<string, unknown>): 
   return Object.keys({ ...a, ...b }).filter((name) => !isDeepStrictEqual(a[name], b[name]));
 }
 
-/** A flag that is given with its default value makes no difference. */
+/** A flag that is given with its default or detected value makes no difference. */
 function otherSettings(a: LoadResult, b: LoadResult): string[] {
   const withDefaults = (result: LoadResult): Record<string, unknown> => ({
     ...workOf(result),
     ...effectiveParameters(result.setup),
   });
   const effective = differentKeys(withDefaults(a), withDefaults(b));
-  return differentKeys(workOf(a), workOf(b)).filter((name) => effective.includes(name));
+  const names = differentKeys(workOf(a), workOf(b)).filter((name) => effective.includes(name));
+
+  if (a.traceDigest === undefined || b.traceDigest === undefined) return names;
+  if (a.traceDigest === b.traceDigest) return names.filter((name) => !NOTATION.includes(name));
+  return names.length > 0 ? names : ['the tasks of the trace'];
 }
 
 /** The runs of a side may have several seeds, if each side has the same ones. */

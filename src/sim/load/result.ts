@@ -105,6 +105,8 @@ export interface LoadResult extends Measured {
   readonly awaitsResponses?: boolean;
   readonly processes: number;
   readonly setup: Setup;
+  /** SHA-256 of the tasks of a trace. Absent before 0.5. */
+  readonly traceDigest?: string | undefined;
   /** Of `mete load max`; the other fields are those of its last run. */
   readonly search?: Search;
 }

@@ -3,6 +3,7 @@
  * task may be known only at its end, so tasks are sorted first (trace-spool.ts). Each user becomes a framework with its
  * own role.
  */
+import { createHash, type Hash } from 'node:crypto';
 import { counted } from '../../base/counted.js';
 import { defined } from '../../base/defined.js';
 import { invalid, type MeteError } from '../../base/errors.js';
@@ -48,6 +49,8 @@ export interface Trace {
   readonly workload: Workload;
   readonly format: TraceFormatName;
   readonly tasks: number;
+  /** SHA-256 of the tasks as they were read, whatever their notation. */
+  readonly digest: string;
   /** Skipped tasks by reason. */
   readonly leftOut: ReadonlyMap<string, number>;
   /** What was read, and what was skipped. */
@@ -80,6 +83,7 @@ export async function openTrace(options: TraceOptions): Promise<Trace> {
   const users = new Users(frameworks);
   const found: Found = {
     tasks: 0,
+    hash: createHash('sha256'),
     leftOut: new Map(),
     notes: new Map(),
     changes: new Map(),
@@ -113,6 +117,7 @@ export async function openTrace(options: TraceOptions): Promise<Trace> {
     workload,
     format: name,
     tasks,
+    digest: found.hash.digest('hex'),
     leftOut,
     summary: summaryOf(name, found),
     warnings: [...found.changes].map(([what, count]) => `${what} in ${counted(count, 'record')} of the trace`),
@@ -142,6 +147,7 @@ function summaryOf(format: string, found: Found): string {
 
 interface Found {
   tasks: number;
+  readonly hash: Hash;
   readonly leftOut: Map<string, number>;
   /** Counts of other things that were left out or replaced. */
   readonly notes: Map<string, number>;
@@ -188,6 +194,7 @@ async function readAll(
     found[fits ? 'gangs' : 'splitGangs']++;
     return fits ? gang : 0;
   };
+  const hashed = new Float64Array(WIDTH);
   const addTasks = (given: TraceTasks): void => {
     const { cpus, mem, statedMs, changes } = adaptValues(given);
     const count = Math.min(given.count, limit - found.tasks);
@@ -204,7 +211,10 @@ async function readAll(
       const framework = users.numberOf(user?.normalize() ?? null, job);
       if (user !== null && !users.has(user.normalize())) note('rows of users beyond --frameworks given to other users');
       const gang = gangOf(given, count, { cpus, mem, gpus });
-      spool.add([submitMs, lengthMs, framework, numberOfJob(job), count, cpus, mem, gpus, statedMs, gang, priority]);
+      const row = [submitMs, lengthMs, framework, numberOfJob(job), count, cpus, mem, gpus, statedMs, gang, priority];
+      spool.add(row);
+      hashed.set(row);
+      found.hash.update(hashed);
       found.tasks += count;
     }
   };

@@ -181,6 +181,13 @@ test('tests of different workloads do not pass, but the master may differ', () =
   assert.match(gate(traced('june.csv'), traced('may.csv')), /^1 .*in files/);
   assert.match(gate(traced('new/may.csv'), traced('old/may.csv')), /^0/);
 
+  const detected = { ...traced('may.csv'), traceDigest: 'a' };
+  const explicit = withSetup({ trace: { ...detected.setup.trace, dates: 'dmy' } });
+  assert.match(gate({ ...explicit, traceDigest: 'a' }, detected), /^0/);
+  assert.match(gate({ ...explicit, traceDigest: 'b' }, detected), /^1 .*in dates/);
+  assert.match(gate({ ...detected, traceDigest: 'b' }, detected), /^1 .*in the tasks of the trace/);
+  assert.match(gate(traced('may.csv'), detected), /^0/);
+
   const groups = () => withParameters({ agents: ['2*cpus:1'] });
   assert.match(gate(groups(), groups()), /^0/);
   assert.match(gate([usual, withSetup({ seed: 2 })], [withSetup({ seed: 2 }), usual]), /^0/);

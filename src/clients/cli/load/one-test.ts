@@ -110,6 +110,7 @@ export async function runOneTest<T>(
       program: packageVersion(),
       startedAt,
       setup,
+      traceDigest: plan.opened.traceDigest,
       api: config.api,
       ...(config.awaitResponses ? { awaitsResponses: true } : {}),
       processes: sizes.processes,

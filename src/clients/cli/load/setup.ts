@@ -66,6 +66,7 @@ export interface OpenWorkload {
   readonly workload: Workload;
   /** The number of tasks, if the workload ends with its last task. */
   readonly tasks: number | undefined;
+  readonly traceDigest?: string;
   /** What was read, and what was skipped. */
   readonly note?: string;
   readonly warnings?: readonly string[];
@@ -82,6 +83,6 @@ export async function openWorkload(setup: Setup): Promise<OpenWorkload> {
   }
   const files = source.files.map((file) => resolve(file));
   const trace = await openTraceWithProgress({ ...source, files, agents: agentGroupsOf(parameters) });
-  const { workload, tasks, summary: note, warnings } = trace;
-  return { workload: played(workload, parameters), tasks, note, warnings, close: () => trace.close() };
+  const { workload, tasks, digest: traceDigest, summary: note, warnings } = trace;
+  return { workload: played(workload, parameters), tasks, traceDigest, note, warnings, close: () => trace.close() };
 }
