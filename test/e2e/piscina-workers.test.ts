@@ -45,7 +45,9 @@ const FILES = {
   'lib/prints.mjs': "import modern from 'modern'; console.log(modern);",
   'lib/child.js': "process.send(require('dep'), () => process.disconnect());",
   'sent/uses.mjs': "export { default } from 'modern';",
-  'sent/asks.cjs': 'process.send(require(process.argv[2]), () => process.disconnect());',
+  'sent/asks.cjs': `const first = require(process.argv[2]);
+    require('./late.cjs').then((second) => process.send([first, second.default], () => process.disconnect()));`,
+  'sent/late.cjs': "module.exports = import('./uses.mjs');",
   'sent/registers.mjs': "import list, { Base } from '../registry.mjs'; list.push(new Base());",
   'sent/counts.mjs': "import { add, count } from '../counter.mjs'; add(); export default count;",
   'counter.mjs': 'export let count = 0; export const add = () => count++;',

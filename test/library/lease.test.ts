@@ -6,8 +6,8 @@ import { Lease } from '../../src/library/calls/leases/lease.js';
 import { Frame } from '../../src/library/calls/leases/lease-wire.js';
 import { createWorld } from '../../src/sim/cluster/world.js';
 
-/** What has become of a call without a timeout after some minutes in which its worker has sent only these frames. */
-function after(minutes: number, needsLoad: boolean, frames: readonly number[] = []): string {
+/** What has become of a call after some minutes in which its worker has sent only these frames. */
+function after(minutes: number, needsLoad: boolean, frames: readonly number[] = [], timeoutMs = 0): string {
   const world = createWorld();
   const nothing = (): void => undefined;
   const events: string[] = [];
@@ -30,7 +30,7 @@ function after(minutes: number, needsLoad: boolean, frames: readonly number[] = 
   });
   lease.attach({ data: new Uint8Array(), send: () => needsLoad, updated: nothing, close: nothing });
   lease.received(Frame.HELLO, 0, Buffer.alloc(0));
-  const spec = { name: 'f', timeoutMs: 0 } as CallSpec;
+  const spec = { name: 'f', timeoutMs } as CallSpec;
   lease.run([new Call(spec, new Uint8Array(), (_isFulfilled, error) => void events.push(String(error)))], false);
   for (const type of frames) lease.received(type, 0, Buffer.alloc(0));
   world.runUntil(world.nowMs + minutes * 60_000);
@@ -42,6 +42,13 @@ test('a call without a timeout fails if its module does not load, but may run fo
   assert.match(after(6, true), /TIMED_OUT.*loading its code takes too long.*\nkilled$/);
   assert.equal(after(600, true, [Frame.STARTED]), '');
   assert.equal(after(600, false), '');
+});
+
+test('the timeout of a call is suspended while it fetches a package, but not for ever', () => {
+  const fetching = [Frame.STARTED, Frame.FETCHING];
+  assert.equal(after(4, true, fetching, 1000), '');
+  assert.match(after(6, true, fetching, 1000), /TIMED_OUT/);
+  assert.match(after(1, true, [...fetching, Frame.FETCHED], 1000), /TIMED_OUT/);
 });
 
 /** The calls that a lease takes back from a batch of three, after each step of its clock. Alarms ring after a step. */

@@ -18,6 +18,7 @@ export type ResolveHook = (request: string, context: ImportContext, next: Resolv
 export interface Loader {
   _resolveFilename: (request: string, parent?: Module | null, isMain?: boolean, options?: object) => string;
   _nodeModulePaths(folder: string): string[];
+  prototype: { _compile: (this: Module, code: string, file: string, ...more: unknown[]) => unknown };
   register?(url: string): void;
   registerHooks?(hooks: { resolve: ResolveHook }): void;
 }

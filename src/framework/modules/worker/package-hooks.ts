@@ -4,13 +4,14 @@
  * The bundle of this file lies beside `node_modules` in the sandbox. A thread that installs the hooks passes
  * them on to its own threads and forks. `require` cannot wait for a promise, so another thread does the download.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import Module, { isBuiltin, syncBuiltinESMExports } from 'node:module';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import threads, { type MessagePort, type WorkerOptions } from 'node:worker_threads';
 import { errorMessage } from '../../../base/errors.js';
-import { fetchPackage } from './fetch-package.js';
+import { postFetchNotice } from './fetch-notices.js';
+import { mayImportPackage } from './import-scan.js';
 import type { Loader, ResolveHook } from './node-loader.js';
 import { HOOKS_FILE, packageNameOf, type PackageSource } from './sent-code.js';
 
@@ -29,6 +30,8 @@ interface Download {
 
 const loader = Module as unknown as Loader;
 const { Worker } = threads;
+/** The key under which a thread finds its first argument of `new Worker`: a path, a URL or code. */
+const ENTRY = 'mete.entry';
 
 function hooksUrl({ root }: Source): string {
   return pathToFileURL(join(root, HOOKS_FILE)).href;
@@ -42,7 +45,11 @@ function moduleWith(source: Source, code: string): URL {
 
 async function download(): Promise<void> {
   const { source, name, port, ended } = threads.workerData as Download;
-  await fetchPackage(source, name, source.root).catch((error: unknown) => port.postMessage(errorMessage(error)));
+
+  // Most threads and forks fetch nothing, and need not load HTTP.
+  await import('./fetch-package.js')
+    .then(({ fetchPackage }) => fetchPackage(source, name, source.root))
+    .catch((error: unknown) => port.postMessage(errorMessage(error)));
 
   Atomics.store(ended, 0, 1);
   Atomics.notify(ended, 0);
@@ -61,7 +68,11 @@ function fetchIfMissing(source: Source, name: string): void {
   const workerData: Download = { source, name, port, ended };
   const options = { workerData, transferList: [port], execArgv: ['--preserve-symlinks'], env: plainEnvironment() };
   new Worker(moduleWith(source, 'await own.download();'), options).unref();
+
+  const startMs = performance.now();
+  postFetchNotice(null);
   Atomics.wait(ended, 0, 0);
+  postFetchNotice(performance.now() - startMs);
 
   const failure = threads.receiveMessageOnPort(port1);
   if (failure !== undefined) throw new Error(`cannot fetch the package ${name}: ${String(failure.message)}`);
@@ -106,6 +117,7 @@ function passOn(preload: string): void {
       const start = (more: WorkerOptions): object =>
         Reflect.construct(target, [file, { ...options, ...more }], subclass) as object;
 
+      threads.setEnvironmentData(ENTRY, String(file));
       try {
         return start({ execArgv: [...(options.execArgv ?? process.execArgv), ...flags] });
       } catch (error) {
@@ -135,6 +147,46 @@ function hookRequire(source: Source): void {
   };
 }
 
+/** Whether a file has a package in an installation of the user, as on a shared file system. */
+function isInstalled({ root }: Source, request: string, file: string): boolean {
+  const name = packageNameOf(request);
+  const folders = name === null ? [] : loader._nodeModulePaths(dirname(file)).map((path) => join(path, name));
+  return !file.startsWith(dirname(root)) && folders.some((folder) => existsSync(folder));
+}
+
+/** The main script of a thread or fork; null in the thread of a call, or if it is unknown. */
+function mainScript(): readonly [file: string, code: string] | null {
+  const entry = threads.isMainThread ? process.argv[1] : threads.getEnvironmentData(ENTRY);
+  if (typeof entry !== 'string' || entry.startsWith('data:')) return null;
+
+  try {
+    const file = loader._resolveFilename(entry.startsWith('file:') ? fileURLToPath(entry) : resolve(entry));
+    return [file, readFileSync(file, 'utf8')];
+  } catch {
+    return threads.isMainThread ? null : [resolve('[eval]'), entry];
+  }
+}
+
+/** `register` starts another thread, so it waits for the first script that needs it. */
+function registerWhenNeeded(source: Source): void {
+  const hook = moduleWith(source, `export const resolve = own.importHook(${JSON.stringify(source)});`).href;
+  const needsHook = (file: string, code: string): boolean =>
+    mayImportPackage(file, code, (request, importer) => !isInstalled(source, request, importer));
+
+  const main = mainScript();
+  if (main === null || needsHook(...main)) return loader.register?.(hook);
+
+  const compile = loader.prototype._compile;
+  let isRegistered = false;
+  loader.prototype._compile = function (code, file, ...more) {
+    if (!isRegistered && needsHook(file, code)) {
+      isRegistered = true;
+      loader.register?.(hook);
+    }
+    return compile.call(this, code, file, ...more);
+  };
+}
+
 /** `preload`: the file that calls this function. */
 function install(given: PackageSource, preload: string): void {
   // Node's own thread for `register` also runs preloads.
@@ -144,10 +196,9 @@ function install(given: PackageSource, preload: string): void {
   hookRequire(source);
   passOn(preload);
 
-  // `register` starts another thread, so only code that needs it gets it.
   if (!source.hasImports) return;
   if (loader.registerHooks !== undefined) loader.registerHooks({ resolve: importHook(source) });
-  else loader.register?.(moduleWith(source, `export const resolve = own.importHook(${JSON.stringify(source)});`).href);
+  else registerWhenNeeded(source);
 }
 
 export default { install, download, importHook };

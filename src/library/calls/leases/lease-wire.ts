@@ -36,6 +36,10 @@ export const Frame = {
   PROGRESS: 13,
   /** A text for the log of the client. */
   WARNING: 14,
+  /** The running call waits for a package on demand. */
+  FETCHING: 15,
+  /** That wait has ended. The number is its time in milliseconds. */
+  FETCHED: 16,
 } as const;
 
 export interface Failure {

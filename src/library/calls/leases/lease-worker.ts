@@ -6,6 +6,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Socket } from 'node:net';
 import { type ClientAddress, connectTo } from '../../../framework/modules/worker/client-address.js';
+import { onFetchNotice } from '../../../framework/modules/worker/fetch-notices.js';
 import { frameReader, type SentFrame, writeFrames } from '../../../framework/modules/worker/frames.js';
 import { forwardOutput } from '../../../framework/modules/worker/output.js';
 import { decodeValue, encodeValue } from '../../../framework/modules/worker/values.js';
@@ -79,10 +80,14 @@ class LeaseWorker {
     const endOutput = forwardOutput(socket, (index, bytes) => {
       this.send([this.isOwn ? Frame.OUTPUT : Frame.LATE_OUTPUT, index, bytes]);
     });
+    const endNotices = onFetchNotice((ms) =>
+      this.send(ms === null ? [Frame.FETCHING, 0] : [Frame.FETCHED, Math.ceil(ms)]),
+    );
     this.send([Frame.HELLO, 0, encodeValue(loadedCodes(), 'codes')]);
     await new Promise<void>((done) => (this.finish = done));
     clearTimeout(this.idle);
     endOutput();
+    endNotices();
     // This ends only the thread.
     if (this.isTainted || this.hasFailedLoad) process.exit(1);
     process.off('uncaughtException', uncaught).off('exit', exited);

@@ -71,6 +71,8 @@ export class Lease {
   private resumedMs = -Infinity;
   private hasStarted = false;
   private needsLoad = false;
+  /** While its head waits for a package on demand: the deadline of that load. */
+  private fetchDeadlineMs = -Infinity;
   /** Its worker may have a module that did not load. It takes only calls that wait already; later ones load again. */
   private hasFailed = false;
   private cancelledMs = Infinity;
@@ -126,6 +128,7 @@ export class Lease {
     if (type === Frame.LATE_OUTPUT) return write(undefined, number, body, owner);
     if (type === Frame.PROGRESS) return report(head, body.toString(), owner);
     if (type === Frame.WARNING) return owner.warn(body.toString());
+    if (type === Frame.FETCHING || type === Frame.FETCHED) return this.noteFetch(type === Frame.FETCHING, number);
     if (type === Frame.LATE_ERROR) {
       return owner.warn(`a function left an uncaught exception behind after its call: ${String(decodeValue(body))}`);
     }
@@ -140,6 +143,7 @@ export class Lease {
     } else if (head !== undefined) {
       this.batch.pop();
       this.answers++;
+      this.fetchDeadlineMs = -Infinity;
       this.hasFailed ||= type === Frame.FAILED;
       head.withdraw = null;
       owner.answered(head, type, body, number / 1000);
@@ -147,6 +151,14 @@ export class Lease {
     if (this.isIdle && this.sinceMs < this.openedMs + owner.limits().ageMs) owner.ready(this);
     else if (this.batch.length === 0) this.release();
     if (this.hasFailed && this.isIdle) this.release();
+    this.alarm.set(this.deadline());
+  }
+
+  /** Fetching a package counts as loading code, so it suspends the timeout of the head. */
+  private noteFetch(isWaiting: boolean, waitedMs: number): void {
+    const nowMs = this.owner.clock.now();
+    this.fetchDeadlineMs = isWaiting ? nowMs + UNTIMED_LOAD_MS : -Infinity;
+    this.sinceMs = Math.min(nowMs, this.sinceMs + waitedMs);
     this.alarm.set(this.deadline());
   }
 
@@ -158,7 +170,7 @@ export class Lease {
 
   private timeoutMs(): number {
     const ms = this.head?.spec.timeoutMs ?? 0;
-    if (this.hasStarted) return ms === 0 ? Infinity : this.sinceMs + ms + 1;
+    if (this.hasStarted) return ms === 0 ? Infinity : Math.max(this.sinceMs + ms + 1, this.fetchDeadlineMs);
     if (this.head === undefined || (ms === 0 && !this.needsLoad)) return Infinity;
     const sendMs = this.head.argument.length / SLOWEST_BYTES_PER_MS;
     return this.sinceMs + sendMs + (ms === 0 ? UNTIMED_LOAD_MS : Math.max(ms, LOAD_MS));
