@@ -24,7 +24,8 @@ export const CLIENT_COMMANDS = [
 /** Modules that are bundled although they are imported on demand. */
 const FOLDERS = 'jobs/managed|tasks|history|views|operators|contexts|completion';
 const OF_CLI = `program|jobs/(?:commands|execute)|(?:${FOLDERS})/[\\w-]+`;
-const BUNDLED = new RegExp(`^src/clients/(?:slurm/[\\w-]+|cli/(?:${OF_CLI}))\\.js$`);
+const OF_CLIENTS = `clients/(?:slurm/[\\w-]+|cli/(?:${OF_CLI}))`;
+const BUNDLED = new RegExp(`^src/(?:${OF_CLIENTS}|platform/transport/ws-connect)\\.js$`);
 
 /** Leaves other imports on demand to dist/src. @type {import('esbuild').Plugin} */
 const onDemand = {

@@ -4,7 +4,6 @@
  */
 import { errorMessage, invalid, MeteError } from '../../base/errors.js';
 import type { Connector, Transport, TransportLoad } from './transport.js';
-import { connect } from './ws-connect.js';
 
 /** 'auto': uws if it can be loaded, otherwise ws. */
 export type TransportChoice = 'auto' | 'uws' | 'ws';
@@ -26,6 +25,9 @@ function loadOnce(): Promise<TransportLoad> {
   );
   return loaded;
 }
+
+/** Loads `ws` with the first connection: it would take a tenth of the time of importing the library. */
+const connect: Connector['connect'] = async (options) => (await import('./ws-connect.js')).connect(options);
 
 /**
  * The transport of a client, which never listens. Both transports connect with `ws`, so no server is loaded unless uws
