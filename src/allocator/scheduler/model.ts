@@ -39,7 +39,10 @@ export interface Row {
   readonly agent: AgentRecord;
   /** The agent's index in `SchedulerCache.rows`. Agents are tried in this order (cluster/ranks.ts). */
   rank: number;
-  /** The agent's properties when they were last cached. If they change, the agent may suit other requests. */
+  /**
+   * The agent's properties when they were last cached. They are compared to detect a change, which may alter the set of
+   * requests that can run on the agent.
+   */
   profile: AgentProfile;
   hostname: string;
   /** Breaks ties when agents are sorted by how much they have of scarce resources (cluster/ranks.ts). */
@@ -63,7 +66,10 @@ export interface Row {
   parts: ClaimPart[];
 }
 
-/** The quota of a top-level role and its use, by kind. The role's reservations are already subtracted. */
+/**
+ * The quota of a top-level role, and how much of it is used, by kind. All amounts are unreserved resources: the role's
+ * reservations have been subtracted from its guarantees and limits.
+ */
 export interface QuotaUse {
   guarantees: readonly number[];
   limits: readonly number[];
@@ -72,7 +78,10 @@ export interface QuotaUse {
 
 /** Per-agent requirements of a request, as with Slurm's `--nodes` and `--exclusive` (cluster/needs.ts). */
 export interface Layout {
-  /** For each of `Shape.kinds`: whether the tasks take the agent's whole amount, except what services use. */
+  /**
+   * For each resource in `Shape.kinds`: whether the tasks take all that the agent has, except the part that services
+   * use.
+   */
   readonly isWhole: readonly boolean[];
   /** The number of agents that the tasks of a gang share. Null: each task has an agent to itself. */
   readonly agents: { readonly min: number; readonly max: number } | null;
@@ -91,7 +100,10 @@ export interface Shape {
   readonly client: Client;
   /** Any request with this shape; the constraints and the priority are read from it. */
   readonly sample: RequestRecord;
-  /** The kinds that a task needs, and its amount of each. Null if no agent has ever had one of its resources. */
+  /**
+   * The resources that a task needs (`kinds`), and how much of each (`amounts`). `kinds` is null if the task needs a
+   * resource that no agent has ever had.
+   */
   readonly kinds: readonly number[] | null;
   readonly amounts: readonly number[];
   /**
@@ -124,7 +136,7 @@ export interface Shape {
  */
 export interface TaskClass extends Shape {
   readonly key: string;
-  /** Identifies the task size (`kinds` and `least`), so that classes of equal size can share a list of candidates. */
+  /** A key for the resources that one task needs. Classes with the same key share one list of candidate agents. */
   readonly sizeKey: string;
   readonly claimGroup: ClaimGroup;
   /** The requests in scheduling order. Never empty. */
@@ -140,7 +152,10 @@ export interface TaskClass extends Shape {
   hasRoom: boolean | null;
   /** Whether the next scan must try all agents. Otherwise it tries only those in `SchedulerCache.opened`. */
   needsFullSearch: boolean;
-  /** Where the search for an agent resumes within a scan. `extend` appends the next candidate to `rows`, if any. */
+  /**
+   * The progress of the search for an agent in the current scan. `rows` lists the candidate agents found so far, `at`
+   * is the index of the next agent to try, and `extend` appends another candidate if there is one.
+   */
   search: { readonly scan: number; readonly rows: readonly Row[]; at: number; extend(): boolean } | null;
 }
 
@@ -202,7 +217,10 @@ export interface Claim {
   readonly owner: Entry;
   readonly sinceMs: number;
   parts: readonly ClaimPart[];
-  /** When all claimed resources will be free; Infinity: unknown. Tasks that end by then may backfill them. */
+  /**
+   * The time at which all claimed resources will be free, or Infinity if that is unknown. Other tasks may use the
+   * resources meanwhile if they end by this time (backfill).
+   */
   fromMs: number;
   /** Whether `fromMs` relies only on enforced time limits, and on no estimate. */
   isPromised: boolean;
@@ -211,8 +229,8 @@ export interface Claim {
   /** Whether short jobs may borrow the resources, because the claim waits for a task without a known end. */
   isLending: boolean;
   /**
-   * Which work may borrow the claimed resources before the claim's start: `any`, or only preemptible work whose
-   * priority and role (`priorityClassOf`) are in the set. Null until `updateLending` first sets the field.
+   * Which tasks may borrow the claimed resources. `any` means no restriction. A set admits only preemptible tasks whose
+   * priority and role are listed in it (see `priorityClassOf`). Null until `updateLending` first sets the field.
    */
   borrowers: 'any' | ReadonlySet<string> | null;
   /** Whether the claim was recovered after a failover, and some of its agents have yet to reregister. */

@@ -13,7 +13,10 @@ interface Policy {
    * of this time for each doubling of their cpus.
    */
   readonly doublingMs: number;
-  /** How long a request with a duration must wait for a claim. Until then, requests of its tier may overtake it. */
+  /**
+   * A request with a duration gets a claim only after it has waited this long. Until then, other requests of the same
+   * tier may overtake it.
+   */
   readonly claimAfterMs: number;
 }
 
@@ -52,7 +55,7 @@ export function isBefore(a: Entry, b: Entry): boolean {
 
 /** The sort key of a role, tier or user among its siblings. */
 export interface Standing {
-  /** The share of a role or user. For a tier it is the negated tier, so that the highest comes first. */
+  /** For a role or user, its share. For a tier, minus the tier's number, so that the highest tier sorts first. */
   readonly share: number;
   /** When the next request began to wait, or when its user was last served if that is later. */
   readonly waitsSinceMs: number;

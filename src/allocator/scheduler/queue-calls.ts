@@ -30,9 +30,9 @@ export class QueueCalls {
   }
 
   /**
-   * Adds or replaces a request, whose `count` may be 0. `open` lists its unanswered offers. Returns false if the
-   * request's tasks have changed, so that those offers must be rescinded. Throws MeteError if the request is invalid.
-   * REQUIRES: the client has stated an empty demand.
+   * Adds or replaces a request, whose `count` may be 0. `open` lists the unanswered offers for the request. Returns
+   * false if the request is new or its task requirements have changed; the caller must then rescind those offers.
+   * Throws MeteError if the request is invalid. REQUIRES: the client's stated demand is an empty list.
    */
   put(
     name: ClientName,
@@ -78,7 +78,7 @@ export class QueueCalls {
     triggerAll(this.state);
   }
 
-  /** Why a queue avoids the agent; null if none does. */
+  /** The reason why queued requests avoid this agent (see `setFailing`); null if no queue avoids it. */
   failureOf(agentId: string): string | null {
     for (const { failing } of this.state.scheduler.queues.byClient.values()) {
       if (failing.has(agentId)) return failing.get(agentId)!;
@@ -115,7 +115,10 @@ export class QueueCalls {
     return record && (record.priority ?? 0);
   }
 
-  /** The planned start of a request; null if it has none. With `isPromise`, no estimate is computed. */
+  /**
+   * The planned start time of a request; null if it has none. If `isPromise` is true, only the request's claim is
+   * consulted, and no estimate is computed.
+   */
   plannedStart(name: ClientName, id: string, isPromise = false): PlannedStartView | null {
     return viewOf(this.state, this.find(name)?.byId.get(id), isPromise);
   }

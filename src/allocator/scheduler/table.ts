@@ -20,7 +20,9 @@ export interface KnownEnd {
   amounts: Quantities;
 }
 
-/** A promised start of a queued request as it is stored. It has only ids that stay valid after a failover. */
+/**
+ * The stored form of a promised start. It refers to the request and its agents by ids that stay valid after a failover.
+ */
 export interface PromisedStart {
   readonly frameworkId: string;
   readonly role: string;
@@ -48,13 +50,19 @@ export class SchedulerTable {
   readonly changedClients = new Set<Client>();
   /** The indexes of agents that have changed since the last pass; empty without a cache. */
   readonly changedAgents = new Set<number>();
-  /** When resources in use become free, by agent index. No list is empty, and each end is finite and has amounts. */
+  /**
+   * When resources in use become free, by agent index. Lists are never empty, and each element has a finite time and
+   * some resources.
+   */
   readonly ends = new Map<number, KnownEnd[]>();
   /** The claimed resources that are hidden from the engine, by agent index. No value is empty. */
   readonly withheld = new Map<number, Resources>();
   /** The GPUs of the agents that have several models, by the index of the agent. */
   readonly gpus = new Map<number, readonly Gpu[]>();
-  /** By role name: the time until which the role gets no new promise, because its last claim overtook a framework. */
+  /**
+   * By role name: the time until which the role's requests get no new promised start. This pause follows a claim that
+   * let a request start ahead of a framework with a lower or equal share.
+   */
   readonly cooldowns = new Map<string, number>();
   /**
    * For each client: the agents on which it has launched tasks since the last complete pass. Clients that only the
@@ -68,7 +76,10 @@ export class SchedulerTable {
   unfit: readonly TaskClass[] = [];
   /** Whether tasks of this shape might be allowed to preempt others; null if preemption is off. */
   mayPreempt: ((shape: Shape) => boolean) | null = null;
-  /** The amounts in unanswered offers for each sorter node (pass/open-offers.ts). Set only while a master allocates. */
+  /**
+   * The resources in unanswered offers, for each role and client (pass/open-offers.ts). Null except during an
+   * allocation run of the master.
+   */
   openOffers: Map<TreeNode, Map<string, number>> | null = null;
   /** The claims to restore when the cache is next built. */
   savedClaims: readonly ClaimSnapshot[] = [];
@@ -78,7 +89,7 @@ export class SchedulerTable {
   isOutdated = false;
   /** Whether anything has changed since the last pass. */
   isStale = false;
-  /** The time of the last pass, and of the last one that renewed `searchesLeft`; null: there was none. */
+  /** When the last pass ran (`passedMs`), and when `searchesLeft` was last refilled (`renewedMs`). Null if never. */
   passedMs: number | null = null;
   renewedMs: number | null = null;
   /** How many more searches for a promised start may run in this allocation interval. This bounds their CPU time. */

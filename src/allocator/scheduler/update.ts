@@ -15,7 +15,7 @@ import { keepsPlace, type QueuedRecord } from './requests/records.js';
 /** The resources that every task needs. */
 const COMMON_RESOURCES = ['cpus', 'mem'];
 
-/** The cache is kept for this time after the last request, so that the next job does not read all agents again. */
+/** How long the cache is kept once no request waits. A job that arrives in this time needs no rebuild of the cache. */
 const KEEP_MS = 60_000;
 
 /** Updates the cache, or builds it, and returns it. Returns null if no request has waited recently. */
@@ -157,8 +157,8 @@ function applyChanges(state: AllocatorState, cache: SchedulerCache, clients: Cli
 }
 
 /**
- * Reads the changed agents. `reshaped` lists the agents whose capacity for batch work may have changed. `changedIds`
- * omits the agents on which only the services have changed.
+ * Reads the changed agents into the cache. `changedIds` has the agents that were added or removed, or whose properties
+ * changed. `reshaped` has the same agents, plus the agents on which the resources used by services changed.
  */
 function updateRows(state: AllocatorState, cache: SchedulerCache): { reshaped: Row[]; changedIds: Set<string> } {
   const { agents, scheduler } = state;

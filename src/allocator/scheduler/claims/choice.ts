@@ -29,12 +29,15 @@ const ROWS_PER_SEARCH = 50;
 
 type Choice = Pick<Claim, 'fromMs' | 'isPromised' | 'lacksQuota'> & { readonly placements: readonly Placement[] };
 
-/** How many searches over all agents the work limit `ROWS_PER_PASS` allows. */
+/** How many times all agents can be searched without exceeding the work limit `ROWS_PER_PASS`. */
 export function spareSearches({ rows }: SchedulerCache): number {
   return Math.ceil(ROWS_PER_PASS / Math.max(ROWS_PER_SEARCH, rows.length));
 }
 
-/** Whether a claim could ever lead to a start: the request fits agents and quota once all batch work has ended. */
+/**
+ * Whether a claim could help the request: once all batch work has ended, the agents would have enough free resources
+ * for it, and its quota would allow it to start.
+ */
 export function mayClaim(state: AllocatorState, cache: SchedulerCache, taskClass: TaskClass): boolean {
   return hasRoom(cache, taskClass) && fitsQuotaBesideServices(state, cache, taskClass);
 }
@@ -109,8 +112,8 @@ function secondAgent(cache: SchedulerCache, search: Search, { sinceMs }: Claim, 
 }
 
 /**
- * The earliest time at which quota allows the claim's tasks to start. Other claims cannot delay this claim beyond its
- * current start time, because claims that were made later had to leave quota for it.
+ * The earliest time at which quota allows the claim's tasks to start. The quota that other claims need never pushes
+ * this time past the claim's current start time, because newer claims had to leave enough quota for this claim.
  */
 function quotaStartOf(cache: SchedulerCache, { owner, fromMs }: Claim, shape: Shape, nowMs: number): number {
   if (cache.quotas.size === 0) return 0;
@@ -147,7 +150,8 @@ function choose(state: AllocatorState, cache: SchedulerCache, claim: Claim, rows
   const quotaMs = isUncertain ? 0 : sized === null ? leastMs : quotaStartOf(cache, claim, sized, nowMs);
   const lacksQuota = quotaMs > 0;
 
-  // Both times are 0 if the request fits now. The claim is then due, and the request starts in this pass.
+  // If the request fits now, `last.startMs` and `quotaMs` are both 0. The claim then gets a start time no later than
+  // now, so that the request starts in this pass.
   const fromMs = Math.max(last.startMs, quotaMs) || Math.min(claim.fromMs, nowMs);
   if (fromMs === Infinity || isUncertain) {
     const placements = [...placementsOf(soonest, count), ...secondAgent(cache, search, claim, last.row)];
@@ -181,9 +185,9 @@ function rowsWithSomething(cache: SchedulerCache, taskClass: TaskClass, rows: re
 }
 
 /**
- * Gives the class's first request a claim, and returns the agents that claims of lower tiers lose as a result. To save
- * time in a large cluster, the partly free agents among `likely` are tried first; `reviseClaims` later searches all
- * agents.
+ * Creates a claim for the class's first request. The new claim may displace claims of lower tiers; the agents of those
+ * claims are returned. To save time in a large cluster, the search first tries only the agents in `likely` that have
+ * some of each needed resource free. `reviseClaims` searches all agents later.
  */
 export function beginClaim(
   state: AllocatorState,
@@ -220,7 +224,10 @@ export function beginPromise(
   return apply(state, cache, claim, promise);
 }
 
-/** Whether the claim's tasks will still fit on its agents by `byMs`. A lost agent or a higher tier can prevent that. */
+/**
+ * Whether the claim's tasks will still fit on the claimed agents by the time `byMs`. They may not, if an agent was lost
+ * or a request of a higher tier has taken the resources.
+ */
 function fitsBy(
   state: AllocatorState,
   cache: SchedulerCache,

@@ -28,7 +28,10 @@ export function isBlocked(cache: SchedulerCache, { claim, row, tasks }: ClaimPar
   return shape.kinds!.some((kind, at) => tasksWith(cache, shape, row, at, amountOf(kind)) < tasks);
 }
 
-/** A copy of the cache with the free amounts and quota use after all tasks with a time limit have ended. */
+/**
+ * Returns a copy of the cache that shows the future: the cluster's free resources and each role's quota usage are as
+ * they will be after all tasks with a time limit have ended.
+ */
 function afterLimits(cache: SchedulerCache): SchedulerCache {
   const free = [...cache.free];
   const later = new Map([...cache.quotas.values()].map((quota) => [quota, { ...quota, used: [...quota.used] }]));

@@ -20,7 +20,10 @@ export function hasPromises({ scheduler }: AllocatorState): boolean {
   return false;
 }
 
-/** The promised starts to store for the next leader, including recovered ones that are still pending. */
+/**
+ * The promised starts to store for the next leader. They include the previous leader's promises that are still waiting
+ * for their request to be resubmitted or their agents to reregister.
+ */
 export function promisesOf({ scheduler, clockMs }: AllocatorState): PromisedStart[] {
   const recovered = [...scheduler.recovered].filter(({ agentsByMs }) => agentsByMs > clockMs);
   const promises = recovered.map(({ promise }) => promise);
@@ -104,8 +107,8 @@ function placementsOf({ agents }: AllocatorState, { rowOf }: SchedulerCache, { p
 }
 
 /**
- * Gives the request the claim of its claim group, and ends the group's previous claim. Returns null if the request does
- * not wait, or needs a resource that no registered agent has yet.
+ * Creates a claim for the request. A claim group has only one claim at a time, so any existing claim of the group is
+ * ended. Returns null if the request is not waiting, or needs a resource that no registered agent has yet.
  */
 function beginClaimOf(cache: SchedulerCache, owner: Entry, nowMs: number): Claim | null {
   const { taskClass, shape } = owner;

@@ -5,7 +5,9 @@ import type { SchedulerCache } from '../model.js';
 import { reorder } from '../requests/task-classes.js';
 import { newClaim, setParts } from './claims.js';
 
-/** Saves the `start` claims in order. The other kinds can be derived from their requests. */
+/**
+ * Saves the `start` claims in order. `place` and `successor` claims are not saved: they are rebuilt from the requests.
+ */
 export function saveClaims({ scheduler }: AllocatorState): readonly ClaimSnapshot[] {
   const { cache, savedClaims } = scheduler;
   if (cache === null) return savedClaims;

@@ -1,4 +1,4 @@
-/** Finds the agents on which tasks that do not fit now will fit first. Claims and estimates use it. */
+/** For tasks that do not fit now, finds the agents on which they can start soonest. Used for claims and estimates. */
 import { groupBy } from '../../../base/group-by.js';
 import { insertionPoint } from '../../../base/insertion-point.js';
 import { afterMaintenance, groupOf, roomOn } from '../cluster/filters.js';
@@ -68,7 +68,7 @@ class Selection {
   };
 }
 
-/** The agent's free amounts of `Shape.kinds`, minus what is kept for restarting services. */
+/** The agent's free amount of each resource that the tasks need, minus the amounts kept for restarting services. */
 function freeFor(taskClass: TaskClass, row: Row, pools: readonly number[]): number[] {
   const head = taskClass.entries[0]!;
   const free = taskClass.kinds!.map((kind) => sumOf(row.free, pools, kind));
@@ -80,7 +80,11 @@ function freeFor(taskClass: TaskClass, row: Row, pools: readonly number[]): numb
   return free;
 }
 
-/** How many tasks fit into `free`. Which GPUs a task will release is unknown, so a required model must be free now. */
+/**
+ * How many tasks fit into `free`, which may include resources that running tasks will release in the future. The
+ * scheduler does not know which GPUs those tasks will release. So if only some of the agent's GPUs have the required
+ * model, only the matching GPUs that are free now count (unless the request takes the whole agent).
+ */
 function tasksIn(cache: SchedulerCache, taskClass: TaskClass, row: Row, free: readonly number[]): number {
   const isOfModel = usesSomeGpus(taskClass, row) && taskClass.layout?.isWhole.includes(true) !== true;
   let tasks = isOfModel ? tasksWithGpus(cache, taskClass, freeGpusOfModel(cache, taskClass, row)) : Infinity;
@@ -198,7 +202,8 @@ function soonestOnCountedAgents(cache: SchedulerCache, search: Search): readonly
 }
 
 /**
- * The time slots for the earliest start, sorted by time; they may hold more tasks than needed. Empty if there is none.
+ * Finds the time slots that let the tasks start soonest, sorted by time. The slots may have capacity for more tasks
+ * than needed. Returns an empty list if the tasks cannot be placed.
  */
 export function soonestSlots(cache: SchedulerCache, search: Search): readonly TimeSlot[] {
   const { taskClass, count } = search;
@@ -207,7 +212,8 @@ export function soonestSlots(cache: SchedulerCache, search: Search): readonly Ti
 
   const groups = new Map<string, Selection>();
   for (const row of search.rows) {
-    // An agent that lacks the attribute named by `near` falls into the group '', but yields no slots.
+    // A gang may require agents with the same value of an attribute, such as the same rack. Agents without that
+    // attribute fall into the group '', which is harmless because `visitSlots` skips them.
     const group = groupOf(taskClass, row);
     let selection = groups.get(group);
     if (selection === undefined) groups.set(group, (selection = new Selection(count)));

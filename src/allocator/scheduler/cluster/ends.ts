@@ -45,9 +45,10 @@ function keepEnds(scheduler: SchedulerTable, index: number, isKept: (end: KnownE
 }
 
 /**
- * Drops known ends after a client has released resources on an agent, until they cover no more than the client still
- * holds. Which task has ended is unknown, so estimates are dropped first, then the earliest ends. That way no resources
- * are expected back too early.
+ * Call this after a client has released resources on an agent. It reduces the amounts that the client is expected to
+ * release there later, so that they do not exceed what the client still holds. The scheduler does not know which task
+ * has finished. To avoid expecting resources too early, it drops estimated end times first, then the earliest end
+ * times.
  */
 export function trimEnds(scheduler: SchedulerTable, agent: AgentRecord, client: Client): void {
   const own = scheduler.ends.get(agent.index)?.filter((end) => end.client === client) ?? [];
@@ -73,7 +74,10 @@ function partiesOf(state: AllocatorState, held: HeldResources): readonly [AgentR
   return agent === undefined || client === undefined ? null : [agent, client];
 }
 
-/** Changes when held resources become free; Infinity: unknown. Ignores frameworks and agents that are gone. */
+/**
+ * Changes the time at which these resources are expected to become free from `fromMs` to `toMs`. Infinity stands for an
+ * unknown time. Does nothing if the framework or the agent has been removed.
+ */
 export function moveEnd(state: AllocatorState, held: HeldResources, fromMs: number, toMs: number): void {
   const parties = partiesOf(state, held);
   if (parties === null) return;
@@ -85,7 +89,7 @@ export function moveEnd(state: AllocatorState, held: HeldResources, fromMs: numb
   trimEnds(scheduler, agent, client);
 }
 
-/** Replaces all estimated ends. Ends that time limits enforce are kept. */
+/** Replaces all estimated end times of tasks. End times that come from time limits are kept. */
 export function expectEnds(state: AllocatorState, expected: readonly ExpectedEnd[]): void {
   const { scheduler } = state;
   for (const [index, ends] of scheduler.ends) {

@@ -65,7 +65,10 @@ export function afterMaintenance({ durationMs }: Shape, { maintenance }: Row, st
     : Math.max(startMs, maintenance.startMs + (maintenance.durationMs ?? Infinity));
 }
 
-/** The agent's value of the attribute `near`, such as its rack. All tasks of a gang must run in one such group. */
+/**
+ * The group that the agent belongs to. A gang's `near` names an agent attribute, such as `rack`, and agents with the
+ * same value of that attribute form a group. All tasks of the gang must run in one group.
+ */
 export function groupOf({ sample: { near } }: Shape, row: Row): string {
   return near === undefined ? '' : (attributeValue(row.agent, near) ?? '');
 }
@@ -101,8 +104,8 @@ export function usableAt(row: Row, at: number, taskClass: TaskClass, nowMs: numb
 }
 
 /**
- * How many tasks of the class's first request can start on an agent now. `quotaRoom` has the amounts that quota still
- * allows, in the order of `Shape.kinds`; null: no restriction.
+ * How many tasks of the class's first request can start on an agent now. `quotaRoom` is the role's remaining quota for
+ * each resource in `Shape.kinds`, or null if no quota applies.
  */
 export function tasksNow(
   cache: SchedulerCache,
@@ -145,7 +148,10 @@ function usableGpus(cache: SchedulerCache, taskClass: TaskClass, row: Row, nowMs
   return gpus;
 }
 
-/** Whether taking this agent whole would by itself exceed the role's quota limit. REQUIRES: the shape has a layout. */
+/**
+ * Whether a task that uses this agent exclusively would exceed its role's quota limit, even if the role ran nothing
+ * else. REQUIRES: the shape has a layout.
+ */
 export function isAboveLimit(cache: SchedulerCache, shape: Shape, row: Row): boolean {
   const limits = cache.quotas.get(shape.quotaRole)?.limits;
   if (limits === undefined || poolsFor(cache, shape, row).length > 1) return false;
@@ -175,7 +181,10 @@ export function roomOn(cache: SchedulerCache, taskClass: TaskClass, row: Row): n
   return tasks === 0 ? 0 : Math.max(0, Math.min(tasks, allowedOn(taskClass, row)));
 }
 
-/** The agents on which tasks fit, each with the number of tasks, grouped by the attribute `near` (such as rack). */
+/**
+ * Lists the agents on which tasks fit, with the number of tasks that fit on each. Returns one list for each group of
+ * agents, such as a rack (see `groupOf`).
+ */
 export function roomsOf(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) => number): Placement[][] {
   const groups = new Map<string, Placement[]>();
   for (const row of rows) {
@@ -209,15 +218,16 @@ export function isEnough(shape: Shape, rows: Iterable<Row>, tasksOn: (row: Row) 
 
 /** Whether the class's first request would fit once all batch work in the cluster has ended. The result is cached. */
 export function hasRoom(cache: SchedulerCache, taskClass: TaskClass): boolean {
-  // Nothing invalidates the cached result when a port becomes free, so do not use it with fixed ports.
+  // The cached result is not invalidated when a port becomes free. So always recompute it for tasks that need fixed
+  // ports.
   if (taskClass.ports.length > 0) taskClass.hasRoom = null;
 
   return (taskClass.hasRoom ??= isEnough(taskClass, cache.rows, (row) => roomOn(cache, taskClass, row)));
 }
 
 /**
- * Whether the agent lacks a special resource, such as GPUs, for this many tasks of the shape. Resources that the shape
- * `except` needs too are not checked.
+ * Whether the agent has too little of a special resource free for this many tasks. Special resources are all but cpus
+ * and memory, for example GPUs. If the shape `except` is given, the resources that it needs are left out of the check.
  */
 export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, tasks: number, except?: Shape): boolean {
   const pools = poolsFor(cache, shape, row);
@@ -227,8 +237,9 @@ export function lacksSpecial(cache: SchedulerCache, shape: Shape, row: Row, task
     const isOfModel = cache.names[kind] === 'gpus' && usesSomeGpus(shape, row);
     const free = isOfModel ? freeGpusOfModel(cache, shape, row) : sumOf(row.free, pools, kind);
 
-    // Use the tasks' own needs, even if the job takes whole agents. Otherwise any busy GPU would make the job seem to
-    // wait only for GPUs, although it waits for the agent's cpus too.
+    // Compare with the amount that the tasks request, even if the job takes whole agents. Such a job takes all of an
+    // agent's GPUs, so one busy GPU would otherwise suggest that it waits only for GPUs, although it needs the cpus
+    // too.
     return free < Math.max(shape.least[at]!, tasks * shape.amounts[at]!);
   });
 }
@@ -241,7 +252,10 @@ export function competes(cache: SchedulerCache, first: TaskClass, second: Shape,
   return roomOn(cache, first, row) > 0 && !lacksSpecial(cache, first, row, 1, second);
 }
 
-/** The score of an agent for a service: its number of instances there. The lowest wins; avoided agents come last. */
+/**
+ * Scores an agent for spreading a service; the agent with the lowest score is chosen. The score is the number of the
+ * service's instances on the agent, plus a large penalty if the service should avoid the agent.
+ */
 export function spreadScore(taskClass: TaskClass, { agent: { id } }: Row): number {
   return (taskClass.avoided.has(id) ? 2 ** 30 : 0) + (taskClass.running!.get(id) ?? 0);
 }

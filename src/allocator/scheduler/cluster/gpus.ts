@@ -14,7 +14,10 @@ function matching(gpus: readonly Gpu[], wanted: string): readonly Gpu[] {
   return found;
 }
 
-/** Whether the shape requires a GPU model, and the agent has mixed models of which not all match. */
+/**
+ * Whether the tasks can use only some of the agent's GPUs: they require a GPU model, the agent has several models, and
+ * not all of its GPUs match.
+ */
 export function usesSomeGpus({ gpuModel }: Shape, { gpus }: Row): boolean {
   return gpuModel !== null && gpus !== null && matching(gpus, gpuModel).length < gpus.length;
 }
@@ -34,7 +37,10 @@ export function freeGpusOfModel({ names }: SchedulerCache, { gpuModel }: Shape, 
   return Math.max(0, reported - Math.max(0, unreported));
 }
 
-/** Whether a GPU of the agent matches the models of both shapes. REQUIRES: `usesSomeGpus` for the first. */
+/**
+ * Whether both shapes require a GPU model, and some GPU of the agent satisfies both. REQUIRES:
+ * `usesSomeGpus(first, row)` is true.
+ */
 export function shareGpus(first: Shape, second: Shape, { gpus }: Row): boolean {
   if (second.gpuModel === null) return false;
 

@@ -5,7 +5,7 @@
 import type { SchedulerCache, Row, Shape } from '../model.js';
 import { poolsFor, sumOf } from './pools.js';
 
-/** The layout's minimum on this agent for the resource `shape.kinds[at]`. */
+/** The smallest amount of the resource `shape.kinds[at]` that a request with a layout takes if it uses this agent. */
 function minimumOn(cache: SchedulerCache, shape: Shape, row: Row, at: number): number {
   const least = shape.least[at]!;
   if (!shape.layout!.isWhole[at]!) return least;

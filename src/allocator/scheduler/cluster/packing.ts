@@ -1,4 +1,4 @@
-/** Chooses the agents of a gang with a layout, among those on which some of its tasks fit. */
+/** Chooses the agents for a gang that has a layout, given how many of the gang's tasks fit on each agent. */
 import { sortedNaturally } from '../../../base/natural-order.js';
 import { spreadOver } from '../../../base/spread-over.js';
 import type { Placement, Shape } from '../model.js';

@@ -52,14 +52,14 @@ export function poolsFor({ names }: SchedulerCache, { client }: Shape, { pools }
   return [...reserved, 0];
 }
 
-/** The sum of a kind over the pools that a shape may use. */
+/** Sums the amounts of one resource (`kind`) over the given pools of a pool vector. */
 export function sumOf(vector: readonly number[], pools: readonly number[], kind: number): number {
   let sum = 0;
   for (const pool of pools) sum += vector[pool + kind]!;
   return sum;
 }
 
-/** The sum of a kind over all pools. */
+/** Sums the amounts of one resource (`kind`) over all pools of a pool vector. */
 export function sumOfPools(vector: readonly number[], kind: number, kinds: number): number {
   let sum = 0;
   for (let at = kind; at < vector.length; at += kinds) sum += vector[at]!;
@@ -93,7 +93,10 @@ export const plannedAmounts = cached(({ lots }: Resources): Quantities => {
   return amounts;
 });
 
-/** Selects these amounts (keyed by `keyOf`) from the lots, last lot first. Ranges and sets give their last items. */
+/**
+ * Picks the given amounts (keyed by `keyOf`) out of the lots, starting with the last lot. From a range or a set it
+ * picks the last items: two ports out of 1000-1009 are 1008 and 1009.
+ */
 export function lastOf(lots: readonly Lot[], amounts: Quantities): Resources {
   if (amounts.size === 0) return Resources.EMPTY;
   const missing = new Map(amounts);

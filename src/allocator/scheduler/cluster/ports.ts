@@ -24,7 +24,7 @@ export function numberedPorts(ports: Resources, numbers: Iterable<number>, most 
   return takeForTask(ports, Resources.of([ranges('ports', pairs)])) ?? Resources.EMPTY;
 }
 
-/** Selects up to `count` ports, the highest numbers of each pool. */
+/** Selects up to `count` of these ports. Within each pool, the highest port numbers are selected. */
 export function lastPorts(ports: Resources, count: number): Resources {
   const amounts = new Map<string, number>();
   let left = 1000 * count;

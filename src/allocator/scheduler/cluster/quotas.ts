@@ -62,8 +62,8 @@ export function smallestFirst(cache: SchedulerCache, shape: Shape, rooms: readon
 }
 
 /**
- * The resources of one task or one gang, in the order of `Shape.kinds`. A request for whole agents is assumed to get
- * the smallest ones.
+ * The total resources that the request's next task or gang needs, in the order of `Shape.kinds`. If the request takes
+ * whole agents, the result assumes that it gets the smallest suitable agents.
  */
 export function startAmounts(cache: SchedulerCache, shape: Shape): readonly number[] {
   const { layout, amounts, least, gangSize } = shape;
@@ -89,15 +89,17 @@ function claimedOf(cache: SchedulerCache, { owner, parts }: Claim, kind: number)
   if (at < 0) return 0;
   if (shape.layout === null) return shape.gangSize * shape.amounts[at]!;
 
-  // The claim of a single task may hold a second agent as an alternative. Do not count that one.
+  // A claim for a single task may hold a second agent as a fallback. The task runs on only one, so count only the first
+  // agent.
   const onParts = amountsOn(cache, shape, parts.slice(0, shape.gangSize))[at]!;
   return parts.length === 0 ? startAmounts(cache, shape)[at]! : onParts;
 }
 
 /**
- * The claims for which a request that starts at `startMs` must leave quota unused. These are the claims with a known
- * start time, and the claims that wait for quota and come before the request's own claim. A claim does not count if the
- * request has a higher tier, or may borrow the claim's resources.
+ * Lists the claims of other requests for which quota must be left over if this request starts at `startMs`. Quota is
+ * left for every claim with a known start time. It is also left for older claims that are waiting for quota, unless
+ * this request's own claim has a start time. A claim is ignored if this request has a higher tier, or may borrow the
+ * claimed resources.
  */
 export function claimsOnQuota(cache: SchedulerCache, entry: Entry, startMs = 0, durationMs = Infinity): Claim[] {
   const own = entry.taskClass?.claimGroup.claim;
@@ -138,8 +140,8 @@ export function quotaRoomOf(cache: SchedulerCache, shape: Shape, claims: readonl
 export function quotaRoomNow(cache: SchedulerCache, entry: Entry, shape: Shape, nowMs: number): number[] | null {
   if (cache.quotas.size === 0) return null;
 
-  // Once its own claim is due, the request ignores other claims. Every task that started after the claim was made had
-  // to leave quota for this request.
+  // Once the start time of its own claim has come, the request need not leave quota for other claims. The quota was
+  // saved for this request: every task that started after the claim was made had to leave it unused.
   const own = entry.taskClass?.claimGroup.claim;
   const isDue = own?.owner === entry && own.fromMs <= nowMs;
   return quotaRoomOf(cache, shape, isDue ? [] : claimsOnQuota(cache, entry, nowMs, shape.durationMs));
@@ -150,7 +152,7 @@ export function isShortOf(cache: SchedulerCache, room: readonly number[] | null,
   return room !== null && startAmounts(cache, shape).some((amount, at) => amount > room[at]!);
 }
 
-/** Whether a task of `second` would use up quota that the first request of `first` is waiting for. */
+/** Whether starting a task of the shape `second` would use quota for which the task class `first` is waiting. */
 export function competesForQuota(cache: SchedulerCache, first: TaskClass, second: Shape, nowMs: number): boolean {
   const room = quotaRoomNow(cache, first.entries[0]!, first, nowMs);
   if (room === null) return false;

@@ -17,7 +17,10 @@ const WEIGHTS: ReadonlyMap<string, number> = new Map([
 /** Scale for fixed-point fractions. Unlike floating-point sums, integer sums do not depend on the order of terms. */
 const PARTS = 2 ** 40;
 
-/** The key that orders agents of equal scarcity. The id comes last, since it depends on the order of registration. */
+/**
+ * The tie-breaker for agents with equal scarcity. The agent id is compared last, because ids depend on the order in
+ * which agents registered.
+ */
 export function sortKeyOf({ hostname, total, attributes, id }: AgentRecord): string {
   return [naturalKey(hostname), total.toString(), JSON.stringify(attributes), naturalKey(id)].join(' ');
 }

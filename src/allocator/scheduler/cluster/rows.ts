@@ -44,7 +44,10 @@ export function removeRow(cache: SchedulerCache, row: Row): void {
   cache.staleWithheld.delete(row);
 }
 
-/** What has changed on an agent, from least to most: free amounts and ends, its services, or its own properties. */
+/**
+ * How much of an agent has changed. `amounts`: at most its free resources and the end times of its tasks. `services`:
+ * the resources that its services use. `agent`: its own properties, such as its total resources or maintenance window.
+ */
 export type RowChange = 'amounts' | 'services' | 'agent';
 
 export function readRow(state: AllocatorState, cache: SchedulerCache, row: Row): RowChange {
@@ -57,8 +60,8 @@ export function readRow(state: AllocatorState, cache: SchedulerCache, row: Row):
   if (cache.quotas.size > 0 || row.uses.length > 0) row.uses = usesOf(cache, agent);
   addToSums(cache, row, 1);
 
-  // Retry waiting requests even if a service has started here. A request for a whole agent needs everything except what
-  // services use, so a new service makes that request smaller.
+  // Retry waiting requests on this agent if resources became free, but also if a service has started. A request for a
+  // whole agent takes only what services do not use, so it needs less after a service has started.
   const isOpened = change !== 'amounts' || row.free.some((amount, at) => amount > before[at]!);
   if (isOpened || row.gpus !== gpusBefore) cache.opened.add(row);
   return change;
@@ -121,7 +124,8 @@ function quotaOf({ quotas }: SchedulerCache, { role }: Client): QuotaUse | null 
 }
 
 function endsOf({ scheduler }: AllocatorState, cache: SchedulerCache, row: Row): RowEnd[] {
-  // On an agent that has shrunk below what its tasks hold, the end of a task may free nothing.
+  // If the agent's total resources were reduced below what its tasks use, a finishing task may free nothing. So ignore
+  // the end times on such an agent.
   const known = row.agent.overcommitted ? undefined : scheduler.ends.get(row.agent.index);
   if (known === undefined) return [];
 

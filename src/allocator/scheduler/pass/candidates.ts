@@ -11,7 +11,7 @@ export class Candidates {
   /** The agents that have passed the filter so far. */
   readonly known: Row[] = [];
   private examined = 0;
-  /** By kind: an upper bound of the free amount on any one of the agents. Null until `tighten` is called. */
+  /** For each resource, an amount that no candidate agent's free amount exceeds. Null until `tighten` is called. */
   private most: number[] | null = null;
   private starts = -1;
   private bySize: Map<string, Candidates> | null = null;

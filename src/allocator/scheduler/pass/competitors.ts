@@ -26,12 +26,15 @@ const ANY_CLIENT: ClientTest = () => true;
 /** A role or a client with its current share. */
 interface Party {
   readonly node: TreeNode;
-  /** Includes the starts of this scan, which the engine has not counted yet. */
+  /** The share, including the tasks that this scan has started and that the engine does not know about yet. */
   share: number;
   readonly weight: number;
-  /** The client of a leaf in a framework sorter; null for a role. */
+  /** The client that this node stands for; null if the node is a role. */
   readonly client: Client | null;
-  /** The siblings found so far that are or contain a competitor. `examined` counts the siblings checked so far. */
+  /**
+   * The sibling nodes that compete for resources: competing clients, or roles with such a client. The list is filled
+   * lazily, and `examined` is the number of siblings that have been checked.
+   */
   readonly competingSiblings: Party[];
   examined: number;
 }
@@ -55,8 +58,8 @@ export class Competitors {
   }
 
   /**
-   * Whether starting these tasks would leave too little for competitors to catch up. `amounts` has the resources of the
-   * tasks, in the order of `Shape.kinds`.
+   * Whether competitors must be served first, because starting these tasks would leave too few free resources for them
+   * to reach the same share. `amounts` has the resources of the tasks, in the order of `Shape.kinds`.
    */
   comeBefore(entry: Entry, amounts: readonly number[], placements: readonly Placement[]): boolean {
     if (this.isEmpty) return false;
@@ -70,8 +73,9 @@ export class Competitors {
     if (!leavesLessThan(this.deficitAtMost(entry, share))) return false;
     if (!this.hasDeficit(entry, share, leavesLessThan)) return false;
 
-    // Count again without the competitors whose offer filters refuse all these agents: the allocation cycle would skip
-    // them. This test comes last, so that filters are read only if the start would otherwise be deferred.
+    // Repeat the check, ignoring competitors that have declined all of these agents and still have offer filters on
+    // them. The allocation cycle would not offer them these agents anyway. This check is last to avoid reading filters
+    // needlessly.
     const refusing = placements.map(({ row }) => this.clientsRefusing(row));
     const mayAccept: ClientTest = ({ index }) => !refusing.every((clients) => clients.has(index));
     return this.hasDeficit(entry, share, leavesLessThan, mayAccept);
@@ -94,7 +98,10 @@ export class Competitors {
     return false;
   }
 
-  /** Whether any competitor would need resources to catch up if the request's share grew by `share` (may be 0). */
+  /**
+   * Whether some competitor has a right to resources before this request, because of its share or priority. `share` is
+   * the dominant share that the request is about to gain, and may be 0.
+   */
   areBehind(entry: Entry, share: number): boolean {
     return !this.isEmpty && this.hasDeficit(entry, share, (deficit) => deficit > 0);
   }
@@ -110,10 +117,10 @@ export class Competitors {
   }
 
   /**
-   * Sums the competitors' deficit, and returns true as soon as `isLarge` accepts the sum. The deficit is the fraction
-   * of the cluster that competitors need to catch up after the request's share has grown by `share`. The sum covers the
-   * siblings of the request's client and roles in the sorter tree. If the filter `counts` is given, only competitors
-   * that pass it are considered.
+   * Whether the competitors' deficit is large, as decided by `isLarge`. The deficit is the fraction of the cluster that
+   * the competitors need to catch up once the request has gained `share`. For example, if the request's role grows to
+   * 30 % and a competing role of equal weight holds 10 %, the deficit is 20 %. Deficits are summed over the siblings at
+   * each level of the sorter tree. The optional filter `counts` selects the competitors to consider.
    */
   private hasDeficit(entry: Entry, share: number, isLarge: (deficit: number) => boolean, counts?: ClientTest): boolean {
     let deficit = 0;
@@ -136,8 +143,8 @@ export class Competitors {
     const { rerankedRoles, roleSorter, settings } = this.state;
     const { role } = client;
     const mayBeOutranked = role.hasPriorities || rerankedRoles.has(role) || (record.priority ?? 0) < 0;
-    // There is no bound if priorities may override shares. Nor is there one under hierarchical DRF, where a share can
-    // be negative once unanswered offers are discounted.
+    // The bound assumes that only shares decide the order, and that no share is below 0. Priorities break the first
+    // assumption. Hierarchical DRF breaks the second: subtracting unanswered offers can make a share negative.
     if (mayBeOutranked || settings.roleSorter === 'hdrf') return Infinity;
 
     let deficit = 0;
@@ -185,7 +192,10 @@ export class Competitors {
     return false;
   }
 
-  /** Whether a node is or contains a competitor that passes `counts`. `owner` is the node's client; null for a role. */
+  /**
+   * Whether the node is a competing client for which `counts` returns true, or a role with such a client. `owner` is
+   * the client that the node stands for, or null if the node is a role.
+   */
   private hasCompetitor(node: TreeNode, owner: Client | null, counts: ClientTest): boolean {
     if (owner !== null) return competes(this.state, owner) && counts(owner);
     if (node.state === NodeState.INTERNAL)
@@ -197,7 +207,10 @@ export class Competitors {
     return false;
   }
 
-  /** The cached share of a node. REQUIRES: the first call for a client's leaf passes that client as `owner`. */
+  /**
+   * Returns the share and weight of a sorter node, which are cached on first use. REQUIRES: if the node stands for a
+   * client, the first call passes that client as `owner`.
+   */
   private partyOf(node: TreeNode, owner: Client | null): Party {
     let party = this.parties.get(node);
     if (party === undefined) {
@@ -223,7 +236,7 @@ function competes(state: AllocatorState, client: Client): boolean {
   return state.steer === null || !(state.steer.isShutOut(client) || isAtLimit(state, client));
 }
 
-/** Whether the quota limit of a client's role leaves nothing of a resource that every task needs. */
+/** Whether the client's top-level role has reached its quota limit for cpus or memory, so that it can start no task. */
 function isAtLimit(state: AllocatorState, client: Client): boolean {
   const { quota, reserved } = state.roleTree.get(topLevelRole(client.role.name))!;
   if (quota.limits.size === 0 || reserved.size > 0) return false;

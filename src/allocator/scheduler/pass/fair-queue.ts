@@ -22,7 +22,10 @@ interface QueueNode {
   /** The children that still have requests. Null for a user's node, which has a cursor instead. */
   readonly children: Heap<QueueNode> | null;
   readonly cursor: Cursor | null;
-  /** The factor by which the dominant share of a start is added to `share`: 1 / weight, or 0 for a tier. */
+  /**
+   * When tasks start, `share` grows by their dominant share times this factor. The factor is 1 / weight, or 0 for the
+   * node of a tier.
+   */
   readonly growth: number;
   readonly servedMs: number;
   share: number;
@@ -32,7 +35,10 @@ interface QueueNode {
   serial: number;
   /** The smallest share among the children whose request did not fit in this scan. */
   leastPassed: number;
-  /** For a tier: its heap must be rebuilt, because starts in a higher tier have raised the shares of its users. */
+  /**
+   * Set on a tier's node when its heap of users must be sorted again. That happens when one of these users starts a
+   * task in a higher tier, which raises the user's share in all tiers.
+   */
   isUnsorted: boolean;
   /** For a user: that user's nodes in all tiers of the role. */
   sameUser: QueueNode[];
@@ -96,7 +102,8 @@ export class FairQueue<T extends Waiting = Entry> {
       if (!roles.has(node)) {
         const weight = weightOf(state, node);
         const role = newNode(nodeOf(node.parent), 0, 1 / weight, null);
-        // Preemption passes no `names`: it always works with dominant shares, even under a custom sorter.
+        // The preemption code passes no `names`, because it always orders roles by dominant share, even with a custom
+        // sorter.
         if (cache.names !== undefined) role.key = roleKeyOf(state, cache.names, node, weight);
         role.share = role.key?.([], []) ?? shareOfNode(state, node, weight);
         roles.set(node, role);

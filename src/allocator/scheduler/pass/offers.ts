@@ -36,7 +36,10 @@ interface Start {
 
 export class Starts {
   readonly offers: Offer[] = [];
-  /** Whether some placed tasks got no offer, because an earlier, unanswered offer has all ports of their agent. */
+  /**
+   * Whether the pass placed tasks that it could not offer. That happens if all ports of their agent are in an earlier
+   * offer that has not been answered.
+   */
   isAnyLeft = false;
   /** The estimated cost of all starts for the master, in units of one task. */
   work = 0;
@@ -108,7 +111,10 @@ export class Starts {
     });
   }
 
-  /** Sends the remaining stated demand of the served clients to the engine. Call it after the last offer of a pass. */
+  /**
+   * Tells the engine what the clients that got offers in this pass still want. Call it after the last offer of the
+   * pass.
+   */
   finish(): void {
     const { state } = this;
     for (const client of this.clients) {
@@ -149,8 +155,8 @@ export class Starts {
       taken.set(key, isScalar ? needed : free);
       if (isScalar || names[at % names.length] === 'ports') continue;
 
-      // A task may need particular items of a set or range. So the offer has all free items, minus the number that
-      // other starts and claims need.
+      // For a resource that is a set or range, the scheduler does not know which items the task wants. So offer all
+      // free items, but hold back as many as other starting tasks and claims on this agent need.
       const wanted = [...others.map((other) => other.amounts[at]!), ...row.parts.map(({ kept }) => kept[at]!)];
       const sum = wanted.reduce((a, b) => a + b, 0);
       if (sum > 0) spared.set(key, Math.min(sum, free - 1000 * Math.ceil(needed / 1000)));
@@ -160,7 +166,10 @@ export class Starts {
     return this.state.arithmetic.share(spared.size === 0 ? resources : resources.minus(lastOf(available.lots, spared)));
   }
 
-  /** An offer has all free ports, except those that other starts and claims need, and the fixed ports of other jobs. */
+  /**
+   * Removes ports from the resources of an offer: the ports that other starting tasks and claims on the agent need, and
+   * the fixed ports of other jobs. All other free ports stay in the offer.
+   */
   private withoutPortsOfOthers(resources: Resources, start: Start, others: readonly Start[]): Resources {
     const { entry, row } = start;
     const { names } = this.cache;
@@ -186,7 +195,8 @@ export class Starts {
 }
 
 /**
- * Builds an offer. If it backfills a claim, its tasks must end by the claim's start, however late they are launched.
+ * Builds an offer. If the offer uses claimed resources (backfill), it carries a deadline: its tasks must end by the
+ * claim's start time, even if the framework launches them late.
  */
 function offerOf({ serial, client, record, shape }: Entry, row: Row, resources: Resources, endMs: number): Offer {
   const claim = row.parts.find((part) => part.claim.fromMs < Infinity && part.claim.fromMs >= endMs)?.claim;

@@ -55,9 +55,10 @@ export function addOpenOffers(state: AllocatorState, offers: Iterable<OpenOffers
 }
 
 /**
- * The part of `held` that counts for a share. Resources of running tasks count in full, `offered` ones only as far as
- * tasks could use them. For example, offers of 1 % of the cluster's cpus and 50 % of its memory count as 1 % of each.
- * The minimum is taken over cpus, memory and any other resource that the running tasks use, such as GPUs.
+ * The part of `held` that counts towards a dominant share. Resources of running tasks count in full. Resources in
+ * unanswered offers count only as far as tasks could use them. For example, offers with 1 % of the cluster's cpus and
+ * 50 % of its memory count as 1 % of each. That is the smallest offered fraction among cpus, memory and any other
+ * resource that the running tasks use.
  */
 export function countedPart({ totals }: AllocatorState, held: Quantities, offered: Quantities): Quantities {
   const counted = new Map([...held].map(([name, amount]) => [name, amount - (offered.get(name) ?? 0)]));

@@ -42,7 +42,8 @@ export function runPass(state: AllocatorState, phase: Phase): PassResult {
     return NOTHING;
   }
 
-  // No scan is due. But an allocator that was just restored from a snapshot has yet to withhold the claimed resources.
+  // Nothing has changed, so skip the scan. Still hide the claimed resources from the engine, because an allocator that
+  // was just restored from a snapshot has not done so yet.
   if (!isDue) {
     withhold(state, cache);
     return { offers: [], end: 'complete', unfit: [...cache.classes.values()] };
@@ -66,7 +67,10 @@ export function runPass(state: AllocatorState, phase: Phase): PassResult {
   return { offers: starts.offers, end, unfit: end === 'complete' ? unfit : withEarlier(cache, unfit, scheduler.unfit) };
 }
 
-/** Adds the classes that did not fit in the previous pass, since a pass that ends early has not examined them all. */
+/**
+ * Extends the list of task classes that do not fit with the list of the previous pass. This is needed after a pass that
+ * stopped early, and so did not examine every class.
+ */
 function withEarlier(
   { classes }: SchedulerCache,
   unfit: readonly TaskClass[],

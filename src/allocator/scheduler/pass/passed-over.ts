@@ -14,7 +14,7 @@ const OVERTAKE_MS = 10_000;
 
 export class PassedOver {
   private readonly claimGroups = new Set<ClaimGroup>();
-  /** The classes that were passed over and have no claim, in scheduling order. */
+  /** The task classes that did not fit in this scan and have no claim yet, in scheduling order. */
   private unclaimed: TaskClass[] = [];
 
   constructor(
@@ -34,8 +34,8 @@ export class PassedOver {
   }
 
   /**
-   * Records that the first request of a claim group does not fit, and tries to promise it a start. It gets no promise
-   * if `isBehind`: a user or role with a smaller share is waiting, too.
+   * Records that the first request of a claim group does not fit, and tries to give it a promised start time.
+   * `isBehind` means that a user or role with a smaller share is also waiting; the request then gets no promise.
    */
   add(taskClass: TaskClass, isBehind: boolean): void {
     this.claimGroups.add(taskClass.claimGroup);
@@ -46,9 +46,9 @@ export class PassedOver {
   }
 
   /**
-   * Call this before a request starts. Gives claims to the passed-over requests that the start would delay, and returns
-   * whether any claim was made. If the starting request has a claim itself, only requests of higher tiers are
-   * considered.
+   * Call this before a request starts. If that start would delay earlier requests that did not fit, those requests get
+   * claims first. If the starting request has a claim itself, only earlier requests of higher tiers get claims. Returns
+   * whether any claim was made.
    */
   claimBefore(taskClass: TaskClass, placements: readonly Placement[]): boolean {
     const { state, cache } = this;
@@ -65,10 +65,10 @@ export class PassedOver {
   }
 
   /**
-   * Protects passed-over requests from the allocation cycle, which would hand out freed resources piece by piece. A
-   * request gets a claim if no competitor precedes it in fair-share order. The request also gets a claim if a
-   * competitor that ranks behind it has launched a task, since the competitors ahead of it evidently had no use for the
-   * resources.
+   * Gives claims to requests that did not fit. Without a claim, the allocation cycle would offer each freed resource to
+   * frameworks, and a large request would never fit. A request gets a claim in two cases. First, no competitor is ahead
+   * of it in fair-share order. Second, a competitor behind it has launched a task, which shows that the competitors
+   * ahead did not want the resources.
    */
   claimBeforeCycle(competitors: Competitors): void {
     this.claimFor((taskClass) => {
@@ -95,8 +95,8 @@ export class PassedOver {
     const first = findPromise(state, cache, taskClass);
     if (first === null) return false;
 
-    // Like a start, a promise overtakes the requests that were passed over. So those requests may claim their agents
-    // first.
+    // The promise could take agents from earlier requests that did not fit in this scan. So let those requests claim
+    // their agents first.
     const hasOthers = this.claimFor((other) => this.isProtected(other, taskClass.entries[0]!));
     const promise = hasOthers ? findPromise(state, cache, taskClass) : first;
     if (promise !== null) this.search.close(beginPromise(state, cache, taskClass, promise));
@@ -104,8 +104,8 @@ export class PassedOver {
   }
 
   /**
-   * Whether a passed-over request must get a claim before the request `later` may overtake it. A null `later` stands
-   * for the frameworks in the allocation cycle.
+   * Whether a request that did not fit must get a claim before the request `later` gets resources. If `later` is null,
+   * the resources are about to go to frameworks in the allocation cycle.
    */
   private isProtected({ entries }: TaskClass, later: Entry | null): boolean {
     const { settings, clockMs } = this.state;

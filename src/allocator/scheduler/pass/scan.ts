@@ -1,5 +1,6 @@
 /**
- * A scan: one walk over the waiting requests in fair-share order (fair-queue.ts). Each starts if it fits (search.ts).
+ * A scan walks over the waiting requests in fair-share order (fair-queue.ts), and starts each request that fits on some
+ * agent (search.ts).
  */
 import type { AllocatorState } from '../../state.js';
 import { mayClaim } from '../claims/choice.js';
@@ -17,7 +18,8 @@ import { shareOfStart } from './shares.js';
 import { type Cursor, type Attempt, FairQueue } from './fair-queue.js';
 
 /**
- * When a pass runs, relative to the allocation cycle. Only a pass before it defers requests in favour of frameworks.
+ * Whether a pass runs before or after the allocation cycle. Only a pass before the cycle holds requests back so that
+ * frameworks can be served first.
  */
 export type Phase = 'before cycle' | 'after cycle';
 
@@ -74,7 +76,8 @@ export class Scan {
     }
     this.passed.claimBeforeCycle(this.competitors);
 
-    // If this scan has skipped some classes, the next must still try them on the agents where resources became free.
+    // If this scan did not try every task class, keep the set of agents with newly freed resources. The next scan must
+    // try the skipped classes on those agents.
     const hasSkipped = end === 'cut' || end === 'deferred';
     if (hasSkipped) {
       for (const row of cache.opened) opened.add(row);
@@ -144,7 +147,10 @@ export class Scan {
     return 'reopened';
   }
 
-  /** Books tasks on an agent. Returns `reopened` if they take resources from another request's claim. */
+  /**
+   * Takes the tasks' resources from the agent in the cache. Returns `reopened` if another request's claim may have lost
+   * resources to these tasks.
+   */
   private occupy(entry: Entry, placement: Placement): ScanEnd {
     const { state, cache, search } = this;
     const { row, tasks } = placement;
@@ -159,9 +165,9 @@ export class Scan {
     this.usePlace(entry, row);
     if (row.parts.length > 0) updateKept(cache, row);
 
-    // A claim that loses a GPU to this task stops keeping its cpus. Block the agent, so that the next scan hands those
-    // cpus out in fair-share order. The task can take a claimed GPU if it has a higher tier, or if it is a service,
-    // whose place comes even before the claims of other roles.
+    // This task can take a GPU that another request has claimed, if the task has a higher tier or is a restarting
+    // service. That claim then waits for a GPU again, and releases the cpus that it kept. Start nothing else on the
+    // agent in this scan, so that the next scan hands out those cpus in fair-share order.
     const takesSpecial = taskClass.kinds!.some((kind) => cache.isSpecial[kind]);
     const affectsClaim = row.parts.some(
       ({ claim }) => claim.kind === 'start' && (outranks(entry, claim.owner) || (taskClass.isService && takesSpecial)),
@@ -172,8 +178,8 @@ export class Scan {
   }
 
   /**
-   * Releases one of the service's places on this agent, since the new offer holds those resources. Places on other
-   * agents are kept until the instance is launched.
+   * If resources were kept on this agent for a restart of the service, stops keeping them for one instance, because the
+   * new offer now holds them. Resources kept on other agents stay claimed until the instance is launched.
    */
   private usePlace({ places }: Entry, row: Row): void {
     const used = places.find(({ kind }) => kind === 'place')?.parts.find((part) => part.row === row);
@@ -193,8 +199,9 @@ export class Scan {
     const { scheduler, clockMs } = this.state;
     const { owner, sinceMs, parts } = claim;
 
-    // If the claim has overtaken a framework with a lower or equal share, let that framework catch up: the claim's role
-    // gets no new promise for as long as the claim has lasted.
+    // The claim may have let this request start ahead of a framework with a lower or equal share. To let that framework
+    // catch up, the request's role gets no new promise for a while: a claim that lasted 5 minutes causes a pause of 5
+    // minutes.
     if (this.competitors.areBehind(owner, share)) {
       scheduler.cooldowns.set(owner.client.role.name, clockMs + (clockMs - sinceMs));
     }

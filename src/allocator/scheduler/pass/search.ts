@@ -39,8 +39,9 @@ export class AgentSearch {
   }
 
   /**
-   * Blocks these agents until the next scan. If a claim releases them in the middle of a scan, the requests that were
-   * already passed over must get them before later requests do.
+   * Prevents tasks from starting on these agents until the next scan. Used when a claim releases its agents in the
+   * middle of a scan: requests that the scan has already tried must get a chance at these agents before later requests
+   * do.
    */
   close(rows: readonly Row[]): void {
     for (const row of rows) {
@@ -54,7 +55,10 @@ export class AgentSearch {
     return tasks > 0 && this.closed.has(row) ? 0 : tasks;
   }
 
-  /** The agents that have some of the class's bottleneck resource free: the resource that allows the fewest tasks. */
+  /**
+   * The agents on which some of the class's bottleneck resource is free. The bottleneck is the resource whose free
+   * amount in the whole cluster is enough for the fewest tasks.
+   */
   rowsFor(taskClass: TaskClass): readonly Row[] {
     return this.allFor(taskClass).rows;
   }
@@ -130,7 +134,10 @@ export class AgentSearch {
     return [...rows.filter(isReserved), ...rows.filter((row) => !isReserved(row))];
   }
 
-  /** Chooses the agent with the fewest instances of the service. In a tie, an agent with a place for it wins. */
+  /**
+   * Chooses the agent with the fewest instances of the service. In a tie, it prefers an agent on which resources are
+   * kept for the service's restart.
+   */
   private bestSpread(taskClass: TaskClass, first: Row, quotaRoom: readonly number[] | null): Row {
     const fits = (row: Row): boolean => this.tasksOn(taskClass, row, quotaRoom) > 0;
 
@@ -150,7 +157,8 @@ export class AgentSearch {
   }
 
   /**
-   * Places a gang by first fit. With `near`, it takes the first group of agents, such as a rack, that holds all tasks.
+   * Places a gang's tasks on the first agents on which they fit. If the gang must stay within one group of agents, such
+   * as a rack (`near`), it gets the first group with capacity for all its tasks.
    */
   private placeGang(taskClass: TaskClass, quotaRoom: readonly number[] | null): readonly Placement[] {
     const { cache, nowMs } = this;

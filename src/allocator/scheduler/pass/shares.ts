@@ -1,6 +1,6 @@
 /**
- * The dominant shares of roles, frameworks and users. Those of roles and frameworks are read from the engine, so jobs
- * and frameworks are subject to the same DRF.
+ * Computes the dominant shares of roles, frameworks and users. The shares of roles and frameworks are read from the
+ * engine, so that jobs and frameworks compete under the same DRF.
  */
 import type { Quantities } from '../../../resources/quantities.js';
 import { withoutRank } from '../../demand/priorities.js';
@@ -21,13 +21,16 @@ function readNode({ program }: AllocatorState, node: TreeNode): Float64Array {
   return nodeRow;
 }
 
-/** The resources that count for a sorter node: those of tasks and of unanswered offers. */
+/** The resources that a role or client holds: the resources of its tasks plus its unanswered offers. */
 export function heldByNode(state: AllocatorState, node: TreeNode): Quantities {
   const row = readNode(state, node);
   return new Map(state.encoding.kindNames().map((name, kind) => [name, row[2 + kind]!]));
 }
 
-/** The weighted share of a sorter node, including past use. Unanswered offers are discounted (open-offers.ts). */
+/**
+ * The weighted share of a role or client, including its past usage. Unanswered offers count only as far as tasks could
+ * use them (open-offers.ts).
+ */
 export function shareOfNode(state: AllocatorState, node: TreeNode, weight = 1): number {
   const share = readNode(state, node)[0]!;
   const offered = state.scheduler.openOffers?.get(node);

@@ -13,8 +13,9 @@ import type { SchedulerCache, ClaimPart, Row } from '../model.js';
 import { numberedPorts } from '../cluster/ports.js';
 
 /**
- * Recomputes the withheld resources of the changed agents. If any role has a guarantee, all agents with claims are
- * recomputed, because their total must leave the headroom available.
+ * Recomputes which resources are hidden from the engine on the agents that have changed. If any role has a quota
+ * guarantee, this is done for all agents with claims, because the total hidden in the cluster must leave enough for
+ * unmet guarantees.
  */
 export function withhold(state: AllocatorState, cache: SchedulerCache): void {
   const { names, staleWithheld, free } = cache;
@@ -30,8 +31,8 @@ export function withhold(state: AllocatorState, cache: SchedulerCache): void {
 }
 
 /**
- * The free resources that these claims keep on an agent. `surplus` is the budget of unreserved resources that may still
- * be withheld in the cluster; this call uses up part of it.
+ * The free resources that these claims keep on an agent. `surplus` says how much of each unreserved resource may still
+ * be withheld in the whole cluster. The result is capped by `surplus`, and then subtracted from it.
  */
 export function keptBy(
   { names }: SchedulerCache,

@@ -111,7 +111,8 @@ export function putRequest(
   record.count = count;
   record.wanted = count;
   record.offered.clear();
-  // The framework counts tasks as waiting until it has answered their offers.
+  // The framework's `count` still includes tasks whose offers it has not answered. Mark these tasks as offered, so that
+  // they get no second offer.
   for (const { agentId, resources } of isSame ? open : []) {
     const hasOwnAgent = queued.layout !== undefined && queued.layout.minAgents === undefined;
     const most = hasOwnAgent ? Math.min(1, record.wanted) : record.wanted;
@@ -121,8 +122,8 @@ export function putRequest(
     addTimes(launched, record.offered, -1);
     record.queued = withFields(queued, placesAfterRequest(former, queued, launched));
   }
-  // If the framework counts more running tasks than the scheduler, it has not yet heard that some have ended. Its
-  // update has just overwritten those ends, so apply them again.
+  // If the framework reports more running tasks than the scheduler knows of, it sent this update before it learned that
+  // some tasks had finished. Record those tasks as finished again, because the update has overwritten that information.
   const unknown = Math.min(endedOn.length, queued.running, queued.running + count - record.wanted - charged);
   if (queued.isLimited && unknown > 0) {
     record.queued = afterEnds(record.queued, unknown, { endedOn: endedOn.slice(-unknown) });
@@ -210,7 +211,9 @@ export function setFields(state: AllocatorState, record: QueuedRecord, fields: Q
   record.queued = fields;
 }
 
-/** Moves tasks from wanted to offered. A negative number moves them back. */
+/**
+ * Records that this many waiting tasks were offered resources on the agent. A negative number makes them wait again.
+ */
 export function countOffer(state: AllocatorState, record: QueuedRecord, agentId: string, tasks: number): void {
   record.wanted -= tasks;
   const offered = (record.offered.get(agentId) ?? 0) + tasks;
@@ -236,8 +239,9 @@ export function noteServed(state: AllocatorState, record: QueuedRecord, offer: O
 }
 
 /**
- * Records the end of a task. The framework learns of it only after the next allocation run. So if the end allows
- * another task of the request to start, the freed resources are kept for that task until the framework asks.
+ * Records that a task has finished. That may allow another task of the request to start, for example under a limit on
+ * parallelism. The framework can request that task only after the next allocation run, so the freed resources are kept
+ * for it until then.
  */
 export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId: string, taskId: string | null): void {
   const { isService, isLimited, endedOn, keptFor } = record.queued;
@@ -251,8 +255,9 @@ export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId
 }
 
 /**
- * A copy of the fields with `changes` applied, and `ended` fewer running tasks. Which tasks have ended is unknown, so
- * `surplus` shrinks in proportion. Uses `Object.assign` since this runs for each task, and spreads are slow in Node 20.
+ * Returns a copy of the fields with `changes` applied, and with `running` reduced by `ended`. It is not known which
+ * tasks have finished, so `surplus` is reduced in the same proportion as `running`. This runs for every task, so it
+ * uses `Object.assign`: object spreads are slow in Node 20.
  */
 function afterEnds(queued: QueueFields, ended: number, changes: Partial<QueueFields>): QueueFields {
   const running = Math.max(0, queued.running - ended);

@@ -15,7 +15,7 @@ import { joinClass, type ClassKeys, leaveClass } from './task-classes.js';
 import { isQueued, tasksByAgent, tierOf } from './records.js';
 import { shapeOf } from './shapes.js';
 
-/** The stated requests of a client that wait for the scheduler. */
+/** The requests in a client's stated demand that have a duration and still have waiting tasks. */
 export function statedRequests({ demand, role, framework }: Client): RequestRecord[] {
   const waiting = demand?.filter((request) => isPlanned(request) && request.wanted > 0) ?? [];
   return waiting.length > 0 && role.frameworks.isActive(framework.id) ? waiting : [];
@@ -154,7 +154,7 @@ export function reviewClass(state: AllocatorState, cache: SchedulerCache, taskCl
   taskClass.mayAvoid = hasFailures && !isService;
   if (!hasFailures && taskClass.avoided.size === 0) return;
 
-  // For a service, avoidance is only a preference: it must not stay down while it waits for a better agent.
+  // A service prefers other agents, but uses an avoided agent rather than stay down until a better agent is free.
   taskClass.avoided = new Set(isService ? [...failing, ...avoided] : []);
   if (isService) return;
 
@@ -165,7 +165,10 @@ export function reviewClass(state: AllocatorState, cache: SchedulerCache, taskCl
   }
 }
 
-/** The agents on which the client has declined enough resources for a task of the request. */
+/**
+ * The agents on which the client has an offer filter, because it declined an offer large enough for a task of the
+ * request.
+ */
 function declinedAgents({ clients, filters }: AllocatorState, client: Client, request: RequestRecord): Set<string> {
   const ids = new Set<string>();
   if (!clients.mayHaveFilters(client)) return ids;

@@ -7,8 +7,8 @@ import type { Client, RequestRecord } from '../../model.js';
 import type { AllocatorState } from '../../state.js';
 
 /**
- * Gives each request with a duration the identity of its match in the previous demand (same id and tasks), or a new
- * one.
+ * Assigns an identity (serial number and waiting time) to each request with a duration. If the previous demand had a
+ * request with the same id and task requirements, its identity is reused. Otherwise a new identity is created.
  */
 export function assignIdentities(state: AllocatorState, client: Client, demand: readonly RequestRecord[]): void {
   const { scheduler, clockMs } = state;
@@ -24,7 +24,8 @@ export function assignIdentities(state: AllocatorState, client: Client, demand: 
       const sinceMs = (request.id === undefined ? undefined : candidates[0]?.identity!.sinceMs) ?? clockMs;
       request.identity = { serial: scheduler.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
     } else {
-      // The old request had no id and was fully served. So this equal request is for new tasks, and waits from now on.
+      // If the previous request had no id and all its tasks were served, then an identical request asks for new tasks.
+      // Its waiting time starts now.
       const isAgain = request.id === undefined && same.wanted === 0;
       request.identity = { ...same.identity!, ...(isAgain ? { sinceMs: clockMs, servedUntilMs: null } : {}) };
     }

@@ -18,7 +18,10 @@ function takeOne(counts: Map<string, number>, agentId: string): boolean {
   return left > 0;
 }
 
-/** The agent of each place whose resources are not in an offer. */
+/**
+ * The agents on which resources must be kept for restarts, with one element for each instance. An instance is left out
+ * if an offer on that agent already holds its resources.
+ */
 export function openPlaces({ queued: { keptOn }, offered }: QueuedRecord): readonly string[] {
   if (keptOn.length === 0) return keptOn;
 
@@ -43,9 +46,9 @@ export function placesAfterEnd(
 }
 
 /**
- * Merges the scheduler's places (`former`) with those in the framework's updated request (`stated`). The scheduler's
- * take precedence. A stated place is used only if the scheduler has not seen the task end, as after a failover.
- * `launched` counts the launches since the last update, by agent.
+ * Merges two lists of places (resources kept for restarts): the scheduler's own (`former`), and the list in the
+ * framework's updated request (`stated`). The framework's entry for a task is used only if the scheduler has none, for
+ * example after a failover. `launched` counts the launches since the last update, by agent.
  */
 export function placesAfterRequest(former: Places, stated: QueueFields, launched: Map<string, number>): Places {
   const { keptOn, keptFor = [], runningTasks = [] } = stated;
@@ -59,7 +62,8 @@ export function placesAfterRequest(former: Places, stated: QueueFields, launched
     else if (!takeOne(launched, agentId)) unused.push(agentId);
   }
 
-  // Any instance may use an offer. If instance A has started in the place of B, then B inherits the place of A.
+  // An offer is not tied to one instance. If instance A was launched on the resources kept for instance B, then B gets
+  // the resources that were kept for A.
   for (const [taskId, agentId] of places) {
     if (unused.length > 0 && takeOne(launched, agentId)) places.set(taskId, unused.pop()!);
   }

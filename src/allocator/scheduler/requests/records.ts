@@ -8,7 +8,10 @@ import type { Client, RequestRecord, RequestIdentity } from '../../model.js';
 export interface LayoutFields {
   /** The minimum amounts that the tasks take on each agent that they use. */
   readonly perAgent?: Readonly<Record<string, number>>;
-  /** The resources of which the tasks take an agent's whole amount, except what services use. */
+  /**
+   * The names of the resources that the tasks use exclusively: they take all that an agent has, except what services
+   * use.
+   */
   readonly whole?: readonly string[];
   /** The range for the number of agents that a gang spans. Without `minAgents`, each task gets its own agent. */
   readonly minAgents?: number;
@@ -29,18 +32,24 @@ export interface QueueFields {
   readonly maxPerAgent: number | null;
   /** The agent of each running task. Tracked only for a service, or if `maxPerAgent` is set. */
   readonly runningOn: readonly string[];
-  /** The places of a service (places.ts) as parallel lists: the agent id, and the id of the task that ended there. */
+  /**
+   * Where resources are kept for restarting instances (places.ts). `keptOn[i]` is the id of an agent, and `keptFor[i]`
+   * is the id of the task that ended on that agent.
+   */
   readonly keptOn: readonly string[];
   readonly keptFor?: readonly string[];
-  /** With `keptFor`: the ids of the running tasks whose resources are kept for a restart when they end. */
+  /**
+   * The ids of the running tasks whose resources will be kept for a restart when they end. Used only if `keptFor` is
+   * set.
+   */
   readonly runningTasks?: readonly string[];
   /** Among the requests of its user and tier, a lower value comes first; default: 0. */
   readonly nice?: number;
   /** Whether the tasks are protected from preemption when they start. */
   readonly isProtected?: boolean;
   /**
-   * With `isLimited`: the agents of ended tasks that the framework still counts as running. The freed resources are
-   * kept for the next tasks.
+   * The agent of each task that has finished, but that the framework still counts as running. The freed resources are
+   * kept for the request's next tasks. Used only if `isLimited` is true.
    */
   readonly endedOn: readonly string[];
   /** Agents that are used only if no other agent could run a task. */
@@ -53,7 +62,8 @@ export interface QueueFields {
   readonly excluded: readonly string[];
   readonly layout?: LayoutFields;
   /**
-   * With a layout: the total that running and offered tasks hold beyond their own needs, such as the rest of an agent.
+   * The resources that the running and offered tasks hold in addition to what they requested, because of the layout.
+   * For example, a task that requests 2 cpus and takes a whole agent with 16 cpus adds 14 cpus.
    */
   readonly surplus?: Readonly<Record<string, number>>;
   /** The required GPU model; absent: any. */
@@ -69,7 +79,9 @@ export interface QueuedRecord extends RequestRecord {
   /** The requested number of tasks. It equals `wanted` plus the sum of `offered`. */
   count: number;
   queued: QueueFields;
-  /** Tasks in unanswered offers, or launched since the request was last stated, by agent. */
+  /**
+   * By agent id: the number of tasks that have an unanswered offer, or were launched after the request's last update.
+   */
   readonly offered: Map<string, number>;
   /** The number of running or offered tasks that are counted in `QueueUser.held`; 0 for a service. */
   charged: number;
@@ -95,7 +107,10 @@ export interface Queue {
   readonly services: Map<string, number>;
   /** Agents that all requests avoid, each with the reason. */
   failing: ReadonlyMap<string, string>;
-  /** Whether the client was active at the last pass, and its capabilities then. A change updates all its entries. */
+  /**
+   * Whether the client was active at the last pass, and which capabilities it had. If either changes, all the client's
+   * requests are read into the cache again.
+   */
   isActive: boolean;
   capabilities: ReadonlySet<string>;
 }
@@ -122,7 +137,10 @@ export function keepsPlace({ queued }: QueuedRecord): boolean {
   return queued.keptOn.length + queued.endedOn.length > 0;
 }
 
-/** The tier of a request; higher tiers come first in a role. Each priority has two: services above batch work. */
+/**
+ * The tier of a request. Within a role, higher tiers are served first. Each priority has two tiers: the upper for
+ * services, and the lower for batch work.
+ */
 export function tierOf(record: RequestRecord): number {
   return 2 * (record.priority ?? 0) + Number(isQueued(record) && record.queued.isService);
 }

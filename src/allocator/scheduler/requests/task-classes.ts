@@ -32,7 +32,10 @@ function changeEntries(taskClass: TaskClass, change: (entries: Entry[]) => void)
   return position;
 }
 
-/** Inserts an entry in sort order. The request that holds the claim stays first, so that no equal one overtakes it. */
+/**
+ * Inserts an entry into its task class in sort order. A request that holds a claim always stays first, so that no other
+ * request of the class overtakes it.
+ */
 function insert({ claimGroup: { claim } }: TaskClass, entries: Entry[], entry: Entry): void {
   const position = insertionPoint(entries, (other) => other === claim?.owner || isBefore(other, entry));
   entries.splice(claim?.owner === entry ? 0 : position, 0, entry);

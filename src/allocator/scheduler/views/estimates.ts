@@ -20,7 +20,7 @@ const MAX_ATTEMPTS = 1000;
 /** The maximum number of tasks of a job array that one attempt places. */
 const TASKS_PER_ATTEMPT = 64;
 
-/** A copy of the agent rows on which future starts are booked. */
+/** A copy of the cached agents, on which the future placement of waiting tasks is simulated. */
 export class Forecast {
   private readonly rows: Row[];
   private readonly positions = new Map<Row, number>();
@@ -36,7 +36,10 @@ export class Forecast {
     more.forEach((row, at) => this.positions.set(row, cache.rows.length + at));
   }
 
-  /** Books the first tasks of a request; null if no time is known at which they fit. */
+  /**
+   * Simulates placing up to `count` tasks of a request as early as possible. Returns when and where the first tasks
+   * start, or null if no start time is known.
+   */
   place(
     entry: Entry,
     taskClass: TaskClass,
@@ -70,7 +73,10 @@ export class Forecast {
     return { startMs, tasks, rows: first.map(({ row }) => row), isAfterOthers, booked };
   }
 
-  /** Books tasks as if they ran from now until their end, so that later requests cannot be placed before them. */
+  /**
+   * Marks the tasks' resources as used in the simulation. They count as used from now on, even if the tasks start
+   * later, so that no later request is placed ahead of these tasks.
+   */
   book(taskClass: TaskClass, { row, tasks }: Placement, startMs: number): void {
     const position = this.positions.get(row) ?? row.rank;
     const before = this.rows[position]!;
@@ -87,7 +93,7 @@ export class Forecast {
     this.booked.add(after);
   }
 
-  /** Books the `start` claims whose request satisfies `isChosen`. */
+  /** Adds the tasks of existing `start` claims to the simulation. `isChosen` selects the claims by their request. */
   bookClaims(isChosen: (owner: Entry) => boolean): void {
     for (const { owner, parts, fromMs } of this.cache.claims) {
       if (isChosen(owner)) for (const part of parts) this.book(owner.taskClass!, part, Math.max(fromMs, this.nowMs));
@@ -114,8 +120,9 @@ export function firstOfQueue({ classes }: UserQueue, most: number): Entry[] {
 }
 
 /**
- * Books the waiting requests without a claim in scheduling order, and stops before the first that satisfies `isDone`.
- * Returns their estimates, and whether that request was reached within the work limit.
+ * Simulates placing the waiting tasks that have no claim, in scheduling order. Stops at the first request for which
+ * `isDone` returns true, or at the work limit. Returns the estimated starts; `isReached` says whether `isDone` caused
+ * the stop.
  */
 export function bookInOrder(
   state: AllocatorState,

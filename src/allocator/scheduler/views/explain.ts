@@ -46,7 +46,7 @@ export interface QueueExplanation {
   readonly lacksModel: boolean;
   /** The request is a gang, and `maxPerAgent` allows too few tasks on the suitable agents. */
   readonly lacksAgents: boolean;
-  /** The request has reached `maxPerAgent` on some agent. The scheduler does not predict when that cap will lift. */
+  /** Some agent already runs `maxPerAgent` tasks of the request. Estimates do not predict when it can take another. */
   readonly isCapped: boolean;
   /** The request would fit in an idle cluster, but running services leave too little for it. */
   readonly isBlockedByServices: boolean;
@@ -70,13 +70,16 @@ export interface QueueExplanation {
   /** Whether a claim in `heldForOthers` would lend its resources if the request had a short duration. */
   readonly couldBorrow: boolean;
   /**
-   * The claimed agents that are blocked by tasks without a time limit. They belong to the request's own claim or, if
-   * that holds no agents, to the claim from which the request could borrow.
+   * The claimed agents on which tasks without a time limit must finish first. These are agents of the request's own
+   * claim. If the request has claimed no agents, they are agents of the claim that `couldBorrow` refers to.
    */
   readonly blocked: readonly string[];
   /** The agents that the request has claimed. */
   readonly held: readonly string[];
-  /** The numbers of jobs in the same role that come first and wait for the same agents. */
+  /**
+   * How many jobs of the same role are ahead of this request and wait for the same agents: jobs of higher tiers,
+   * earlier jobs of the same user, and jobs of users with a smaller share.
+   */
   readonly before: { readonly higher: number; readonly own: number; readonly otherUsers: number };
 }
 
@@ -99,7 +102,8 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
     withModel(row) && (taskClass.layout === null || !isAboveLimit(cache, taskClass, row));
   const leastAt = (at: number): number => taskClass.least[at]!;
 
-  // Assign each agent with enough free resources to the first of the following causes that applies.
+  // Find out why the request does not use the agents that have enough free resources. Each agent is listed only under
+  // the first reason that applies.
   let rest = rows.filter((row) => hasFree(cache, taskClass, row, leastAt) && possible(row));
   const take = (applies: (id: string, row: Row) => boolean): string[] => {
     const taken = new Set(rest.filter((row) => applies(row.agent.id, row)));

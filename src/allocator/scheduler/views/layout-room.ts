@@ -9,7 +9,10 @@ import type { AllocatorState } from '../../state.js';
 import type { LayoutFields } from '../requests/records.js';
 
 export interface LayoutRoom {
-  /** The number of agents that could run a task. With `near`, this and `room` describe the best group of agents. */
+  /**
+   * The number of agents that could run a task. If the gang must stay within one group of agents, such as a rack,
+   * `agents` and `room` count only the best group.
+   */
   readonly agents: number;
   /** How many tasks fit in total on the largest suitable agents, using at most `maxAgents` agents. */
   readonly room: number;

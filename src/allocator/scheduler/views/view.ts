@@ -30,7 +30,10 @@ export function entryOf({ scheduler }: AllocatorState, record: RequestRecord | u
   return entry === undefined || entry.taskClass === null ? null : entry;
 }
 
-/** The displayed order of two requests of one user and tier. Within a claim group, the holder of the claim is first. */
+/**
+ * Whether request `a` is shown as starting before `b`, which has the same user and tier. If both are in one claim
+ * group, the request that holds the claim comes first.
+ */
 export function startsBefore(a: Entry, b: Entry): boolean {
   const { claimGroup } = a.taskClass!;
   const first = claimGroup === b.taskClass!.claimGroup ? claimGroup.claim?.owner : undefined;
@@ -69,7 +72,10 @@ export function startOf(state: AllocatorState, entry: Entry): (Estimate & Planne
   return { ...estimate, startMs: withMargin({ fromMs: estimate.startMs }), isPromised: false };
 }
 
-/** The planned start of a request; null if it has none. With `isPromise`, estimates are not computed. */
+/**
+ * The planned start time of a request; null if it has none. If `isPromise` is true, only the request's claim is
+ * consulted, and no estimate is computed.
+ */
 export function viewOf(
   state: AllocatorState,
   record: RequestRecord | undefined,
@@ -80,7 +86,10 @@ export function viewOf(
   return start === null ? null : { startMs: start.startMs, isPromised: start.isPromised };
 }
 
-/** The earliest start of the client's waiting requests, or of the one at `index`; null if none has one. */
+/**
+ * The earliest planned start among the client's waiting requests. If `index` is given, only that request is considered.
+ * Returns null if no start is planned.
+ */
 export function plannedStartOf(state: AllocatorState, client: Client, index?: number): PlannedStartView | null {
   if (!state.scheduler.clients.has(client)) return null;
 

@@ -48,10 +48,13 @@ export interface ExplainedStart {
 
 const MORE_AGENTS = [1, 2, 3, 4, 6, 8, 16, 32, 64];
 
-/** How many shorter durations are tried, each of which would let the request backfill. */
+/** The maximum number of shorter time limits to try when checking whether the request could start now as backfill. */
 const GAPS = 5;
 
-/** The request to explain: the one with this id, or else the client's first. It must have a duration. */
+/**
+ * Selects the request to explain: the request with this id or, without an id, the client's first waiting request. Only
+ * requests with a duration are considered.
+ */
 function subjectOf(state: AllocatorState, client: Client, id: string | undefined): Entry | null {
   let first: Entry | null = null;
   for (const record of requestsOf(state, client, id) ?? []) {
@@ -75,7 +78,10 @@ export function isFeasible(cache: SchedulerCache, taskClass: TaskClass): boolean
   );
 }
 
-/** Explains the request with this id, or the client's first in the order; null if none waits. */
+/**
+ * Explains the planned start of the request with this id or, without an id, of the client's first waiting request.
+ * Returns null if no such request waits.
+ */
 export function* explainPlan(
   state: AllocatorState,
   client: Client,
@@ -92,8 +98,8 @@ export function* explainPlan(
   const model = isOutOfReach(cache, subject) ? undefined : modelFor(cache, subject.taskClass!);
 
   /**
-   * Finds the first value that gives an earlier start. The generator pauses before each value, so the request may have
-   * started by the time it resumes.
+   * Tries hypothetical values, such as shorter durations, and returns the first value with which the request would
+   * start earlier. The generator yields before each try, and the request may have started by the time it resumes.
    */
   function* search<T>(
     values: readonly T[],
@@ -169,7 +175,9 @@ function startWithDuration(durationMs: number, { state: { clockMs }, cache, entr
   return isEnough(shorter, cache.rows, (row) => tasksNow(cache, shorter, row, clockMs, quotaRoom)) ? clockMs : Infinity;
 }
 
-/** The start time with the highest priority in the role. The request then waits only for the claims of other roles. */
+/**
+ * When the request would start if it had the highest priority in its role. Only claims of other roles would precede it.
+ */
 function startAsFirst(_priority: number, { state, cache, entry, taskClass }: Trial): number {
   const forecast = new Forecast(cache, state.clockMs);
   forecast.bookClaims((owner) => owner.client.role !== entry.client.role);

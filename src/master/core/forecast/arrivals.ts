@@ -10,7 +10,10 @@ export interface Arrival {
 /** The most arrivals that are simulated for a framework. Tasks with similar start times are grouped into one. */
 const MAX_ARRIVALS = 20;
 
-/** Predicts submissions by mirroring the recent past: a task that started t ago predicts another in t from now. */
+/**
+ * Predicts submissions by mirroring the recent past. For example, if a task started 5 minutes ago, another task is
+ * expected 5 minutes from now.
+ */
 export function arrivalsOf(startedAgoMs: readonly number[]): Arrival[] {
   const sorted = Float64Array.from(startedAgoMs).sort();
   const size = Math.ceil(sorted.length / MAX_ARRIVALS);

@@ -12,7 +12,7 @@ import { type Amounts, ShareTree } from '../share-tree.js';
 import { TaskLengths } from './task-lengths.js';
 import { assumedWants, type Need, statedWants, type Wants, withLater } from './wants.js';
 
-/** The resources of a task: unreserved ones, and those reserved for the roles of the forecast. */
+/** Amounts of resources in two parts: unreserved, and reserved for a role of the framework whose wait is forecast. */
 export interface Size {
   readonly unreserved: Amounts;
   readonly reserved: Amounts;
@@ -44,11 +44,13 @@ export interface Client {
   readonly priority: number;
   readonly lengths: TaskLengths;
   /**
-   * The number of the client's known tasks. It breaks ties between equal shares, as the number of grants does in the
-   * allocator.
+   * The number of the client's running and recently ended tasks. It breaks ties between clients with equal shares,
+   * standing in for the number of grants, which the real allocator uses.
    */
   readonly launches: number;
-  /** The tasks that the client is expected to submit. They have the size of the last element of `needs`. */
+  /**
+   * The tasks that the client is expected to submit. The last element of `needs` gives the resources of each such task.
+   */
   readonly arrivals: readonly Arrival[];
   /** Whether constraints and capabilities allow the client's task `needs[need]` on this agent. */
   readonly suits: (agent: number, need: number) => boolean;
@@ -61,9 +63,12 @@ export interface Cluster {
   /** The names of all resources in the cluster, including ports and other non-scalars. */
   readonly names: ReadonlySet<string>;
   readonly agents: readonly Agent[];
-  /** The amounts that no task uses, by agent and kind. Offered resources count as free, since unused offers return. */
+  /**
+   * The resources that no task uses, by agent and kind. Offered resources count as free, because they become available
+   * again if the offer is not used.
+   */
   readonly free: Size;
-  /** Amounts of each agent without any task. */
+  /** The resources that each agent would have free if it ran no task. */
   readonly empty: Size;
   readonly tasks: readonly RunningTask[];
   readonly shares: ShareTree;
@@ -77,11 +82,15 @@ const PER_STEP = 2_000;
 
 const CLIENTS_PER_STEP = 20;
 
-/** The most ended tasks that are sampled over all frameworks. Each framework contributes its latest. */
+/**
+ * The maximum number of ended tasks whose run times are read. The limit is split evenly among the frameworks, and the
+ * most recent tasks of each framework are used.
+ */
 const MAX_ENDED = 100_000;
 
 /**
- * The most run-time distributions that are kept. Further task sizes use the distribution of their framework or role.
+ * The maximum number of run-time distributions. Normally each task size of a framework has its own distribution. Beyond
+ * this limit, tasks share a more general distribution, such as that of their framework or role.
  */
 const MAX_TABLES = 500;
 
@@ -180,8 +189,9 @@ class ClusterCopy {
   }
 
   /**
-   * Records the run times of ended tasks, given oldest first. If `areAll` is false, tasks that ended earlier are
-   * missing. Then a task counts as observed only from the time at which the first listed task ended.
+   * Records the run times of ended tasks, which are given oldest first. `areAll` is false if older tasks were dropped
+   * from the list. In that case, observation is taken to begin when the first listed task ended; otherwise the sample
+   * would favour long tasks.
    */
   addEnded(tasks: readonly Task[], areAll: boolean, nowMs: number): void {
     const sinceMs = areAll ? -Infinity : (endOf(tasks[0]) ?? -Infinity);
@@ -208,9 +218,12 @@ class ClusterCopy {
     const arrivals = isSubject ? [] : arrivalsOf(starts);
     const wants = arrivals.length === 0 ? now : withLater(now, assumedWants(framework, role, false));
     const needs = wants?.needs.map(({ amounts }) => this.amountsOf(amounts)) ?? [];
-    // Skip a client that needs no scalars, such as only a port: it takes nothing from the others.
+    // Skip a client whose tasks need no scalar resources (for example, only a port), since they delay no other client.
     if (wants === null || (!isSubject && needs.some((need) => need.every((amount) => amount === 0)))) return;
-    /** A cache of `mayUse`, allocated lazily because most clients are never asked. */
+    /**
+     * Caches the result of `mayUse` for each agent. Created on first use, since `mayUse` is never called for most
+     * clients.
+     */
     let suits: Int8Array | null = null;
     const mayUse = (agent: number): boolean => {
       suits ??= new Int8Array(agents.length);
@@ -285,7 +298,10 @@ class ClusterCopy {
     return size;
   }
 
-  /** The run-time distribution for the framework's tasks of this size in the role; with null, for tasks of any size. */
+  /**
+   * The distribution of run times of the framework's tasks with this role and size. If `size` is null, it covers all
+   * sizes.
+   */
   private lengthsOf(framework: Framework, role: string, size: Size | null): TaskLengths {
     const ofRole = this.tableOf(role, null, () => this.allLengths);
     const own = this.tableOf(framework, role, () => ofRole);
@@ -314,7 +330,7 @@ export function endOf(task: Task | undefined): number | null {
   return last?.timestamp === undefined || !isTerminal(last.state) ? null : last.timestamp * 1000;
 }
 
-/** A preempted task would have run longer, so its end says nothing about when others like it end. */
+/** Whether the task was preempted. Its run time was then cut short, and does not show how long similar tasks take. */
 export function wasPreempted({ statuses }: Task): boolean {
   return statuses.at(-1)?.reason === 'REASON_CONTAINER_PREEMPTED';
 }

@@ -13,8 +13,8 @@ import { TaskLengths } from './task-lengths.js';
 const RENEW_MS = 5_000;
 
 /**
- * A role needs at least this many ended tasks for estimates. At most the latest `MOST_ENDED` tasks of each framework
- * are used.
+ * End times are estimated only for roles in which at least `LEAST_ENDED` tasks have finished. The estimates use the
+ * most recent `MOST_ENDED` finished tasks of each framework.
  */
 const LEAST_ENDED = 3;
 const MOST_ENDED = 200;
@@ -25,12 +25,16 @@ const MOST_ENDED = 200;
  */
 const LONGEST_MS = 3_600_000;
 
-/** Gives the allocator new estimates if requests with a duration wait and the last ones are old. */
+/**
+ * Sends the allocator new estimates of when running tasks will end. Does so only if the previous estimates have
+ * expired, and some request with a duration is waiting.
+ */
 export function renewExpectedEnds(state: MasterState): void {
   const { allocator, nowMs } = state;
   if (state.scheduled.expectEndsAtMs > nowMs || !allocator.isPlanning) return;
 
-  // Tasks of queued jobs get no estimates. Requests that wait for them get claims without a start time.
+  // End times are not estimated for tasks of jobs. A request that must wait for such a task gets a claim with an
+  // unknown start time.
   const running = [...state.frameworks.values()]
     .flatMap(({ tasks, usesQueue }) => (usesQueue ? [] : [...tasks.values()]))
     .filter((task) => task.latestEndMs === undefined && !hasReleasedResources(task.state));

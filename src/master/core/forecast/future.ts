@@ -8,13 +8,22 @@ import { mix32, uniform } from '../../../base/mix32.js';
 import type { Batch, Client, Cluster, Size } from './cluster.js';
 import type { Amounts, Holdings } from '../share-tree.js';
 
-/** The fraction of similar tasks that draw the same run time. Such tasks often belong to one job, and end together. */
+/**
+ * The probability that a task shares its random run-time quantile with similar tasks, instead of getting its own.
+ * Similar tasks often belong to one job, and so tend to end together.
+ */
 const ALIKE = 0.8;
 
-/** The backlog of a framework without stated demand is unknown. It is drawn log-uniformly from 1 to this number. */
+/**
+ * If a framework states no demand, its number of waiting tasks is unknown. Each simulation picks a random number
+ * between 1 and this maximum, with a log-uniform distribution.
+ */
 const MAX_BACKLOG = 10_000;
 
-/** How many tasks are drawn, or clients compared, before the generator yields. */
+/**
+ * The simulation yields to the caller after it has chosen random end times for `TASKS_PER_STEP` tasks, or has checked
+ * about `CLIENTS_PER_STEP` clients for whether they can use free resources.
+ */
 const TASKS_PER_STEP = 2_000;
 const CLIENTS_PER_STEP = 2_000;
 
@@ -28,13 +37,16 @@ interface Submission {
 interface SimulatedEvent {
   readonly atMs: number;
   readonly agent: number;
-  /** The tasks that end; null if the event is the expiry of the subject's offer filter. */
+  /**
+   * The tasks that end at this time. Null if the event is instead that an offer filter of the forecast framework
+   * expires.
+   */
   readonly ended: Batch | null;
 }
 
 export interface Subject {
   readonly cluster: Cluster;
-  /** By agent: when the subject's offer filter expires, in milliseconds from now. */
+  /** By agent: in how many milliseconds the offer filter expires, for the framework whose wait is forecast. */
   readonly refused: ReadonlyMap<number, number>;
   /** The agents whose free resources already fit a task of some client. */
   readonly openAgents: readonly number[];
@@ -46,8 +58,9 @@ export interface Subject {
 }
 
 /**
- * Simulates one run, and returns the subject's wait in milliseconds; Infinity if it never ends or the work limit is
- * hit. To save work, task ends after `horizonMs` are skipped; if that leaves no events, the run is repeated with all.
+ * Runs one simulation, and returns how many milliseconds the framework waits. Returns Infinity if the framework is
+ * never served, or the work limit is hit. To save work, running tasks that would end after `horizonMs` are treated as
+ * never ending. If the simulation then runs out of events, it is repeated without that shortcut.
  */
 export function* simulateFuture(subject: Subject, seed: number, horizonMs: number): Generator<'', number> {
   const future = new Future(subject, seed);
@@ -102,7 +115,10 @@ class Future {
     for (const [agent, atMs] of subject.refused) this.eventQueue.push({ atMs, agent, ended: null });
   }
 
-  /** Draws a random end time for each running task. Returns false if any was skipped for being after `horizonMs`. */
+  /**
+   * Schedules the end of each running task at a random time. Times after `horizonMs` are not scheduled; returns false
+   * if there was such a time.
+   */
   *drawEnds(horizonMs: number): Generator<'', boolean> {
     const { tasks } = this.subject.cluster;
     const common = new Map<unknown, number>();
@@ -138,7 +154,10 @@ class Future {
     return next;
   }
 
-  /** Launches tasks of waiting frameworks on an agent; true as soon as the subject gets enough for a task. */
+  /**
+   * Simulates launching waiting tasks on an agent in fair-share order. Returns true as soon as the framework whose wait
+   * is forecast gets enough resources for a task.
+   */
   serve(agent: number, atMs: number): boolean {
     const { clients } = this.subject.cluster;
     for (;;) {
@@ -171,7 +190,8 @@ class Future {
       const need = needs[i]!;
       if (this.wanted[at]![i]! < 1 || this.room(need, agent, isSubject) < 1) continue;
       if (!cluster.shares.allows(this.held, leaf, need, this.freeInAll) || !client.suits(agent, i)) continue;
-      // The subject's offer filter blocks only what is free now, not the larger offer after a task has ended.
+      // If the framework has declined this agent, its offer filter applies only at time 0. At any later event, the
+      // filter has expired or a task has ended, which makes the offer larger than the declined one.
       if (!isSubject || atMs > 0 || !refused.has(agent)) return i;
     }
     return -1;

@@ -35,12 +35,17 @@ const AGENTS_PER_STEP = 250;
 /** The minimum number of ended tasks for a forecast. */
 const MIN_ENDED = 5;
 
-/** The number of simulated futures. With many running tasks it is reduced, to stay near `MAX_DRAWS` random ends. */
+/**
+ * The number of simulations for one forecast. Each simulation picks a random end time for every running task. With many
+ * tasks there are fewer simulations, so that about `MAX_DRAWS` end times are picked in total.
+ */
 const FUTURES = 100;
 const MIN_FUTURES = 20;
 const MAX_DRAWS = 500_000;
 
-/** Work limits of a forecast: simulated events, and events times clients. */
+/**
+ * The work limits of a forecast: the number of simulated events, and that number multiplied by the number of clients.
+ */
 const MAX_EVENTS = 40_000;
 const MAX_COMPARISONS = 1_000_000;
 
@@ -51,7 +56,10 @@ const MAX_COMPARISONS = 1_000_000;
 const OUTSIDE = 0.05;
 const MARGIN = 1.5;
 
-/** To save work, a simulation skips task ends later than this multiple of the longest time simulated so far. */
+/**
+ * To save work, a simulation ignores tasks that end far in the future: later than `HORIZON` times the latest time that
+ * earlier simulations have reached.
+ */
 const HORIZON = 3;
 
 export interface ForecastOptions extends CopyOptions {
@@ -87,9 +95,9 @@ export function* forecastWait(state: MasterState, options: ForecastOptions): Gen
 }
 
 /**
- * The agents whose free resources already fit a task of some client. Every simulation tries all clients on each of
- * these agents, so at most `limit` are returned. If there are more, the agents that fit the subject's tasks are kept
- * first.
+ * The agents that already have enough free resources for a task of some client. Every simulation tries all clients on
+ * each of these agents, so at most `limit` agents are returned. Agents with enough for the framework whose wait is
+ * forecast are preferred.
  */
 function* openAgentsOf({ agents, clients, free, kinds }: Cluster, limit: number): Generator<'', number[]> {
   const needs = clients.flatMap((client) => client.needs);
@@ -122,7 +130,7 @@ function* simulateWaits(subject: Subject, seed: number): Generator<'', number[]>
   return waits.sort((a, b) => a - b);
 }
 
-/** Why the framework never gets enough for any task; null if it may. */
+/** The reason why none of the framework's tasks could ever run; null if at least one could. */
 function* obstacleTo(cluster: Cluster, subjects: readonly Client[]): Generator<'', Never | null> {
   let first: Never | null = null;
   for (const client of subjects) {

@@ -7,7 +7,10 @@
  * the role, then the whole cluster.
  */
 
-/** Ages are divided into intervals that grow by 9 %, up to 13 years. */
+/**
+ * Task ages are grouped into intervals, like histogram buckets. Each is 9 % wider than the last, up to an age of 13
+ * years.
+ */
 const PER_DOUBLING = 8;
 const FIRST_MS = 100;
 const AGES = 32 * PER_DOUBLING;
@@ -15,7 +18,9 @@ const AGES = 32 * PER_DOUBLING;
 /** The prior, used without observations: half of the running tasks end before their age has doubled. */
 const PRIOR_RATE = 1 - 2 ** (-1 / PER_DOUBLING);
 
-/** The weights of the parent table and of the prior, in units of one observed task. */
+/**
+ * How strongly the parent table and the prior influence an estimate. A weight of 1 counts as much as one observed task.
+ */
 const PARENT_WEIGHT = 1;
 const PRIOR_WEIGHT = 0.1;
 
@@ -34,7 +39,10 @@ const STARTS = Float64Array.from({ length: AGES + 1 }, (_, at) => {
 export class TaskLengths {
   /** The number of tasks that ended at each age. */
   private readonly ends = new Float64Array(AGES);
-  /** The earliest and latest observed end in each interval. They sharpen the estimate if tasks run equally long. */
+  /**
+   * The shortest and the longest observed run time in each age interval. If all tasks run about equally long, these
+   * give a more precise estimate than the interval's bounds.
+   */
   private readonly first = new Float64Array(AGES).fill(Infinity);
   private readonly last = new Float64Array(AGES);
   /** A difference array: its prefix sums are the numbers of tasks under observation at each age. */
@@ -47,7 +55,8 @@ export class TaskLengths {
   constructor(private readonly parent: TaskLengths | null = null) {}
 
   /**
-   * Adds a task that was observed between these ages to this table and its parents. REQUIRES: `endOf` was not called.
+   * Records that a task was seen running from the age `fromMs` to the age `toMs`, in this table and its parents.
+   * REQUIRES: `endOf` has not been called yet, because it caches its computation.
    */
   observe(fromMs: number, toMs: number, hasEnded: boolean): void {
     const first = fromMs <= 0 ? 0 : intervalOf(fromMs) + 1;
@@ -62,7 +71,8 @@ export class TaskLengths {
   }
 
   /**
-   * The `quantile`, in [0, 1), of the total run time of a task that has reached `ageMs`; Infinity: beyond the table.
+   * Estimates the total run time of a task that has already run for `ageMs`. `quantile` is in [0, 1); 0.5 gives the
+   * median. Returns Infinity if the result exceeds the largest age in the table.
    */
   endOf(ageMs: number, quantile: number): number {
     const hazards = (this.hazards ??= this.cumulated());
@@ -89,13 +99,19 @@ export class TaskLengths {
     this.last[at] = Math.max(this.last[at]!, toMs);
   }
 
-  /** The range of the ends observed in an interval, here or in a parent table. Without any, the whole interval. */
+  /**
+   * The shortest and longest run time observed in an age interval. If no task ended in the interval, falls back to the
+   * parent table, and finally to the interval's bounds.
+   */
   private span(at: number): readonly [fromMs: number, toMs: number] {
     if (this.ends[at]! > 0) return [this.first[at]!, this.last[at]!];
     return this.parent?.span(at) ?? [STARTS[at]!, STARTS[at + 1]!];
   }
 
-  /** The hazard of each interval, shrunk towards the parent table or the prior. */
+  /**
+   * For each age interval, the probability that a task of that age ends in it (the hazard). The observations are
+   * blended with the parent table, or with the prior if there is no parent.
+   */
   private rates(): Float64Array {
     const above = this.parent?.rates();
     const weight = above === undefined ? PRIOR_WEIGHT : PARENT_WEIGHT;

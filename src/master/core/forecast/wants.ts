@@ -25,7 +25,9 @@ export interface Wants {
   readonly isGang: boolean;
 }
 
-/** The size assumed if any offer will do: the allocator's default minimum. */
+/**
+ * The task size assumed for a framework that accepts any offer. It is the allocator's default minimum size of an offer.
+ */
 const ANY = quantitiesFromRecord({ cpus: 0.01, mem: 32 });
 
 /** The stated demand that has not been offered yet; null if none is left. */
@@ -38,8 +40,9 @@ export function statedWants(demand: readonly DemandState[]): Wants | null {
 }
 
 /**
- * Guesses the demand of a framework that states none, from its minimum offer size or else its latest task. With
- * neither, the framework whose wait is forecast (`isSubject`) is assumed to take any offer; other frameworks get null.
+ * Guesses the task size of a framework without stated demand, from its minimum offer size or else from its latest task.
+ * If neither is known, returns null, except for the framework whose wait is forecast (`isSubject`): that framework is
+ * assumed to accept any offer.
  */
 export function assumedWants(framework: Framework, role: string, isSubject: boolean): Wants | null {
   const wants = (source: Source, amounts: Quantities): Wants => {
@@ -55,7 +58,10 @@ export function assumedWants(framework: Framework, role: string, isSubject: bool
   return isSubject ? wants('any', ANY) : null;
 }
 
-/** Appends an empty need to the current demand. The simulation adds the framework's future submissions to it. */
+/**
+ * Appends an element with 0 tasks to the framework's current demand. The simulation raises that element's count
+ * whenever the framework is predicted to submit tasks.
+ */
 export function withLater(now: Wants | null, later: Wants | null): Wants | null {
   if (later === null) return now;
   const needs = [...(now?.needs ?? []), { amounts: later.needs[0]!.amounts, count: 0 }];
@@ -63,7 +69,8 @@ export function withLater(now: Wants | null, later: Wants | null): Wants | null 
 }
 
 /**
- * The size of any running task. After a failover, this master has seen no launch, but agents have reported the tasks.
+ * The resources of one of the framework's tasks. This is the fallback after a failover, when the new leader has seen no
+ * launch by the framework, but knows its tasks from the agents.
  */
 function latestOf({ tasks }: Framework): Quantities | undefined {
   const [first] = tasks.values();

@@ -1,5 +1,6 @@
 /**
- * Finds the possible victims of a preemptor on each agent, with the work that each would lose and what it would free.
+ * Finds the possible victims on each agent. For each victim, it computes how much work a kill would waste, and which
+ * resources it would free for the preemptor.
  */
 import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
 import { groupBy } from '../../../base/group-by.js';
@@ -34,12 +35,13 @@ export interface Candidate extends Victim {
   readonly role: string;
   readonly resources: Resources;
   /**
-   * Lower classes are preempted first. 0: backfilled or revocable tasks; 1: the lowest priority in their role; 2:
-   * others.
+   * Victims with a lower value are preempted first. The value is 0 for backfilled or revocable tasks, 1 for tasks with
+   * the lowest priority in their role, and 2 for all other tasks.
    */
   readonly victimClass: number;
   /**
-   * The work that the victim had done when the preemptor began to starve. This counts against `Entitlement.maxCost`.
+   * Like `cost`, but counts only the work that the victim did before the preemptor's role fell short of its fair share.
+   * This is the value that `Entitlement.maxCost` limits.
    */
   readonly earlierCost: number;
   /** The resources that the preemptor could use if this victim ended, by agent. */
@@ -51,14 +53,17 @@ export interface Site {
   readonly agent: Agent;
   /** The resources that the preemptor can get without victims, including those in `offers`. */
   readonly spare: Resources;
-  /** What victims of earlier preemptions will free beyond their preemptors' needs. `free` is `spare` plus `surplus`. */
+  /**
+   * The resources that the victims of earlier preemptions will release, and that those preemptions do not need. `free`
+   * is `spare` plus `surplus`.
+   */
   readonly surplus: Resources;
   readonly free: Vector;
   /** The resources that this number of the preemptor's tasks takes on the agent. */
   readonly needOf: (tasks: number) => Vector;
   /**
-   * Whether quota or GPU models forbid the preemptor to use some free resources. The preemptor may then hold only
-   * `spare`, plus what its victims free.
+   * Whether some free resources are off limits to the preemptor, because of quota or because they are GPUs of the wrong
+   * model. If so, it may take only `spare` and the resources that its victims release.
    */
   readonly isRestricted: boolean;
   /** How many more tasks the request may place on the agent; Infinity without `maxPerAgent`. */
@@ -92,14 +97,20 @@ export interface Search {
 /** A task whose earlier runs were preempted this many times is not preempted again. */
 export const MAX_PREEMPTIONS = 8;
 
-/** The cost factor for a task that already has a preemption notice, so that it is preferred to a similar task. */
+/**
+ * The cost of killing a task is multiplied by this factor if the task already has a preemption notice. That way it is
+ * chosen as the victim before a similar task without a notice.
+ */
 const NOTICED_COST = 0.5;
 
 function isStaying(task: Task): boolean {
   return isLive(task) && task.kill === null;
 }
 
-/** Whether a victim gang has gained a task since it was selected, by a launch or a reregistered agent. */
+/**
+ * Whether a gang has gained a task since it was selected as a victim. That happens if another task of the gang is
+ * launched, or if an agent reregisters with one.
+ */
 export function hasGrownGang(victims: readonly Victim[]): boolean {
   const members = victims.flatMap(({ tasks }) => tasks).filter((task) => gangOf(task) !== undefined);
   const known = new Set(members);
@@ -119,7 +130,10 @@ export class Candidates {
   private readonly gangs = new Map<Framework, Map<string, Gang>>();
   private readonly concerned = new Map<string, Map<number, boolean>>();
 
-  /** `restricted` names the resources that quota restricts: only amounts that victims free count, not idle ones. */
+  /**
+   * `restricted` names the resources of which quota may forbid the preemptor to take idle amounts. For these resources,
+   * the search counts on victims to release what is needed.
+   */
   constructor(
     private readonly search: Search,
     private readonly entitlement: Entitlement,
@@ -157,7 +171,8 @@ export class Candidates {
     const otherGpus = gpus === null ? 0 : spare.amount('gpus') - gpus.free / 1000;
     if (otherGpus > 0) spare = spare.minus(takeForTask(spare, Resources.fromScalars({ gpus: otherGpus })) ?? spare);
 
-    // If the GPU model matters, ignore the GPUs in the surplus: their models are unknown.
+    // If the request needs a particular GPU model, ignore the GPUs that earlier preemptions leave over, because their
+    // models are unknown.
     const surplus = this.search.outlook
       .surplusOn(agent)
       .filter(({ descriptor }) => gpus === null || descriptor.name !== 'gpus');
@@ -189,7 +204,10 @@ export class Candidates {
     });
   }
 
-  /** What the end of a task frees for the preemptor. GPUs of other models are of no use to it. */
+  /**
+   * The resources that the preemptor gains if this task is killed. GPUs count only if they have the model that it
+   * requires.
+   */
   private freedBy({ id, framework, agent, resources }: Task): Vector {
     const vector = this.vectorOf(resources);
     const wanted = this.view.sizes.gpusOn(agent!.id)?.model;
@@ -265,8 +283,9 @@ export class Candidates {
     if (runtimeMs < leastMs) return 'too young';
     if (runtimeMs < respiteMs(preemption, task)) return 'just restarted';
 
-    // After a failover, a gang may have tasks on agents that have not reregistered, which cannot be killed. Gangs of
-    // jobs are exempt: the job controller stops those tasks later.
+    // Shortly after a failover, do not preempt a gang: some of its tasks may be on agents that have not reregistered,
+    // where they cannot be killed. The gang of a job may still be preempted, because the job controller stops such
+    // tasks later.
     const mayBeIncomplete = state.recoveredAgents.size > 0 && task.startedMs < state.electedMs!;
     return mayBeIncomplete && !task.framework.usesQueue && gangOf(task) !== undefined ? 'agents awaited' : null;
   }

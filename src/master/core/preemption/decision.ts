@@ -30,11 +30,16 @@ export interface SearchPosition {
 
 interface Suited {
   readonly agent: Agent;
-  /** The agent's value of the request's attribute `near`, such as its rack. */
+  /**
+   * The agent's value of the attribute that the request names in `near`. For `near: 'rack'`, this is the agent's rack.
+   */
   readonly value: string;
 }
 
-/** A search compares at most this many feasible agents, or two for each task if that is more. */
+/**
+ * A victim search stops once it has found this many agents on which preempting would help. For a large request, the
+ * limit is instead twice its number of tasks.
+ */
 const MAX_SITES = 250;
 
 /** The work limit of a search, in examined agents and tasks. */
@@ -161,8 +166,9 @@ function* suitable(
 }
 
 /**
- * Samples feasible agents within the work limits, grouped by their value of `near`. A gang may exceed the limits to
- * complete a group.
+ * Collects agents on which preempting would help, until `MAX_SITES` or `MAX_WORK` is reached. The agents are grouped by
+ * the attribute that `near` names, such as the rack. For a gang, the search may go past these limits to find enough
+ * agents in a group that it has begun.
  */
 function sample(search: Search, entitlement: Entitlement, agents: Iterable<Suited>, candidates: Candidates): Site[][] {
   const { gang = false, near } = entitlement.request;
@@ -201,7 +207,8 @@ function trySelection(
   const calls = state.allocator.preemption;
   const { index, sinceMs } = entitlement.request;
 
-  // The trial ignores `maxPerAgent` and fixed ports. So give a job exactly the resources of its selected placement.
+  // The trial ignores `maxPerAgent` and fixed ports, so it could put too many of a job's tasks on one agent. To prevent
+  // that, let it use only the resources for the number of tasks selected for each agent.
   const isExact = sinceMs !== undefined && view.sizes.needOn === null;
   const usable = new Map(
     [...placed].map(([{ agent, spare, surplus }, count]) => {

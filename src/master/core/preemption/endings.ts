@@ -1,4 +1,6 @@
-/** The end of victims: inverse offers, kills, the terminal status, and the count of lost work. */
+/**
+ * Terminates victims: sends their notices, kills them, marks their final status as preempted, and counts the lost work.
+ */
 import { groupBy } from '../../../base/group-by.js';
 import { warningIn } from '../../../protocol/messages/task-signals.js';
 import { isTerminal, type TaskStatus, withoutEndFields } from '../../../protocol/messages/task.js';

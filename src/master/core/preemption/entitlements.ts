@@ -18,16 +18,22 @@ interface Extent extends ClientName {
 }
 
 export interface Entitlement extends Extent {
-  /** The most work that victims may lose for each task of the preemptor. Only work done before `sinceMs` counts. */
+  /**
+   * The maximum work that victims may lose for each task of the preemptor, in the unit of `Victim.cost`. Only work that
+   * the victims did before `sinceMs` counts.
+   */
   readonly maxCost?: number;
   readonly sinceMs?: number;
   /** Whether tasks of this role and priority can be victims at all. */
   concerns(role: string, priority: number): boolean;
-  /** Whether the role may lose these resources, by the current amounts of the ledger. */
+  /** Whether these resources may be taken from the role, given what the role holds according to the ledger. */
   allows(role: string, resources: Resources): boolean;
 }
 
-/** The most tasks that one victim search is for, unless they are a gang. Further tasks get another search. */
+/**
+ * The maximum number of waiting tasks that one victim search handles. The remaining tasks get another search. A gang is
+ * always handled whole.
+ */
 const MAX_TASKS = 250;
 
 /** Shares that differ by less than this count as equal. */
@@ -84,7 +90,10 @@ export function quotaEntitlement(ledger: Ledger, preemptor: ClientName, request:
   };
 }
 
-/** How many tasks bring a role up to the fraction `part` of its fair share, without exceeding the whole fair share. */
+/**
+ * How many of the request's tasks the role needs to reach the fraction `part` of its fair share. Tasks that would take
+ * the role above its full fair share are not counted.
+ */
 function tasksFor(ledger: Ledger, node: ShareNode, request: WaitingRequest, part: number): number {
   const { resources, gang, wanted } = request;
   const mayAdd = (before: number, after: number): boolean =>

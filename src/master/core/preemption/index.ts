@@ -13,7 +13,10 @@ import { runStage } from './stage.js';
 /** If a check hits its work limit while it is still finding victims, the next check follows after this delay. */
 const CONTINUE_MS = 100;
 
-/** Runs an allocation, but first gives freed resources to their preemptors. Records the priority of each new offer. */
+/**
+ * Offers the resources that victims have released to their preemptors, and then runs a normal allocation. For each new
+ * offer, records the priority of the request that it serves.
+ */
 export function allocateWithPreemption(state: MasterState, own: PreemptionState, effects: MasterEffect[]): void {
   if (own.running.size > 0) serveRooms(state, own, effects);
   const clients = state.allocator.preemption.prioritized().map(({ frameworkId, role, priority }) => {
@@ -55,7 +58,7 @@ export function preemptionTimerFired(state: MasterState, effects: MasterEffect[]
   killDueVictims(state, own, effects);
   rescindNotices(state, own, effects);
 
-  // A new preemption that only had to rescind offers can be served at once.
+  // A new preemption may need no victims, because rescinding offers has freed enough. Offer those resources right away.
   if (own.running.size > before) serveRooms(state, own, effects);
 
   own.timerMs = Infinity;

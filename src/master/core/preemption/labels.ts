@@ -1,6 +1,6 @@
 /**
- * Adds labels to tasks at their launch: the priority of their offer, their gang or task group, and the preemption count
- * and lost time of earlier runs.
+ * Adds labels to a task when it is launched. They record its priority, its gang or task group, how often its earlier
+ * runs were preempted, and how much run time those runs lost.
  */
 import type { Label } from '../../../protocol/messages/common.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
@@ -13,7 +13,10 @@ import type { Cause, Inheritance, PreemptionState } from './model.js';
 import { preemptorLabel, formerPreemptors, inheritedMs } from './task-facts.js';
 import { findOffer } from '../offers/offer-table.js';
 
-/** The most preempted tasks of a framework that are remembered until their relaunch. The oldest is dropped. */
+/**
+ * For each framework, the master remembers at most this many preempted tasks that have not been relaunched. Beyond
+ * that, it forgets the oldest.
+ */
 const MAX_INHERITANCES = 10_000;
 
 /**
@@ -39,8 +42,9 @@ function hasSameAmounts({ resources = [] }: TaskInfo, { resources: former }: Inh
 }
 
 /**
- * Finds the preempted task that this task relaunches, by name. Some frameworks never reuse a name, so the first
- * preempted task of the same size matches too. Tasks of jobs keep their names, and match only by name.
+ * If this task is the relaunch of a preempted task, returns the record of that task. Tasks are matched by name. Some
+ * frameworks give a relaunched task a new name, so the fallback is the first preempted task with the same resources.
+ * Jobs reuse their task names, and have no such fallback.
  */
 function inherit(list: Inheritance[], task: TaskInfo, { role, framework }: Offer): Inheritance | undefined {
   const named = list.findIndex((one) => one.role === role && one.name === task.name);

@@ -57,7 +57,10 @@ export class Ledger {
     for (const [name, milli] of governed(resources)) consumed.set(name, (consumed.get(name) ?? 0) + sign * milli);
   }
 
-  /** By resource: the guarantee minus the consumption of this role's top-level role. Negative if it consumes more. */
+  /**
+   * How far the role's top-level role is below its guarantee, for each resource. Negative if it uses more than the
+   * guarantee.
+   */
   belowGuarantee(role: string): Quantities {
     const top = topLevelRole(role);
     const consumed = this.consumption.get(top);
@@ -121,7 +124,7 @@ export class Ledger {
     return siblings.reduce((sum, node) => sum + this.shareOf(node), 0);
   }
 
-  /** Weighted max-min fairness among siblings. */
+  /** Divides the share `capacity` among sibling roles by weighted max-min fairness, and then among their children. */
   private divide(siblings: readonly ShareNode[], capacity: number): void {
     const wants = siblings.map((node) => {
       return { node, share: this.share(node.wanted), weight: this.weightOf(node) };

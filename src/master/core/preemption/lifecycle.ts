@@ -20,7 +20,10 @@ import { causeText, nameOfRequest } from './text.js';
 /** If victims have not ended this long after their grace period, the preemption is abandoned. */
 const TIMEOUT_MS = 60_000;
 
-/** If a preemption is cancelled before its kill, a check follows within this time to reuse or withdraw its notices. */
+/**
+ * If a preemption is cancelled before its victims are killed, the next preemption check runs within this time. That
+ * check either uses the notified victims for another preemption, or withdraws their notices.
+ */
 const RECHECK_MS = 1000;
 
 export function startPreemption(
@@ -53,17 +56,26 @@ export function startPreemption(
   return preemption;
 }
 
-/** The preemption's next deadline: the kill of its victims, or after that the timeout for their end. */
+/**
+ * The preemption's next deadline. At first this is the time to kill the victims. Once the kills are sent, it is the
+ * time at which the master stops waiting for the victims to exit.
+ */
 export function dueMs({ settings }: PreemptionState, { deadlineMs, isKilled }: Preemption): number {
   return isKilled ? deadlineMs + settings.gracePeriodMs + TIMEOUT_MS : deadlineMs;
 }
 
-/** The order in which preemptions are served. Those that have killed already come first, so that no kill is wasted. */
+/**
+ * The running preemptions in the order in which they are served. Preemptions that have already killed their victims
+ * come first, so that those tasks were not killed for nothing.
+ */
 export function killedFirst({ running }: PreemptionState): Preemption[] {
   return [...running].sort((a, b) => Number(b.isKilled) - Number(a.isKilled));
 }
 
-/** Reserves freed resources for their preemptors, and offers them once tasks fit. Call it before every allocation. */
+/**
+ * Holds the resources released by victims, and offers them to the preemptors once their tasks fit. Call it before every
+ * allocation.
+ */
 export function serveRooms(state: MasterState, own: PreemptionState, effects: MasterEffect[]): void {
   const calls = state.allocator.preemption;
   const covered = new Map<string, number>();
@@ -135,8 +147,8 @@ export function reviewPreemptions(state: MasterState, own: PreemptionState, effe
 function objectionTo(state: MasterState, { cause, victims, isKilled }: Preemption): string | null {
   if (isKilled) return 'the tasks have not ended in time';
 
-  // A task that has joined a victim gang had no notice, and may be protected. Give up, so that the next search
-  // considers the whole gang.
+  // If a task has joined a gang after the gang was chosen as a victim, that task got no notice, and may be protected
+  // from preemption. Give up, so that the next search considers the whole gang.
   if (hasGrownGang(victims)) return 'a gang has gained a task';
 
   const isRaised = (task: Task): boolean => isLive(task) && priorityOf(state, task) >= (cause.request.priority ?? 0);
@@ -153,7 +165,8 @@ export function killDueVictims(state: MasterState, own: PreemptionState, effects
     covered.set(shortage.key, before + tasksOf(preemption));
     if (isKilled || deadlineMs > state.nowMs) continue;
 
-    // The jobs that waited at the time of the notice may have started since. Name the jobs that benefit now.
+    // The kill message names the job for which a victim is preempted. Look the names up again, because the jobs that
+    // were waiting when the notice was sent may have started since.
     const names = namesOfTasks(state, own, preemption, before + tasksOf(preemption)).slice(before);
     preemption.isKilled = true;
     victims.forEach(({ tasks }, at) => {

@@ -39,14 +39,18 @@ export class Outlook {
     }
   }
 
-  /** The rooms of a preemption that can never fill, because they rely on victims that were spared since. */
+  /**
+   * The rooms of a preemption that can never collect all their resources, because they counted on victims that will no
+   * longer be killed.
+   */
   hopelessRooms(preemption: Preemption): Room[] {
     const coming = this.comingFor(preemption);
     return preemption.rooms.filter((room) => !coming.get(room.agent)!.contains(missingIn(room)));
   }
 
   /**
-   * The victims that a preemption still needs. Other tasks may have ended meanwhile; the costliest are spared first.
+   * The victims that a preemption still has to kill. It may need fewer than it selected, because other tasks have ended
+   * meanwhile. The victims that would lose the most work are dropped from the list first.
    */
   neededVictims(preemption: Preemption): Victim[] {
     const coming = this.comingFor(preemption);

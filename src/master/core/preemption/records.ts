@@ -56,8 +56,8 @@ export interface Room<M extends MasterRecords> {
   /** The victims whose end the room waits for, including those of earlier preemptions. */
   readonly awaited: readonly M['task'][];
   /**
-   * The already free resources that the room may take, in addition to what its victims free. Null: any, since neither
-   * quota nor GPU models restrict the preemptor.
+   * Limits which idle resources the room may take in addition to the resources that its victims release. Null means no
+   * limit, which is the case unless quota or a required GPU model restricts the preemptor.
    */
   readonly allowed: Resources | null;
 }
@@ -67,20 +67,25 @@ export interface Preemption<M extends MasterRecords> {
   shortage: Shortage;
   /** The rooms that have not been offered yet, at most one on each agent. */
   rooms: readonly Room<M>[];
-  /** The tasks to kill. Empty if the victims of earlier preemptions free enough for this preemption too. */
+  /**
+   * The tasks to kill. Empty if the victims of earlier preemptions release enough resources for this preemption too.
+   */
   victims: readonly Victim<M>[];
   /** When the victims are killed. */
   deadlineMs: number;
   isKilled: boolean;
 }
 
-/** The progress and backoff of the victim search. Shortages with equal tasks share it. */
+/**
+ * The progress and backoff of a victim search. Shortages whose tasks have the same requirements share one such record.
+ */
 export interface Attempts {
   /** The agent at which the next search starts. */
   cursor: number;
   /**
-   * The backoff after failed searches. A search that examined only a fraction of the agents adds that fraction to
-   * `failures`. `obstacle` is the reason for the latest failure, and `retryMs` the earliest time of the next search.
+   * The backoff state after failed searches. `failures` counts the failures; a search that examined only a quarter of
+   * the agents counts as 0.25. `obstacle` is the reason for the latest failure, and `retryMs` is the earliest time of
+   * the next search.
    */
   failures: number;
   obstacle: Obstacle | null;
@@ -110,7 +115,10 @@ export interface Inheritance {
 }
 
 export interface RoleCounters {
-  /** Preempted tasks of the role, and their lost work in units × seconds by resource. */
+  /**
+   * The number of the role's tasks that were preempted, and the work that they lost for each resource, such as
+   * cpu-seconds.
+   */
   preempted: number;
   readonly lost: Map<string, number>;
   /** The number of the role's tasks that were offered resources freed by preemption. */
@@ -147,8 +155,9 @@ export interface PreemptionState<M extends MasterRecords> {
   /** The offers whose resources were freed by preemption. */
   readonly freed: WeakSet<M['offer']>;
   /**
-   * The backoff of frameworks that leave offers in `freed` unused. `count`: how many successive times; `untilMs`: when
-   * the framework may preempt again; `offer`: the latest such offer.
+   * The backoff state of frameworks that preempted tasks and have not used the resulting offer. `count` is how many
+   * times in a row that happened, `untilMs` is when the framework may preempt again, and `offer` is the latest such
+   * offer.
    */
   readonly unused: WeakMap<
     M['framework'],

@@ -1,4 +1,4 @@
-/** Reserves the resources that victims free for their preemptor, and offers them as soon as its tasks fit. */
+/** Holds the resources released by victims, and offers them to the preemptor as soon as its tasks fit. */
 import { countTasks } from '../../../allocator/demand/demand.js';
 import type { Used } from '../../../allocator/model.js';
 import type { Shortage, WaitingRequest } from '../../../allocator/preemption/shortages.js';
@@ -27,8 +27,9 @@ export function isComplete({ resources, held }: Room): boolean {
 }
 
 /**
- * The free resources that a room still needs and may take. Claimed resources are excluded, except those that the room's
- * own victims have freed, even if a preempted service claims them for its restart.
+ * The free resources that a room still needs and may take. A room normally takes nothing that another request has
+ * claimed. But it may always take what its own victims have released, even if a victim is a service that claims those
+ * resources for its restart.
  */
 function takeable({ allocator }: MasterState, shortage: Shortage, room: Room): Resources {
   const { agent, resources, held, offered, awaited, allowed } = room;
@@ -41,7 +42,8 @@ function takeable({ allocator }: MasterState, shortage: Shortage, room: Room): R
 }
 
 /**
- * Reserves newly freed resources for the preemptor. Returns the rooms that have grown. Call it before every allocation.
+ * Adds newly freed resources to the preemption's rooms, so that no other client is offered them. Returns the rooms that
+ * got more resources. Call it before every allocation.
  */
 export function holdRooms(state: MasterState, { cause, shortage, rooms }: Preemption): Set<Room> {
   const grown = new Set<Room>();
@@ -65,7 +67,10 @@ function release(state: MasterState, { cause: { framework, role } }: Preemption,
   state.allocator.recoverResources(framework.id, agent.id, role, part);
 }
 
-/** Releases these rooms. For a gang it releases all rooms, since the rest would be useless. */
+/**
+ * Gives up these rooms, and returns their resources to the allocator. If the preemptor is a gang, all its rooms are
+ * given up, because a gang cannot start in part.
+ */
 export function releaseRooms(state: MasterState, preemption: Preemption, rooms: readonly Room[]): void {
   if (rooms.length === 0) return;
 
@@ -88,9 +93,9 @@ export function shrinkRoom(state: MasterState, preemption: Preemption, room: Roo
 }
 
 /**
- * Offers each room that has collected all its resources; the rooms of a gang are offered only together. A job need not
- * wait for a complete room: its tasks start one by one, as they fit into the rooms that have just `grown`. If quota or
- * the agent's state forbids the offer, the room is left as it is.
+ * Offers the resources of complete rooms to the preemptor. A gang gets its offers only when all its rooms are complete.
+ * Other jobs get an offer as soon as one task fits; this is checked for the rooms in `grown`, which have just gained
+ * resources. If quota or the agent's state forbids an offer, the room keeps its resources.
  */
 export function offerRooms(
   state: MasterState,
@@ -153,8 +158,8 @@ function fillRoom(
 }
 
 /**
- * How many tasks of `taker` may use a room that was collected for another request. None if they need a GPU model or
- * fixed ports, since the room was not chosen for those.
+ * How many tasks of the shortage `taker` may run in a room that was collected for another request. Returns 0 if the
+ * tasks need a particular GPU model or fixed ports, because the room may not contain them.
  */
 function allowedIn(
   { allocator }: MasterState,
@@ -186,8 +191,8 @@ function offerParts(
     tasks: parts.reduce((sum, { tasks }) => sum + tasks, 0),
     usable: new Map(parts.map(({ room, usable }) => [room.agent.id, usable])),
     placed: new Map(parts.map(({ room, tasks }) => [room.agent.id, tasks])),
-    // The trial treats the resources held in all rooms as released. Until the victims end, a role holds both its
-    // victims and its rooms, which could exceed its quota limit.
+    // Do not count the resources held in rooms against quota in the trial. Until its victims have exited, a role is
+    // charged for both the victims and the rooms, and the sum could exceed its quota limit.
     released: [...own.running].flatMap((one) =>
       one.rooms.map(({ held }) => ({ role: one.cause.role, resources: held })),
     ),

@@ -9,7 +9,9 @@ import type { Entitlement } from './entitlements.js';
 import type { Ledger } from './ledger.js';
 
 export interface Price {
-  /** The highest `victimClass` among the victims. Prices are compared by it first, then by cost. */
+  /**
+   * The highest `victimClass` among the victims. The price with the lower class is cheaper; `cost` only breaks ties.
+   */
   readonly victimClass: number;
   readonly cost: number;
 }
@@ -45,7 +47,10 @@ function plus(a: Vector, b: Vector, sign = 1): Vector {
   return a.map((amount, k) => amount + sign * b[k]!);
 }
 
-/** The cheapest candidates that free what is missing on the agent; null if there are none. */
+/**
+ * Finds the cheapest set of victims that together release the `missing` resources on the agent; null if no set is
+ * found.
+ */
 function cheapest(
   ledger: Ledger,
   entitlement: Entitlement,
@@ -85,7 +90,10 @@ function earlierCostOf({ victims }: Cover): number {
   return victims.reduce((sum, { earlierCost }) => sum + earlierCost, 0);
 }
 
-/** Selects victims for up to `tasks` tasks, on a number of agents within `agents`. Leaves the ledger unchanged. */
+/**
+ * Selects victims so that up to `tasks` waiting tasks fit, spread over `agents.min` to `agents.max` agents. The ledger
+ * is unchanged when the function returns.
+ */
 export function select(
   ledger: Ledger,
   entitlement: Entitlement,
@@ -126,7 +134,7 @@ export function select(
   // reaches the top, which most never do.
   const queue = new Heap<Price & { readonly site: Site }>(isCheaper);
   queue.reset(sites.map((site) => ({ site, ...lowerBound(site, site.needOf(1)) })));
-  // `Entitlement.maxCost` is for one task. The tasks of a gang pool their limits.
+  // `Entitlement.maxCost` is a limit for each waiting task. For a gang, the limits of all its tasks are added up.
   const maxCost = (entitlement.maxCost ?? Infinity) * (entitlement.request.gang === true ? tasks : 1);
   let isLimited = false;
   while (count < tasks && queue.size > 0) {

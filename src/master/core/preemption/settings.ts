@@ -16,7 +16,10 @@ export interface PreemptionSettings {
    * done while their role was starved.
    */
   readonly maxLoss: number;
-  /** Only tasks of these roles, and those below them, can protect themselves with labels; absent: all. */
+  /**
+   * The roles, with their descendants, whose tasks may use labels to protect themselves from preemption. Default: all
+   * roles.
+   */
   readonly protectedRoles?: readonly string[];
 }
 

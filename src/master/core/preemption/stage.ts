@@ -68,7 +68,10 @@ export function runStage(
   return 'complete';
 }
 
-/** The context of a check. Its parts are lazy: they read all agents or tasks, and most checks find nothing to do. */
+/**
+ * Creates the context for the victim searches of one preemption check. Its fields are computed on first use, because
+ * that reads all agents or tasks, and most checks never need them.
+ */
 function searchOf(state: MasterState, own: PreemptionState, outlook: Outlook, shortages: readonly Shortage[]): Search {
   const wanted = own.settings.fairShare === 0 ? null : state.allocator.preemption.wantedByRoles(shortages);
   const byName = (a: Agent, b: Agent): number =>
@@ -127,7 +130,10 @@ function tasksWithRoomComing(state: MasterState, own: PreemptionState, shortage:
   return runningFor(own, shortage).reduce((sum, one) => sum + tasksOf(one), tasksStartingSoon(state, shortage));
 }
 
-/** The request's view of the agents. Tasks for which preemptions are already running count against `maxPerAgent`. */
+/**
+ * Describes which agents the request may use, and for how many tasks. Tasks for which running preemptions are already
+ * freeing resources on an agent count against `maxPerAgent` there.
+ */
 function viewFor({ state, preemption: own }: Search, shortage: Shortage): RequestView {
   const view = state.allocator.preemption.view(shortage, shortage.request.index);
   if ((shortage.taskClass?.maxPerAgent ?? Infinity) === Infinity) return view;
@@ -140,8 +146,9 @@ function viewFor({ state, preemption: own }: Search, shortage: Shortage): Reques
 }
 
 /**
- * Starts a preemption with the first entitlement that finds victims, and returns the number of tasks that it covers. If
- * none does, it backs off and returns 0.
+ * Tries the entitlements in order, and starts a preemption with the first for which victims are found. Returns the
+ * number of waiting tasks that the preemption serves. If all searches fail, delays the next search (backoff) and
+ * returns 0.
  */
 function preemptFor(
   search: Search,

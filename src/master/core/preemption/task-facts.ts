@@ -106,7 +106,8 @@ export function progressOf(
 }
 
 /**
- * Records a checkpoint. Call it before the status is stored, which overwrites an earlier status with the same state.
+ * Records the time of a checkpoint if the status reports one. Call this before storing the status: storing it
+ * overwrites the previous status with the same state, whose timestamp may still be needed here.
  */
 export function noteProgress(preemption: PreemptionState, task: Task, status: TaskStatus, nowMs: number): void {
   const known = progressOf(preemption, task, nowMs);

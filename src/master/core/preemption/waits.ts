@@ -1,5 +1,6 @@
 /**
- * Tracks how long tasks have not fitted, and derives by which rules they may preempt (docs/run/preemption.md, "When").
+ * Tracks how long tasks have been waiting without fitting, and decides which rules entitle them to preempt
+ * (docs/run/preemption.md, "When").
  */
 import type { Rights } from '../../../allocator/preemption/borrowers.js';
 import type { Shortage, WaitingRequest } from '../../../allocator/preemption/shortages.js';
@@ -45,8 +46,9 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
   const isNewLeader = nowMs - state.electedMs! < own.settings.waitMs;
   const waiting = new Map<string, number>();
 
-  // A role stays starved while a preemption is running for it. The ledger counts the preemptor's tasks as both held and
-  // waiting, so the role's real deficit is known only when the preemption has ended.
+  // While a preemption runs for a role, keep treating the role as below its guarantee or fair share. That cannot be
+  // checked again until the preemption ends, because the ledger counts the preemptor's tasks twice: as running and as
+  // waiting.
   const preempting = new Set([...own.running].map(({ cause }) => cause.role));
   const starved = new Map([...own.starvedSinceMs].filter(([role]) => preempting.has(role)));
 
@@ -66,8 +68,9 @@ export function noteWaits(search: Search, shortages: readonly Shortage[]): void 
 }
 
 /**
- * The rules by which `tasks` tasks of a shortage, or its gang, may preempt now. Quota and fair share, which take from
- * other roles, come before priority.
+ * The entitlements under which a shortage may preempt now, for `tasks` of its tasks or for its whole gang. The
+ * entitlements by quota and fair share, whose victims are in other roles, are listed before the entitlement by
+ * priority.
  */
 export function entitlementsOf(search: Search, shortage: Shortage, tasks: number): Entitlement[] {
   const { state, preemption: own, ledger } = search;
@@ -105,7 +108,8 @@ export function rightsOf(search: Search, shortage: Shortage): Rights | null {
   const mayBeVictim = (task: Task): boolean => {
     const isProtected = minRuntimeMs(own, task) === Infinity || formerPreemptors(task).length >= MAX_PREEMPTIONS;
     const isCovered = (one: Entitlement): boolean => one.concerns(task.role, priorityOf(state, task));
-    // Current victims always count. The ledger has subtracted them, so their role may no longer seem preemptible.
+    // A task that is already a victim always counts as preemptible. The ledger has subtracted its resources from its
+    // role, so checking the entitlements again could wrongly say that the role has nothing to give up.
     return isLive(task) && (own.endings.has(task) || (!isProtected && all.some(isCovered)));
   };
 
@@ -121,7 +125,10 @@ export function rightsOf(search: Search, shortage: Shortage): Rights | null {
   };
 }
 
-/** How many tasks of a shortage are promised a start so soon that preempting would gain at most `waitMs`. */
+/**
+ * How many tasks of a shortage need no preemption because their promised start is near. Preempting would start these
+ * tasks at most `waitMs` earlier.
+ */
 export function tasksStartingSoon({ allocator, preemption, nowMs }: MasterState, shortage: Shortage): number {
   const { noticeMs, waitMs } = preemption!.settings;
   return allocator.preemption.tasksStartingBy(shortage, nowMs + noticeMs + waitMs);
