@@ -48,7 +48,7 @@ function fitsInto(batch: NewAgents, { total, capabilities, domain }: AllocatorAg
 }
 
 export class AllocatorBatches {
-  /** The buffered new agents. They always precede the buffered `releases`. */
+  /** The buffered new agents. They were all added before the buffered `releases`, and so are flushed first. */
   private agents: NewAgents | null = null;
   private releases: Release[] = [];
 
@@ -65,7 +65,9 @@ export class AllocatorBatches {
     this.agents.used.push(used);
   }
 
-  /** Throws MeteError if the allocator could not add or update this agent on top of the buffered ones. */
+  /**
+   * Throws MeteError if the allocator could not add or update this agent, given that the buffered agents are added too.
+   */
   checkAgent(id: string, agent: Pick<AllocatorAgent, 'total'> & Partial<AllocatorAgent>): void {
     const { agents } = this;
     if (agents?.total.equals(agent.total) === true && !agents.ids.includes(id as AgentId)) {
@@ -93,7 +95,8 @@ export class AllocatorBatches {
   }
 
   /**
-   * The next time at which the allocator must run. Buffered agents can make a run due now; buffered releases cannot.
+   * The next time at which the allocator must run. If enough new agents are buffered to trigger an allocation run, that
+   * time is now. Buffered releases never trigger a run.
    */
   nextDeadlineMs(): number {
     const { allocator, agents } = this;

@@ -66,9 +66,7 @@ export interface Permission {
   readonly object?: string;
   /** The resource shown in error texts. */
   readonly resource?: Resource;
-  /**
-   * If `object` is the owner of a volume, reservation or framework: the roles of that volume, reservation or framework.
-   */
+  /** The roles of the volume, reservation or framework that the action affects. Set if `object` names its owner. */
   readonly roles?: readonly string[];
 }
 
@@ -94,10 +92,9 @@ export function isPermitted(state: MasterState, principal: string | null, needed
 const authorizerOfLists = cached(({ permissive, lists }: Acls) => createAuthorizer({ permissive, lists }));
 
 /**
- * Whether to run work as the principal's task user instead of `login`, the submitter's local account name, which is
- * sent by default. Agents are expected to have that account only if the ACL `run_tasks` permits it, so otherwise the
- * login is replaced. Exception: if the ACL permits root, the login is kept, because the work could otherwise run as
- * root without having asked for it.
+ * Whether tasks should run under the principal's task account instead of `login`, the submitter's local user name. True
+ * if the ACL `run_tasks` does not permit `login`, but the task account is permitted. If the ACL permits root, the
+ * result is always false: replacing the login could then run tasks as root although nobody asked for that.
  */
 export function replacesLogin({ authorizer, settings }: MasterState, principal: string | null, login: string): boolean {
   if (authorizer === null || settings.rootSubmissions === false) return false;
@@ -311,7 +308,7 @@ function topReservation(resource: Resource): Reservation | undefined {
   return resource.reservations?.at(-1);
 }
 
-/** One permission for each role. */
+/** Returns one required permission for each distinct role for which the resources are reserved. */
 function byRole(action: Action, resources: readonly Resource[]): Permission[] {
   const permissions = new Map<string, Permission>();
   for (const resource of resources) {
@@ -330,8 +327,8 @@ function reservePermissions(resources: readonly Resource[]): Permission[] {
 }
 
 /**
- * The permissions for a reservation update: unreserve the layers of the source that differ from the target, then
- * reserve the remaining layers of the target.
+ * The permissions needed to change a reservation. Reservations form a stack: going from [eng, eng/ads] to [eng,
+ * eng/web] needs the permissions to unreserve eng/ads and to reserve eng/web.
  */
 function reservationUpdatePermissions(resources: readonly Resource[], source: readonly Resource[]): Permission[] {
   const [first] = source;

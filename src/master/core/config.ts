@@ -90,7 +90,7 @@ export interface MasterConfig {
   readonly flags?: Readonly<Record<string, string>>;
 }
 
-/** `count` agents in `perMs` milliseconds. */
+/** A rate limit: at most `count` agents are marked unreachable in `perMs` milliseconds. */
 export interface RemovalRate {
   readonly count: number;
   readonly perMs: number;

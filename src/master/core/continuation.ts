@@ -8,7 +8,10 @@ import type { OperatorCall } from './events.js';
 /** The name of the metric that counts agent removals with this reason; null: none. */
 export type RemovalReason = 'slave_removals/reason_registered' | 'slave_removals/reason_unregistered' | null;
 
-/** A reregistration. With `lacksId`, the agent has really sent REGISTER_AGENT, and gets its former id back. */
+/**
+ * The message of an agent that is readmitted. If `lacksId` is set, the agent actually sent REGISTER_AGENT without an
+ * id, and the master gives it its former id back.
+ */
 export type Readmission = MessageOf<'REREGISTER_AGENT'> & { readonly lacksId?: boolean };
 
 export type Continuation =

@@ -99,7 +99,10 @@ export interface FrameworkCounters {
   readonly ended: Record<TaskState, number>;
   /** Active tasks by state. */
   readonly live: Record<TaskState, number>;
-  /** Resources of the framework's running tasks and executors. Only `countUse` changes this; no sum is empty. */
+  /**
+   * The resources of the framework's running tasks and executors, by role. Roles that use nothing have no entry. Only
+   * `countUse` changes this map.
+   */
   readonly usedByRole: Map<string, RunningSum>;
   offersSent: number;
   offersAccepted: number;

@@ -98,8 +98,8 @@ export function createMaster(config: MasterConfig): MasterState {
 }
 
 /**
- * Loads the registry after the election. Earlier versions stored weights and quotas that the allocator rejects: these
- * are left out. Returns the reasons.
+ * Loads the registry after this master is elected. Earlier versions may have stored weights and quotas that the
+ * allocator rejects. These entries are skipped, and an error message is returned for each.
  */
 export function loadRegistry(state: MasterState, registry: Registry): string[] {
   const { allocator, settings } = state;

@@ -20,7 +20,10 @@ export interface DemandChecks<Framework extends object> {
   checkedMs: number;
   /** The unmet requests that were last reported to each framework, as JSON. */
   readonly reported: WeakMap<Framework, string>;
-  /** The id of an agent that fitted a recent demand. It is tried first, to avoid a search; it may have been removed. */
+  /**
+   * The id of an agent that was large enough for a recently checked request. The next check tries this agent first, to
+   * avoid searching all agents. The agent may have been removed since.
+   */
   example: string;
   readonly contention: Contention<Framework>;
 }

@@ -115,7 +115,10 @@ export type ExternalCall = Exclude<
 
 export type MasterEvent =
   | DriverEvent<SchedulerCall | AgentCall>
-  /** The connection is authenticated; principal null: authentication is not required. Precedes all messages. */
+  /**
+   * A connection has passed authentication. This event precedes all of the connection's messages. `principal` is null
+   * if authentication is not required.
+   */
   | {
       readonly type: 'LinkAuthenticated';
       readonly at: number;
@@ -152,7 +155,10 @@ export type MasterEvent =
     }
   /** A framework's call is delayed by its rate limit. The call itself arrives later, as `MessageReceived`. */
   | { readonly type: 'CallDelayed'; readonly at: number; readonly link: LinkId }
-  /** A call of a framework does not match its schema. The valid part of an ACCEPT follows as a message. */
+  /**
+   * A framework's call does not match its schema. If the call is a partly valid ACCEPT, its valid part arrives
+   * afterwards in a separate `MessageReceived` event.
+   */
   | {
       readonly type: 'CallRefused';
       readonly at: number;

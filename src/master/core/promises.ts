@@ -4,7 +4,10 @@ import type { MasterEffect } from './events.js';
 import { storeInRegistry } from './registry-writes.js';
 import type { MasterState } from './state.js';
 
-/** Promises change often, so writes are rate-limited: at least this pause, plus more for a large entry. */
+/**
+ * Promises change often, so writes are rate-limited. The next write waits `PAUSE_MS`, plus 1 ms for every
+ * `CHARACTERS_PER_MS` characters of the previous write.
+ */
 const PAUSE_MS = 100;
 const CHARACTERS_PER_MS = 100;
 
@@ -13,7 +16,10 @@ const MAX_CHARACTERS = 500_000;
 
 export const NO_PROMISES = JSON.stringify([]);
 
-/** Restores the stored promises after a failover. They wait for their agents for at most the total ping timeout. */
+/**
+ * Restores the stored promises after a failover. Each promise is kept while its agents reregister, for at most the
+ * total ping timeout.
+ */
 export function recoverPromises({ allocator, settings, promises }: MasterState, stored: StoredPromises): void {
   const { agentPingTimeoutMs, maxAgentPingTimeouts, agentReregisterTimeoutMs } = settings;
   allocator.queue.recoverPromises(

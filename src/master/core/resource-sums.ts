@@ -32,7 +32,10 @@ function addAmount(amounts: Map<string, number>, name: string, milli: number): v
   amounts.set(name, (amounts.get(name) ?? 0) + milli);
 }
 
-/** Adds the shared volumes to the sums. `all` is called only if there are any. */
+/**
+ * Returns the sums with the shared volumes included. `all` computes the full resources, and is called only if there are
+ * shared volumes.
+ */
 export function withShared(sums: Sums, all: () => Resources): Sums {
   if (sums.shared === 0) return sums;
   const whole = { nonRevocable: new Map(sums.nonRevocable), revocable: new Map(sums.revocable), shared: 0 };

@@ -1,4 +1,7 @@
-/** Stores the past use of roles (role sorter `usage`) in the registry, so that the next leader continues with it. */
+/**
+ * Stores each role's past resource usage in the registry, so that the role sorter `usage` still has it after a
+ * failover.
+ */
 import type { MasterEffect } from './events.js';
 import { storeInRegistry } from './registry-writes.js';
 import type { MasterState } from './state.js';

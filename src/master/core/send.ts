@@ -69,7 +69,7 @@ export function reoffer(state: MasterState, agentId: AgentId): void {
   state.reofferAtMs = Math.max(state.nowMs, state.allocatedMs + reofferIntervalMs);
 }
 
-/** Sets the timer for the next run of the allocator, event-driven or batch. */
+/** Sets the timer for the next allocation run, whether that run is periodic or triggered by a change. */
 export function armAllocation(state: MasterState, effects: MasterEffect[]): void {
   const dueMs = Math.min(state.batches.nextDeadlineMs(), state.reofferAtMs, state.flow.dueMs);
   if (dueMs === state.allocateAtMs) return;

@@ -20,7 +20,7 @@ interface TopRole {
 export type Holdings = Float64Array;
 
 export class ShareTree {
-  /** The nodes from the top-level role down to a leaf, by leaf. */
+  /** For each leaf node: the path of nodes from its top-level role down to the leaf. */
   private readonly paths: (readonly number[])[] = [];
   private readonly nodes = new Map<string, number>();
   private readonly leaves = new Map<Framework, Map<string, number>>();
@@ -105,7 +105,10 @@ export class ShareTree {
     }
   }
 
-  /** Whether leaf `a` comes before `b`. At equal shares, the one with fewer grants does. */
+  /**
+   * Whether leaf `a` is served before leaf `b` in fair-share order. At equal shares, the leaf with fewer grants is
+   * first.
+   */
   isBefore(held: Holdings, a: number, grantsA: number, b: number, grantsB: number): boolean {
     const one = this.paths[a]!;
     const other = this.paths[b]!;
@@ -134,7 +137,9 @@ export class ShareTree {
     return true;
   }
 
-  /** A resource of which one task needs more than the role's quota limit, if there is any. */
+  /**
+   * The name of a resource for which a single task of the size `need` already exceeds the role's quota limit, if any.
+   */
   forbidden(role: string, need: Amounts): string | undefined {
     const own = this.tops.find(({ node }) => node === this.nodes.get(topLevelRole(role)));
     return own === undefined ? undefined : this.kinds.find((_, kind) => need[kind]! > own.limits[kind]!);

@@ -68,7 +68,10 @@ export interface Framework {
   reregisteredMs: number;
   /** When the framework was removed; null until then. */
   unregisteredMs: number | null;
-  /** Known only from completed tasks that agents reported. It is listed as completed, but may still subscribe. */
+  /**
+   * Whether the framework is known only from completed tasks that agents have reported. It is then listed as completed,
+   * but may still subscribe.
+   */
   isPresumedCompleted: boolean;
   /** The framework's tasks by id. No id is in both `tasks` and `unreachableTasks`. */
   readonly tasks: Map<TaskId, Task>;
@@ -92,7 +95,7 @@ export interface Framework {
    */
   silenceAtMs: number;
   readonly inverseOffers: Set<InverseOffer>;
-  /** Operations with an id whose terminal status is not acknowledged. */
+  /** The operations for which the framework has requested feedback, until it acknowledges their terminal status. */
   readonly operations: Map<OperationId, FeedbackOperation>;
   readonly counters: FrameworkCounters;
   /** The resources of the framework's latest task. The next task reuses this object if its resources are equal. */
@@ -187,9 +190,8 @@ export interface Offer {
   readonly role: string;
   readonly resources: Resources;
   /**
-   * The allocator's result that this offer came from: a table with one offer row for each offer. `row` is this offer's
-   * index. The master uses both to return declined offers in bulk. Null if the master has trimmed the offer's
-   * resources.
+   * The table of offers from the allocation run that made this offer; `row` is the offer's index in that table. The
+   * master uses both to return declined offers in bulk. Null if the master has reduced the offer's resources.
    */
   readonly rows: OfferRows | null;
   readonly row: number;
@@ -346,7 +348,10 @@ export interface MasterState {
   readonly frameworks: Map<FrameworkId, Framework>;
   /** The most recently removed frameworks. The list is bounded, so use `isRemovedFramework` to test for removal. */
   readonly completedFrameworks: Map<FrameworkId, Framework>;
-  /** Ids of removed frameworks from other masters, bounded. Ids of this master are recognized by their number. */
+  /**
+   * The ids of recently removed frameworks. The set is bounded; evicted ids that this master has generated can still be
+   * recognized by their sequence number.
+   */
   readonly removedFrameworkIds: Set<FrameworkId>;
   /**
    * The registered agents. An agent id is in at most one of `agents`, `recoveredAgents`, `unreachableAgents` and
@@ -371,7 +376,7 @@ export interface MasterState {
   readonly unreachableInfos: Map<AgentId, AgentInfo>;
   /** Frameworks with tasks on unreachable agents. */
   readonly unreachableOwners: Map<AgentId, Set<FrameworkId>>;
-  /** Agents marked gone by an operator; bounded. */
+  /** The agents that an operator has marked gone, and when each was marked. Old entries are garbage-collected. */
   readonly goneAgents: Map<AgentId, number>;
   /** Agents deactivated by operators, including draining agents. None of them is gone. */
   readonly deactivatedAgents: Set<AgentId>;
@@ -422,14 +427,20 @@ export interface MasterState {
   allocateAtMs: number;
   /** When the past use of roles was last stored. */
   usagesStoredMs: number;
-  /** The promised starts in the registry, and the earliest time of their next write. */
+  /**
+   * The state for storing promises in the registry: the JSON that was last written, and the earliest time of the next
+   * write.
+   */
   readonly promises: { storedJson: string; nextMs: number; isTimerSet: boolean };
   /** When released resources are offered without waiting for the batch allocation; Infinity: not scheduled. */
   reofferAtMs: number;
   /** Time of the last allocation. */
   allocatedMs: number;
   offersAtMs: number;
-  /** The scheduler's deadlines: when the first backfill offer expires, and when task ends are next estimated. */
+  /**
+   * `gapsEndMs` is when the earliest backfill offer expires. `expectEndsAtMs` is when the end times of running tasks
+   * are next estimated.
+   */
   readonly scheduled: {
     gapsEndMs: number;
     expectEndsAtMs: number;

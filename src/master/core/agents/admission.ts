@@ -1,4 +1,6 @@
-/** What registration and reregistration share: the checks of an agent, its creation, and the responses. */
+/**
+ * The steps that registration and reregistration share: validating an agent, creating its record, and responding to it.
+ */
 import { MeteError } from '../../../base/errors.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';

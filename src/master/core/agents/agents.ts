@@ -42,7 +42,9 @@ function ipOf(remote: string): string {
   return host.startsWith('[') && host.endsWith(']') ? host.slice(1, -1) : host;
 }
 
-/** The address at which others reach an agent: the advertised one, else that of its connection. */
+/**
+ * The IP address at which others reach an agent: its advertised address, or else the remote address of its connection.
+ */
 export function ipOfAgent({ advertisedIp }: Registration, link: LinkRecord): string {
   return advertisedIp ?? ipOf(link.remote);
 }
@@ -139,7 +141,7 @@ export function applyMaintenance(state: MasterState, agent: Agent): void {
   state.allocator.updateUnavailability(agent.id, unavailability);
 }
 
-/** Adds an agent with its tasks and executors. Without a connection it is disconnected immediately. */
+/** Adds an agent with its tasks and executors. If `link` is null, the agent starts out as disconnected. */
 export function addAgent(state: MasterState, agent: Agent, link: LinkRecord | null, effects: MasterEffect[]): void {
   state.agents.set(agent.id, agent);
   addSums(state.counters.total, agent.total, 1);

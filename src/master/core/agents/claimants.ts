@@ -17,8 +17,9 @@ export interface Claimant {
   /** Whether the claimant can give up the id without an operator's decision, since it would lose no tasks or data. */
   readonly isDispensable: boolean;
   /**
-   * `probing`: the master pings the id's current connection, which may be a leftover from before the agent restarted.
-   * `refused`: the claimant waits for an operator. `chosen`: it gets the id. `dismissed`: it must give up the id.
+   * `probing`: the master pings the agent that holds the id, because that agent's connection may be dead. `refused`:
+   * the claimant waits for an operator's decision. `chosen`: the claimant gets the id. `dismissed`: the claimant must
+   * give up the id.
    */
   stage: 'probing' | 'refused' | 'chosen' | 'dismissed';
   /** While probing: how many more pongs the id's current holder must send to prove that it is still alive. */

@@ -29,8 +29,9 @@ const STEP_MS = 50;
 const TASKS_PER_STEP = MAX_COMPLETED_TASKS;
 
 /**
- * This many agents are asked for their completed tasks as soon as they reregister. If the registry was restored from an
- * old backup, a few reports probably suffice to show tasks that the registry does not know.
+ * The first agents that reregister, up to this number, are asked for their completed tasks at once. If they report
+ * tasks of jobs that the registry does not know, the registry was restored from an old backup. A few reports are
+ * usually enough to detect that.
  */
 const FIRST_AGENTS = 20;
 

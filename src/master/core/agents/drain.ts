@@ -126,7 +126,10 @@ export function drainTimerFired(state: MasterState, id: AgentId, effects: Master
   if (spareTasks(state, agent, draining, effects).size === 0) continueDrain(state, agent, effects);
 }
 
-/** The task's kill policy, with its grace period limited to the maximum; absent: the executor's default. */
+/**
+ * The task's kill policy, with its grace period capped at `maxGracePeriodMs`. Returns undefined if neither is set; the
+ * executor then uses its default.
+ */
 function killPolicyOf({ extras }: Task, maxGracePeriodMs: number | undefined): KillPolicy | undefined {
   const own = extras.killPolicy?.gracePeriodMs;
   if (maxGracePeriodMs === undefined) return extras.killPolicy;
@@ -175,7 +178,7 @@ export function markGone(state: MasterState, id: AgentId, request: number | null
   info(effects, 'marking agent gone', { agent: id });
 }
 
-/** The registry has marked an agent gone: terminates its tasks. */
+/** Terminates the tasks of an agent, once the registry has stored that the agent is gone. */
 export function goneStored(
   state: MasterState,
   id: AgentId,

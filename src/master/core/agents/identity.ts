@@ -27,8 +27,9 @@ function hasToken({ serial, tokens }: Lineage, token: Token): boolean {
 }
 
 /**
- * Whether a work directory's history of identity tokens includes the token that the master knows. The history is
- * bounded, and a registry restored from a backup may have a token from before its oldest entry. That counts as a match.
+ * Whether a work directory's history of identity tokens includes the token that the master knows. The history keeps
+ * only recent tokens. If the master's token is older than all of them, as after the registry was restored from a
+ * backup, that also counts as a match.
  */
 function descendsFrom(lineage: Lineage, token: Token): boolean {
   if ((lineage.minutes ?? 0) < (token.minutes ?? 0)) return false;
@@ -62,8 +63,8 @@ function mayBeOriginal(state: MasterState, id: AgentId, link: LinkRecord, call: 
 }
 
 /**
- * The id that an agent with volumes had before it was shut down for good, or started with `--recover none`. Matching
- * volume ids only suggest the id; `judgeClaim` decides whether the machine gets it.
+ * Finds the id that an agent with volumes had before it lost its state, by a permanent shutdown or `--recover none`.
+ * The id is only a guess, based on matching volume ids; `judgeClaim` decides whether the machine gets it.
  */
 export function formerIdOf(state: MasterState, link: LinkRecord, call: Registration): AgentId | undefined {
   const { lineage } = call;
@@ -134,7 +135,10 @@ export function judgeClaim(
   return false;
 }
 
-/** Drops the claimant unless it retries in time. A machine that loses power does not close its connection. */
+/**
+ * Sets a timer that forgets the claimant unless it retries in time. Waiting for its connection to close is not enough,
+ * since a machine that loses power never closes it.
+ */
 function awaitRetry(state: MasterState, link: LinkId, effects: MasterEffect[]): void {
   effects.push({ type: 'SetTimer', timer: `claim/${link}`, atMs: state.nowMs + returnTimeMs(state) });
 }
@@ -189,7 +193,10 @@ export function dismissIfRenamed(id: AgentId, link: LinkRecord, call: Registrati
   return isNewMachine;
 }
 
-/** Gives an agent id to the `chosen` claimant; with null, the current holder keeps it. All others become new agents. */
+/**
+ * Gives an agent id to the `chosen` claimant. If `chosen` is null, the machine that holds the id keeps it. All other
+ * machines in the conflict must register as new agents.
+ */
 export function resolveConflict(
   state: MasterState,
   id: AgentId,

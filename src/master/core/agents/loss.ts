@@ -164,7 +164,10 @@ export function endUnreachableTask(
   toFramework(framework, { type: 'UPDATE', status }, effects);
 }
 
-/** Removes the record of an agent. Call it after removing the agent's tasks, and the agent from the allocator. */
+/**
+ * Removes the record of an agent. The caller must already have removed the agent's tasks, and must have removed the
+ * agent from the allocator.
+ */
 export function removeAgentRecord(state: MasterState, agent: Agent, reason: string, effects: MasterEffect[]): void {
   for (const executors of [...agent.executors.values()]) {
     for (const executor of [...executors.values()]) removeExecutor(state, executor);

@@ -8,7 +8,10 @@ import type { AgentId } from '../../../protocol/schema/schema.js';
 import type { MasterState } from '../state.js';
 import { totalPingTimeoutMs, isOutOfContact } from './pings.js';
 
-/** The fraction of the silent agents whose instances may be replaced in each ping interval; at least one agent. */
+/**
+ * During an outage, service instances are replaced gradually. Each ping interval allows replacements for this fraction
+ * of the silent agents, rounded up.
+ */
 const RELEASED_SHARE = 0.1;
 
 /** Agents may need this long to reconnect, however short the ping timeout is. */
@@ -39,7 +42,7 @@ export class OutageWatch {
    * the service has no healthy instance.
    */
   readonly expired = new Set<AgentId>();
-  /** Grows with each change of `agents` or `expired`. */
+  /** A counter that is incremented whenever `agents` or `expired` changes. */
   version = 0;
   /** Whether most agents have been silent for the whole ping timeout. */
   isOverdue = false;

@@ -11,7 +11,7 @@ export function ownerRefusal({ agentPrincipals, settings }: MasterState, link: L
   const owner = agentPrincipals.get(id);
   if (owner === undefined || owner === link.principal || !settings.bindAgentIds) return null;
   const found = link.principal === null ? 'is not authenticated' : `is ${JSON.stringify(link.principal)}`;
-  // Keep this short: the agent receives only the first 120 characters.
+  // Keep the error message short: the agent receives only its first 120 characters.
   return `--bind-agent-ids: agent ${id} belongs to ${JSON.stringify(owner)}, and this client ${found}`;
 }
 

@@ -63,8 +63,8 @@ export function noteIdentity(state: MasterState, agent: Agent, effects: MasterEf
 }
 
 /**
- * Recovers volumes that only the stored jobs mention: those on agents before 0.4.0, or on agents that an older master
- * has pruned from the registry.
+ * Rebuilds the master's record of volumes that appear only in stored jobs. Such volumes are on agents older than 0.4.0,
+ * or on agents that an older master has pruned from the registry.
  */
 export function recallVolumes(state: MasterState, ofJobs: readonly JobVolume[], effects: MasterEffect[]): void {
   for (const { agentId, volume } of ofJobs) {

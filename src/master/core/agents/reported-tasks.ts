@@ -1,6 +1,6 @@
 /**
- * The tasks and executors that a reregistering agent reports, compared with those of the master: unknown ones are
- * added, unreported ones are removed or reconciled.
+ * Compares the tasks and executors that a reregistering agent reports with the master's records. The master adds any
+ * that it does not know, and removes or reconciles any that the agent does not report.
  */
 import { launchMsIn } from '../../../protocol/legacy-text.js';
 import type { ReportedTask } from '../../../protocol/messages/agent.js';
@@ -67,7 +67,7 @@ export function addReportedTask(
   if (framework === undefined) return null;
   const { taskId } = reported;
   if (framework.tasks.has(taskId)) {
-    // The id was reused after this task was dropped: only one of the tasks can be kept.
+    // The framework has reused this task id for a newer task. Ids must be unique, so kill the reported task.
     toAgent(agent, { type: 'KILL_TASK', frameworkId: framework.id, taskId }, effects);
     return null;
   }
@@ -89,15 +89,18 @@ export function placementOf(reported: TaskMessage, framework: Framework, agent: 
   return { framework, agent, executorId, role, resources: resourcesOf(framework, reported), user };
 }
 
-/** Takes the statuses and times of a task from the report. Older agents report only the timestamps of statuses. */
+/**
+ * Copies a task's statuses, launch time and end time from its agent's report. Older agents do not report the two times,
+ * so the timestamps of the first and last status are used instead.
+ */
 export function takeOverPast(state: MasterState, task: Task, reported: ReportedTask, agent: Agent): void {
   const { statuses = [], launchedMs = (statuses[0]?.timestamp ?? 0) * 1000 } = reported;
   const { endedMs = (statuses.at(-1)?.timestamp ?? 0) * 1000 } = reported;
   const plausible = (atMs: number): number => (atMs >= EARLIEST_MS && atMs <= state.nowMs ? atMs : state.nowMs);
   task.statuses = statuses.map(recordedStatus);
   task.startedMs = plausible(launchedMs);
-  // Users' programs compare the launch time with the job's creation time. So take it from the task id, which does not
-  // depend on the agent's clock.
+  // Users' programs compare a task's launch time with its job's creation time, so both must come from a master's clock.
+  // Use the launch time that is encoded in the task id.
   if (task.framework.info.runsJobs === true) task.launchedMs = launchMsIn(task.id);
   task.origin = 'reportedRunning';
   if (!hasReleasedResources(task.state)) return;
@@ -170,9 +173,9 @@ function endMissingTask(state: MasterState, task: Task, effects: MasterEffect[])
 }
 
 /**
- * Returns a predicate: whether the task's TASK_STARTING and TASK_RUNNING need no acknowledgement, so that the agent
- * never resends them. The agent's copy of the FrameworkInfo counts too, because the framework may have removed that
- * capability while the agent was disconnected.
+ * Returns a predicate that tells whether the agent sends a task's TASK_STARTING and TASK_RUNNING only once. That is the
+ * case if the framework has opted out of acknowledging them. Both the master's and the agent's copy of the
+ * FrameworkInfo are checked, because the framework may have changed the setting while the agent was disconnected.
  */
 export function startSentOnce(call: Call): (task: Task) => boolean {
   const ids = new Set(call.frameworks?.filter(hasUnacknowledgedStarts).map(({ id }) => id));
@@ -212,10 +215,10 @@ export function dropMissingExecutors(state: MasterState, agent: Agent, call: Cal
 }
 
 /**
- * Adds tasks and executors that the master had removed, as it does on a disconnect for frameworks without
- * checkpointing. Running ones are accounted for again, and the framework is notified. (Mesos does not account for
- * them.) Ended ones are tracked, too: the agent has yet to deliver their status, so a reconciliation must not report
- * them as gone.
+ * Adds reported tasks and executors that the master had removed. (When an agent disconnects, the master removes the
+ * tasks of frameworks without checkpointing.) Unlike in Mesos, the resources of running tasks count as allocated again,
+ * and their frameworks are notified. Terminated tasks are added too: the agent has yet to deliver their final status,
+ * so a reconciliation must not report them as gone.
  */
 export function adoptUnknownTasks(state: MasterState, agent: Agent, call: Call, effects: MasterEffect[]): void {
   const executors = (call.executors ?? []).flatMap(

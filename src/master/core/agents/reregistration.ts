@@ -96,7 +96,7 @@ export function reregisterAgent(state: MasterState, link: LinkRecord, call: Call
   const agent = state.agents.get(id);
   if (isStale(state, agent ?? null, link, effects)) return;
 
-  // Without tokens, the master cannot distinguish a renamed machine from a different one.
+  // An older agent has no identity tokens, so the master cannot tell a renamed machine from a different machine.
   if (call.lineage === undefined && agent !== undefined && agent.info.hostname !== agentInfo.hostname) {
     shutDown(state, link, 'Agent attempted to reregister with different IP / hostname', effects);
     return;
@@ -241,7 +241,9 @@ function shutDownRemoved(state: MasterState, agent: Agent, call: Call, effects: 
   }
 }
 
-/** Sends the current FrameworkInfo of the agent's frameworks, which may be outdated there. */
+/**
+ * Sends the agent the current FrameworkInfo of each framework that it has reported, since its copies may be outdated.
+ */
 function sendFrameworkInfos(state: MasterState, agent: Agent, call: Call, effects: MasterEffect[]): void {
   for (const { id } of call.frameworks ?? []) {
     const framework = id === undefined ? undefined : state.frameworks.get(id);

@@ -12,7 +12,7 @@ export function isChanging({ transitions }: MasterState, id: AgentId): boolean {
   return transitions.has(id);
 }
 
-/** Begins a transition; false if another one is in progress that it cannot cancel. */
+/** Begins a change of an agent's state. Returns false if another change is in progress and cannot be cancelled. */
 export function beginTransition({ transitions }: MasterState, id: AgentId, transition: AgentTransition): boolean {
   const current = transitions.get(id);
   const givesWay = current === 'REREGISTERING' && (transition === 'REMOVING' || transition === 'MARKING_GONE');

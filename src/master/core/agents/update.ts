@@ -43,7 +43,10 @@ export function updateAgent(
   }
 }
 
-/** Adds the known dynamic reservations and volumes, unless the reported total includes them. */
+/**
+ * The agent's reported non-revocable resources, with its known dynamic reservations and volumes applied if the report
+ * lacks them.
+ */
 function withCheckpointed(agent: Agent, call: MessageOf<'UPDATE_AGENT'>): Agent['total'] {
   const given = resourcesFromMessages(call.totalResources).nonRevocable();
   return given.contains(agent.checkpointed) ? given : totalWith(given, agent.checkpointed);

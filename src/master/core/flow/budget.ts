@@ -5,13 +5,13 @@
  */
 
 /**
- * The fixed part of the default budget, in offers a second. The budget also has one OFFERS event for each client and
- * allocation interval, which the client would get in Mesos too.
+ * The fixed part of the default budget, in offers per second. On top of this, the default budget pays for one OFFERS
+ * event per client in each allocation interval, as a client would get in Mesos.
  */
 const BASE_RATE = 1000;
 
 export interface Bucket {
-  /** Negative after an overdraft. */
+  /** How many offers the client can pay for. Negative if the client has received offers on credit (an overdraft). */
   tokens: number;
   /** The budget's counter when `tokens` was last updated. */
   refilledAt: number;
@@ -20,20 +20,26 @@ export interface Bucket {
 export class Budget {
   /** The fixed part of the budget, in offers a second; Infinity: no limit. */
   readonly base: number;
-  /** The whole budget. By default that is `base`, plus one event for each client and allocation interval. */
+  /**
+   * The total budget, in offers per second. By default it is `base`, plus enough for one OFFERS event per client in
+   * each allocation interval.
+   */
   total: number;
   /**
    * Whether `base` suffices to offer every agent once in each allocation interval. If not, half of `base` is spent on
    * whole events (whole-events.ts).
    */
   coversCluster = true;
-  /** The minimum number of tokens that a client needs to get an OFFERS event. */
+  /** The minimum number of tokens that a client must have before it is sent an OFFERS event. */
   leastEvent = 1;
-  /** The capacity of a bucket: one client's part of one second's budget. It is also the maximum overdraft. */
+  /**
+   * The capacity of a token bucket: one second of the budget, divided by the number of clients. A bucket can also go
+   * this far below zero.
+   */
   depth = Infinity;
   /**
-   * `base` divided by the number of clients. REVIVE calls earn tokens only at this rate, since the rest of the budget
-   * is spent on regular events.
+   * `base` divided by the number of clients, in offers per second. A REVIVE gives a client extra tokens at this rate,
+   * for the time since its previous REVIVE.
    */
   basePerClient = Infinity;
   private readonly filling = new Set<Bucket>();
@@ -85,7 +91,9 @@ export class Budget {
     else this.filling.delete(bucket);
   }
 
-  /** The time until a bucket with these tokens has enough for an event, at the current rate. */
+  /**
+   * How long a bucket that holds `tokens` needs to refill until it can pay for an OFFERS event, at the current rate.
+   */
   waitMs(tokens: number): number {
     return (this.leastEvent - tokens) / this.ratePerMs();
   }

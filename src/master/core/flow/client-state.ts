@@ -15,16 +15,18 @@ import { fitsTask } from '../offers/offer-table.js';
 import type { MasterState } from '../state.js';
 import { isBusy, RECENT_MS, type Recipient, wantsMore } from './records.js';
 
-/** The master awaits the response to an event for this time. */
+/** How long the master waits for a client to answer an OFFERS event. */
 export const RESPONSE_MS = 1000;
 
 /**
- * The inputs of the state machine. `changed`: the client's tokens or history have changed. `filled`: the client got as
- * many offers in one event as it was allowed.
+ * The inputs of the state machine. `changed`: the client's tokens or offer history have changed. `filled`: the client
+ * was sent an OFFERS event with the maximum number of offers allowed.
  */
 type Input = 'changed' | 'filled' | 'answered' | 'used' | 'revived' | 'timeout' | 'paused' | 'at-quota' | 'removed';
 
-/** The states that new tokens do not end, each with the inputs that do end it. */
+/**
+ * The states that a client does not leave just because its bucket refills. Each maps to the inputs that end the state.
+ */
 const ENDED_BY: Partial<Record<Recipient['state'], readonly Input[]>> = {
   awaiting: ['answered', 'revived', 'timeout'],
   paused: ['used', 'revived', 'timeout'],
@@ -32,8 +34,8 @@ const ENDED_BY: Partial<Record<Recipient['state'], readonly Input[]>> = {
 };
 
 /**
- * Applies an input to a client's state, and updates its offer limit in the engine. `untilMs` is when `paused` or
- * `at-quota` ends.
+ * Applies an input to a client's state machine, and tells the engine how many offers the client may now get. For the
+ * inputs `paused` and `at-quota`, `untilMs` is the time at which that state ends.
  */
 export function transition(state: MasterState, recipient: Recipient, input: Input, untilMs = Infinity): void {
   const { flow, nowMs } = state;
@@ -58,8 +60,9 @@ export function transition(state: MasterState, recipient: Recipient, input: Inpu
 }
 
 /**
- * Whether the client has not answered a usable exclusive offer, and so would also lock every agent that others decline.
- * False if the budget does not cover all agents, since the client's token bucket then limits the harm.
+ * Whether the client is sitting on an exclusive offer that is large enough for a task. If such a client kept getting
+ * offers, it would end up locking every agent that other clients decline. Always false if the budget is too small to
+ * offer all agents in each interval, because the client's token bucket then already restricts its offers.
  */
 function isHolding({ flow, frameworks, nowMs }: MasterState, recipient: Recipient): boolean {
   const hasAsked = recipient.hasRevived && nowMs < recipient.revivedMs + RECENT_MS;
@@ -73,18 +76,23 @@ function isHolding({ flow, frameworks, nowMs }: MasterState, recipient: Recipien
 }
 
 /**
- * When a throttled client may get offers again. After a full event it waits briefly, so that its SUPPRESS can arrive.
- * Waits for tokens are rounded up, so that one allocation cycle serves many clients.
+ * When a throttled client may get offers again. After an OFFERS event of the maximum size there is a short delay, which
+ * gives the client time to send SUPPRESS. If the client lacks tokens, the time is rounded up, so that one allocation
+ * cycle can serve many clients.
  */
 function readyMsOf({ flow: { budget }, nowMs }: MasterState, { filledMs }: Recipient, tokens: number): number {
   if (tokens >= budget.leastEvent) return (filledMs ?? -Infinity) + GROW_MS;
 
-  // If the client has exhausted its overdraft, wake it when it may overdraw again, long before its balance is positive.
+  // If the bucket is so far below zero that the client cannot borrow more tokens, wake the client as soon as it can
+  // borrow again. That is long before its balance is positive.
   const spendable = tokens + budget.depth < budget.leastEvent ? tokens + budget.depth : tokens;
   return Math.ceil((nowMs + Math.max(1, budget.waitMs(spendable))) / GROW_MS) * GROW_MS;
 }
 
-/** Lets the client get offers again. If its last event was full, the next may be larger (slow start). */
+/**
+ * Lets the client get offers again. If its last OFFERS event had the maximum size, the maximum grows, as in TCP's slow
+ * start.
+ */
 function open(state: MasterState, recipient: Recipient): void {
   const { filledMs, maxEvent } = recipient;
   if (filledMs !== null && state.nowMs >= filledMs + GROW_MS) {
@@ -101,7 +109,8 @@ function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: Recipie
   if (next === 'open' && recipient.state !== 'open') {
     flow.opened.add(recipient);
 
-    // Request a cycle now, unless the client is idle, was `holding`, and its last event was not cut short.
+    // Request an allocation cycle now, since the client may need more offers. The exception is an idle client that
+    // leaves the state `holding`, and whose last OFFERS event was below the maximum size.
     const mayLack = recipient.state !== 'holding' || recipient.filledMs !== null || isBusy(recipient.history, nowMs);
     if (mayLack) flow.dueMs = Math.min(flow.dueMs, nowMs);
   } else if (untilMs !== Infinity && untilMs !== recipient.untilMs) {
@@ -113,21 +122,24 @@ function enter({ flow, nowMs }: MasterState, recipient: Recipient, next: Recipie
   recipient.untilMs = untilMs;
 }
 
-/** Whether a cycle may raise the client's limit: it is not paused, at its quota, or removed. */
+/**
+ * Whether an allocation cycle may raise the number of offers that the client may get. False if the client is paused, at
+ * its quota, or removed.
+ */
 export function isEligible({ state }: Recipient): boolean {
   return state === 'open' || state === 'awaiting' || state === 'throttled' || state === 'holding';
 }
 
 /**
- * Whether the client may overdraw its token bucket for agents with newly freed resources. Without that, a client that
- * has spent its tokens on leftovers would miss these agents, and lose its fair share. A client that has just subscribed
- * or ended a SUPPRESS has enough tokens anyway.
+ * Whether the client may borrow tokens to be offered agents with newly freed resources. Otherwise a client that has
+ * spent its tokens on small, useless offers would miss these agents, and lose its fair share. A client that has just
+ * subscribed or ended a SUPPRESS has enough tokens, and may not borrow.
  */
 export function mayOverdraw({ nowMs, allocator }: MasterState, recipient: Recipient): boolean {
   return nowMs - recipient.sinceMs >= allocator.steering.intervalMs;
 }
 
-/** How many offers a client may get now, without an overdraft. */
+/** How many offers a client may get now without borrowing tokens. */
 export function eventLimit({ state, maxEvent }: Recipient, tokens: number): number {
   return state === 'open' ? Math.min(maxEvent, Math.floor(tokens)) : 0;
 }
@@ -148,7 +160,7 @@ function updateLimits(state: MasterState, recipient: Recipient, tokens: number):
   else flow.takers.delete(recipient);
 }
 
-/** The client whose state ends first. */
+/** The client whose current state times out first. Outdated entries at the top of the heap are discarded. */
 export function nextTimeout({ flow: { timeouts } }: MasterState): Recipient | undefined {
   while (timeouts.size > 0 && timeouts.first()!.atMs !== timeouts.first()!.recipient.untilMs) timeouts.pop();
   return timeouts.first()?.recipient;

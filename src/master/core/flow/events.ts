@@ -17,15 +17,18 @@ interface OffersEvent {
 }
 
 /**
- * The part of the cluster's cpus that no task uses. Open offers count as unused: they pile up while a master is behind,
- * and if that caused further offers, it would never catch up.
+ * The fraction of the cluster's cpus that no task or executor uses. Offered cpus count as unused. Unanswered offers
+ * pile up when the master is overloaded, and counting them as used would trigger even more offers.
  */
 export function unusedPart({ allocator, counters }: MasterState): number {
   return Math.max(0, 1 - allocator.steering.partOfCpus(counters.used.nonRevocable.get('cpus') ?? 0));
 }
 
 export class Events {
-  /** The events of the clients that have got offers in this cycle, or whose limit was changed. */
+  /**
+   * The OFFERS event being built for each client that has got offers in this cycle, or whose maximum number of offers
+   * was changed.
+   */
   readonly byRecipient = new Map<Recipient, OffersEvent>();
 
   constructor(private readonly state: MasterState) {}
@@ -40,7 +43,7 @@ export class Events {
     return event;
   }
 
-  /** Sets the size that a client's event may have in this cycle, whatever its state. */
+  /** Lets the client get up to `size` offers in total in this cycle, regardless of its pacing state. */
   allow(recipient: Recipient, size: number): void {
     const event = this.of(recipient);
     event.allowed = size;
@@ -59,7 +62,9 @@ export class Events {
     }
   }
 
-  /** After the cycle: charges the offers, and moves the clients to their next states. */
+  /**
+   * Ends the cycle: takes the tokens for the offers from each client's bucket, and updates the client's pacing state.
+   */
   settle(): void {
     const { state } = this;
     const { flow, nowMs } = state;

@@ -4,14 +4,17 @@ import { transition } from './client-state.js';
 import type { Recipient } from './records.js';
 import { leastFirstEvent } from './whole-events.js';
 
-/** A SUBSCRIBE gives the client this many seconds of its part of the budget, up to one token for each agent. */
+/** A new client starts with at least this many seconds of tokens, or with one token per agent if that is fewer. */
 const SUBSCRIBE_SECONDS = 10;
 
 function takesOffers({ active, usesQueue, roles, suppressedRoles, demandRoles }: Framework, role: string): boolean {
   return active && !usesQueue && roles.has(role) && !suppressedRoles.has(role) && !demandRoles.has(role);
 }
 
-/** Call it after anything that may change in which roles a framework takes offers. */
+/**
+ * Adds and removes a framework's paced clients, so that it has one for each role in which it takes ordinary offers.
+ * Call it whenever that set of roles may have changed.
+ */
 export function updateRecipients(state: MasterState, framework: Framework): void {
   if (!state.settings.adaptiveOffers) return;
 
@@ -78,13 +81,14 @@ export function noteSubscribe(state: MasterState, framework: Framework): void {
   updateRecipients(state, framework);
 }
 
-/** Call it after a REVIVE of these roles. */
+/** Updates the pacing of a framework's offers after it has sent REVIVE for these roles. */
 export function noteRevive(state: MasterState, framework: Framework, roles: readonly string[]): void {
   const { recipients, offerHistory } = framework;
   const wereSuppressed = roles.map((role) => !recipients.has(role));
   updateRecipients(state, framework);
 
-  // A framework that collects offers would not answer a small event, and would wait until the master stops awaiting it.
+  // Some frameworks answer only once they have collected enough offers, so a small OFFERS event would stall them until
+  // a timeout. Allow such a framework twice as many offers as it used after its previous REVIVE.
   const collected = offerHistory.collected ?? 0;
   const leastEvent = Math.max(leastFirstEvent(state, offerHistory), 2 * collected);
   offerHistory.collected = collected > state.flow.first ? 0 : null;
@@ -96,9 +100,9 @@ export function noteRevive(state: MasterState, framework: Framework, roles: read
 }
 
 /**
- * Adds tokens for a REVIVE. After a SUPPRESS, the client gets enough to be offered every agent. Some frameworks revive
- * after every task and never suppress. So any other REVIVE adds only `basePerClient` for each second since the last
- * REVIVE, but leaves enough for one first event.
+ * Gives a client tokens for a REVIVE. If the client had suppressed offers, it gets enough to be offered every agent.
+ * Otherwise it gets only `basePerClient` tokens for each second since its previous REVIVE, because some frameworks
+ * revive after every task. In both cases it ends up with enough for one OFFERS event.
  */
 function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean, leastEvent: number): void {
   const { flow, agents, nowMs } = state;
@@ -107,7 +111,7 @@ function revive(state: MasterState, recipient: Recipient, wasSuppressed: boolean
   const tokens = Math.min(budget.tokensOf(recipient.bucket, nowMs) + earned, agents.size + budget.depth);
   budget.set(recipient.bucket, nowMs, Math.max(first, tokens));
 
-  // Restart slow start only if the client has suppressed, or has used an offer, since its last REVIVE.
+  // Go back to small OFFERS events only if the client has sent SUPPRESS, or has used an offer, since its last REVIVE.
   const startsSmall = wasSuppressed || recipient.usedMs >= recipient.revivedMs;
   if (startsSmall) recipient.filledMs = null;
   recipient.maxEvent = Math.max(startsSmall ? first : recipient.maxEvent, leastEvent);

@@ -19,11 +19,15 @@ export interface OfferHistory {
   /** The duration of the offer filter in the framework's latest decline; null if it has never declined. */
   refuseMs: number | null;
   /**
-   * The minimum of each resource over the framework's tasks, and its latest task's resources; null before any launch.
+   * `smallestTask` has the smallest amount of each resource among the framework's tasks. `latestTask` has the resources
+   * of its most recent task. Both are null before the first launch.
    */
   smallestTask: Quantities | null;
   latestTask: Resources | null;
-  /** The number of offers that it has used since its latest REVIVE; null unless it collects offers before it answers. */
+  /**
+   * How many offers the framework has used since its latest REVIVE. Counted only for frameworks that collect several
+   * offers before they answer; null for all others.
+   */
   collected: number | null;
 }
 
@@ -34,7 +38,7 @@ export interface Recipient {
   readonly client: Client;
   readonly sinceMs: number;
   readonly bucket: Bucket;
-  /** Only client-state.ts changes the state, and the time at which it ends. */
+  /** The client's pacing state, which lasts at most until `untilMs`. Only client-state.ts changes these two fields. */
   state: 'open' | 'awaiting' | 'throttled' | 'holding' | 'paused' | 'at-quota' | 'removed';
   untilMs: number;
   /**
@@ -42,9 +46,14 @@ export interface Recipient {
    * start.
    */
   maxEvent: number;
-  /** When an event last had as many offers as were allowed; null once the client is open again. */
+  /**
+   * When the client last got an OFFERS event of the maximum allowed size. Reset to null when its state becomes `open`.
+   */
   filledMs: number | null;
-  /** Whether the client has failed to answer an event in time. It then skips the state `awaiting` until it answers. */
+  /**
+   * Whether the client has failed to answer an OFFERS event in time. Until it answers, the master does not wait for its
+   * response before sending further offers.
+   */
   isLate: boolean;
   /** The time of the client's latest REVIVE; `sinceMs` if there was none. */
   revivedMs: number;
@@ -61,7 +70,7 @@ export interface Recipient {
   sweep: Sweep | null;
 }
 
-/** The whole events of a client (whole-events.ts). */
+/** Tracks how far a client's whole events have advanced through the cluster's agents (whole-events.ts). */
 export interface Sweep {
   /** The agent number at which the next whole event starts, and the time of the last whole event. */
   cursor: number;
@@ -80,7 +89,7 @@ export interface Decline {
   readonly recipient: Recipient;
   readonly agentId: AgentId;
   readonly resources: Resources;
-  /** The client's `revivedMs` at that time: a later REVIVE cancels the decline. */
+  /** The client's `revivedMs` at the time of the decline. If the two differ now, a REVIVE has cancelled the decline. */
   readonly revivedMs: number;
   /** When the offer filter for this decline ends. The master extends the framework's filter during a rotation. */
   untilMs: number;
@@ -90,7 +99,7 @@ export interface Decline {
 export type Rotation = Map<Recipient, Decline>;
 
 export interface Flow {
-  /** The size of the first event after a REVIVE; Infinity: events have no limit. */
+  /** The maximum number of offers in the first OFFERS event after a REVIVE. Infinity if events may have any size. */
   readonly first: number;
   readonly budget: Budget;
   /** Whether declined agents are offered to other clients without waiting for the periodic allocation run. */
@@ -98,13 +107,19 @@ export interface Flow {
   readonly recipients: Map<Client, Recipient>;
   /** When the clients' states time out. An item is stale if its time differs from its client's `untilMs`. */
   readonly timeouts: Heap<{ readonly atMs: number; readonly recipient: Recipient }>;
-  /** Clients that have become open since the latest cycle. */
+  /** The clients that have entered the state `open`, and so may get offers again, since the latest allocation cycle. */
   readonly opened: Set<Recipient>;
   /** Clients that are likely to use an offer, and can get one now. */
   readonly takers: Set<Recipient>;
-  /** Clients in the state `awaiting`, oldest first, each with the unused part of the cluster after its event. */
+  /**
+   * The clients whose answer to an OFFERS event the master is waiting for, oldest first. Each maps to the fraction of
+   * the cluster's cpus that was unused when the event was sent.
+   */
   readonly awaited: Map<Recipient, number>;
-  /** Active frameworks with stated demand or a queue, and the cpus that they have stated since the latest cycle. */
+  /**
+   * The active frameworks with stated demand or a queue. `statedCpusMilli` sums the cpus that they have requested since
+   * the latest allocation cycle.
+   */
   readonly stating: Set<FrameworkId>;
   statedCpusMilli: number;
   /** The agents on which resources have become free since the latest cycle. */
@@ -112,11 +127,14 @@ export interface Flow {
   /** The declines since the latest cycle. */
   declines: Decline[];
   readonly rotations: Map<AgentId, Rotation>;
-  /** The latest tick: the first batch that is an interval after the previous tick. Only ticks visit all clients. */
+  /**
+   * The time of the latest tick. The next tick is the first allocation run over all agents that comes at least one
+   * allocation interval later.
+   */
   tickMs: number;
   /** The earliest time at which the budget allows another whole event. */
   sweptMs: number;
-  /** When the last of the frameworks' filters ends. */
+  /** The time by which the offer filters from all recorded declines will have expired. */
   filtersEndMs: number;
   /** When pacing next needs an allocation run over all agents; Infinity: never. */
   dueMs: number;

@@ -1,4 +1,6 @@
-/** What the flow learns when a task is launched, an offer is used or declined, and resources become free. */
+/**
+ * Updates the state of offer pacing when a task is launched, an offer is used or declined, or resources become free.
+ */
 import type { Filters } from '../../../allocator/model.js';
 import { refuseMs } from '../../../allocator/offers/allocated-resources.js';
 import { isUsable } from '../../../allocator/scheduler/pass/open-offers.js';
@@ -13,7 +15,10 @@ import { RESPONSE_MS, transition } from './client-state.js';
 import { passOn } from './rotations.js';
 import { noteFilter } from './whole-events.js';
 
-/** An agent is new, a task or executor on it has ended, or an offer of it has become optimistic. */
+/**
+ * Records that an agent has newly free resources: it has just registered, one of its tasks or executors has ended, or
+ * one of its offers has become optimistic.
+ */
 export function noteFreed({ flow }: MasterState, agentId: AgentId): void {
   if (flow.recipients.size > 0) flow.freed.add(agentId);
 }
@@ -30,7 +35,10 @@ export function noteTask({ nowMs }: MasterState, { offerHistory: history }: Fram
   history.smallestTask = new Map(common.map(([name, amount]) => [name, Math.min(amount, own.get(name)!)]));
 }
 
-/** Call it when an offer stops being exclusive. A response to the latest event shows that all offers have arrived. */
+/**
+ * Updates a client's pacing state when one of its exclusive offers is removed. If the offer was in the client's latest
+ * OFFERS event, or was its last unanswered offer, the master stops waiting for an answer.
+ */
 export function noteAnswered(state: MasterState, { framework, role, madeMs }: Offer): void {
   const recipient = framework.recipients.get(role);
   if (recipient?.state === 'holding') transition(state, recipient, 'changed');
@@ -40,20 +48,26 @@ export function noteAnswered(state: MasterState, { framework, role, madeMs }: Of
     transition(state, recipient, 'answered');
 }
 
-/** Call it when offers were sent to a framework. */
+/** Updates the pacing state of a framework that was just sent offers, unless it is known to decline promptly. */
 export function noteSent(state: MasterState, { offerHistory, recipients }: Framework): void {
   if (offerHistory.declinesPromptly) return;
   for (const recipient of recipients.values()) transition(state, recipient, 'changed');
 }
 
-/** Stops awaiting a client whose offer the master has dropped instead of sending it, unless the client has others. */
+/**
+ * Handles an offer that the master has dropped instead of sending it. If the framework has no other exclusive offers,
+ * the master stops waiting for its answer.
+ */
 export function noteUnsent(state: MasterState, frameworkId: string, role: string): void {
   const framework = state.frameworks.get(frameworkId as FrameworkId);
   const recipient = framework?.recipients.get(role);
   if (recipient !== undefined && framework!.offers.size === 0) transition(state, recipient, 'answered');
 }
 
-/** Call it when a framework has declined an offer, or has kept it until it became optimistic. */
+/**
+ * Records that a framework has declined an offer, or has kept it until it became optimistic. If the offer was large
+ * enough for a task, the client is assumed to have no waiting tasks.
+ */
 export function noteUnused(state: MasterState, offer: Offer): void {
   const recipient = offer.framework.recipients.get(offer.role);
   if (recipient === undefined || recipient.wantedMs === -Infinity || !fitsTask(offer)) return;
@@ -63,15 +77,16 @@ export function noteUnused(state: MasterState, offer: Offer): void {
 }
 
 /**
- * Call it after an ACCEPT has returned its unused resources (`rest`). They are passed on to other clients, unless
- * `refuseSeconds` is 0, which asks for them again.
+ * Updates pacing after a framework has used an offer. The unused resources (`rest`) are passed on to other clients,
+ * unless the framework has set `refuseSeconds` to 0 to be offered them again.
  */
 export function noteUsed(state: MasterState, offer: Offer, rest: Resources, filters: Filters): void {
   const { flow, agents, nowMs } = state;
   const { framework, role, agentId } = offer;
   const recipient = framework.recipients.get(role);
   if (recipient !== undefined) {
-    // Reward a used offer with the tokens for another event, and at least two, so that the client gains tokens.
+    // Reward the use of an offer with enough tokens for another OFFERS event. The offer has cost one token, so a reward
+    // of at least two is always a net gain.
     const { budget } = flow;
     const tokens = budget.tokensOf(recipient.bucket, nowMs) + Math.max(budget.leastEvent, 2);
     budget.set(recipient.bucket, nowMs, Math.min(tokens, agents.size + budget.depth));
@@ -87,7 +102,7 @@ export function noteUsed(state: MasterState, offer: Offer, rest: Resources, filt
   if (filters.refuseSeconds !== 0 && !rest.isEmpty) passOn(state, offer, [agentId]);
 }
 
-/** Call it when offers of one framework were declined, and are recovered. */
+/** Updates pacing after a framework has declined offers. Call it once their resources are back in the allocator. */
 export function noteDeclined(state: MasterState, offers: readonly Offer[], filters: Filters): void {
   if (offers.length === 0) return;
 
@@ -108,11 +123,12 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
     if (flow.passesOn) flow.declines.push({ recipient, agentId, resources, revivedMs: recipient.revivedMs, untilMs });
   }
 
-  // Clients with stated demand take no part in rotations. Without a filter, they would get the agent back at once.
+  // Do not pass on an agent that a client with stated demand has declined without an offer filter. Such clients take no
+  // part in rotations, so the same client would be offered the agent again at once.
   const movable = untilMs === 0 ? offers.filter(({ isForDemand }) => !isForDemand) : offers;
   for (const [role, ofRole] of groupBy(movable, (offer) => offer.role)) {
-    // Under a quota, a role may get cpus and memory in separate offers. Do not pass those on at once, or they would
-    // never be free together for one usable offer.
+    // A role with a quota may get an agent's cpus and memory in separate offers. If each declined piece were offered
+    // again at once, the pieces would never be free at the same time, and could never form a usable offer.
     const hasQuota = state.quotas.has(topLevelRole(role));
     const agentIds = ofRole.filter(({ resources }) => !hasQuota || isUsable(resources)).map(({ agentId }) => agentId);
     if (agentIds.length > 0) passOn(state, ofRole[0]!, agentIds);

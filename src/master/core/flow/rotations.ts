@@ -13,12 +13,15 @@ import { EXCLUSIVE_MS } from '../optimistic/records.js';
 import type { MasterState, Offer } from '../state.js';
 import { type Decline, isBusy, type Recipient, type Rotation } from './records.js';
 
-/** With more interested clients than this, running a cycle is cheaper than checking whether any wants the agent. */
+/**
+ * If more clients than this may want a declined agent, running an allocation cycle is cheaper than checking each
+ * client.
+ */
 const FEW_TAKERS = 16;
 
 /**
- * Bounds the declines that a tick examines, which could reach clients × agents. At most `MAX_DECLINES / clients` agents
- * rotate at a time; the other agents are offered in plain fair-share order.
+ * Caps the number of declines that a tick examines, which could otherwise reach clients × agents. At most
+ * `MAX_DECLINES / clients` agents are in a rotation at a time; other agents are offered in plain fair-share order.
  */
 const MAX_DECLINES = 30_000;
 
@@ -70,7 +73,10 @@ export function continueRotations(state: MasterState, isTick: boolean): void {
   }
 }
 
-/** Lets busy clients get the agent again before its rotation ends, since each idle client may take a whole interval. */
+/**
+ * Lets clients that probably have work be offered the agent again before its rotation ends. They would otherwise wait
+ * long, since passing the agent to each idle client can take a whole allocation interval.
+ */
 function readmitBusy(state: MasterState, rotation: Rotation): void {
   for (const { recipient, agentId } of rotation.values()) {
     if (isBusy(recipient.history, state.nowMs)) leaveRotation(state, recipient, agentId);
@@ -82,7 +88,10 @@ function leaveRotation({ flow, allocator }: MasterState, recipient: Recipient, a
   if (recipient.skipped.delete(agentId)) allocator.steering.unskip(agentId, recipient.client);
 }
 
-/** If the filter of a decline ends before the next tick, the master adds one that lasts until then. */
+/**
+ * Keeps a declined agent from the client until the next tick. If the client's own offer filter expires earlier, the
+ * master adds a filter that lasts until then.
+ */
 function skipBeforeFilterEnds({ flow, agents, allocator }: MasterState, decline: Decline): void {
   const { recipient, agentId, resources } = decline;
   const nextTickMs = flow.tickMs + allocator.steering.intervalMs;
@@ -111,7 +120,10 @@ function endRotation({ flow, allocator }: MasterState, agentId: AgentId, rotatio
   return wasSkipped;
 }
 
-/** At a tick: ends the rotations of the agents that no other client has taken. Returns whether that may allow offers. */
+/**
+ * At a tick, ends the rotation of each agent that has no recent unanswered offer. Returns true if some client can now
+ * be offered an agent that it was skipping.
+ */
 export function endRotations(state: MasterState, justOffered: ReadonlySet<string>): boolean {
   let isAnyOpened = false;
   for (const [agentId, rotation] of state.flow.rotations) {
@@ -121,7 +133,10 @@ export function endRotations(state: MasterState, justOffered: ReadonlySet<string
   return isAnyOpened;
 }
 
-/** Takes a client out of the rotations of agents that are not on offer. Returns whether there were any. */
+/**
+ * Lets a client be offered the agents that it has declined again, except agents with a recent unanswered offer. Returns
+ * true if this made any agent available to the client.
+ */
 export function stopSkipping(state: MasterState, recipient: Recipient, cycle: SteeredCycle): boolean {
   const { skipped } = recipient;
   const before = skipped.size;

@@ -1,6 +1,6 @@
 /**
- * Directs the allocation cycles of a master: which agents are offered first, and when clients may exceed their offer
- * limits.
+ * Directs the master's allocation cycles: which agents are offered first, and when a client may get more offers than
+ * pacing normally allows.
  */
 import { GROW_MS } from '../../../allocator/filters/windows.js';
 import type { Client, OfferRows } from '../../../allocator/model.js';
@@ -16,7 +16,10 @@ import { offerWhole, pauseIfSplit, sweepCluster } from './whole-events.js';
 /** While the master awaits a client's response, other clients may take this fraction of the unused cpus. */
 const OVERTAKEN_PART = 1 / 8;
 
-/** `isBatch`: the cycle is over all agents, even if the allocator's own batch is not due. */
+/**
+ * Runs the allocator with offer pacing, and returns its offers. `isBatch` forces a cycle over all agents, even if the
+ * periodic allocation run is not due.
+ */
 export function runFlow(state: MasterState, isBatch: boolean): OfferRows {
   const { allocator, flow, agents, nowMs } = state;
   const { steering } = allocator;
@@ -60,7 +63,8 @@ function fireTimeouts(state: MasterState): Recipient | null {
 function tick(state: MasterState): void {
   const { flow, nowMs } = state;
   for (const recipient of flow.recipients.values()) {
-    // End slow start if the client has stayed open, which means that it was offered all available agents.
+    // A client that has stayed `open` was offered all available agents without reaching its maximum event size, so that
+    // maximum is no longer needed.
     const isSated = recipient.state === 'open' && !flow.opened.has(recipient);
     if (isSated) recipient.maxEvent = Infinity;
 
@@ -71,8 +75,9 @@ function tick(state: MasterState): void {
 }
 
 /**
- * Protects the share of clients that answer slowly. If quicker clients are about to take much of the free cpus, clients
- * in the state `awaiting` may get more offers, so that DRF divides the rest.
+ * Protects the fair share of clients that answer slowly. Normally a client gets no more offers until it answers. But if
+ * quicker clients are about to take many of the free cpus, the slow client is allowed further offers, so that DRF, and
+ * not response time, decides who gets those cpus.
  */
 function protectAwaited(state: MasterState, events: Events): void {
   const { flow, agents, allocator, nowMs } = state;
@@ -104,7 +109,8 @@ function protectAwaited(state: MasterState, events: Events): void {
   for (const id of flow.stating) allocator.steering.addWaitingClients(id, stating);
   for (const client of stating) taken.set(client, statedPart);
 
-  // An awaited client may turn out to keep its offers, so it gets no more than it needs to keep up.
+  // A client that has not answered yet might never return its offers. So allow it only enough offers to match the share
+  // of the quicker clients.
   const parts = allocator.steering.partsToKeepUp(
     overtaken.map(({ client }) => client),
     taken,
@@ -144,8 +150,8 @@ function direct(state: MasterState, events: Events, cycle: SteeredCycle, isTick:
 }
 
 /**
- * Lifts the offer limits for this cycle, so that all free agents are offered as in Mesos. A `holding` client is limited
- * to agents ÷ clients offers.
+ * Lets clients get any number of offers in this cycle, so that all free agents are offered as in Mesos. A client that
+ * is sitting on earlier offers (`holding`) gets at most the number of agents divided by the number of clients.
  */
 function liftLimits({ flow, agents }: MasterState, events: Events): void {
   for (const recipient of flow.recipients.values()) {
@@ -166,8 +172,9 @@ function offerReserved({ allocator }: MasterState, events: Events, cycle: Steere
 }
 
 /**
- * The engine visits agents with GPUs last, so small events would never have one. They are added if the framework's latest
- * task had GPUs. Before its first task, one is added, in case it needs them.
+ * Adds agents with GPUs to a full OFFERS event. The engine visits these agents last, so a small event would never
+ * include them. They are added if the framework's latest task used GPUs. If the framework has launched no task yet, one
+ * such agent is added, in case it needs GPUs.
  */
 function offerGpus({ allocator }: MasterState, events: Events, cycle: SteeredCycle, recipient: Recipient): void {
   const { latestTask } = recipient.history;
@@ -181,14 +188,17 @@ function offerGpus({ allocator }: MasterState, events: Events, cycle: SteeredCyc
   events.allow(recipient, allowed);
 }
 
-/** Offers the agents on which resources have become free, also to clients that overdraw their buckets for them. */
+/**
+ * Offers the agents on which resources have just become free. Clients without tokens may borrow some for these offers.
+ */
 function offerFreed(state: MasterState, events: Events, cycle: SteeredCycle): void {
   const { flow, nowMs } = state;
   const { steering } = state.allocator;
   const [oldest] = flow.recipients.values();
   if (flow.freed.size === 0 || !mayOverdraw(state, oldest!)) return;
 
-  // Discount open offers of spare memory, which would raise a framework's share and make it lose the freed cpus.
+  // Ignore unanswered offers of leftovers, such as memory without cpus, when shares are compared. They would raise a
+  // framework's dominant share, so that the freed cpus would go to another framework.
   const wanting = [...state.offered].filter(({ recipients }) => {
     return [...recipients.values()].some((recipient) => wantsMore(recipient, nowMs));
   });
@@ -200,13 +210,17 @@ function offerFreed(state: MasterState, events: Events, cycle: SteeredCycle): vo
   }
 }
 
-/** Fills events that are below their limit with agents that the client has declined and no other client has taken. */
+/**
+ * Tops up OFFERS events that are below their maximum size. It adds agents that the client has declined earlier, and
+ * that no other client has taken.
+ */
 function fillEvents(state: MasterState, events: Events, cycle: SteeredCycle): void {
   let isAnyOpened = false;
   for (const [recipient, { allowed, offered }] of events.byRecipient) {
     if (offered === 0 || offered >= allowed) continue;
 
-    // The engine may see the limit as reached too early: it counts an agent twice if both stages grant a part of it.
+    // The engine may wrongly consider the event full (`room` is 0): if both stages grant resources of the same agent,
+    // it counts two offers, although the client gets one.
     if (stopSkipping(state, recipient, cycle) || recipient.client.room === 0) isAnyOpened = true;
     events.allow(recipient, allowed);
   }

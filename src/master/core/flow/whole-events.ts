@@ -12,23 +12,26 @@ import { stopSkipping } from './rotations.js';
 
 const WHOLE_EVENT = 1000;
 
-/** A whole event is built from this many agents at a time. */
+/** To build a whole event, agents are visited in chunks of this size. */
 const STRETCH = 250;
 
-/** A client gets no whole event for these times after SUBSCRIBE, whose event is large, and after it has used an offer. */
+/**
+ * How long a client gets no whole event after it has subscribed (its first OFFERS event is large anyway), and after it
+ * has used an offer.
+ */
 const AFTER_SUBSCRIBE_MS = 16_000;
 const AFTER_USE_MS = 8000;
 
 const MAX_PAUSE_MS = 10_000;
 
-/** The time between two pauses doubles from the first to the longest. */
+/** The minimum time between two pauses of a client starts at `FIRST_BACKOFF_MS`, and doubles up to `MAX_BACKOFF_MS`. */
 const FIRST_BACKOFF_MS = 8000;
 const MAX_BACKOFF_MS = 64_000;
 
 /**
- * The minimum size of the first event after a REVIVE. A framework with long offer filters would decline small events,
- * and then not see those agents together for long. So it gets a whole event, limited by its part of the budget since
- * its last launch or REVIVE.
+ * The minimum size of the first OFFERS event after a REVIVE; 0 unless the framework uses long offer filters. If such a
+ * framework declined several small events, its filters would keep it from seeing those agents together for a long time.
+ * So it gets up to a whole event, as far as the tokens earned since its last launch or REVIVE allow.
  */
 export function leastFirstEvent({ flow, nowMs }: MasterState, { refuseMs, askedMs }: OfferHistory): number {
   if ((refuseMs ?? 0) <= MAX_PAUSE_MS || nowMs === askedMs) return 0;
@@ -57,15 +60,18 @@ export function noteFilter(state: MasterState, recipient: Recipient, untilMs: nu
 }
 
 /**
- * Whether small events suffice for a client, since it has recently subscribed or used an offer. A pause, or the filters
- * of a whole event, would only delay its next tasks.
+ * Whether a client needs no whole event, because it has recently subscribed or used an offer. Pausing its offers, or
+ * making it decline many agents at once, would only delay its next tasks.
  */
 function isServed({ history, sinceMs, usedMs, revivedMs }: Recipient, nowMs: number, afterUseMs: number): boolean {
   if (history.askedMs < sinceMs) return nowMs < sinceMs + AFTER_SUBSCRIBE_MS;
   return usedMs >= revivedMs && nowMs < usedMs + afterUseMs;
 }
 
-/** At a tick: pauses a client that has seen all agents in separate events, and has used none. */
+/**
+ * At a tick, pauses offers to a client that has been offered all agents, a few at a time, and has used none. The client
+ * may need many agents at once. Its offer filters expire during the pause, and it then gets a whole event.
+ */
 export function pauseIfSplit(state: MasterState, recipient: Recipient): void {
   const { flow, nowMs } = state;
   const { sweep, skipped, client } = recipient;
@@ -123,7 +129,8 @@ export function offerWhole(state: MasterState, events: Events, cycle: SteeredCyc
   }
   events.allow(recipient, allowed);
 
-  // Charge at least one token for each `STRETCH` agents visited, so that the budget also limits fruitless sweeps.
+  // Charge at least one token for every `STRETCH` agents visited, so that searches that yield no offer are rate-limited
+  // too.
   const count = event.offered - offered;
   const costMs = (2 * 1000 * Math.max(count, visited / STRETCH)) / flow.budget.base;
   flow.sweptMs = Math.max(flow.sweptMs, nowMs - steering.intervalMs) + costMs;

@@ -10,7 +10,7 @@ import type { Framework, MasterState } from '../state.js';
 
 /** Lease holders are notified only of demand that still waits after this time. */
 const DELAY_MS = 20;
-/** The interval at which the master checks whether others still wait. */
+/** The interval at which the master checks whether frameworks are still waiting for resources. */
 const INTERVAL_MS = 200;
 
 function arm({ demandChecks: { contention }, nowMs }: MasterState, ms: number, effects: MasterEffect[]): void {
@@ -22,7 +22,8 @@ function arm({ demandChecks: { contention }, nowMs }: MasterState, ms: number, e
 export function checkContentionSoon(state: MasterState, framework: Framework, effects: MasterEffect[]): void {
   const { holders, asking, dueMs } = state.demandChecks.contention;
   if (!holders.has(framework) && labelValue(framework.info.labels, LEASES_LABEL) !== undefined) {
-    // Demand is tracked only while there are lease holders. So for the first holder, any framework may be waiting.
+    // Waiting frameworks are tracked only while some framework holds leases. When the first lease holder appears, all
+    // frameworks must therefore be checked.
     if (holders.size === 0) for (const other of state.frameworks.values()) asking.add(other);
     holders.set(framework, { link: null, isContended: false });
   }

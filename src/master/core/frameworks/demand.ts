@@ -11,7 +11,7 @@ import { changeQueue } from './queue.js';
 import { NO_DEMAND, readDemand, stateDemand, validateRequest } from './stated-demand.js';
 import { checkDemandSoon } from './unmet-demand.js';
 
-/** Whether all roles are roles of the framework; otherwise the whole call is dropped. */
+/** Whether the framework is subscribed to every role that the call names. If not, logs that the call is dropped. */
 function areOwnRoles(
   framework: Framework,
   call: MessageOf<'SUPPRESS'> | MessageOf<'REVIVE'>,
@@ -51,7 +51,7 @@ export function revive(
   state.counters.plain.messages_revive_offers++;
   if (!areOwnRoles(framework, call, effects)) return;
   const { demand = NO_DEMAND, roles: given = [] } = call;
-  // If the call names no roles, it revives those in its demand. If it has no demand either, it revives all.
+  // A REVIVE without roles applies to the roles in its stated demand. Without a demand either, it applies to all roles.
   const roles = given.length > 0 ? [...new Set(given)] : Object.keys(demand);
   const requests = readDemand(state, framework.info, framework.roles, call);
   if ('message' in requests) {
@@ -82,7 +82,8 @@ function resume({ allocator }: MasterState, framework: Framework, roles: readonl
 }
 
 /**
- * REQUEST of a framework with the capability DEMAND: replaces its demand, and resumes offers in roles with requests.
+ * Handles REQUEST from a framework with the capability DEMAND. It replaces the framework's stated demand, and resumes
+ * offers in the roles that now have requests.
  */
 function requestDemand(
   state: MasterState,
@@ -109,8 +110,8 @@ function requestDemand(
 }
 
 /**
- * REQUEST: states a demand with the capability DEMAND. Otherwise it is passed to the allocator, which ignores it as in
- * Mesos; requests for unknown agents are dropped here.
+ * Handles REQUEST. For a framework with the capability DEMAND, the call states its demand. For other frameworks,
+ * requests that name a known agent are passed to the allocator, which ignores them as in Mesos.
  */
 export function request(
   state: MasterState,

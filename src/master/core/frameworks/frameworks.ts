@@ -44,7 +44,7 @@ export const NO_OPTIONS: FrameworkOptions = { suppressedRoles: [], offerConstrai
 /** A framework in the allocator's format. Throws MeteError for amounts in offer filters that are out of range. */
 export function allocatorUpdate(frameworkInfo: FrameworkInfo, options: FrameworkOptions): FrameworkUpdate {
   const roles = frameworkRoles(frameworkInfo);
-  // Filters for other roles have no effect.
+  // Ignore offer filters for roles to which the framework is not subscribed.
   const ownFilters = Object.entries(frameworkInfo.offerFilters ?? {}).filter(([role]) => roles.includes(role));
   const offerFilters = ownFilters.map(([role, { minAllocatableResources: alternatives }]) => {
     if (alternatives === undefined) return [role, {}] as const;
@@ -177,7 +177,10 @@ export function activateFramework(state: MasterState, framework: Framework): voi
   updateRecipients(state, framework);
 }
 
-/** Stops offers and withdraws the outstanding ones, with RESCIND if `rescind`. Tasks are kept. */
+/**
+ * Stops offers to a framework, and withdraws its outstanding offers. If `rescind` is true, the framework is notified
+ * with RESCIND. Its tasks keep running.
+ */
 export function deactivateFramework(
   state: MasterState,
   framework: Framework,

@@ -13,7 +13,10 @@ export interface RoleUsage {
   readonly allocated: Quantities;
   readonly offered: Quantities;
   readonly reserved: Quantities;
-  /** Counts against the quota: reservations, and allocated resources that are unreserved and non-revocable. */
+  /**
+   * The resources that count against the role's quota: its reservations, plus its allocated resources that are
+   * unreserved and non-revocable.
+   */
   readonly consumed: Quantities;
 }
 

@@ -75,7 +75,8 @@ export function stateDemand(
     if (preemption !== null) noteNames(preemption, framework, role, ofRole === null ? [] : demand[role]!);
     for (const { resources, count } of ofRole ?? []) flow.statedCpusMilli += count * (resources.get('cpus') ?? 0);
 
-    // The stated demand still includes tasks whose offers the framework has not seen, so pass those offers along.
+    // The framework may have stated this demand before it saw its outstanding offers. Tell the allocator about those
+    // offers, so that it does not offer resources for the same tasks twice.
     const unanswered = offers.filter((offer) => offer.role === role);
     if (ofRole !== null || wasStated) allocator.setDemand(framework.id, role, ofRole, unanswered);
   }

@@ -77,7 +77,7 @@ function sendError(link: LinkRecord, call: Subscription, rejection: Rejection, e
   const { message } = rejection;
   info(effects, 'refusing subscription', { name: call.frameworkInfo.name, reason: message });
   toLink(link.id, { type: 'ERROR', ...rejection }, effects);
-  // A connection with another subscription stays open.
+  // Close the connection, unless a framework is already subscribed on it.
   if (link.owner === null) effects.push({ type: 'CloseLink', link: link.id, reason: message });
 }
 

@@ -22,7 +22,10 @@ const RETRY_MS = 1000;
 /** Maximum number of requests named in one event. */
 const MAX_NAMED = 10;
 
-/** Schedules a check, unless an agent can run the tasks of all requests. Call it when a demand was stated. */
+/**
+ * Schedules a check of whether any agent could meet a framework's newly stated demand. The check is skipped if the
+ * agent that the previous check found is suitable for every request.
+ */
 export function checkDemandSoon(state: MasterState, framework: Framework, effects: MasterEffect[]): void {
   checkContentionSoon(state, framework, effects);
   const { waiting, reported, example } = state.demandChecks;

@@ -17,7 +17,10 @@ export interface Acceptance {
   /** Resized volumes, which later operations of this call cannot use. */
   resized: Resources;
   readonly conversions: Conversion[];
-  /** The offers for requests with a duration, and the time limit that tasks get; Infinity: none. */
+  /**
+   * `planned` lists the accepted offers that the scheduler has made. `limitMs` is the time limit that they impose on
+   * the launched tasks; Infinity if there is none.
+   */
   readonly planned: readonly Offer[];
   readonly limitMs: number;
   /** The call's tasks that have a time limit, including any whose launch is then rejected. */

@@ -10,7 +10,10 @@ import { usedByFramework } from '../usage.js';
 import type { Acceptance } from './acceptance.js';
 import { rescindOffer } from './offers.js';
 
-/** Adds the volumes that the tasks name to the accepted resources. If one is unavailable, its task fails validation. */
+/**
+ * Adds the volumes that the tasks name to the accepted resources. An unavailable volume is skipped, so the task that
+ * names it later fails validation.
+ */
 export function claimVolumes(
   state: MasterState,
   acceptance: Acceptance,

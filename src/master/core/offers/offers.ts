@@ -57,8 +57,8 @@ function sendRows(state: MasterState, rows: OfferRows, effects: MasterEffect[]):
     messages.push(makeOffer(state, parties, resources, rows, row, gangs));
   };
 
-  // Handle the grants to frameworks with optimistic offers last. Those grants are trimmed, and by how much depends on
-  // the offers that the other frameworks get.
+  // Handle grants to frameworks that already hold optimistic offers last. Such a grant is reduced so that it does not
+  // overlap those offers, and the reduction depends on what the other frameworks have been offered.
   const ofHolders: [Parties, number][] = [];
   const unsent: number[] = [];
   for (let row = 0; row < rows.count; row++) {
@@ -215,7 +215,7 @@ export function urlOf(agent: Agent): NonNullable<OfferMessage['url']> {
   return { scheme: 'http', address, path: '/slave(1)' };
 }
 
-/** Removes an offer; the resources of an exclusive one stay allocated to the framework. */
+/** Removes an offer from the open offers. If it was exclusive, its resources stay allocated to the framework. */
 export function removeOffer(state: MasterState, offer: Offer): void {
   if (offer.isOptimistic) {
     noteAge(state, offer);
@@ -361,7 +361,7 @@ function makeInverseOffer(
   return { ...ids, url: urlOf(agent), unavailability };
 }
 
-/** Removes an outstanding inverse offer from the allocator, without a response. */
+/** Tells the allocator that an inverse offer is no longer outstanding, although the framework has not answered it. */
 export function withdrawInverseOffer(state: MasterState, { agent, framework, notice }: InverseOffer): void {
   if (notice !== undefined || agent.unavailability === null) return;
   state.allocator.updateInverseOffer(agent.id, framework.id, null);

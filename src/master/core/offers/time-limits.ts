@@ -122,8 +122,8 @@ export function moveLimits(state: MasterState, framework: Framework, job: string
 export function forgetEnd(state: MasterState, task: Task, hasEnded = false): void {
   const { framework, name, role, kill } = task;
   if (framework.usesQueue) {
-    // Keep no place for a restart if the task is only unreachable (it may return), or was preempted (its resources go
-    // to the preemptor).
+    // When a service instance ends, its resources may be kept for its restart. Do not keep them if the task is only
+    // unreachable (it may return), or was preempted (the resources go to the preemptor).
     const leavesPlace = hasEnded && kill?.preemption === undefined;
     state.allocator.queue.taskEnded(
       { frameworkId: framework.id, role },

@@ -113,7 +113,8 @@ export function operationStatusUpdate(
   const { latestStatus: status } = reported;
   if (operation === null) {
     const { frameworkId } = reported;
-    // The framework may still resubscribe after a failover.
+    // The framework is unknown, but may still resubscribe after a failover. Leave the update unacknowledged, so that
+    // the agent resends it.
     if (frameworkId !== undefined && !isRemovedFramework(state, frameworkId)) return;
     plain.invalid_operation_status_updates++;
     if (status.uuid !== undefined) acknowledge(agent, reported.operationUuid, status.uuid, effects);

@@ -10,7 +10,7 @@ export interface CallResult {
 
 export type CallOf<T extends OperatorCall['type']> = Extract<OperatorCall, { readonly type: T }>;
 
-/** Handles one type of call. A thrown MeteError is a rejection. */
+/** Handles one type of operator call. If a method throws MeteError, the call is rejected with that error. */
 export interface OperatorHandler<C> {
   /** Validates the call without side effects; null if it is valid. */
   check?(state: MasterState, call: C): CallResult | null;

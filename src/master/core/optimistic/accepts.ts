@@ -1,6 +1,7 @@
 /**
- * ACCEPT of optimistic offers. An exclusive offer never loses a race, so the call waits until the exclusive offers in
- * its way are answered or have become optimistic. It fails only if its operations then no longer fit.
+ * Handles an ACCEPT of optimistic offers. Their resources may also be in exclusive offers to other frameworks, which
+ * take precedence. So the ACCEPT waits until those offers are answered or become optimistic too. It fails if the
+ * resources that it needs have then been taken.
  */
 import { governed } from '../../../allocator/preemption/loads.js';
 import { MeteError } from '../../../base/errors.js';
@@ -28,7 +29,10 @@ export type CallHandler = (
   effects: MasterEffect[],
 ) => void;
 
-/** Queues the call, which is first tried at the end of this event. REQUIRES: the offers are valid together. */
+/**
+ * Queues an ACCEPT of optimistic offers. It is first tried once the master has handled its current input. REQUIRES: the
+ * offers have passed `validateOffers`.
+ */
 export function acceptOptimistic(state: MasterState, call: MessageOf<'ACCEPT'>, offers: readonly Offer[]): void {
   const { optimistic, nowMs } = state;
   const offer = { ...offers.find(({ isOptimistic }) => isOptimistic)!, resources: resourcesIn(offers) };
@@ -48,7 +52,10 @@ function tasksIn({ operations = [] }: MessageOf<'ACCEPT'>): ReturnType<typeof ta
   return operations.flatMap(tasksOf);
 }
 
-/** The offered resources that the operations use. If an operation is invalid, all count; it is rejected later. */
+/**
+ * The part of the offered resources that the operations use. If an operation is malformed, this returns all offered
+ * resources except shared volumes; the operation is rejected later.
+ */
 function neededBy({ framework, agent, resources }: Offer, operations: readonly OperationMessage[]): Resources {
   const started = new Set<string>();
   let pool = resources;
@@ -78,7 +85,10 @@ function neededBy({ framework, agent, resources }: Offer, operations: readonly O
   return resources.minus(untouched).nonShared();
 }
 
-/** Performs or fails the ACCEPT calls that wait for resources of this agent, unless an exclusive offer is in their way. */
+/**
+ * Performs or rejects each ACCEPT that waits for resources of this agent. An ACCEPT keeps waiting while an exclusive
+ * offer holds the resources or the quota that it needs.
+ */
 export function retryAccepts(state: MasterState, agent: Agent, handle: CallHandler, effects: MasterEffect[]): void {
   const { accepts, awaitingQuota } = state.optimistic;
   const waiting = accepts.get(agent);

@@ -1,4 +1,4 @@
-/** For how long the offers of a framework are exclusive. */
+/** Decides how long a framework's unanswered offers stay exclusive before they become optimistic. */
 import { PROMPT_RESPONSES } from '../../../protocol/messages/scheduler.js';
 import type { MasterEffect } from '../events.js';
 import { RECENT_MS } from '../flow/records.js';
@@ -6,7 +6,10 @@ import { fitsTask } from '../offers/offer-table.js';
 import type { Framework, MasterState, Offer } from '../state.js';
 import { EXCLUSIVE_MS } from './records.js';
 
-/** The exclusive time for a framework that is known to keep offers: just enough to launch tasks that already wait. */
+/**
+ * How long an offer stays exclusive if its framework is known to leave offers unanswered. This is just long enough to
+ * launch tasks that are already waiting.
+ */
 const BRIEF_MS = 250;
 
 export function armOptimistic({ optimistic }: MasterState, atMs: number, effects: MasterEffect[]): void {
@@ -23,8 +26,8 @@ function exclusiveMs({ holding, capabilities }: Framework): number {
 }
 
 /**
- * Schedules a check for the end of the exclusive time of an offer made at `madeMs`. Answers do not reschedule the
- * check; `expiredOffers` does.
+ * Schedules a check for the time at which an offer made at `madeMs` stops being exclusive. If the offer is answered
+ * earlier, the check still runs, and `expiredOffers` then schedules the next one.
  */
 export function watchAge(state: MasterState, framework: Framework, madeMs: number, effects: MasterEffect[]): void {
   const atMs = madeMs + exclusiveMs(framework);
@@ -59,16 +62,17 @@ export function expiredOffers(state: MasterState, effects: MasterEffect[]): Offe
 }
 
 /**
- * Marks the framework as keeping offers if this offer is old. Offers too small for its tasks do not count, since many
- * simple frameworks never answer those.
+ * If this offer has been unanswered for `EXCLUSIVE_MS`, records that its framework hoards offers. Offers that are too
+ * small for the framework's tasks do not count, since many simple frameworks never answer them.
  */
 export function noteAge({ nowMs }: MasterState, offer: Offer): void {
   if (nowMs >= offer.madeMs + EXCLUSIVE_MS && fitsTask(offer)) offer.framework.holding.keptMs = nowMs;
 }
 
 /**
- * Records a response. A framework that answers promptly again regains the full exclusive time. A launch counts only
- * after `RECENT_MS`, since frameworks that keep offers also launch on new ones at once.
+ * Records a framework's response to an offer. If a framework that used to hoard offers answers promptly again, its
+ * offers get the full exclusive time back. A prompt decline proves this at once. A prompt launch counts only
+ * `RECENT_MS` after the last hoarded offer, since hoarding frameworks also launch promptly when they have work.
  */
 export function noteResponse({ nowMs }: MasterState, { framework, madeMs }: Offer, isDecline: boolean): void {
   const { holding, offers, optimisticOffers } = framework;

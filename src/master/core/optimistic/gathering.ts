@@ -1,7 +1,8 @@
 /**
- * Gathering: a client's offers stay exclusive up to its fair share, so that it can collect the resources of a large task
- * beside a stream of small ones. That stops once it has had its whole share for 10 s without a launch. It starts again
- * after a launch or REVIVE, and otherwise for a limited time at growing intervals.
+ * Gathering: a client's unanswered offers stay exclusive, up to its fair share. It can thus collect the resources for a
+ * large task while other clients launch a stream of small tasks. Gathering stops once the client has held its whole
+ * share for 10 s without a launch. It resumes after a launch or REVIVE, and is otherwise retried with exponential
+ * backoff.
  */
 import type { FairShare } from '../../../allocator/offers/fair-shares.js';
 import { NO_QUANTITIES } from '../../../resources/quantities.js';
@@ -21,7 +22,9 @@ function gatheringOf({ optimistic }: MasterState, { framework, role }: Offer): G
   return recipient && optimistic.gatherings.get(recipient);
 }
 
-/** Whether the fair share of the offer's client was not computed in the latest review. */
+/**
+ * Whether the fair share of the offer's client must be computed, because the latest `reviewShares` did not cover it.
+ */
 export function needsReview(state: MasterState, offer: Offer): boolean {
   if (!offer.framework.recipients.has(offer.role)) return false;
 
@@ -29,7 +32,10 @@ export function needsReview(state: MasterState, offer: Offer): boolean {
   return gathering?.reviewedMs !== state.optimistic.reviewMs;
 }
 
-/** Whether an offer whose exclusive time is over stays exclusive. If so, it counts towards its client's share. */
+/**
+ * Decides whether an offer that is due to become optimistic stays exclusive, because its client is gathering. If so,
+ * the offer is deducted from the amount that the client may still gather.
+ */
 export function gather(state: MasterState, offer: Offer): boolean {
   const gathering = gatheringOf(state, offer);
   if (gathering === undefined || gathering.roomMilli <= 0) return false;
@@ -75,8 +81,8 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
   const isFresh = before === undefined || askedMs > before.stoppedMs;
   let { fromMs, stoppedMs, backoffMs } = isFresh ? { fromMs: askedMs, stoppedMs: -Infinity, backoffMs: 0 } : before;
 
-  // Review exactly when the client's time is up. Later, others might have taken part of its share, and it would seem to
-  // be still gathering.
+  // Schedule the next review for the moment at which the client will have held its whole share for too long. By a later
+  // review, other clients might have taken part of that share, and the client would seem to be still gathering.
   const unusedMs = Math.max(fromMs, wholeSinceMs(framework, recipient, share)) + holdLimitMs(framework);
   if (unusedMs > nowMs) optimistic.nextReviewMs = Math.min(optimistic.nextReviewMs, unusedMs);
 
@@ -100,22 +106,29 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
   });
 }
 
-/** A launch shows that a framework has work, even if it comes too late and its tasks are lost. */
+/** Records a launch that failed because its offers were no longer valid. It still shows that the framework has work. */
 export function noteLostLaunch({ nowMs }: MasterState, { holding, offerHistory }: Framework): void {
   holding.hasLostLaunch = true;
   offerHistory.askedMs = nowMs;
 }
 
-/** How long a framework may hold its whole share. A framework that launches tasks, but always late, is slow and not idle. */
+/**
+ * How long a framework may hold offers for its whole fair share without launching a task. A framework that does launch
+ * tasks, but always responds slowly, gets its response time in addition.
+ */
 function holdLimitMs({ holding: { quickestMs, hasLostLaunch }, offerHistory }: Framework): number {
-  // The response time is unknown while all responses were to rescinded offers.
+  // The framework has answered only offers that were already rescinded, so its response time is unknown. Allow a long
+  // time.
   if (hasLostLaunch && quickestMs === Infinity) return ATTEMPT_MS;
 
   const isSlow = offerHistory.latestTask !== null && quickestMs >= EXCLUSIVE_MS && quickestMs < ATTEMPT_MS;
   return isSlow ? quickestMs + EXCLUSIVE_MS : EXCLUSIVE_MS;
 }
 
-/** Since when the tasks and offers of a client make up its fair share; Infinity if they do not. */
+/**
+ * The time since which a client's tasks and offers together have covered its fair share; Infinity if they do not cover
+ * it.
+ */
 function wholeSinceMs(framework: Framework, { client }: Recipient, share: FairShare): number {
   let lacking = share.lackingMilli;
   let sinceMs = -Infinity;
@@ -127,8 +140,8 @@ function wholeSinceMs(framework: Framework, { client }: Recipient, share: FairSh
       lacking -= amount;
       sinceMs = Math.max(sinceMs, madeMs);
 
-      // A competitor may always stay one task ahead, so the share counts as reached even if part of `extraMilli` is
-      // missing.
+      // Resources are handed out in whole tasks, so a competitor may always be one task ahead. The share therefore
+      // counts as reached if the missing amount is smaller than both this offer and `extraMilli`.
       if (lacking <= 0 || lacking < Math.min(amount, share.extraMilli)) return sinceMs;
     }
   }

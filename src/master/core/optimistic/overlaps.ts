@@ -20,7 +20,7 @@ import type { Agent, Framework, MasterState, Offer } from '../state.js';
 
 type Grantee = Pick<Offer, 'framework' | 'agent' | 'role'>;
 
-/** What is free on an agent, and is kept neither for a planned start nor for a preemptor. */
+/** The free resources of an agent, minus those that are kept for a claim of the scheduler or for a preemptor. */
 export function availableOn({ allocator, preemption }: MasterState, agent: Agent): Resources {
   let available = allocator.optimistic.available(agent.id);
   for (const { rooms } of preemption?.running ?? []) {
@@ -37,7 +37,9 @@ export function obtainable(state: MasterState, agent: Agent, framework: Framewor
   return availableOn(state, agent).plus(resourcesIn(others));
 }
 
-/** The optimistic offers of an agent whose resources are taken. */
+/**
+ * The optimistic offers on an agent that can no longer be accepted, because their resources have gone to other work.
+ */
 export function takenOffers(state: MasterState, agent: Agent): Offer[] {
   const left = new Map<Framework, Resources>();
   return [...agent.optimisticOffers].filter(({ framework, resources }) => {
@@ -48,7 +50,10 @@ export function takenOffers(state: MasterState, agent: Agent): Offer[] {
   });
 }
 
-/** By how much these amounts would exceed a limit or take a guarantee, even if all other frameworks declined. */
+/**
+ * By how much allocating `amounts` to the role would exceed its quota limit, or use up the headroom for other roles'
+ * guarantees. It assumes that all other frameworks decline their exclusive offers.
+ */
 export function beyondQuota(
   state: MasterState,
   framework: Framework | null,
@@ -103,9 +108,9 @@ export function* offersBeyondQuota(state: MasterState): Generator<Offer> {
 }
 
 /**
- * The framework's optimistic offers on an agent that should be rescinded and replaced by one new offer, because each is
- * too small for a task and many frameworks do not combine offers. Empty if any of its offers there fits a task, since
- * the framework may be launching right now.
+ * Finds the framework's optimistic offers on an agent that should be rescinded, and replaced by one larger offer. Each
+ * is too small for a task, and many frameworks cannot combine offers. Returns none if the framework has an offer on
+ * this agent that does fit a task, since it may be launching that task right now.
  */
 export function fragmentsIn(state: MasterState, { framework, agent, role }: Grantee, granted: Resources): Offer[] {
   const own = [...agent.optimisticOffers].filter((offer) => offer.framework === framework);

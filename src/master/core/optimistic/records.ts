@@ -1,4 +1,4 @@
-/** What a master remembers about offers that frameworks keep (docs/internals/offer-flow.md). */
+/** The master's state for offers that frameworks leave unanswered (docs/internals/offer-flow.md). */
 import { Heap } from '../../../base/heap.js';
 import type { MessageOf, SchedulerCall } from '../../../protocol/messages/messages.js';
 import type { OfferId, TaskId } from '../../../protocol/schema/schema.js';
@@ -6,38 +6,44 @@ import type { Resources } from '../../../resources/resources.js';
 import type { MasterSettings } from '../config.js';
 import type { Recipient } from '../flow/records.js';
 
-/** An offer is exclusive for this time, unless its framework is known to keep offers longer. */
+/** How long an unanswered offer stays exclusive. Frameworks that are known to hoard offers get less time. */
 export const EXCLUSIVE_MS = 10_000;
 
 export type AmountsByRole = Map<string, Map<string, number>>;
 
-/** The offers of one framework. */
+/** What the master tracks about one framework's unanswered offers, and about how quickly the framework answers. */
 export interface Holding<Offer> {
-  /** The amounts in its exclusive offers, and their reserved or revocable part. */
+  /**
+   * `exclusive` sums the resources in the framework's exclusive offers. `outsideQuota` is the reserved or revocable
+   * part of that sum.
+   */
   readonly exclusive: AmountsByRole;
   readonly outsideQuota: AmountsByRole;
-  /** The amounts in its optimistic offers, and their part that quotas govern. */
+  /**
+   * `optimistic` sums the resources in the framework's optimistic offers. `underQuota` is the unreserved, non-revocable
+   * part of that sum, to which quotas apply.
+   */
   readonly optimistic: AmountsByRole;
   readonly underQuota: AmountsByRole;
   /** When the framework last held a usable offer beyond the exclusive time; null if it is not known to keep offers. */
   keptMs: number | null;
-  /** The least time in which it has responded to an offer; Infinity before its first response. */
+  /** The framework's shortest response time to an offer so far; Infinity before its first response. */
   quickestMs: number;
-  /** Whether it has launched tasks on offers that were no longer valid. */
+  /** Whether the framework has ever tried to launch tasks on offers that were no longer valid. */
   hasLostLaunch: boolean;
-  /** When its exclusive offers are next checked for their age; Infinity: never. */
+  /** When the master next checks whether the framework's exclusive offers should become optimistic; Infinity: never. */
   checkMs: number;
   /** The framework's waiting ACCEPT calls, and an index of them by task id. */
   readonly accepts: Set<WaitingAccept<Offer>>;
   readonly acceptOfTask: Map<TaskId, WaitingAccept<Offer>>;
 }
 
-/** An ACCEPT of optimistic offers. The offers are in no table any more. */
+/** An ACCEPT of optimistic offers that waits for their resources. Its offers are no longer listed as open. */
 export interface WaitingAccept<Offer> {
   readonly call: MessageOf<'ACCEPT'>;
-  /** One of the offers, with the resources of all. */
+  /** A copy of one accepted offer, whose `resources` are replaced by the sum over all accepted offers. */
   readonly offer: Offer;
-  /** The part of these resources that the operations use. */
+  /** The part of `offer.resources` that the call's operations use. */
   readonly needed: Resources;
   readonly untilMs: number;
   /** Later calls of the framework that must be handled after this ACCEPT. */
@@ -51,12 +57,15 @@ export interface Gathering {
   /** When the client last had to stop gathering, and the backoff; the backoff is 0 after a launch or REVIVE. */
   stoppedMs: number;
   backoffMs: number;
-  /** The resource in which its offers are measured, and how much more of it may stay exclusive. */
+  /**
+   * `resource` names the resource, such as `cpus`, in which the client's fair share is measured. `roomMilli` is how
+   * much more of that resource the client may keep in exclusive offers.
+   */
   resource: string;
   roomMilli: number;
   /**
-   * By how much the last gathered offer may exceed `roomMilli`; negative if waiting clients with smaller shares come
-   * first.
+   * By how much the last gathered offer may exceed `roomMilli`. Negative if part of `roomMilli` should first go to
+   * waiting clients with smaller shares.
    */
   slackMilli: number;
   reviewedMs: number;
@@ -68,21 +77,27 @@ export interface OptimisticState<Agent, Framework, Offer> {
   readonly offers: Map<OfferId, Offer>;
   /** The frameworks that have optimistic offers. */
   readonly holders: Set<Framework>;
-  /** Offers that stay exclusive although their time is over, and the state of their clients. */
+  /**
+   * `gathered` has the offers that would have become optimistic, but stay exclusive because their clients are
+   * gathering. `gatherings` has each client's gathering state.
+   */
   readonly gathered: Set<Offer>;
   readonly gatherings: WeakMap<Recipient, Gathering>;
   /** When each framework's offers are next checked for their age. An item is stale if it differs from `checkMs`. */
   readonly checks: Heap<{ readonly atMs: number; readonly framework: Framework }>;
   /** The waiting ACCEPT calls of each agent, oldest first. No list is empty. */
   readonly accepts: Map<Agent, WaitingAccept<Offer>[]>;
-  /** The agents with an ACCEPT that waits for quota, which exclusive offers of other agents are using. */
+  /** The agents on which an ACCEPT waits because exclusive offers, on any agent, are using the quota that it needs. */
   readonly awaitingQuota: Set<Agent>;
   /** The agents whose optimistic offers and waiting calls are checked at the end of the current event. */
   readonly changedAgents: Set<Agent>;
   /** Whether the current input has removed an exclusive offer, and whether optimistic offers may now exceed a quota. */
   isAnyAnswered: boolean;
   mayExceedQuota: boolean;
-  /** The time of the timer `optimistic`, and those of the latest and the next review of all kept offers. */
+  /**
+   * `timerMs` is when the timer `optimistic` fires. `reviewMs` and `nextReviewMs` are the times of the last and the
+   * next periodic review of optimistic and gathered offers.
+   */
   timerMs: number;
   reviewMs: number;
   nextReviewMs: number;

@@ -1,4 +1,7 @@
-/** Makes offers optimistic when their exclusive time is over, and rescinds optimistic offers that others have taken. */
+/**
+ * Makes offers optimistic once they have been unanswered for too long, and rescinds optimistic offers whose resources
+ * other frameworks have taken.
+ */
 import type { MasterEffect } from '../events.js';
 import { noteUnused } from '../flow/responses.js';
 import { addOptimistic } from '../offers/offer-table.js';
@@ -12,7 +15,10 @@ import { armOptimistic, expiredOffers } from './exclusivity.js';
 import { gather, needsReview, reviewShares } from './gathering.js';
 import { offersBeyondQuota, takenOffers } from './overlaps.js';
 
-/** Optimistic and gathered offers are reviewed at this interval, since nothing reports changes of shares and claims. */
+/**
+ * The interval at which optimistic and gathered offers are checked again. The master polls, because it is not notified
+ * when fair shares or the scheduler's claims change.
+ */
 const REVIEW_MS = 1000;
 
 export function optimisticTimerFired(state: MasterState, effects: MasterEffect[]): void {

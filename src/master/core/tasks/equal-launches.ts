@@ -25,7 +25,9 @@ type RunTask = WithColumns<MessageOf<'RUN_TASK'>>;
 export interface Launched {
   readonly given: TaskInfo;
   readonly task: Task;
-  /** The task's RUN_TASK message. It is the last effect so far, so further tasks can be appended to it. */
+  /**
+   * The task's RUN_TASK message. Nothing has been queued for sending after it, so equal tasks can still be added to it.
+   */
   readonly message: RunTask;
 }
 
@@ -83,7 +85,10 @@ export function launchEqual(
   return at;
 }
 
-/** The array indices of the consecutive tasks from `from` on that differ from `first` only in their index. */
+/**
+ * Starting at position `from`, finds the consecutive tasks that equal `first` except for their index in a job array.
+ * Returns those array indices.
+ */
 function indicesOfSiblings(first: TaskInfo, tasks: readonly TaskInfo[], from: number, last: number): string[] {
   const indices: string[] = [];
   for (let at = from; at < last; at++) {

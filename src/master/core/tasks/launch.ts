@@ -30,7 +30,10 @@ import {
   validateTaskGroup,
 } from '../validation/index.js';
 
-/** LAUNCH: tasks are independent; rejected tasks get TASK_ERROR. */
+/**
+ * Performs a LAUNCH operation. Each task is validated on its own: a rejected task gets TASK_ERROR, and the others still
+ * start.
+ */
 export function launch(
   state: MasterState,
   acceptance: Acceptance,
@@ -140,7 +143,7 @@ function runTask(
   return resourceVersion === undefined ? message : withFields(message, { resourceVersion });
 }
 
-/** LAUNCH_GROUP: all tasks or none. */
+/** Performs a LAUNCH_GROUP operation. If any task is rejected, no task of the group is launched. */
 export function launchGroup(
   state: MasterState,
   acceptance: Acceptance,
@@ -190,7 +193,10 @@ function availableIn({ remaining, shared }: Acceptance): Resources {
   return shared.isEmpty ? remaining : remaining.nonShared().plus(shared);
 }
 
-/** Subtracts a task's resources from the offers. Extra copies of shared volumes are added to the allocation. */
+/**
+ * Subtracts a task's resources from the accepted offers. Each task that uses a shared volume counts as one copy of it.
+ * Copies beyond those offered are added to the framework's allocation.
+ */
 function consume(acceptance: Acceptance, consumed: Resources): void {
   if (!acceptance.shared.isEmpty) {
     const additional = consumed.sharedOnly().minus(acceptance.remaining.sharedOnly());

@@ -63,7 +63,10 @@ export function repeatedStatus(state: MasterState, task: Task, taskState: TaskSt
   return masterStatus(state, { taskId, state: taskState, reason, message, agentId, executorId, latest });
 }
 
-/** The exit status for a reconciliation, which may reach the framework before the agent resends its own update. */
+/**
+ * The fields that say how a task exited. A reconciliation includes them, since it may reach the framework before the
+ * agent resends the terminal status.
+ */
 function endFieldsOf({ exitCode, signal, takenPort }: RecordedStatus): EndFields {
   return defined({ exitCode, signal, takenPort });
 }

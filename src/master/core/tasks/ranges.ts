@@ -50,7 +50,10 @@ export function runningIndexOf(task: Task): Task {
   return mayBeRange(task) ? indicesOf(task).at(-1)! : task;
 }
 
-/** Expands the tasks at the end of the list until there are at least `count` virtual tasks. */
+/**
+ * Expands tasks into one virtual task for each array index. Works backwards from the end of the list, and stops once
+ * there are at least `count` virtual tasks.
+ */
 export function latestIndices(tasks: readonly Task[], count: number): Task[] {
   const found: Task[][] = [];
   for (let at = tasks.length - 1, left = count; at >= 0 && left > 0; at--) {
@@ -61,7 +64,10 @@ export function latestIndices(tasks: readonly Task[], count: number): Task[] {
   return found.reverse().flat();
 }
 
-/** Maps the id of a running index to the id of its real task. Any other id is returned unchanged. */
+/**
+ * Given the id of the virtual task for a running array index, returns the id of the real task that runs the index. Any
+ * other id is returned unchanged.
+ */
 export function taskIdOfIndex({ tasks }: Framework, id: TaskId): TaskId {
   const task = tasks.get(rangeTaskOf(id) ?? id);
   return task !== undefined && runningIndexOf(task).id === id ? task.id : id;

@@ -82,7 +82,10 @@ function detailOfUnknown(
   return { ...detail, state: lossState(framework, 'TASK_UNKNOWN'), message: 'Reconciliation: Task is unknown' };
 }
 
-/** Whether a transition of the agent is in progress; without an agent id, of any agent. */
+/**
+ * Whether the master cannot yet be sure about the agent's tasks: the agent has not reregistered, or a change of its
+ * state is being stored. Without an agent id, this is true if any agent is recovered or changing its state.
+ */
 function isInTransition(state: MasterState, id: AgentId | undefined): boolean {
   if (id === undefined) return state.recoveredAgents.size > 0 || state.transitions.size > 0;
   return state.recoveredAgents.has(id) || isChanging(state, id) || state.agents.get(id)?.link === null;

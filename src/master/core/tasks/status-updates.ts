@@ -107,7 +107,10 @@ export function statusUpdate(
   if (more !== undefined) updateRows(state, agent, framework!, update, more, task?.nextOnAgent ?? null, effects);
 }
 
-/** Whether a batch with this first status can take the fast path `updateRows`: it is valid, and forwarded unchanged. */
+/**
+ * Whether a batch of status updates can take the fast path `updateRows`. That requires its first status to be valid,
+ * and to need no changes before it is forwarded.
+ */
 function isRoutine(state: MasterState, agent: Agent, { frameworkId, executorId, status }: StatusUpdate): boolean {
   return (
     (status.state === 'TASK_STARTING' || status.state === 'TASK_RUNNING' || status.state === 'TASK_FINISHED') &&

@@ -19,7 +19,7 @@ export class TaskList<T extends Listed<T>> implements Iterable<T> {
     this.size++;
   }
 
-  /** Removes a task that is in this list or in none; returns whether it was in this one. */
+  /** Removes a task, and returns whether it was in this list. REQUIRES: the task is not in another list. */
   delete(task: T): boolean {
     const { previousOnAgent: previous, nextOnAgent: next } = task;
     if (previous === null && this.first !== task) return false;

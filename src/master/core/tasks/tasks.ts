@@ -126,8 +126,9 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
   framework.counters.live[state]++;
   noteTask(master, framework, task.resources);
 
-  // Tell the scheduler only of new launches, which may overtake waiting requests. A running task of a reregistering
-  // agent has overtaken none, and reading `master.allocator` would flush the buffered agents (allocator-batches.ts).
+  // Report only new launches to the scheduler, which tracks tasks that start ahead of waiting requests. Skip running
+  // tasks of reregistering agents: they are not new, and reading `master.allocator` for them would end the batching of
+  // new agents (allocator-batches.ts).
   if (state === 'TASK_STAGING' && master.settings.adaptiveOffers) {
     master.allocator.steering.noteLaunch(framework.id, task.role, agent.id);
   }
@@ -195,7 +196,10 @@ export function setState(state: MasterState, task: Task, next: TaskState): void 
   task.state = next;
 }
 
-/** Updates counters and resources for this many tasks with the same agent, role, resources and states as `task`. */
+/**
+ * Updates the counters after `count` tasks have changed from the state `before` to `next`, and releases their resources
+ * if they have ended. All of them have the same agent, role and resources as `task`.
+ */
 export function countUpdates(
   state: MasterState,
   task: Task,
@@ -216,7 +220,7 @@ export function countUpdates(
   state.batches.release(framework.id, task.agentId, task.role, task.resources, count);
   reoffer(state, task.agentId);
   countTerminated(state, framework, next, count);
-  // If the agent's latest state is ahead of this status, the reason for the end is not known yet.
+  // `status` may be older than the agent's latest state for the task (`next`). It then does not say why the task ended.
   if (status.state !== next || status.reason === undefined) return;
   for (let i = 0; i < count; i++) countReason(state.counters, next, status.source ?? 'SOURCE_MASTER', status.reason);
 }
@@ -250,7 +254,10 @@ export function removeTask(state: MasterState, task: Task, unreachable = false):
   evictOldest(framework.unreachableTasks, state.settings.maxUnreachableTasksPerFramework);
 }
 
-/** Restores an unreachable task on its agent, which has yet to report its state; it holds no resources until then. */
+/**
+ * Puts an unreachable task back on its agent, which has reregistered. The task holds no resources while the master
+ * waits for the agent to report the task's state.
+ */
 export function restoreTask(task: Task, agent: Agent): void {
   const { framework } = task;
   task.agent = agent;

@@ -72,7 +72,7 @@ function validateTasks(
   for (const task of tasks ?? []) {
     const refusal = validateId(task.taskId);
     if (refusal !== null) return `Task has an invalid TaskID: ${refusal}`;
-    // "SlaveID" is Mesos' text.
+    // The message says "SlaveID" to match Mesos exactly.
     if (task.agentId !== agentId) return `Task has an invalid SlaveID '${task.agentId}'`;
     if (!frameworks.has(task.frameworkId)) return `Task has an invalid FrameworkID '${task.frameworkId}'`;
     const { executorId } = task;

@@ -24,7 +24,7 @@ export interface ExecutorContext {
   executorDataBytes(): number;
 }
 
-/** Validates ExecutorInfo without context. */
+/** Validates the parts of an ExecutorInfo that do not depend on its framework or agent. */
 export function validateExecutorInfo(executor: ExecutorInfo): Refusal {
   const refusal = validateType(executor) ?? validateId(executor.executorId);
   if (refusal !== null) return refusal;

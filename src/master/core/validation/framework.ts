@@ -29,7 +29,7 @@ export function frameworkRoles(info: FrameworkInfo): readonly string[] {
   return hasCapability(info, 'MULTI_ROLE') ? (info.roles ?? []) : [info.role ?? '*'];
 }
 
-/** Validates FrameworkInfo without context. */
+/** Validates the parts of a FrameworkInfo that do not depend on the master's settings or state. */
 export function validateFramework(info: FrameworkInfo): Refusal {
   return (
     validateRoles(info) ??

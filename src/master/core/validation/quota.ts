@@ -21,7 +21,10 @@ export interface QuotaConfig {
 const EXABYTE_MB = 1024 ** 4;
 const TRILLION = 1e12;
 
-/** Validates a quota without context. `allowedRoles` are Mesos' --roles; absent: all. */
+/**
+ * Validates a quota without regard to the cluster's resources. `allowedRoles` is the whitelist from --roles; if it is
+ * absent, all roles are allowed.
+ */
 export function validateQuota(config: QuotaConfig, allowedRoles?: ReadonlySet<string>): Refusal {
   const { role = '' } = config;
   if (allowedRoles !== undefined && role !== '*' && !allowedRoles.has(role)) {

@@ -277,7 +277,8 @@ function isRevocable(lot: Lot): boolean {
 }
 
 /**
- * Whether ranges, sets or shared volumes of the parts overlap: then their sum is smaller than the total of the parts.
+ * Whether two of the resource sets contain the same port, set item or shared volume. Adding the sets merges such
+ * duplicates, so the sum then has fewer items than the sets have separately.
  */
 export function overlap(parts: readonly Resources[]): boolean {
   const counted = parts.reduce((sum, part) => sum + countUndivided(part), 0);
@@ -285,7 +286,10 @@ export function overlap(parts: readonly Resources[]): boolean {
   return countUndivided(parts.reduce((sum, part) => sum.plus(part), Resources.EMPTY)) !== counted;
 }
 
-/** Counts numbers in ranges, items of sets, and the sizes of shared volumes, whose copies count once. */
+/**
+ * Counts what merges when it is added twice: the numbers in ranges, the items of sets, and the size of each shared
+ * volume (once, however many copies there are).
+ */
 function countUndivided({ lots }: Resources): number {
   let count = 0;
   for (const { ranges, items, descriptor, amountMilli } of lots) {

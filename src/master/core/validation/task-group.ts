@@ -45,7 +45,7 @@ export function validateTaskGroup(
   );
 }
 
-/** Validates what a task in a group must not have. */
+/** Rejects the settings that a task may not use inside a task group. */
 function validateGrouped({ executor, container, healthCheck, limits }: TaskInfo): Refusal {
   if (executor === undefined) return "'TaskInfo.executor' must be set";
   if (container !== undefined) {

@@ -37,7 +37,7 @@ export function attributeMap(info: AgentInfo): AgentJson['attributes'] {
   return map;
 }
 
-/** An agent that is not registered, with the resources that it had. */
+/** The JSON view of an agent that is not registered now, with its last known resources. */
 function viewAbsent(info: AgentInfo): Sparse<AwaitedAgentJson> {
   return {
     id: info.id ?? '',
@@ -72,7 +72,7 @@ function viewDomain({ domain }: AgentInfo): DomainJson | undefined {
 
 type ResourceField = Extract<keyof AgentJson, `${string}resources${string}`>;
 
-/** An agent without its resources. */
+/** The JSON view of an agent, without the fields for its resources. */
 export function viewAgent(
   state: MasterState,
   agent: Agent,
@@ -116,7 +116,8 @@ function viewTotal(total: Resources, visibility: Visibility): Partial<AgentJson>
 }
 
 /**
- * Returns a function that prints an agent's JSON fields, without braces. It caches, so use it for one response only.
+ * Returns a function that prints an agent's JSON fields, without braces. The function caches formatted resources, so
+ * create a new one for each response.
  */
 export function agentPrinter(state: MasterState, visibility: Visibility): (agent: Agent) => string {
   const printer = (view: (resources: Resources) => Partial<AgentJson>): ((resources: Resources) => string) =>

@@ -8,7 +8,10 @@ import { quantitiesToRecord } from '../../../resources/quantities.js';
 import type { Framework, MasterState } from '../state.js';
 import { seconds } from './json.js';
 
-/** The stated demand of a framework by role; empty if there is none. If it has a queue, `id` selects one request. */
+/**
+ * A framework's stated demand, by role; empty if it has stated none. If the framework has a queue, `id` restricts the
+ * result to the request with that id.
+ */
 export function demandOf(
   { allocator, frameworks }: MasterState,
   framework: Framework,

@@ -16,7 +16,10 @@ import type { Agent, Executor, Framework, InverseOffer, MasterState, Task } from
 import { hasUpdateUuid, updateUuidOf } from '../tasks/update-uuid.js';
 import { offeredOf, usedOf, usedOnAgent } from '../usage.js';
 
-/** Resources with the older fields: `role`, and `reservation` if it is dynamic. */
+/**
+ * Converts resources to messages that also have Mesos' deprecated fields: `role`, and `reservation` for a dynamic
+ * reservation.
+ */
 export function endpointForm(resources: Resources): Resource[] {
   return resourcesToMessages(resources).map((resource) => {
     const { reservations = [] } = resource;

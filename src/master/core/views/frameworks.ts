@@ -80,7 +80,10 @@ export function frameworkFields(framework: Framework): FrameworkFields {
   };
 }
 
-/** A framework as JSON in chunks; its lists are fixed at the time of the call. */
+/**
+ * Prints a framework as JSON, in chunks. Which tasks, offers and executors are listed is decided at the time of the
+ * call.
+ */
 export function printFramework(
   state: MasterState,
   framework: Framework,
@@ -97,7 +100,7 @@ export function printFramework(
   });
 }
 
-/** /frameworks in chunks; `id` selects one. */
+/** Prints the response of /frameworks in chunks. If `id` is given, only that framework is included. */
 export function printFrameworks(state: MasterState, id?: string, visibility: Visibility = null): Generator<string> {
   const wanted = (frameworks: ReadonlyMap<string, Framework>): Generator<string> => {
     const visible = visibleItems(visibility, 'framework', frameworks.values());

@@ -14,7 +14,7 @@ export function fullResources(resources: Resources): readonly unknown[] {
 }
 
 /**
- * A view whose absent fields are undefined, which JSON omits. One literal with all fields is several times as fast as
- * spreading the optional ones.
+ * A view type whose optional fields may be set to undefined, which JSON omits. Building one object literal with all
+ * fields is several times faster than adding the optional fields with spreads.
  */
 export type Sparse<T> = { [K in keyof T]: undefined extends T[K] ? T[K] | undefined : T[K] };

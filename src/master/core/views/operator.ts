@@ -38,15 +38,18 @@ export interface ViewList {
   readonly name: string;
   readonly v1Name: string;
   readonly size: number;
-  /** Number of items to describe at once; 1 for frameworks, whose resources take time to sum up. */
+  /**
+   * How many items to pass to `describe` at a time. It is 1 for frameworks, because summing their resources is slow.
+   */
   readonly batch: number;
   /** Each item as one chunk of v1 JSON. */
   print(): Pieces;
   /** Converts the items from index `from` up to `to` into messages of the API. */
   describe(from: number, to: number): object[];
   /**
-   * Returns the nested lists of an item, if they are too long to serialize with it in one piece. In that case `batch`
-   * is 1, and the lists are in the order of their protobuf field numbers, from 1.
+   * Returns the lists nested in an item, such as a framework's offers, so that they can be serialized in chunks. Null
+   * if items have no long lists. If it is set, `batch` is 1, and the lists have the protobuf field numbers 1, 2 and so
+   * on.
    */
   readonly inside: ((index: number) => ViewMessage) | null;
 }

@@ -63,8 +63,8 @@ function viewAgentCounts({
 }
 
 /**
- * /overview in chunks; `atMs` is the current time, `program` the version of mete, `more` are further fields. Terminated
- * tasks are counted since the start of the master.
+ * Prints the response of /overview in chunks. `atMs` is the current time, `program` is the version of mete, and `more`
+ * has extra fields to include. The counts of terminated tasks cover the time since the master started.
  */
 export function printOverview(
   state: MasterState,

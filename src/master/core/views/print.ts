@@ -3,7 +3,7 @@
  * the time of the call; each item is serialized with its state at that moment.
  */
 
-/** The chunks between the brackets of a list. */
+/** The JSON text of a list, in chunks, without the enclosing brackets. */
 export type Pieces = Iterable<string>;
 
 /** The fields of a view, without its braces. */
@@ -11,7 +11,7 @@ export function printInside(view: object): string {
   return JSON.stringify(view).slice(1, -1);
 }
 
-/** The views of items, one chunk each. */
+/** Prints `view(item)` as JSON for each item, in one chunk per item. */
 export function printViews<T>(items: readonly T[], view: (item: T) => object): Generator<string> {
   return printItems(items, (item) => JSON.stringify(view(item)));
 }

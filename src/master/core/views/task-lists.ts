@@ -27,7 +27,10 @@ function tasksIn(tasks: ReadonlyMap<string, Task>, id: string | undefined): Task
   return task === undefined ? [] : [runningIndexOf(task)];
 }
 
-/** The completed tasks of a framework, including the array indices that have succeeded within running ranges. */
+/**
+ * The completed tasks of a framework. If a task that runs several array indices is still running, the indices that have
+ * already succeeded are included as virtual tasks.
+ */
 function completedIn({ info, tasks, unreachableTasks, completedTasks }: Framework): Task[] {
   if (info.runsJobs !== true) return completedTasks.toArray();
   const ranges = [...tasks.values(), ...unreachableTasks.values()].filter(mayBeRange);

@@ -31,13 +31,16 @@ export interface TaskQuery {
   /** Maximum number of tasks (default 100) after an offset (default 0). */
   readonly limit?: number;
   readonly offset?: number;
-  /** By the time of the first status; latest first by default. */
+  /** The sort order, by the time of each task's first status. The default is latest first. */
   readonly order?: 'asc' | 'des';
 }
 
 const DEFAULT_LIMIT = 100;
 
-/** /tasks: the tasks of all frameworks, including terminated ones. In chunks, with empty chunks while sorting. */
+/**
+ * Prints the response of /tasks: the tasks of all frameworks, including terminated tasks. It yields empty chunks while
+ * it sorts, so that the caller can pause.
+ */
 export function* printTasks(
   state: MasterState,
   query: TaskQuery = {},

@@ -1,9 +1,14 @@
-/** Frameworks that are offered free resources before a waiting one, and decline them. */
+/**
+ * Finds the frameworks that delay a waiting framework, because they are offered free resources first and decline them.
+ */
 import { counted } from '../../../../base/counted.js';
 import type { Framework, MasterState } from '../../state.js';
 import { nameOf, namesText, type TextContext } from './text.js';
 
-/** Only frameworks that have declined within this time count. The others have long offer filters, and delay nobody. */
+/**
+ * Only frameworks that have declined an offer within this time are reported. A framework that declined earlier has long
+ * offer filters, so it gets no offers and delays nobody.
+ */
 const RECENT_MS = 30_000;
 
 /** Names the frameworks that get offers first and decline them: `a, b, c and 7 more`. Null if there are none. */

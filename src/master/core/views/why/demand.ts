@@ -11,7 +11,7 @@ import { openOffersOf } from '../../offers/offer-table.js';
 export interface StatedNeed {
   /** What a task of the first waiting request needs. */
   readonly need: Quantities;
-  /** Why no agent could run that task even if the cluster were idle; null if some agent could. */
+  /** Why no agent could run the request's tasks even if the cluster were idle; null if some agent could. */
   readonly impossible: string | null;
   /** The request that the user has named, if it is waiting. */
   readonly named: DemandState | null;
@@ -21,7 +21,10 @@ function waitingIn(requests: readonly DemandState[]): DemandState | undefined {
   return requests.find(({ wanted }) => wanted > 0);
 }
 
-/** The first request that waits in these roles, impossible ones first; null if there is none. `label` selects one. */
+/**
+ * Picks the waiting request to explain, and returns what it needs. That is the request named by `label`, or else a
+ * request that no agent could ever meet, or else the first. Returns null if no request waits in these roles.
+ */
 export function statedNeed(
   state: MasterState,
   framework: Framework,
@@ -64,7 +67,7 @@ export function awaitedDevices({ id, state, agent, resources }: Task): string | 
   return `suitable ${cutName(needed.resource)} (mete agents --devices lists the tasks that have them)`;
 }
 
-/** Whether no other request waits in these roles. */
+/** Whether `request` is the framework's only waiting request in these roles. */
 export function isOnlyRequest(
   { allocator }: MasterState,
   { id }: Framework,
@@ -76,8 +79,8 @@ export function isOnlyRequest(
 }
 
 /**
- * The reason to show if the framework does not wait, because all its demand in these roles has been offered. `queued`
- * restricts this to one request of its queue. Null if it waits.
+ * Explains that a framework is not waiting, because it has been offered everything that it requested in these roles.
+ * `queued` restricts the check to the request with that id. Returns null if the framework is still waiting.
  */
 export function demandMet(
   state: MasterState,

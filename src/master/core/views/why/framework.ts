@@ -1,4 +1,7 @@
-/** Why a framework waits for offers: one sentence, the obstacles by reason, and the closest agents. */
+/**
+ * Explains why a framework waits for offers: a summary sentence, the number of agents ruled out for each reason, and
+ * the agents that come closest to fitting its task.
+ */
 import { timeBetween } from '../../../../base/duration.js';
 import type { ExplanationJson, ReasonJson, ResourceMap } from '../../../../protocol/master-responses.js';
 import { type Quantities, quantitiesFromRecord, quantitiesToRecord } from '../../../../resources/quantities.js';
@@ -35,9 +38,9 @@ export interface WhyContext {
   readonly state: MasterState;
   readonly nowMs: number;
   readonly visibility: Visibility;
-  /** The label of the request that is explained; absent: the first. */
+  /** The label of the request to explain. If it is absent, the first waiting request is explained. */
   readonly request?: string | undefined;
-  /** The only role in which a framework is explained; absent: all. */
+  /** Restricts the explanation to this role of the framework. If it is absent, all its roles are covered. */
   readonly requestRole?: string | undefined;
 }
 
@@ -47,7 +50,7 @@ const JUST_NOW_MS = 2_000;
 /** Obstacles that are hidden if the scheduler gives a more precise cause for a job. */
 const QUEUE_OBSTACLES: ReadonlySet<string> = new Set(['next', 'planned', 'limit']);
 
-/** Explains the framework in these of its roles, in steps; the caller may pause after each. */
+/** Explains why a framework waits in the given roles. The generator yields regularly, so that the caller can pause. */
 export function* explainFramework(
   context: WhyContext,
   framework: Framework,
@@ -105,8 +108,9 @@ export function* explainFramework(
   const texts = { ...basics, decliners, pacing: pacing?.cause };
   const isLacking = need !== null && total > 0;
   const impossible = stated?.impossible ?? null;
-  // The allocator reports agents without the attribute `near` as excluded by constraints. The user has set no such
-  // constraint, so prefer the text that names the attribute.
+  // A gang's `near` names an agent attribute, such as `rack`. The allocator reports agents without that attribute as
+  // excluded by constraints, although the user set no such constraint. So prefer the message in `impossible`, which
+  // names the attribute.
   const ofNear = named?.near === undefined ? null : impossible;
   const isFeasible = stated !== null && impossible === null;
   const barrier = isLacking ? barred(need, count, isFeasible, texts) : null;
@@ -116,7 +120,8 @@ export function* explainFramework(
   const queued = job === undefined ? null : queueReasons(context, framework, waiting, job);
   const cause = impossible === null ? (queued?.cause ?? null) : null;
   const own = job === undefined || lacking !== null ? lacking : 'waits:';
-  // If the agents that meet the constraints are full, report that as the cause, even if constraints exclude far more.
+  // If the agents that meet the constraints are full, report that as the cause, even if the constraints exclude many
+  // more agents.
   const causes = count.mostTotal.size > 0 && own !== null ? obstacles.filter(isNoConstraint) : obstacles;
   const summary = cause === null ? summaryOf(framework, causes, own, texts) : `waits: ${cause}`;
   const isContended = obstacles.some(({ reason }) => reason === 'used' || reason === 'offered');
@@ -134,7 +139,7 @@ export function* explainFramework(
   if (held !== null) reasons.push({ reason: 'held', text: held });
   if (isContended) reasons.push(...fairness(context, framework, waiting));
   reasons.push(...preemptionReasons(state, framework, waiting, nowMs, named), ...silentAgents(state));
-  // Skip this for a job: its framework's failed tasks may belong to other jobs.
+  // Do not report failed tasks when explaining a job: the framework's failed tasks may belong to other jobs.
   const failing = job === undefined ? failingText(framework) : null;
   if (failing !== null) reasons.push({ reason: 'failing', text: failing });
   const isPassedOn = state.flow.passesOn && (stated !== null || isBusy(framework.offerHistory, nowMs));
@@ -144,7 +149,8 @@ export function* explainFramework(
   const plan = impossible === null ? yield* planOf(context, framework, waiting) : null;
   const planned = plan ?? untimedPlanOf(context, framework, waiting);
   const isPlanned = plan !== null || planned?.promised === true;
-  // A forecast covers any task of the framework, so it applies to a named request only if no other waits.
+  // A forecast predicts when the framework's next task starts, from whichever request. So show it for a named request
+  // only if no other request waits.
   const hasForecast =
     !isPlanned && cause === null && (named === null || isOnlyRequest(state, framework, waiting, named));
   const when = hasForecast
@@ -179,8 +185,8 @@ function isNoConstraint({ reason }: Obstacle): boolean {
 }
 
 /**
- * Computes the field `forecast`. There is none if the framework has an unanswered offer. `doubt` is a reason why free
- * resources might not start its work; it replaces the estimate.
+ * Computes the field `forecast`, which is omitted if the framework has an unanswered offer. `doubt` says why the
+ * framework's tasks might not start even when resources are free; if set, it is shown instead of an estimated time.
  */
 function* forecastOf(
   { state, nowMs }: WhyContext,
@@ -217,7 +223,8 @@ function summaryOf(
   texts: TextContext,
 ): string {
   const { nowMs } = texts;
-  // A framework whose offers are rate-limited nearly always has a few new ones. Do not report those as unanswered.
+  // A framework whose offers are paced nearly always has a few offers that were just sent. Do not report them as
+  // unanswered.
   const isOnItsWay = ({ reason, firstMs }: Obstacle): boolean =>
     reason === 'unanswered' && nowMs - (firstMs ?? 0) < JUST_NOW_MS;
   const top = mainObstacle(texts.pacing === undefined ? obstacles : obstacles.filter((one) => !isOnItsWay(one)));
@@ -269,7 +276,10 @@ function rolesText(roles: readonly string[]): string {
   return `role${roles.length === 1 ? '' : 's'} ${namesText(roles)}`;
 }
 
-/** The smallest offer that the framework accepts; null unless it waits in one role, and has set one minimum there. */
+/**
+ * The minimum offer size that the framework has configured (`minAllocatableResources`). Null unless the framework waits
+ * in exactly one role, and has exactly one minimum for that role.
+ */
 function needOf({ info }: Framework, [role, ...others]: readonly string[]): Quantities | null {
   const alternatives = role === undefined ? [] : (info.offerFilters?.[role]?.minAllocatableResources ?? []);
   if (others.length > 0 || alternatives.length !== 1) return null;
@@ -278,8 +288,9 @@ function needOf({ info }: Framework, [role, ...others]: readonly string[]): Quan
 }
 
 /**
- * The text if no agent has enough free: `needs 64 cpus; the largest free agent has 16`; otherwise null. If nothing is
- * free, it ends with a colon, and the caller appends the reason.
+ * Describes a resource of which no agent has enough, either in total or free:
+ * `needs 64 cpus; the largest free agent has 16`. If none of that resource is free, returns `needs 64 cpus:`, and the
+ * caller appends the reason. Returns null if no resource is short.
  */
 function shortage(need: Quantities, { mostFree, mostTotal }: ObstacleCount): string | null {
   for (const most of [mostTotal, mostFree]) {
@@ -294,11 +305,15 @@ function shortage(need: Quantities, { mostFree, mostTotal }: ObstacleCount): str
   return null;
 }
 
-/** The text if the framework may use none of the large enough agents: `needs 2 gpus: it lacks the capability …`. */
+/**
+ * Explains the case that some agents are large enough for the task, but the framework may use none of them:
+ * `needs 2 gpus: it lacks the capability …`. Returns null in other cases.
+ */
 function barred(need: Quantities, count: ObstacleCount, isFeasible: boolean, texts: TextContext): string | null {
   const missing = [...need].find(([name, milli]) => milli > (count.mostTotal.get(name) ?? 0));
   const barriers = [...count.barriers];
-  // If an agent is large enough and meets the constraints, report what else excludes it, and not the constraints.
+  // If some agent is large enough and meets the constraints, the constraints are not the problem. Prefer another
+  // reason.
   const barrier = (isFeasible ? barriers.find(isNoConstraint) : undefined) ?? barriers[0];
   if (missing === undefined || barrier === undefined) return null;
   return `needs ${amountText(...missing)}: ${obstacleText(barrier, texts)}`;
@@ -342,7 +357,7 @@ function reasonJson(obstacle: Obstacle, texts: TextContext): ReasonJson {
   };
 }
 
-/** Amounts with the usual resources first. */
+/** Converts amounts for JSON output, with cpus, mem and disk listed first. */
 function amountsOf(quantities: Quantities): ResourceMap {
   const names = new Set(['cpus', 'mem', 'disk', ...quantities.keys()]);
   return quantitiesToRecord(

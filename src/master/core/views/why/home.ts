@@ -23,7 +23,7 @@ function absenceOf({ agents, recoveredAgents }: MasterState, id: AgentId, host: 
   return { reason: 'unreachable', text: `${waits} is unreachable` };
 }
 
-/** The only agent that can run the request; null if it has a choice of agents. */
+/** The agent to which the request is pinned; null if the request is not pinned. */
 export function homeOf(state: MasterState, request: DemandState | null): Home | null {
   if (request?.agentId === undefined) return null;
 

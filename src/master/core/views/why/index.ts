@@ -45,7 +45,10 @@ function visibleFrameworks({ state, visibility }: WhyContext): Framework[] {
   return visibility === null ? all : all.filter((framework) => visibility.framework(framework));
 }
 
-/** The object with this id or name, or the only one with this part of an id. */
+/**
+ * Finds the object whose id or name equals `text`, or else whose id contains it. Throws MeteError if there is no match,
+ * or the match is ambiguous.
+ */
 function findOne<T>(
   kind: string,
   text: string,
@@ -70,7 +73,7 @@ function findOne<T>(
 function frameworkNamed(context: WhyContext, text: string): Framework {
   const { state } = context;
   const frameworks = visibleFrameworks(context);
-  // Running frameworks hide completed ones of the same name.
+  // If a running and a completed framework have the same name, choose the running framework.
   const running = frameworks.filter(({ id, info }) => state.frameworks.has(id) && [id, info.name].includes(text));
   return findOne('framework', text, running.length > 0 ? running : frameworks, ({ id, info }) => [id, info.name]);
 }

@@ -35,7 +35,10 @@ export interface Obstacle {
   agents: number;
   /** For the reason `offered`: the frameworks that hold the offers. */
   readonly others: Set<Framework>;
-  /** The earliest and latest time over these agents: when their offer filters end, or when their offers were made. */
+  /**
+   * The earliest and latest relevant time among the affected agents. Depending on the reason, that is when an offer
+   * filter expires, or when an unanswered offer was made.
+   */
   firstMs: number | null;
   lastMs: number | null;
 }
@@ -45,7 +48,7 @@ export interface NearAgent {
   readonly agent: Agent;
   readonly verdict: WaitVerdict;
   readonly reason: ObstacleReason;
-  /** How close the agent's free resources come to the need; higher is closer. */
+  /** How close the agent's free resources come to what the waiting task needs; higher is closer. */
   readonly score: number;
 }
 
@@ -61,16 +64,22 @@ const OUT_OF_REACH: ReadonlySet<ObstacleReason> = new Set<ObstacleReason>([
   'disconnected',
 ]);
 
-/** The reasons that mean too little is free. If such an agent has open offers, the offers are reported instead. */
+/**
+ * The reasons that mean an agent has too few free resources. If the agent has unanswered offers, those offers are
+ * reported as the reason instead.
+ */
 const TOO_LITTLE: ReadonlySet<WaitReason> = new Set<WaitReason>(['used', 'minimum', 'demand', 'reserved']);
 
-/** The number of agents that are listed. */
+/** How many of the best-fitting agents an explanation lists. */
 const NEAREST = 10;
 
 export class ObstacleCount {
   private readonly byKey = new Map<string, Obstacle>();
   private near: NearAgent[] = [];
-  /** Largest free and total amounts of an agent that may be offered, in thousandths. */
+  /**
+   * For each resource, the largest free amount and the largest total amount on any agent that the framework could be
+   * offered, in thousandths.
+   */
   readonly mostFree = new Map<string, number>();
   readonly mostTotal = new Map<string, number>();
   /** The obstacles that exclude agents which would be large enough for the framework's task. */
@@ -79,7 +88,10 @@ export class ObstacleCount {
   constructor(
     private readonly state: MasterState,
     private readonly framework: Framework,
-    /** What free resources are scored against: the framework's need if `isNeed`, else the cluster's total. */
+    /**
+     * The amounts with which an agent's free resources are compared: what the waiting task needs if `isNeed` is true,
+     * and otherwise the cluster's total resources.
+     */
     private readonly measure: ReadonlyMap<string, number>,
     private readonly isNeed: boolean,
   ) {}
@@ -109,7 +121,8 @@ export class ObstacleCount {
       if (reason === 'offered') for (const { framework } of agent.offers) obstacle.others.add(framework);
 
       if (!OUT_OF_REACH.has(reason)) {
-        // Consecutive agents are often equal, so skip values that were just counted.
+        // Consecutive agents often have equal resources. Update the maxima only if the resources differ from the
+        // previous agent's.
         if (last?.total.equals(agent.total) !== true) keepMost(this.mostTotal, agent.total);
         if (last?.free.equals(verdict.free) !== true) keepMost(this.mostFree, verdict.free);
         last = { total: agent.total, free: verdict.free };
@@ -161,7 +174,8 @@ export class ObstacleCount {
   }
 
   /**
-   * The fraction of the need that is free on the agent. Without a need: its free amounts as fractions of the cluster.
+   * Scores an agent by the fraction of the waiting task that fits into its free resources. If the task's size is
+   * unknown, the score is the sum of the agent's free amounts, each as a fraction of the cluster's total.
    */
   private scoreOf({ free }: WaitVerdict): number {
     let score = this.isNeed ? 1 : 0;

@@ -1,5 +1,6 @@
 /**
- * Signs that resources are not what a framework lacks: it has declined every offer, or its latest tasks have failed.
+ * Detects that a framework's problem is not a lack of resources: it has declined every offer, or its latest tasks have
+ * failed.
  */
 import type { TaskState } from '../../../../protocol/messages/task.js';
 import type { Framework } from '../../state.js';

@@ -22,7 +22,10 @@ interface Context {
 const MAX_FRAMEWORKS = 3;
 const MAX_AGENTS = 10;
 
-/** The planned start in the first of these roles where a request with a duration waits; null if there is none. */
+/**
+ * Explains the planned start of a waiting request that has a duration. The roles are searched in order; returns null if
+ * none has such a request.
+ */
 export function* planOf(
   context: Context,
   framework: Framework,

@@ -24,7 +24,7 @@ export interface QueueReasons {
   readonly byAgent: ReadonlyMap<string, ReasonJson>;
 }
 
-/** The name of the job in the id of a request. */
+/** Extracts the job's name from a request id, and shortens it for display. */
 export function shownJobOf(id: string): string {
   return cutName(jobOfRequest(id));
 }
@@ -106,7 +106,10 @@ function causesByAgent(found: QueueExplanation): Map<string, ReasonJson> {
   return causes;
 }
 
-/** Names the work without a time limit that blocks a claim, and says if a short duration would let the job borrow. */
+/**
+ * Names the running work that has no time limit, and so blocks the job's claim. Also tells the user if a short duration
+ * would let the job use resources that are claimed for other work.
+ */
 function unlimitedReasons(context: Context, { blocked, couldBorrow }: QueueExplanation): ReasonJson[] {
   const { agents, allocator } = context.state;
   const holders = new Set<string>();

@@ -1,5 +1,6 @@
 /**
- * Explains what a task waits for, or that it runs. For an ended task outside jobs, it explains why its framework waits.
+ * Explains what a task is waiting for, or reports that it is running. If the task has ended and belongs to no job, this
+ * also explains why its framework is waiting for offers.
  */
 import { timeBetween } from '../../../../base/duration.js';
 import type { ExplanationJson } from '../../../../protocol/master-responses.js';

@@ -47,7 +47,7 @@ export function amountText(name: string, milli: number): string {
   return `${fromMilli(milli)} ${IN_MEGABYTES.get(name) ?? name}`;
 }
 
-/** An amount of a resource that the sentence has named: `16`, `2048 MB`. */
+/** Formats an amount without the resource's name, for sentences that have already named it: `16`, `2048 MB`. */
 export function bareAmountText(name: string, milli: number): string {
   return `${fromMilli(milli)}${IN_MEGABYTES.has(name) ? ' MB' : ''}`;
 }
@@ -64,7 +64,7 @@ function untilText({ firstMs, lastMs }: Obstacle, nowMs: number): string {
   return first === last ? ` for another ${first}` : ` for another ${first} to ${last}`;
 }
 
-/** Whether the verb that follows these agents is singular: `1 of 4 agents has`. */
+/** Whether the obstacle affects exactly one agent, so that its message needs a singular verb: `1 of 4 agents has`. */
 function isOne({ agents }: Obstacle): boolean {
   return agents === 1;
 }
@@ -74,7 +74,10 @@ export interface TextContext {
   /** The number of all agents. */
   readonly total: number;
   readonly nowMs: number;
-  /** Whether the subject is a job. Its offers are answered by the master, so the texts must not blame the user. */
+  /**
+   * Whether a job is being explained. The master answers a job's offers itself, so messages must not blame the user for
+   * unanswered offers.
+   */
   readonly isJob: boolean;
   /** The host of the only agent that can run the work. */
   readonly home?: string | undefined;
@@ -99,7 +102,7 @@ export function declinedText(resources: string, decliners: string): string {
   return `${resources} go first to frameworks that decline them: ${decliners}`;
 }
 
-/** The obstacle as a clause. */
+/** Describes an obstacle as part of a sentence, such as `its constraints exclude 3 of 4 agents`. */
 export function obstacleText(obstacle: Obstacle, context: TextContext): string {
   const { total, nowMs, home } = context;
   const { reason, role, capability, firstMs } = obstacle;

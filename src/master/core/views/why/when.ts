@@ -63,7 +63,9 @@ function assumption({ type, source, needs }: Forecast): string {
   return source === 'minimum' && type === 'interval' ? `, for an offer with ${need}` : '';
 }
 
-/** The field `forecast` of an explanation. `doubt`: why there is no estimate. */
+/**
+ * Builds the field `forecast` of an explanation. If `doubt` is set, it is shown as the reason why there is no estimate.
+ */
 export function forecastJson(forecast: Forecast, nowMs: number, doubt: string | null): ForecastJson {
   const about = { needs: forecast.needs.map((need) => quantitiesToRecord(need)), needs_source: forecast.source };
   if (doubt !== null && forecast.type !== 'never') return { text: `no estimate: ${doubt}`, ...about };
