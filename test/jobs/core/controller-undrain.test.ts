@@ -36,6 +36,12 @@ for (const ms of [6, 100, 5000]) {
   });
 }
 
+test('a batch job whose kill outlasts a cancelled drain starts again', () => {
+  const { on, undrain } = draining(100, WEB, { ...WORK, killTimeout: '20secs', labels: { kill: 'slow' } });
+  undrain();
+  assert.deepEqual([on.job('work').state, on.launched.length], ['RUNNING', 3]);
+});
+
 test('an agent that still kills its tasks gets new ones only afterwards', () => {
   const { on, undrain } = draining(100, { ...WORK, killTimeout: '20secs', labels: { kill: 'slow' } });
   on.apply({ ...WORK, name: 'once', requeue: false });

@@ -91,7 +91,7 @@ export function statusUpdate(
     // The framework is removed, so it will not acknowledge: without a shutdown the agent would resend forever.
     toAgent(agent, { type: 'SHUTDOWN_FRAMEWORK', frameworkId: update.frameworkId }, effects);
   }
-  if (task !== undefined && state.draining.size > 0) status = drainedStatus(state, agent, task, status);
+  if (task !== undefined && status.state === 'TASK_KILLED') status = drainedStatus(state, agent, task, status);
   const { preemption } = state;
   if (task !== undefined && preemption !== null) status = observeStatus(state, preemption, task, status, effects);
   const isForwarded = framework !== undefined && framework.link !== null;
@@ -230,12 +230,11 @@ function takeAcknowledgement(
   return true;
 }
 
-/** Sets the reason, and if needed the state, for a task killed by draining its agent. */
+/** Sets the reason, and if needed the state, of a TASK_KILLED that a drain has caused, also one that was cancelled. */
 function drainedStatus(state: MasterState, agent: Agent, task: Task, status: TaskStatus): TaskStatus {
   const draining = state.draining.get(agent.id);
   const isDrained = draining !== undefined || task.kill?.isOfDrain === true;
-  if (!isDrained || status.state !== 'TASK_KILLED') return status;
-  if (status.reason === 'REASON_CONTAINER_PREEMPTED') return status;
+  if (!isDrained || status.reason === 'REASON_CONTAINER_PREEMPTED') return status;
   // Do not change the state if the framework was already sent TASK_KILLED, before the drain or when the agent
   // reregistered.
   const mayChange = draining?.info.config.markGone === true && forwardedState(task) !== 'TASK_KILLED';
