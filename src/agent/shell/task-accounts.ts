@@ -12,10 +12,15 @@ import { replaceFile } from '../../base/replace-file.js';
 import { writeAccountFiles } from '../../containers/launch/account-files.js';
 import { switchUserCommand } from '../../containers/launch/child.js';
 import type { User } from '../../containers/launch/users.js';
+import { readMountInfo } from '../../containers/processes/mounts.js';
 
 const RECORDS = '/run/userdb';
 const LOOKUP_TIMEOUT_MS = 5000;
 const NO_NAME = 'a task user has no name, so whoami, ssh and initdb fail in its tasks';
+const STALE_MOUNTS = 'running tasks of task users see no later mount or unmount, because / is not a shared mount';
+const USE_RECORDS = 'install libnss-systemd, and list systemd for passwd and group in /etc/nsswitch.conf';
+/** In mountinfo: the root passes its mount events on to other namespaces. */
+const SHARED_ROOT = /^(?:\S+ ){4}\/ \S+ shared:/m;
 
 /** The mode of a new directory does not depend on the umask. */
 function ensureDirectory(path: string, mode: number): void {
@@ -91,12 +96,16 @@ export class TaskAccounts {
 
   private chooseMethod(user: User): TaskAccounts['method'] {
     if (hasName(user)) return 'records';
-    if (hasName(this.withFiles(user))) return 'files';
 
-    this.warn(user.uid, {
-      hint: 'install libnss-systemd, and list systemd for passwd and group in /etc/nsswitch.conf',
-    });
-    return 'none';
+    if (!hasName(this.withFiles(user))) {
+      this.warn(user.uid, { hint: USE_RECORDS });
+      return 'none';
+    }
+
+    if (!SHARED_ROOT.test(readMountInfo())) {
+      this.log('warn', STALE_MOUNTS, { hint: `run mount --make-rshared /, or ${USE_RECORDS}` });
+    }
+    return 'files';
   }
 
   private withFiles(user: User): User {
