@@ -1,30 +1,54 @@
-/** A run that was given up with its agent (lost-runs.ts) may have succeeded there. That counts until the next run. */
-import { exitOf } from '../../protocol/messages/command-exit.js';
-import type { TaskStatus } from '../../protocol/messages/task.js';
-import { describeEnd, setPhase } from './instances.js';
+/** The agent of a run that was given up (lost-runs.ts) may still report its real end. That counts until the next run. */
+import { ownValue } from '../../base/fields.js';
+import { isTerminal, type TaskStatus } from '../../protocol/messages/task.js';
+import { followersOf } from './after.js';
+import { causeOf } from './ended-task.js';
+import { newTask } from './instances.js';
+import { restartOf } from './policies.js';
+import type { EndOfTask } from './ranges.js';
 import { ownerIn } from './restore/findings.js';
 import { announceRun } from './runs.js';
 import { reopenRun } from './schedule.js';
-import { type ControllerState, isBetweenRuns } from './state.js';
+import { type ControllerState, hasResult, type Instance, isBetweenRuns, type Job } from './state.js';
 
-/** Returns whether the status is such a success. REQUIRES: no instance has its task. */
-export function takeLateSuccess(state: ControllerState, status: TaskStatus): boolean {
-  const owner = status.state === 'TASK_FINISHED' ? ownerIn(status.taskId) : null;
+/** Whether a status says more than that the instance has failed at its time limit. */
+function isNews({ job, retries }: Instance, status: TaskStatus): boolean {
+  if (status.state === 'TASK_FINISHED') return true;
+
+  // Only the statuses of agents have a uuid. A gang cannot start one instance again.
+  const { spec } = job.stored;
+  if (status.uuid === undefined || spec.gang === true) return false;
+
+  const hasRetry = restartOf(spec) === 'on-failure' && retries < (spec.retries ?? Infinity);
+  return hasRetry || causeOf(status) !== 'timeout';
+}
+
+/** A follower that waited for the failure may have undone the run, so the failure then stands. */
+function isFailureHandled(state: ControllerState, job: Job): boolean {
+  const { name } = job.stored.spec;
+  return followersOf(state, job).some(({ isHeld, stored: { spec, inputs } }) => {
+    return !isHeld && ownValue(spec.after, name) === 'failed' && ownValue(inputs, name)?.used === true;
+  });
+}
+
+/** Returns whether the status is such an end. REQUIRES: no instance has its task. */
+export function takeLateResult(state: ControllerState, status: TaskStatus, end: EndOfTask): boolean {
+  const owner = isTerminal(status.state) ? ownerIn(status.taskId) : null;
   const instance = owner && state.jobs.get(owner.name)?.instances.get(owner.index);
   if (instance?.phase !== 'failed' || instance.ended?.taskId !== status.taskId) return false;
 
-  const { job, isCancelled } = instance;
-  const { cause, ...ended } = instance.ended;
-  if (cause !== 'timeout' || isCancelled || job.stored.stopped === true) return false;
+  const { job, isCancelled, ended } = instance;
+  const { spec, stopped } = job.stored;
+  if (spec.schedule === undefined || ended.cause !== 'timeout' || isCancelled || stopped === true) return false;
+  if (!isNews(instance, status) || isFailureHandled(state, job)) return false;
 
-  instance.ended = ended;
-  describeEnd(instance, status.message ?? '', exitOf(status));
-  setPhase(state, instance, 'succeeded');
-  state.changedInstances.add(instance);
+  // The same task ends a second time, which must not count as a restart.
+  instance.ended = ended.restarts === undefined ? null : { ...ended, restarts: ended.restarts - 1 };
+  end(instance, newTask(state, ended.taskId, ended.agentId, ended.startedMs), status);
 
-  if (isBetweenRuns(job) && job.counts.failed === 0) {
+  if (isBetweenRuns(job) && (job.counts.failed === 0 || !hasResult(instance))) {
     reopenRun(state, job);
-    // A follower that has started on the failure must not run a second time.
+    // A follower that has started on the end of the run must not run a second time.
     announceRun(state, job, 'new-job');
   }
   return true;

@@ -51,8 +51,9 @@ export function awaitingCount(state: ControllerState, { counts, instances, store
 }
 
 /** The lost agents of a service on every agent that has served, if it has no other one. */
-export function lastAgentsLost(state: ControllerState, { stored, agents, vacancies }: Job): number {
-  if (stored.spec.everyAgent !== true || stored.wasHealthy !== true || agents.size > 0) return 0;
+export function lastAgentsLost(state: ControllerState, { stored, versions, agents, vacancies }: Job): number {
+  if (stored.spec.everyAgent !== true || agents.size > 0) return 0;
+  if (stored.wasHealthy !== true && !versions.some(({ healthy }) => healthy)) return 0;
 
   return [...(vacancies ?? [])].filter((agentId) => isAgentLost(state, agentId)).length;
 }

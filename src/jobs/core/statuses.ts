@@ -15,7 +15,7 @@ import { noteEnd } from './failing-agents.js';
 import { excuseFailure } from './gang.js';
 import { killIfDue, noteHealth, stopTask } from './health.js';
 import { describeEnd, removeInstance, setCancelled, setDelayed, setHealthy, setPhase } from './instances.js';
-import { takeLateSuccess } from './late-results.js';
+import { takeLateResult } from './late-results.js';
 import { notifyFailing } from './notify.js';
 import { isLost, isService, restartOf, waitsForAgents } from './policies.js';
 import { endOfIndex, type EndOfTask, noteRunTime, splitRange, splitsRange } from './ranges.js';
@@ -49,11 +49,12 @@ export function handleStatus(
   if (state.silentTasks.size > 0) noteReturn(state, status, effects);
 
   const { taskId } = status;
+  const end: EndOfTask = (index, task, last) => taskEnded(state, index, task, last, effects);
   const instance = state.byTask.get(taskId);
   if (instance === undefined) {
     if (state.recording.has(taskId)) return; // it is acknowledged when its end is stored
     if (state.handedOver.has(taskId)) return; // the new owner acknowledges it when it is sent again
-    if (takeLateSuccess(state, status)) return acknowledgeOnceStored(state, status);
+    if (takeLateResult(state, status, end)) return acknowledgeOnceStored(state, status);
 
     const mayBeAdopted = isUndecided(state.findings, taskId);
     // The master forgets a task whose end is acknowledged, and its job would then run the index again.
@@ -73,7 +74,6 @@ export function handleStatus(
     taskEnded(state, instance, instance.task, endOfIndex(instance, status), effects);
     acknowledgeOnceStored(state, status);
   } else if (instance.task.trailers !== undefined && splitsRange(status)) {
-    const end: EndOfTask = (index, task, success) => taskEnded(state, index, task, success, effects);
     isAlive(state, splitRange(state, instance, status, end), status, receivedMs, effects);
     state.continuations.push({ type: 'acknowledge', status });
   } else {

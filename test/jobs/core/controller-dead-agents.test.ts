@@ -75,6 +75,10 @@ for (const withMaster of [false, true]) {
     lose(on, 'a1');
     on.advance(UNREACHABLE_MS);
     assert.deepEqual([on.job().down, on.job().count, on.job().message], [true, 1, 'all its agents are unreachable']);
+
+    on.apply({ ...WEB, everyAgent: true, constraints: { rack: 'first' }, command: 'y' });
+    on.advance(5000);
+    assert.deepEqual([on.job().down, on.job().count], [true, 1]);
   });
 
   test(`three of five instances that die ${when} are replaced within three minutes`, () => {
@@ -192,6 +196,46 @@ for (const failsOver of [false, true]) {
     assert.deepEqual([on.job().last_run?.state, on.started()], ['SUCCEEDED', ['web', 'cleanup', 'report']]);
   });
 }
+
+/** A scheduled run whose only agent is cut off beyond its time limit. Each follower is named as its condition. */
+function givenUp(end: 'finish' | 'fail', ...conditions: ('succeeded' | 'failed')[]): ControlledCluster {
+  const labels = ends(end, 20_000);
+  const on = running(1, { labels, restart: 'on-failure', retries: 2, schedule: '0 3 1 1 *', timeout: '1mins' });
+  for (const name of conditions) on.create({ name, restart: 'never', after: { web: name } });
+  on.call({ type: 'RESTART', name: 'web' });
+  on.advance(5000);
+
+  on.network.cut('master', 'a1');
+  return on;
+}
+
+for (const [end, reboots, result, started] of [
+  ['fail', false, 'FAILED', ['web', 'web', 'web']],
+  ['finish', true, 'SUCCEEDED', ['web', 'web', 'succeeded']],
+] as const) {
+  test(`a run that was given up is retried when its agent reports a ${reboots ? 'reboot' : 'failure'}`, () => {
+    const on = givenUp(end, 'succeeded');
+    if (reboots) cutPower(on, 'a1');
+    on.advance(200_000);
+    assert.equal(on.job().last_run?.state, 'FAILED');
+
+    on.failOver();
+    on.network.healAll();
+    if (reboots) on.cluster.restartAgent('a1', 'disk');
+    on.advance(300_000);
+    assert.deepEqual([on.job().last_run?.state, on.started()], [result, started]);
+  });
+}
+
+test('a run starts the followers of only one result', () => {
+  const on = givenUp('finish', 'succeeded', 'failed');
+  on.cluster.addAgent('a2', 'cpus:8;mem:4096', '');
+  on.advance(200_000);
+
+  on.network.healAll();
+  on.advance(200_000);
+  assert.deepEqual([on.job().last_run?.state, on.started()], ['FAILED', ['web', 'failed']]);
+});
 
 test('a new leader names the host of an unreachable agent', () => {
   const on = running(1, VOLUME);
