@@ -79,7 +79,7 @@ export class Slots {
 
     const { size } = this;
     const names = [...size.keys()];
-    if (names.some((name) => amountIn(available.unreserved(), name) < amountIn(available, name))) return null;
+    if (names.some((one) => amountIn(available.unreserved(), one) < amountIn(available, one))) return null;
 
     const slots = this.atMostIn(available);
     const [name, other] = names.filter((one) => amountIn(available, one) / size.get(one)! < slots);
