@@ -207,7 +207,7 @@ test('without a launch or REVIVE, a framework may gather again after a minute, f
 
   free(4, 50_000);
   assert.equal(gatherer.take('RESCIND').length, 0);
-  world.play(10_000);
+  world.play(12_000);
   assert.equal(gatherer.take('RESCIND').length, 1);
 });
 
@@ -319,3 +319,27 @@ test('a framework whose first launch came too late gets the time for its next on
   world.play(20_000);
   assert.equal(world.state.frameworks.get(slow.peer.id).tasks.size, 1);
 });
+
+for (const [kind, delayMs, tasks] of [
+  ['slow', 40_000, [1, 1]],
+  ['idle', 1_000_000, [0, 2]],
+] as const) {
+  test(`a later attempt at gathering lasts until it shows that a silent framework is ${kind}`, () => {
+    const world = new RespondingWorld();
+    world.agent(AGENT);
+    const [silent, quick] = [delayMs, 1].map((ms) => {
+      const one = world.responder(world.framework(), ms);
+      one.respond = ([offer]) => {
+        const isRescinded = one.peer.take('RESCIND').some(({ offerId }) => offerId === offer.id);
+        if (!isRescinded) one.peer.launch(offer, task(offer.id, offer, AGENT));
+      };
+      world.play(1000);
+      return world.state.frameworks.get(one.peer.id);
+    });
+    world.play(80_000);
+
+    world.agent(AGENT);
+    world.play(65_000);
+    assert.deepEqual([silent.tasks.size, quick.tasks.size], tasks);
+  });
+}

@@ -74,9 +74,11 @@ export function noteAge({ nowMs }: MasterState, offer: Offer): void {
  * offers get the full exclusive time back. A prompt decline proves this at once. A prompt launch counts only
  * `RECENT_MS` after the last hoarded offer, since hoarding frameworks also launch promptly when they have work.
  */
-export function noteResponse({ nowMs }: MasterState, { framework, madeMs }: Offer, isDecline: boolean): void {
+export function noteResponse({ nowMs }: MasterState, answered: Offer, isDecline: boolean): void {
+  const { framework, madeMs } = answered;
   const { holding, offers, optimisticOffers } = framework;
-  holding.quickestMs = Math.min(holding.quickestMs, nowMs - madeMs);
+  if (nowMs - madeMs < holding.quickestMs && (!isDecline || fitsTask(answered))) holding.quickestMs = nowMs - madeMs;
+
   if (holding.keptMs === null || nowMs >= madeMs + EXCLUSIVE_MS) return;
   if (!isDecline && nowMs < holding.keptMs + RECENT_MS) return;
 

@@ -81,19 +81,23 @@ function review(state: MasterState, framework: Framework, recipient: Recipient, 
   const isFresh = before === undefined || askedMs > before.stoppedMs;
   let { fromMs, stoppedMs, backoffMs } = isFresh ? { fromMs: askedMs, stoppedMs: -Infinity, backoffMs: 0 } : before;
 
+  const extraMs = extraHoldMs(state, framework, backoffMs > 0);
+
   // Schedule the next review for the moment at which the client will have held its whole share for too long. By a later
   // review, other clients might have taken part of that share, and the client would seem to be still gathering.
-  const unusedMs = Math.max(fromMs, wholeSinceMs(framework, recipient, share)) + holdLimitMs(framework);
+  const unusedMs = Math.max(fromMs, wholeSinceMs(framework, recipient, share)) + EXCLUSIVE_MS + extraMs;
   if (unusedMs > nowMs) optimistic.nextReviewMs = Math.min(optimistic.nextReviewMs, unusedMs);
 
-  if (nowMs >= unusedMs || (backoffMs > 0 && nowMs >= fromMs + ATTEMPT_MS)) {
+  if (nowMs >= unusedMs || (backoffMs > 0 && nowMs >= fromMs + ATTEMPT_MS + extraMs)) {
     backoffMs = Math.min(Math.max(FIRST_BACKOFF_MS, 2 * backoffMs), MAX_BACKOFF_MS);
     stoppedMs = nowMs;
     fromMs = nowMs + backoffMs;
   }
 
-  // A client whose optimistic offers already cover what it lacks of its fair share need not gather more.
-  const roomMilli = nowMs >= fromMs && optimisticMilli < lackingMilli ? lackingMilli : 0;
+  // A client whose optimistic offers already cover what it lacks of its fair share need not gather more,
+  // unless it is so slow that others may take them before it responds.
+  const isCovered = optimisticMilli >= lackingMilli && extraMs === 0;
+  const roomMilli = nowMs >= fromMs && !isCovered ? lackingMilli : 0;
   const slackMilli = ownMilli - lackingMilli;
   optimistic.gatherings.set(recipient, {
     fromMs,
@@ -113,16 +117,22 @@ export function noteLostLaunch({ nowMs }: MasterState, { holding, offerHistory }
 }
 
 /**
- * How long a framework may hold offers for its whole fair share without launching a task. A framework that does launch
- * tasks, but always responds slowly, gets its response time in addition.
+ * The additional time for which a slow framework may gather: its response time, if that is always 10 to 60 s. Until it
+ * has tried to launch a task, it gets that time only in repeated attempts. A framework that has never responded may be
+ * slow or idle, so it gathers until it responds, or until one of its offers is a minute old.
  */
-function holdLimitMs({ holding: { quickestMs, hasLostLaunch }, offerHistory }: Framework): number {
-  // The framework has answered only offers that were already rescinded, so its response time is unknown. Allow a long
-  // time.
-  if (hasLostLaunch && quickestMs === Infinity) return ATTEMPT_MS;
+function extraHoldMs({ nowMs }: MasterState, framework: Framework, isRepeated: boolean): number {
+  const { holding, offerHistory, offers, optimisticOffers } = framework;
+  const { quickestMs, hasLostLaunch } = holding;
+  const mayHaveWork = isRepeated || hasLostLaunch;
 
-  const isSlow = offerHistory.latestTask !== null && quickestMs >= EXCLUSIVE_MS && quickestMs < ATTEMPT_MS;
-  return isSlow ? quickestMs + EXCLUSIVE_MS : EXCLUSIVE_MS;
+  if (quickestMs === Infinity) {
+    const isIdle = [offers, optimisticOffers].some(([oldest]) => nowMs - (oldest?.madeMs ?? nowMs) >= ATTEMPT_MS);
+    return mayHaveWork && !isIdle ? Infinity : 0;
+  }
+
+  const isSlow = quickestMs >= EXCLUSIVE_MS && quickestMs < ATTEMPT_MS;
+  return isSlow && (mayHaveWork || offerHistory.latestTask !== null) ? quickestMs : 0;
 }
 
 /**

@@ -27,7 +27,7 @@ export interface Holding<Offer> {
   readonly underQuota: AmountsByRole;
   /** When the framework last held a usable offer beyond the exclusive time; null if it is not known to keep offers. */
   keptMs: number | null;
-  /** The framework's shortest response time to an offer so far; Infinity before its first response. */
+  /** The framework's shortest response time to an offer that its tasks fit; Infinity before such a response. */
   quickestMs: number;
   /** Whether the framework has ever tried to launch tasks on offers that were no longer valid. */
   hasLostLaunch: boolean;
