@@ -189,6 +189,25 @@ for (const competitor of ['revives', 'states demand']) {
   });
 }
 
+test('the spare memory that a quick framework declines does not use up the share of a slow one', () => {
+  const world = cluster(60);
+  const both = [700, 1].map((delayMs) => {
+    const peer = world.framework().send({ type: 'SUPPRESS' });
+    world.responder(peer, delayMs).respond = (offers) => {
+      const usable = offers.filter(({ resources }) => resources.some(({ name }) => name === 'cpus'));
+      for (const offer of usable) peer.launch(offer, task(offer.id, offer, 'cpus:4;mem:64'));
+    };
+    return peer;
+  });
+
+  for (const peer of both) peer.send({ type: 'REVIVE' });
+  world.play(900);
+  assert.deepEqual(
+    both.map(({ id }) => world.state.frameworks.get(id).tasks.size),
+    [30, 30],
+  );
+});
+
 test('an awaited framework gets only the offers that keep its share, so a pool cannot lock the cluster', () => {
   const world = cluster(60);
   const [pool, quick] = [0, 1].map(() =>

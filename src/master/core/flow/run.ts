@@ -2,19 +2,16 @@
  * Directs the master's allocation cycles: which agents are offered first, and when a client may get more offers than
  * pacing normally allows.
  */
-import { GROW_MS } from '../../../allocator/filters/windows.js';
-import type { Client, OfferRows } from '../../../allocator/model.js';
+import type { OfferRows } from '../../../allocator/model.js';
 import type { Steer, SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
 import { exclusiveAmounts } from '../offers/offer-table.js';
 import type { MasterState } from '../state.js';
+import { offerToProtected, protectAwaited } from './awaited.js';
 import { isEligible, mayOverdraw, nextTimeout, transition } from './client-state.js';
-import { Events, unusedPart } from './events.js';
+import { Events } from './events.js';
 import { type Recipient, wantsMore } from './records.js';
 import { continueRotations, endRotations, stopSkipping } from './rotations.js';
 import { offerWhole, pauseIfSplit, sweepCluster } from './whole-events.js';
-
-/** While the master awaits a client's response, other clients may take this fraction of the unused cpus. */
-const OVERTAKEN_PART = 1 / 8;
 
 /**
  * Runs the allocator with offer pacing, and returns its offers. `isBatch` forces a cycle over all agents, even if the
@@ -33,12 +30,12 @@ export function runFlow(state: MasterState, isBatch: boolean): OfferRows {
   continueRotations(state, isTick);
 
   const events = new Events(state);
-  protectAwaited(state, events);
+  const overtaken = protectAwaited(state, events);
 
   const steer: Steer = {
     direct(cycle) {
       if (resumed !== null) offerWhole(state, events, cycle, resumed);
-      direct(state, events, cycle, isTick && cycle.isBatch);
+      direct(state, events, cycle, isTick && cycle.isBatch, overtaken);
     },
     isShutOut: ({ room, overdraft }) => room === 0 && overdraft === 0,
   };
@@ -74,54 +71,13 @@ function tick(state: MasterState): void {
   flow.tickMs = nowMs;
 }
 
-/**
- * Protects the fair share of clients that answer slowly. Normally a client gets no more offers until it answers. But if
- * quicker clients are about to take many of the free cpus, the slow client is allowed further offers, so that DRF, and
- * not response time, decides who gets those cpus.
- */
-function protectAwaited(state: MasterState, events: Events): void {
-  const { flow, agents, allocator, nowMs } = state;
-  const statedPart = allocator.steering.partOfCpus(flow.statedCpusMilli);
-  flow.statedCpusMilli = 0;
-  if (flow.awaited.size === 0) return;
-
-  const freePart = unusedPart(state);
-  const freeAgents = Math.floor(freePart * agents.size);
-  if (freeAgents === 0) return;
-
-  // The part of the cluster that each quicker client may take in this cycle.
-  const taken = new Map<Client, number>();
-  for (const other of flow.opened) {
-    if (wantsMore(other, nowMs)) taken.set(other.client, Math.min(1, events.of(other).allowed / agents.size));
-  }
-
-  const left = [...taken.values()].reduce((rest, part) => rest - part, freePart - statedPart);
-  const overtaken: Recipient[] = [];
-  for (const [recipient, freeBefore] of flow.awaited) {
-    if (left > (1 - OVERTAKEN_PART) * freeBefore) break;
-
-    const isThinking = nowMs - recipient.filledMs! > GROW_MS;
-    if (isThinking || wantsMore(recipient, nowMs)) overtaken.push(recipient);
-  }
-  if (overtaken.length === 0) return;
-
-  const stating: Client[] = [];
-  for (const id of flow.stating) allocator.steering.addWaitingClients(id, stating);
-  for (const client of stating) taken.set(client, statedPart);
-
-  // A client that has not answered yet might never return its offers. So allow it only enough offers to match the share
-  // of the quicker clients.
-  const parts = allocator.steering.partsToKeepUp(
-    overtaken.map(({ client }) => client),
-    taken,
-  );
-  overtaken.forEach((recipient, at) => {
-    const offers = Math.min(freeAgents, Math.ceil(parts[at]! * agents.size));
-    if (offers > 0) events.allow(recipient, Math.max(flow.first, offers));
-  });
-}
-
-function direct(state: MasterState, events: Events, cycle: SteeredCycle, isTick: boolean): void {
+function direct(
+  state: MasterState,
+  events: Events,
+  cycle: SteeredCycle,
+  isTick: boolean,
+  overtaken: readonly Recipient[],
+): void {
   const { flow } = state;
   const isPaced = flow.first !== Infinity && flow.recipients.size > 0;
 
@@ -132,6 +88,7 @@ function direct(state: MasterState, events: Events, cycle: SteeredCycle, isTick:
     if (isTick && flow.budget.coversCluster) liftLimits(state, events);
     if (agents === null) offerFreed(state, events, cycle);
     for (const recipient of flow.opened) offerReserved(state, events, cycle, recipient);
+    if (agents === null && overtaken.length > 0) offerToProtected(state, events, cycle, overtaken);
   }
 
   events.visit(cycle, agents);

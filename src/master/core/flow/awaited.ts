@@ -1,0 +1,77 @@
+/**
+ * Protects the fair share of clients that answer slowly. Normally a client gets no more offers until it answers. But if
+ * quicker clients are about to take many of the free cpus, the slow client is allowed further offers, so that DRF, and
+ * not response time, decides who gets those cpus.
+ */
+import { GROW_MS } from '../../../allocator/filters/windows.js';
+import type { Client } from '../../../allocator/model.js';
+import type { SteeredCycle } from '../../../allocator/offers/steered-cycle.js';
+import type { MasterState } from '../state.js';
+import { type Events, unusedPart } from './events.js';
+import { type Recipient, wantsMore } from './records.js';
+
+/** While the master awaits a client's response, other clients may take this fraction of the unused cpus. */
+const OVERTAKEN_PART = 1 / 8;
+
+/** Before a cycle: allows further offers to the awaited clients that would fall behind, and returns these clients. */
+export function protectAwaited(state: MasterState, events: Events): Recipient[] {
+  const { flow, agents, allocator, nowMs } = state;
+  const statedPart = allocator.steering.partOfCpus(flow.statedCpusMilli);
+  flow.statedCpusMilli = 0;
+  if (flow.awaited.size === 0) return [];
+
+  const freePart = unusedPart(state);
+  const freeAgents = Math.floor(freePart * agents.size);
+  if (freeAgents === 0) return [];
+
+  // The part of the cluster that each quicker client may take in this cycle.
+  const taken = new Map<Client, number>();
+  for (const other of flow.opened) {
+    if (wantsMore(other, nowMs)) taken.set(other.client, Math.min(1, events.of(other).allowed / agents.size));
+  }
+
+  const left = [...taken.values()].reduce((rest, part) => rest - part, freePart - statedPart);
+  const overtaken: Recipient[] = [];
+  for (const [recipient, freeBefore] of flow.awaited) {
+    if (left > (1 - OVERTAKEN_PART) * freeBefore) break;
+
+    const isThinking = nowMs - recipient.filledMs! > GROW_MS;
+    if (isThinking || wantsMore(recipient, nowMs)) overtaken.push(recipient);
+  }
+  if (overtaken.length === 0) return [];
+
+  const stating: Client[] = [];
+  for (const id of flow.stating) allocator.steering.addWaitingClients(id, stating);
+  for (const client of stating) taken.set(client, statedPart);
+
+  // A client that has not answered yet might never return its offers. So allow it only enough offers to match the share
+  // of the quicker clients.
+  const parts = allocator.steering.partsToKeepUp(
+    overtaken.map(({ client }) => client),
+    taken,
+  );
+  overtaken.forEach((recipient, at) => {
+    const offers = Math.min(freeAgents, Math.ceil(parts[at]! * agents.size));
+    if (offers > 0) events.allow(recipient, Math.max(flow.first, offers));
+  });
+  return overtaken.filter((_, at) => parts[at]! > 0);
+}
+
+/**
+ * Offers the agents that have room for a task, and then closes the events of the protected clients. Otherwise these
+ * events would fill up with the spare memory that quicker clients have declined.
+ */
+export function offerToProtected(
+  state: MasterState,
+  events: Events,
+  cycle: SteeredCycle,
+  overtaken: readonly Recipient[],
+): void {
+  const { allocator, agents, flow } = state;
+  events.visit(cycle, allocator.steering.usableAmong(agents.keys()));
+
+  for (const recipient of overtaken) {
+    const { allowed, offered } = events.of(recipient);
+    if (allowed !== Infinity) events.allow(recipient, offered === 0 ? 0 : Math.max(flow.first, offered));
+  }
+}
