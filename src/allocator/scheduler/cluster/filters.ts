@@ -39,7 +39,8 @@ export function hasFreePorts({ ports, entries }: TaskClass, { agent, parts }: Ro
   const places = parts.filter(({ claim }) => claim.kind === 'place' && !outranks(entries[0]!, claim.owner));
   const isKept = (port: number): boolean => places.some(({ claim }) => claim.owner.shape.ports.includes(port));
 
-  // If two restarting services keep the same port, let either start. Otherwise they would block each other.
+  // A service with a restart claim on this agent ignores other services' claims on its ports. Otherwise two services
+  // that claim the same port would block each other.
   const hasPlace = parts.some(({ claim }) => claim.kind === 'place' && claim.owner === entries[0]);
   return ports.every((port) => hasPort(agent.available, port) && (hasPlace || !isKept(port)));
 }

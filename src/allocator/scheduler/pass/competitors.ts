@@ -3,8 +3,8 @@
  * allocation cycle. The scheduler runs first and could take everything. So it defers a start until after the cycle,
  * unless enough stays free for all competitors with a lower or equal share to catch up.
  *
- * A competitor that never uses its offers keeps a low share for ever. The resources left for it must not keep going to
- * competitors with a higher share than the waiting request; `haveOvertaken` detects that.
+ * An idle competitor keeps its low share for ever, so a request could keep waiting while clients with higher shares take
+ * the resources. `haveOvertaken` detects this, and the request may then get a claim.
  */
 import { topLevelRole } from '../../../resources/role-name.js';
 import { isPlanned } from '../../demand/demand.js';

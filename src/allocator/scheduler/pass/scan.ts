@@ -141,7 +141,8 @@ export class Scan {
     if (entry.left === 0) cursor.at = Math.min(cursor.at, leaveClass(this.cache, entry));
     if (claim === null) return end;
 
-    // The claim has ended, so an earlier request of this user may now get one. Start again at the front of the queue.
+    // A claim group has one claim at a time, and this start has ended it. A request that was skipped earlier may get the
+    // next claim, so go back to the front of this user's queue.
     cursor.at = 0;
     if (entry.left === 0) this.passClaimOn(taskClass.claimGroup);
     return 'reopened';

@@ -83,8 +83,8 @@ export function continueDrain(state: MasterState, agent: Agent, effects: MasterE
   if (draining === undefined) return;
   const { state: stage, config } = draining.info;
   if (stage === 'DRAINED' && runsJobs(agent)) {
-    // Jobs run on this drained agent, so an operator must have reactivated it, and a rollback of the registry has lost
-    // that change. Do not kill the tasks.
+    // A DRAINED agent was empty and gets no new work, yet this one runs jobs. So an operator must have reactivated it,
+    // and a rollback of the registry has lost that change. Do not kill the tasks.
     return warn(effects, 'a drained agent runs newer tasks of jobs; drain or undrain it', { agent: agent.id });
   }
 

@@ -123,8 +123,8 @@ export function noteDeclined(state: MasterState, offers: readonly Offer[], filte
     if (flow.passesOn) flow.declines.push({ recipient, agentId, resources, revivedMs: recipient.revivedMs, untilMs });
   }
 
-  // Do not pass on an agent that a client with stated demand has declined without an offer filter. Such clients take no
-  // part in rotations, so the same client would be offered the agent again at once.
+  // `passOn` requests a cycle for the declined agents. Leave out offers for stated demand that were declined without a
+  // filter: nothing keeps the agent from that client, so the cycle would offer it straight back.
   const movable = untilMs === 0 ? offers.filter(({ isForDemand }) => !isForDemand) : offers;
   for (const [role, ofRole] of groupBy(movable, (offer) => offer.role)) {
     // A role with a quota may get an agent's cpus and memory in separate offers. If each declined piece were offered

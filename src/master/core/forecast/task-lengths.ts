@@ -100,8 +100,8 @@ export class TaskLengths {
   }
 
   /**
-   * The shortest and longest run time observed in an age interval. If no task ended in the interval, falls back to the
-   * parent table, and finally to the interval's bounds.
+   * The shortest and longest observed run time in histogram bucket `at`. If no task ended in that bucket, uses the
+   * broader tables (framework, role, cluster), and finally the bucket's bounds.
    */
   private span(at: number): readonly [fromMs: number, toMs: number] {
     if (this.ends[at]! > 0) return [this.first[at]!, this.last[at]!];

@@ -1,4 +1,7 @@
-/** Operations with feedback in GET_OPERATIONS, until their terminal status is acknowledged. */
+/**
+ * The response to GET_OPERATIONS. It lists the operations for which a framework has requested status updates, by giving
+ * them an id. Each stays listed until its terminal status is acknowledged.
+ */
 import type { OperationRecord } from '../../../protocol/messages/operator-shapes.js';
 import type { MasterState } from '../state.js';
 import { type Visibility, isOperationVisible } from './visibility.js';
